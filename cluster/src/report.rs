@@ -52,17 +52,38 @@ struct View {
 /// Something that changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Note {
-    Leads { node: NodeId, term: u64 },
+    Leads {
+        node: NodeId,
+        term: u64,
+    },
     NoMajority,
-    MajorityBack { after: Duration },
+    MajorityBack {
+        after: Duration,
+    },
+    /// It belongs to no cluster yet.
     Waits,
+    /// It was removed.
+    Out,
     Lost(NodeId),
-    Back { node: NodeId, after: Duration },
-    Added { node: NodeId, address: String, role: Role },
+    Back {
+        node: NodeId,
+        after: Duration,
+    },
+    Added {
+        node: NodeId,
+        address: String,
+        role: Role,
+    },
     Removed(NodeId),
-    DiskFills { free_bytes: u64 },
+    DiskFills {
+        free_bytes: u64,
+    },
     DiskHasRoom,
-    Changed { node: NodeId, address: String, role: Role },
+    Changed {
+        node: NodeId,
+        address: String,
+        role: Role,
+    },
 }
 
 /// Something that is there or not, and what was said of it.
@@ -126,23 +147,17 @@ struct Reporter {
     leader: Option<Leadership>,
     majority: Presence,
     room: Presence,
-    waits: bool,
+    /// Whether it belongs to a cluster.
+    belongs: Presence,
     nodes: Option<Nodes>,
     others: BTreeMap<NodeId, Presence>,
 }
 
 impl Reporter {
     const fn new(me: NodeId, now: Instant) -> Self {
-        let (majority, room) = (Presence::new(now), Presence::new(now));
-        Self {
-            me,
-            leader: None,
-            majority,
-            room,
-            waits: false,
-            nodes: None,
-            others: BTreeMap::new(),
-        }
+        let (majority, room, belongs) =
+            (Presence::new(now), Presence::new(now), Presence::new(now));
+        Self { me, leader: None, majority, room, belongs, nodes: None, others: BTreeMap::new() }
     }
 
     fn look(&mut self, now: Instant, view: &View) -> Vec<Note> {
@@ -154,15 +169,17 @@ impl Reporter {
             Some(false) => notes.push(Note::DiskFills { free_bytes }),
             None => {}
         }
+        // A first node makes its cluster within a moment.
+        if self.belongs.look(now, !view.nodes.is_empty()) == Some(false) {
+            notes.push(Note::Waits);
+        }
         if view.nodes.is_empty() {
-            if !std::mem::replace(&mut self.waits, true) {
-                notes.push(Note::Waits);
-            }
             self.majority = Presence::new(now);
             return notes;
         }
         match self.majority.look(now, view.leader.is_some()) {
             Some(true) => notes.push(Note::MajorityBack { after: self.majority.away() }),
+            Some(false) if !view.nodes.contains_key(&self.me) => notes.push(Note::Out),
             Some(false) => notes.push(Note::NoMajority),
             None => {}
         }
@@ -217,6 +234,9 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
         Note::Waits => {
             tracing::info!("this node belongs to no cluster yet; it waits for `stoa cluster add`")
         }
+        Note::Out => tracing::warn!(
+            "this node was removed from its cluster, which goes on without it: stop it"
+        ),
         Note::Lost(node) => {
             let reason = why(node);
             tracing::warn!(node = node.0, reason, "a node is not reached");
@@ -363,7 +383,6 @@ mod tests {
         fewer.nodes.remove(&NodeId(3));
         let mut learner = all.clone();
         learner.nodes.insert(NodeId(3), (Member::default(), Role::Learner));
-        assert_eq!(reporter.look(began, &View::default()), [Note::Waits]);
         assert_eq!(reporter.look(began, &View::default()), []);
         assert_eq!(reporter.look(began, &fewer).len(), 2);
         let address = String::new();
@@ -373,5 +392,27 @@ mod tests {
         let role = Role::Voter;
         assert_eq!(reporter.look(began, &all), [Note::Changed { node, address, role }]);
         assert_eq!(reporter.look(began, &fewer), [Note::Removed(node)]);
+    }
+
+    #[test]
+    fn a_node_waits_to_be_added_if_it_did_not_make_its_cluster_at_once() {
+        let began = clock::instant();
+        let mut first = Reporter::new(NodeId(1), began);
+        let made = |second| if second == 0 { View::default() } else { view(&[2, 3], Some((1, 1))) };
+        assert!(
+            !watch(&mut first, began, 0..60, made).iter().any(|(_, note)| *note == Note::Waits)
+        );
+        let mut joins = Reporter::new(NodeId(4), began);
+        let seen = watch(&mut joins, began, 0..60, |_| View::default());
+        assert_eq!(seen, [(3, Note::Waits)]);
+    }
+
+    #[test]
+    fn a_node_that_was_removed_is_told_to_stop_and_not_that_nothing_can_be_written() {
+        let began = clock::instant();
+        let mut reporter = Reporter::new(NodeId(4), began);
+        let seen = watch(&mut reporter, began, 0..20, |_| view(&[], None));
+        let notes: Vec<Note> = seen.into_iter().map(|(_, note)| note).collect();
+        assert!(notes.contains(&Note::Out) && !notes.contains(&Note::NoMajority), "{notes:?}");
     }
 }

@@ -32,7 +32,7 @@ use crate::{
     links::{Links, node_id},
     log::{self, EntryId, Log, Vote},
     log_time::LogClock,
-    member::Member,
+    member::{Member, Role},
     membership::{self, Administrator},
     owner,
     pending::{Leadership, Pending, WEIGHT_MAX},
@@ -334,7 +334,23 @@ async fn begin(handle: &Handle, config: &Config) -> Result<(), StartError> {
     } else {
         return Ok(());
     }
-    handle.linearizable().await.map_err(|_| StartError::NoLeader)
+    handle.linearizable().await.map_err(|_| StartError::NoLeader)?;
+    tell_address(handle, config).await;
+    Ok(())
+}
+
+/// The only voter says where it is found: it may have been a node by itself until now, without
+/// links and without an address, and those who join must reach it.
+async fn tell_address(handle: &Handle, config: &Config) {
+    let member = config.member.clone();
+    let status = handle.status();
+    let known = status.nodes.get(&config.node).map(|(known, _)| known);
+    if member.address.is_empty() || known == Some(&member) {
+        return;
+    }
+    if let Err(error) = handle.add(config.node, member, Role::Voter).await {
+        tracing::warn!(%error, "this node's address could not be changed");
+    }
 }
 
 /// Tells the links who belongs, and everybody who leads.

@@ -52,6 +52,12 @@ impl Handle {
         self.shared.seen.is_led(u64::from(self.shared.node.0), &self.shared.raft)
     }
 
+    /// Why a node is not reached, as far as that is known.
+    #[must_use]
+    pub fn trouble(&self, node: NodeId) -> Option<String> {
+        self.shared.links.transport.trouble(node)
+    }
+
     /// How things are.
     #[must_use]
     pub fn status(&self) -> Status {

@@ -366,7 +366,12 @@ impl Links {
     /// As [`Self::serve`], and notices when the other node did not want the connection.
     async fn serve_dialled(self: Arc<Self>, node: NodeId, lane: Lane, connection: Connection) {
         let began = clock::instant();
-        Arc::clone(&self).serve(node, lane, connection.clone()).await;
+        let was_refused = lock(&self.troubles).is_refused(node);
+        // It would count as a link for a moment each time it is refused again.
+        let is_refused = was_refused && timeout(REFUSED_WITHIN, connection.closed()).await.is_ok();
+        if !is_refused {
+            Arc::clone(&self).serve(node, lane, connection.clone()).await;
+        }
         let now = clock::instant();
         match connection.close_reason() {
             Some(error @ ConnectionError::ApplicationClosed(_)) if now < began + REFUSED_WITHIN => {

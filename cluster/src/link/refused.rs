@@ -78,21 +78,36 @@ impl Refusals {
     }
 }
 
-/// Nodes that could not be reached: why, and when they are dialled again.
+/// Why a node could not be reached, and when it is dialled again.
+struct Trouble {
+    reason: String,
+    again_at: Instant,
+    /// It answered, and did not want the connection.
+    is_refusal: bool,
+}
+
+/// Nodes that could not be reached.
 #[derive(Default)]
 pub(super) struct Troubles {
-    of: BTreeMap<NodeId, (String, Instant)>,
+    of: BTreeMap<NodeId, Trouble>,
 }
 
 impl Troubles {
     /// A node was not reached.
     pub(super) fn note(&mut self, now: Instant, node: NodeId, reason: String) {
-        self.of.insert(node, (reason, now + AGAIN_AFTER));
+        let again_at = now + AGAIN_AFTER;
+        self.of.insert(node, Trouble { reason, again_at, is_refusal: false });
     }
 
     /// A node found out who dialled, and hung up.
     pub(super) fn refused(&mut self, now: Instant, node: NodeId, reason: String) {
-        self.of.insert(node, (reason, now + REFUSED_AGAIN_AFTER));
+        let again_at = now + REFUSED_AGAIN_AFTER;
+        self.of.insert(node, Trouble { reason, again_at, is_refusal: true });
+    }
+
+    /// Whether a node refused the last connection: the next one is none before it has lasted.
+    pub(super) fn is_refused(&self, node: NodeId) -> bool {
+        self.of.get(&node).is_some_and(|trouble| trouble.is_refusal)
     }
 
     pub(super) fn clear(&mut self, node: NodeId) {
@@ -101,13 +116,13 @@ impl Troubles {
 
     /// The reason of the last failure.
     pub(super) fn last(&self, node: NodeId) -> Option<String> {
-        self.of.get(&node).map(|(reason, _)| reason.clone())
+        self.of.get(&node).map(|trouble| trouble.reason.clone())
     }
 
     /// The reason of a failure that was only just: dialling again at once would fail again.
     pub(super) fn fresh(&self, now: Instant, node: NodeId) -> Option<String> {
-        let (reason, again_at) = self.of.get(&node)?;
-        (now < *again_at).then(|| reason.clone())
+        let trouble = self.of.get(&node)?;
+        (now < trouble.again_at).then(|| trouble.reason.clone())
     }
 }
 

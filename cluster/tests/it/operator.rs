@@ -92,6 +92,21 @@ async fn a_node_that_does_not_run_is_named_and_can_be_added_once_it_does() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_node_by_itself_becomes_the_first_of_a_cluster_and_tells_where_it_is() {
+    let site = Site::new();
+    let alone = crate::harness::run(Config::alone(NodeId(1), site.path(1))).await;
+    let all = write(alone.clone(), "alone".into(), 3).await;
+    alone.stop().await;
+    let first = site.run(1, Start::Bootstrap).await;
+    let known = || first.handle.status().nodes.get(&NodeId(1)).cloned();
+    until("its address to be known", || known() == Some((site.member(1), Role::Voter))).await;
+    let second = site.run(2, Start::Join).await;
+    let added = timeout(PATIENCE, first.handle.add(NodeId(2), site.member(2), Role::Voter)).await;
+    added.unwrap().unwrap();
+    check(&agree(&[&first, &second]).await, &all);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_data_of_one_node_is_not_used_by_another() {
     let dir = tempfile::tempdir().unwrap();
     let config = |node| Config::alone(NodeId(node), dir.path().to_owned());
