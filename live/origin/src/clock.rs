@@ -1,6 +1,6 @@
 //! The origin's only clocks.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use proto::time::Instant;
 
@@ -37,4 +37,10 @@ pub fn unix_s() -> u64 {
 pub fn unix_ms() -> u64 {
     let passed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(passed.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// What [`unix_ms`] was so long ago.
+#[must_use]
+pub fn unix_ms_before(passed: Duration) -> u64 {
+    unix_ms().saturating_sub(u64::try_from(passed.as_millis()).unwrap_or(u64::MAX))
 }

@@ -196,6 +196,8 @@ impl Ingest {
         for kind in [MediaKind::Video, MediaKind::Audio] {
             if self.lane(kind).has_come {
                 self.tell(kind);
+                // Its first frame is among those that waited.
+                self.lane(kind).stream_was = self.timeline.latest();
             }
         }
         for (came_at, unit) in held {

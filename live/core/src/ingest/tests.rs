@@ -212,6 +212,19 @@ fn audio_that_is_described_with_its_first_frame_is_there_from_the_beginning() {
     assert_eq!(first, expected.map(Ingested::Unit));
 }
 
+#[test]
+fn a_publisher_that_comes_back_late_has_both_kinds_from_its_first_frame_on() {
+    let mut ingest = Ingest::new(Time(60 * SECOND));
+    ingest.push(Instant(0), Unit::Video(video_config(1280)));
+    ingest.push(Instant(0), Unit::Audio(audio_config()));
+    for (kind, at, _) in both(0, 2, |_, at| at) {
+        ingest.push(Instant(at), frame(kind, at));
+    }
+    let all: Vec<_> = std::iter::from_fn(|| ingest.poll()).collect();
+    assert!(!all.iter().any(|one| matches!(one, Ingested::Stopped(_))));
+    assert_eq!((all.len(), times(&all, VIDEO)[0]), (2 + 100, 60_000));
+}
+
 proptest! {
     #[test]
     fn time_never_goes_back_whatever_a_publisher_says(

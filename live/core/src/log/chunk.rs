@@ -73,7 +73,7 @@ pub struct Chunk {
 
 impl Chunk {
     fn new(units: Vec<Unit>, context: Context, head: Option<Arc<Self>>, start: bool) -> Self {
-        let (mut until, mut bytes) = (Time::default(), 0);
+        let (mut until, mut bytes) = (context.at, 0);
         for unit in &units {
             match unit {
                 Unit::Frame(frame) => {
@@ -220,12 +220,13 @@ impl Open {
         self.from.is_some()
     }
 
-    pub(super) fn seal(&mut self) -> Option<Chunk> {
+    /// What was taken, when the stream is as far as this.
+    pub(super) fn seal(&mut self, latest: Time) -> Option<Chunk> {
         if self.units.is_empty() {
             return None;
         }
         let open = std::mem::take(self);
-        let mut context = Context { at: open.from.unwrap_or_default(), ..Context::default() };
+        let mut context = Context { at: open.from.unwrap_or(latest), ..Context::default() };
         let before = open.before();
         for unit in &before {
             context = context.after(unit);

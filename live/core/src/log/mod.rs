@@ -21,9 +21,10 @@ use crate::{
 
 /// Most that one stream keeps: a group of pictures of 10 s at 10 Mbit/s.
 pub const KEPT_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Sound and pictures of this long stay kept also when a newer key frame is there, for viewers
-/// whose network pauses.
-pub const KEPT_FOR: Duration = Duration::from_secs(3);
+/// Audio and video of this long stay kept also when a newer key frame is there, for viewers whose
+/// network pauses. It is longer than a stream may wait for its other kind before it begins, and
+/// then comes all at once: recordings have that, too.
+pub const KEPT_FOR: Duration = Duration::from_secs(5);
 /// Who comes this long after the push broke off is told that the live has ended; who watches waits
 /// as long.
 pub const BROKEN_FOR_MAX: Duration = Duration::from_secs(7);
@@ -41,11 +42,16 @@ pub struct Cursor {
     next: Option<u64>,
     /// Index of the chunk from which on configurations are known.
     knows: u64,
+    /// Who must not miss anything begins here, or as soon after it as there is something; `None`:
+    /// the newest key frame is best.
+    from: Option<u64>,
 }
 
 impl Cursor {
     /// A viewer that has seen nothing.
-    pub const START: Self = Self { next: None, knows: u64::MAX };
+    pub const START: Self = Self { next: None, knows: u64::MAX, from: None };
+    /// Somebody who wants all that is kept of a live.
+    pub const ALL: Self = Self { from: Some(0), ..Self::START };
 }
 
 /// What there is for a viewer.
@@ -200,7 +206,7 @@ impl Log {
 
     /// Ends the open chunk, if there is anything in it.
     fn seal(&mut self) -> bool {
-        let Some(chunk) = self.open.seal() else { return false };
+        let Some(chunk) = self.open.seal(self.latest.unwrap_or_default()) else { return false };
         self.bytes += chunk.bytes();
         self.chunks.push_back(Arc::new(chunk));
         self.open = Open::after(self.video.clone(), self.audio.clone());
@@ -215,7 +221,8 @@ impl Log {
         loop {
             let newer_start = self.chunks.iter().skip(1).any(|chunk| chunk.is_start());
             let Some(oldest) = self.chunks.front() else { return };
-            let old = last.since(oldest.until()) > kept_us;
+            // It lasts until the next one comes, which may take its time.
+            let old = self.chunks.get(1).is_some_and(|next| last.since(next.until()) > kept_us);
             if !(newer_start && old) && self.bytes <= KEPT_BYTES_MAX {
                 return;
             }
@@ -229,8 +236,8 @@ impl Log {
     pub fn read(&self, now: Instant, cursor: &mut Cursor) -> Read {
         let (at, skipped) = match cursor.next {
             Some(next) if next >= self.first => (Some(next), false),
-            // Late, or new: from the newest key frame on.
-            late => (self.newest_start(), late.is_some()),
+            // Late, or new.
+            late => (self.start_for(cursor), late.is_some()),
         };
         let Some(at) = at.filter(|at| *at < self.end()) else {
             return if self.is_over(now) { Read::Ended } else { Read::Nothing };
@@ -239,13 +246,38 @@ impl Log {
         // A viewer that begins or jumped must hear how the stream is coded; that is a piece of its
         // own.
         if cursor.next != Some(at) && cursor.knows != at {
-            *cursor = Cursor { next: Some(at), knows: at };
+            *cursor = Cursor { next: Some(at), knows: at, ..*cursor };
             if let Some(head) = chunk.head() {
                 return Read::Chunk { chunk: Arc::clone(head), skipped };
             }
         }
-        *cursor = Cursor { next: Some(at + 1), knows: at };
+        *cursor = Cursor { next: Some(at + 1), knows: at, ..*cursor };
         Read::Chunk { chunk: Arc::clone(chunk), skipped }
+    }
+
+    /// For somebody who wants all that comes from now on: it begins with the newest key frame, or
+    /// with the live if there is none yet.
+    #[must_use]
+    pub fn from_now(&self) -> Cursor {
+        Cursor { from: Some(self.newest_start().unwrap_or(self.unbroken)), ..Cursor::START }
+    }
+
+    /// How much of the stream has come since a chunk.
+    #[must_use]
+    pub fn since(&self, chunk: &Chunk) -> Duration {
+        Duration::from_micros(self.latest.unwrap_or_default().since(chunk.until()))
+    }
+
+    /// Where somebody begins, or goes on who was too late.
+    fn start_for(&self, cursor: &Cursor) -> Option<u64> {
+        let Some(from) = cursor.from else { return self.newest_start() };
+        // The live itself begins with all that is needed, also where audio comes before the first
+        // key frame.
+        let begins = from.max(self.unbroken);
+        let is_whole = begins == self.unbroken && self.first <= begins && begins < self.end();
+        let is_start = |at: &u64| self.chunk(*at).is_some_and(|chunk| chunk.is_start());
+        let next = || (begins.max(self.first)..self.end()).find(is_start);
+        if is_whole { Some(begins) } else { next() }
     }
 
     fn chunk(&self, at: u64) -> Option<&Arc<Chunk>> {

@@ -320,3 +320,40 @@ fn what_an_encoder_says_between_frames_is_heard_in_its_place_and_bounded() {
     let first = units().position(|unit| matches!(unit, Unit::Frame(_)));
     assert_eq!(place, first.map(|at| at + 1));
 }
+
+#[test]
+fn a_recording_has_a_live_from_its_first_frame_on_and_what_runs_from_its_newest_key_frame_on() {
+    let mut log = Log::new(BEGAN, Duration::from_millis(100));
+    let mut waited = log.from_now();
+    log.push(BEGAN, video_config(640));
+    log.push(BEGAN, audio_config());
+    // The microphone is the first, and the camera comes within the time that is waited for it.
+    for ms in (0..1_400).step_by(20) {
+        log.push(BEGAN, frame(MediaKind::Audio, ms, true, 100));
+    }
+    run(&mut log, 1_400, 3_400);
+    for cursor in [&mut waited, &mut Cursor::ALL.clone()] {
+        let (chunks, skipped) = read_all(&log, cursor);
+        let units = || chunks.iter().flat_map(|chunk| chunk.units());
+        assert!(!skipped && matches!(chunks[0].units()[..2], [Unit::Video(_), Unit::Audio(_)]));
+        assert!(units().any(|unit| *unit == frame(MediaKind::Audio, 0, true, 100)));
+        assert_eq!(times(&chunks)[0], 1_400);
+    }
+    assert_eq!(times(&read_all(&log, &mut log.from_now()).0)[0], 3_000);
+    run(&mut log, 3_400, 20_000);
+    assert_eq!(times(&read_all(&log, &mut Cursor::ALL.clone()).0)[0], 15_000);
+}
+
+#[test]
+fn frames_that_come_rarely_are_kept_until_somebody_had_them() {
+    let mut log = Log::new(BEGAN, Duration::from_millis(100));
+    let mut cursor = log.from_now();
+    log.push(BEGAN, video_config(640));
+    let mut seen = Vec::new();
+    for second in (0..60).step_by(12) {
+        let now = BEGAN + Duration::from_secs(second);
+        log.push(now, frame(MediaKind::Video, second * 1_000, true, 1_000));
+        seen.extend(times(&read_all(&log, &mut cursor).0));
+    }
+    assert_eq!(seen, [0, 12_000, 24_000, 36_000, 48_000]);
+}

@@ -10,6 +10,9 @@ use crate::media::{Frame, Time, Unit};
 /// Audio and video of one moment may come this far apart, in microseconds; what is configured and
 /// stays away longer is left out.
 const SETTLE_US: u64 = 4_000_000;
+/// Segments have at most so much audio before their first video, in microseconds: players pass over
+/// a short hole. What is longer is a piece of its own.
+const LEAD_US_MAX: u64 = 500_000;
 /// Who joins between key frames waits for the next one, this long at most, in microseconds.
 const KEYFRAME_US_MAX: u64 = 10_000_000;
 /// Frames wait this long, in microseconds, for earlier ones of the other kind, beyond how late that
@@ -61,6 +64,10 @@ pub struct Feed {
     audio: Lane,
     /// Video comes, but no frame to begin with has come yet.
     awaits_keyframe: bool,
+    /// Something ran before.
+    has_run: bool,
+    /// Nothing has, and video came first: audio from before it belongs to what is not wanted.
+    cuts_audio: bool,
     /// When the frames that are waited with began.
     settling_since: Option<Time>,
     latest: Option<Time>,
@@ -159,6 +166,7 @@ impl Feed {
         if self.running.is_some() && frame.dts < self.began {
             return;
         }
+        self.cuts_audio |= frame.kind == MediaKind::Video && self.latest.is_none() && !self.has_run;
         self.note(&frame);
         if self.running.is_none() {
             self.settling_since.get_or_insert(frame.dts);
@@ -270,20 +278,38 @@ impl Feed {
         if !complete && waited < patience && !now && !self.is_full() {
             return;
         }
-        // Audio that has only come from before the first key frame goes on, most likely.
-        let has_audio = !self.audio.waiting.is_empty();
-        if let Some(first) = video.front().map(|frame| frame.dts) {
-            self.audio.waiting.retain(|frame| frame.dts >= first);
-        }
         let tracks = Tracks {
             video: self.configs.video.clone().filter(|_| !video.is_empty()),
-            audio: self.configs.audio.clone().filter(|_| has_audio),
+            // Audio that has only come from before the first key frame goes on, most likely.
+            audio: self.configs.audio.clone().filter(|_| !self.audio.waiting.is_empty()),
         };
         if tracks != Tracks::default() {
-            let first = video.front().or_else(|| self.audio.waiting.front());
-            self.began = first.map(|frame| frame.dts).unwrap_or_default();
+            self.lead(&tracks);
+            let firsts = [self.video.waiting.front(), self.audio.waiting.front()];
+            let first = firsts.into_iter().flatten().map(|frame| frame.dts).min();
+            self.began = first.unwrap_or_default();
             self.out.push_back(Fed::Begin(tracks.clone()));
             self.running = Some(tracks);
+            (self.has_run, self.cuts_audio) = (true, false);
+        }
+    }
+
+    /// Decides on the audio from before the first key frame. Files have room for it.
+    fn lead(&mut self, tracks: &Tracks) {
+        let Some(first) = self.video.waiting.front().map(|frame| frame.dts) else { return };
+        let audio = &mut self.audio.waiting;
+        let lead_us = audio.front().map_or(0, |frame| first.since(frame.dts));
+        let is_long = self.purpose == Purpose::Segments && lead_us > LEAD_US_MAX;
+        if !self.cuts_audio && !is_long {
+            return;
+        }
+        let (lead, rest) = std::mem::take(audio).into_iter().partition(|frame| frame.dts < first);
+        *audio = rest;
+        // Where something ran, there are segments of that time already.
+        if !self.cuts_audio && !self.has_run {
+            let lead: VecDeque<Frame> = lead;
+            self.out.push_back(Fed::Begin(Tracks { video: None, audio: tracks.audio.clone() }));
+            self.out.extend(lead.into_iter().map(Fed::Frame));
         }
     }
 

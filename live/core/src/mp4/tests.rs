@@ -203,6 +203,33 @@ fn fed(feed: &mut Feed) -> (usize, Vec<u64>) {
 }
 
 #[test]
+fn audio_from_before_the_first_video_is_kept() {
+    for (purpose, lead_us, begins) in [
+        (Purpose::Files, 2_000_000, 1),
+        (Purpose::Segments, 2_000_000, 2),
+        (Purpose::Segments, 300_000, 1),
+    ] {
+        let mut feed = Feed::new(purpose);
+        let units = stream(6, 25, 25).into_iter().filter(|unit| match unit {
+            Unit::Frame(frame) => frame.kind == MediaKind::Audio || frame.dts.0 >= lead_us,
+            Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => true,
+        });
+        let mut units: Vec<Unit> = units.collect();
+        // The group of pictures goes on from before: it begins where the camera does.
+        let first = units.iter_mut().find_map(|unit| match unit {
+            Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame),
+            _ => None,
+        });
+        first.unwrap().keyframe = true;
+        let frames = units.len() - 2;
+        units.into_iter().for_each(|unit| feed.push(unit));
+        feed.finish();
+        let (begun, times) = fed(&mut feed);
+        assert_eq!((begun, times.len()), (begins, frames), "{purpose:?} {lead_us}");
+    }
+}
+
+#[test]
 fn audio_that_comes_later_than_its_video_is_put_into_its_place() {
     for late_us in [0, 700_000, 1_500_000, 3_500_000] {
         let mut feed = Feed::new(Purpose::Segments);

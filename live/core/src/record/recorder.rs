@@ -24,6 +24,10 @@ pub struct Recorder {
     feed: Feed,
     steps: VecDeque<Step>,
     tracks: Option<Tracks>,
+    /// The next frame is the first of something new.
+    begins: bool,
+    /// The latest frame that came, in the stream's time.
+    latest: Time,
     file: Option<Growing>,
     /// How many files there have been.
     number: u32,
@@ -60,6 +64,8 @@ impl Recorder {
             feed: Feed::default(),
             steps: VecDeque::new(),
             tracks: None,
+            begins: false,
+            latest: Time(0),
             file: None,
             number: 0,
             broken_ms: None,
@@ -83,6 +89,9 @@ impl Recorder {
             && self.adapts(config)
         {
             return;
+        }
+        if let Unit::Frame(frame) = &unit {
+            self.latest = frame.dts;
         }
         self.feed.push(unit);
         self.drain(wall_ms);
@@ -162,7 +171,7 @@ impl Recorder {
             // A file is coded in one way.
             _ => self.close(None),
         }
-        self.tracks = Some(tracks);
+        (self.tracks, self.begins) = (Some(tracks), true);
     }
 
     fn push_frame(&mut self, frame: &Frame, wall_ms: u64) {
@@ -171,11 +180,14 @@ impl Recorder {
         if is_start && self.file.as_ref().is_some_and(|file| file.is_full(frame, &self.rules)) {
             self.close(Some(frame));
         }
+        // Audio may come before the first key frame, but a file goes on from nothing.
+        let begins = std::mem::take(&mut self.begins);
         if self.file.is_none() {
-            if !is_start {
+            if !is_start && !begins {
                 return;
             }
-            self.open(frame, wall_ms);
+            // It came earlier, if it had to wait for others.
+            self.open(frame, wall_ms.saturating_sub(self.latest.since(frame.dts) / 1_000));
         }
         let Some(file) = &mut self.file else { return };
         if std::mem::take(&mut file.resumes) {

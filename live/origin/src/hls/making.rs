@@ -18,7 +18,7 @@ use proto::time::Instant;
 use tokio::sync::watch;
 
 use super::wanted::Wanted;
-use crate::clock::unix_ms;
+use crate::clock::{unix_ms, unix_ms_before};
 
 pub(super) struct Making {
     segmenter: RwLock<Segmenter>,
@@ -59,10 +59,15 @@ impl Making {
         self.edge.subscribe()
     }
 
-    /// Takes in what comes next, and keeps this much of it all. Returns why it cannot be cut, if it
-    /// cannot.
-    pub(super) fn push(&self, chunk: &Chunk, window: Duration) -> Option<Mp4Error> {
-        let wall_ms = unix_ms();
+    /// Takes in what comes next and is `behind` the stream, and keeps this much of it all. Returns
+    /// why it cannot be cut, if it cannot.
+    pub(super) fn push(
+        &self,
+        chunk: &Chunk,
+        behind: Duration,
+        window: Duration,
+    ) -> Option<Mp4Error> {
+        let wall_ms = unix_ms_before(behind);
         let mut segmenter = self.segmenter.write().unwrap_or_else(PoisonError::into_inner);
         segmenter.keep(window);
         let mut is_new = false;

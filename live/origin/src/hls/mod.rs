@@ -126,6 +126,7 @@ impl Hls {
         }
         match self.shared.hub.read_for_viewers(name) {
             Ok(viewer) => {
+                let viewer = viewer.from_its_beginning();
                 let making = Arc::new(Making::new(self.shared.config.settings));
                 making.touch(self.shared.clock.now());
                 streams.insert(name.clone(), Arc::clone(&making));
@@ -149,7 +150,8 @@ impl Hls {
             if !is_watched {
                 making.wanted.forget();
             }
-            let found = making.push(&chunk, if is_watched { settings.window } else { unwatched });
+            let window = if is_watched { settings.window } else { unwatched };
+            let found = making.push(&chunk, viewer.behind(), window);
             if found != fault {
                 fault = found;
                 let text = fault.map(|fault| format!("HLS cannot carry the stream: {fault}"));

@@ -3,6 +3,7 @@
 use std::{
     fmt,
     sync::{Arc, atomic::Ordering},
+    time::Duration,
 };
 
 use live_core::log::{BROKEN_FOR_MAX, Chunk, Cursor, Fresh, Read, Tail};
@@ -35,13 +36,29 @@ pub struct Viewer {
     cursor: Cursor,
     news: watch::Receiver<u64>,
     skips: u64,
+    behind: Duration,
     purpose: Purpose,
 }
 
 impl Viewer {
     pub(super) fn new(hub: Hub, stream: Arc<Stream>, purpose: Purpose) -> Self {
         let news = stream.news.subscribe();
-        Self { hub, stream, cursor: Cursor::START, news, skips: 0, purpose }
+        let (cursor, behind) = (Cursor::START, Duration::ZERO);
+        Self { hub, stream, cursor, news, skips: 0, behind, purpose }
+    }
+
+    /// Leaves nothing out that comes from now on. Call it before anything is read, as the next.
+    #[must_use]
+    pub fn from_now(mut self) -> Self {
+        self.cursor = read(&self.stream.log).from_now();
+        self
+    }
+
+    /// Leaves nothing out, not even what came before, as far as it is kept.
+    #[must_use]
+    pub const fn from_its_beginning(mut self) -> Self {
+        self.cursor = Cursor::ALL;
+        self
     }
 
     /// Waits for the next piece; `None`: the live has ended. A viewer that was too late gets the
@@ -82,6 +99,9 @@ impl Viewer {
         let now = self.hub.shared.clock.now();
         let log = read(&self.stream.log);
         let (found, is_live) = (log.read(now, &mut self.cursor), log.is_live());
+        if let Read::Chunk { chunk, .. } = &found {
+            self.behind = log.since(chunk);
+        }
         drop(log);
         if let Read::Chunk { skipped: true, .. } = found {
             self.skips += 1;
@@ -94,6 +114,12 @@ impl Viewer {
     #[must_use]
     pub const fn skips(&self) -> u64 {
         self.skips
+    }
+
+    /// How much more of the stream had come when the latest piece was read.
+    #[must_use]
+    pub const fn behind(&self) -> Duration {
+        self.behind
     }
 }
 

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Event, Shared, Subject, disk::Disk};
 use crate::{
-    clock::{Clock, unix_ms},
+    clock::{Clock, unix_ms, unix_ms_before},
     hub::{Part, Viewer},
 };
 
@@ -56,6 +56,8 @@ impl Follower {
 
     pub(super) async fn run(mut self, stopped: CancellationToken) {
         let mut looks = tokio::time::interval(LOOKS_EVERY);
+        // What came before it was asked for does not belong to it.
+        let mut has_waited = false;
         loop {
             tokio::select! {
                 biased;
@@ -64,6 +66,8 @@ impl Follower {
             }
             match self.shared.hub.read_as(&self.stream) {
                 Ok(viewer) => {
+                    let viewer =
+                        if has_waited { viewer.from_its_beginning() } else { viewer.from_now() };
                     let is_stopped = self.follow(viewer, &stopped).await;
                     self.recorder.on_break(unix_ms());
                     self.write().await;
@@ -76,6 +80,7 @@ impl Follower {
                     self.write().await;
                 }
             }
+            has_waited = true;
         }
         self.recorder.end(unix_ms());
         self.write().await;
@@ -90,18 +95,19 @@ impl Follower {
                 chunk = viewer.next() => chunk,
             };
             let Some(chunk) = chunk else { return false };
-            self.push(&chunk).await;
+            self.push(&chunk, viewer.behind()).await;
         }
         // What had come by then belongs to the recording.
         while let Some(Some(chunk)) = viewer.next().now_or_never() {
-            self.push(&chunk).await;
+            self.push(&chunk, viewer.behind()).await;
         }
         true
     }
 
-    async fn push(&mut self, chunk: &Chunk) {
+    async fn push(&mut self, chunk: &Chunk, behind: Duration) {
+        let wall_ms = unix_ms_before(behind);
         for unit in chunk.units() {
-            self.recorder.push(unit.clone(), unix_ms());
+            self.recorder.push(unit.clone(), wall_ms);
         }
         self.report_fault();
         self.write().await;
