@@ -146,6 +146,12 @@ impl Core {
             }
             Input::Mute { track, muted } => self.on_mute(track, muted),
             Input::AddSubscriber { subscriber } => self.on_add_subscriber(subscriber),
+            Input::KeepPictures { subscriber } => {
+                if let Some(state) = self.subscribers.get_mut(subscriber.0) {
+                    state.keeps_pictures = true;
+                    self.touch(subscriber.0);
+                }
+            }
             Input::RemoveSubscriber { subscriber } => self.on_remove_subscriber(subscriber),
             Input::Subscribe { subscriber, slot, track } => {
                 self.on_subscribe(subscriber, slot, track);

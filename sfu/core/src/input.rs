@@ -65,6 +65,12 @@ pub enum Input<'a> {
         /// Who.
         subscriber: SubscriberId,
     },
+    /// A subscriber would rather have a picture late than none: its smallest encodings go on where
+    /// there is no bandwidth for them.
+    KeepPictures {
+        /// Who.
+        subscriber: SubscriberId,
+    },
     /// A subscriber goes, with its slots.
     RemoveSubscriber {
         /// Who.

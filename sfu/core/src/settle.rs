@@ -143,7 +143,7 @@ impl Core {
         };
         subscriber.dirty = false;
         subscriber.shared_at = Some(now);
-        let estimate = subscriber.estimate;
+        let (estimate, keeps_pictures) = (subscriber.estimate, subscriber.keeps_pictures);
         let slots = core::mem::take(&mut subscriber.slots);
         let mut audio = Bitrate::ZERO;
         for slot_id in &slots {
@@ -165,7 +165,8 @@ impl Core {
                 let quality = self.audio_quality(slot);
                 self.give(*slot_id, Grant::Granted { quality, temporal: TEMPORAL_ALL });
             } else {
-                wishes.push(self.wish(*slot_id, slot, track));
+                let wish = self.wish(*slot_id, slot, track);
+                wishes.push(if keeps_pictures { wish.kept() } else { wish });
             }
         }
         if let Some(subscriber) = self.subscribers.get_mut(id) {

@@ -69,6 +69,8 @@ pub(crate) struct SubscriberState {
     /// Its slots whose track has packets in the burst.
     pub(crate) burst: Vec<u32>,
     pub(crate) estimate: Option<Bitrate>,
+    /// Its pictures are never paused for want of bandwidth.
+    pub(crate) keeps_pictures: bool,
     pub(crate) said: Option<(Bitrate, Bitrate)>,
     pub(crate) knock: Knock,
     /// How many bytes were lately recalled for it, and when.

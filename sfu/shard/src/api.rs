@@ -187,6 +187,12 @@ pub enum Command {
         /// How.
         settings: ViewSettings,
     },
+    /// A peer would rather have pictures late than none: they are never paused for want of
+    /// bandwidth.
+    KeepPictures {
+        /// Who.
+        peer: PeerId,
+    },
     /// A data message to several peers of this shard.
     Send {
         /// To whom.

@@ -121,6 +121,13 @@ pub(crate) struct Wish {
 }
 
 impl Wish {
+    /// The same for a viewer whose pictures are never paused: shortage does not count, however long
+    /// it lasts.
+    pub(crate) fn kept(self) -> Self {
+        let held = if self.held == Held::Starved { Held::Fresh } else { self.held };
+        Self { patient: true, held, ..self }
+    }
+
     fn rate(&self) -> u64 {
         self.rung.map_or(0, |rung| self.rungs.rate(rung))
     }

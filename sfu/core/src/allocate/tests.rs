@@ -67,6 +67,8 @@ fn the_smallest_is_kept_for_a_while_although_it_does_not_fit() {
     check(250, &[patient], &[Some(0)]);
     check(250, &[impatient], &[None]);
     check(250, &[Wish { held: Held::Starved, ..patient }], &[None]);
+    check(250, &[impatient.kept()], &[Some(0)]);
+    check(250, &[Wish { held: Held::Starved, ..impatient }.kept()], &[Some(0)]);
 }
 
 #[test]

@@ -66,6 +66,17 @@ fn the_way_up_waits_for_lasting_headroom() {
 }
 
 #[test]
+fn who_would_rather_have_pictures_late_than_none_keeps_the_smallest() {
+    let mut world = World::with_camera();
+    world.put(Input::KeepPictures { subscriber: ADA });
+    let mut senders = Sender::simulcast(CAMERA);
+    play(&mut world, &mut senders, Duration::from_secs(3));
+    world.estimate(ADA, 40);
+    assert_eq!(states(&play(&mut world, &mut senders, Duration::from_secs(8))), []);
+    check(&mut world, &mut senders, 0, 1.0);
+}
+
+#[test]
 fn a_stream_without_bandwidth_is_paused_and_goes_on_and_sound_is_kept() {
     let mut world = World::with_camera();
     world.add_voice();

@@ -60,6 +60,7 @@ impl Shard {
             }
             Command::Codec { track, codec } => self.on_codec(track, codec),
             Command::View { peer, track, settings } => self.view(peer, track, settings),
+            Command::KeepPictures { peer } => self.keep_pictures(peer),
             Command::Send { peers, delivery, payload, may_miss } => {
                 for peer in peers {
                     self.send_data(peer, delivery, &payload, may_miss);
@@ -317,6 +318,13 @@ impl Shard {
         subscription.view = settings;
         if let Place::Live(slot) = subscription.place {
             self.tell(Input::View { slot, settings });
+        }
+    }
+
+    fn keep_pictures(&mut self, peer: PeerId) {
+        let peer = self.peer_index(peer).and_then(|index| self.peers.get(index));
+        if let Some(Ok(subscriber)) = peer.map(|peer| u32::try_from(peer.downlink())) {
+            self.tell(Input::KeepPictures { subscriber: SubscriberId(subscriber) });
         }
     }
 
