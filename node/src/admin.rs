@@ -29,6 +29,8 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncReadExt as _;
 
+use crate::telemetry;
+
 /// Bytes of one piece.
 const PIECE_BYTES: usize = 1 << 18;
 /// After this long a refused change may be tried again.
@@ -76,6 +78,9 @@ pub(crate) struct Node {
     /// The node that answers has a link to it, or is it.
     #[serde(default)]
     pub(crate) linked: bool,
+    /// Why it is not linked, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) trouble: Option<String>,
 }
 
 /// The cluster, as one node sees it.
@@ -151,10 +156,7 @@ impl Admin {
     fn warnings(&self, status: &cluster::Status, peers: &Peers) -> Vec<String> {
         let mut warnings = self.warnings.clone();
         if status.leader.is_none() {
-            warnings.push(format!(
-                "Node {} knows no leader with a majority: nothing can be written there until most voters reach each other.",
-                status.node.0
-            ));
+            warnings.push(leaderless(status));
         }
         warnings.extend(last_to_stop(status, peers));
         if let Some((from, to)) = &status.joint {
@@ -193,13 +195,17 @@ async fn nodes(State(admin): Shared, headers: HeaderMap) -> Result<Json<Status>,
     admin.check(&headers)?;
     let status = admin.log.status();
     let peers = admin.log.peers().borrow().clone();
-    let node = |(id, (member, role)): (NodeId, (Member, Role))| Node {
-        node: id.0,
-        address: member.address,
-        http: member.http,
-        role: role.to_string(),
-        leads: status.leader == Some(id),
-        linked: id == status.node || peers.contains_key(&id),
+    let node = |(id, (member, role)): (NodeId, (Member, Role))| {
+        let linked = id == status.node || peers.contains_key(&id);
+        Node {
+            node: id.0,
+            address: member.address,
+            http: member.http,
+            role: role.to_string(),
+            leads: status.leader == Some(id),
+            linked,
+            trouble: admin.log.trouble(id).filter(|_| !linked),
+        }
     };
     Ok(Json(Status {
         node: status.node.0,
@@ -215,10 +221,28 @@ async fn nodes(State(admin): Shared, headers: HeaderMap) -> Result<Json<Status>,
             from: from.iter().map(|node| node.0).collect(),
             to: to.iter().map(|node| node.0).collect(),
         }),
-        version: env!("CARGO_PKG_VERSION").to_owned(),
+        version: telemetry::version().to_owned(),
         warnings: admin.warnings(&status, &peers),
         nodes: status.nodes.into_iter().map(node).collect(),
     }))
+}
+
+/// What an operator is to do while a node knows no leader.
+fn leaderless(status: &cluster::Status) -> String {
+    let node = status.node.0;
+    if status.nodes.is_empty() {
+        return format!(
+            "Node {node} belongs to no cluster yet: `stoa cluster add` at one of its nodes makes it part of it."
+        );
+    }
+    if !status.nodes.contains_key(&status.node) {
+        return format!(
+            "Node {node} was removed from this cluster, which goes on without it: stop it."
+        );
+    }
+    format!(
+        "Node {node} knows no leader with a majority: nothing can be written there until most voters reach each other."
+    )
 }
 
 /// Warns while one more voter that stops would take the majority with it.

@@ -4,6 +4,7 @@ use std::{
     convert::Infallible,
     fs::File,
     io::{BufReader, IsTerminal as _, Write as _},
+    net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -32,9 +33,9 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// A running node, and the key to it.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub(crate) struct Target {
-    /// The node's HTTP address [default: http://127.0.0.1 and the configured port].
+    /// The node's HTTP address [default: the configured address and port of this machine].
     #[arg(long, env = "STOA_URL")]
     url: Option<String>,
     /// Configuration file with the API keys.
@@ -205,14 +206,16 @@ impl Cluster {
             Self::Init { out, nodes } => init(out, nodes),
             Self::Status(target) => show(&target.status().await?),
             Self::Add { target, node, address, http, learner } => {
-                let (address, http) = (address.clone(), http.clone());
-                let newcomer = Newcomer { node: *node, address, http, learner: *learner };
+                let (address, at) = (address.clone(), http.clone());
+                let newcomer = Newcomer { node: *node, address, http: at, learner: *learner };
                 let body = serde_json::to_vec(&newcomer)?;
                 tokio::select! {
                     added = add(target, body) => added?,
                     never = follow_newcomer(target, *node) => match never {},
                 };
-                say(&format!("node {node} is part of the cluster"))
+                say(&format!("node {node} is part of the cluster"))?;
+                compare_keys(target, *node, http).await;
+                Ok(())
             }
             Self::Remove { target, node } => {
                 target.ask(Method::DELETE, &format!("/v1/nodes/{node}"), None, None).await?;
@@ -240,6 +243,22 @@ async fn add(target: &Target, newcomer: Vec<u8>) -> anyhow::Result<()> {
             bail!("{url} refused: {}", refusal(status, &text));
         }
         tokio::time::sleep(LOOK_EVERY).await;
+    }
+}
+
+/// Warns when a new node has other API keys: it works, and refuses the back ends of the others.
+async fn compare_keys(target: &Target, node: u16, http: &str) {
+    if http.is_empty() {
+        return;
+    }
+    let there = Target { url: Some(http.to_owned()), ..target.clone() };
+    let asked = there.send(Method::GET, "/v1/nodes", None, Some(ANSWER_WITHIN)).await;
+    // Its address for clients may be none for this machine.
+    if asked.is_ok_and(|(_, answer)| answer.status() == StatusCode::UNAUTHORIZED) {
+        let _closed = writeln!(
+            std::io::stderr(),
+            "warning: node {node} does not take the API key of this command: give every node the same keys"
+        );
     }
 }
 
@@ -304,10 +323,14 @@ fn show(status: &Status) -> anyhow::Result<()> {
         };
         line(&node.node.to_string(), &node.role, state, &node.address, &node.http)?;
     }
+    for node in &status.nodes {
+        if let Some(trouble) = &node.trouble {
+            say(&format!("node {} is not reached: {trouble}", node.node))?;
+        }
+    }
     if status.leader.is_none() {
-        say(
-            "nobody leads: nothing can be written until a majority of the voters reach each other",
-        )?;
+        // The warnings say what that means.
+        say("nobody leads")?;
     }
     for warning in &status.warnings {
         say(&format!("warning: {warning}"))?;
@@ -362,9 +385,9 @@ impl Target {
         let token = keys.sign(None, &token).context(
             "there is no API key to ask with: give --config with the node's file, or STOA_KEYS=\"key: secret\"",
         )?;
-        let here = || format!("http://127.0.0.1:{}", config.port_base);
+        let here = || format!("http://{}", reached_here(config.http()));
         // A variable that a template left empty names no node.
-        let url = self.url.clone().filter(|url| !url.is_empty()).unwrap_or_else(here);
+        let url = self.url.as_deref().filter(|url| !url.is_empty()).map_or_else(here, whole_url);
         let client = reqwest::Client::builder().connect_timeout(CONNECT_WITHIN).build()?;
         let mut request = client
             .request(method, format!("{}{path}", url.trim_end_matches('/')))
@@ -385,6 +408,17 @@ impl Target {
     }
 }
 
+/// Where this machine reaches what listens on an address.
+fn reached_here(listens: SocketAddr) -> SocketAddr {
+    let ip = if listens.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { listens.ip() };
+    SocketAddr::new(ip, listens.port())
+}
+
+/// `HOST:PORT` is an address, too.
+fn whole_url(given: &str) -> String {
+    if given.contains("://") { given.to_owned() } else { format!("http://{given}") }
+}
+
 /// Why there was no answer, in words that help.
 fn unanswered(url: &str, error: &reqwest::Error) -> anyhow::Error {
     let why = if error.is_connect() {
@@ -401,7 +435,9 @@ fn unanswered(url: &str, error: &reqwest::Error) -> anyhow::Error {
 fn refusal(status: StatusCode, body: &str) -> String {
     let problem: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     let part = |name: &str| problem.get(name).and_then(serde_json::Value::as_str);
-    match (part("detail").or_else(|| part("title")), part("action")) {
+    // There is nothing to add where the message says everything.
+    let action = part("action").filter(|action| !action.starts_with("The message says"));
+    match (part("detail").or_else(|| part("title")), action) {
         (Some(what), Some(action)) => format!("{what}. {action}"),
         (Some(what), None) => what.to_owned(),
         (None, _) => format!("{status} {body}"),
@@ -417,13 +453,33 @@ fn say(line: &str) -> anyhow::Result<()> {
 mod tests {
     use reqwest::StatusCode;
 
-    use super::refusal;
+    use super::{reached_here, refusal, whole_url};
+
+    #[test]
+    fn a_node_that_listens_on_one_address_is_asked_there() {
+        for (listens, asked) in [
+            ("0.0.0.0:7880", "127.0.0.1:7880"),
+            ("[::]:7880", "127.0.0.1:7880"),
+            ("192.0.2.11:7880", "192.0.2.11:7880"),
+        ] {
+            assert_eq!(reached_here(listens.parse().unwrap()), asked.parse().unwrap());
+        }
+    }
+
+    #[test]
+    fn a_node_is_asked_at_a_url_or_at_host_and_port() {
+        assert_eq!(whole_url("https://a.example.org"), "https://a.example.org");
+        assert_eq!(whole_url("127.0.0.1:7880"), "http://127.0.0.1:7880");
+    }
 
     #[test]
     fn a_refusal_is_told_in_words() {
         let problem = r#"{"title":"RoomFull","detail":"node id 2 was used before","action":"The message says why."}"#;
         let told = refusal(StatusCode::CONFLICT, problem);
-        assert_eq!(told, "node id 2 was used before. The message says why.");
+        assert_eq!(told, "node id 2 was used before");
+        let problem = r#"{"title":"no grant","detail":"nodeAdmin is missing","action":"Ask for a token with it."}"#;
+        let told = refusal(StatusCode::FORBIDDEN, problem);
+        assert_eq!(told, "nodeAdmin is missing. Ask for a token with it.");
         assert_eq!(refusal(StatusCode::BAD_GATEWAY, "<html>"), "502 Bad Gateway <html>");
     }
 }

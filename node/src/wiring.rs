@@ -353,7 +353,9 @@ async fn until_stopped(
 
 /// Has another node lead, so that nobody waits for an election when this one is gone.
 async fn hand_over(log: &cluster::Handle) {
-    if log.status().nodes.len() < 2 {
+    let status = log.status();
+    // Without a majority, and after its removal, there is nothing to hand over.
+    if status.nodes.len() < 2 || status.leader.is_none() {
         return;
     }
     match log.drain().await {

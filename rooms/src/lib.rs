@@ -255,7 +255,10 @@ impl Rooms {
     ) -> Result<(), Reject> {
         match self.rooms.get(room) {
             Some(open) => open.check_newcomer(newcomer),
-            None if may_create => self.check_room_for_another(),
+            None if may_create => {
+                limit::check_participant(newcomer)?;
+                self.check_room_for_another()
+            }
             None => Err(not_found(room)),
         }
     }

@@ -266,6 +266,35 @@ scenario("a leader that is told to stop hands over first, a node is taken out, a
   assert.deepEqual(shown.map((m) => m.text), ["ada 0", "ada 1"]);
 });
 
+scenario("a node by itself becomes the first of a cluster, and one that is taken out is told to stop", {}, async ({ later }) => {
+  const env = { STOA_KEYS: `${KEY}: ${SECRET}` };
+  const start = async (options) => {
+    const node = await StoaNode.start({ dev: false, env, ...options });
+    later({ close: () => node.stop() });
+    return node;
+  };
+  const status = (node) => stoa("cluster", "status", "--url", node.http);
+  const general = ['bind = "127.0.0.1"', "drain_s = 0", "[chat]", "sign_up = true"];
+  const first = await start({ config: general.join("\n") });
+  const ada = (await person(first, "ada")).accessToken;
+  const certificates = join(first.data, "certificates");
+  await stoa("cluster", "init", "--out", certificates, "--nodes", "1,2");
+  const member = (id) => [...general, "[cluster]", `node = ${id}`, `certificates = "${join(certificates, `node-${id}`)}"`, `join = ${id > 1}`].join("\n");
+  assert.equal(await first.end("SIGTERM"), 0);
+  await writeFile(join(first.data, "stoa.toml"), member(1));
+  await first.spawn();
+  const second = await start({ config: member(2), ready: false });
+  assert.match(await status(second), /belongs to no cluster yet/);
+  await stoa("cluster", "add", "--url", `127.0.0.1:${first.base}`, "--node", "2", "--address", `127.0.0.1:${second.base + 10}`, "--http", second.http);
+  assert.match(await status(second), new RegExp(`1 +voter +\\S+ +127.0.0.1:${first.base + 10} +${first.http}`));
+  await ask(second, "GET", "/v1/unread", { token: ada });
+  await stoa("cluster", "remove", "--url", second.http, "--node", "1");
+  await until("the first to know it", () => first.log.some((line) => line.includes("was removed from its cluster")));
+  assert.match(await status(first), /Node 1 was removed from this cluster/);
+  assert.equal(await first.end("SIGTERM"), 0);
+  await person(second, "bob");
+});
+
 scenario("who operates a cluster is told in words what is wrong, and what a new node waits for", {}, async ({ later }) => {
   const node = await StoaNode.start();
   later({ close: () => node.stop() });

@@ -199,6 +199,8 @@ pub enum Message {
         /// How.
         settings: ViewSettings,
     },
+    /// It would rather have pictures late than none: they are never paused for want of bandwidth.
+    KeepPictures,
     /// Who may subscribe to its tracks.
     SetAudience {
         /// The new audience.

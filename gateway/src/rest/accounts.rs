@@ -25,7 +25,8 @@ use tokio::time::Instant;
 use super::{
     document::Extra,
     handle::{
-        Row, backend, called, caller, encode, idempotency, message, object, query_of, respond, rows,
+        Rows, backend, called, caller, encode, idempotency, message, object, query_of, respond,
+        rows,
     },
     replay,
 };
@@ -240,10 +241,11 @@ async fn import(State(chat): State<Chat>, request: Request) -> Response {
 }
 
 async fn try_import(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let given: Vec<Row<pb::SignUp>> = rows(chat, request, ("Import", "accounts")).await?;
+    let Rows { rows: given, passed } = rows(chat, request, ("Import", "accounts")).await?;
     let mut rows = Vec::with_capacity(given.len());
     let mut accounts = Vec::with_capacity(given.len());
     for one in given {
+        let one: Result<pb::SignUp, Error> = one;
         let named = one.as_ref().map(|one| one.user.clone()).unwrap_or_default();
         let made = match one {
             Ok(one) => account(chat, one).await,
@@ -269,7 +271,13 @@ async fn try_import(chat: &Chat, request: Request) -> Result<Bytes, Error> {
             |outcome| imported(user.clone(), outcome),
         ),
     });
-    encode(&pb::ImportDone { accounts: accounts.collect() })
+    let mut accounts: Vec<pb::ImportedOne> = accounts.collect();
+    for (row, passed) in accounts.iter_mut().zip(&passed) {
+        if row.outcome == "created" {
+            super::import::note(&mut row.message, passed);
+        }
+    }
+    encode(&pb::ImportDone { accounts })
 }
 
 fn refused(user: String, code: ErrorCode, message: String) -> pb::ImportedOne {

@@ -16,11 +16,13 @@ use crate::{
 /// Largest body of a request, in bytes, also of what was compressed: bulk imports are the largest.
 pub(super) const BYTES_MAX: usize = 1024 * 1024;
 
-/// What a body holds once it is no longer compressed.
+/// What a body holds once it is no longer compressed. Headers that say so of text are wrong: some
+/// programs write `utf-8` there, and some proxies unpack a body and leave the header.
 pub(super) fn unpacked(headers: &HeaderMap, body: Bytes) -> Result<Bytes, Error> {
     let coding = headers.get(header::CONTENT_ENCODING).map(|name| name.to_str().unwrap_or("?"));
     match coding.map(str::to_ascii_lowercase).as_deref() {
         None | Some("" | "identity") => Ok(body),
+        Some(_) if std::str::from_utf8(&body).is_ok() => Ok(body),
         Some("gzip" | "x-gzip") => {
             let mut unpacked = Vec::new();
             let most = u64::try_from(BYTES_MAX).unwrap_or(u64::MAX);
@@ -90,7 +92,12 @@ mod tests {
         assert_eq!(unpacked(&gzip, packed(b"{}")).unwrap(), "{}");
         let large = unpacked(&gzip, packed(&vec![b' '; BYTES_MAX + 1]));
         assert_eq!(large, Err(Error::TooLarge { limit: BYTES_MAX }));
-        let brotli = unpacked(&with(header::CONTENT_ENCODING, "br"), Bytes::new()).unwrap_err();
+        for wrong in ["gzip", "utf-8", "br"] {
+            let text = unpacked(&with(header::CONTENT_ENCODING, wrong), Bytes::from("{}"));
+            assert_eq!(text.unwrap(), "{}", "{wrong}");
+        }
+        let packed = Bytes::from_static(b"\x8b\x00\x80{}\x03");
+        let brotli = unpacked(&with(header::CONTENT_ENCODING, "br"), packed).unwrap_err();
         assert!(brotli.to_string().contains("br is not read"), "{brotli}");
     }
 

@@ -32,7 +32,7 @@ use crate::{
         token::{Bearer, User},
         wire::{
             Fault,
-            normalise::{self, Unknown},
+            normalise::{self, Door, Passed},
             pb,
         },
     },
@@ -41,6 +41,10 @@ use crate::{
 
 /// Longest idempotency key, in bytes.
 const KEY_BYTES_MAX: usize = 128;
+
+/// Parameters by which lists go on, here or elsewhere.
+const PLACES: &[&str] =
+    &["after", "before", "cursor", "from", "next", "offset", "page", "skip", "start"];
 
 /// The query of a request, in order.
 type Pairs = Vec<(String, String)>;
@@ -147,29 +151,35 @@ fn with_plus(id: &str) -> String {
     id.replace(' ', "+")
 }
 
-/// The query of a request that has only these parameters. Any other would be without effect: a list
-/// would begin anew for ever.
+/// The query of a request that takes these parameters. Others are passed over, as programs add some
+/// of their own; not those that look like a misspelt one, or by which lists go on elsewhere: such a
+/// list would begin anew for ever.
 pub(super) fn query_of(query: Option<&str>, known: &[&str]) -> Result<Pairs, Error> {
-    let pairs = pairs(query)?;
-    pairs.iter().try_for_each(|(name, _)| check_parameter(name, known.iter().copied()))?;
+    let mut pairs = pairs(query)?;
+    pairs.iter().try_for_each(|(name, value)| check_parameter((name, value), known, &pairs))?;
+    pairs.retain(|(name, _)| known.contains(&name.as_str()));
     Ok(pairs)
 }
 
-fn check_parameter<'a>(
-    name: &str,
-    known: impl Iterator<Item = &'a str> + Clone,
+fn check_parameter(
+    (name, value): (&str, &str),
+    known: &[&str],
+    given: &[(String, String)],
 ) -> Result<(), Error> {
-    // Who asks is said anywhere, and caches are passed by with a parameter that begins so.
-    let is_common = matches!(name, "as" | "access_token") || name.starts_with('_');
-    if is_common || known.clone().any(|other| other == name) {
+    // Who asks is said anywhere.
+    if known.contains(&name) || matches!(name, "as" | "access_token") {
         return Ok(());
     }
-    let cause = match known.clone().find(|other| normalise::is_slip(name, other)) {
+    let is_given = |other: &str| given.iter().any(|(name, _)| name == other);
+    let meant = known.iter().find(|other| !is_given(other) && normalise::is_slip(name, other));
+    let is_first = matches!((name, value), (_, "" | "0") | ("page", "1"));
+    let goes_on = PLACES.contains(&name) && !is_first && known.contains(&"limit");
+    let cause = match meant {
         Some(meant) => format!("there is no such parameter; did you mean {meant}?"),
-        None => {
-            let names: Vec<&str> = known.collect();
-            format!("there is no such parameter beside as, {}", names.join(", "))
+        None if goes_on => {
+            format!("there is no such parameter beside as, {}", known.join(", "))
         }
+        None => return Ok(()),
     };
     Err(Error::field(&normalise::quoted(name), cause))
 }
@@ -216,21 +226,40 @@ pub(super) async fn backend<T: DeserializeOwned>(
 /// A row of an import: as its type has it, or what is wrong with it.
 pub(super) type Row<T> = Result<T, Error>;
 
+/// The rows of an import.
+pub(super) struct Rows<T> {
+    pub(super) rows: Vec<Row<T>>,
+    /// What was passed over in each.
+    pub(super) passed: Vec<Passed>,
+}
+
+impl<T> Rows<T> {
+    /// The rows, read further.
+    pub(super) fn map<U>(self, read: impl Fn(T) -> Row<U>) -> Rows<U> {
+        let rows = self.rows.into_iter().map(|row| row.and_then(&read)).collect();
+        Rows { rows, passed: self.passed }
+    }
+}
+
 /// The rows of an import, which is a message with one list: `message` and `list`. What is wrong
 /// with one of them does not keep the others out. For back ends and administrators only.
 pub(super) async fn rows<T: DeserializeOwned>(
     chat: &Chat,
     request: Request,
     (message, list): (&str, &str),
-) -> Result<Vec<Row<T>>, Error> {
+) -> Result<Rows<T>, Error> {
     let (parts, mut fields, bytes) = object(request).await?;
     caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
     if bytes.is_empty() {
         return Err(Error::Malformed("the body is missing"));
     }
-    let rows = fields.remove(list).unwrap_or_default();
-    normalise::mend(message, &mut fields, Unknown::Refused).map_err(Error::Field)?;
-    let rows = match rows {
+    // Read one by one, below.
+    let given = fields.insert(list.to_owned(), Value::Array(Vec::new())).unwrap_or_default();
+    if given.is_null() {
+        fields.remove(list);
+    }
+    normalise::mend(message, &mut fields, Door::Rest).map_err(Error::Field)?;
+    let given = match given {
         Value::Null => Vec::new(),
         Value::Array(rows) => rows,
         other => {
@@ -238,21 +267,33 @@ pub(super) async fn rows<T: DeserializeOwned>(
             return Err(Error::field(list, cause));
         }
     };
-    if rows.len() > IMPORT_MAX {
+    if given.len() > IMPORT_MAX {
         return Err(Error::TooMany { what: "rows of one request", limit: IMPORT_MAX });
     }
     let of = normalise::rows_of(message, list).unwrap_or_default();
-    let read = |(index, row)| {
-        let read = match row {
-            Value::Object(fields) => normalise::read(of, fields, Unknown::Refused),
-            other => {
-                let cause = format!("an object is expected, not {}", normalise::sort(&other));
-                Err(Fault::new("", cause))
+    let read = |row| match row {
+        Value::Object(mut fields) => {
+            let passed = normalise::mend(of, &mut fields, Door::Rest)?;
+            Ok((normalise::typed(fields)?, passed))
+        }
+        other => {
+            let cause = format!("an object is expected, not {}", normalise::sort(&other));
+            Err(Fault::new("", cause))
+        }
+    };
+    let mut rows = Rows { rows: Vec::with_capacity(given.len()), passed: Vec::new() };
+    for (index, row) in given.into_iter().enumerate() {
+        let (row, passed) = match read(row) {
+            Ok((row, passed)) => (Ok(row), passed),
+            Err(fault) => {
+                let fault = fault.within(&format!("{list}[{index}]"));
+                (Err(Error::Field(fault)), Passed::default())
             }
         };
-        read.map_err(|fault| Error::Field(fault.within(&format!("{list}[{index}]"))))
-    };
-    Ok(rows.into_iter().enumerate().map(read).collect())
+        rows.rows.push(row);
+        rows.passed.push(passed);
+    }
+    Ok(rows)
 }
 
 /// The body of a request that anybody may make, as a message of the schema: `name`.
@@ -275,13 +316,12 @@ fn read<T: DeserializeOwned>(
     parse(name, fields)
 }
 
-/// A message of the schema. Unlike on the socket, where old servers meet new clients, every unknown
-/// key is refused: it is a slip of the pen.
+/// A message of the schema.
 pub(super) fn parse<T: DeserializeOwned>(
     name: &str,
     fields: Map<String, Value>,
 ) -> Result<T, Error> {
-    normalise::read(name, fields, Unknown::Refused).map_err(Error::Field)
+    normalise::read(name, fields, Door::Rest).map_err(Error::Field)
 }
 
 /// The idempotency key of a request, with whose it is.
@@ -335,12 +375,11 @@ fn add_query(
     query: Option<&str>,
     fields: &mut Map<String, Value>,
 ) -> Result<(), Error> {
-    let known = document::parameters(route);
-    for (name, text) in query_of(query, &known)? {
-        let Some(kind) = document::kind(route.request, &name).filter(|_| route.is_question())
-        else {
-            continue;
-        };
+    if !route.is_question() {
+        return check_body(route, &pairs(query)?, fields);
+    }
+    for (name, text) in query_of(query, &document::parameters(route))? {
+        let Some(kind) = document::kind(route.request, &name) else { continue };
         let value = match kind {
             document::Kind::Flag => match text.as_str() {
                 "true" => Value::Bool(true),
@@ -357,6 +396,20 @@ fn add_query(
         fields.insert(name, value);
     }
     Ok(())
+}
+
+/// A change whose fields stand in the query instead of the body would be made without them.
+fn check_body(
+    route: &Route,
+    query: &[(String, String)],
+    fields: &Map<String, Value>,
+) -> Result<(), Error> {
+    let parameters = document::parameters(route);
+    let meant = query.iter().find(|(name, _)| parameters.contains(&name.as_str()));
+    match meant.filter(|_| fields.is_empty()) {
+        Some((name, _)) => Err(Error::field(name, "this stands in the body, not in the query")),
+        None => Ok(()),
+    }
 }
 
 fn frame(
@@ -377,7 +430,15 @@ fn frame(
             fields.insert(own.to_owned(), Value::String(text));
         }
     }
-    normalise::mend(route.request, &mut fields, Unknown::Refused).map_err(Error::Field)?;
+    let passed = normalise::mend(route.request, &mut fields, Door::Rest).map_err(Error::Field)?;
+    let in_path = |name: &str| route.path.contains(&format!("{{{name}}}"));
+    if let Some(key) = passed.first()
+        && route.method == "PATCH"
+        && fields.keys().all(|name| in_path(name))
+    {
+        // Nothing would change, and the answer would be that it is done.
+        return Err(Error::Field(normalise::no_field(route.request, key)));
+    }
     let frame = Map::from_iter([(route.frame.to_owned(), Value::Object(fields))]);
     let frame: pb::ClientFrame = normalise::typed(frame).map_err(Error::Field)?;
     frame.body.ok_or(Error::Internal)
@@ -412,12 +473,10 @@ async fn ask(
             let reply = chat.change(Command { actor: caller.actor(), action }).await?;
             Some(output::reply(reply, &about))
         }
-        (action, Some(ask)) => {
-            if let Some(action) = action {
-                chat.change(Command { actor: caller.actor(), action }).await?;
-            }
-            let answer = chat.question(Query { viewer, ask }).await?;
-            output::answer(&answer, &about)
+        (None, Some(ask)) => output::answer(&*chat.question(Query { viewer, ask }).await?, &about),
+        (Some(action), Some(ask)) => {
+            let reply = chat.change(Command { actor: caller.actor(), action }).await?;
+            output::completed(&*chat.question(Query { viewer, ask }).await?, &reply, &about)
         }
     };
     json(told.ok_or(Error::Internal)?)

@@ -22,7 +22,7 @@ use proto::{
 
 use super::{
     document::Extra,
-    handle::{Row, encode, respond, rows},
+    handle::{Row, Rows, encode, respond, rows},
     history,
 };
 use crate::{
@@ -30,7 +30,7 @@ use crate::{
     im::{
         Chat,
         op::{self, output::member_failed, time},
-        wire::pb,
+        wire::{normalise::Passed, pb},
     },
 };
 
@@ -76,7 +76,7 @@ pub(super) fn router() -> Router<Chat> {
 /// others out.
 async fn bring<T>(
     chat: &Chat,
-    rows: Vec<Row<T>>,
+    Rows { rows, passed }: Rows<T>,
     step: impl Fn(Vec<T>) -> Action,
 ) -> Result<Bytes, Error> {
     let mut told = Vec::with_capacity(rows.len());
@@ -93,7 +93,25 @@ async fn bring<T>(
     let outcomes = in_steps(chat, good, step).await?;
     let mut outcomes = outcomes.iter().map(outcome);
     let rows = told.into_iter().map(|told| told.or_else(|| outcomes.next()).unwrap_or_default());
-    encode(&pb::Imported { rows: rows.collect() })
+    tell(rows.collect(), &passed)
+}
+
+/// The answer, which also says what was passed over in rows that came in.
+fn tell(mut rows: Vec<pb::ImportedRow>, passed: &[Passed]) -> Result<Bytes, Error> {
+    for (row, passed) in rows.iter_mut().zip(passed) {
+        if row.outcome == "created" {
+            note(&mut row.message, passed);
+        }
+    }
+    encode(&pb::Imported { rows })
+}
+
+/// Adds what was passed over in a row to what is said of it.
+pub(super) fn note(message: &mut String, passed: &Passed) {
+    if passed.first().is_some() {
+        let gap = if message.is_empty() { "" } else { "; " };
+        message.push_str(&format!("{gap}{passed}"));
+    }
 }
 
 /// Brings good rows in, a command for some of them at a time.
@@ -146,7 +164,7 @@ async fn friends(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
         let now = chat.shared.clock.now();
         let given = rows(&chat, request, ("FriendsImport", "friends")).await?;
-        let rows = given.into_iter().map(|row| friendship(row?, now)).collect();
+        let rows = given.map(|row| friendship(row, now));
         bring(&chat, rows, |friends| Action::ImportFriends { friends }).await
     };
     respond(Box::pin(answer).await)
@@ -166,13 +184,14 @@ fn friendship(one: pb::FriendshipImport, now: LogTime) -> Row<NewFriendship> {
 async fn groups(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
         let now = chat.shared.clock.now();
-        let given: Vec<Row<pb::GroupImport>> =
-            rows(&chat, request, ("GroupsImport", "groups")).await?;
-        if given.iter().flatten().map(|group| group.members.len() + 1).sum::<usize>() > IMPORT_MAX {
+        let given: Rows<pb::GroupImport> = rows(&chat, request, ("GroupsImport", "groups")).await?;
+        if given.rows.iter().flatten().map(|group| group.members.len() + 1).sum::<usize>()
+            > IMPORT_MAX
+        {
             let what = "groups and members of one request";
             return Err(Error::TooMany { what, limit: IMPORT_MAX });
         }
-        let rows = given.into_iter().map(|row| group(row?, now)).collect();
+        let rows = given.map(|row| group(row, now));
         bring(&chat, rows, |groups| Action::ImportGroups { groups }).await
     };
     respond(Box::pin(answer).await)
@@ -211,7 +230,7 @@ async fn members(
         let now = chat.shared.clock.now();
         let given = rows(&chat, request, ("MembersImport", "members")).await?;
         let group = op::group_id(&group)?;
-        let rows = given.into_iter().map(|row| member(row?, now)).collect();
+        let rows = given.map(|row| member(row, now));
         let step = |members| {
             let action = GroupAction::Import { members };
             Action::Group { group: group.clone(), action }
@@ -240,8 +259,8 @@ async fn messages(
     let answer = async {
         let given = rows(&chat, request, ("MessagesImport", "messages")).await?;
         let conversation = op::conversation(&conversation)?;
-        let rows = history::bring(&chat, &conversation, given).await?;
-        encode(&pb::Imported { rows })
+        let rows = history::bring(&chat, &conversation, given.rows).await?;
+        tell(rows, &given.passed)
     };
     respond(Box::pin(answer).await)
 }

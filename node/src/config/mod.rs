@@ -23,7 +23,10 @@ use figment::{
     value::{Dict, Value},
 };
 
-pub(crate) use self::settings::{Config, Live, Log};
+pub(crate) use self::{
+    filter::Filter,
+    settings::{Config, Live, Log},
+};
 
 /// The HTTP port that every other port is counted from.
 pub(crate) const PORT_BASE: u16 = 7880;
@@ -50,7 +53,9 @@ impl Config {
     /// The file cannot be read, a key is unknown or has the wrong type, or the whole makes no
     /// sense.
     pub(crate) fn load(file: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
-        let mut figment = Figment::from(Serialized::defaults(Self::default()));
+        let defaults = Figment::from(Serialized::defaults(Self::default()));
+        let known: Dict = defaults.extract().context("reading the defaults")?;
+        let mut figment = defaults;
         // A variable that a template left empty names no file.
         if let Some(file) = file.filter(|file| !file.as_os_str().is_empty()) {
             if !file.is_file() {
@@ -58,8 +63,8 @@ impl Config {
             }
             figment = figment.merge(Toml::file_exact(file));
         }
-        figment = figment.merge(environment::provider());
-        reject_unknown(&figment)?;
+        figment = figment.merge(environment::Variables { known: &known });
+        reject_unknown(&figment, &known)?;
         let mut config: Self = figment.extract().context("reading the configuration")?;
         if let Ok(level) = std::env::var("STOA_LOG")
             && !level.trim().is_empty()
@@ -69,7 +74,6 @@ impl Config {
         if let Ok(keys) = std::env::var("STOA_KEYS") {
             config.keys.extend(keys_from_text(&keys)?);
         }
-        config.log.level = filter::parse(&config.log.level)?;
         config.override_by(flags);
         config.check()?;
         Ok(config)
@@ -78,7 +82,9 @@ impl Config {
     /// What works and should not stay as it is, as sentences for operators.
     #[must_use]
     pub(crate) fn warnings(&self) -> Vec<String> {
-        secrets::warnings(self)
+        let mut warnings = secrets::warnings(self);
+        warnings.extend(self.log.filter().ok().and_then(|filter| filter.warning));
+        warnings
     }
 
     fn override_by(&mut self, flags: Flags) {
@@ -101,6 +107,7 @@ impl Config {
             );
         }
         secrets::check(self)?;
+        self.log.filter()?;
         if self.port_base < 1024 || self.port_base > u16::MAX - 32 {
             bail!("port_base is {}, allowed are 1024 to {}", self.port_base, u16::MAX - 32);
         }
@@ -205,6 +212,16 @@ impl Config {
     }
 }
 
+impl Log {
+    /// What is logged.
+    ///
+    /// # Errors
+    /// A module has a level that is none.
+    pub(crate) fn filter(&self) -> anyhow::Result<Filter> {
+        filter::parse(&self.level)
+    }
+}
+
 /// Reads `key: secret`, one a line.
 fn keys_from_text(text: &str) -> anyhow::Result<BTreeMap<String, String>> {
     text.lines()
@@ -217,20 +234,30 @@ fn keys_from_text(text: &str) -> anyhow::Result<BTreeMap<String, String>> {
 }
 
 /// Refuses keys that no default knows.
-fn reject_unknown(figment: &Figment) -> anyhow::Result<()> {
-    let known = Figment::from(Serialized::defaults(Config::default()));
+fn reject_unknown(figment: &Figment, known: &Dict) -> anyhow::Result<()> {
     let given: Dict = figment.extract().context("reading the configuration")?;
-    let known: Dict = known.extract().context("reading the defaults")?;
-    let Some((path, nearest)) = unknown_in(&given, &known, "") else { return Ok(()) };
+    let Some((path, nearest)) = unknown_in(&given, known, "") else { return Ok(()) };
     let source = figment.find_metadata(&path).map(|metadata| &*metadata.name);
-    let variable = match source {
-        Some(source) if source.contains("environment") => {
-            format!(" (from the variable {})", environment::variable(&path))
-        }
-        Some(_) | None => String::new(),
+    let hint = |known: Option<String>| {
+        known.map_or_else(String::new, |known| format!("; did you mean {known}?"))
     };
-    let nearest = nearest.map_or_else(String::new, |known| format!("; did you mean {known}?"));
-    bail!("unknown configuration key {path}{variable}{nearest}")
+    if source.is_some_and(|source| source.contains("environment")) {
+        let variable = environment::variable(&path);
+        let meant = in_section(&path, known).or(nearest).map(|known| environment::variable(&known));
+        bail!("unknown configuration key {path} (from the variable {variable}){}", hint(meant));
+    }
+    bail!("unknown configuration key {path}{}", hint(nearest))
+}
+
+/// The key that `rtc_shards` was to be: in variables two underscores stand before what is in a
+/// section.
+fn in_section(key: &str, known: &Dict) -> Option<String> {
+    known.iter().find_map(|(section, value)| {
+        let (rest, keys) = (key.strip_prefix(section)?.strip_prefix('_')?, value.as_dict()?);
+        let within =
+            if keys.contains_key(rest) { Some(rest.to_owned()) } else { in_section(rest, keys) };
+        within.map(|within| format!("{section}.{within}"))
+    })
 }
 
 /// The first key that is not known, and the nearest one that is.

@@ -27,7 +27,7 @@ const WELL_KNOWN: [&str; 12] = [
     "yoursecret",
 ];
 /// What a template leaves where a variable was to be.
-const UNFILLED: [&str; 4] = ["${", "{{", "$(", "<%"];
+const UNFILLED: [&str; 5] = ["${", "{{", "$(", "<%", "openssl rand"];
 
 /// A configured secret: where it is written, and what it is.
 type Secret<'c> = (String, &'c str);
@@ -103,6 +103,7 @@ mod tests {
             "hunter2",
             "${API_SECRET}",
             "{{ .Values.secret }}",
+            "a secret made by `openssl rand -hex 32`",
             "0123456789abcdef0123456789abcdef",
             "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
         ] {

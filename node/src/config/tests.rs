@@ -114,10 +114,28 @@ fn a_short_secret_works_with_a_warning_that_does_not_show_it() {
 }
 
 #[test]
-fn a_level_that_is_none_is_refused() {
-    let error = load("[log]\nlevel = \"verbose\"\n").unwrap_err().to_string();
-    assert!(error.contains("did you mean debug?"), "{error}");
-    assert_eq!(load("[log]\nlevel = \"warning\"\n").unwrap().log.level, "warn");
+fn a_level_that_is_none_is_told_to_the_operator_and_the_node_starts() {
+    let config = load("[log]\nlevel = \"verbose\"\n").unwrap();
+    let warnings = config.warnings();
+    assert!(
+        matches!(&warnings[..], [told] if told.contains("did you mean debug?")),
+        "{warnings:?}"
+    );
+    let config = load("[log]\nlevel = \"warning\"\n").unwrap();
+    assert_eq!((&*config.log.filter().unwrap().directives, config.warnings().len()), ("warn", 0));
+}
+
+#[test]
+fn a_variable_with_too_few_underscores_is_named_as_it_was_to_be() {
+    let known = Figment::from(Serialized::defaults(Config::default())).extract().unwrap();
+    for (given, meant) in [
+        ("rtc_shards", Some("rtc.shards")),
+        ("chat_limits_frame_bytes", Some("chat.limits.frame_bytes")),
+        ("rtc_shard", None),
+        ("version", None),
+    ] {
+        assert_eq!(in_section(given, &known).as_deref(), meant, "{given}");
+    }
 }
 
 #[test]

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use gateway::node::{Answer, Call, Refusal, Reply, SessionEvent};
+use gateway::{
+    auth::LEEWAY_S,
+    node::{Answer, Call, Refusal, Reply, SessionEvent},
+};
 use proto::{
     error::{ErrorCode, Retry},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
@@ -10,6 +13,7 @@ use proto::{
         Command, LeaveReason, Reject,
         command::{Action, ParticipantAction, RevokedTokens, TokenDates},
     },
+    time::LogTime,
 };
 
 use super::{Continuation, Control, Replica, across::Data, refusal, refusal_of};
@@ -92,11 +96,7 @@ impl<R: Replica> Control<R> {
             (Some(issued_before_s), _) => {
                 Some(RevokedTokens { issued_before_s, undated_until_s: u64::MAX })
             }
-            // The token was issued before the join, maybe within the same second.
-            (None, Some(joined_at)) => {
-                let issued_before_s = self.now().as_secs().max(joined_at.as_secs() + 1);
-                Some(RevokedTokens { issued_before_s, undated_until_s: 0 })
-            }
+            (None, Some(joined_at)) => Some(until_removal(joined_at, self.now())),
             (None, None) => None,
         };
         if let Some(tokens) = tokens {
@@ -188,6 +188,15 @@ impl<R: Replica> Control<R> {
         self.send_across(&data);
         Ok(Answer::Done)
     }
+}
+
+/// The tokens of somebody who joined at `joined_at` and is removed now. The one of the join was
+/// issued before it, maybe within the same second. One that is issued after the removal may seem
+/// older than that, because clocks of issuers may be slow: it must be good.
+pub(super) fn until_removal(joined_at: LogTime, now: LogTime) -> RevokedTokens {
+    let surely_old_s = now.as_secs().saturating_sub(LEEWAY_S);
+    let issued_before_s = surely_old_s.max(joined_at.as_secs() + 1);
+    RevokedTokens { issued_before_s, undated_until_s: 0 }
 }
 
 /// The command of a call about a room as a whole.

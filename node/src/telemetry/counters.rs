@@ -1,7 +1,7 @@
 //! Counters that are there from the start, at zero: `increase()` does not see the first event of
 //! one that comes with it.
 
-use metrics::{counter, describe_counter};
+use metrics::{counter, describe_counter, describe_gauge, gauge};
 
 /// Counters without labels, and what they count.
 const COUNTERS: [(&str, &str); 68] = [
@@ -81,6 +81,16 @@ const COUNTERS: [(&str, &str); 68] = [
     ("stoa_shard_commands_refused_total", "Commands a media thread refused."),
 ];
 
+/// Gauges that sessions move up and down, and what they count.
+const GAUGES: [(&str, &str); 3] = [
+    ("stoa_gateway_sessions", "Signalling sessions on this node."),
+    ("stoa_im_sockets", "Chat sockets on this node."),
+    ("stoa_live_copies", "Live streams that are fetched from other nodes."),
+];
+
+/// Why data messages of calls are refused.
+const DATA_REFUSED: [&str; 3] = ["content", "permission", "size"];
+
 /// Begins all of them at zero.
 pub(super) fn register() {
     for (name, help) in COUNTERS {
@@ -89,23 +99,31 @@ pub(super) fn register() {
     }
     let why = "Data messages that were refused, by reason.";
     describe_counter!("stoa_gateway_data_refused_total", why);
+    for why in DATA_REFUSED {
+        counter!("stoa_gateway_data_refused_total", "why" => why).increment(0);
+    }
+    for (name, help) in GAUGES {
+        describe_gauge!(name, help);
+        gauge!(name).increment(0.0);
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use std::{fs, path::Path};
 
-    use super::COUNTERS;
+    use super::{COUNTERS, GAUGES};
 
-    /// Names of counters without labels in the sources below a folder.
-    fn counted(folder: &Path, names: &mut Vec<String>) {
+    /// Names of metrics of one kind, without labels, in the sources below a folder.
+    fn counted(folder: &Path, kind: &str, names: &mut Vec<String>) {
         for entry in fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
             if path.is_dir() {
-                counted(&path, names);
+                counted(&path, kind, names);
             } else if path.extension().is_some_and(|extension| extension == "rs") {
                 let text = fs::read_to_string(&path).unwrap();
-                let calls = text.split("metrics::counter!(\"").skip(1);
+                let call = format!("metrics::{kind}!(\"");
+                let calls = text.split(&call).skip(1);
                 let plain = calls.filter_map(|call| call.split_once("\")"));
                 names.extend(
                     plain.map(|(name, _)| name.to_owned()).filter(|name| !name.contains('"')),
@@ -115,14 +133,16 @@ mod tests {
     }
 
     #[test]
-    fn every_counter_is_there_from_the_start() {
+    fn every_metric_is_there_from_the_start() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-        let mut names = Vec::new();
-        for folder in ["gateway/src", "live/origin/src", "node/src"] {
-            counted(&root.join(folder), &mut names);
+        for (kind, known, least) in [("counter", &COUNTERS[..], 60), ("gauge", &GAUGES, 3)] {
+            let mut names = Vec::new();
+            for folder in ["gateway/src", "live/origin/src", "node/src"] {
+                counted(&root.join(folder), kind, &mut names);
+            }
+            assert!(names.len() >= least, "{names:?}");
+            names.retain(|name| !known.iter().any(|(known, _)| known == name));
+            assert_eq!(names, Vec::<String>::new(), "not in the lists above");
         }
-        assert!(names.len() > 60, "{names:?}");
-        names.retain(|name| !COUNTERS.iter().any(|(known, _)| known == name));
-        assert_eq!(names, Vec::<String>::new(), "not in the list above");
     }
 }

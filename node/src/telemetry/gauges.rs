@@ -74,7 +74,7 @@ fn render_writes(text: &mut String, times: &WriteTimes) -> fmt::Result {
 #[expect(clippy::cast_precision_loss, reason = "a gauge of a count")]
 fn render_process(text: &mut String, data: &Path, started_at: u64) -> fmt::Result {
     let gauge = |name, help| (name, "gauge", help);
-    let (name, version) = ("stoa_build_info", env!("CARGO_PKG_VERSION"));
+    let (name, version) = ("stoa_build_info", super::version());
     writeln!(text, "# HELP {name} The version of the program.\n# TYPE {name} gauge")?;
     writeln!(text, "{name}{{version=\"{version}\"}} 1")?;
     let help = "Start time of the process since the Unix epoch in seconds.";

@@ -31,7 +31,7 @@ const CONSENSUS: &str = "openraft";
 /// The filter cannot be read, or a log was started already.
 pub(crate) fn start_log(log: &Log) -> anyhow::Result<()> {
     let lines = tracing_subscriber::fmt()
-        .with_env_filter(filter(&log.level)?)
+        .with_env_filter(filter(&log.filter()?.directives)?)
         .with_ansi(std::io::stderr().is_terminal())
         .with_writer(std::io::stderr);
     if log.json {

@@ -3,6 +3,7 @@
 mod counters;
 mod gauges;
 mod log;
+mod version;
 
 use std::{fmt::Write as _, net::SocketAddr, path::PathBuf};
 
@@ -15,7 +16,7 @@ use sfu_shard::{
 use tokio::sync::watch;
 
 use self::gauges::Process;
-pub(crate) use self::log::start_log;
+pub(crate) use self::{log::start_log, version::version};
 use crate::{clock::log_time, control::Census};
 
 /// The node's figures in the Prometheus text format.
@@ -126,9 +127,6 @@ fn describe() {
     describe_counter!("stoa_shard_cpu_microseconds_total", "CPU time of a media thread, by mode.");
     describe_counter!("stoa_peer_panics_total", "Peers lost to a fault in their protocol stack.");
     describe_gauge!("stoa_peers", "Transport endpoints of a media thread.");
-    describe_gauge!("stoa_im_sockets", "Chat sockets on this node.");
-    describe_gauge!("stoa_gateway_sessions", "Signalling sessions on this node.");
-    describe_gauge!("stoa_live_copies", "Live streams that are fetched from other nodes.");
     describe_gauge!("stoa_mixes", "Rooms that this node mixes.");
 }
 

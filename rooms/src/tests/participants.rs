@@ -1,4 +1,16 @@
+use proto::room::{Participant, model::METADATA_BYTES_MAX};
+
 use super::story::check;
+use crate::Rooms;
+
+#[test]
+fn who_says_too_much_of_itself_is_told_so_whether_the_room_is_open_or_not() {
+    let mut ada = Participant::new("PA_ada".into(), "ada".into());
+    let may_join = |ada: &Participant| Rooms::default().may_join(&"hall".into(), ada, true);
+    assert_eq!(may_join(&ada), Ok(()));
+    ada.metadata = "x".repeat(METADATA_BYTES_MAX + 1);
+    assert!(may_join(&ada).is_err());
+}
 
 #[test]
 fn a_second_join_with_the_same_identity_replaces_the_first() {

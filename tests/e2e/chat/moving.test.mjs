@@ -27,18 +27,19 @@ const raw = async (path, body, headers) => {
 
 scenario("a row that cannot be read is refused alone, with its field and the cause", shared, async ({ room }) => {
   const [a, b] = people(room, "ana", "ben");
-  const accounts = [{ user: a, password: null }, { user: true }, { user: b, nmae: "Ben" }, { user: b, profile: { birthday: 20261399 } }, { user: b }];
+  const accounts = [{ user: a, password: null }, { user: true }, { user: b, pasword: "a long one" }, { user: b, profile: { birthday: 20261399 } }, { user: b }];
   const told = (await bring("/accounts/import", { accounts })).accounts;
   assert.deepEqual(told.map(({ outcome }) => outcome), ["created", "refused", "refused", "refused", "created"]);
   assert.match(told[1].message, /accounts\[1\]\.user: text is expected/);
-  assert.match(told[2].message, /accounts\[2\]\.nmae: there is no such field/);
+  assert.match(told[2].message, /accounts\[2\]\.pasword: .* did you mean password/);
   assert.match(told[3].message, /birthday/);
   assert.match(await refused("POST", "/accounts/import", { users: [{ user: a }] }), /users: there is no such field; there are accounts/);
 
   const path = `/conversations/${privately(a, b)}/messages/import`;
   const old = (after, said, more) => ({ sender: a, cmid: newCmid(), at: LONG_AGO + after, content: text(said), ...more });
   const seconds = { ...old(0, "in seconds"), at: LONG_AGO / 1000 };
-  const messages = [seconds, old(1, "one"), old(2, "no time", { at: 0 }), old(3, "two"), { ...old(4, "x"), timestamp: 5 }];
+  const { at: _, ...undated } = old(4, "x");
+  const messages = [seconds, old(1, "one"), old(2, "no time", { at: 0 }), old(3, "two"), { ...undated, timestamp: LONG_AGO }];
   const rows = (await bring(path, { messages })).rows;
   assert.deepEqual(rows.map(({ outcome, seq }) => seq ?? outcome), ["refused", "1", "refused", "2", "refused"]);
   assert.match(rows[0].message, /at: .* in seconds/);
@@ -76,9 +77,9 @@ scenario("what would be without effect is refused, and the message says what was
   assert.match(await refused("GET", `/conversations/${c}/messages?as=${a}&after=3`), /after: .*from/);
   assert.match(await refused("GET", `/conversations/${c}/messages?as=${a}&form=3`), /did you mean from/);
   assert.match(await refused("GET", `/groups?offset=50`), /offset/);
-  assert.match(await refused("PUT", `/conversations/${c}/read?as=${a}&seq=1`, {}), /seq/);
+  assert.match(await refused("PUT", `/conversations/${c}/read?as=${a}&seq=1`, {}), /seq: .*body/);
+  assert.match(await refused("PATCH", `/conversations/${c}?as=${a}`, { archived: true }), /archived: there is no such field/);
   assert.match(await refused("PUT", "/accounts", {}, 405), /method/);
-  await ok(node, "GET", `/conversations/${c}/messages?as=${a}&_=17`, { token });
   for (const [body, cause] of [
     [{ withdraw: { conversation: c, seq, how: "DELETED" } }, /GONE_HOW_DELETED/],
     [{ groupMute: { group: "g", user: b, until: Math.floor(Date.now() / 1000) + 3_600 } }, /in seconds/],
@@ -87,6 +88,31 @@ scenario("what would be without effect is refused, and the message says what was
     assert.match((await ana.refused(body)).text, cause);
   }
   assert.equal(ana.closed, undefined);
+});
+
+scenario("keys and parameters of a program's own are passed over, and imports say so", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const [a, b] = people(room, "ana", "ben");
+  const accounts = [{ user: a, email: "ana@example.org", profile: { name: "Ana", language: "de" } }, { user: b, _id: 7 }];
+  const told = (await bring("/accounts/import", { accounts, source: "crm" })).accounts;
+  assert.deepEqual(told.map(({ outcome }) => outcome), ["created", "created"]);
+  assert.match(told[0].message, /no such fields: email, language/);
+
+  // What one server tells is taken by the next.
+  const group = await ok(node, "POST", `/groups?as=${a}`, { token, body: { name: "n", template: 3, members: [`nobody.${room}`] } });
+  assert.deepEqual(group.failed.map(({ user, name }) => [user, name]), [[`nobody.${room}`, "AccountNotFound"]]);
+  const ana = later(await Chatter.connect(node, a, { encoding: "json" }));
+  await ana.send(b, "hello");
+  const c = privately(a, b);
+  const page = await ok(node, "GET", `/conversations/${c}/messages?as=${a}&t=17&offset=0&format=json`, { token });
+  const messages = page.messages.map((message) => ({ ...message, cmid: newCmid() }));
+  const rows = (await bring(`/conversations/g:${group.id}/messages/import`, { messages })).rows;
+  assert.deepEqual([rows[0].outcome, /seq/.test(rows[0].message)], ["created", true]);
+  await ok(node, "PATCH", `/groups/${group.id}`, { token, body: { ...group, name: "m" } });
+  await ok(node, "PUT", `/groups/${group.id}/bans/${b}`, { token, body: { reason: "spam" } });
+  const profile = (await ok(node, "GET", `/profiles?as=${a}`, { token })).profiles[0];
+  await ok(node, "PATCH", `/profile?as=${a}`, { token, body: { ...profile, name: "Ana B" } });
+  assert.equal((await ok(node, "GET", `/profiles?as=${a}`, { token })).profiles[0].name, "Ana B");
 });
 
 scenario("bodies are read as tools send them", shared, async ({ room }) => {

@@ -12,7 +12,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{known, text, time};
+use super::{text, time};
 use crate::{
     error::Error,
     im::wire::pb::{self, content::Kind},
@@ -72,7 +72,7 @@ fn merged_item(item: pb::MergedItem) -> MergedItem {
 /// How a client wants a message to travel.
 pub(crate) fn read_options(options: Option<pb::Options>) -> Result<MessageOptions, Error> {
     let options = options.unwrap_or_default();
-    let priority = known("priority", options.priority)?;
+    let priority = options.priority();
     Ok(MessageOptions {
         no_unread: options.no_unread,
         no_push: options.no_push,

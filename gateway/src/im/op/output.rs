@@ -85,6 +85,17 @@ pub fn error(error: &Error) -> pb::Error {
     }
 }
 
+/// The answer to the question after a change, with what the change said by itself: who could not be
+/// brought into a new group.
+#[must_use]
+pub fn completed(answer: &Answer, reply: &Reply, about: &str) -> Option<Body> {
+    let mut told = self::answer(answer, about)?;
+    if let (Body::Group(group), Reply::Members { failed, .. }) = (&mut told, reply) {
+        group.failed = failed.iter().map(|(user, why)| member_failed(user, why)).collect();
+    }
+    Some(told)
+}
+
 /// The answer to a question, `about` what the request said; `None` for questions that no client
 /// asks.
 #[must_use]

@@ -116,8 +116,8 @@ pub(super) fn account(body: Body, asker: &Asker<'_>) -> Read {
         }
         Body::AccountGet(_) => Asked::question(Ask::Account(user.clone())).about(user.to_string()),
         Body::ContactRulesSet(set) => {
-            let rules = set.rules.ok_or(Error::Malformed("rules are missing"))?;
-            own(AccountAction::SetRules { rules: read_rules(&rules)? })
+            let rules = read_rules(&set.rules.unwrap_or_default())?;
+            own(AccountAction::SetRules { rules })
         }
         _ => return Err(Error::Unsupported("this request")),
     })

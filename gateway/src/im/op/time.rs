@@ -56,13 +56,13 @@ pub(crate) fn lasting(field: &str, ms: u64) -> Result<Duration, Error> {
 }
 
 /// How long messages are kept. What is older goes at once and for good, so that days in seconds
-/// must not pass for milliseconds: below a day they never come to whole minutes but for every 25th.
+/// must not pass for milliseconds: those never come to whole minutes but for every 25th.
 pub(crate) fn retention(field: &str, ms: u64) -> Result<Duration, Error> {
     let time = Duration::from_millis(ms);
     let is_whole = time.as_millis().is_multiple_of(MINUTE.as_millis());
-    if time < Duration::from_hours(1) || (time < Duration::from_hours(24) && !is_whole) {
+    if time < MINUTE || (time < Duration::from_hours(24) && !is_whole) {
         let cause = format!(
-            "{ms} milliseconds are less than an hour, or less than a day and no whole minutes"
+            "{ms} milliseconds are less than a minute, or less than a day and no whole minutes"
         );
         return Err(Error::field(field, cause));
     }
@@ -126,7 +126,10 @@ mod tests {
             let time = Duration::from_hours(24 * days);
             assert_eq!(retention("retentionMs", days * 86_400_000), Ok(time));
         }
-        assert_eq!(retention("retentionMs", 3_600_000), Ok(Duration::from_hours(1)));
+        for minutes in [1, 5, 60] {
+            let time = Duration::from_mins(minutes);
+            assert_eq!(retention("retentionMs", 60_000 * minutes), Ok(time));
+        }
         assert!(lasting("ttlMs", 60).is_err());
         assert_eq!(lasting("ttlMs", 1_000), Ok(Duration::from_secs(1)));
     }

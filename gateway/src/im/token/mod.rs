@@ -3,6 +3,8 @@
 //!
 //! [`Tokens::verify`] is pure: time is an argument.
 
+use std::ops::Range;
+
 use aws_lc_rs::{digest, hmac};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
@@ -25,6 +27,9 @@ mod tests;
 
 /// The issuer of our own tokens.
 const ISSUER: &str = "stoa.im";
+
+/// From 2001 to 5138 in milliseconds: no time in seconds that anybody means.
+const MILLIS: Range<u64> = 1_000_000_000_000..100_000_000_000_000;
 
 /// What an access token of ours says.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -150,6 +155,12 @@ impl Tokens {
             return self.verify_own(token, now_s).map(Bearer::User);
         }
         let claims = self.keys.verify(token, now_s)?;
+        // Some back ends write milliseconds; read as seconds, their tokens would never end.
+        let is_ms = MILLIS.contains(&claims.expires_at_s);
+        let expires_at_s = if is_ms { claims.expires_at_s / 1_000 } else { claims.expires_at_s };
+        if now_s > expires_at_s.saturating_add(LEEWAY_S) {
+            return Err(AuthError::Expired.into());
+        }
         let flag = |name: &str| claims.token.other.get(name).and_then(Value::as_bool);
         // Whom a back end's token was made for says nothing of users: `as` names them.
         if flag("imAdmin") == Some(true) {
@@ -157,7 +168,8 @@ impl Tokens {
         }
         let user = match &claims.identity {
             Some(identity) => {
-                Some(UserId::try_from(identity.as_str()).map_err(|_| AuthError::Malformed)?)
+                let no_id = |error| AuthError::Claim(format!("sub is no id of a user: {error}"));
+                Some(UserId::try_from(identity.as_str()).map_err(no_id)?)
             }
             None => None,
         };
@@ -169,10 +181,10 @@ impl Tokens {
         let epoch = claims.token.other.get("epoch").and_then(Value::as_u64);
         Ok(Bearer::User(User {
             user: user.ok_or(Error::IdentityMissing)?,
-            device: device.map_err(|_| AuthError::Malformed)?,
+            device: device.map_err(|error| AuthError::Claim(format!("did is no id: {error}")))?,
             login: None,
             epoch: epoch.and_then(|epoch| u32::try_from(epoch).ok()),
-            expires_at_s: claims.expires_at_s,
+            expires_at_s,
         }))
     }
 

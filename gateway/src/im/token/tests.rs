@@ -73,7 +73,20 @@ fn back_ends_sign_tokens_of_users_and_of_their_own() {
     let nobody = verify(of_key("", &[("im", json!(true))]));
     assert_eq!(nobody, Err(Error::IdentityMissing));
     let odd = verify(of_key("a b", &[("im", json!(true))]));
-    assert_eq!(odd, Err(Error::Auth(AuthError::Malformed)));
+    let Err(Error::Auth(AuthError::Claim(why))) = odd else { panic!("{odd:?}") };
+    assert!(why.starts_with("sub is no id"), "{why}");
+}
+
+#[test]
+fn a_token_whose_end_is_in_milliseconds_ends_then() {
+    let other = BTreeMap::from([("im".to_owned(), json!(true))]);
+    let exp = Some((NOW_S + 60) * 1_000);
+    let token = Token { sub: "ada".to_owned(), exp, other, ..Token::default() };
+    let token = keys().sign(None, &token).unwrap();
+    let Ok(Bearer::User(user)) = tokens("one").verify(&token, NOW_S) else { panic!("no user") };
+    assert_eq!(user.expires_at_s, NOW_S + 60);
+    let late = tokens("one").verify(&token, NOW_S + 121);
+    assert_eq!(late, Err(Error::Auth(AuthError::Expired)));
 }
 
 #[test]

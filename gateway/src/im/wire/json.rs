@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use super::{
     Misread, Unreadable,
-    normalise::{self, Fault, Unknown},
+    normalise::{self, Door, Fault},
     pb,
 };
 
@@ -89,7 +89,7 @@ pub(super) fn frame(bytes: &[u8]) -> Result<pb::ClientFrame, Unreadable> {
 /// One frame, or its number and what is wrong with it; `None`: it cannot be answered.
 fn one(fields: Map<String, Value>) -> Result<pb::ClientFrame, Option<(u32, Fault)>> {
     let rid = number(&fields);
-    normalise::read("ClientFrame", fields, Unknown::PassedOver)
+    normalise::read("ClientFrame", fields, Door::Socket)
         .map_err(|fault| rid.map(|rid| (rid, fault)))
 }
 

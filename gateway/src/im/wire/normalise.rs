@@ -3,45 +3,54 @@
 //!
 //! `null` stands for absent, a whole number may be text or `1.0`, text may be a whole number, and
 //! keys may be written as in the schema (`ban_until`). The generated types refuse every key and
-//! every name of an enumeration that the schema lacks; [`Unknown`] says which keys are passed over
-//! before.
+//! every name of an enumeration that the schema lacks. Most such keys are passed over before: they
+//! are those of a later client, or a program's own, or come from an answer that is sent back. Not
+//! those that look like a misspelt field, or stand where an absent field acts.
 
 use std::{collections::BTreeMap, fmt, sync::OnceLock};
 
-use serde::de::DeserializeOwned;
+use pbjson::private::BytesDeserialize;
+use serde::{
+    Deserialize as _,
+    de::{DeserializeOwned, IntoDeserializer as _, value},
+};
 use serde_json::{Map, Value};
 
-/// Keys without a field in one object that are looked at; each is compared with every field.
-const UNKNOWN_MAX: usize = 16;
+/// Keys without a field in one object that are compared with every field; others are passed over.
+const COMPARED_MAX: usize = 32;
+/// Keys that are named where it is told what was passed over.
+const NAMED_MAX: usize = 8;
 /// Longest text of a request that is repeated in an error, in letters.
 const QUOTED_MAX: usize = 40;
 
-/// Messages in which an absent field does something: it lifts a mute, takes a role away, refuses a
-/// friend. A key without a field may have been meant for it.
-const ACTING: &[&str] = &[
-    "Block",
-    "ContactRules",
-    "ContactRulesSet",
-    "ConversationHide",
-    "Follow",
-    "FriendAnswer",
-    "FriendGroupSet",
-    "FriendRequest",
-    "GroupAttributeSet",
-    "GroupBan",
-    "GroupCreate",
-    "GroupJoin",
-    "GroupJoinAnswer",
-    "GroupMute",
-    "GroupMuteAll",
-    "GroupRemove",
-    "GroupRole",
-    "GroupRules",
-    "GroupRulesSet",
-    "PinMessage",
-    "React",
-    "Withdraw",
+/// Messages that do something else than was meant, often for good, where none of these fields is
+/// given: they lift a mute, take a role away, let everybody in, give an old message today's date. A
+/// key without a field may have been meant for one of them.
+const DECIDING: &[(&str, &[&str])] = &[
+    ("ContactRules", &["friends", "messages", "invitations"]),
+    ("ContactRulesSet", &["rules"]),
+    ("FriendAnswer", &["accept"]),
+    ("FriendsImport", &["friends"]),
+    ("GroupJoinAnswer", &["accept"]),
+    ("GroupMute", &["until"]),
+    ("GroupMuteAll", &["on"]),
+    ("GroupRole", &["role"]),
+    ("GroupRules", &["join", "invite", "membersMax", "openHistory", "retentionMs"]),
+    ("GroupsImport", &["groups"]),
+    ("Import", &["accounts"]),
+    ("LiveRestrain", &["forMs"]),
+    ("MembersImport", &["members"]),
+    ("MessageImport", &["at"]),
+    ("MessagesImport", &["messages"]),
+    ("StateSet", &["disabled"]),
 ];
+
+/// Messages that hold one thing of many. Where it is there, no other key was meant for it.
+const ONE_OF: &[&str] = &["ClientFrame", "Content"];
+
+/// Enumerations of which the socket takes an unknown name for the default, as it always did: it
+/// does no harm there.
+const HARMLESS: &[&str] = &["Platform", "Priority"];
 
 /// What cannot be read, and where it stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,14 +61,37 @@ pub struct Fault {
     pub cause: String,
 }
 
-/// What becomes of keys that no field has.
+/// Where a message comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Unknown {
-    /// Each is refused.
-    Refused,
-    /// They are those of a later client, unless they look like a misspelt field, or stand where an
-    /// absent field acts.
-    PassedOver,
+pub(crate) enum Door {
+    /// The socket.
+    Socket,
+    /// The REST API, which refuses every unknown name of an enumeration.
+    Rest,
+}
+
+/// Keys that were passed over because no field has them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Passed(Vec<String>);
+
+impl Passed {
+    fn add(&mut self, key: &str) {
+        let key = quoted(key);
+        if self.0.len() < NAMED_MAX && !self.0.contains(&key) {
+            self.0.push(key);
+        }
+    }
+
+    /// One of them.
+    pub(crate) fn first(&self) -> Option<&str> {
+        self.0.first().map(String::as_str)
+    }
+}
+
+impl fmt::Display for Passed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "passed over, because there are no such fields: {}", self.0.join(", "))
+    }
 }
 
 /// What a field holds.
@@ -69,7 +101,7 @@ enum Kind {
     Bytes,
     Flag,
     Number { least: i128, most: i128 },
-    Name(Vec<String>),
+    Name { names: Vec<String>, is_harmless: bool },
     Message(String),
     List(Box<Self>),
     Map(Box<Self>),
@@ -104,16 +136,18 @@ impl fmt::Display for Fault {
     }
 }
 
-/// Brings the fields of a message into the form that its type takes.
+/// Brings the fields of a message into the form that its type takes, and tells what it passed over.
 ///
 /// # Errors
 /// The first [`Fault`].
 pub(crate) fn mend(
     message: &str,
     fields: &mut Map<String, Value>,
-    unknown: Unknown,
-) -> Result<(), Fault> {
-    Mender { messages: messages(), unknown }.message(message, fields)
+    door: Door,
+) -> Result<Passed, Fault> {
+    let mut mender = Mender { messages: messages(), door, passed: Passed::default() };
+    mender.message(message, fields)?;
+    Ok(mender.passed)
 }
 
 /// Reads a message.
@@ -123,10 +157,18 @@ pub(crate) fn mend(
 pub(crate) fn read<T: DeserializeOwned>(
     message: &str,
     mut fields: Map<String, Value>,
-    unknown: Unknown,
+    door: Door,
 ) -> Result<T, Fault> {
-    mend(message, &mut fields, unknown)?;
+    mend(message, &mut fields, door)?;
     typed(fields)
+}
+
+/// What is said of a key that no field of a message has.
+pub(crate) fn no_field(message: &str, key: &str) -> Fault {
+    let known = messages().get(message).into_iter().flatten();
+    let names: Vec<&str> = known.map(|(name, _)| name.as_str()).collect();
+    let cause = format!("there is no such field; there are {}", names.join(", "));
+    Fault::new(quoted(key), cause)
 }
 
 /// Reads fields that were mended.
@@ -188,26 +230,24 @@ pub(crate) fn whole(value: &Value) -> Option<i128> {
     }
 }
 
-#[derive(Clone, Copy)]
 struct Mender {
     messages: &'static Messages,
-    unknown: Unknown,
+    door: Door,
+    passed: Passed,
 }
 
 impl Mender {
-    fn message(self, name: &str, fields: &mut Map<String, Value>) -> Result<(), Fault> {
+    fn message(&mut self, name: &str, fields: &mut Map<String, Value>) -> Result<(), Fault> {
         let Some(known) = self.messages.get(name) else { return Ok(()) };
         fields.retain(|_, value| !value.is_null());
         rename(name, fields);
         let odd = |key: &&String| !known.contains_key(*key);
         let odd: Vec<String> = fields.keys().filter(odd).cloned().collect();
-        if odd.len() > UNKNOWN_MAX {
-            return Err(Fault::here(format!("more than {UNKNOWN_MAX} keys are no fields")));
+        for key in &odd {
+            fields.remove(key);
+            self.passed.add(key);
         }
-        for key in odd {
-            fields.remove(&key);
-            self.without_field(name, known, fields, &key)?;
-        }
+        odd.iter().take(COMPARED_MAX).try_for_each(|key| check_odd(name, known, fields, key))?;
         for (key, value) in fields {
             if let Some(kind) = known.get(key) {
                 self.value(kind, value).map_err(|fault| fault.within(key))?;
@@ -216,30 +256,7 @@ impl Mender {
         Ok(())
     }
 
-    /// Passes a key over, or refuses it.
-    fn without_field(
-        self,
-        message: &str,
-        known: &Fields,
-        fields: &Map<String, Value>,
-        key: &str,
-    ) -> Result<(), Fault> {
-        let absent = || known.keys().filter(|field| !fields.contains_key(*field));
-        let meant = absent().find(|field| is_slip(key, field));
-        let acts = ACTING.contains(&message) && absent().next().is_some();
-        let passed = self.unknown == Unknown::PassedOver;
-        let cause = match meant {
-            Some(meant) => format!("there is no such field; did you mean {meant}?"),
-            None if passed && !acts => return Ok(()),
-            None => {
-                let names: Vec<&str> = known.keys().map(String::as_str).collect();
-                format!("there is no such field; there are {}", names.join(", "))
-            }
-        };
-        Err(Fault::new(quoted(key), cause))
-    }
-
-    fn value(self, kind: &Kind, value: &mut Value) -> Result<(), Fault> {
+    fn value(&mut self, kind: &Kind, value: &mut Value) -> Result<(), Fault> {
         match (kind, &mut *value) {
             (Kind::Message(name), Value::Object(fields)) => self.message(name, fields),
             (Kind::Map(of), Value::Object(entries)) => {
@@ -267,12 +284,16 @@ impl Mender {
                 *value = Value::String(number.to_string());
                 Ok(())
             }
-            (Kind::Name(names), Value::String(name)) if !names.contains(name) => {
+            (Kind::Name { names, is_harmless }, Value::String(name)) if !names.contains(name) => {
+                if *is_harmless && self.door == Door::Socket {
+                    *value = Value::from(0);
+                    return Ok(());
+                }
                 let name = quoted(name);
                 Err(Fault::here(format!("{name} is none of {}", names.join(", "))))
             }
-            (Kind::Name(_), Value::String(_)) => Ok(()),
-            (Kind::Name(names), Value::Number(number)) => {
+            (Kind::Name { .. }, Value::String(_)) => Ok(()),
+            (Kind::Name { names, .. }, Value::Number(number)) => {
                 let place = number.as_u64().and_then(|number| usize::try_from(number).ok());
                 if place.is_some_and(|place| place < names.len()) {
                     return Ok(());
@@ -286,6 +307,34 @@ impl Mender {
     }
 }
 
+/// Refuses a key without a field that may have been meant for one that is absent.
+fn check_odd(
+    message: &str,
+    known: &Fields,
+    fields: &Map<String, Value>,
+    key: &str,
+) -> Result<(), Fault> {
+    if ONE_OF.contains(&message) && fields.keys().any(|field| field != "rid") {
+        return Ok(());
+    }
+    let mut absent = known.keys().filter(|field| !fields.contains_key(*field));
+    if let Some(meant) = absent.find(|field| is_slip(key, field)) {
+        let cause = format!("there is no such field; did you mean {meant}?");
+        return Err(Fault::new(quoted(key), cause));
+    }
+    let deciding = DECIDING.iter().find(|(name, _)| *name == message).map(|(_, fields)| *fields);
+    let acts = |deciding: &[&str]| !deciding.iter().any(|field| fields.contains_key(*field));
+    if is_own(key) || !deciding.is_some_and(acts) {
+        return Ok(());
+    }
+    Err(no_field(message, key))
+}
+
+/// Whether a key is one that programs add for themselves, such as `_id`, `__typename` and `@type`.
+fn is_own(key: &str) -> bool {
+    !key.starts_with(|letter: char| letter.is_alphanumeric())
+}
+
 impl Kind {
     const fn words(&self) -> &'static str {
         match self {
@@ -293,7 +342,7 @@ impl Kind {
             Self::Bytes => "text in base64",
             Self::Flag => "true or false",
             Self::Number { .. } => "a whole number",
-            Self::Name(_) => "the name of an enumeration",
+            Self::Name { .. } => "the name of an enumeration",
             Self::Message(_) | Self::Map(_) => "an object",
             Self::List(_) => "a list",
         }
@@ -306,7 +355,10 @@ impl Kind {
             let names = names.map(|names| names.iter().filter_map(Value::as_str));
             return names.map_or_else(
                 || Self::Message(name.to_owned()),
-                |names| Self::Name(names.map(ToOwned::to_owned).collect()),
+                |names| Self::Name {
+                    names: names.map(ToOwned::to_owned).collect(),
+                    is_harmless: HARMLESS.contains(&name),
+                },
             );
         }
         let inner = |name: &str| Box::new(Self::of(all, schema.get(name).unwrap_or(&Value::Null)));
@@ -341,21 +393,29 @@ fn messages() -> &'static Messages {
     })
 }
 
-/// Whether a key looks like a misspelt field.
+/// Whether a key looks like a misspelt field. Words differ from others by a letter or two as well:
+/// the shorter a name is, the less may be wrong with it.
 pub(crate) fn is_slip(key: &str, field: &str) -> bool {
     let plain = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
     // Nothing longer is a slip, and comparing costs the product of both lengths.
-    if key.len() > field.len() + 4 {
+    if is_own(key) || key.len() > field.len() + 4 {
         return false;
     }
     let (key, field) = (plain(key), plain(field));
-    let most = if field.len() < 5 { 1 } else { 2 };
-    strsim::osa_distance(&key, &field) <= most
+    let most = match field.len() {
+        0..=2 => 0,
+        3..=7 => 1,
+        _ => 2,
+    };
+    // `unblocked` for `unblock`.
+    let forms = [Some(&*key), key.strip_suffix("ed")];
+    forms.into_iter().flatten().any(|key| strsim::osa_distance(key, &field) <= most)
 }
 
 fn check_base64(text: &str) -> Result<(), Fault> {
-    let is_digit = |byte: u8| byte.is_ascii_alphanumeric() || b"+/-_=".contains(&byte);
-    if text.bytes().all(is_digit) { Ok(()) } else { Err(Fault::here("this is not base64")) }
+    let read: Result<BytesDeserialize<Vec<u8>>, value::Error> =
+        BytesDeserialize::deserialize(text.into_deserializer());
+    read.map(|_| ()).map_err(|_| Fault::here("this is not base64"))
 }
 
 /// What a request holds, short enough to be repeated.

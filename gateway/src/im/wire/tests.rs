@@ -89,6 +89,7 @@ fn a_wrong_field_is_named_and_costs_one_request() {
         ),
         (r#""hideMessages":{"seqs":["1","x"]}"#, "hideMessages.seqs[1]: \"x\" is no whole number"),
         (r#""send":{"cmid":"a b"}"#, "send.cmid: this is not base64"),
+        (r#""send":{"cmid":"xxxxxxxxxxxxxxxxxxxxxx"}"#, "send.cmid: this is not base64"),
         // Passed over, each of them would do something else than was asked for.
         (
             r#""groupMute":{"group":"g","user":"u","untl":"5"}"#,
@@ -99,6 +100,7 @@ fn a_wrong_field_is_named_and_costs_one_request() {
             "groupMute.duration: there is no such field",
         ),
         (r#""pull":{"form":3}"#, "did you mean from?"),
+        (r#""block":{"user":"u","unblocked":true}"#, "did you mean unblock?"),
     ] {
         let frame = format!(r#"{{"rid":7,{request}}}"#);
         let (faults, _) = misread(Codec::Json, frame.as_bytes());
@@ -124,6 +126,7 @@ fn what_other_languages_write_is_read() {
         r#""from":1.0"#,
         r#""from":"1","limit":null"#,
         r#""from":1,"threads":["of a later client"]"#,
+        r#""from":1,"_id":"a program's own","reason":"as well""#,
     ] {
         assert_eq!(read(&format!(r#""pull":{{"conversation":"g:x",{fields}}}"#)), pull);
     }
@@ -135,6 +138,33 @@ fn what_other_languages_write_is_read() {
     assert_eq!(send.options.unwrap().reply_to, Some(4));
     let text = pb::Text { text: "half \u{fffd}, whole \u{1f600}, \\ud83d".to_owned() };
     assert_eq!(send.content.unwrap().kind, Some(pb::content::Kind::Text(text)));
+}
+
+/// Whether a request is read.
+fn is_read(request: &str) -> bool {
+    Codec::Json.decode(format!(r#"{{"rid":7,{request}}}"#).as_bytes()).is_ok()
+}
+
+#[test]
+fn keys_of_a_programs_own_are_passed_over() {
+    for request in [
+        r#""ping":{},"type":"ping","send_at":5,"rd":7"#,
+        r#""groupBan":{"group":"g","user":"u","reason":"spam"}"#,
+        r#""groupRemove":{"group":"g","users":["u"],"reason":"spam","by":"mod"}"#,
+        r#""groupMute":{"group":"g","user":"u","until":"0","reason":"sorry"}"#,
+        r#""groupMute":{"group":"g","user":"u","__typename":"Mute"}"#,
+        r#""groupJoin":{"group":"g","source":"qr"}"#,
+        r#""friendAnswer":{"user":"u","accept":true,"at":5}"#,
+        r#""withdraw":{"conversation":"g:g","seq":1,"reason":"typo"}"#,
+        r#""profileSet":{"name":"Ada","user":"ada","customer":"c1","language":"de"}"#,
+        r#""send":{"user":"u","content":{"text":{"text":"x"},"type":"text","vioce":1}}"#,
+        r#""connect":{"token":"t","device":"d","platform":"WEB"}"#,
+        r#""send":{"user":"u","options":{"priority":"HIGH"}}"#,
+    ] {
+        assert!(is_read(request), "{request}");
+    }
+    let many: String = (0..100).map(|number| format!(r#""column{number}":1,"#)).collect();
+    assert!(is_read(&format!(r#""read":{{{many}"conversation":"g:g","seq":1}}"#)));
 }
 
 #[test]

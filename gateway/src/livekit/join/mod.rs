@@ -292,6 +292,7 @@ impl Visit {
             dev: config.dev,
             resume_after_max: config.resume_after_max,
             single_pc: self.attempt.single_pc,
+            keeps_pictures: !self.attempt.allow_pause,
             protocol: self.attempt.client.protocol.max(PROTOCOL_MIN),
             data_bytes_max: config.limits.data_bytes_max,
             token: self.claims.token.clone(),

@@ -32,6 +32,8 @@ pub struct Attempt {
     pub single_pc: bool,
     /// Whether tracks of others are subscribed by themselves.
     pub auto_subscribe: bool,
+    /// Whether pictures are paused where there is no bandwidth for them.
+    pub allow_pause: bool,
     /// The session to come back to.
     pub resume: Option<Resume>,
     /// The client's program.
@@ -77,6 +79,7 @@ impl Attempt {
         Self {
             single_pc: true,
             auto_subscribe: settings.auto_subscribe,
+            allow_pause: settings.subscriber_allow_pause.unwrap_or(true),
             resume: request.reconnect.then(|| Resume {
                 sid: request.participant_sid.into(),
                 reason: request.reconnect_reason,
@@ -95,6 +98,7 @@ impl Attempt {
         Ok(Self {
             single_pc: false,
             auto_subscribe: flag("auto_subscribe").unwrap_or(true),
+            allow_pause: flag("subscriber_allow_pause").unwrap_or(true),
             resume: flag("reconnect")
                 .unwrap_or(false)
                 .then(|| Resume { sid: text("sid").into(), reason: number("reconnect_reason") }),

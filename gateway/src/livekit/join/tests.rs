@@ -108,7 +108,8 @@ fn the_query_of_a_client_with_two_connections_is_read() {
 #[test]
 fn what_the_query_leaves_out_has_defaults() {
     let attempt = Attempt::from_query("", LIMIT).unwrap();
-    assert!(attempt.auto_subscribe && !attempt.single_pc);
+    assert!(attempt.auto_subscribe && !attempt.single_pc && attempt.allow_pause);
+    assert!(!Attempt::from_query("subscriber_allow_pause=0", LIMIT).unwrap().allow_pause);
     let attempt = Attempt::from_query("auto_subscribe=false&protocol=x", LIMIT).unwrap();
     assert!(!attempt.auto_subscribe);
     assert_eq!(attempt.client.protocol, 0);

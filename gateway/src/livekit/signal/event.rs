@@ -332,7 +332,7 @@ impl Signal {
         let response = pb::RoomMovedResponse {
             room: Some(convert::room(&moved.room)),
             token: String::new(),
-            participant: Some(convert::participant_info(&moved.participant)),
+            participant: Some(self.info(&moved.participant)),
             other_participants: others.map(convert::participant_info).collect(),
         };
         let token = Box::new(self.fresh_token(now));

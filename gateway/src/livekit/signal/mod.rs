@@ -106,6 +106,8 @@ pub struct Profile {
     pub resume_after_max: Duration,
     /// One peer connection or two.
     pub single_pc: bool,
+    /// It asked that its pictures are never paused.
+    pub keeps_pictures: bool,
     /// The client's protocol number.
     pub protocol: i32,
     /// Largest data message in bytes.
@@ -243,9 +245,10 @@ impl Signal {
             Link::Expected { joined, opening, until: _ } => {
                 self.send(Response::Join(self.join_response(&joined)));
                 self.refresh(now);
-                for message in opening {
-                    self.on_request(now, message);
+                if self.profile.keeps_pictures {
+                    self.tell(Message::KeepPictures);
                 }
+                opening.into_iter().for_each(|message| self.on_request(now, message));
             }
             Link::Up | Link::Lost { .. } => self.on_resumed(now),
             Link::Over => self.end(),

@@ -53,13 +53,14 @@ pub(super) fn kind(message: &str, field: &str) -> Option<Kind> {
     FIELDS.get_or_init(fields).get(message)?.get(field).copied()
 }
 
-/// Names of the parameters that the query of a route may have.
+/// Names of the fields of a route's request that its path does not hold: parameters of the query
+/// where the route is a question.
 pub(super) fn parameters(route: &Route) -> Vec<&'static str> {
     static FIELDS: OnceLock<Fields> = OnceLock::new();
-    let fields = FIELDS.get_or_init(fields).get(route.request).filter(|_| route.is_question());
+    let fields = FIELDS.get_or_init(fields).get(route.request);
     let in_path = |name: &str| route.path.contains(&format!("{{{name}}}"));
     let names = fields.into_iter().flatten().map(|(name, _)| name.as_str());
-    names.filter(|name| !in_path(name)).collect()
+    names.filter(|name| !in_path(name) && *name != route.fixed).collect()
 }
 
 fn fields() -> Fields {

@@ -344,6 +344,20 @@ async fn who_was_removed_comes_back_with_a_newer_token_alone() {
     }
 }
 
+#[test]
+fn a_token_that_is_issued_after_the_removal_is_good_although_the_clock_of_its_issuer_is_slow() {
+    let at = |seconds: u64| LogTime(seconds * 1_000);
+    let revoked = super::calls::until_removal(at(1_000), at(1_500));
+    let is_revoked = |issued_at_s| {
+        revoked.contains(&TokenDates { issued_at_s: Some(issued_at_s), expires_at_s: u64::MAX })
+    };
+    assert!(is_revoked(999) && is_revoked(1_000), "with which she joined");
+    assert!(is_revoked(1_400), "which was in a drawer");
+    assert!(!is_revoked(1_490), "issued just now, ten seconds slow");
+    let revoked = super::calls::until_removal(at(1_000), at(1_001));
+    assert_eq!(revoked.issued_before_s, 1_001, "nor is a short visit an exception");
+}
+
 #[tokio::test]
 async fn a_time_that_is_named_decides_also_for_those_who_are_not_there() {
     let house = house();

@@ -465,17 +465,17 @@ async fn complete(
     then: Option<Query>,
     about: &str,
 ) -> Result<Told, Error> {
-    let answer = match pending {
-        Pending::Question(answer) => chat.answer(answer).await?,
+    let told = match pending {
+        Pending::Question(answer) => output::answer(&*chat.answer(answer).await?, about),
         Pending::Change(reply) => {
             let reply = chat.reply(reply).await?;
             match then {
-                None => return Ok(output::reply(reply, about)),
-                Some(query) => chat.question(query).await?,
+                None => Some(output::reply(reply, about)),
+                Some(query) => output::completed(&*chat.question(query).await?, &reply, about),
             }
         }
     };
-    output::answer(&answer, about).ok_or(Error::Internal)
+    told.ok_or(Error::Internal)
 }
 
 fn jittered(every: Duration) -> Duration {

@@ -598,6 +598,16 @@ fn a_track_of_a_kind_without_codecs_is_refused_at_once() {
 }
 
 #[test]
+fn the_node_is_told_of_a_client_that_wants_no_pauses() {
+    let told = |keeps_pictures| {
+        let mut bench = Bench::new(|profile| profile.keeps_pictures = keeps_pictures);
+        bench.connect();
+        bench.told.iter().any(|message| matches!(message, Message::KeepPictures))
+    };
+    assert!(told(true) && !told(false));
+}
+
+#[test]
 fn a_client_knows_what_there_are_no_codecs_for() {
     let mut bench = Bench::new(|profile| profile.codecs = vec![Codec::Opus]);
     bench.connect();
