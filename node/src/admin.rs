@@ -1,5 +1,4 @@
-//! What operators ask of the cluster by HTTP: `/v1/nodes` and `/v1/backup`, with a token that has
-//! the claim `nodeAdmin`.
+//! Cluster admin API: `/v1/nodes` and `/v1/backup`. Requires a token with the claim `nodeAdmin`.
 
 use std::{
     fs::File,
@@ -89,7 +88,7 @@ pub(crate) struct Node {
 pub(crate) struct Status {
     /// The node that answers.
     pub(crate) node: u16,
-    /// Who leads, if it knows and a majority follows.
+    /// The leader, if known and backed by a majority.
     pub(crate) leader: Option<u16>,
     /// The term of the leader.
     pub(crate) term: u64,
@@ -114,7 +113,7 @@ pub(crate) struct Status {
     /// The version of its program.
     #[serde(default)]
     pub(crate) version: String,
-    /// What an operator should see to, as sentences.
+    /// Warnings for the operator.
     #[serde(default)]
     pub(crate) warnings: Vec<String>,
 }
@@ -122,9 +121,9 @@ pub(crate) struct Status {
 /// Until a change of voters is finished, writes need a majority of both.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct VoterChange {
-    /// Who votes until then.
+    /// The old voters.
     pub(crate) from: Vec<u16>,
-    /// Who votes afterwards.
+    /// The new voters.
     pub(crate) to: Vec<u16>,
 }
 
@@ -139,7 +138,7 @@ pub(crate) fn router(log: Handle, data: PathBuf, keys: Keys, warnings: Vec<Strin
 }
 
 impl Admin {
-    /// Checks the right to ask, and returns who asks, for the log.
+    /// Authorizes the request and returns the caller, for logging.
     fn check(&self, headers: &HeaderMap) -> Result<String, Error> {
         let bearer = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let token = bearer.and_then(|value| value.strip_prefix("Bearer "));
@@ -152,7 +151,7 @@ impl Admin {
         Ok(claims.identity.map_or(claims.key, |identity| identity.to_string()))
     }
 
-    /// What an operator should see to.
+    /// Warnings for the operator.
     fn warnings(&self, status: &cluster::Status, peers: &Peers) -> Vec<String> {
         let mut warnings = self.warnings.clone();
         if status.leader.is_none() {
@@ -161,7 +160,7 @@ impl Admin {
         warnings.extend(last_to_stop(status, peers));
         if let Some((from, to)) = &status.joint {
             warnings.push(format!(
-                "A change of voters from {} to {} is half made. The leader finishes it; until then writes need a majority of both.",
+                "A change of voters from {} to {} is in progress. The leader finishes it; until then writes need a majority of both.",
                 listed(from),
                 listed(to)
             ));
@@ -273,7 +272,7 @@ async fn add(State(admin): Shared, headers: HeaderMap, body: Bytes) -> Result<St
         .map_err(|error| refused(ErrorCode::MalformedRequest, error.to_string(), Retry::Never))?;
     let member = Member { address: newcomer.address, http: newcomer.http };
     let role = if newcomer.learner { Role::Learner } else { Role::Voter };
-    tracing::info!(node = newcomer.node, address = member.address, by, "a node is to be added");
+    tracing::info!(node = newcomer.node, address = member.address, by, "adding a node");
     admin.log.add(NodeId(newcomer.node), member, role).await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -284,7 +283,7 @@ async fn remove(
     Path(node): Path<u16>,
 ) -> Result<StatusCode, Error> {
     let by = admin.check(&headers)?;
-    tracing::info!(node, by, "a node is to be removed");
+    tracing::info!(node, by, "removing a node");
     admin.log.remove(NodeId(node)).await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,8 +1,8 @@
-//! Chat's way to the log and back: proposes what the doors ask, reads for them, and tells them what
-//! was applied.
+//! Chat's log client: proposes the gateway's commands, serves its queries and notifies it of
+//! applied commands.
 //!
-//! Decides nothing. Three tasks that wait for different things, so that none holds up another:
-//! requests, news of the log, and housekeeping on the leader.
+//! It holds no policy. Requests, log events and expiry on the leader run in three tasks, so that
+//! none blocks another.
 
 use std::{
     collections::BTreeMap,
@@ -30,14 +30,14 @@ use crate::{
 
 /// The nodes' channel for soft state of chat.
 const SOFT: Channel = Channel(1);
-/// It is looked this often whether those who vote are others.
+/// Interval for checking whether the voter set changed.
 const QUORUM_EVERY: Duration = Duration::from_secs(1);
-/// Questions that are being answered at once; more are refused, because each may hold a thread.
+/// Concurrent queries; more are refused, because each may hold a thread.
 const READS_MAX: usize = 1_024;
 /// Housekeeping looks this often whether something is due.
 const EXPIRE_EVERY: Duration = Duration::from_secs(1);
 
-/// Who waits for which command.
+/// Reply senders of pending commands.
 #[derive(Clone, Default)]
 struct Waiting(Arc<Mutex<Ledger>>);
 
@@ -69,13 +69,13 @@ impl Waiting {
 }
 
 impl Ledger {
-    /// The answer to who waits under a tag, if it is one of this node.
+    /// The reply for the caller waiting under a tag, if this node proposed the command.
     fn answered(&mut self, tag: Option<u64>, reply: Result<Reply, Refused>) -> Option<Answered> {
         self.backs.remove(&tag?).map(|back| Answered { back, reply })
     }
 }
 
-/// Starts chat's tasks. They end when the doors close their queues and the log stops.
+/// Starts chat's tasks. They end when the gateway closes its queues and the log stops.
 pub(crate) fn start(
     log: &Handle,
     requests: mpsc::Receiver<Request>,
@@ -112,7 +112,7 @@ async fn ask(log: Handle, mut requests: mpsc::Receiver<Request>, waiting: Waitin
 }
 
 fn propose(log: &Handle, tag: u64, command: Command) -> Result<(), cluster::Refusal> {
-    // There is no command that cannot be written.
+    // Encoding a command cannot fail.
     let entry = machine::chat_entry(command).map_err(|_| cluster::Refusal::Stopping)?;
     log.try_propose(journal::chat_tag(tag), Bytes::from(entry))
 }
@@ -133,11 +133,11 @@ fn read(log: Handle, query: Query, back: Back<Box<Answer>>, permit: OwnedSemapho
         let answer = match answer {
             Ok(answer) => answer.map(Box::new).map_err(Refused::from),
             Err(error) => {
-                tracing::error!(%error, "chat's rows do not read");
+                tracing::error!(%error, "chat state is unreadable");
                 Err(refused(&cluster::Refusal::Stopping))
             }
         };
-        // Whoever asked may be gone.
+        // The caller may be gone.
         let _ = back.send(answer);
     });
 }
@@ -149,7 +149,7 @@ fn send(log: &Handle, relay: Relay) {
         None => log.status().nodes.into_keys().filter(|node| *node != me).collect(),
     };
     for node in to {
-        // Soft state: what a slow link loses is told again.
+        // Soft state: anything a slow link drops is announced again.
         if log.send(node, SOFT, relay.frame.clone()).is_err() {
             metrics::counter!("stoa_chat_relays_lost_total").increment(1);
         }
@@ -207,7 +207,7 @@ async fn pass_on(
     let mut peers = log.peers();
     let mut known = Peers::new();
     let mut has_quorum = true;
-    // Who votes changes as well, though seldom.
+    // The voter set changes too, though seldom.
     let mut again = tokio::time::interval(QUORUM_EVERY);
     again.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
@@ -245,7 +245,7 @@ fn quorum_news(known: &mut bool, log: &Handle, peers: &Peers) -> Option<Notice> 
     changed.then_some(Notice::Quorum(has_quorum))
 }
 
-/// Whether a node and those it has links to are a majority of those who vote.
+/// Whether a node and those it has links to are a majority of the voters.
 fn has_quorum(voters: impl Iterator<Item = NodeId>, me: NodeId, peers: &Peers) -> bool {
     let (mut all, mut reached) = (0, 0);
     for node in voters {
@@ -255,7 +255,7 @@ fn has_quorum(voters: impl Iterator<Item = NodeId>, me: NodeId, peers: &Peers) -
     reached * 2 > all || all == 0
 }
 
-/// A node whose link is another one may have started anew: it is told everything again.
+/// A node with a new link may have restarted, so it gets the full state again.
 fn link_news(known: &mut Peers, seen: Peers) -> Vec<Notice> {
     let gone = known.keys().filter(|node| !seen.contains_key(node));
     let mut news: Vec<Notice> = gone.map(|node| Notice::NodeDown(*node)).collect();
@@ -265,7 +265,7 @@ fn link_news(known: &mut Peers, seen: Peers) -> Vec<Notice> {
     news
 }
 
-/// Has the log do what is due, while this node leads.
+/// Proposes expiry commands when due, while this node is the leader.
 async fn keep_house(log: Handle) {
     let mut every = tokio::time::interval(EXPIRE_EVERY);
     every.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
@@ -282,12 +282,12 @@ async fn keep_house(log: Handle) {
         let actor = Actor::Backend { user: None };
         let rows = u32::try_from(EXPIRE_ROWS_MAX).unwrap_or(u32::MAX);
         let action = Action::Expire { rows };
-        // Nobody waits under this tag; if it is refused, the next round asks again.
+        // No caller waits under this tag; if it is refused, the next round asks again.
         let _ = propose(&log, HOUSEKEEPING, Command { actor, action });
     }
 }
 
-/// Never entered in the ledger.
+/// Never registered in [`PendingReplies`].
 const HOUSEKEEPING: u64 = u64::MAX >> 1;
 
 fn is_due(log: &Handle, now: LogTime) -> bool {
@@ -313,7 +313,7 @@ mod tests {
         assert!(has_quorum(ids(&[1, 2, 3]), NodeId(1), &linked(&[3])));
         assert!(!has_quorum(ids(&[1, 2, 3]), NodeId(1), &linked(&[])));
         assert!(!has_quorum(ids(&[1, 2]), NodeId(1), &linked(&[])));
-        // Who follows only counts others.
+        // A learner counts only the other nodes.
         assert!(has_quorum(ids(&[1, 2, 3]), NodeId(4), &linked(&[1, 2])));
         assert!(!has_quorum(ids(&[1, 2, 3]), NodeId(4), &linked(&[1, 5, 6])));
         // A node that waits to join does not know who votes.

@@ -1,4 +1,4 @@
-//! The only place where the node reads a clock.
+//! The node's only access to the wall clock and the monotonic clock.
 
 use proto::time::LogTime;
 

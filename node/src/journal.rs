@@ -1,4 +1,4 @@
-//! The node's end of the log: starts it, and sorts what it applies to those who follow.
+//! Client of the replicated log: starts it and dispatches applied commands to rooms and chat.
 
 use std::path::{Path, PathBuf};
 
@@ -18,16 +18,16 @@ use crate::{
     machine::{Asked, House, Outcome},
 };
 
-/// News that may wait for the rooms; applying waits beyond.
+/// Capacity of the rooms' commit queue; applying blocks when it is full.
 const NEWS_MAX: usize = 4_096;
-/// Rounds of news that may wait for chat: a round is what was applied at once.
+/// Capacity of chat's queue, in applied batches.
 const ROUNDS_MAX: usize = 64;
-/// Set in the tags of chat, so that both followers may count their tickets from zero.
+/// Set in the tags of chat, so that both consumers can number their commands from zero.
 const CHAT_TAG: u64 = 1 << 63;
 /// A refused client that may try again waits this long.
 const RETRY_AFTER: std::time::Duration = std::time::Duration::from_millis(500);
 
-/// What the follower of rooms and mixes is told.
+/// A log event for the control loop.
 #[derive(Debug)]
 pub(crate) enum RoomNews {
     /// A command was applied.
@@ -52,21 +52,21 @@ pub(crate) enum RoomNews {
     Restored,
 }
 
-/// What the follower of chat is told.
+/// A log event for chat.
 #[derive(Debug)]
 pub(crate) enum ChatNews {
     /// A command was applied.
     Applied {
         /// The tag, on the node that proposed it.
         tag: Option<u64>,
-        /// What came of it.
+        /// The result.
         result: Result<im::Outcome, im::Reject>,
     },
     /// A command of this node has no outcome.
     Refused {
         /// The tag it was proposed under.
         tag: u64,
-        /// Why.
+        /// The reason.
         refusal: cluster::Refusal,
     },
     /// The rows were replaced.
@@ -84,7 +84,7 @@ pub(crate) struct Journal {
     pub(crate) log: Handle,
     /// For the control loop.
     pub(crate) rooms: mpsc::Receiver<RoomNews>,
-    /// For chat, by rounds.
+    /// For chat, in batches.
     pub(crate) chat: mpsc::Receiver<Vec<ChatNews>>,
 }
 
@@ -145,7 +145,7 @@ async fn sort(
         let mut for_chat = Vec::new();
         for event in round {
             let Some(news) = sort_one(event, &mut for_chat) else { continue };
-            // A follower that is gone needs no news: the node is stopping.
+            // A consumer is gone only when the node is stopping.
             let _ = rooms.send(news).await;
         }
         if !for_chat.is_empty() {
@@ -154,7 +154,7 @@ async fn sort(
     }
 }
 
-/// Puts an event with chat's news, or returns what the rooms are told.
+/// Adds an event to chat's batch, or returns it for the rooms.
 fn sort_one(event: Event<Outcome>, for_chat: &mut Vec<ChatNews>) -> Option<RoomNews> {
     match event {
         Event::Applied(applied) => match applied.outcome {
@@ -168,7 +168,7 @@ fn sort_one(event: Event<Outcome>, for_chat: &mut Vec<ChatNews>) -> Option<RoomN
             }
             Outcome::Unreadable => tracing::error!(
                 index = applied.index,
-                "an entry of the log is of a later program; upgrade this node"
+                "log entry was written by a newer version; upgrade this node"
             ),
         },
         Event::Refused { tag, refusal } if tag & CHAT_TAG != 0 => {
@@ -185,7 +185,7 @@ fn sort_one(event: Event<Outcome>, for_chat: &mut Vec<ChatNews>) -> Option<RoomN
     None
 }
 
-/// A refusal of the log as the doors show it.
+/// Converts a proposal error into a gateway error.
 pub(crate) fn refusal(refusal: &cluster::Refusal) -> Refusal {
     let code = match refusal {
         cluster::Refusal::TooLarge { .. } => ErrorCode::RequestTooLarge,

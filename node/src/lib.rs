@@ -5,12 +5,12 @@
 //! nothing that a pure crate could decide. It drives its own runtime, so that the binary above it
 //! is linked and not compiled again.
 //!
-//! Codemap: `config`; `wiring` start and stop; `control` the loop; `replica` the rooms as the loop
-//! sees them; `journal` and `machine` the replicated log and what it runs;
-//! `chat`; `mixes` rooms that go out live; `live` streams,
-//! their doors and recordings; `ingress` brings them into rooms; `whep` who watches over WebRTC;
-//! `packets` what both send; `admin` and `operate` what operators ask; `telemetry` logs and
-//! figures; `token` access tokens on the command line; `mint` new ids; `clock`.
+//! Codemap: `config`; `wiring` start and stop; `control` the loop; `room_log` the rooms as the loop
+//! sees them; `log_client` and `domains` the replicated log and its state machine; `chat`; `egress`
+//! rooms sent out as streams; `live` streams, their endpoints and recordings; `ingress` streams
+//! published into rooms; `whep` WHEP and WHIP for streams; `live_to_rtp` packetization for both;
+//! `admin` and `cli` the operator's API and commands; `telemetry` logs and metrics; `token` access
+//! tokens on the command line; `mint` new ids; `clock`.
 
 mod admin;
 mod chat;
@@ -67,7 +67,7 @@ enum Command {
     },
     /// Make an access token.
     Token(token::Args),
-    /// Sign addresses of a live stream.
+    /// Sign the URLs of a live stream.
     Sign(live::sign::Args),
     /// Write the state of a running node to a file.
     Backup(operate::Backup),
@@ -84,7 +84,7 @@ pub fn run_program() -> ExitCode {
     match run(Cli::parse().command) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // The log may not have been started yet. If standard error is closed, nobody listens.
+            // Logging may not have started yet. A closed standard error is ignored.
             let _ = writeln!(std::io::stderr(), "stoa: {error:#}");
             ExitCode::FAILURE
         }
@@ -114,23 +114,23 @@ fn run(command: Command) -> anyhow::Result<()> {
 /// used.
 fn use_small_pages() {
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
-        tracing::debug!(%error, "the kernel goes on with huge pages");
+        tracing::debug!(%error, "could not disable transparent huge pages");
     }
 }
 
 /// Every connection takes a file, and a log that cannot open one stops the node. Most systems allow
-/// 1024 until somebody asks for more.
+/// 1024 by default.
 fn allow_files() {
     use rustix::process::{Resource, getrlimit, setrlimit};
     let mut files = getrlimit(Resource::Nofile);
     files.current = files.maximum;
     if let Err(error) = setrlimit(Resource::Nofile, files) {
-        tracing::warn!(%error, "no more files may be open than before");
+        tracing::warn!(%error, "could not raise the open file limit");
     }
 }
 
-/// Threads for what may wait for a disk or hashes a password. A crowd that comes in at once would
-/// otherwise start hundreds, each with a heap of its own: 130 MB of memory in all.
+/// Threads for what may wait for a disk or hashes a password. A burst of clients would otherwise
+/// start hundreds, each with a heap of its own: 130 MB of memory in all.
 const BLOCKING_THREADS_MAX: usize = 32;
 
 fn runtime() -> std::io::Result<tokio::runtime::Runtime> {

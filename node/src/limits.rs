@@ -1,10 +1,10 @@
-//! `[chat.limits]`: what an operator may set of what chat's clients may use.
+//! `[chat.limits]`: configurable rate and size limits for chat clients.
 
 use anyhow::bail;
 use gateway::im::{Limits, RestLimits};
 use serde::{Deserialize, Serialize};
 
-/// Bounds of chat. What is absent is as it always is.
+/// Chat limits. Absent ones keep their defaults.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ChatLimits {
@@ -18,9 +18,9 @@ pub(crate) struct ChatLimits {
     pub(crate) sends_per_second: Option<u32>,
     /// Messages of one socket at once.
     pub(crate) sends_burst: Option<u32>,
-    /// Questions a second of one socket, on average.
+    /// Queries a second of one socket, on average.
     pub(crate) pulls_per_second: Option<u32>,
-    /// Questions of one socket at once.
+    /// Queries of one socket at once.
     pub(crate) pulls_burst: Option<u32>,
     /// Requests of one socket that wait for the node.
     pub(crate) requests_in_flight: Option<usize>,

@@ -1,4 +1,5 @@
-//! `stoa backup`, `stoa restore` and `stoa cluster`: what operators do to nodes, running or not.
+//! Operator commands for running or stopped nodes: `stoa backup`, `stoa restore` and `stoa
+//! cluster`.
 
 use std::{
     convert::Infallible,
@@ -29,7 +30,7 @@ const TOKEN_LIVES_S: u64 = 600;
 const CONNECT_WITHIN: Duration = Duration::from_secs(5);
 /// Nodes answer at once how they are.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
-/// It is looked this often what a new node waits for.
+/// Polling interval for a new node's progress.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// A running node, and the key to it.
@@ -84,7 +85,7 @@ pub(crate) enum Cluster {
         #[arg(long, value_delimiter = ',', default_value = "1,2,3")]
         nodes: Vec<u16>,
     },
-    /// Show the nodes, who leads, and how far the asked node is.
+    /// Show the nodes, the leader, and the queried node's log position.
     Status(Target),
     /// Make a node that was started with `cluster.join` part of the cluster; returns when it has
     /// caught up. A node that is part of it already gets the new addresses, and a vote unless
@@ -142,21 +143,21 @@ impl Backup {
     /// Its size in bytes, and up to which entry it goes.
     async fn write(&self, out: &mut File, path: &Path) -> anyhow::Result<(u64, Option<u64>)> {
         let progress = Progress::default();
-        progress.tell("the node writes down its state");
+        progress.tell("the node is exporting its state");
         let mut answer = self.target.ask(Method::GET, "/v1/backup", None, None).await?;
         let mut bytes = 0_u64;
-        while let Some(piece) = answer.chunk().await.context("the backup broke off")? {
+        while let Some(piece) = answer.chunk().await.context("the backup was interrupted")? {
             out.write_all(&piece).with_context(|| format!("writing {}", path.display()))?;
             bytes += piece.len() as u64;
             progress.tell(&format!("{} MB received", bytes / 1_000_000));
         }
         progress.tell("checking it");
         out.sync_all()?;
-        Ok((bytes, cluster::verify(path).context("the backup is cut")?))
+        Ok((bytes, cluster::verify(path).context("the backup is truncated")?))
     }
 }
 
-/// One line on a terminal that says how far something is; nothing where nobody watches.
+/// A progress line, shown only on a terminal.
 #[derive(Debug, Default)]
 struct Progress(std::cell::RefCell<String>);
 
@@ -431,7 +432,7 @@ fn unanswered(url: &str, error: &reqwest::Error) -> anyhow::Error {
     anyhow!("asking {url}: {why}")
 }
 
-/// A refusal as people read it; a problem document says what happened and what to do.
+/// A readable error message; a problem document says what happened and what to do.
 fn refusal(status: StatusCode, body: &str) -> String {
     let problem: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     let part = |name: &str| problem.get(name).and_then(serde_json::Value::as_str);

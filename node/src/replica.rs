@@ -1,8 +1,8 @@
-//! Where the replicated state of rooms, mixes and ingresses lives, seen from the control loop.
+//! The control loop's replica of room, egress and ingress state.
 //!
-//! The loop hands commands in and takes results out, each with the ticket it was handed in with.
-//! [`Replicated`] proposes them to the log and follows what the log applies; `Local` applies at
-//! once: it is the twin that tests compare with.
+//! The loop submits commands and receives results, matched by command id. [`LogReplica`] proposes
+//! them to the log and follows the applied entries; `LocalReplica` applies them at once and is the
+//! reference for tests.
 
 use std::{collections::VecDeque, future::Future};
 
@@ -26,18 +26,18 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Ticket(pub u64);
 
-/// A command that was applied, with what came of it.
+/// A command that was applied, with the result.
 #[derive(Debug)]
 pub(crate) struct Applied {
-    /// The ticket it was handed in with; `None` for a command of another node.
+    /// The command id; `None` for another node's command.
     pub(crate) ticket: Option<Ticket>,
     /// When, by the log's clock.
     pub(crate) at: LogTime,
     /// What happened, or why nothing did.
     pub(crate) result: Result<Vec<Event>, Reject>,
-    /// What became of the room's mixes by it.
+    /// The egress events it caused.
     pub(crate) mixes: Vec<live::Event>,
-    /// What became of streams that come into the room.
+    /// The ingress events it caused.
     pub(crate) ingresses: Vec<ingress::Event>,
 }
 
@@ -46,52 +46,52 @@ pub(crate) struct Applied {
 pub(crate) enum Happened {
     /// A command about a room was applied.
     Applied(Applied),
-    /// A command about a mix was applied.
+    /// A command about an egress was applied.
     Mixed {
-        /// The ticket it was handed in with; `None` for a command of another node.
+        /// The command id; `None` for another node's command.
         ticket: Option<Ticket>,
         /// What happened, or why nothing did.
         result: Result<Vec<live::Event>, live::Reject>,
     },
     /// A command about an ingress was applied.
     Ingress {
-        /// The ticket it was handed in with; `None` for a command of another node.
+        /// The command id; `None` for another node's command.
         ticket: Option<Ticket>,
         /// What happened, or why nothing did.
         result: Result<Vec<ingress::Event>, ingress::Reject>,
     },
-    /// A command of this node was not, or nobody knows whether it was.
+    /// A command of this node was not applied, or its outcome is unknown.
     Refused {
-        /// The ticket it was handed in with.
+        /// The command id.
         ticket: Ticket,
         /// Why, and what to do.
         refusal: Refusal,
     },
-    /// The state was replaced: what happened in between is not told.
+    /// The state was replaced; the events in between are skipped.
     Restored,
 }
 
 /// The replicated room state.
 pub(crate) trait Replica {
-    /// Hands a command in at a time. Its result comes out of [`Replica::happened`].
+    /// Submits a command. [`Replica::next_event`] yields its result.
     fn submit(&mut self, at: LogTime, ticket: Ticket, command: &Command);
 
-    /// As [`Replica::submit`], for a command about a mix.
+    /// As [`Replica::submit`], for a command about an egress.
     fn submit_mix(&mut self, at: LogTime, ticket: Ticket, command: &live::Command);
 
     /// As [`Replica::submit`], for a command about an ingress.
     fn submit_ingress(&mut self, at: LogTime, ticket: Ticket, command: &ingress::Command);
 
-    /// What happened next, in log order. May be dropped and called again without losing anything.
+    /// The next event, in log order. Cancel safe.
     fn happened(&mut self) -> impl Future<Output = Happened> + Send;
 
-    /// What has happened already, in log order.
+    /// The next event, if one is ready.
     fn try_happened(&mut self) -> Option<Happened>;
 
     /// The rooms after everything that was taken out so far.
     fn state(&self) -> &Rooms;
 
-    /// The mixes, likewise.
+    /// The egresses, likewise.
     fn mixes(&self) -> &Mixes;
 
     /// The ingresses, likewise.
@@ -103,14 +103,14 @@ pub(crate) trait Replica {
     /// The time by which commands are stamped here.
     fn now(&self) -> LogTime;
 
-    /// Whether somebody leads, as far as this node knows.
+    /// Whether this node knows a leader.
     fn is_led(&self) -> bool;
 
     /// Whether this node does the cluster's housekeeping.
     fn leads(&self) -> bool;
 }
 
-/// The rooms and mixes of the log.
+/// The rooms and egresses of the log.
 pub(crate) struct Replicated {
     log: cluster::Handle,
     news: mpsc::Receiver<RoomNews>,
@@ -133,8 +133,8 @@ impl Replicated {
         Ok(Self { log, news, refused: VecDeque::new(), venue })
     }
 
-    /// What a piece of news means here; `None` for a command that the state had already when it was
-    /// read.
+    /// Applies a commit to the local copy; `None` for a command that the state had already when it
+    /// was read.
     fn take(&mut self, news: RoomNews) -> Option<Happened> {
         match news {
             RoomNews::Applied { count, .. } if count <= self.venue.position.count => None,
@@ -155,8 +155,8 @@ impl Replicated {
     fn reload(&mut self) {
         match self.log.read(|view| Venue::read(view)) {
             Ok(Ok(venue)) => self.venue = venue,
-            Ok(Err(error)) => panic!("the rows of the rooms are damaged: {error}"),
-            Err(error) => panic!("the rows of the rooms do not read: {error}"),
+            Ok(Err(error)) => panic!("room state is corrupt: {error}"),
+            Err(error) => panic!("room state is unreadable: {error}"),
         }
     }
 }
@@ -259,7 +259,7 @@ impl Replica for Replicated {
 pub(crate) struct Local {
     venue: Venue,
     applied: VecDeque<Happened>,
-    /// As if nobody led.
+    /// Simulates having no leader.
     pub(crate) leaderless: std::sync::Arc<std::sync::atomic::AtomicBool>,
 }
 

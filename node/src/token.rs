@@ -1,4 +1,4 @@
-//! `stoa token`: an access token for people and scripts.
+//! `stoa token`: access tokens for users and scripts.
 
 use std::{collections::BTreeMap, io::Write as _, path::PathBuf};
 
@@ -14,7 +14,7 @@ use crate::{
 /// What the token says.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct Args {
-    /// Who it is for.
+    /// The identity it is issued to.
     #[arg(long)]
     identity: String,
     /// The room it is good for.

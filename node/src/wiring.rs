@@ -1,4 +1,4 @@
-//! Starting a node, and stopping it without dropping calls.
+//! Node startup and graceful shutdown (draining).
 
 use std::{
     net::{IpAddr, SocketAddr, UdpSocket},
@@ -37,20 +37,20 @@ use crate::{
     whep::Whep,
 };
 
-/// Requests of the doors that may wait for the control loop.
+/// Requests of the gateway that may wait for the control loop.
 const REQUESTS_MAX: usize = 16_384;
-/// Notices of the log that may wait for the doors; chat's news wait beyond.
+/// Capacity of chat's event queue to the gateway; commits wait when it is full.
 const NOTICES_MAX: usize = 4_096;
 /// The nodes' channel for data messages of calls.
 const DATA: Channel = Channel(2);
-/// Where bandwidth estimation starts: enough for a 360p picture at once, little enough for a phone.
+/// Where bandwidth estimation starts: enough for 360p video at once, little enough for a phone.
 const BWE_START: Bitrate = Bitrate::from_kbps(1_000);
 /// Webhooks still under way when the node stops get this long.
 const WEBHOOKS_WITHIN: Duration = Duration::from_secs(5);
-/// Sockets that are still open after everybody was told to leave get this long.
+/// Sockets that are still open after all clients were asked to leave get this long.
 const CLOSE_WITHIN: Duration = Duration::from_secs(3);
 
-/// Runs a node until it is told to stop.
+/// Runs a node until a stop signal.
 ///
 /// # Errors
 /// A port is taken, or the system refuses threads or sockets.
@@ -130,7 +130,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What time it is for the doors: as in the log, so that one wrong clock ends nobody's token.
+/// The gateway's clock: log time, so that one wrong clock expires no tokens.
 fn clock(log: cluster::Handle) -> Clock {
     Clock::new(move || log.now())
 }
@@ -140,8 +140,7 @@ fn webhooks(doors: &gateway::Config, clock: &Clock) -> anyhow::Result<Webhooks> 
     Ok(Webhooks::new(to, doors.keys.clone(), clock.clone())?)
 }
 
-/// Routes for operators and of live streams, and files of these. Opens the doors of live streams
-/// that are not of HTTP, too.
+/// Admin and stream routes, and stream files. Also starts the non-HTTP stream listeners.
 async fn routes(
     config: &Config,
     log: &cluster::Handle,
@@ -155,7 +154,7 @@ async fn routes(
     Ok((admin.merge(live), files))
 }
 
-/// Ends files and has them told of. What takes too long is finished by the next start.
+/// Finishes recordings and sends their webhooks. What takes too long is finished by the next start.
 async fn finish(recordings: &Recordings, webhooks: &Webhooks) {
     if tokio::time::timeout(CLOSE_WITHIN, recordings.close()).await.is_err() {
         tracing::warn!("some recordings were not finished in time; the next start does it");
@@ -173,7 +172,7 @@ async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
     TcpListener::bind(address).await.with_context(|| format!("listening on {address}"))
 }
 
-/// Chat's doors, and the tasks between them and the log.
+/// Chat's endpoints, and the tasks between them and the log.
 fn start_chat(
     config: im::Config,
     gateway: &Gateway,
@@ -270,7 +269,8 @@ fn door_config(config: &Config, streams: Streams) -> gateway::Config {
     }
 }
 
-/// The addresses clients are told: those configured, else the bound one, else the machine's own.
+/// The addresses advertised to clients: those configured, else the bound one, else the machine's
+/// own.
 fn node_addresses(config: &Config) -> Vec<IpAddr> {
     if !config.rtc.node_ips.is_empty() {
         return config.rtc.node_ips.clone();
@@ -289,7 +289,7 @@ fn node_addresses(config: &Config) -> Vec<IpAddr> {
         Ok(own) if config.dev && own.ip() != loopback => vec![own.ip(), loopback],
         Ok(own) => vec![own.ip()],
         Err(error) => {
-            tracing::warn!(%error, "cannot tell the machine's own address; set rtc.node_ips");
+            tracing::warn!(%error, "cannot determine the machine's own address; set rtc.node_ips");
             vec![loopback]
         }
     }
@@ -321,7 +321,7 @@ async fn drain(
     gateway.begin_drain();
     let participants = census.borrow().participants;
     let wait = Duration::from_secs(config.drain_s);
-    tracing::info!(participants, seconds = wait.as_secs(), "draining: nobody new comes in");
+    tracing::info!(participants, seconds = wait.as_secs(), "draining: refusing new sessions");
     let empty = census.wait_for(|census| census.participants == 0);
     tokio::select! {
         _ = tokio::time::timeout(wait, empty) => {}
@@ -351,7 +351,7 @@ async fn until_stopped(
     }
 }
 
-/// Has another node lead, so that nobody waits for an election when this one is gone.
+/// Transfers leadership, so that stopping this node needs no election timeout.
 async fn hand_over(log: &cluster::Handle) {
     let status = log.status();
     // Without a majority, and after its removal, there is nothing to hand over.
@@ -360,7 +360,7 @@ async fn hand_over(log: &cluster::Handle) {
     }
     match log.drain().await {
         Ok(()) => tracing::debug!("another node leads"),
-        Err(error) => tracing::warn!(%error, "leadership was not handed over"),
+        Err(error) => tracing::warn!(%error, "leadership transfer failed"),
     }
 }
 
@@ -373,7 +373,7 @@ async fn wait_for(mut stopped: watch::Receiver<bool>) {
 fn stop_shards(shards: &[sfu_shard::ShardHandle]) {
     for shard in shards {
         if shard.send(Command::Stop).is_err() {
-            tracing::warn!(shard = shard.shard.0, "media thread did not take the stop");
+            tracing::warn!(shard = shard.shard.0, "media thread did not accept the stop command");
         }
     }
 }

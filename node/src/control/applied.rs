@@ -1,4 +1,4 @@
-//! What the log says.
+//! Handlers for applied log commands and their events.
 
 use gateway::node::{Joined, Leave, Refusal, Reply, SessionEvent};
 use proto::{
@@ -23,7 +23,7 @@ use crate::replica::{Applied, Happened};
 /// Media must be up this long after the join. Shorter cuts off slow networks, longer keeps ghosts.
 const ACTIVATE_AFTER_MAX: std::time::Duration = std::time::Duration::from_secs(60);
 
-/// What was said of mixes and waits to be said again.
+/// Most egress commands queued for a retry.
 const UNHEARD_MAX: usize = 1_024;
 
 impl<R: Replica> Control<R> {
@@ -41,11 +41,11 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// The log skipped what nobody told: sessions cannot be told either and come back with a fresh
+    /// Handles a log gap: the skipped events cannot be delivered, so sessions rejoin for a fresh
     /// view.
     fn on_restored(&mut self) {
         tracing::warn!(
-            "the node was far behind and skipped part of the log; its sessions start over"
+            "log gap after snapshot; restarting all sessions"
         );
         let sessions: Vec<ParticipantSid> = self.sessions.keys().cloned().collect();
         for sid in sessions {
@@ -134,7 +134,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// The participant is in the room: gives it a peer, answers the door, and subscribes it.
+    /// The participant is in the room: gives it a peer, answers the gateway, and subscribes it.
     fn open_session(
         &mut self,
         at: LogTime,
@@ -145,7 +145,7 @@ impl<R: Replica> Control<R> {
         let state = self.replica.state();
         let found = state.participant(&join.room, &join.identity).filter(|p| p.sid == sid);
         let (Some(participant), Some(room)) = (found.cloned(), state.room(&join.room)) else {
-            // Replaced or sent out before it was opened; the door hears that the reply was dropped.
+            // Replaced or removed before it was opened; the gateway sees the reply dropped.
             return;
         };
         // The token may have been revoked while the join was on its way through the log.
@@ -191,7 +191,7 @@ impl<R: Replica> Control<R> {
         self.reconcile_all_subscriptions(&sid);
     }
 
-    /// Everybody in a room that `except` may see.
+    /// The participants in a room that `except` may see.
     pub(super) fn visible_others(
         &self,
         room: &RoomName,
@@ -231,8 +231,8 @@ impl<R: Replica> Control<R> {
             What::TrackChanged(owner, publication) => {
                 let owner = self.session_of(&room, &owner).filter(|_| foreign);
                 if let Some(owner) = owner {
-                    // A moderator asked another node. Nobody else changes somebody's tracks from
-                    // there.
+                    // A moderator called another node. Nothing else changes a participant's tracks
+                    // from there.
                     let (track, muted) = (publication.sid.clone(), publication.muted);
                     self.tell(&owner, SessionEvent::Muted { track, muted });
                 }
@@ -255,7 +255,7 @@ impl<R: Replica> Control<R> {
                 }
             }
             What::TokensRevoked(identity) => {
-                tracing::info!(%room, %identity, "tokens are refused from now on");
+                tracing::info!(%room, %identity, "tokens revoked");
             }
             What::ParticipantActivated(_) | What::RevocationEnded(..) => {}
         }
@@ -320,8 +320,8 @@ impl<R: Replica> Control<R> {
         }
         self.news.left(room, gone, reason);
         if reason != LeaveReason::Moved && self.sessions.contains_key(&sid) {
-            // Whoever this node still carries was given up while the others did not reach it: it
-            // comes in anew.
+            // A participant still hosted here was removed while this node was unreachable: it must
+            // rejoin.
             let rejoin = reason == LeaveReason::NodeLost;
             self.drop_session(&sid, Some(Leave { reason, rejoin }));
         }

@@ -19,7 +19,7 @@ use proto::{
 use super::{Continuation, Control, Replica, across::Data, refusal, refusal_of};
 use crate::mint;
 
-/// Whoever asks whether the node is ready asks again after this long.
+/// Retry delay after a failed readiness check.
 const READY_RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// What to answer once the command is applied.
@@ -31,7 +31,7 @@ pub(super) enum Then {
     Room(RoomName),
     /// The participant.
     Participant(RoomName, Identity),
-    /// The track, after its owner was told.
+    /// The track, after its owner was notified.
     Muted { room: RoomName, track: TrackSid, muted: bool },
     /// The participant, after a second change that belongs to the first.
     Twice(Box<Command>, RoomName, Identity),
@@ -82,7 +82,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Has tokens refused first: who is sent out must not find the way back open.
+    /// Revokes tokens first, so that the removed participant cannot rejoin.
     fn remove(
         &mut self,
         room: RoomName,
@@ -123,8 +123,8 @@ impl<R: Replica> Control<R> {
         self.submit(&command, call_then(then, reply));
     }
 
-    /// Refuses the token of somebody who was sent out, and its like, where it does not say when it
-    /// was issued. Only the node that carried them knows it.
+    /// Revokes a removed participant's token, and similar ones, if it has no issue time. Only the
+    /// hosting node knows the token.
     pub(super) fn revoke_undated(&mut self, sid: &ParticipantSid) {
         let Some(session) = self.sessions.get(sid) else { return };
         let Some(TokenDates { issued_at_s: None, expires_at_s }) = session.token else { return };
@@ -159,7 +159,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Nobody is in a room that is not open.
+    /// A room that is not open has no participants.
     fn participants_of(&self, room: &RoomName) -> Answer {
         Answer::Participants(self.replica.state().participants(room).cloned().collect())
     }
@@ -171,7 +171,7 @@ impl<R: Replica> Control<R> {
             .ok_or_else(|| refusal_of(&Reject::ParticipantNotFound { identity: identity.clone() }))
     }
 
-    /// Without a leader nobody can join, but an election is no reason to send clients elsewhere.
+    /// Without a leader joins fail, but an election is no reason to send clients elsewhere.
     fn readiness(&self) -> Result<Answer, Refusal> {
         if self.others.leaderless() {
             let retry = Retry::After(READY_RETRY_AFTER);
@@ -190,9 +190,9 @@ impl<R: Replica> Control<R> {
     }
 }
 
-/// The tokens of somebody who joined at `joined_at` and is removed now. The one of the join was
-/// issued before it, maybe within the same second. One that is issued after the removal may seem
-/// older than that, because clocks of issuers may be slow: it must be good.
+/// The tokens of a participant who joined at `joined_at` and is removed now. The one of the join
+/// was issued before it, maybe within the same second. One that is issued after the removal may
+/// seem older than that, because clocks of issuers may be slow: it must be good.
 pub(super) fn until_removal(joined_at: LogTime, now: LogTime) -> RevokedTokens {
     let surely_old_s = now.as_secs().saturating_sub(LEEWAY_S);
     let issued_before_s = surely_old_s.max(joined_at.as_secs() + 1);

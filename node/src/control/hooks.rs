@@ -1,5 +1,5 @@
-//! What back ends are told of rooms. Every node sees every event, and the leader tells of it: once
-//! for the whole cluster, and in the order of the log.
+//! Webhooks for room events. Every node sees every event; only the leader sends it, so it goes out
+//! once per cluster and in log order.
 
 use gateway::webhook::WebhookKind;
 use proto::{
@@ -10,8 +10,8 @@ use proto::{
 use super::{Control, Replica};
 
 impl<R: Replica> Control<R> {
-    /// Tells of the events of one command, all of one room. The state is already as it was after
-    /// the last of them.
+    /// Sends webhooks for the events of one command, all of one room. The state is already as it
+    /// was after the last of them.
     pub(super) fn tell_back_ends(&self, events: &[Event]) {
         let Some(first) = events.first().filter(|_| self.replica.leads()) else { return };
         let state = self.replica.state();
@@ -51,7 +51,8 @@ impl<R: Replica> Control<R> {
     }
 }
 
-/// Who ends a track by leaving: the same identity may be back already, with another session.
+/// The participant who ends a track by leaving: the same identity may be back already, with another
+/// session.
 fn leaving<'a>(later: &'a [Event], identity: &Identity) -> Option<&'a Participant> {
     later.iter().find_map(|event| match &event.what {
         What::ParticipantLeft(gone, _) if gone.identity == *identity => Some(gone),
@@ -59,7 +60,7 @@ fn leaving<'a>(later: &'a [Event], identity: &Identity) -> Option<&'a Participan
     })
 }
 
-/// A room as it was before some events, as far as people come and go by them.
+/// A room as it was before the joins and leaves among `events`.
 fn before(after: &Room, events: &[Event]) -> Room {
     let mut room = after.clone();
     for event in events {
@@ -77,7 +78,7 @@ fn before(after: &Room, events: &[Event]) -> Room {
     room
 }
 
-/// A closed room: nobody is left in it.
+/// A closed room, without participants.
 fn empty(last: &Room) -> Room {
     Room { participants: 0, publishers: 0, recording: false, ..last.clone() }
 }

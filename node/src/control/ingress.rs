@@ -1,7 +1,8 @@
-//! Streams that come into rooms: what is promised of them, and how those that are sent here get in.
+//! Ingress in the control loop: API calls, replicated state, and sessions for streams published to
+//! this node.
 //!
-//! Such a guest is a session without a peer. Its packets are fed to a media thread by whoever
-//! follows the stream; everything else about it is as with all sessions.
+//! An ingress participant is a session without a peer. Its ingress worker injects packets into a
+//! media thread; otherwise it is an ordinary session.
 
 use std::collections::BTreeMap;
 
@@ -21,48 +22,48 @@ use tokio::sync::{mpsc, watch};
 use super::{Continuation, Control, Replica, Track, media::spec_of, session::Uplink};
 use crate::replica::Ticket;
 
-/// What is to be brought into rooms by the node that has the stream.
+/// The ingresses to be run by whichever node has the stream.
 pub(crate) type Plans = BTreeMap<IngressId, Plan>;
 
 /// A stream that is to be in a room while it is sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Plan {
     pub(crate) stream: StreamName,
-    /// The key by which it is sent, if it is no stream of others.
+    /// The stream key, if the ingress has a stream of its own.
     pub(crate) key: Option<StreamKey>,
     pub(crate) guest: Guest,
 }
 
-/// The control loop's ends of the queues between it and those who bring streams into rooms.
+/// The control loop's ends of the queues to ingress workers.
 pub(crate) struct Bringing {
     pub(crate) plans: watch::Sender<Plans>,
     pub(crate) asks: mpsc::Receiver<Bring>,
 }
 
-/// What they ask of it.
+/// A request from an ingress worker.
 #[derive(Debug)]
 pub(crate) enum Bring {
     /// Lets a stream into a room.
     Enter {
-        /// As whom.
+        /// The join request.
         join: Box<Join>,
-        /// Where to feed what it publishes.
+        /// Receives the tracks to inject packets into.
         feeds: mpsc::Sender<Feed>,
         /// Answered when it is in.
         reply: Reply<Joined>,
     },
     /// A message of such a session, as clients have them.
     Say {
-        /// Whose.
+        /// The sending session.
         session: ParticipantSid,
-        /// What.
+        /// The message.
         message: Message,
     },
-    /// Whether a stream can be brought in.
+    /// Reports whether the stream is usable.
     Report {
-        /// By which ingress.
+        /// The ingress.
         ingress: IngressId,
-        /// Why not.
+        /// The fault, if any.
         fault: Option<Fault>,
     },
 }
@@ -156,7 +157,7 @@ impl<R: Replica> Control<R> {
             if let Some(kind) = kind.filter(|_| self.replica.leads()) {
                 self.webhooks.notify_ingress(kind, &ingress);
             }
-            // The node that carries it sends it out.
+            // The hosting node removes the participant.
             if let Some(sid) = dismissed.filter(|sid| self.sessions.contains_key(sid)) {
                 let leave = Leave { reason: LeaveReason::Removed, rejoin: false };
                 let action = ParticipantAction::Leave { reason: leave.reason };
@@ -171,21 +172,21 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Takes from the state what is to be brought into rooms.
+    /// Derives the ingress targets from the state.
     pub(super) fn plan_ingresses(&self) {
         let ingresses = self.replica.ingresses().ingresses();
         let plans = ingresses.filter_map(|one| Some((one.id.clone(), plan_of(one)?)));
         self.plans.send_replace(plans.collect());
     }
 
-    /// Begins a track that is fed, and tells its feeder.
+    /// Starts an injected track and notifies its ingress worker.
     pub(super) fn start_feed(&self, track: TrackKey, of: &Track, publication: &Publication) {
         let spec = spec_of(publication);
         self.shard(of.home, ShardCommand::Feed { track, spec });
         let feeds = self.sessions.get(&of.publisher).and_then(|session| session.feeds.as_ref());
         let feed = Feed { kind: publication.kind, track, home: of.home };
         if feeds.is_some_and(|feeds| feeds.try_send(feed).is_err()) {
-            tracing::debug!(publisher = %of.publisher, "a feeder has gone");
+            tracing::debug!(publisher = %of.publisher, "ingress worker has gone");
         }
     }
 }

@@ -25,7 +25,7 @@ impl<R: Replica> Control<R> {
         let sent = self.shards.get(usize::from(shard.0)).map(|handle| handle.send(command));
         if !matches!(sent, Some(Ok(()))) {
             metrics::counter!("stoa_shard_commands_refused_total").increment(1);
-            tracing::warn!(shard = shard.0, "media thread refused a command");
+            tracing::warn!(shard = shard.0, "media thread queue full; command dropped");
         }
     }
 
@@ -53,7 +53,7 @@ impl<R: Replica> Control<R> {
         self.shard(shard, Command::Close { peer });
     }
 
-    /// Gives a publication of a local session its key and tells its shard.
+    /// Gives a publication of a local session its key and notifies its shard.
     pub(super) fn start_track(
         &mut self,
         publisher: &ParticipantSid,
@@ -125,7 +125,7 @@ impl<R: Replica> Control<R> {
         if !wanted {
             self.shard(shard, Command::Unsubscribe { peer, track: key });
             self.forget_subscription(subscriber, track);
-            // Whoever no longer hears it would never be told that it fell silent.
+            // A former subscriber would never be notified that the speaker stopped.
             self.tell_speaking(subscriber, key, false);
             return;
         }
@@ -156,7 +156,7 @@ impl<R: Replica> Control<R> {
         self.tell_speaking(subscriber, key, true);
     }
 
-    /// Tells the shards what a track is sent by: some who are to receive it may be unable to.
+    /// Announces a track's codec to the shards: some subscribers may not support it.
     pub(super) fn tell_codec(&mut self, key: TrackKey, codec: Codec) {
         let Some(track) = self.index.tracks.get_mut(&key) else {
             return;
@@ -212,8 +212,7 @@ pub(super) fn peer_config(join: &gateway::node::Join) -> PeerConfig {
     }
 }
 
-/// The group of tracks that one is played in step with: what its publisher says, or what belongs
-/// together by nature.
+/// A track's synchronization group: named by its publisher, or implied by its source.
 fn played_with(publication: &Publication) -> &str {
     // Clients take what begins like a track's id for one.
     let is_usable = |name: &&str| {

@@ -1,4 +1,4 @@
-//! Mixes of rooms: what is asked of them, which node runs them, and who is told.
+//! Egress in the control loop: API calls, assignment to nodes, and notifications.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ use proto::{
 use super::{Continuation, Control, Held, Replica, refusal};
 use crate::replica::Ticket;
 
-/// Mixes ended or forgotten in one tick at most.
+/// Egresses ended or forgotten in one tick at most.
 const EXPIRIES_MAX: usize = 64;
 
 impl<R: Replica> Control<R> {
@@ -35,12 +35,12 @@ impl<R: Replica> Control<R> {
         self.submit_mix(command, Continuation::Mix { mix: command.mix.clone(), reply });
     }
 
-    /// Says something of a mix until the log has it: saying it twice does no harm.
+    /// Submits an idempotent egress command until the log accepts it.
     pub(super) fn insist(&mut self, command: &Command) {
         self.submit_mix(command, Continuation::Insist { command: Box::new(command.clone()) });
     }
 
-    /// Says again what the log did not take.
+    /// Resubmits the commands that the log did not accept.
     pub(super) fn insist_again(&mut self) {
         for command in std::mem::take(&mut self.stage.unheard) {
             self.insist(&command);
@@ -54,14 +54,14 @@ impl<R: Replica> Control<R> {
         self.replica.submit_mix(self.now(), ticket, command);
     }
 
-    /// A mix as it is.
+    /// An egress as it is.
     pub(super) fn mix_of(&self, mix: &MixId) -> Result<Answer, Refusal> {
         let found = self.replica.mixes().mix(mix).cloned();
         let missing = || refusal_of(&Reject::MixNotFound { mix: mix.clone() });
         found.map(|mix| Answer::Mix(Box::new(mix))).ok_or_else(missing)
     }
 
-    /// The mixes of a room, or all.
+    /// The egresses of a room, or all.
     pub(super) fn mixes_of(&self, room: Option<&RoomName>) -> Vec<Mix> {
         let mixes = self.replica.mixes();
         match room {
@@ -70,7 +70,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// A command about a mix was applied.
+    /// A command about an egress was applied.
     pub(super) fn on_mixed(&mut self, ticket: Option<Ticket>, result: Result<Vec<Event>, Reject>) {
         let then = ticket.and_then(|ticket| self.waiting.remove(&ticket));
         let then = then.unwrap_or(Continuation::None);
@@ -90,7 +90,7 @@ impl<R: Replica> Control<R> {
             let kind = match what {
                 What::Started => Some(WebhookKind::EgressStarted),
                 What::Changed => Some(WebhookKind::EgressUpdated),
-                // Who is told the end is told the files.
+                // The notification of the end includes the files.
                 What::Ended if mix.made.waits.is_some() => Some(WebhookKind::EgressUpdated),
                 What::Ended | What::Settled => Some(WebhookKind::EgressEnded),
                 What::Forgotten => None,
@@ -109,7 +109,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Has a mix run here, or no longer.
+    /// Starts or stops running an egress on this node.
     fn hold(&self, what: What, mix: Mix) {
         let is_held = self.holds(&mix);
         self.stage.held.send_if_modified(|held| {
@@ -128,22 +128,21 @@ impl<R: Replica> Control<R> {
         mix.runs() && !is_idle && mix.holder.is_some_and(is_mine)
     }
 
-    /// Gives up what is run here when this node is cut off, and asks for it when it no longer is.
-    /// So does one that starts: by what it knew when it ended it may hold what another does
-    /// now.
+    /// Releases local egresses when this node is partitioned and reclaims them afterwards. A
+    /// starting node does the same: its stale state may list an egress that another node now holds.
     pub(super) fn follow_leader(&mut self) {
         let is_cut_off = self.others.is_cut_off();
         let was_cut_off = std::mem::replace(&mut self.stage.is_cut_off, is_cut_off);
         if is_cut_off && !was_cut_off {
             let given_up = self.stage.held.send_replace(Held::new()).len();
-            tracing::warn!(given_up, "no leader is known: others may make the mixes of this node");
+            tracing::warn!(given_up, "no leader; releasing this node's egress workers");
         }
         if is_cut_off || self.stage.is_closing {
             return;
         }
         let (me, given_up) = (self.replica.node(), self.stage.given_up);
-        // What was asked for and has not come is asked for again: the log may have lost it, and to
-        // everybody else it is held here.
+        // Repeat unanswered claims: the log may have lost them, and other nodes consider the egress
+        // held here.
         let is_due = |holder: &Holder| was_cut_off || holder.epoch <= given_up;
         let mine = |mix: &Mix| {
             mix.holder.filter(|holder| mix.runs() && holder.node == me && is_due(holder))
@@ -153,20 +152,20 @@ impl<R: Replica> Control<R> {
             .collect();
         for (mix, epoch) in claims {
             self.stage.given_up = self.stage.given_up.max(epoch);
-            // Nothing comes of it where somebody else has taken over: the log tells.
+            // No effect if another node has taken over: the log decides.
             let action = Action::Claim { node: me, instead_of: Some(epoch) };
             self.submit_mix(&Command { mix, action }, Continuation::None);
         }
     }
 
-    /// Takes from the state what is to be run here.
+    /// Loads this node's assigned egresses from the state.
     pub(super) fn hold_mixes(&self) {
         let mixes = self.replica.mixes().mixes().filter(|mix| self.holds(mix));
         let held: Held = mixes.map(|mix| (mix.id.clone(), mix.clone())).collect();
         self.stage.held.send_replace(held);
     }
 
-    /// While this node leads: has each mix run by the node that should.
+    /// While this node leads: has each egress run by the node that should.
     pub(super) fn assign_mixes(&mut self) {
         let me = self.replica.node();
         let mut reachable: BTreeSet<NodeId> = self.others.reachable();
@@ -181,7 +180,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// While this node leads: ends and forgets mixes whose time has come.
+    /// While this node leads: ends and forgets egresses whose time has come.
     pub(super) fn expire_mixes(&mut self, now: LogTime) {
         let due = self.replica.mixes().due(now).take(EXPIRIES_MAX);
         for mix in due.cloned().collect::<Vec<MixId>>() {
@@ -200,7 +199,7 @@ impl<R: Replica> Control<R> {
         self.submit_mix(&Command { mix, action }, Continuation::None);
     }
 
-    /// Lets other nodes run what is run here: this one stops.
+    /// Releases this node's egresses to other nodes at shutdown.
     pub(super) fn give_up_mixes(&mut self) {
         self.stage.is_closing = true;
         for (mix, held) in self.stage.held.send_replace(Held::new()) {

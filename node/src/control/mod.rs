@@ -1,14 +1,14 @@
-//! The control loop: one task that turns requests of the doors into commands of the log, applied
-//! events into work of the shards and news for sessions, and shard events into both.
+//! The control loop: one task that turns gateway requests into log commands, applied events into
+//! shard commands and session notifications, and shard events into both.
 //!
-//! It decides nothing about rooms (`rooms` does) or packets (`sfu-core` does). It holds only what
-//! can be rebuilt: which session sits on which peer, which track has which key, who was told what.
+//! Room logic is in `rooms`, packet logic in `sfu-core`. The loop holds only state that can be
+//! rebuilt: each session's peer, each track's key, and the notifications sent.
 //!
-//! Codemap: `session` local sessions; `requests` what doors ask; `applied` what the log says;
-//! `shards` what the media threads say; `media` commands towards them; `calls` the server API;
-//! `hooks` what back ends are told; `news` fan-out to sessions; `across` the other nodes; `tick`
-//! deadlines; `silence` publishers that stopped; `mixes` who mixes what; `stage` what mixers are
-//! shown of rooms; `ingress` streams that come into them.
+//! Codemap: `session` local participants; `requests` gateway requests; `applied` log events;
+//! `shards` media thread events; `media` media thread commands; `calls` the server API; `webhooks`;
+//! `notifications` fan-out to sessions; `other_nodes` failure detection and data messages;
+//! `move_participant`; `tick` deadlines; `track_timeout` stalled publishers; `egress` assignment;
+//! `egress_rooms` the workers' view of rooms; `ingress`.
 
 mod across;
 mod applied;
@@ -41,7 +41,6 @@ use proto::{
     id::{
         Identity, IngressId, MixId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid,
     },
-    live,
     media::{Codec, Mid},
     room::{
         Command, LeaveReason, Reject, RoomSettings,
@@ -63,31 +62,31 @@ pub(crate) struct Parts<R> {
     pub(crate) replica: R,
     /// The media threads.
     pub(crate) shards: Vec<ShardHandle>,
-    /// What the media threads say.
+    /// Events from the media threads.
     pub(crate) shard_events: sfu_shard::Events,
-    /// What the doors ask.
+    /// Requests from the gateway.
     pub(crate) requests: mpsc::Receiver<Request>,
-    /// Who is told of events.
+    /// The webhook sender.
     pub(crate) webhooks: Webhooks,
-    /// What chat knows of calls.
+    /// The open rooms, shared with chat.
     pub(crate) calls: Calls,
     /// Settings of rooms that do not say otherwise.
     pub(crate) room_settings: RoomSettings,
     /// Whether a join opens a room.
     pub(crate) auto_create: bool,
-    /// Figures for operators.
+    /// Gauges for metrics.
     pub(crate) census: watch::Sender<Census>,
     /// The other nodes.
     pub(crate) across: Across,
-    /// Those who mix rooms here.
+    /// Queues to egress workers.
     pub(crate) mixing: Mixing,
-    /// Those who bring streams into rooms.
+    /// Queues to ingress workers.
     pub(crate) bringing: Bringing,
     /// Turns true when every session is to be sent out because the node stops.
     pub(crate) stop: watch::Receiver<bool>,
 }
 
-/// How much there is, for operators and for draining.
+/// Current counts, for metrics and draining.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Census {
     /// Open rooms.
@@ -105,11 +104,11 @@ pub(crate) struct Census {
 enum Continuation {
     /// Nothing beyond the events.
     None,
-    /// Open the session and answer the door.
+    /// Open the session and answer the gateway.
     Join { join: Box<Join>, sid: ParticipantSid, reply: Reply<Joined>, feeds: Feeds },
-    /// Tell the session how its update went.
+    /// Send the session the result of its update.
     Update { session: ParticipantSid, request: u32 },
-    /// Tell the session that its track was refused, if it was.
+    /// Notify the session if its track was refused.
     Publish { session: ParticipantSid, mid: Mid, cid: String },
     /// Answer the server API by what the state holds then.
     Call { then: calls::Then, reply: Reply<Answer> },
@@ -117,15 +116,15 @@ enum Continuation {
     Move { moving: Box<moves::Moving>, reply: Reply<Answer> },
     /// Last part of a move: the participant is there.
     Moved { moving: Box<moves::Moving>, reply: Reply<Answer> },
-    /// Say it again if it was not heard.
-    Insist { command: Box<live::Command> },
-    /// Answer with the mix.
+    /// Resubmit the command if the log did not accept it.
+    Insist { command: Box<proto::live::Command> },
+    /// Answer with the egress.
     Mix { mix: MixId, reply: Reply<Answer> },
     /// Answer with the ingress.
     Ingress { ingress: IngressId, reply: Reply<Answer> },
 }
 
-/// Where a session that has no peer hears what to feed.
+/// Delivers injected tracks to a session without a peer.
 type Feeds = Option<mpsc::Sender<Feed>>;
 
 /// A publication in this node's media plane.
@@ -135,9 +134,9 @@ struct Track {
     room: RoomName,
     publisher: ParticipantSid,
     home: ShardId,
-    /// What arrives of it, once something did.
+    /// The codec, once media has arrived.
     codec: Option<Codec>,
-    /// How loud it is, for those who subscribe while somebody speaks; none while it is silent.
+    /// Audio level, for subscribers that arrive mid-speech; `None` while silent.
     speaking: Option<f32>,
 }
 
@@ -160,7 +159,7 @@ pub(crate) struct Control<R> {
     plans: watch::Sender<Plans>,
 }
 
-/// Ways to find sessions and tracks.
+/// Lookup tables for sessions and tracks.
 #[derive(Debug, Default)]
 struct Index {
     peers: BTreeMap<PeerId, ParticipantSid>,
@@ -181,7 +180,7 @@ struct Minted {
 const TICK_EVERY: std::time::Duration = std::time::Duration::from_millis(250);
 
 impl<R: Replica> Control<R> {
-    /// Runs until the doors are closed. Returns the shards so that they can be stopped.
+    /// Runs until the gateway stops. Returns the shards so that they can be stopped.
     pub(crate) async fn run(parts: Parts<R>) -> Vec<ShardHandle> {
         let Parts { mut requests, mut shard_events, mut stop, .. } = parts;
         let Across { peers, out, mut incoming } = parts.across;
@@ -205,7 +204,7 @@ impl<R: Replica> Control<R> {
             plans,
         };
         control.tell_calls();
-        // Whom an earlier life of this node carried is gone.
+        // Participants of this node's previous incarnation are gone.
         control.lose(control.replica.node());
         control.look_for_leader();
         control.follow_leader();
@@ -233,7 +232,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Takes out everything that is applied by now, then tells the sessions.
+    /// Handles all applied commands, then notifies the sessions.
     fn settle(&mut self) {
         while let Some(happened) = self.replica.try_happened() {
             self.on_happened(happened);
@@ -249,7 +248,7 @@ impl<R: Replica> Control<R> {
         self.census.send_if_modified(|old| std::mem::replace(old, census) != census);
     }
 
-    /// Tells chat which calls there are.
+    /// Publishes the set of open rooms to chat.
     fn tell_calls(&self) {
         self.calls.are(self.replica.state().rooms().map(|room| room.name));
     }
@@ -281,7 +280,7 @@ impl<R: Replica> Control<R> {
         self.replica.now()
     }
 
-    /// Sends every session out; clients come back by themselves when a node answers again.
+    /// Disconnects every session; clients reconnect when a node answers again.
     fn on_stop(&mut self) {
         let sessions: Vec<ParticipantSid> = self.sessions.keys().cloned().collect();
         for sid in sessions {
@@ -308,7 +307,7 @@ impl<R: Replica> Control<R> {
         self.drop_session(sid, Some(Leave { reason, rejoin }));
     }
 
-    /// Forgets a session's local half: its peer is closed and its socket is told.
+    /// Forgets a session's local half: its peer is closed and its socket is notified.
     fn drop_session(&mut self, sid: &ParticipantSid, leave: Option<Leave>) {
         if let Some(leave) = leave {
             self.tell(sid, SessionEvent::Leave(leave));
@@ -331,7 +330,7 @@ impl<R: Replica> Control<R> {
     }
 }
 
-/// A refusal of the state machine as the doors show it.
+/// Converts a state machine rejection into a gateway error.
 fn refusal_of(reject: &Reject) -> Refusal {
     Refusal { code: reject.code(), message: reject.to_string(), retry: Retry::Never }
 }

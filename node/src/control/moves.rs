@@ -81,7 +81,7 @@ impl<R: Replica> Control<R> {
         let _ = reply.send(Err(refusal));
     }
 
-    /// Third part: it is there, or was refused and has to be told that it is nowhere.
+    /// Third part: it is there, or was refused and has to be notified that it is in no room.
     pub(super) fn arrive(&mut self, moving: Moving, reply: Reply<Answer>) {
         let sid = moving.participant.sid.clone();
         if let Some(session) = self.sessions.remove(&moving.from) {

@@ -1,5 +1,5 @@
-//! Fan-out to sessions, gathered per applied batch: a participant that changes three times is told
-//! once.
+//! Notification fan-out to sessions, coalesced per applied batch: three changes of a participant
+//! give one update.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,11 +14,11 @@ use proto::{
 
 use super::{Control, Replica, silence::as_seen};
 
-/// Rooms with more local sessions than this are told once a tick instead of at once: n joins cost
-/// n, not n squared.
+/// Rooms with more local sessions than this are notified once a tick instead of at once: n joins
+/// cost n, not n squared.
 const PROMPT_SESSIONS_MAX: usize = 48;
 
-/// What sessions are to be told.
+/// Pending notifications.
 #[derive(Debug, Default)]
 pub(super) struct News {
     /// Each with why it left, if it did.
@@ -30,7 +30,7 @@ pub(super) struct News {
     pub(super) silent: BTreeSet<TrackSid>,
     /// Sessions whose queue overflowed.
     pub(super) stuck: BTreeSet<ParticipantSid>,
-    /// Subscriptions served by this node, kept as a running figure.
+    /// Subscriptions served by this node, kept as a running count.
     pub(super) subscriptions: usize,
 }
 
@@ -66,12 +66,12 @@ impl News {
 }
 
 impl<R: Replica> Control<R> {
-    /// Tells the sessions of small rooms what changed; large rooms wait for the tick.
+    /// Notifies the sessions of small rooms; large rooms wait for the tick.
     pub(super) fn flush_news(&mut self) {
         self.flush_news_of(|sessions| sessions <= PROMPT_SESSIONS_MAX);
     }
 
-    /// Tells every session what changed.
+    /// Sends all pending notifications.
     pub(super) fn flush_all_news(&mut self) {
         self.flush_news_of(|_| true);
     }
@@ -119,13 +119,13 @@ impl<R: Replica> Control<R> {
         }
         for sid in std::mem::take(&mut self.news.stuck) {
             if self.sessions.contains_key(&sid) {
-                tracing::warn!(participant = %sid, "session does not drain its events; it has to join again");
+                tracing::warn!(participant = %sid, "session event queue full; forcing a rejoin");
                 self.end_session(&sid, LeaveReason::SignalLost, true);
             }
         }
     }
 
-    /// Tells a session that came back everything it may have missed.
+    /// Sends the full state to a resumed session.
     pub(super) fn tell_everything(&mut self, sid: &ParticipantSid) {
         let Some(session) = self.sessions.get(sid) else {
             return;
@@ -133,7 +133,7 @@ impl<R: Replica> Control<R> {
         let name = session.room.clone();
         let everybody: Vec<Participant> =
             self.replica.state().participants(&name).cloned().collect();
-        // One entry a person: a silent camera must not hide that its owner speaks.
+        // One entry per participant: a silent camera must not hide that its owner speaks.
         let mut levels: BTreeMap<&ParticipantSid, Option<f32>> = BTreeMap::new();
         for track in self.index.tracks.values() {
             if track.publisher == *sid || session.downlink.tracks.contains(&track.sid) {
@@ -157,14 +157,14 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// A room as those in it are told: while people outside can watch, it counts as recorded.
+    /// A room as its participants see it: it counts as recorded while outside viewers can watch.
     pub(super) fn told(&self, room: Room) -> Room {
         let is_out = |mix: &Mix| matches!(mix.state, MixState::Live | MixState::Interrupted);
         let is_watched = self.replica.mixes().of_room(&room.name).any(is_out);
         Room { recording: room.recording || is_watched, ..room }
     }
 
-    /// Makes everybody in a room seem to speak until a time (a fault for demonstrations).
+    /// Makes every participant in a room seem to speak until a time (a fault for demonstrations).
     pub(super) fn simulate_speakers(&mut self, room: &RoomName, until: LogTime) {
         self.tell_simulated(room, true);
         self.news.simulated.push((room.clone(), until));

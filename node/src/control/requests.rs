@@ -1,4 +1,4 @@
-//! What the doors ask.
+//! Handlers for gateway requests: joins and signalling messages.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ impl<R: Replica> Control<R> {
             Request::Join { join, reply } => self.on_join(join, reply, None),
             Request::Validate { room, identity, grant, token, reply } => {
                 let checked = self.check_token(&room, &identity, Some(&token));
-                // The door may have given up meanwhile: then nobody is left to tell.
+                // The gateway may have given up meanwhile; then the reply is dropped.
                 let _ = reply.send(checked.and_then(|()| self.check_join(&room, identity, *grant)));
             }
             Request::Session { session, message } => self.on_message(&session, message),
@@ -42,7 +42,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Whether somebody who was removed is back with an old token.
+    /// Refuses the revoked token of a removed participant.
     pub(super) fn check_token(
         &self,
         room: &RoomName,
@@ -56,7 +56,7 @@ impl<R: Replica> Control<R> {
         Err(Refusal { message: message.to_owned(), ..refusal(ErrorCode::TokenExpired) })
     }
 
-    /// Whether somebody could join now.
+    /// Whether a participant could join now.
     fn check_join(&self, room: &RoomName, identity: Identity, grant: Grant) -> Result<(), Refusal> {
         let may_create = self.auto_create || grant.room_create;
         let newcomer = described(mint::participant_sid(), identity, grant);

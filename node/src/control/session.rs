@@ -1,4 +1,4 @@
-//! What this node holds of one session besides its replicated participant.
+//! Node-local state of a participant's session, beside its replicated state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ pub(crate) const VIEWS_MAX: usize = 4096;
 pub(crate) struct Session {
     /// Its room.
     pub(crate) room: RoomName,
-    /// Who it is.
+    /// Its identity.
     pub(crate) identity: Identity,
     /// Its session id.
     pub(crate) sid: ParticipantSid,
@@ -42,7 +42,7 @@ pub(crate) struct Session {
     pub(crate) downlink: Downlink,
     /// How old the token is that it joined with; none for what needs no token.
     pub(crate) token: Option<TokenDates>,
-    /// It has no peer: what it publishes is fed, by whoever hears it here.
+    /// Set for a session without a peer: the receiver injects the packets of its tracks.
     pub(crate) feeds: Option<mpsc::Sender<super::Feed>>,
 }
 
@@ -113,7 +113,7 @@ impl Uplink {
             .collect()
     }
 
-    /// Takes every announced publication that the last offer carries. The doors have already found
+    /// Takes every announced publication that the last offer carries. The gateway has already found
     /// out which announcement a section stands for.
     pub(crate) fn bindable(&mut self) -> Vec<(Mid, String, Publication)> {
         let free = self.offered.iter().filter(|(mid, _)| !self.bound.contains_key(*mid));

@@ -1,4 +1,4 @@
-//! What the media threads say.
+//! Handlers for media thread events.
 
 use std::collections::BTreeMap;
 
@@ -61,7 +61,7 @@ impl<R: Replica> Control<R> {
                 }
             }
             Event::Silence { track, is_silent } => self.on_silence(track, is_silent),
-            // What is fed sends its next key frame by itself.
+            // An injected track sends its next key frame by itself.
             Event::FeedKeyframe { track: _ } => {}
             Event::Subscribed { peer: _, track } => self.on_first_packet(track),
             Event::Quality { peer, quality, score } => self.on_quality(peer, quality, score),
@@ -71,7 +71,7 @@ impl<R: Replica> Control<R> {
     /// A client's transport has ended. Most clients just close it when they leave.
     fn on_failed(&mut self, peer: PeerId, error: &sfu_shard::Error) {
         let Some(sid) = self.index.peers.get(&peer).cloned() else {
-            tracing::debug!(%peer, %error, "media connection of a session that is over ended");
+            tracing::debug!(%peer, %error, "media connection of a closed session ended");
             return;
         };
         if let Some(session) = self.sessions.get(&sid) {
@@ -183,9 +183,9 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Tells one session that a track is being spoken on, or is no longer as far as it is
-    /// concerned. Changes alone are told to all, so that whoever comes in the middle of a
-    /// sentence would see nobody speak until the next one.
+    /// Notifies one session that a track is, or for that session no longer is, an active speaker.
+    /// Only changes are broadcast, so a subscriber arriving mid-sentence would otherwise see no
+    /// speaker until the next one.
     pub(super) fn tell_speaking(&mut self, to: &ParticipantSid, track: TrackKey, hears: bool) {
         let Some(track) = self.index.tracks.get(&track) else {
             return;
@@ -269,7 +269,7 @@ impl<R: Replica> Control<R> {
         self.relay(&data, flow);
     }
 
-    /// Sends a data message to those of a room whom this node carries, but not back to its sender.
+    /// Sends a data message to a room's local participants, but not back to its sender.
     pub(super) fn send_here(&self, data: &Data, from: Option<&ParticipantSid>) {
         let local = self.index.rooms.get(&data.room).into_iter().flatten();
         let receivers: Vec<ParticipantSid> = local

@@ -1,6 +1,6 @@
-//! Tracks whose publishers fell silent without a word. The others are told that these are muted,
-//! which every client shows, until something comes again; the publisher itself and the log know
-//! nothing of it.
+//! Track timeouts: publishers that stop sending without signalling it. Other participants see such
+//! tracks as muted, which every client displays, until media resumes. Neither the publisher nor the
+//! log is informed.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use proto::{
 use super::{Control, Replica};
 
 impl<R: Replica> Control<R> {
-    /// A publisher of this node fell silent on a track, or is back.
+    /// A local publisher's track timed out or resumed.
     pub(super) fn on_silence(&mut self, key: TrackKey, is_silent: bool) {
         let Some(track) = self.index.tracks.get(&key) else { return };
         let silent = &mut self.news.silent;
@@ -25,10 +25,10 @@ impl<R: Replica> Control<R> {
         else {
             return;
         };
-        tracing::info!(participant = %track.publisher, track = %track.sid, is_silent, "a publisher fell silent or is back");
+        tracing::info!(participant = %track.publisher, track = %track.sid, is_silent, "track interrupted or resumed");
         let kind =
             if is_silent { WebhookKind::TrackInterrupted } else { WebhookKind::TrackResumed };
-        // Other nodes hear nothing of it, so that the leader cannot tell.
+        // This is not replicated, so the leader cannot send the webhook.
         self.webhooks.notify(kind, &room, Some(owner), Some(publication));
         let owner = owner.clone();
         self.stage.touch(&track.room);
@@ -36,7 +36,7 @@ impl<R: Replica> Control<R> {
     }
 }
 
-/// A participant as another one is told of it: what is silent counts as muted.
+/// A participant as others see it: timed-out tracks count as muted.
 pub(super) fn as_seen(
     participant: &Participant,
     viewer: &ParticipantSid,

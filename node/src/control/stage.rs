@@ -1,7 +1,7 @@
-//! What mixers are shown of rooms: the one way by which they reach the control loop.
+//! The egress workers' view of rooms, and their only interface to the control loop.
 //!
-//! A mixer enters with a tap; it gets packets from the shards and a [`Scene`] that is always the
-//! latest. What it is shown is what this node carries: media does not cross nodes.
+//! A worker attaches with a tap; it gets packets from the shards and always the latest [`Scene`].
+//! It sees only this node's participants: media does not cross nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,36 +21,36 @@ use tokio::sync::{mpsc, watch};
 
 use super::{Control, Replica};
 
-/// The mixes that this node is to run, and those that ended while it did.
+/// The egresses that this node is to run, and those that ended while it did.
 pub(crate) type Held = BTreeMap<MixId, Mix>;
 
-/// The control loop's ends of the queues between it and those who mix.
+/// The control loop's ends of the queues to egress workers.
 pub(crate) struct Mixing {
-    /// Whether there is a program that mixes.
+    /// Whether the mixer program is available.
     pub(crate) is_possible: bool,
-    /// What is to be run.
+    /// The egresses to run.
     pub(crate) held: watch::Sender<Held>,
-    /// What they ask.
+    /// The workers' requests.
     pub(crate) asks: mpsc::Receiver<Ask>,
 }
 
-/// What those who mix ask of the control loop.
+/// A request from an egress worker.
 #[derive(Debug)]
 pub(crate) enum Ask {
     /// Shows a room from here on, until the scene's receiver is dropped.
     Enter {
-        /// Named by whoever asks; never used twice.
+        /// Chosen by the caller; never reused.
         tap: TapId,
         /// Which room.
         room: RoomName,
-        /// Who and what is there.
+        /// Receives the room's participants and tracks.
         scene: watch::Sender<Scene>,
         /// Where packets go.
         packets: mpsc::Sender<TapBurst>,
     },
     /// Which encodings of a track are of use.
     View {
-        /// To whom.
+        /// The requesting tap.
         tap: TapId,
         /// Which track.
         track: TrackKey,
@@ -64,47 +64,47 @@ pub(crate) enum Ask {
         /// Of which encoding.
         quality: Quality,
     },
-    /// How a mix that is held here is.
+    /// The health of a local egress.
     Report {
-        /// Which.
+        /// The egress.
         mix: MixId,
         /// Under which epoch it is held.
         epoch: u64,
-        /// How it is.
+        /// Its health.
         health: Health,
         /// The version of the spec that `pushes` is about.
         version: u32,
         /// How each of its targets is.
         pushes: Vec<PushState>,
     },
-    /// Which pictures of its canvas a mix lacks here.
+    /// The canvas images that an egress lacks on this node.
     Missing {
-        /// Which mix.
+        /// The egress.
         mix: MixId,
         /// Under which epoch it is held.
         epoch: u64,
-        /// The names of the pictures, all of them.
+        /// The names of all missing images.
         images: Vec<String>,
     },
-    /// A file was made of a mix here, or is another or somewhere else by now.
+    /// A file of a local egress was created, changed or moved.
     File {
-        /// Of which.
+        /// The egress.
         mix: MixId,
-        /// What it was called when it was told of before.
+        /// Its previously reported name.
         was: String,
         /// The file.
         file: Box<File>,
     },
-    /// No more files will be made of a mix here.
+    /// A local egress will produce no more files.
     Filed {
-        /// Of which.
+        /// The egress.
         mix: MixId,
-        /// Pictures that were taken.
+        /// The thumbnails taken.
         shots: Shots,
     },
 }
 
-/// Who is to be seen and heard in a mix of a room.
+/// The participants and tracks that an egress sees.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Scene {
     /// Names of those who publish something here.
@@ -113,24 +113,24 @@ pub(crate) struct Scene {
     pub(crate) tracks: BTreeMap<TrackKey, TrackInfo>,
 }
 
-/// Who watches, and what is to be run here.
+/// Attached workers and this node's assigned egresses.
 pub(super) struct Stage {
     pub(super) is_possible: bool,
     pub(super) is_closing: bool,
-    /// No leader is known: others may make the mixes that were made here.
+    /// No leader is known: other nodes may take over the local egresses.
     pub(super) is_cut_off: bool,
     /// What was held under this epoch or an earlier one was given up, until the log says
     /// otherwise.
     pub(super) given_up: u64,
     pub(super) held: watch::Sender<Held>,
-    /// What was said of mixes and did not get into the log: said again with the next tick.
+    /// Egress commands that the log did not accept; resubmitted on the next tick.
     pub(super) unheard: Vec<Command>,
     taps: BTreeMap<TapId, Watcher>,
     /// Rooms in which something happened.
     changed: BTreeSet<RoomName>,
 }
 
-/// Somebody who is shown a room.
+/// A worker attached to a room.
 struct Watcher {
     room: RoomName,
     scene: watch::Sender<Scene>,
@@ -256,7 +256,7 @@ const fn first_view(kind: MediaKind) -> Quality {
     }
 }
 
-/// Neither those whom nobody sees nor what only its receivers can decrypt.
+/// Excludes hidden participants and end-to-end encrypted tracks.
 fn is_shown((owner, publication): &(&Participant, &Publication)) -> bool {
     let is_visible = !owner.permission.hidden && owner.kind != ParticipantKind::Egress;
     is_visible && publication.encryption == 0

@@ -1,4 +1,4 @@
-//! Deadlines: rooms that expire, sessions whose media never came, news of large rooms.
+//! Periodic work: room expiry, media connection timeouts, notifications of large rooms.
 
 use proto::{
     id::{ParticipantSid, RoomName},
@@ -30,7 +30,7 @@ impl<R: Replica> Control<R> {
             .map(|session| session.sid.clone())
             .collect();
         for sid in late {
-            tracing::info!(participant = %sid, "no media connection came up in time");
+            tracing::info!(participant = %sid, "media connection timed out");
             self.end_session(&sid, LeaveReason::MediaFailed, false);
         }
         self.end_simulated_speakers(now);

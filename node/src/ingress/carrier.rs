@@ -1,4 +1,4 @@
-//! One stream on its way into one room.
+//! Ingress worker: publishes one stream into one room.
 
 use std::{sync::Arc, time::Duration};
 
@@ -23,17 +23,17 @@ use crate::{
     packets::{self, Packets, State},
 };
 
-/// Events that may wait for a carrier. It takes them with the next piece of the stream.
+/// Capacity of a worker's event queue, drained with each unit of the stream.
 const EVENTS_MAX: usize = 256;
-/// Where to feed is told twice for each room: once for pictures and once for sound.
+/// Each room yields two injected tracks: video and audio.
 const FEEDS_MAX: usize = 16;
-/// A room that refuses a stream, or had to let it go, is asked again after this long.
+/// Delay before rejoining a room that refused or dropped the stream.
 const AGAIN_AFTER: Duration = Duration::from_secs(2);
 
-/// A stream that has had no pictures for this long has none.
+/// A stream without video for this long is audio-only.
 const SOUND_ALONE_AFTER: Duration = Duration::from_secs(1);
 
-/// Carries one stream into one room.
+/// Publishes one stream into one room.
 pub(super) struct Carrier {
     shared: Arc<Shared>,
     plans: watch::Receiver<Plans>,
@@ -41,13 +41,13 @@ pub(super) struct Carrier {
     plan: Plan,
     packets: Packets,
     member: Option<Member>,
-    /// The room is not asked before.
+    /// Earliest time of the next join.
     enter_at: Instant,
-    /// What was said last to be wrong.
+    /// The last fault reported.
     told: Option<Fault>,
 }
 
-/// Somebody in a room.
+/// The ingress participant.
 struct Member {
     sid: ParticipantSid,
     events: mpsc::Receiver<SessionEvent>,
@@ -81,10 +81,10 @@ impl Carrier {
         }
     }
 
-    /// Runs until the live ends, the stream is not wanted any more, or it was sent out of the room.
+    /// Runs until the stream ends, the ingress is no longer wanted, or its participant is removed.
     pub(super) async fn run(mut self) {
         let Ok(mut follower) = self.shared.hub.follow_as(&self.plan.stream) else { return };
-        tracing::info!(stream = %self.plan.stream, room = %self.plan.guest.room, "a stream comes into a room");
+        tracing::info!(stream = %self.plan.stream, room = %self.plan.guest.room, "ingress started");
         let alone_at = Instant::now() + SOUND_ALONE_AFTER;
         loop {
             let fresh = tokio::select! {
@@ -102,7 +102,7 @@ impl Carrier {
             let Some(fresh) = fresh else { break };
             let packets = self.packets.take(&fresh, Instant::now().into_std());
             match self.packets.state() {
-                // Pictures may be announced after the sound, and may turn out not to be fit.
+                // Video may be announced after audio, and may turn out to be unsupported.
                 State::Live { pictures: false, .. } if Instant::now() < alone_at => {}
                 State::Live { pictures, sound } => self.appear(pictures, sound).await,
                 State::Unfit(fault) => {
@@ -115,7 +115,7 @@ impl Carrier {
         }
         self.leave().await;
         self.report(None).await;
-        tracing::info!(stream = %self.plan.stream, room = %self.plan.guest.room, "a stream is no longer brought into a room");
+        tracing::info!(stream = %self.plan.stream, room = %self.plan.guest.room, "ingress stopped");
     }
 
     async fn leave(&mut self) {
@@ -125,14 +125,14 @@ impl Carrier {
         }
     }
 
-    /// Is in the room, and publishes what there is.
+    /// Joins the room and publishes the available tracks.
     async fn appear(&mut self, pictures: bool, sound: bool) {
         if self.member.is_none() && Instant::now() >= self.enter_at {
             self.enter_at = Instant::now() + AGAIN_AFTER;
             match self.enter().await {
                 Some(Ok(member)) => (self.member, self.told) = (Some(member), None),
                 Some(Err(refusal)) => {
-                    tracing::warn!(ingress = %self.id, %refusal, "a room does not let a stream in");
+                    tracing::warn!(ingress = %self.id, %refusal, "ingress could not join the room");
                     self.report(Some(Fault::Room)).await;
                 }
                 // The node stops.
@@ -166,7 +166,7 @@ impl Carrier {
         let permission = Permission { can_subscribe: false, ..Permission::default() };
         let grant = Grant {
             room_join: true,
-            // Whoever made the ingress wants the room to be there.
+            // The creator of the ingress expects the room to exist.
             room_create: true,
             permission,
             kind: ParticipantKind::Ingress,
@@ -218,20 +218,20 @@ impl Carrier {
         }
     }
 
-    /// Says what is wrong, once.
+    /// Reports a fault once.
     async fn report(&mut self, fault: Option<Fault>) {
         if std::mem::replace(&mut self.told, fault) != fault {
             self.ask(Bring::Report { ingress: self.id.clone(), fault }).await;
         }
     }
 
-    /// The control loop takes what is asked, or the node is stopping.
+    /// Sends a request to the control loop; it is lost only at shutdown.
     async fn ask(&self, ask: Bring) {
         let _ = self.shared.asks.send(ask).await;
     }
 }
 
-/// Waits until the room has let somebody go. Nothing is lost when the future is dropped.
+/// Waits until the participant is removed from the room. Cancel safe.
 async fn left(member: &mut Option<Member>) -> Leave {
     let Some(member) = member else { return std::future::pending().await };
     loop {
@@ -239,10 +239,10 @@ async fn left(member: &mut Option<Member>) -> Leave {
             Some(SessionEvent::Leave(leave)) => return leave,
             Some(SessionEvent::Moved(moved)) => member.sid = moved.participant.sid,
             Some(SessionEvent::PublishRefused { cid, refusal }) => {
-                tracing::warn!(participant = %member.sid, cid, %refusal, "a track is not published");
+                tracing::warn!(participant = %member.sid, cid, %refusal, "ingress could not publish a track");
             }
             Some(_) => {}
-            // Not told in time, or not at all: it has to come in anew.
+            // Notified late or never: it must rejoin.
             None => return Leave { reason: LeaveReason::SignalLost, rejoin: true },
         }
     }

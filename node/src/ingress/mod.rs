@@ -1,10 +1,9 @@
-//! Brings live streams into rooms: while one is sent to this node, a participant is in its room
-//! that publishes it.
+//! Ingress: while a live stream is published to this node, a participant publishes it into a room.
 //!
-//! What is to be brought where, the control loop says. A stream that comes gets a carrier, which
-//! joins, feeds and leaves as a client would.
+//! The control loop supplies the targets. Each active stream gets a worker, which joins, sends and
+//! leaves like a client.
 //!
-//! Codemap: `carrier` one stream on its way into one room; this file is who has one.
+//! Codemap: `worker` one stream into one room; this file starts the workers.
 
 mod carrier;
 #[cfg(test)]
@@ -29,10 +28,10 @@ use crate::{
     packets::Recoders,
 };
 
-/// What carriers ask that may wait for the control loop.
+/// Capacity of the workers' request queue to the control loop.
 const ASKS_MAX: usize = 1_024;
 
-/// What every carrier needs.
+/// State shared by all ingress workers.
 struct Shared {
     hub: Hub,
     recoders: Recoders,
@@ -40,15 +39,15 @@ struct Shared {
     asks: mpsc::Sender<Bring>,
 }
 
-/// A carrier, and whose push it carries.
+/// A worker and the publisher it follows.
 struct Berth {
     plan: Plan,
-    /// As [`Hub::publisher_of`] counts them.
+    /// The publisher's number, as the stream registry counts them.
     push: usize,
     task: JoinHandle<()>,
 }
 
-/// Starts to bring in what the control loop says, and returns its ends of the queues.
+/// Starts the ingress service and returns the control loop's ends of the queues.
 pub(crate) fn start(hub: Hub, recoders: Recoders, shards: &[ShardHandle]) -> Bringing {
     let (plans_out, plans) = watch::channel(Plans::new());
     let (asks_out, asks) = mpsc::channel(ASKS_MAX);
@@ -73,10 +72,10 @@ async fn run(shared: Arc<Shared>, mut plans: watch::Receiver<Plans>) {
         berths.retain(|id, berth| {
             let push = shared.hub.publisher_of(&berth.plan.stream);
             if !berth.task.is_finished() {
-                // Whoever sends it by now is carried as well.
+                // The worker follows a new publisher too.
                 berth.push = push.unwrap_or(berth.push);
             }
-            // One that was sent out of the room does not come back before it is sent anew.
+            // A removed ingress does not rejoin until its stream is republished.
             let is_over = berth.task.is_finished() && push != Some(berth.push);
             wanted.get(id) == Some(&berth.plan) && !is_over
         });

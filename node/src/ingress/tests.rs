@@ -1,3 +1,5 @@
+//! Tests of ingress workers.
+
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -50,7 +52,7 @@ impl House {
         self.bringing.plans.send_replace(Plans::from([("IN_1".into(), plan)]));
     }
 
-    /// Publishes a picture every 40 ms; with `delay`, not in the order they are seen.
+    /// Publishes a frame every 40 ms; with `delay`, not in presentation order.
     fn send(&self, delay: u64) -> Publisher {
         let publisher = self.hub.publish_as(&"film".into()).unwrap();
         let (codec, record) = (VideoCodec::Vp8, Bytes::new());
@@ -69,7 +71,7 @@ impl House {
         timeout(WITHIN, self.bringing.asks.recv()).await.expect("something is asked").unwrap()
     }
 
-    /// Lets whoever asks into the room.
+    /// Admits the next join request.
     async fn admit(&mut self) -> (ParticipantSid, mpsc::Sender<SessionEvent>) {
         let Bring::Enter { join, reply, .. } = self.ask().await else { panic!("it enters") };
         let sid = ParticipantSid::from("PA_1");
@@ -124,7 +126,7 @@ async fn one_that_is_sent_out_stays_out_until_it_is_sent_anew() {
     let leave = Leave { reason: LeaveReason::Removed, rejoin: false };
     events.send(SessionEvent::Leave(leave)).await.unwrap();
     events.closed().await;
-    // Something that wakes everybody: still nothing is asked.
+    // A change that wakes all tasks still causes no request.
     let other = house.hub.publish_as(&"other".into()).unwrap();
     tokio::task::yield_now().await;
     assert!(house.bringing.asks.try_recv().is_err());

@@ -1,4 +1,4 @@
-//! What is recorded by request, also after a restart.
+//! Recording jobs started by REST, persisted in a file of this node to survive restarts.
 
 use std::{
     collections::BTreeMap,
@@ -21,14 +21,14 @@ use super::shots::{Shooting, Studio};
 /// Most streams that one node records at once.
 const RECORDED_MAX: usize = 1_000;
 
-/// How far pictures may be apart, in seconds.
+/// Allowed screenshot interval, in seconds.
 const SHOTS_EVERY_S: RangeInclusive<u32> = 1..=3_600;
 
 /// How a stream is to be recorded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct Wish {
-    /// Only the sound.
+    /// Only the audio.
     audio_only: bool,
     /// Minutes after which a new file begins; 90 if not said.
     file_minutes: Option<u32>,
@@ -36,11 +36,11 @@ pub(super) struct Wish {
     input_name: String,
     /// The pattern for names; empty: as the node names them.
     names: String,
-    /// Pictures that are taken of it meanwhile.
+    /// Periodic screenshots.
     screenshots: Option<Screenshots>,
 }
 
-/// Pictures that are taken from time to time.
+/// Periodic screenshots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 struct Screenshots {
@@ -49,13 +49,13 @@ struct Screenshots {
 }
 
 impl Default for Screenshots {
-    /// 10 s, as of mixes.
+    /// 10 s, as for egress.
     fn default() -> Self {
         Self { every_seconds: 10 }
     }
 }
 
-/// What is done for a wish. It ends when this is dropped.
+/// A running job. It ends on drop.
 struct Running {
     wish: Wish,
     recording: Recording,
@@ -72,7 +72,7 @@ impl Wish {
         is_far.then_some("screenshots are 1 to 3600 seconds apart")
     }
 
-    /// Whether pictures are to be taken.
+    /// Whether screenshots are requested.
     pub(super) const fn has_screenshots(&self) -> bool {
         self.screenshots.is_some()
     }
@@ -97,7 +97,7 @@ pub(crate) fn drawn() -> String {
     format!("{:08x}", rand::random::<u32>())
 }
 
-/// What became of a wish.
+/// The result of a start request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Begun {
     /// It is recorded from now on.
@@ -160,11 +160,11 @@ impl Desk {
         }
     }
 
-    /// Records a stream whenever it is live. Asked again with another wish, it is recorded like
+    /// Records a stream whenever it is live. Called again with another spec, it is recorded like
     /// that from now on, in a new file; without one, nothing changes.
     ///
     /// # Errors
-    /// It cannot be remembered.
+    /// It cannot be persisted.
     pub(super) async fn start(
         self: &Arc<Self>,
         stream: StreamName,
@@ -181,7 +181,7 @@ impl Desk {
     /// Ends a recording; its last file is finished when this returns. `false`: there was none.
     ///
     /// # Errors
-    /// That it ended cannot be remembered.
+    /// The change cannot be persisted.
     pub(super) async fn stop(self: &Arc<Self>, stream: &str) -> io::Result<bool> {
         let Some(running) = self.running().remove(stream) else { return Ok(false) };
         running.recording.stop().await;
@@ -198,7 +198,7 @@ impl Desk {
         tokio::task::spawn_blocking(move || desk.write()).await.map_err(io::Error::other)?
     }
 
-    /// Writes what is recorded now, all of it or nothing.
+    /// Writes the current jobs atomically.
     fn write(&self) -> io::Result<()> {
         let _one_at_a_time = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let running = self.running();
@@ -213,7 +213,7 @@ impl Desk {
     }
 }
 
-/// Reads what a node remembers in a file; nothing, if there is none yet.
+/// Reads a state file; the default if it does not exist yet.
 pub(super) fn read_kept<T: Default + DeserializeOwned>(file: &Path) -> io::Result<T> {
     match fs::read(file) {
         Ok(text) => Ok(serde_json::from_slice(&text)?),
@@ -222,8 +222,8 @@ pub(super) fn read_kept<T: Default + DeserializeOwned>(file: &Path) -> io::Resul
     }
 }
 
-/// Writes a file that a node remembers things in: all of it or nothing. Only the node's user can
-/// read it, for addresses have keys and passwords in them.
+/// Writes a state file atomically. Only the node's user can read it, because URLs contain keys and
+/// passwords.
 pub(super) fn write_kept(file: &Path, text: &[u8]) -> io::Result<()> {
     let path = file.with_extension("new");
     let mut options = OpenOptions::new();

@@ -1,5 +1,4 @@
-//! The live origin of this node: who may push and play, its doors, what is recorded, and signed
-//! addresses for people.
+//! This node's live origin: publish and play authorization, listeners, recording and signed URLs.
 
 pub(crate) mod desk;
 pub(crate) mod elsewhere;
@@ -39,12 +38,12 @@ use crate::{
     mixes,
 };
 
-/// Events of recordings that may wait to be told.
+/// Capacity of the recording event queue.
 const EVENTS_MAX: usize = 1_024;
 /// The file that says what is recorded by request.
 const RUNNING: &str = "recording.json";
 
-/// Who may push, or play.
+/// Access rules for publishing or playing.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Access {
@@ -85,10 +84,10 @@ fn rules(config: &Config, access: &Access, what: &str) -> Rules {
     }
 }
 
-/// Who is told of recordings.
+/// Consumers of recording events.
 pub(crate) struct Told {
     pub(crate) webhooks: Webhooks,
-    /// The control loop, of those of mixes.
+    /// The control loop, for egress recordings.
     pub(crate) asks: mpsc::Sender<Ask>,
 }
 
@@ -136,13 +135,12 @@ impl Origin {
             .await
             .with_context(|| format!("opening the recordings in {}", folder.display()))?;
         let inside = config.live.pull_inside || config.dev;
-        let pulls = Pulls::open(&hub, &config.data, inside).context("reading what is fetched")?;
+        let pulls = Pulls::open(&hub, &config.data, inside).context("reading pulls.json")?;
         let place = Place::new(&config.cluster.http, log);
         Ok(Self { hub, recordings, pulls, place, events })
     }
 
-    /// Opens the doors that are not of HTTP, and returns the routes of those that are, and the
-    /// files of HLS.
+    /// Starts the non-HTTP listeners and returns the HTTP routes and the HLS files.
     ///
     /// # Errors
     /// The port of RTMP is taken, or what is to be recorded cannot be read.
@@ -160,7 +158,7 @@ impl Origin {
         let worker = mixes::worker(&config.live.mixer);
         let studio = Studio::new(hub.clone(), recordings.clone(), worker);
         let desk = Desk::open(recordings.clone(), studio, file);
-        let desk = desk.context("reading what is recorded")?;
+        let desk = desk.context("reading recording.json")?;
         let keys: Keys = config.keys.clone().into_iter().collect();
         let hls = Hls::new(hub.clone(), window(&config.live));
         let watched = doors::router(hub, hls.clone()).merge(recordings.shifted());
@@ -180,7 +178,7 @@ fn window(live: &Live) -> hls::Config {
     hls::Config { settings, unwatched: Duration::from_secs(live.hls_unwatched_s), ..usual }
 }
 
-/// What viewers of HLS ask for over and over, for the doors to answer on a short way.
+/// Frequently requested HLS files, for the gateway's fast path.
 fn files(hls: Hls) -> Files {
     Files::new(hls::BELOW, move |request| {
         let hls = hls.clone();

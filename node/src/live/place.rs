@@ -1,4 +1,4 @@
-//! Where this node's files are found by somebody who talks to another node.
+//! This node's public address, for file URLs that other nodes hand out.
 
 use cluster::Handle;
 
@@ -9,13 +9,12 @@ pub(super) struct Place {
 }
 
 impl Place {
-    /// Goes by what is configured, or else by what the cluster was told when it took the node in.
+    /// Uses the configured address, or else the one given when the node was added to the cluster.
     pub(super) fn new(configured: &str, log: &Handle) -> Self {
         Self { configured: configured.to_owned(), log: log.clone() }
     }
 
-    /// The address of a path of this node's API. The path alone, where nobody said how clients
-    /// reach the node.
+    /// The URL of a path of this node's API; just the path if no public address is known.
     pub(super) fn of(&self, path: &str) -> String {
         if !self.configured.is_empty() {
             return joined(&self.configured, path);
@@ -28,7 +27,7 @@ impl Place {
 }
 
 fn joined(http: &str, path: &str) -> String {
-    // A node that listens everywhere and was told no more does not know where that is.
+    // A wildcard listen address is not a public address.
     let is_nowhere = ["//0.0.0.0", "//[::]"].iter().any(|everywhere| http.contains(everywhere));
     let http = if is_nowhere { "" } else { http.trim_end_matches('/') };
     format!("{http}{path}")

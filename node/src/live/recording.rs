@@ -1,4 +1,4 @@
-//! Recording live streams by request: who may ask, and who is told what came of it.
+//! HTTP endpoints for recording live streams, and reporting of recording events.
 
 use std::sync::Arc;
 
@@ -109,11 +109,11 @@ async fn stop(
 }
 
 fn unremembered(error: &std::io::Error) -> Error {
-    tracing::error!(%error, "what is recorded cannot be written down: a restart forgets it");
+    tracing::error!(%error, "could not save recording.json; the change will not survive a restart");
     Error::Internal
 }
 
-/// Tells operators and back ends what happens to recordings.
+/// Reports recording events by logs and webhooks.
 pub(super) async fn report(
     mut events: mpsc::Receiver<Event>,
     told: Told,
@@ -127,7 +127,7 @@ pub(super) async fn report(
         }
         let (kind, recorded) = match event {
             Event::FileOpened { subject } => {
-                tracing::info!(?subject, "a recording begins");
+                tracing::info!(?subject, "recording started");
                 continue;
             }
             Event::Over { .. } => continue,
@@ -144,7 +144,7 @@ pub(super) async fn report(
                 (WebhookKind::RecordingStored, recorded(subject, file, location))
             }
             Event::Failed { subject, reason, full } => {
-                tracing::error!(?subject, reason, full, "nothing is recorded until it can be");
+                tracing::error!(?subject, reason, full, "recording paused: disk not writable");
                 let fault = if full { "the disk is full".to_owned() } else { reason };
                 let recorded = recorded(subject, Listed::default(), String::new());
                 let began_at = log_time();
@@ -161,8 +161,7 @@ fn location(place: &Place, file: &Listed) -> String {
     place.of(&format!("/v1/recordings/{}", file.name))
 }
 
-/// What the replicated state of a mix is to know of its files. Pictures are counted there, not
-/// named.
+/// The file report for an egress's replicated state. Thumbnails are counted there, not named.
 fn of_mix(event: &Event, place: &Place, has_store: bool) -> Option<Ask> {
     let (subject, was, file, location, is_moving) = match event {
         Event::FileClosed { subject, file } => {

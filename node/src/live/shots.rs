@@ -1,5 +1,5 @@
-//! Pictures that are taken of live streams by request, also of those that nothing here decodes: one
-//! key frame at a time, by a worker process that sees nothing else.
+//! Thumbnails (screenshots) of live streams on request, including streams not otherwise decoded
+//! here. A worker process decodes one key frame and sees nothing else.
 
 use std::{
     io,
@@ -27,14 +27,15 @@ use tokio::{
     time::{MissedTickBehavior, interval, timeout},
 };
 
-/// Pictures that are made at once; others wait. Each is a process for some hundredths of a second.
+/// Thumbnails that are made at once; others wait. Each is a process for some hundredths of a
+/// second.
 const MADE_MAX: usize = 2;
-/// A stream that has a picture has a key frame within this time.
+/// A stream that has video has a key frame within this time.
 const SEEN_WITHIN: Duration = Duration::from_secs(10);
 /// A worker that takes longer is ended.
 const MADE_WITHIN: Duration = Duration::from_secs(10);
 
-/// Takes pictures of streams. Cheap to clone.
+/// Takes thumbnails of streams. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(super) struct Studio {
     hub: Hub,
@@ -44,7 +45,7 @@ pub(super) struct Studio {
     turns: Arc<Semaphore>,
 }
 
-/// A stream of which pictures are taken whenever it is live, until this is dropped.
+/// A stream of which thumbnails are taken whenever it is live, until this is dropped.
 #[derive(Debug)]
 pub(super) struct Shooting(JoinHandle<()>);
 
@@ -65,7 +66,7 @@ impl Studio {
         self.worker.is_some()
     }
 
-    /// Begins to take a picture so often.
+    /// Starts taking thumbnails at an interval.
     pub(super) fn shoot(&self, stream: &StreamName, every: Duration) -> Option<Shooting> {
         let (studio, worker) = (self.clone(), self.worker.clone()?);
         let subject = Subject { stream: Some(stream.clone()), ..Subject::default() };
@@ -79,7 +80,7 @@ impl Studio {
                     Ok(None) => {}
                     Err(error) => {
                         metrics::counter!("stoa_live_screenshot_failures_total").increment(1);
-                        tracing::warn!(?subject, %error, "no screenshot was taken");
+                        tracing::warn!(?subject, %error, "screenshot failed");
                     }
                 }
             }
@@ -97,7 +98,7 @@ impl Studio {
     }
 }
 
-/// How a stream's pictures are coded, and its newest key frame; `None`: it is not live.
+/// A stream's video configuration and its newest key frame; `None`: it is not live.
 async fn newest(hub: &Hub, stream: &StreamName) -> Option<[Unit; 2]> {
     let mut viewer = hub.read_as(stream).ok()?;
     let mut config = None;

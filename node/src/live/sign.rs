@@ -1,4 +1,4 @@
-//! `stoa sign`: addresses of a live stream that are good for a while.
+//! `stoa sign`: signed, expiring URLs of a live stream.
 
 use std::{io::Write as _, path::PathBuf};
 

@@ -1,6 +1,7 @@
-//! The machine of the log: rooms, mixes, ingresses and chat under one applied index.
+//! The replicated state machine: rooms, egress, ingress and chat under one applied index.
 //!
-//! Decides nothing: it finds whom a command is for. `venue` keeps all but chat, each as one row.
+//! It only routes each command to its domain. `room_domains` holds all but chat, one row per
+//! object.
 
 mod venue;
 
@@ -13,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::venue::{Asked, Became, Venue};
 
-/// What an entry of the log asks. Variants are append-only.
+/// A command in the log. Variants are append-only.
 #[derive(Debug, Serialize, Deserialize)]
 enum Entry {
     Room(room::Command),
@@ -40,12 +41,12 @@ pub(crate) fn chat_entry(command: im::Command) -> postcard::Result<Vec<u8>> {
     postcard::to_extend(&Entry::Chat(command), Vec::with_capacity(512))
 }
 
-/// The bytes of a command about a mix.
+/// The bytes of a command about an egress.
 ///
 /// # Errors
 /// As [`room_entry`].
 pub(crate) fn mix_entry(command: &live::Command) -> postcard::Result<Vec<u8>> {
-    // As above, for `Entry::Mix`.
+    // As above, for `Entry::Egress`.
     postcard::to_stdvec(&(2_u8, command))
 }
 
@@ -58,19 +59,19 @@ pub(crate) fn ingress_entry(command: &ingress::Command) -> postcard::Result<Vec<
     postcard::to_stdvec(&(3_u8, command))
 }
 
-/// What came of an entry.
+/// The result of an entry.
 #[derive(Debug)]
 pub(crate) enum Outcome {
-    /// All but chat was asked. Whoever follows them applies the command to its own copy.
+    /// A room, egress or ingress command. The consumer applies it to its own copy.
     Venue {
         /// How many such commands there were, this one included.
         count: u64,
         /// The command.
         asked: Asked,
     },
-    /// Chat was asked.
+    /// The result of a chat command.
     Chat(Result<im::Outcome, im::Reject>),
-    /// The entry was written by a program that knows more.
+    /// The entry was written by a newer version.
     Unreadable,
 }
 
@@ -82,7 +83,7 @@ pub(crate) struct House {
 
 impl House {
     fn apply_venue(&mut self, at: LogTime, asked: Asked, batch: &mut Batch) -> Outcome {
-        // What came of it is seen by those who follow; here only the rows matter.
+        // Consumers compute the output themselves; only the rows matter here.
         let became = self.venue.apply(at, &asked);
         self.venue.write(&asked, &became, batch);
         Outcome::Venue { count: self.venue.position.count, asked }
@@ -96,7 +97,7 @@ impl cluster::Machine for House {
     fn restore(&mut self, view: &dyn View) {
         match Venue::read(view) {
             Ok(venue) => *self = Self { venue },
-            Err(error) => panic!("the rows of the rooms are damaged: {error}"),
+            Err(error) => panic!("room state is corrupt: {error}"),
         }
     }
 

@@ -1,3 +1,5 @@
+//! Tests of the replicated state machine.
+
 use cluster::Machine as _;
 use proto::{
     id::RoomName,

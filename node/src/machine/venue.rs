@@ -1,5 +1,4 @@
-//! Rooms, their mixes, and the streams that come into them: state machines that are told everything
-//! in one order.
+//! The room, egress and ingress state machines, which apply commands in one shared order.
 
 use proto::{
     ingress, live,
@@ -14,9 +13,9 @@ use serde::{Deserialize, Serialize};
 const POSITION: &[u8] = &[space::ROOMS, 0];
 /// Prefix of the rows of open rooms; the name follows.
 const OPEN: &[u8] = &[space::ROOMS, 1];
-/// Row of what belongs to no single mix.
+/// Row of what belongs to no single egress.
 const MIXES: &[u8] = &[space::ROOMS, 2];
-/// Prefix of the rows of mixes; the id follows.
+/// Prefix of the rows of egresses; the id follows.
 const MIX: &[u8] = &[space::ROOMS, 3];
 /// Prefix of the rows of ingresses; the id follows.
 const INGRESS: &[u8] = &[space::ROOMS, 8];
@@ -24,25 +23,25 @@ const INGRESS: &[u8] = &[space::ROOMS, 8];
 /// text has.
 const REVOKED: &[u8] = &[space::ROOMS, 9];
 
-/// A command about a room, a mix or an ingress.
+/// A command about a room, an egress or an ingress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Asked {
     /// About a room.
     Room(Box<room::Command>),
-    /// About a mix.
+    /// About an egress.
     Mix(Box<live::Command>),
     /// About an ingress.
     Ingress(Box<ingress::Command>),
 }
 
-/// What came of a command.
+/// The result of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Became {
-    /// A room was asked: what happened to it, to its mixes, and to streams that come into it.
+    /// A room command's result, with the egress and ingress events it caused.
     Room(Result<Vec<room::Event>, room::Reject>, Vec<live::Event>, Vec<ingress::Event>),
-    /// A mix was asked.
+    /// An egress command's result.
     Mix(Result<Vec<live::Event>, live::Reject>),
-    /// An ingress was asked.
+    /// An ingress command's result.
     Ingress(Result<Vec<ingress::Event>, ingress::Reject>),
 }
 
@@ -55,7 +54,7 @@ pub(crate) struct Position {
     pub(crate) count: u64,
 }
 
-/// Rooms, mixes and ingresses.
+/// Rooms, egresses and ingresses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Venue {
     pub(crate) rooms: Rooms,

@@ -1,4 +1,4 @@
-//! Pictures that mixes show, such as logos, from a folder of this node.
+//! Egress images, such as logos, loaded from a folder of this node.
 
 use std::{collections::BTreeSet, io, path::Path};
 
@@ -8,16 +8,16 @@ use tokio::{fs::File, io::AsyncReadExt as _};
 
 use super::line::Line;
 
-/// What is known of the pictures of one mix.
+/// What is known of the images of one egress.
 #[derive(Default)]
 pub(super) struct Images {
-    /// Those that are not there, or are no pictures.
+    /// Those that are not there, or are no images.
     missing: BTreeSet<String>,
     told: BTreeSet<String>,
 }
 
 impl Images {
-    /// Gives a mixer the pictures that it needs for a spec and does not have.
+    /// Gives a mixer the images that it needs for a spec and does not have.
     pub(super) async fn give(&mut self, folder: &Path, line: &mut Line, spec: &MixSpec) {
         for name in line.lacks(spec) {
             match read(&folder.join(&name)).await {
@@ -26,7 +26,7 @@ impl Images {
                     line.give(name, file);
                 }
                 Err(error) => {
-                    tracing::warn!(name, folder = %folder.display(), %error, "a picture for a mix cannot be read");
+                    tracing::warn!(name, folder = %folder.display(), %error, "could not read an egress image");
                     self.missing.insert(name);
                 }
             }
@@ -38,7 +38,7 @@ impl Images {
         self.missing.insert(name);
     }
 
-    /// Which are missing of those that a spec names, unless that was said last.
+    /// The spec's missing images, if changed since the last report.
     pub(super) fn news(&mut self, spec: &MixSpec) -> Option<Vec<String>> {
         let is_wanted = |name: &String| spec.canvas.images().any(|wanted| wanted == name);
         self.missing.retain(is_wanted);
@@ -48,7 +48,7 @@ impl Images {
     }
 }
 
-/// Reads a file, unless it is too large. Its name was checked by the log: it is no way out of the
+/// Reads a file, unless it is too large. Its name was checked by the log: it cannot escape the
 /// folder.
 async fn read(path: &Path) -> io::Result<Bytes> {
     let mut bytes = Vec::new();

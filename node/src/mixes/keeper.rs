@@ -1,4 +1,4 @@
-//! One mix for as long as this node holds it.
+//! Egress supervisor: runs and restarts the worker of one egress while it is assigned to this node.
 
 use std::{sync::Arc, time::Duration};
 
@@ -23,24 +23,24 @@ use super::{
 };
 use crate::control::{Ask, Held, Scene};
 
-/// Bursts of packets that may wait for a keeper.
+/// Bursts of packets that may wait for a supervisor.
 const BURSTS_MAX: usize = 1_024;
 /// The first wait before a worker that died is started again; each further one is twice as long.
 const AGAIN_FIRST_AFTER: Duration = Duration::from_millis(50);
 /// The longest such wait: viewers see a second of nothing at most, besides what a worker needs to
 /// start.
 const AGAIN_AFTER_MAX: Duration = Duration::from_millis(800);
-/// A mix whose workers died so many times in a row, with nothing come out of any, has failed.
+/// An egress whose workers died so many times in a row, with nothing come out of any, has failed.
 const DEATHS_MAX: u32 = 10;
 /// A worker says something every second. One that is silent for this long hangs; a busy machine
 /// starts one in less.
 const SILENT_MAX: Duration = Duration::from_secs(10);
 /// A worker that is asked to end gets this long to send what it has.
 const STOP_WITHIN: Duration = Duration::from_secs(2);
-/// It is looked this often whether the stream is free, after another publisher.
+/// Interval for checking whether the stream is free, after another publisher.
 const NAME_EVERY: Duration = Duration::from_millis(200);
 
-/// Watches over one mix.
+/// Watches over one egress.
 pub(super) struct Keeper {
     shared: Arc<Shared>,
     held: watch::Receiver<Held>,
@@ -75,7 +75,7 @@ impl Keeper {
         Self { shared, held, id, epoch, reported: None, pushes, kept, images }
     }
 
-    /// Makes the mix until it is no longer held here, and finishes what is kept of it.
+    /// Runs the egress while it is assigned here, then finishes its recording.
     pub(super) async fn run(mut self) {
         self.make().await;
         self.kept.end().await;
@@ -90,7 +90,8 @@ impl Keeper {
             self.kept.follow(&mix);
             match self.work(&mix, &publisher).await {
                 End::Asked => {
-                    // An ended mix says good-bye; one that goes to another node is only gone.
+                    // An ended egress ends its stream; one that moves to another node only
+                    // disconnects.
                     if self.held.borrow().get(&self.id).is_some_and(|mix| !mix.runs()) {
                         publisher.end();
                     }
@@ -99,7 +100,7 @@ impl Keeper {
                 End::Died { was_live } => deaths = if was_live { 1 } else { deaths + 1 },
             }
             metrics::counter!("stoa_mixer_deaths_total").increment(1);
-            tracing::warn!(mix = %self.id, deaths, "a mixer died");
+            tracing::warn!(mix = %self.id, deaths, "egress worker exited");
             if deaths >= DEATHS_MAX {
                 self.report(Health::Failed).await;
                 return;
@@ -110,7 +111,8 @@ impl Keeper {
         }
     }
 
-    /// The mix as it is to be made now; `None` when it is no longer held here, or the node stops.
+    /// The egress as it is to be made now; `None` when it is no longer held here, or the node
+    /// stops.
     fn mix(&mut self) -> Option<Mix> {
         self.held.has_changed().ok()?;
         let held = self.held.borrow_and_update();
@@ -118,31 +120,31 @@ impl Keeper {
         held.get(&self.id).filter(|mix| mix.runs()).filter(is_mine).cloned()
     }
 
-    /// Takes the stream's name, when it is free; `None`: the mix is no longer held here.
+    /// Takes the stream's name, when it is free; `None`: the egress is no longer held here.
     async fn publish(&mut self, mix: &Mix) -> Option<Publisher> {
         loop {
             match self.shared.hub.publish_as(&mix.stream) {
                 Ok(publisher) => return Some(publisher),
                 Err(Refused::Busy) => {}
-                Err(refused) => tracing::warn!(mix = %self.id, %refused, "a mix cannot be sent"),
+                Err(refused) => tracing::warn!(mix = %self.id, %refused, "egress could not publish its stream"),
             }
             self.pause(NAME_EVERY).await;
             self.mix()?;
         }
     }
 
-    /// Waits, but not for a mix that is given up meanwhile.
+    /// Waits, but not for an egress that is given up meanwhile.
     async fn pause(&mut self, time: Duration) {
         let until = Instant::now() + time;
         while self.mix().is_some() && timeout_at(until, self.held.changed()).await.is_ok() {}
     }
 
-    /// One worker's life.
+    /// Runs one worker until it exits.
     async fn work(&mut self, mix: &Mix, publisher: &Publisher) -> End {
         let mut line = match Line::open(self.shared.worker.as_deref(), mix) {
             Ok(line) => line,
             Err(error) => {
-                tracing::error!(%error, worker = ?self.shared.worker, "no mixer starts");
+                tracing::error!(%error, worker = ?self.shared.worker, "egress worker failed to start");
                 return End::Died { was_live: false };
             }
         };
@@ -177,7 +179,7 @@ impl Keeper {
                             until = Instant::now() + SILENT_MAX;
                         }
                         match self.hear(line, publisher, tap).await {
-                            // Looked at with every frame: who comes hears something soon.
+                            // Checked on every frame, so that a new viewer gets audio soon.
                             Some(is_live) => {
                                 was_live |= is_live;
                                 line.want_opus(publisher.is_followed());
@@ -209,18 +211,19 @@ impl Keeper {
         if is_asked { End::Asked } else { End::Died { was_live } }
     }
 
-    /// Acts on what a worker said: whether a frame was among it. `None`: it is of no use any more.
+    /// Handles a worker's output and returns whether it included a frame. `None`: the worker is
+    /// unusable.
     async fn hear(&mut self, line: &mut Line, publisher: &Publisher, tap: TapId) -> Option<bool> {
         let mut is_live = false;
         loop {
             let message = line.hear().inspect_err(|error| {
-                tracing::error!(mix = %self.id, %error, "a mixer speaks another language");
+                tracing::error!(mix = %self.id, %error, "egress worker speaks another protocol version");
             });
             match message.ok()? {
                 None => return Some(is_live),
                 Some(FromMixer::Unit(unit)) => {
                     if !publisher.push(unit) {
-                        tracing::warn!(mix = %self.id, "somebody else has taken the stream over");
+                        tracing::warn!(mix = %self.id, "another publisher has taken the stream over");
                         return None;
                     }
                     is_live = true;
@@ -252,7 +255,7 @@ impl Keeper {
         }
     }
 
-    /// Says how to mix, and hands over the pictures for it first.
+    /// Says how to mix, and hands over the images for it first.
     async fn specify(&mut self, line: &mut Line, mix: &Mix) {
         self.images.give(&self.shared.images, line, &mix.spec).await;
         line.specify(&mix.spec);
@@ -272,12 +275,12 @@ impl Keeper {
         self.ask(Ask::Report { mix, epoch, health, version, pushes }).await;
     }
 
-    /// Says how the pushes are. Nothing has come out yet: that is no news.
+    /// Reports the push states, unless there has been no output yet.
     async fn report_again(&mut self) {
         self.report(self.reported.unwrap_or(Health::Interrupted)).await;
     }
 
-    /// The control loop takes what is asked, or the node is stopping.
+    /// Sends a request to the control loop; it is lost only at shutdown.
     async fn ask(&self, ask: Ask) {
         let _ = self.shared.asks.send(ask).await;
     }

@@ -1,5 +1,5 @@
-//! What is recorded of one mix, for as long as this node holds it: in the same file, whatever
-//! happens to its workers.
+//! Recording of one egress while it is assigned to this node. The file continues across worker
+//! restarts.
 
 use bytes::Bytes;
 use live_core::record::{Rules, Template};
@@ -8,11 +8,11 @@ use proto::live::{Mix, Recording as Wish, Shots};
 
 use crate::{clock::log_time, live::desk::drawn};
 
-/// The recording of a mix.
+/// The recording of an egress.
 pub(super) struct Kept {
     recordings: Recordings,
     subject: Subject,
-    /// How it is recorded, and that. It ends when it is dropped.
+    /// The settings and the running recording, which ends on drop.
     running: Option<(Wish, Recording)>,
     shots: Shots,
 }
@@ -24,7 +24,7 @@ impl Kept {
         Self { recordings, subject, running: None, shots: Shots::default() }
     }
 
-    /// Records a mix as it says.
+    /// Records an egress as it says.
     pub(super) fn follow(&mut self, mix: &Mix) {
         let wish = mix.spec.recording.as_ref();
         if self.running.as_ref().map(|(wish, _)| wish) == wish {
@@ -36,7 +36,7 @@ impl Kept {
         });
     }
 
-    /// Keeps a picture of a mix.
+    /// Stores a thumbnail.
     pub(super) fn shoot(&mut self, jpeg: Bytes) {
         let now = log_time();
         self.shots = self.shots.and(Shots { count: 1, first_at: now, last_at: now });

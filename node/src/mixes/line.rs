@@ -1,5 +1,4 @@
-//! What is said to whoever makes a stream, and heard from them: a process that mixes, or a relay
-//! within this one.
+//! Message link to an egress worker: a mixer process or an in-process passthrough.
 
 use std::{io, path::Path};
 
@@ -11,7 +10,7 @@ use sfu_shard::api::{TapBurst, TapPacket};
 use super::{passing::Passing, worker::Worker};
 use crate::control::Scene;
 
-/// What is said to whoever makes a stream, and heard from them.
+/// The link to one egress worker.
 pub(super) struct Line {
     maker: Maker,
     scene: Scene,
@@ -19,26 +18,26 @@ pub(super) struct Line {
     wants_opus: bool,
 }
 
-/// Who makes it.
+/// The kind of worker.
 enum Maker {
     /// A process that mixes.
     Worker(Box<Worker>),
-    /// Nobody mixes: tracks are passed on.
+    /// Tracks are forwarded without mixing.
     Relay(Box<Passing>),
 }
 
-/// What moved on a line.
+/// I/O progress on a link.
 pub(super) enum Moved {
     /// Something was written.
     Out,
-    /// Something came: ask [`Line::hear`].
+    /// Input arrived: call [`WorkerLink::receive`].
     In,
     /// The worker has closed its end.
     Closed,
 }
 
 impl Line {
-    /// Starts whoever makes this mix.
+    /// Starts the worker for this egress.
     ///
     /// # Errors
     /// The program cannot be started, or there is none.
@@ -51,7 +50,7 @@ impl Line {
         Ok(Self { maker, scene: Scene::default(), spec: None, wants_opus: false })
     }
 
-    /// Waits until something moves. Nothing is lost when the future is dropped.
+    /// Waits for I/O progress. Cancel safe.
     pub(super) async fn moved(&mut self) -> Moved {
         match &mut self.maker {
             Maker::Worker(worker) => worker.moved().await,
@@ -62,7 +61,7 @@ impl Line {
     /// The next message that has come whole.
     ///
     /// # Errors
-    /// The worker speaks another language.
+    /// The worker speaks another protocol version.
     pub(super) fn hear(&mut self) -> Result<Option<FromMixer>, WireError> {
         match &mut self.maker {
             Maker::Worker(worker) => worker.hear(),
@@ -70,7 +69,7 @@ impl Line {
         }
     }
 
-    /// The pictures that a spec has and the one before it had not. Relays show none.
+    /// The images that a spec has and the one before it had not. Passthrough workers show none.
     pub(super) fn lacks(&self, spec: &MixSpec) -> Vec<String> {
         let is_mixed = matches!(self.maker, Maker::Worker(_));
         let before = |name: &str| {
@@ -81,12 +80,12 @@ impl Line {
         names.map(ToOwned::to_owned).collect()
     }
 
-    /// Hands over a picture, before the spec that has it.
+    /// Sends an image, ahead of the spec that uses it.
     pub(super) fn give(&mut self, name: String, file: Bytes) {
         self.say(&ToMixer::Image { name, file });
     }
 
-    /// Says how to mix, if it is not known already.
+    /// Sends the spec if it changed.
     pub(super) fn specify(&mut self, spec: &MixSpec) {
         if self.spec.as_ref() != Some(spec) {
             self.say(&ToMixer::Spec(Box::new(spec.clone())));
@@ -94,7 +93,7 @@ impl Line {
         }
     }
 
-    /// Says what changed in the room.
+    /// Sends the changes in the room.
     pub(super) fn show(&mut self, scene: Scene) {
         let before = std::mem::take(&mut self.scene);
         let gone = before.tracks.keys().filter(|track| !scene.tracks.contains_key(track));
@@ -115,7 +114,7 @@ impl Line {
         self.scene = scene;
     }
 
-    /// Says whether anybody takes the sound as Opus, if it is not known already.
+    /// Sends whether Opus output is needed, if that changed.
     pub(super) fn want_opus(&mut self, wanted: bool) {
         if self.wants_opus != wanted {
             self.say(&ToMixer::Opus { wanted });
@@ -156,7 +155,7 @@ impl Line {
     }
 }
 
-/// A packet as those read it who make frames of it.
+/// Converts a tapped packet for the depacketizer.
 pub(crate) fn packet_of(packet: TapPacket) -> Packet {
     let clock = packet.sender_clock;
     Packet {

@@ -1,13 +1,11 @@
-//! Runs the mixes that this node holds: for each a worker process, watched over by a task of its
-//! own.
+//! Egress service: one supervised worker for each egress assigned to this node.
 //!
-//! Decides nothing about who runs what: `control` says what is held here, and hears how it is. A
-//! worker that dies is started again at once; its stream keeps its name, its viewers and its time.
+//! `control` decides the assignment and receives health reports. A crashed worker is restarted at
+//! once; its stream keeps its name, viewers and timeline.
 //!
-//! Codemap: `keeper` one mix, from its first worker to its end; `line` what is said to whoever
-//! makes it and heard from them, which is a `worker`, or `passing`, where tracks go out as they are
-//! sent; `images` logos and backgrounds; `pushes` where it is sent; `kept` what is recorded of it;
-//! `streams` what the doors are told of live streams.
+//! Codemap: `supervisor` one egress from start to end; `worker_link` messages to a `worker` process
+//! or a `passthrough`, which forwards tracks unchanged; `images` logos and backgrounds; `pushes`
+//! push targets; `recording`; `streams` the gateway's view of live streams.
 
 mod images;
 mod keeper;
@@ -41,16 +39,16 @@ use self::keeper::Keeper;
 pub(crate) use self::{line::packet_of, streams::Streams};
 use crate::control::{Ask, Held, Mixing};
 
-/// What mixers ask that may wait for the control loop.
+/// Capacity of the workers' request queue to the control loop.
 const ASKS_MAX: usize = 1_024;
 /// The worker's name beside this program.
 const WORKER: &str = "stoa-mixer";
 
-/// What every keeper needs.
+/// What every supervisor needs.
 pub(super) struct Shared {
     /// The program that mixes, if there is one.
     worker: Option<PathBuf>,
-    /// Where pictures are that mixes show.
+    /// The folder of egress images.
     images: PathBuf,
     /// Where streams go.
     hub: Hub,
@@ -78,8 +76,8 @@ pub(crate) fn worker(configured: &Path) -> Option<PathBuf> {
     beside.is_file().then_some(beside)
 }
 
-/// Starts to run what the control loop says, and returns its ends of the queues, and one for
-/// whoever else has to say something of mixes.
+/// Starts the egress service. Returns the control loop's ends of the queues and a sender for other
+/// egress reports.
 pub(crate) fn start(
     worker: Option<PathBuf>,
     images: PathBuf,
@@ -91,7 +89,7 @@ pub(crate) fn start(
     let others = asks_out.clone();
     let is_possible = worker.is_some();
     let dialer = Dialer::new().inspect_err(|error| {
-        tracing::error!(%error, "mixes cannot be pushed anywhere");
+        tracing::error!(%error, "egress pushes are unavailable");
     });
     let pusher = dialer.ok().map(|dialer| Pusher::new(hub.clone(), dialer));
     let taps = AtomicU64::new(0);
@@ -100,7 +98,7 @@ pub(crate) fn start(
     (Mixing { is_possible, held: held_out, asks }, others)
 }
 
-/// Gives every held mix a keeper. They end by themselves.
+/// Gives every held egress a supervisor. They end by themselves.
 async fn run(shared: Arc<Shared>, mut held: watch::Receiver<Held>) {
     let mut keepers: BTreeMap<(MixId, u64), JoinHandle<()>> = BTreeMap::new();
     loop {

@@ -1,4 +1,4 @@
-//! A relay, run by the clock of this process.
+//! Passthrough egress worker, driven by this process's clock.
 
 use std::time::Duration;
 
@@ -10,16 +10,15 @@ use live_origin::clock::Clock;
 
 use super::line::Moved;
 
-/// It is looked at least this often whether something waits that is given up, and at most this
-/// often.
+/// Longest and shortest interval between checks for timed-out packets.
 const LOOKS_EVERY: Duration = Duration::from_secs(1);
 const LOOKS_EVERY_MIN: Duration = Duration::from_millis(5);
 
-/// Somebody whose tracks are passed on.
+/// Forwards one participant's tracks.
 pub(super) struct Passing {
     relay: Relay,
     clock: Clock,
-    /// What was found and is not heard yet.
+    /// Output not yet received.
     next: Option<FromMixer>,
     is_over: bool,
 }
@@ -34,7 +33,7 @@ impl Passing {
         self.relay.handle(self.clock.now(), message);
     }
 
-    /// Waits until there may be something to hear. Nothing is lost when the future is dropped.
+    /// Waits until there may be output. Cancel safe.
     pub(super) async fn moved(&mut self) -> Moved {
         if self.is_over {
             return Moved::Closed;

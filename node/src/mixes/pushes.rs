@@ -1,4 +1,4 @@
-//! The pushes of one mix, for as long as this node holds it: workers come and go beneath them.
+//! RTMP pushes of one egress while it is assigned to this node. They outlive worker restarts.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use live_origin::rtmp::{Push, PushState as Doing, Pusher};
 use proto::live::{Mix, PushState, Target};
 use tokio::sync::Notify;
 
-/// Where a mix is pushed to.
+/// Where an egress is pushed to.
 pub(super) struct Pushes {
     pusher: Option<Pusher>,
     /// The version of the spec they follow.
@@ -21,7 +21,7 @@ impl Pushes {
         Self { pusher, version: 0, all: Vec::new(), news: Arc::default() }
     }
 
-    /// Follows a mix: a push whose target stays goes on. Whether it is another version.
+    /// Follows an egress: a push whose target stays goes on. Whether it is another version.
     pub(super) fn follow(&mut self, mix: &Mix) -> bool {
         if self.version == mix.version {
             return false;
@@ -42,7 +42,7 @@ impl Pushes {
     fn begin(&self, mix: &Mix, target: &Target) -> Option<Push> {
         let push = self.pusher.as_ref()?.push(&mix.stream, &target.url);
         let push = push.inspect_err(|error| {
-            tracing::warn!(mix = %mix.id, ?target, %error, "a stream cannot be pushed there");
+            tracing::warn!(mix = %mix.id, ?target, %error, "invalid push target");
         });
         let push = push.ok()?;
         let (mut states, news) = (push.states(), Arc::clone(&self.news));
@@ -54,8 +54,7 @@ impl Pushes {
         Some(push)
     }
 
-    /// Waits until one of them does otherwise than before. Nothing is lost when the future is
-    /// dropped.
+    /// Waits until a push changes state. Cancel safe.
     pub(super) async fn changed(&self) {
         self.news.notified().await;
     }

@@ -1,4 +1,4 @@
-//! What the doors are told of live streams.
+//! The gateway's view of live streams.
 
 use std::collections::BTreeMap;
 
@@ -16,10 +16,10 @@ use crate::{
     whep::Whep,
 };
 
-/// Addresses that a mix's caller is told are good for a day; it can ask again.
+/// Playback URLs returned for an egress are valid for a day; the caller can request new ones.
 const WATCHED_FOR_S: u64 = 86_400;
 
-/// The hub, as the doors see it.
+/// The stream registry, as the gateway sees it.
 #[derive(Debug)]
 pub(crate) struct Streams {
     hub: Hub,

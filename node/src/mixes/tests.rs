@@ -1,4 +1,4 @@
-//! Keepers with real processes: shell scripts that say what a mixer would say.
+//! Supervisor tests with real processes: shell scripts that imitate a mixer.
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, sync::Arc, time::Duration};
 
@@ -27,7 +27,7 @@ use crate::control::{Ask, Held, Mixing, Scene};
 /// Everything expected happens within this; it is long because machines that run tests are busy.
 const WITHIN: Duration = Duration::from_secs(20);
 
-/// What a mixer says about half a second of sound.
+/// What a mixer says about half a second of audio.
 fn sound() -> Vec<u8> {
     let record = Bytes::from_static(&[0x11, 0x90]);
     let config = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
@@ -51,13 +51,13 @@ struct House {
 }
 
 impl House {
-    /// `script` runs in a folder with the bytes of [`sound`].
+    /// `script` runs in a folder with the bytes of [`audio`].
     async fn new(script: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("sound"), sound()).unwrap();
         let worker: PathBuf = folder.path().join("mixer");
-        // The keeper's pipe stays open as the third file: a script that sends its output elsewhere
-        // has not ended.
+        // The supervisor's pipe stays open as the third file: a script that sends its output
+        // elsewhere has not ended.
         let text = format!("#!/bin/sh\nexec 3>&1\ncd {}\n{script}\n", folder.path().display());
         fs::write(&worker, text).unwrap();
         fs::set_permissions(&worker, fs::Permissions::from_mode(0o755)).unwrap();
@@ -78,7 +78,7 @@ impl House {
         timeout(WITHIN, self.mixing.asks.recv()).await.expect("a mixer asks").unwrap()
     }
 
-    /// What the keeper reports next.
+    /// What the supervisor reports next.
     async fn health(&mut self) -> Health {
         loop {
             if let Ask::Report { health, epoch: 7, .. } = self.ask().await {

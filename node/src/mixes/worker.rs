@@ -1,5 +1,4 @@
-//! The pipes to one process that mixes. Neither side waits for the other: what does not fit is left
-//! out, pictures first.
+//! Non-blocking pipes to one mixer process. On overflow media is dropped, video first.
 
 use std::{io, path::Path, process::Stdio};
 
@@ -13,9 +12,9 @@ use tokio::{
 
 use super::line::Moved;
 
-/// Bytes that may wait for a worker before pictures are left out: about a second of four people.
+/// Backlog in bytes above which video is dropped: about a second of four participants.
 const VIDEO_BACKLOG_MAX: usize = 512 * 1024;
-/// Bytes that may wait before sound is left out as well.
+/// Bytes that may wait before audio is left out as well.
 const BACKLOG_MAX: usize = 2 * VIDEO_BACKLOG_MAX;
 /// Longest line of a worker that is logged, in bytes.
 const LOG_LINE_BYTES_MAX: usize = 512;
@@ -58,7 +57,7 @@ impl Worker {
         })
     }
 
-    /// Waits until something moves. Nothing is lost when the future is dropped.
+    /// Waits for I/O progress. Cancel safe.
     pub(super) async fn moved(&mut self) -> Moved {
         let unwritten = self.pending.get(self.written..).unwrap_or_default();
         let writes = async {
@@ -89,7 +88,7 @@ impl Worker {
     /// The next message that has come whole.
     ///
     /// # Errors
-    /// The worker speaks another language.
+    /// The worker speaks another protocol version.
     pub(super) fn hear(&mut self) -> Result<Option<FromMixer>, WireError> {
         wire::read(&mut self.incoming)
     }
@@ -112,7 +111,7 @@ impl Worker {
             self.written = 0;
         }
         if let Err(error) = wire::write(message, &mut self.pending) {
-            tracing::error!(%error, "a message to a mixer cannot be written");
+            tracing::error!(%error, "could not encode a message to the egress worker");
         }
     }
 
@@ -125,7 +124,7 @@ impl Worker {
     }
 }
 
-/// Puts what a worker complains of into the log.
+/// Logs a worker's standard error.
 async fn log(stderr: ChildStderr, mix: String) {
     let mut lines = BufReader::new(stderr).lines();
     while let Ok(Some(line)) = lines.next_line().await {

@@ -1,11 +1,11 @@
-//! Whether a stream can be sent over WebRTC as it is. Pure.
+//! WebRTC compatibility check of a stream's codecs. Pure.
 
 use std::sync::Arc;
 
 use live_core::media::{AudioCodec, AudioConfig, Time, Unit, VideoConfig};
 use proto::{ingress::Fault, media::MediaKind};
 
-/// Pictures after which it is known whether they are shown in the order they come in.
+/// Frames needed to detect reordering (B-frames).
 const PICTURES_KNOWN: u32 = 3;
 
 /// How a stream is.
@@ -17,18 +17,18 @@ pub(crate) enum State {
     Live { pictures: bool, sound: bool },
     /// It cannot be sent over WebRTC as it is.
     Unfit(Fault),
-    /// The live has ended.
+    /// The stream has ended.
     Over,
 }
 
 /// What is known of how a stream is coded.
 #[derive(Debug, Default)]
 pub(super) struct Coding {
-    /// How its pictures are coded.
+    /// The video configuration.
     pub(super) pictures: Option<Arc<VideoConfig>>,
-    /// The stream's own sound.
+    /// The stream's own audio.
     sound: Option<Arc<AudioConfig>>,
-    /// The same sound comes as Opus, or will.
+    /// The same audio comes as Opus, or will.
     pub(super) has_opus: bool,
     pictures_seen: u32,
     latest: Time,
@@ -55,22 +55,22 @@ impl Coding {
         }
     }
 
-    /// Whether the stream's own sound can be sent.
+    /// Whether the stream's own audio can be sent.
     pub(super) fn is_opus(&self) -> bool {
         self.sound.as_ref().is_some_and(|config| config.codec == AudioCodec::Opus)
     }
 
-    /// How the stream's own sound is coded, if it cannot be sent.
+    /// How the stream's own audio is coded, if it cannot be sent.
     pub(super) fn aac(&self) -> Option<Arc<AudioConfig>> {
         self.sound.clone().filter(|config| config.codec == AudioCodec::Aac)
     }
 
-    /// Whether there is sound that can be sent.
+    /// Whether there is audio that can be sent.
     pub(super) fn has_sound(&self) -> bool {
         self.has_opus || self.is_opus()
     }
 
-    /// `is_sendable`: there are packets for the codec of the pictures.
+    /// `is_sendable`: the video codec has a packetizer.
     pub(super) fn state(&self, is_sendable: bool) -> State {
         let sound = self.has_sound();
         if self.pictures.is_none() {

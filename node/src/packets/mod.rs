@@ -1,7 +1,8 @@
-//! A live stream as packets for media threads: its pictures as they came or made anew, its sound as
-//! Opus, and when each of them was live.
+//! Conversion of a live stream to RTP for media threads: video unchanged or transcoded, audio as
+//! Opus, each with its capture time.
 //!
-//! Codemap: `coding` whether it can be sent; `recoder` what is made anew; this file is one stream.
+//! Codemap: `compatibility` the codec check; `transcoder` the worker process; this file converts
+//! one stream.
 
 mod coding;
 mod recoder;
@@ -35,16 +36,17 @@ use self::{
     recoder::{Recoder, Work},
 };
 
-/// Streams whose sound is recoded at once: each is a process. Further ones are sent without sound.
+/// Streams whose audio is transcoded at once: each is a process. Further ones are sent without
+/// audio.
 const RECODERS_MAX: usize = 64;
-/// A publisher that can send Opus does so this soon after somebody wants it.
+/// A publisher that can send Opus does so this soon after it is requested.
 const OPUS_WITHIN: Duration = Duration::from_millis(300);
 /// A worker that died is started again after this long, if it still is wanted.
 const RECODE_AGAIN_AFTER: Duration = Duration::from_secs(2);
 /// Packets handed over at once; a large key frame is several of these.
 const PACKETS_MAX: usize = 256;
 
-/// Recodes sound and pictures for all streams of a node. Cheap to clone.
+/// Transcodes audio and video for all streams of a node. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Recoders {
     /// The program that does it, if there is one.
@@ -75,7 +77,7 @@ impl Recoders {
         };
         let started = Recoder::start(worker, work, permit);
         let started = started.inspect_err(|error| {
-            tracing::error!(%error, worker = %worker.display(), "no recoder starts");
+            tracing::error!(%error, worker = %worker.display(), "transcoder failed to start");
         });
         started.ok()
     }
@@ -93,11 +95,11 @@ pub(crate) struct Packets {
     recode_at: Instant,
     painter: Painter,
     /// When the stream's time was 0, by the quickest frame so far: no frame seems to come from the
-    /// future, and pictures and sound are played together.
+    /// future, and video and audio are played together.
     began_at: Option<std::time::Instant>,
 }
 
-/// Pictures that are made anew where they cannot be sent as they are.
+/// Transcoding of video that cannot be sent unchanged.
 #[derive(Default)]
 struct Painter {
     is_wanted: bool,
@@ -125,27 +127,27 @@ impl Packets {
         }
     }
 
-    /// Has pictures made anew that cannot be sent as they are. It takes a good part of a processor.
+    /// Enables transcoding of unsupported video. It takes a good part of a core.
     pub(crate) fn with_any_pictures(mut self) -> Self {
         self.painter.is_wanted = true;
         self
     }
 
-    /// Waits for what is new, with the stream's sound as Opus where that can be had; `None`: the
-    /// live has ended. Nothing is lost when the future is dropped.
+    /// Waits for what is new, with the stream's audio as Opus where that can be had; `None`: the
+    /// stream has ended. Cancel safe.
     pub(crate) async fn next(&mut self, follower: &mut Follower) -> Option<Fresh> {
         let mut fresh = tokio::select! {
             fresh = follower.next() => fresh?,
             made = next_of(&mut self.recoder) => {
                 if made.is_none() {
-                    tracing::warn!(stream = %self.stream, "a recoder of sound died");
+                    tracing::warn!(stream = %self.stream, "audio transcoder exited");
                     self.recoder = None;
                 }
                 return Some(fresh_of(made));
             }
             made = next_of(&mut self.painter.recoder) => {
                 if made.is_none() {
-                    tracing::warn!(stream = %self.stream, "a recoder of pictures died");
+                    tracing::warn!(stream = %self.stream, "video transcoder exited");
                     self.painter = Painter { is_wanted: false, ..Painter::default() };
                 }
                 self.painter.is_live |= made.is_some();
@@ -164,7 +166,7 @@ impl Packets {
         Some(fresh)
     }
 
-    /// Has pictures made anew, if that is wanted and needed: what is new has none then.
+    /// Transcodes video if enabled and needed; `fresh` then has no video left.
     fn repaint(&mut self, fresh: &mut Fresh) {
         if self.painter.recoder.is_none() && self.painter.is_wanted && self.is_unfit() {
             self.painter.recoder = self.recoders.start(Work::Pictures);
@@ -185,13 +187,13 @@ impl Packets {
         fresh.units = others;
     }
 
-    /// Whether its pictures cannot be sent as they are.
+    /// Whether its video cannot be sent unchanged.
     fn is_unfit(&self) -> bool {
         let state = self.coding.state(self.pictures.codec().is_some());
         matches!(state, State::Unfit(Fault::Codec | Fault::Reordered))
     }
 
-    /// Has AAC recoded, unless the publisher sends Opus as well.
+    /// Has AAC transcoded, unless the publisher sends Opus as well.
     fn recode(&mut self, fresh: &Fresh) {
         let Some(config) = self.coding.aac() else { return self.recoder = None };
         if !fresh.opus.is_empty() {
@@ -219,7 +221,7 @@ impl Packets {
         self.recoder = Some(recoder);
     }
 
-    /// Makes packets of what is new: pictures and sound.
+    /// Makes packets of what is new: video and audio.
     pub(crate) fn take(&mut self, fresh: &Fresh, now: std::time::Instant) -> [Vec<FeedPacket>; 2] {
         let (mut pictures, mut sound) = (Vec::new(), Vec::new());
         for unit in &fresh.units {
@@ -245,15 +247,14 @@ impl Packets {
         }
     }
 
-    /// The codec of its pictures, with their width and height in pixels; `None`: there are none
-    /// that can be sent.
+    /// The video codec, width and height in pixels; `None`: no sendable video.
     pub(crate) fn pictures(&self) -> Option<(Codec, u32, u32)> {
         let size = self.coding.pictures.as_ref().map(|config| (config.width, config.height));
         let (width, height) = size.unwrap_or_default();
         self.pictures.codec().map(|codec| (codec, width, height))
     }
 
-    /// Says when a packet was live.
+    /// Stamps a packet with its capture time.
     fn date(&mut self, packed: Packed, now: std::time::Instant) -> FeedPacket {
         let since = Duration::from_micros(packed.pts.0);
         let began_at = now.checked_sub(since).unwrap_or(now);
@@ -282,7 +283,7 @@ fn fresh_of(made: Option<FromMixer>) -> Fresh {
     fresh
 }
 
-/// Packets of a fed track, in commands that a media thread does not take long over.
+/// Packets of an injected track, in commands that a media thread does not take long over.
 pub(crate) fn feed(track: TrackKey, packets: Vec<FeedPacket>) -> impl Iterator<Item = Command> {
     let mut packets = packets.into_iter().peekable();
     std::iter::from_fn(move || {

@@ -1,5 +1,4 @@
-//! What WebRTC does not know into what it does, by a worker process: AAC into Opus, any pictures
-//! into H.264 without B-frames.
+//! Transcoder process for WebRTC: AAC to Opus, any video to H.264 without B-frames.
 
 use std::{io, path::Path, process::Stdio};
 
@@ -17,7 +16,7 @@ use tokio::{
 /// Frames that may wait for the worker, or for the feed: a second or more.
 const FRAMES_MAX: usize = 64;
 
-/// What a worker makes anew.
+/// The media that a worker transcodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Work {
     Sound,
@@ -70,7 +69,7 @@ impl Recoder {
         }
     }
 
-    /// What it made next; `None`: the worker has ended. Nothing is lost when the future is dropped.
+    /// What it made next; `None`: the worker has ended. Cancel safe.
     pub(super) async fn next(&mut self) -> Option<FromMixer> {
         self.made.recv().await
     }
@@ -99,12 +98,12 @@ async fn hear(mut child: Child, mut stdout: ChildStdout, made: mpsc::Sender<From
                 Ok(None) => break,
                 // Nothing after it can be read; it would only pile up here.
                 Err(error) => {
-                    tracing::error!(%error, "a recoder speaks another language");
+                    tracing::error!(%error, "transcoder speaks another protocol version");
                     return;
                 }
             }
         }
     }
     let ended = child.wait().await;
-    tracing::debug!(?ended, "a recoder has ended");
+    tracing::debug!(?ended, "transcoder ended");
 }

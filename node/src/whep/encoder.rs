@@ -1,4 +1,4 @@
-//! Somebody who sends a live stream over WebRTC: a peer whose packets become frames of the hub.
+//! WHIP publisher of a live stream: a peer whose RTP packets become frames in the stream registry.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -32,12 +32,12 @@ const BURSTS_MAX: usize = 256;
 /// Browsers send key frames only when they are asked to. Players of HLS want one every two seconds,
 /// and new viewers begin with one.
 const KEYFRAME_EVERY: Duration = Duration::from_secs(2);
-/// The first picture comes within this time after it was offered, if one comes.
+/// The first video frame comes within this time after it was offered, if one comes.
 const PICTURES_WITHIN: Duration = Duration::from_secs(5);
 /// Missing packets are looked for at least this often.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// Somebody who sends.
+/// One WHIP publisher.
 pub(super) struct Encoder {
     shared: Arc<Shared>,
     peer: PeerId,
@@ -48,9 +48,10 @@ pub(super) struct Encoder {
     clocks: SenderClocks,
     /// The first section of each kind.
     tracks: BTreeMap<MediaKind, Track>,
-    /// Until then sound waits for the first picture: players are told once what is in a stream.
+    /// Until then audio waits for the first video frame: players are notified once what is in a
+    /// stream.
     alone_at: Option<Instant>,
-    /// How the sound that waits is coded.
+    /// How the audio that waits is coded.
     held: Option<Unit>,
     /// The number of the latest offer; 0: there was none.
     request: u32,
@@ -182,8 +183,7 @@ impl Encoder {
         }
         match kind {
             MediaKind::Video => self.alone_at = Some(Instant::now() + PICTURES_WITHIN),
-            // Known before anything comes, so that nobody begins without it when pictures are the
-            // first.
+            // Known before any media, so that no viewer starts without it when video arrives first.
             MediaKind::Audio => self.held = Some(Unit::Audio(Arc::new(opus_config()))),
         }
         let key = TrackKey(self.shared.take_id());
@@ -221,7 +221,7 @@ impl Encoder {
         self.pull()
     }
 
-    /// Hands on what is whole. `false`: somebody else has taken the stream over.
+    /// Hands on what is whole. `false`: another publisher has taken the stream over.
     fn pull(&mut self) -> bool {
         let now = self.clock.now();
         let (mut units, mut wanted) = (Vec::new(), None);

@@ -1,4 +1,5 @@
-//! One stream on its way to viewers: frames from the hub, packets to a media thread.
+//! RTP feed of one stream for WHEP viewers: frames from the stream registry, packets to a media
+//! thread.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,7 +14,7 @@ use tokio::{sync::watch, time::Instant};
 use super::Shared;
 use crate::packets::{self, Packets, State};
 
-/// A feed that nobody watches goes on for this long: people reload pages.
+/// A feed without viewers is kept this long, to survive page reloads.
 const ALONE_MAX: Duration = Duration::from_secs(10);
 
 /// A track of a feed.
@@ -70,13 +71,13 @@ impl Pump {
         Self { shared, feed, packets }
     }
 
-    /// Runs until the live ends, or nobody has watched for a while.
+    /// Runs until the stream ends, or has had no viewers for a while.
     pub(super) async fn run(mut self, mut follower: Follower) {
         let (feed, shared) = (Arc::clone(&self.feed), Arc::clone(&self.shared));
         for track in [&feed.pictures, &feed.sound] {
             shared.tell(feed.home, Command::Feed { track: track.key, spec: track.spec.clone() });
         }
-        tracing::info!(stream = %feed.stream, "a live stream is watched over WebRTC");
+        tracing::info!(stream = %feed.stream, "first WHEP viewer of a stream");
         // What was before the first viewer came only tells how the stream is coded.
         let mut is_past = true;
         let mut alone_since = None;
@@ -103,7 +104,7 @@ impl Pump {
         for track in [&feed.pictures, &feed.sound] {
             shared.tell(feed.home, Command::Unpublish { track: track.key });
         }
-        tracing::info!(stream = %feed.stream, "a live stream is no longer watched over WebRTC");
+        tracing::info!(stream = %feed.stream, "WHEP feed of a stream stopped");
     }
 
     fn tell_state(&self) {

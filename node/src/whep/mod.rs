@@ -1,12 +1,11 @@
-//! Live streams over WebRTC, out and in. Who watches or sends has a peer on a media thread and is
-//! known to nobody else: neither the log nor the control loop hears of them, so that thousands may
-//! come at once.
+//! WHEP playback and WHIP publishing of live streams. Viewers and publishers have only a peer on a
+//! media thread. They bypass the log and the control loop, so thousands can connect at once.
 //!
-//! One pump for each stream that is watched takes it frame by frame from the hub and feeds it to a
-//! media thread. From there it goes the way of all tracks.
+//! One task per watched stream reads frames from the stream registry and injects them into a media
+//! thread, which forwards them like any track.
 //!
-//! Codemap: `feed` the pump of one stream; `viewer` one viewer; `encoder` one who sends; this file
-//! is how they find each other and their events.
+//! Codemap: `rtp_feed` that task; `viewer`; `whip_publisher`; this file connects them and
+//! dispatches their events.
 
 mod encoder;
 mod feed;
@@ -87,10 +86,10 @@ impl Whep {
         (whep, rest)
     }
 
-    /// Lets somebody watch a stream who was let in. They are gone when the queue is dropped.
+    /// Adds an authorized viewer, which leaves when the queue is dropped.
     ///
     /// # Errors
-    /// There is no such stream, the live has ended, or there are too many viewers.
+    /// There is no such stream, the stream has ended, or there are too many viewers.
     pub(crate) fn watch(
         &self,
         stream: &StreamName,
@@ -109,10 +108,11 @@ impl Whep {
         Ok(messages_out)
     }
 
-    /// Takes a stream over for somebody who sends it. The live has ended when the queue is dropped.
+    /// Takes a stream over for a WHIP publisher. The stream has ended when the queue is dropped.
     ///
     /// # Errors
-    /// They may not send it, somebody else does, or there are too many streams.
+    /// Publishing is not allowed, another publisher holds the stream, or there are too many
+    /// streams.
     pub(crate) fn publish(
         &self,
         visit: &Visit<'_>,
@@ -139,7 +139,7 @@ impl Shared {
         self.next.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Media threads take what is numbered in turns.
+    /// Assigns ids to media threads round-robin.
     fn shard_of(&self, id: u64) -> ShardId {
         let count = u64::try_from(self.shards.len()).unwrap_or(1).max(1);
         ShardId(u8::try_from(id % count).unwrap_or(0))
@@ -172,7 +172,7 @@ impl Shared {
         Ok((feed, state))
     }
 
-    /// Forgets a feed: in any case, or only if nobody watches. Whether it is forgotten.
+    /// Forgets a feed: in any case, or only if it has no viewers. Whether it is forgotten.
     fn leave(&self, feed: &Feed, in_any_case: bool) -> bool {
         let mut feeds = lock(&self.feeds);
         let ends = in_any_case || feed.state.receiver_count() == 0;
@@ -200,7 +200,7 @@ async fn sort(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Event)
             | Event::CodecMissing { peer, .. }
             | Event::Subscribed { peer, .. }
             | Event::Quality { peer, .. } => *peer,
-            // Of a feed's tracks nobody need hear anything: what is fed sends its next key frame by
+            // Events of a feed's tracks need no handling: the source sends its next key frame by
             // itself.
             Event::MediaStarted { track, .. }
             | Event::Wanted { track, .. }

@@ -1,3 +1,5 @@
+//! Tests of WHEP playback.
+
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -36,7 +38,7 @@ struct World {
     hub: Hub,
     whep: Whep,
     shards: Vec<sfu_shard::ShardHandle>,
-    /// What the control loop would hear.
+    /// Events passed on to the control loop.
     rest: sfu_shard::Events,
     events: mpsc::Sender<(ShardId, Event)>,
 }
@@ -59,7 +61,7 @@ impl World {
         Self { hub, whep, shards: shards.handles, rest, events }
     }
 
-    /// What a viewer of a stream with these units is told.
+    /// The answer to a viewer of a stream with these units.
     async fn watch(&self, name: &str, units: Vec<Unit>) -> Result<String, ErrorCode> {
         let publisher = self.hub.publish_as(&name.into()).unwrap();
         units.into_iter().for_each(|unit| assert!(publisher.push(unit)));

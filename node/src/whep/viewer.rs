@@ -1,5 +1,4 @@
-//! One viewer: a peer that receives the tracks of one feed, for as long as somebody holds its
-//! queue.
+//! WHEP viewer: a peer that receives one feed's tracks until its queue is dropped.
 
 use std::{sync::Arc, time::Duration};
 
@@ -28,7 +27,7 @@ const KNOWN_WITHIN: Duration = Duration::from_secs(5);
 /// another network, or out of a tunnel.
 pub(super) const AWAY_MAX: Duration = Duration::from_secs(30);
 
-/// Somebody who watches.
+/// One WHEP viewer.
 pub(super) struct Viewer {
     shared: Arc<Shared>,
     peer: PeerId,
@@ -40,7 +39,7 @@ pub(super) struct Viewer {
     waiting: Option<Reply<String>>,
 }
 
-/// Whether a viewer has to hear of an event.
+/// Whether an event concerns a viewer.
 pub(super) const fn is_of_use(event: &Event) -> bool {
     matches!(
         event,
@@ -69,7 +68,7 @@ impl Viewer {
         mut messages: mpsc::Receiver<ViewerMessage>,
         mut events: mpsc::Receiver<Event>,
     ) {
-        // Who never connects has gone as well: its seat is wanted by others.
+        // A viewer that never connects times out too, to free its slot.
         let mut away_until = Some(Instant::now() + AWAY_MAX);
         let mut may_change = true;
         loop {
@@ -97,7 +96,7 @@ impl Viewer {
                 changed = self.state.changed(), if may_change => {
                     let is_live = !matches!(*self.state.borrow(), State::Over | State::Unfit(_));
                     may_change = changed.is_ok() && is_live;
-                    // Who has not been answered yet is told why when it asks.
+                    // A viewer without an answer yet gets the reason when it sends its offer.
                     if !may_change && self.request > 0 {
                         break;
                     }
@@ -109,7 +108,7 @@ impl Viewer {
         if self.request > 0 {
             self.shared.tell(self.shard, Command::Close { peer: self.peer });
         }
-        tracing::debug!(peer = %self.peer, stream = %self.feed.stream, "a viewer is gone");
+        tracing::debug!(peer = %self.peer, stream = %self.feed.stream, "WHEP viewer left");
     }
 
     async fn on_offer(&mut self, sdp: String, reply: Reply<String>) {
@@ -140,7 +139,7 @@ impl Viewer {
             State::Live { pictures, sound } => (pictures, sound),
             State::Unfit(fault) => return Err(unfit(why(fault))),
             State::Starting => {
-                return Err(unfit("nothing that can be played has come of the stream yet"));
+                return Err(unfit("the stream has no playable media yet"));
             }
             State::Over => return Err(refusal_of(live_origin::hub::Refused::Ended)),
         };
@@ -175,12 +174,12 @@ fn unfit(why: &str) -> Refusal {
 /// Why a stream cannot be watched over WebRTC, for those who cannot change it.
 const fn why(fault: Fault) -> &'static str {
     match fault {
-        Fault::Codec => "the stream's pictures are neither H.264 nor VP8: play it by FLV or HLS",
+        Fault::Codec => "the stream's video is neither H.264 nor VP8: play it by FLV or HLS",
         Fault::Reordered => {
-            "the stream has B-frames, which WebRTC does not: switch them off in the encoder, or play it by FLV or HLS"
+            "the stream has B-frames, which WebRTC does not support: switch them off in the encoder, or play it by FLV or HLS"
         }
         Fault::Sound | Fault::Room => {
-            "the stream has only AAC sound, and there is no stoa-mixer that could recode it"
+            "the stream has only AAC audio, and there is no stoa-mixer to transcode it"
         }
     }
 }

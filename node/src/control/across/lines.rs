@@ -1,9 +1,9 @@
-//! Data messages on their way between nodes.
+//! Reliable transport of data messages between nodes, with end-to-end backpressure.
 //!
-//! Each node keeps a line to every other one. What it sent stays in its memory until the other node
-//! says that the receivers there have it: only then does it stop counting against what its sender
-//! may send. Lines therefore never wait for a slow receiver. A node of an earlier version begins no
-//! lines; it gets messages that may be lost.
+//! Each node keeps a stream to every other one. A message stays in memory, and counts against its
+//! sender's budget, until the other node acknowledges that its receivers have it. Streams therefore
+//! never block on a slow receiver. A node of an earlier version opens no streams; it gets
+//! best-effort messages.
 
 use std::{
     collections::BTreeMap,
@@ -26,19 +26,19 @@ use super::Across;
 /// Messages that wait for one node at most, and for this one's control loop.
 const WAITING_MAX: usize = 4096;
 
-/// What nodes say to each other on a line.
+/// A message on a data stream between nodes.
 #[derive(Debug, Serialize, Deserialize)]
 enum Said {
-    /// A message for those whom the other node carries, by its number.
+    /// A numbered message for the other node's participants.
     Message { number: u64, frame: Bytes },
-    /// Messages of these numbers have reached everybody there.
+    /// Acknowledges messages that have reached all receivers there.
     Arrived(Vec<u64>),
 }
 
-/// A line that breaks while the link stands is begun again after this time.
+/// Delay before reopening a stream that broke while the link stayed up.
 const AGAIN_AFTER: Duration = Duration::from_secs(2);
 
-/// The ways to the other nodes.
+/// Routes to the other nodes.
 #[derive(Clone, Default)]
 struct Ways(Arc<Mutex<State>>);
 
@@ -47,21 +47,21 @@ struct State {
     /// The last message's number.
     last: u64,
     ways: BTreeMap<NodeId, Way>,
-    /// Lines that nodes have begun to this one. Who begins them understands ours.
+    /// Incoming streams per node. A node that opens streams also accepts ours.
     heard: BTreeMap<NodeId, usize>,
     arrived: BTreeMap<NodeId, Arc<Arrived>>,
 }
 
-/// The way to one node.
+/// The route to one node.
 struct Way {
     /// Which connection it goes over, see [`Peers`].
     link: u64,
     queue: mpsc::Sender<(u64, Bytes)>,
-    /// What it has not told to have arrived.
+    /// Unacknowledged messages.
     sent: BTreeMap<u64, Bytes>,
 }
 
-/// Numbers of messages that reached everybody here, to be told.
+/// Numbers of messages that reached all local receivers and are yet to be acknowledged.
 #[derive(Default)]
 struct Arrived {
     numbers: Mutex<Vec<u64>>,
@@ -80,7 +80,7 @@ pub(crate) fn connect(log: &Handle, channel: Channel) -> Across {
     Across { peers: log.peers(), out, incoming }
 }
 
-/// Takes the messages of nodes that begin no lines.
+/// Receives messages from older nodes, which open no streams.
 async fn hear_old(
     mut frames: mpsc::Receiver<(NodeId, Bytes)>,
     taken: mpsc::Sender<(NodeId, Bytes)>,
@@ -109,7 +109,7 @@ async fn send(
     }
 }
 
-/// Keeps a line to every node that a link is up to.
+/// Keeps a stream open to every linked node.
 async fn follow(log: Handle, channel: Channel, ways: Ways) {
     let mut peers = log.peers();
     loop {
@@ -123,7 +123,7 @@ async fn follow(log: Handle, channel: Channel, ways: Ways) {
     }
 }
 
-/// Speaks to one node for as long as its link stands.
+/// Sends to one node while its link is up.
 async fn speak(
     log: Handle,
     (node, channel): (NodeId, Channel),
@@ -160,7 +160,7 @@ async fn say(
     }
 }
 
-/// Takes the lines that other nodes begin.
+/// Accepts streams from other nodes.
 async fn accept(
     mut lines: mpsc::Receiver<(NodeId, Line)>,
     ways: Ways,
@@ -189,11 +189,11 @@ async fn hear(node: NodeId, mut line: Line, (ways, taken): (Ways, mpsc::Sender<(
     if let Some(lines) = lock(&ways.0).heard.get_mut(&node) {
         *lines -= 1;
     }
-    // Nobody would tell any more what has arrived.
+    // No more acknowledgements can arrive.
     ways.forget_sent(node);
 }
 
-/// A message of another node, which is told when nobody here needs it any more.
+/// A message from another node, acknowledged on drop.
 struct Receipt {
     frame: Bytes,
     number: u64,
@@ -214,8 +214,8 @@ impl Drop for Receipt {
 }
 
 impl Ways {
-    /// Sends a frame by the line to a node; `None`: it knows no lines. Returns whether there was
-    /// room.
+    /// Queues a frame for a node and returns whether it fit; `None`: the node does not support
+    /// streams.
     fn send(&self, node: NodeId, frame: &Bytes) -> Option<bool> {
         let state = &mut *lock(&self.0);
         state.heard.get(&node).filter(|lines| **lines > 0)?;
@@ -228,7 +228,7 @@ impl Ways {
         Some(is_sent)
     }
 
-    /// These messages have reached everybody at another node.
+    /// Handles another node's acknowledgements.
     fn on_arrived(&self, node: NodeId, numbers: &[u64]) {
         if let Some(way) = lock(&self.0).ways.get_mut(&node) {
             numbers.iter().for_each(|number| drop(way.sent.remove(number)));
@@ -245,8 +245,8 @@ impl Ways {
         Arc::clone(lock(&self.0).arrived.entry(node).or_default())
     }
 
-    /// Forgets the ways to nodes whose link is gone or another one, with all that is on them.
-    /// Returns the new ones.
+    /// Drops the routes whose link is gone or replaced, with their messages. Returns the new
+    /// routes.
     fn renew(&self, seen: &Peers) -> Vec<(NodeId, mpsc::Receiver<(u64, Bytes)>)> {
         let ways = &mut lock(&self.0).ways;
         ways.retain(|node, way| seen.get(node) == Some(&way.link));

@@ -1,4 +1,4 @@
-//! The other nodes: data messages for those whom they carry, and what to do when one is gone.
+//! Failure detection of other nodes, and forwarding of data messages to their participants.
 
 pub(crate) mod lines;
 
@@ -17,18 +17,17 @@ use tokio::sync::{mpsc, watch};
 
 use super::{Continuation, Control, Replica};
 
-/// The leader looks at whom it does not reach every so many ticks of 250 ms.
+/// Ticks of 250 ms between the leader's reachability checks.
 const LOOK_EVERY: u32 = 4;
-/// A node that the leader did not reach at this many looks is gone, and with it those whom it
-/// carries. Counted and not timed: a leader that was stopped for a while must not take everybody
-/// else for dead. 10 s are long: clients of a dead node come back by themselves much sooner, to any
-/// node, and those of a node that is only cut off go on meanwhile.
+/// Failed checks after which a node and its participants are lost. Counted, not timed: a leader
+/// that was paused must not declare all other nodes dead. 10 s is generous: clients of a dead node
+/// reconnect to any node much sooner, and those of a partitioned node continue meanwhile.
 const LOST_AFTER: u32 = 10;
 /// A node that knew no leader for so many ticks is not ready: 3 s, and it takes 2 s to notice that
 /// a leader lost its majority. Many times what an election takes.
 const LEADERLESS_MAX: u32 = 12;
 
-/// A node that knew no leader for so many ticks makes no mixes any more: 2 s and those 2, in which
+/// A node that knew no leader for so many ticks stops its egresses: 2 s and those 2, in which
 /// another may have taken them over.
 const CUT_OFF_AFTER: u32 = 8;
 
@@ -50,7 +49,7 @@ pub(super) struct Others {
     leaderless: u32,
     /// Ticks so far.
     ticks: u32,
-    /// At how many looks each was out of reach, while this node leads.
+    /// Failed checks per node, while this node is the leader.
     silent: BTreeMap<NodeId, u32>,
 }
 
@@ -82,7 +81,7 @@ impl Others {
         self.ticks.is_multiple_of(LOOK_EVERY)
     }
 
-    /// Looks which of `carriers` are out of reach, and returns those that are gone.
+    /// Checks which of `carriers` are out of reach, and returns those that are gone.
     fn count(&mut self, carriers: BTreeSet<NodeId>) -> Vec<NodeId> {
         let peers = self.peers.borrow();
         let silent = carriers.into_iter().filter(|node| !peers.contains_key(node));
@@ -101,13 +100,13 @@ impl Others {
 pub(crate) struct Data {
     /// In which room.
     pub(super) room: RoomName,
-    /// How.
+    /// The delivery mode.
     pub(super) delivery: Delivery,
-    /// For whom; with `to_sids` empty as well: for everybody.
+    /// Recipients; a broadcast if `to_sids` is empty too.
     pub(super) to: Vec<Identity>,
     /// For which sessions.
     pub(super) to_sids: Vec<ParticipantSid>,
-    /// What.
+    /// The payload.
     pub(super) payload: Bytes,
 }
 
@@ -131,7 +130,7 @@ impl<R: Replica> Control<R> {
         *ticks = if led { 0 } else { ticks.saturating_add(1) };
     }
 
-    /// While this node leads: has the log forget whom nodes carried that are gone.
+    /// On the leader: removes the participants of lost nodes.
     pub(super) fn look_for_lost_nodes(&mut self) {
         if !self.replica.leads() {
             self.others.silent.clear();
@@ -147,25 +146,25 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Has the log forget whom a node carries.
+    /// Proposes removing all participants of a node.
     pub(super) fn lose(&mut self, node: NodeId) {
         let losses: Vec<Command> = self.replica.state().losses(node).collect();
         if losses.is_empty() {
             return;
         }
-        tracing::warn!(node = node.0, rooms = losses.len(), "those whom a lost node carried leave");
+        tracing::warn!(node = node.0, rooms = losses.len(), "removing participants of a lost node");
         for loss in losses {
             self.submit(&loss, Continuation::None);
         }
     }
 
-    /// Sends a data message of the server API to the nodes that carry somebody it is for.
+    /// Sends a data message of the server API to the nodes that host a recipient.
     pub(super) fn send_across(&self, data: &Data) {
         self.relay(data, None);
     }
 
-    /// Sends a data message to the nodes that carry somebody it is for; it counts by `flow` until
-    /// it has arrived there.
+    /// Sends a data message to the nodes that host a recipient; it counts by `flow` until it has
+    /// arrived there.
     pub(super) fn relay(&self, data: &Data, flow: Option<&Flow>) {
         let me = self.replica.node();
         let nodes: BTreeSet<NodeId> = self
@@ -196,8 +195,8 @@ impl<R: Replica> Control<R> {
         let others =
             self.replica.state().participants(room).filter(|other| other.sid != joined.sid);
         let nodes: BTreeSet<NodeId> = others.map(|other| other.node).collect();
-        // The node that the participant joined has the line; a third node makes the call no more
-        // split than it was.
+        // The node that the participant joined logs the warning; a third node makes the call no
+        // more split than it was.
         if joined.node != self.replica.node() || nodes.len() != 1 || nodes.contains(&joined.node) {
             return;
         }
@@ -216,12 +215,12 @@ impl<R: Replica> Control<R> {
     pub(super) fn on_frame(&self, frame: &Bytes) {
         match postcard::from_bytes::<Data>(frame) {
             Ok(mut data) => {
-                // The payload comes last. As a part of the frame it tells the other node when it
-                // has arrived.
+                // The payload comes last. As a part of the frame it triggers the acknowledgement
+                // when dropped.
                 data.payload = frame.slice(frame.len() - data.payload.len()..);
                 self.send_here(&data, None);
             }
-            Err(error) => tracing::warn!(%error, "a frame of another node does not read"),
+            Err(error) => tracing::warn!(%error, "malformed frame from another node"),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Streams that come into rooms, as the control loop handles them.
+//! Tests of ingress in the control loop.
 
 use gateway::node::{Answer, Call, Join, Joined, Message, PublishIntent, SessionEvent};
 use proto::{

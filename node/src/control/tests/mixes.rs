@@ -1,4 +1,4 @@
-//! Mixes as the control loop handles them: who runs one, and what it is shown.
+//! Tests of egress in the control loop: assignment and scenes.
 
 use std::sync::{Arc, atomic::Ordering};
 
@@ -41,7 +41,7 @@ impl House {
         }
     }
 
-    /// Waits until the mix that this node is to run is as wanted.
+    /// Waits until the egress that this node is to run is as wanted.
     async fn held(&mut self, is: impl Fn(&Mix) -> bool) -> Mix {
         let found = self.held.wait_for(|held| held.get("MX_1").is_some_and(&is));
         let held = timeout(WITHIN, found).await.expect("it comes to that").unwrap();
@@ -113,7 +113,7 @@ async fn a_mixer_is_shown_who_publishes_who_fell_silent_and_no_longer_who_left()
     let view = Ask::View { tap: TapId(1), track: track.track, quality_max: Some(Quality::High) };
     house.asks.send(view).await.unwrap();
 
-    // A mixer shows the name of who is muted, and nobody has to say it: nothing comes any more.
+    // A mixer shows a muted participant's name without a notification: packets just stop.
     for is_silent in [true, false] {
         let silence = Event::Silence { track: track.track, is_silent };
         house.media.send((ShardId(0), silence)).await.unwrap();

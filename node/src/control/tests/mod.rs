@@ -1,4 +1,4 @@
-//! The control loop with real shards on loopback, driven through its queue as the doors drive it.
+//! Control loop tests with real shards on loopback, driven through the gateway's request queue.
 
 mod ingress;
 mod mixes;
@@ -40,19 +40,19 @@ const WITHIN: Duration = Duration::from_secs(20);
 
 struct House {
     requests: mpsc::Sender<Request>,
-    /// Who is linked to this node.
+    /// The linked nodes.
     peers: watch::Sender<Peers>,
     /// Frames from other nodes, and to them.
     frames: mpsc::Sender<(NodeId, Bytes)>,
     relayed: mpsc::Receiver<(NodeId, Bytes)>,
     stop: watch::Sender<bool>,
-    /// What is mixed here, and what those who do it ask.
+    /// Assigned egresses and their workers' requests.
     held: watch::Receiver<Held>,
     asks: mpsc::Sender<Ask>,
-    /// What is to come into rooms, and what those who bring it ask.
+    /// Ingress targets and their workers' requests.
     plans: watch::Receiver<Plans>,
     brings: mpsc::Sender<Bring>,
-    /// What media threads say; anybody here may say it for them.
+    /// Lets tests inject media thread events.
     media: mpsc::Sender<(ShardId, Event)>,
     shards: Vec<sfu_shard::ShardHandle>,
     threads: Option<sfu_shard::Threads>,
@@ -472,7 +472,7 @@ async fn a_session_that_does_not_drain_its_events_is_ended_and_others_go_on() {
     drop(slow);
 }
 
-/// A replica in which another node carries somebody.
+/// A replica in which another node carries a participant.
 fn with_somebody_elsewhere(node: NodeId) -> Local {
     let participant = Participant { node, ..Participant::new("PA_eve".into(), "eve".into()) };
     let action = Action::Join {

@@ -1,10 +1,9 @@
-//! Every node serves every live stream of the cluster. Nodes tell each other what is sent to them;
-//! what somebody watches at another node is sent there once, frame by frame, for as long as it is
-//! watched.
+//! Stream relay between nodes: every node serves every live stream of the cluster. Nodes announce
+//! their streams; a node with viewers pulls one copy, frame by frame, while it is watched.
 //!
-//! What a node tells is soft: it is told again when it changes, with each new link, and now and
-//! then. When a node dies, those who watch its streams elsewhere wait as for any push that broke
-//! off, and go on when another node has them.
+//! Announcements are soft state, repeated on change, on each new link, and periodically. When a
+//! node dies, remote viewers wait as for any interrupted publisher and resume when another node has
+//! the stream.
 
 #[cfg(test)]
 mod tests;
@@ -30,16 +29,15 @@ use tokio::{
 
 /// The nodes' channel for this.
 const LIVE: Channel = Channel(3);
-/// Streams that others are told of: as many names as fit into a message at their longest.
+/// Most streams announced: as many names as fit into a message at their longest.
 const TOLD_MAX: usize = 8_000;
-/// A message may be lost, so everything is told again this often.
+/// A message may be lost, so everything is announced again this often.
 const TELLS_EVERY: Duration = Duration::from_secs(10);
 /// Between two messages: streams may come and go by hundreds.
 const TELLS_APART: Duration = Duration::from_millis(100);
-/// How often it is looked whether something that broke off goes on elsewhere.
+/// Interval for checking whether an interrupted stream continues on another node.
 const LOOKS_EVERY: Duration = Duration::from_millis(250);
-/// A copy that nobody watches goes on for this long: people reload pages, and players of HLS only
-/// ask now and then.
+/// A copy without viewers is kept this long: viewers reload pages, and HLS players only poll.
 const ALONE_MAX: Duration = Duration::from_secs(30);
 
 /// What a node sends of a stream that another asked for by its name.
@@ -47,7 +45,7 @@ const ALONE_MAX: Duration = Duration::from_secs(30);
 enum Said {
     /// What is new; first the newest key frame and what came since.
     Fresh(Fresh),
-    /// The live has ended. Without this the push broke off.
+    /// The stream has ended. Without this the push broke off.
     Ended,
 }
 
@@ -59,7 +57,7 @@ pub(crate) fn start(log: &Handle, hub: &Hub) {
     tokio::spawn(fetch_all(log.clone(), hub.fetches()));
 }
 
-/// Tells the other nodes what is sent to this one.
+/// Announces this node's streams to the others.
 async fn tell(log: Handle, hub: Hub) {
     let (mut changes, mut peers) = (hub.changes(), log.peers());
     let mut again = interval(TELLS_EVERY);
@@ -94,12 +92,12 @@ fn send(log: &Handle, peers: &Peers, streams: &[StreamName]) {
     let Ok(frame) = postcard::to_stdvec(streams) else { return };
     let frame = Bytes::from(frame);
     for node in peers.keys() {
-        // What is lost is told again.
+        // What is lost is announced again.
         let _ = log.send(*node, LIVE, frame.clone());
     }
 }
 
-/// Hears what others have, for as long as there is a link to them.
+/// Tracks the announcements of other nodes while they are linked.
 async fn hear(
     mut frames: mpsc::Receiver<(NodeId, Bytes)>,
     mut peers: watch::Receiver<Peers>,
@@ -155,7 +153,7 @@ async fn serve(mut lines: mpsc::Receiver<(NodeId, Line)>, hub: Hub) {
         let hub = hub.clone();
         tokio::spawn(async move {
             if let Err(error) = give(&hub, line).await {
-                tracing::debug!(node = node.0, %error, "a node takes no more of a stream");
+                tracing::debug!(node = node.0, %error, "stream relay to another node ended");
             }
         });
     }
@@ -175,7 +173,7 @@ async fn give(hub: &Hub, mut line: Line) -> Result<(), LinkError> {
                     Some(fresh) => line.send(&Said::Fresh(fresh)).await?,
                     None => break,
                 },
-                // Who broke off may come back at another node: nobody waits here.
+                // An interrupted publisher may reconnect to another node, so do not wait here.
                 _ = changes.changed() => if hub.publisher_of(&stream).is_none() { break },
             }
         }
@@ -193,13 +191,13 @@ async fn fetch_all(log: Handle, mut fetches: mpsc::Receiver<Fetch>) {
         tokio::spawn(async move {
             let (stream, from) = (fetch.into.name().clone(), fetch.from.0);
             if let Err(error) = take(&log, fetch).await {
-                tracing::info!(%stream, from, %error, "a stream of another node breaks off");
+                tracing::info!(%stream, from, %error, "stream relay from another node interrupted");
             }
         });
     }
 }
 
-/// Fetches one stream until it ends, is sent to this node, or nobody has watched for a while.
+/// Fetches one stream until it ends, is sent to this node, or has had no viewers for a while.
 async fn take(log: &Handle, Fetch { from, into }: Fetch) -> Result<(), LinkError> {
     let mut line = log.call(from, LIVE).await?;
     line.send(into.name()).await?;

@@ -1,3 +1,5 @@
+//! Tests of the stream relay between nodes.
+
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -65,7 +67,7 @@ impl Pair {
         timeout(WITHIN, known).await.expect("it is known");
     }
 
-    /// Publishes a second of sound there, as it is and as Opus.
+    /// Publishes a second of audio there, as it is and as Opus.
     fn publish(&self) -> Publisher {
         let publisher = self.there.publish_as(&show()).unwrap();
         let record = Bytes::from_static(&[0x11, 0x90]);

@@ -1,4 +1,4 @@
-//! Who may have streams fetched: back ends, as for recordings.
+//! HTTP endpoints for stream pulls, authorized like those for recordings.
 
 use axum::{
     Router,
@@ -16,17 +16,17 @@ use serde::Deserialize;
 use super::{Begun, Pulls, Source};
 use crate::live::recording::{check, read_body};
 
-/// What is to be fetched.
+/// A pull request body.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Wish {
-    /// What it is called here.
+    /// The local stream name.
     stream: String,
-    /// Where it is.
+    /// The source URL.
     source: String,
 }
 
-/// `POST /v1/lives` and `DELETE /v1/lives/{stream}`; what there is, the gateway tells.
+/// `POST /v1/lives` and `DELETE /v1/lives/{stream}`; the gateway serves the listing.
 pub(in crate::live) fn router(pulls: Pulls, keys: Keys) -> Router {
     Router::new()
         .route("/v1/lives", post(begin))
@@ -42,7 +42,7 @@ async fn begin(State(pulls): State<Pulls>, body: Bytes) -> Result<StatusCode, Er
     }
     let source: Source = source.parse().map_err(Error::Malformed)?;
     if !pulls.0.inside && source.leads_inside().await {
-        let wrong = "source leads into the node's machine or a private network";
+        let wrong = "source resolves to the node's machine or a private network";
         return Err(Error::Malformed(wrong));
     }
     let begun = pulls.begin(stream.into(), source);
@@ -50,7 +50,7 @@ async fn begin(State(pulls): State<Pulls>, body: Bytes) -> Result<StatusCode, Er
         Begun::Now => remember(&pulls).await.map(|()| StatusCode::CREATED),
         Begun::Before => Ok(StatusCode::OK),
         Begun::Otherwise => {
-            let message = "the stream is fetched from another source: end that first".to_owned();
+            let message = "the stream is pulled from another source: stop that pull first".to_owned();
             let (code, retry) = (ErrorCode::StreamBusy, Retry::Never);
             Err(Refusal { code, message, retry }.into())
         }
@@ -67,7 +67,7 @@ async fn end(State(pulls): State<Pulls>, Path(stream): Path<String>) -> Result<S
 
 async fn remember(pulls: &Pulls) -> Result<(), Error> {
     pulls.remember().await.map_err(|error| {
-        tracing::error!(%error, "what is fetched cannot be written down: a restart forgets it");
+        tracing::error!(%error, "could not save pulls.json; pulls will not survive a restart");
         Error::Internal
     })
 }

@@ -1,8 +1,7 @@
-//! Streams that this node fetches from other servers, by request, for as long as it is wanted and
-//! whatever happens to them.
+//! Stream pulls from other servers: started on request and retried until stopped.
 //!
-//! Codemap: `source` where from, and how it is read, `segments` by HLS; `doors` who may ask; this
-//! file is what runs, and the file that remembers it.
+//! Codemap: `source` URLs and readers; `segments` HLS; `http` the endpoints; this file supervises
+//! and persists the pulls.
 
 mod doors;
 mod segments;
@@ -36,7 +35,7 @@ const PULLS: &str = "pulls.json";
 /// A stream that came for this long has recovered: the next failure is a first one.
 const STEADY_AFTER: Duration = Duration::from_secs(30);
 
-/// What is fetched. Cheap to clone.
+/// This node's pulls. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Pulls(Arc<Shared>);
 
@@ -59,7 +58,7 @@ struct Pull {
     _stop: DropGuard,
 }
 
-/// What became of a request.
+/// The result of a start request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Begun {
     /// It is fetched from now on.
@@ -81,7 +80,7 @@ impl Pulls {
         let file = data.join(PULLS);
         let kept: BTreeMap<StreamName, String> = read_kept(&file)?;
         let dialer = Dialer::new().inspect_err(|error| {
-            tracing::error!(%error, "no streams can be fetched by RTMP and RTSP");
+            tracing::error!(%error, "RTMP and RTSP pulls are unavailable");
         });
         let (hub, dialer) = (hub.clone(), dialer.ok());
         let (running, writing) = (Mutex::default(), Mutex::default());
@@ -91,13 +90,13 @@ impl Pulls {
                 Ok(source) => {
                     pulls.begin(stream, source);
                 }
-                Err(fault) => tracing::error!(%stream, fault, "a stream is not fetched any more"),
+                Err(fault) => tracing::error!(%stream, fault, "saved pull is invalid; dropped"),
             }
         }
         Ok(pulls)
     }
 
-    /// What is fetched, and how it does.
+    /// The pulls and their states.
     pub(crate) fn list(&self) -> BTreeMap<StreamName, Told> {
         let told = |pull: &Pull| Told {
             source: pull.source.to_string(),
@@ -128,7 +127,7 @@ impl Pulls {
         self.running().remove(stream).is_some()
     }
 
-    /// Writes down what is fetched now.
+    /// Persists the current pulls.
     async fn remember(&self) -> io::Result<()> {
         let pulls = self.clone();
         let written = tokio::task::spawn_blocking(move || {
@@ -155,7 +154,7 @@ impl fmt::Debug for Pulls {
     }
 }
 
-/// Fetches one stream, again and again.
+/// Pulls one stream, with retries.
 struct Supervisor {
     pulls: Pulls,
     stream: StreamName,
@@ -178,13 +177,13 @@ impl Supervisor {
                     return;
                 }
             };
-            // Whoever watches waits a while for the next try.
+            // Viewers wait a while for the next attempt.
             if publisher.take().is_some() && began.elapsed() >= STEADY_AFTER {
                 failures = 0;
             }
             failures += 1;
             metrics::counter!("stoa_live_pull_failures_total").increment(1);
-            tracing::warn!(stream = %self.stream, source = %self.source, %fault, "a stream cannot be fetched");
+            tracing::warn!(stream = %self.stream, source = %self.source, %fault, "pull failed, will retry");
             self.state.send_replace(PullState::Failed { reason: fault.to_string() });
             tokio::select! {
                 () = sleep(again_after(failures)) => {}
@@ -197,13 +196,14 @@ impl Supervisor {
         self.fetch(publisher).await.err().unwrap_or(Fault::TakenOver)
     }
 
-    /// Publishes what comes, from its first piece on, until somebody else takes the stream over.
+    /// Publishes what comes, from its first piece on, until another publisher takes the stream
+    /// over.
     async fn fetch(&self, publisher: &mut Option<Publisher>) -> Result<(), Fault> {
         let Shared { hub, dialer, inside, .. } = &*self.pulls.0;
         let mut reader = self.source.open(dialer.as_ref(), *inside).await?;
         let mut unit = reader.next().await?;
         let publisher = publisher.insert(hub.publish_as(&self.stream)?);
-        tracing::info!(stream = %self.stream, source = %self.source, "a stream is fetched");
+        tracing::info!(stream = %self.stream, source = %self.source, "pull connected");
         self.state.send_replace(PullState::Live);
         let mut left_out = None;
         while publisher.push(unit) {

@@ -1,6 +1,5 @@
-//! A stream by HLS: its playlist is read again and again, and what is new in it is fetched and goes
-//! on at the pace it was recorded at. Audio that is a rendition of its own is fetched beside the
-//! video.
+//! HLS pull: polls the playlist, fetches new segments and forwards them in real time. A separate
+//! audio rendition is fetched alongside the video.
 
 use std::{collections::VecDeque, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Where a stream is fetched from, and how it is read there.
+//! Pull source URLs, their readers, and the private-address check against SSRF.
 
 use std::{
     fmt, io,
@@ -28,7 +28,7 @@ use super::segments::Segments;
 const CONNECTS_WITHIN: Duration = Duration::from_secs(10);
 /// A server that sends nothing for this long has gone.
 const SILENT_FOR_MAX: Duration = Duration::from_secs(15);
-/// How often a server may send us elsewhere.
+/// Most redirects followed.
 const REDIRECTS_MAX: usize = 5;
 /// Longest address.
 const URL_BYTES_MAX: usize = 2_048;
@@ -50,14 +50,14 @@ enum Way {
     Rtsp(Url),
 }
 
-/// Why nothing comes. Texts are for people, and without secrets.
+/// Why a pull failed. Messages are user-facing and contain no secrets.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Fault {
-    #[error("the address leads into this machine or a private network; live.pull_inside allows it")]
+    #[error("the address resolves to this machine or a private network; live.pull_inside allows it")]
     Inside,
     #[error("the system's certificates cannot be read")]
     Distrustful,
-    #[error("the host's name is not known: {0}")]
+    #[error("host name does not resolve: {0}")]
     Name(#[source] io::Error),
     #[error(transparent)]
     Play(#[from] PlayError),
@@ -67,7 +67,7 @@ pub(super) enum Fault {
     Http(#[source] reqwest::Error),
     #[error("the server answers {0}")]
     Status(StatusCode),
-    #[error("the server sends us elsewhere")]
+    #[error("could not follow the server's redirects")]
     Redirected,
     #[error(transparent)]
     Flv(#[from] FlvError),
@@ -75,11 +75,11 @@ pub(super) enum Fault {
     Playlist(#[from] PlaylistError),
     #[error(transparent)]
     Segment(#[from] TsError),
-    #[error("the stream has ended there")]
+    #[error("the source stream has ended")]
     Ended,
     #[error(transparent)]
     Refused(#[from] Refused),
-    #[error("somebody else has taken the stream over")]
+    #[error("another publisher has taken the stream over")]
     TakenOver,
 }
 
@@ -130,7 +130,7 @@ impl fmt::Debug for Source {
 }
 
 impl Source {
-    /// Whether it is known to lead where nobody may fetch from.
+    /// Whether it is known to resolve to a private address.
     pub(super) async fn leads_inside(&self) -> bool {
         let found = match &self.way {
             Way::Rtmp(target) => resolve(&target.host, target.port, false).await,
@@ -166,7 +166,7 @@ impl Source {
     }
 }
 
-/// A stream that comes.
+/// An open source stream.
 pub(super) enum Reader {
     Rtmp(Box<rtmp::Player>),
     Rtsp(Box<rtsp::Player>),
@@ -204,12 +204,11 @@ impl Reader {
     }
 }
 
-/// Asks for a file or a stream, also where the server sends us for it.
+/// Requests a file or stream, following redirects.
 pub(super) async fn ask(mut url: Url, inside: bool) -> Result<Response, Fault> {
     for _ in 0..=REDIRECTS_MAX {
         let at = resolve_url(&url, inside).await?;
-        // The addresses that were looked at are those that are used, whatever the name stands for a
-        // moment later.
+        // Connect to the addresses that were checked, to prevent DNS rebinding.
         let client = Client::builder()
             .connect_timeout(CONNECTS_WITHIN)
             .read_timeout(SILENT_FOR_MAX)

@@ -1,3 +1,5 @@
+//! Tests of stream pulls.
+
 use std::{future::Future, net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -35,7 +37,7 @@ impl Server {
         Self { hub, rtmp, http }
     }
 
-    /// Sends sound under a name, until the task is aborted.
+    /// Sends audio under a name, until the task is aborted.
     fn send(&self, name: &str) -> tokio::task::JoinHandle<()> {
         let publisher = self.hub.publish_as(&name.into()).unwrap();
         let record = Bytes::from_static(&[0x11, 0x90]);
