@@ -1,19 +1,19 @@
-//! Randomness from a seed: equal seeds give equal throws, on every machine and in every version.
+//! Seeded random numbers: the same sequence on every machine and in every version.
 
-/// Splits a seed into a stream of throws (SplitMix64: Steele, Lea, Flood, OOPSLA 2014).
+/// A pseudo-random number generator (SplitMix64: Steele, Lea, Flood, OOPSLA 2014).
 #[derive(Clone, Debug)]
 pub struct Dice {
     state: u64,
 }
 
 impl Dice {
-    /// Throws that follow from a seed.
+    /// A generator for a seed.
     #[must_use]
     pub const fn new(seed: u64) -> Self {
         Self { state: seed }
     }
 
-    /// Other throws that follow from the next one: for a part that must not disturb the rest.
+    /// An independent generator, for a component that must not disturb this sequence.
     pub const fn fork(&mut self) -> Self {
         Self::new(self.throw())
     }
@@ -29,7 +29,7 @@ impl Dice {
 
     /// A number below `end`; 0 when that is 0.
     pub const fn below(&mut self, end: u64) -> u64 {
-        // Far fewer sides than 2^64: the bias does not matter here.
+        // The range is far below 2^64, so modulo bias does not matter.
         if end == 0 { 0 } else { self.throw() % end }
     }
 
@@ -43,7 +43,7 @@ impl Dice {
         usize::try_from(self.below(length as u64)).unwrap_or_default()
     }
 
-    /// True in `percent` of a hundred throws.
+    /// True with a probability of `percent`.
     pub const fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }

@@ -1,8 +1,8 @@
-//! What a checker found.
+//! Invariant violations found by checkers.
 
 use std::fmt;
 
-/// Something that must not be, in words. It ends a simulation.
+/// A violation, as text. It ends a simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault(pub String);
 

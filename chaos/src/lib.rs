@@ -1,15 +1,15 @@
-//! What is to go wrong, from a seed: simulations of the state machines of the house and of its
-//! cluster, histories of what clients saw, and checkers that say whether it may have been so.
+//! Seeded fault injection: simulations of Stoa's state machines and cluster, client histories, and
+//! checkers for them.
 //!
-//! It is *not* part of the program and knows of the crates under test only what their users know:
-//! commands, answers, events, questions, and the traits through which a cluster reaches disks and
-//! other nodes. Real processes are broken by tests/e2e/faults.test.mjs.
+//! It is *not* part of the program and uses only the public interfaces of the crates under test:
+//! commands, replies, events, queries, and the traits through which a cluster reaches disks and
+//! other nodes. tests/e2e/faults.test.mjs injects faults into real processes.
 //!
-//! A run that finds something says with which seed; `cargo xtask sweep` searches, and a seed that
-//! was found stays in `tests/it`.
+//! A failing run prints its seed; `cargo xtask sweep` searches for such seeds, and those found stay
+//! in `tests/it`.
 //!
-//! Codemap: `dice` randomness; `fault` what was found; `pure` replicas of a pure machine; `sim` a
-//! whole cluster; `link` a network path that loses, delays and narrows; `media` calls over such
+//! Codemap: `rng` randomness; `fault` violations; `pure` replicas of a pure state machine; `sim` a
+//! whole cluster; `link` a network path with loss, delay and a rate limit; `media` calls over such
 //! paths; `shape` such a path in real time.
 
 pub mod dice;

@@ -1,4 +1,4 @@
-//! `stoa-chaos`: what goes wrong on purpose.
+//! `stoa-chaos`: the fault injection command line.
 
 mod matrix;
 mod relay;
@@ -9,14 +9,14 @@ use std::io::{self, Write};
 use anyhow::Result;
 use clap::Parser;
 
-/// Things that go wrong on purpose.
+/// Fault injection tools.
 #[derive(Parser)]
 #[command(name = "stoa-chaos", version)]
 enum Command {
     /// Searches for seeds that break something, or repeats one. `cargo xtask sweep` runs this.
     Sweep(sweep::Sweep),
-    /// Calls over bad links in virtual time: what people see and hear, as tables. `cargo xtask
-    /// bench media` runs this.
+    /// Calls over bad links in virtual time: audio and video quality, as tables. `cargo xtask bench
+    /// media` runs this.
     Media(matrix::Media),
     /// Relays datagrams to a node over a path as bad as you like. Lines on the input change it: the
     /// same words as here.
@@ -31,7 +31,7 @@ fn main() -> Result<()> {
     }
 }
 
-/// Prints a line. A closed output is nobody's concern.
+/// Prints a line. A closed output is ignored.
 fn say(line: &str) {
     let _closed = writeln!(io::stdout().lock(), "{line}");
 }

@@ -1,4 +1,4 @@
-//! The tables of `chaos::media`.
+//! Command that prints the result tables of `chaos::media`.
 
 use anyhow::Result;
 use chaos::media::{
@@ -30,10 +30,10 @@ pub(crate) struct Media {
     /// Only these tables.
     #[arg(long, value_enum, value_delimiter = ',', default_value = "paths,steps,shares,steady")]
     only: Vec<Part>,
-    /// Calls of each kind. Of paths the figures are their means, of links the worst.
+    /// Runs per case. Path tables show the mean, link tables the worst.
     #[arg(long, default_value_t = 3)]
     seeds: u64,
-    /// Kilobits a second of the picture, on paths.
+    /// Video bitrate on paths, in kbit/s.
     #[arg(long, default_value_t = 300, value_parser = clap::value_parser!(u64).range(1..=2_800))]
     video: u64,
 }
@@ -60,7 +60,7 @@ pub(crate) fn media(args: &Media) -> Result<()> {
     if has(Part::Paths) {
         let video = Bitrate::from_kbps(args.video);
         say(
-            "Each cell: concealed sound in %, packets of pictures missing in %, **pictures a second** of 30, frozen time in %, milliseconds from recording to showing, bytes sent per byte of media.\n",
+            "Each cell: concealed audio in %, video packets missing in %, **frames per second** of 30, frozen time in %, milliseconds from capture to render, bytes sent per byte of media.\n",
         );
         say(&matrix::table("From a stock browser", args.seeds, |path| uplink::run(path, video)));
         say("");

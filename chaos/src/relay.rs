@@ -1,4 +1,4 @@
-//! The relay of `chaos::shape` with its orders from the standard input.
+//! Command that runs the `chaos::shape` proxy, controlled from standard input.
 
 use core::net::SocketAddr;
 use std::{io, thread};
@@ -22,10 +22,10 @@ pub(crate) struct Shape {
     /// The node.
     #[arg(long)]
     to: SocketAddr,
-    /// All clients share one link, as people in one house do.
+    /// All clients share one link, as on a home network.
     #[arg(long)]
     shared: bool,
-    /// Its accidents follow from this.
+    /// Seed of the random impairments.
     #[arg(long, default_value_t = 1)]
     seed: u64,
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! Searches for seeds that break something, or repeats one.
+//! Seed sweep: searches for failing seeds, or replays one.
 
 use std::time::{Duration, Instant};
 
@@ -47,7 +47,7 @@ enum What {
 impl What {
     const ALL: [Self; 3] = [Self::Chat, Self::Rooms, Self::Cluster];
 
-    /// Runs a seed; tells what happened.
+    /// Runs a seed and returns a summary.
     fn run(self, seed: u64) -> Result<String, Fault> {
         match self {
             Self::Chat => replicas::<Chat>(seed),

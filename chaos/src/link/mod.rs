@@ -1,8 +1,7 @@
-//! One direction of a network path that loses, delays, narrows and breaks, from a seed. Pure: the
-//! same in virtual and in real time.
+//! Seeded network emulation of one direction of a path: loss, delay, rate limit and outages. Pure,
+//! so it behaves the same in virtual and real time.
 //!
-//! A packet meets the narrowest part first, with its queue; then what follows loses it or not, and
-//! holds it up.
+//! A packet first passes the bottleneck and its queue; loss and delay apply after that.
 
 use core::time::Duration;
 
@@ -13,9 +12,9 @@ use crate::dice::Dice;
 /// How packets get lost, apart from a full queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
-    /// Each for itself, so many in a thousand.
+    /// Independent loss, in per mille.
     Independent(u64),
-    /// All that are sent in bad spells (Gilbert), so many in a thousand on average.
+    /// Burst loss (Gilbert model): every packet sent in the bad state is lost.
     Bursty {
         /// Thousandths of the time that are bad.
         permille: u64,
@@ -27,7 +26,7 @@ pub enum Loss {
 /// What a path does to packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Terms {
-    /// The way without anything in it.
+    /// Propagation delay.
     pub delay: Duration,
     /// Losses that have nothing to do with what is sent.
     pub loss: Loss,
@@ -35,18 +34,18 @@ pub struct Terms {
     pub jitter: Duration,
     /// Whether those held up keep their order, as in a radio's queue, or overtake each other.
     pub is_ordered: bool,
-    /// What the narrowest part carries; `None`: anything.
+    /// Bottleneck rate; `None`: unlimited.
     pub rate: Option<Bitrate>,
     /// The longest queue in front of it; what comes then is dropped.
     pub queue: Duration,
     /// So many in a thousand arrive twice.
     pub duplicated: u64,
-    /// Nothing arrives for the second time, each time the first has passed.
+    /// Periodic outages: time up, then time down.
     pub outage: Option<(Duration, Duration)>,
 }
 
 impl Default for Terms {
-    /// A clean path with no way at all.
+    /// A clean path without delay.
     fn default() -> Self {
         Self {
             delay: Duration::ZERO,
@@ -74,9 +73,9 @@ pub enum Fate {
 
 /// Time in which ordered jitter stays what it is, in microseconds.
 const HELD_US: (u64, u64) = (50_000, 250_000);
-/// A radio's weather changes in steps of this time.
+/// Time step of the burst loss model.
 const SPELL_STEP_US: u64 = 1_000;
-/// After so many steps without a packet nothing is left of the weather before.
+/// After this many idle steps the earlier loss state no longer matters.
 const SPELL_STEPS_MAX: u64 = 5_000;
 
 /// The path.
@@ -90,12 +89,12 @@ pub struct Link {
     latest: Instant,
     /// How long packets are held up, and until when this stays.
     held: (Duration, Instant),
-    /// Whether a bad spell is on, and the step up to which this was thrown.
+    /// Whether a burst is on, and the last step simulated.
     spell: (bool, u64),
 }
 
 impl Link {
-    /// A path whose accidents follow from a seed.
+    /// A path whose impairments follow from a seed.
     #[must_use]
     pub const fn new(terms: Terms, seed: u64) -> Self {
         Self {
@@ -150,8 +149,8 @@ impl Link {
         }
     }
 
-    /// Lets the weather change up to `now`: bad spells end after their mean length, good ones last
-    /// as long as the share asks for.
+    /// Advances the burst loss model to `now`. Bursts have their mean length; the gaps follow from
+    /// the loss rate.
     fn is_bad(&mut self, now: Instant, permille: u64, spell: Duration) -> bool {
         let step = now.0 / SPELL_STEP_US;
         let steps = step.saturating_sub(self.spell.1);

@@ -1,3 +1,5 @@
+//! Tests of the link model.
+
 use core::time::Duration;
 
 use proto::{time::Instant, unit::Bitrate};

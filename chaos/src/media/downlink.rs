@@ -1,4 +1,4 @@
-//! From the house to a stock browser.
+//! Downlink simulation: from the SFU to a stock browser.
 
 use core::time::Duration;
 use std::sync::Arc;
@@ -17,16 +17,16 @@ use super::{
     watch::{PICTURES, SOUND, Stamp, Watch},
 };
 
-/// The house, which gets somebody's sound and pictures without loss and passes them on.
+/// The SFU, which receives a publisher's audio and video without loss and forwards them.
 struct House {
     watch: Watch,
     video: Bitrate,
     next: [u32; 2],
     /// Packets of each stream so far.
     numbers: [u64; 2],
-    /// Packets of pictures that are counted.
+    /// Video packets that are counted.
     parts: u64,
-    /// A fresh picture is to be made, and the next may be asked for then.
+    /// A key frame is to be made, and the next may be asked for then.
     wants_key: bool,
     key_at: Instant,
 }

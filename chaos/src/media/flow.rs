@@ -1,5 +1,5 @@
-//! One sender with the house's estimator and pacer, and a receiver that reports as browsers do.
-//! Several share a link.
+//! Congestion control simulation: a sender with Stoa's estimator and pacer, and a receiver with
+//! browser-like feedback. Several flows can share a link.
 
 use core::time::Duration;
 use std::collections::VecDeque;
@@ -46,7 +46,7 @@ pub struct Sample {
     pub sent: Bitrate,
     /// What arrived.
     pub arrived: Bitrate,
-    /// The longest way of a packet that arrived.
+    /// The highest one-way delay of a delivered packet.
     pub way: Duration,
     /// Packets lost or dropped.
     pub lost: u32,
@@ -69,7 +69,7 @@ pub struct Flow {
     seq: u64,
     receiver: Receiver,
     back: Link,
-    /// Reports on their way back.
+    /// Feedback in flight.
     reports: Vec<(Instant, Vec<Report>)>,
     lost: Vec<u64>,
     sums: Sums,
@@ -88,7 +88,7 @@ struct Sums {
 
 #[derive(Debug, Default)]
 struct Receiver {
-    /// Packets on their way: when they arrive, and when they left.
+    /// Packets in flight: when they arrive, and when they left.
     coming: Vec<(Instant, u64, u64, Instant)>,
     arrived: Vec<(u64, Instant)>,
     reported_to: u64,
@@ -96,7 +96,7 @@ struct Receiver {
 }
 
 impl Flow {
-    /// A flow whose estimate begins at `start`; `back` is the way of its reports.
+    /// A flow whose estimate begins at `start`; `back` is its feedback path.
     #[must_use]
     pub fn new(now: Instant, start: Bitrate, demand: Demand, back: Terms, seed: u64) -> Self {
         let config = Config { start, min: Bitrate::from_kbps(30), max: Bitrate::from_kbps(50_000) };
@@ -273,7 +273,7 @@ impl Flow {
 }
 
 impl Receiver {
-    /// What came since the last report, from the lowest number that was not told of, as libwebrtc
+    /// What came since the last report, from the lowest number that was not reported, as libwebrtc
     /// does it.
     fn report(&mut self) -> Option<Vec<Report>> {
         self.arrived.sort_unstable();

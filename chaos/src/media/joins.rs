@@ -1,5 +1,5 @@
-//! People who come to see one camera, one after the other: how long each waits for a picture, and
-//! what that costs the camera.
+//! Join simulation: viewers subscribe to one camera in turn. Measures the time to first frame and
+//! the key frames it costs.
 
 use core::time::Duration;
 use std::collections::VecDeque;
@@ -17,31 +17,31 @@ use crate::dice::Dice;
 
 const CAMERA: TrackKey = TrackKey(1);
 const TICK: Duration = Duration::from_millis(1);
-/// The smallest encoding has this many packets a picture, each larger one thrice as many; a key
-/// frame has six times as many.
+/// The smallest encoding has this many packets a frame, each larger one thrice as many; a key frame
+/// has six times as many.
 const PACKETS: u64 = 1;
 const KEY_TIMES: u64 = 6;
 const BYTES: u16 = 700;
 /// What every viewer's path takes.
 const ESTIMATE: Bitrate = Bitrate::from_kbps(4_000);
 
-/// How they come.
+/// The arrival pattern.
 #[derive(Clone, Copy, Debug)]
 pub struct Terms {
-    /// From the house to the camera and back.
+    /// From the SFU to the camera and back.
     pub round_trip: Duration,
-    /// Mean time between two who come.
+    /// Mean time between joins.
     pub every: Duration,
-    /// How many come.
+    /// The number of viewers.
     pub viewers: u32,
-    /// Whether the house keeps what came last for them.
+    /// Whether the GOP cache is enabled.
     pub keeps: bool,
 }
 
-/// What came of it.
+/// The result.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
-    /// From each subscription to its first picture, shortest first.
+    /// From each subscription to its first frame, shortest first.
     pub waits: Vec<Duration>,
     /// Key frames that the camera made of its largest encoding.
     pub keyframes: u64,
@@ -57,14 +57,14 @@ struct Scene {
     asked: [Option<Instant>; 3],
     numbers: [u64; 3],
     coming: VecDeque<(Instant, Quality, Packet)>,
-    /// What the house keeps, by encoding.
+    /// The GOP cache, by encoding.
     kept: [Vec<Packet>; 3],
-    /// Who waits since when.
+    /// Waiting subscriptions and their start times.
     waiting: Vec<(SlotId, Instant)>,
     seen: Seen,
 }
 
-/// Lets people come until all see something, or nothing more can be hoped for.
+/// Adds viewers until all have a frame or time runs out.
 #[must_use]
 pub fn run(terms: &Terms, seed: u64) -> Seen {
     let mut dice = Dice::new(seed);

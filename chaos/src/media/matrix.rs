@@ -1,4 +1,4 @@
-//! Calls over many paths, as tables.
+//! Result tables of calls over a matrix of loss, round-trip time and jitter.
 
 use core::{fmt::Write as _, time::Duration};
 
@@ -7,7 +7,7 @@ use crate::link::{Loss, Terms};
 
 /// Thousandths of packets that get lost.
 pub const LOSSES: [u64; 6] = [0, 100, 200, 400, 600, 700];
-/// Milliseconds there and back.
+/// Round-trip times in milliseconds.
 pub const ROUND_TRIPS: [u64; 3] = [20, 100, 300];
 /// Milliseconds that packets are held up, at most; they keep their order.
 pub const JITTERS: [u64; 3] = [0, 300, 1_000];
@@ -68,8 +68,8 @@ pub fn table(title: &str, seeds: u64, call: impl Fn(&Path) -> Outcome) -> String
     table
 }
 
-/// Concealed sound, missing packets of pictures, pictures a second, frozen time, how late, bytes
-/// sent for each of media.
+/// Concealed audio, missing video packets, frame rate, frozen time, latency, bytes sent per media
+/// byte.
 fn cell(outcome: &Outcome) -> String {
     let percent = |permille: u64| permille as f64 / 10.0;
     let Outcome { got, spent } = outcome;

@@ -1,5 +1,5 @@
-//! What a stock browser makes of what arrives: sound concealed, pictures shown, freezes as it
-//! counts them itself.
+//! Playout model of a stock browser: audio concealment, rendered frames, and freezes by its own
+//! definition.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,16 +8,16 @@ use proto::time::Instant;
 
 use super::{BEGINNING, CALL, ENDING, Got, sound::Sound, timing::Timing};
 
-/// Time between pictures, in microseconds.
+/// Time between frames, in microseconds.
 pub const FRAME_US: u64 = 33_333;
-/// Sound in a packet, in microseconds.
+/// Audio in a packet, in microseconds.
 pub const SOUND_US: u64 = 20_000;
 
-/// Which earlier picture each of four needs, counted back: three temporal layers, as browsers send
+/// Which earlier frame each of four needs, counted back: three temporal layers, as browsers send
 /// them.
 const NEEDS: [u32; 4] = [4, 1, 2, 1];
 
-/// A picture is freshly asked for when none could be shown for so long.
+/// A key frame is requested when nothing could be rendered for this long.
 const STUCK_FOR: Duration = Duration::from_secs(3);
 /// The same while nothing was ever shown.
 const BLIND_FOR: Duration = Duration::from_millis(200);
@@ -25,11 +25,11 @@ const BLIND_FOR: Duration = Duration::from_millis(200);
 /// What a payload says of itself; the first bytes of each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Piece {
-    /// Which picture, or which 20 ms of sound.
+    /// Which frame, or which 20 ms of audio.
     pub number: u32,
     /// Its place in it, and how many there are.
     pub part: (u8, u8),
-    /// A picture that needs no other.
+    /// Whether it belongs to a key frame.
     pub is_key: bool,
 }
 
@@ -37,7 +37,7 @@ impl Piece {
     /// Bytes that it takes.
     pub const LEN: usize = 7;
 
-    /// Whether it is part of a picture of the lowest temporal layer, which all others need.
+    /// Whether it is part of a frame of the lowest temporal layer, which all others need.
     #[must_use]
     pub const fn is_base(self) -> bool {
         self.number.is_multiple_of(4)
@@ -72,29 +72,29 @@ struct Picture {
     whole_at: Option<Instant>,
 }
 
-/// Pictures: shown in their order, each at its moment or when it can be.
+/// Frames: shown in their order, each at its moment or when it can be.
 #[derive(Debug)]
 pub struct Pictures {
     timing: Timing,
     waiting: BTreeMap<u32, Picture>,
-    /// Pictures that were shown and may be needed.
+    /// Frames that were shown and may be needed.
     shown: BTreeSet<u32>,
     next: u32,
     last_at: Option<Instant>,
     asked_at: Instant,
-    /// Parts of counted pictures that were there when their picture had to be shown.
+    /// Parts of counted frames that were there when their frame had to be shown.
     in_time: u64,
-    /// Moments at which pictures were shown, and how long after their recording.
+    /// Moments at which frames were shown, and how long after their capture.
     pub moments: Vec<(Instant, Duration)>,
 }
 
-/// When a picture is recorded.
+/// When a frame is recorded.
 fn recorded(number: u32) -> Instant {
     Instant(u64::from(number) * FRAME_US)
 }
 
-/// Whether the parts of a picture are counted: not those of the beginning, nor those that the end
-/// of the call cuts off.
+/// Whether the parts of a frame are counted: not those of the beginning, nor those that the end of
+/// the call cuts off.
 #[must_use]
 pub fn is_counted(number: u32) -> bool {
     (Instant(0) + BEGINNING..Instant(0) + CALL - ENDING).contains(&recorded(number))
@@ -116,7 +116,7 @@ impl Pictures {
         }
     }
 
-    /// Takes a part of a picture; `was_asked`: it was missed and asked for.
+    /// Takes a part of a frame; `was_asked`: it was missed and asked for.
     pub fn on_piece(&mut self, now: Instant, piece: Piece, was_asked: bool) {
         if piece.number < self.next {
             return;
@@ -146,7 +146,7 @@ impl Pictures {
         }
     }
 
-    /// Shows what is due. Returns whether a fresh picture must be asked for.
+    /// Shows what is due. Returns whether a key frame must be asked for.
     pub fn tick(&mut self, now: Instant) -> bool {
         while let Some((number, picture)) = self.showable() {
             let due = recorded(number) + self.timing.due_after().unwrap_or_default();
@@ -172,7 +172,7 @@ impl Pictures {
         is_stuck
     }
 
-    /// The first picture that is whole and whose own needs were shown.
+    /// The first frame that is whole and whose own needs were shown.
     fn showable(&self) -> Option<(u32, Picture)> {
         let can = |(number, picture): &(&u32, &Picture)| {
             let back = NEEDS.get(**number as usize % 4).copied().unwrap_or(1);
@@ -183,7 +183,7 @@ impl Pictures {
         self.waiting.iter().find(can).map(|(number, picture)| (*number, *picture))
     }
 
-    /// Pictures a second, and the thousandths of the time that were frozen: gaps longer than three
+    /// Frames per second, and the thousandths of the time that were frozen: gaps longer than three
     /// times the mean, or by 150 ms, as browsers count them.
     #[must_use]
     pub fn flow(&self, from: Instant, to: Instant) -> (f64, u64) {
@@ -209,7 +209,7 @@ impl Pictures {
     }
 }
 
-/// Everything that one person sees and hears.
+/// One viewer's audio and video playout.
 #[derive(Debug)]
 pub struct Audience {
     sound: Sound,
@@ -218,34 +218,34 @@ pub struct Audience {
 }
 
 impl Audience {
-    /// Somebody whose browser knows the round trip.
+    /// A player that knows the round-trip time.
     #[must_use]
     pub fn new(round_trip: Duration) -> Self {
         Self { sound: Sound::default(), pictures: Pictures::new(round_trip) }
     }
 
-    /// Takes sound.
+    /// Takes audio.
     pub fn on_sound(&mut self, now: Instant, piece: Piece) {
         self.sound.on_piece(now, piece.number);
     }
 
-    /// Takes a part of a picture; `was_asked`: it was missed and asked for.
+    /// Takes a part of a frame; `was_asked`: it was missed and asked for.
     pub fn on_picture(&mut self, now: Instant, piece: Piece, was_asked: bool) {
         self.pictures.on_piece(now, piece, was_asked);
     }
 
-    /// The sender asks for pictures to be shown later than they could.
+    /// The sender asks for frames to be shown later than they could.
     pub const fn on_playout_delay(&mut self, delay: Duration) {
         self.pictures.timing.asked = delay;
     }
 
-    /// Plays what is due. Returns whether a fresh picture must be asked for.
+    /// Plays what is due. Returns whether a key frame must be asked for.
     pub fn tick(&mut self, now: Instant) -> bool {
         self.sound.tick(now, self.pictures.timing.due_after().unwrap_or_default());
         self.pictures.tick(now)
     }
 
-    /// What it was like, when so many parts of counted pictures were sent.
+    /// What it was like, when so many parts of counted frames were sent.
     #[must_use]
     pub fn judge(&self, parts: u64) -> Got {
         let (from, to) = (Instant(0) + BEGINNING, Instant(0) + CALL);

@@ -1,5 +1,5 @@
-//! The sending side of a stock browser: a camera in three temporal layers and a microphone with the
-//! last packet repeated in each.
+//! Sender model of a stock browser: video in three temporal layers, and audio with RED repeating
+//! the previous packet.
 
 use core::time::Duration;
 use std::collections::VecDeque;
@@ -21,24 +21,24 @@ use super::playout::{FRAME_US, Piece, SOUND_US, is_counted};
 pub const OPUS: u8 = 111;
 /// Audio that repeats earlier packets.
 pub const RED: u8 = 63;
-/// Pictures.
+/// Video.
 pub const VIDEO: u8 = 96;
-/// Pictures that are sent again.
+/// Video retransmissions.
 pub const RTX: u8 = 97;
 
-/// Where the microphone, the camera and what is sent again of it come from.
+/// SSRCs of audio, video and RTX.
 pub const SOURCES: [Ssrc; 3] = [Ssrc(11), Ssrc(22), Ssrc(33)];
 
-/// Bytes of 20 ms of sound.
+/// Bytes of 20 ms of audio.
 const SOUND_BYTES: usize = 80;
 /// Bytes of a full payload.
 const PAYLOAD_MAX: usize = 1_100;
-/// Sizes of four pictures in a row, in hundredths of the mean: the lowest layer has most of the
+/// Sizes of four frames in a row, in hundredths of the mean: the lowest layer has most of the
 /// bytes.
 const SIZES: [usize; 4] = [190, 55, 100, 55];
 /// A key frame is so many times as large as the mean.
 const KEY_TIMES: usize = 6;
-/// Packets are kept for so long to be sent again.
+/// Packets are kept for so long to be retransmitted.
 const KEPT_FOR: Duration = Duration::from_secs(3);
 
 /// Ids of header extensions in the simulations.
@@ -55,14 +55,14 @@ pub const IDS: ExtensionIds = ExtensionIds {
     abs_send_time: 0,
 };
 
-/// 20 ms of sound.
+/// 20 ms of audio.
 pub(super) fn sound(number: u32) -> Vec<u8> {
     let mut sound = Vec::new();
     Piece { number, part: (0, 1), is_key: false }.write(SOUND_BYTES, &mut sound);
     sound
 }
 
-/// The payloads of a picture of a camera with this rate.
+/// The payloads of a frame of a camera with this rate.
 pub(super) fn picture(number: u32, is_key: bool, rate: Bitrate) -> Vec<Vec<u8>> {
     let mean = usize::try_from(rate.as_bps() / 240).unwrap_or(0);
     let size = SIZES.get(number as usize % 4).copied().unwrap_or(100);
@@ -86,7 +86,7 @@ struct Kept {
     marker: bool,
     payload: Vec<u8>,
     sent_at: Instant,
-    /// When it was last sent again.
+    /// When it was last retransmitted.
     again_at: Option<Instant>,
 }
 
@@ -103,13 +103,13 @@ pub struct Publisher {
     opener: Opener,
     video: Bitrate,
     round_trip: Duration,
-    /// Whether the microphone's packets are sent again, too.
+    /// Whether the microphone's packets are retransmitted, too.
     repairs_sound: bool,
     sources: [Source; 3],
     transport: u16,
     next: [u32; 2],
     wants_key: bool,
-    /// Parts of counted pictures that were sent.
+    /// Parts of counted frames that were sent.
     pub parts: u64,
     /// Payload bytes of media as it is, and everything that was sent.
     pub media_bytes: u64,
@@ -119,7 +119,7 @@ pub struct Publisher {
 }
 
 impl Publisher {
-    /// A browser with its keys, which sends pictures at a rate and knows the round trip.
+    /// A browser with its keys, which sends frames at a rate and knows the round trip.
     #[must_use]
     pub fn new(keys: (Opener, Sealer), video: Bitrate, round_trip: Duration) -> Self {
         Self {
@@ -170,7 +170,7 @@ impl Publisher {
     fn record_picture(&mut self, now: Instant, send: &mut impl FnMut(&[u8])) {
         let number = self.next[1];
         self.next[1] += 1;
-        // A fresh picture is made where the lowest layer has its turn.
+        // A key frame is made where the lowest layer has its turn.
         let is_key = self.wants_key && number.is_multiple_of(4);
         self.wants_key &= !is_key;
         let parts = picture(number, is_key, self.video);
@@ -224,8 +224,8 @@ impl Publisher {
         }
     }
 
-    /// Takes a datagram of RTCP: sends again what is asked for, once in a round trip, and makes a
-    /// fresh picture.
+    /// Handles RTCP: retransmits NACKed packets, once per round trip, and makes requested key
+    /// frames.
     pub fn on_rtcp(&mut self, now: Instant, datagram: &mut [u8], send: &mut impl FnMut(&[u8])) {
         let Ok(end) = self.opener.open_rtcp(datagram) else { return };
         let mut asked = Vec::new();

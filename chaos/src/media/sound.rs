@@ -1,8 +1,7 @@
-//! How a stock browser plays sound: a packet each 20 ms, by the rules of libwebrtc's NetEq.
+//! Audio playout model of a stock browser: one packet per 20 ms, after libwebrtc's NetEq.
 //!
-//! What is not there is concealed. While nothing is there at all playing waits, and is later from
-//! then on; when it is later than it needs to be, or sooner than pictures are shown, it is
-//! stretched a little.
+//! Missing audio is concealed. An empty buffer stalls playout and adds delay; audio is
+//! time-stretched when it is later than necessary or ahead of the video.
 
 use core::time::Duration;
 use std::collections::{BTreeSet, VecDeque};
@@ -11,8 +10,7 @@ use proto::time::Instant;
 
 use super::{BEGINNING, playout::SOUND_US};
 
-/// Packets whose ways tell how late to play, and the share of them that is to be in time, in
-/// hundredths.
+/// Packets whose delays set the target delay, and the percentage that should be in time.
 const WAYS: usize = 100;
 const IN_TIME: usize = 95;
 /// One step of so many may be left out or repeated.
@@ -20,7 +18,7 @@ const STRETCHED: u32 = 8;
 /// Differences that nothing is done about.
 const CLOSE: Duration = Duration::from_millis(20);
 
-/// A loudspeaker.
+/// An audio jitter buffer.
 #[derive(Debug, Default)]
 pub struct Sound {
     waiting: BTreeSet<u32>,
@@ -55,7 +53,7 @@ impl Sound {
         }
     }
 
-    /// How long after its recording sound should be played.
+    /// How long after its capture audio should be played.
     fn wanted(&self, pictures: Duration) -> Duration {
         let mut ways: Vec<Duration> = self.ways.iter().copied().collect();
         ways.sort_unstable();
@@ -63,7 +61,7 @@ impl Sound {
         way.max(pictures)
     }
 
-    /// Plays what is due; `pictures` are shown so long after their recording.
+    /// Plays what is due, given the video's capture-to-render delay.
     pub fn tick(&mut self, now: Instant, pictures: Duration) {
         let Some(next) = self.next.filter(|_| now >= self.step_at) else { return };
         self.step_at = self.step_at + Duration::from_micros(SOUND_US);

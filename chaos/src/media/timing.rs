@@ -1,48 +1,46 @@
-//! When a stock browser shows a picture. Its patience grows with what it sees, by the rules of
-//! libwebrtc.
+//! Video render timing of a stock browser: an adaptive jitter buffer delay, after libwebrtc.
 //!
-//! A picture is due its usual way after it was recorded, and a delay later. The delay is what
-//! jitter calls for, with a little of the round trip once packets had to be sent again, or what the
-//! sender asks for if that is more. Pictures that needed a repair teach nothing of the way.
+//! A frame is due at its capture time plus the usual transit time plus a delay. The delay covers
+//! jitter, and part of the round trip once packets were retransmitted; the sender's playout delay
+//! applies if it is larger. Repaired frames do not update the transit time.
 
 use core::time::Duration;
 
 use proto::time::Instant;
 
-/// Deviations of the way that are waited for, less what nobody sees.
+/// Standard deviations of transit time to wait for, less an unnoticeable offset.
 const DEVIATIONS: f64 = 2.33;
 const UNSEEN_MS: f64 = 30.0;
 /// A single step counts as so many deviations at most.
 const STEP_MAX: f64 = 3.5;
-/// Pictures over which the deviation is smoothed, once as many came.
+/// Frames over which the deviation is smoothed, once as many came.
 const SMOOTHED: f64 = 400.0;
 /// What decoding and painting take.
 const PAINTING_MS: f64 = 20.0;
 
-/// Pictures that had to be repaired before anything is added for repairs, and what is added at
-/// most.
+/// Frames that had to be repaired before anything is added for repairs, and what is added at most.
 const REPAIRED_MIN: u32 = 3;
 const REPAIRS_MAX_MS: f64 = 200.0;
 
-/// The way has changed for good when pictures are off its mean by more than this, summed up to
-/// [`SHIFTED_MS`].
+/// The transit time has changed for good when frames are off its mean by more than this, summed up
+/// to [`SHIFTED_MS`].
 const SHIFT_MS: f64 = 73.0;
 const SHIFT_MAX_MS: f64 = 78.0;
 const SHIFTED_MS: f64 = 667.0;
 
-/// The clock of one stream of pictures.
+/// The clock of one stream of frames.
 #[derive(Clone, Copy, Debug)]
 pub struct Timing {
     round_trip_ms: f64,
-    /// The mean way of so many pictures.
+    /// The mean transit time of so many frames.
     way_ms: f64,
     ways: f64,
     /// By how much the latest were later, and earlier, than that.
     shifted: (f64, f64),
-    /// How the way changes from picture to picture: its variance, over so many.
+    /// How the transit time changes from frame to frame: its variance, over so many.
     variance: f64,
     steps: f64,
-    /// The way of the last picture that was shown without a repair.
+    /// The transit time of the last frame that was shown without a repair.
     last_ms: Option<f64>,
     repaired: u32,
     /// What the sender asks for.
@@ -68,7 +66,7 @@ impl Timing {
         }
     }
 
-    /// Takes down that a picture is whole, without a repair, so long after it was recorded.
+    /// Records that a frame is whole, without a repair, so long after it was recorded.
     pub fn on_whole(&mut self, way: Duration) {
         let way_ms = way.as_secs_f64() * 1_000.0;
         let off = (way_ms - self.way_ms).clamp(-SHIFT_MAX_MS, SHIFT_MAX_MS);
@@ -84,15 +82,15 @@ impl Timing {
         self.way_ms += (way_ms - self.way_ms) / self.ways;
     }
 
-    /// How long after its recording a picture is due; `None` before the first.
+    /// How long after its capture a frame is due; `None` before the first.
     #[must_use]
     pub fn due_after(&self) -> Option<Duration> {
         let delay = self.delay_ms.max(self.asked.as_secs_f64() * 1_000.0);
         (self.ways > 0.0).then(|| Duration::from_secs_f64((self.way_ms + delay).max(0.0) / 1_000.0))
     }
 
-    /// Takes down that a picture was shown at `now` that was due at `due`; `way` is what it took,
-    /// if it needed no repair.
+    /// Records that a frame was shown at `now` that was due at `due`; `way` is what it took, if it
+    /// needed no repair.
     pub fn on_shown(&mut self, now: Instant, due: Instant, way: Option<Duration>) {
         let Some(way) = way else {
             self.repaired += 1;
@@ -125,7 +123,7 @@ mod tests {
         Duration::from_millis(ms)
     }
 
-    /// Shows 300 pictures whose ways go in a circle.
+    /// Shows 300 frames whose transit times go in a circle.
     fn after(ways: &[u64], asked: u64) -> u128 {
         let mut timing = Timing::new(ms(100));
         timing.asked = ms(asked);

@@ -1,4 +1,4 @@
-//! From a stock browser into the house, and on to a viewer with a good link.
+//! Uplink simulation: from a stock browser to the SFU, and on to a viewer with a good link.
 
 use core::time::Duration;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use crate::link::{Fate, Link, Loss, Terms};
 /// Bytes of RTCP in a datagram.
 const RTCP_MAX: usize = 1_100;
 
-/// Keys of a client and of the house.
+/// Keys of a client and of the SFU.
 #[must_use]
 pub fn keys() -> [(Opener, Sealer); 2] {
     let profile = Profile::AeadAes256Gcm;
@@ -58,7 +58,7 @@ impl Directory for Sections {
     }
 }
 
-/// Datagrams on their way, in no order.
+/// Datagrams in flight, in no order.
 #[derive(Default)]
 pub struct Way(Vec<(Instant, Vec<u8>)>);
 
@@ -99,7 +99,7 @@ pub fn send_rtcp(sealer: &mut Sealer, mut packets: &[u8], mut send: impl FnMut(&
     }
 }
 
-/// The way from the house to a viewer with a good link.
+/// The path from the SFU to a viewer with a good link.
 const NEXT_DOOR: Terms = Terms {
     delay: Duration::from_millis(5),
     loss: Loss::Independent(0),
@@ -111,7 +111,7 @@ const NEXT_DOOR: Terms = Terms {
     outage: None,
 };
 
-/// Lets a browser publish over a path, and another one watch it next door.
+/// Lets a browser publish over a path, and another one watch it over a good link.
 #[must_use]
 pub fn run(path: &Path, video: Bitrate) -> Outcome {
     let [client, (opener, mut sealer)] = keys();

@@ -1,5 +1,5 @@
-//! The receiving side of a stock browser: asks for what is missing, ten times each, and reports
-//! what arrived.
+//! Receiver model of a stock browser: NACKs each missing packet up to ten times and reports
+//! arrivals.
 
 use core::time::Duration;
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ use super::{
 const ASKED_MAX: u32 = 10;
 /// Requests leave in steps of this time.
 const STEP: Duration = Duration::from_millis(20);
-/// With more missing than this a browser asks for a fresh picture instead.
+/// With more missing than this a browser asks for a key frame instead.
 const MISSING_MAX: usize = 1_000;
 /// Receiver reports leave so often.
 const REPORT_EVERY: Duration = Duration::from_secs(1);
@@ -47,7 +47,7 @@ pub struct Viewer {
     opener: Opener,
     sealer: Sealer,
     round_trip: Duration,
-    /// Sound, pictures, and what is sent again of them.
+    /// Audio, video and RTX.
     heard: [Heard; 3],
     arrivals: Arrivals,
     step_at: Instant,
@@ -176,7 +176,7 @@ impl Viewer {
 }
 
 impl Heard {
-    /// Takes down a number; returns whether it was asked for.
+    /// Records a number; returns whether it was asked for.
     fn on_number(&mut self, now: Instant, number: u64) -> bool {
         let Some(newest) = self.newest else {
             (self.newest, self.first) = (Some(number), number);

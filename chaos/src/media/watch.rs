@@ -1,4 +1,4 @@
-//! From the house's engine over a link to a stock browser, and back.
+//! Simulated subscriber: the SFU's RTP session, links in both directions, and a stock browser.
 
 use core::time::Duration;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub const START: Bitrate = Bitrate::from_kbps(1_000);
 
 /// The streams to a client.
 pub const SOUND: StreamId = StreamId(0);
-/// See [`SOUND`].
+/// See [`AUDIO_STREAM`].
 pub const PICTURES: StreamId = StreamId(1);
 
 /// Datagrams one by one.
@@ -54,11 +54,11 @@ pub struct Stamp {
     pub seq: SeqNo,
     /// When it was sampled.
     pub time: RtpTime,
-    /// It is the last of its picture.
+    /// It is the last of its frame.
     pub marker: bool,
 }
 
-/// What went over the link since somebody asked.
+/// Link statistics since they were last taken.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Passed {
     /// Bytes sent, and those of them that arrive.
@@ -67,15 +67,15 @@ pub struct Passed {
     pub arrived: u64,
     /// Datagrams that do not.
     pub lost: u32,
-    /// The longest time in the part of the way that others use, too.
+    /// The longest time in the shared bottleneck.
     pub queued: Duration,
 }
 
-/// One client of the house.
+/// One client of the SFU.
 pub struct Watch {
-    /// The house's engine.
+    /// The SFU's engine.
     pub session: Session,
-    /// Who sits there.
+    /// The viewer's playout.
     pub audience: Audience,
     wire: Wire,
     viewer: Viewer,
@@ -139,12 +139,12 @@ impl Watch {
             }),
             patch: Patch::NONE,
         };
-        // What finds no room is lost, and shows in the figures.
+        // What finds no room is lost, and shows in the statistics.
         let _unsent = self.session.send(now, stream, &packet, &mut self.wire);
     }
 
     /// Lets a millisecond pass. What is sent first goes through `narrow`, if others are there, too.
-    /// Tells what the engine tells.
+    /// Passes on the session's events.
     pub fn tick(
         &mut self,
         now: Instant,

@@ -1,4 +1,4 @@
-//! The machine of rooms under the simulation.
+//! Simulation adapter for the room state machine.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -31,7 +31,7 @@ const TRACKS: u64 = 8;
 const STEP_MS: u64 = 1_500;
 /// Clocks of leaders differ: a command may be stamped earlier than the one before.
 const BACK_MS: u64 = 1_000;
-/// Sometimes people go home: for so many commands they only leave, and what is empty expires.
+/// Length of occasional phases in which participants only leave and empty rooms expire.
 const QUIET_COMMANDS: u64 = 40;
 const QUIET_PERMILLE: u64 = 8;
 
@@ -76,7 +76,7 @@ impl Replicated for Calls {
     }
 }
 
-/// People who call each other, and what was said of them.
+/// Generates room commands and tracks their events.
 pub struct CallScript {
     dice: Dice,
     now: u64,
@@ -85,7 +85,7 @@ pub struct CallScript {
     quiet: u64,
 }
 
-/// A room as somebody knows it who hears the events only.
+/// A room as reconstructed from events alone.
 struct Told {
     room: Room,
     people: BTreeMap<Identity, Participant>,
@@ -128,10 +128,10 @@ impl Script<Calls> for CallScript {
         let rooms = &calls.rooms;
         let open: Vec<Room> = rooms.rooms().collect();
         let told: Vec<Room> = self.told.values().map(|told| told.room.clone()).collect();
-        hold(open == told, || format!("open are {open:?}, told {told:?}"))?;
+        hold(open == told, || format!("open rooms are {open:?}, expected {told:?}"))?;
         for (name, told) in &self.told {
             let same = told.people.values().eq(rooms.participants(name));
-            hold(same, || format!("{name} holds others than were told"))?;
+            hold(same, || format!("{name} has other participants than its events reported"))?;
             let tracks: usize = told.people.values().map(|person| person.publications.len()).sum();
             *self.seen.entry("people in rooms").or_default() += told.people.len() as u64;
             for person in told.people.keys() {

@@ -1,4 +1,4 @@
-//! The chat machine under the simulation.
+//! Simulation adapter for the chat state machine.
 
 use std::collections::BTreeMap;
 
@@ -60,7 +60,7 @@ impl Replicated for Chat {
     }
 }
 
-/// People who chat, and what they were told.
+/// Model clients and their transcript.
 pub struct ChatScript {
     town: Town,
     transcript: Transcript,

@@ -1,7 +1,8 @@
-//! Several replicas of a pure machine over one log. Each applies at its own pace and in batches of
-//! its own size, is restarted from what it last made durable, or is given a snapshot of another.
-//! All must say the same of every command, and be the same bytes whenever they are at one index.
-//! Nothing here depends on anything but the seed.
+//! Deterministic simulation of state machine replicas over one log.
+//!
+//! Each replica applies at its own pace and batch size, restarts from its last durable state, or
+//! installs another's snapshot. All must give the same output for every command and identical bytes
+//! at the same index. Everything follows from the seed.
 
 mod calls;
 mod chat;
@@ -60,7 +61,7 @@ pub trait Script<M: Replicated> {
     fn new(dice: Dice) -> Self;
     /// The next command.
     fn next(&mut self) -> M::Command;
-    /// Hears what came of a command, in order, once each.
+    /// Observes the result of a command, in order, once each.
     ///
     /// # Errors
     /// It cannot be right.
@@ -70,11 +71,11 @@ pub trait Script<M: Replicated> {
     /// # Errors
     /// Where they differ.
     fn compare(&mut self, machine: &M) -> Result<(), Fault>;
-    /// How often what happened.
+    /// Counts by kind of event, to check coverage.
     fn seen(&self) -> Seen;
 }
 
-/// How often what happened, for whoever wants to know that it did.
+/// Counts by kind of event, to check coverage.
 pub type Seen = BTreeMap<&'static str, u64>;
 
 struct Replica<M> {

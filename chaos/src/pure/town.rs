@@ -1,5 +1,5 @@
-//! People who do things in chat, some of them foolish. Commands follow from the seed and from what
-//! was told so far.
+//! Model chat clients, which issue valid and invalid commands derived from the seed and the
+//! transcript so far.
 
 use std::{
     collections::{BTreeSet, VecDeque},
@@ -32,7 +32,7 @@ const STEP_MS: u64 = 400;
 /// One in so many commands comes after a long rest, so that what has a term ends.
 const REST_PERCENT: u64 = 1;
 const REST_MS: u64 = 90_000;
-/// How many sends are remembered to be repeated: somebody did not hear the answer.
+/// Sends kept for retries, as after a lost reply.
 const SENDS_MAX: usize = 12;
 const AGAIN_PERCENT: u64 = 4;
 
@@ -126,7 +126,7 @@ impl Town {
         Command { actor, action }
     }
 
-    /// Who asks: mostly somebody who has a part in it.
+    /// Picks the actor, usually a user who is involved.
     fn asker(&mut self, action: &Action, told: &Transcript) -> UserId {
         let conversation = match action {
             Action::Send(send) => Some(send.conversation.clone()),
@@ -340,7 +340,7 @@ impl Town {
             },
             (2, _) => AccountAction::Logout { session: SessionId(self.dice.below(self.made)) },
             (3, _) => AccountAction::RevokeAll,
-            // Switched off only to be switched on again soon: a town without people tests nothing.
+            // Switched off only to be switched on again soon: a run without users tests nothing.
             _ => {
                 let off = self.dice.chance(20);
                 let state = if off { AccountState::Disabled } else { AccountState::Active };

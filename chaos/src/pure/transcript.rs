@@ -1,5 +1,5 @@
-//! What clients were told, and what must therefore be found in the rows: the oracle of chat. It
-//! knows the machine's answers, events and questions only, none of its rows.
+//! Test oracle for chat: the replies and events that clients saw, which the stored state must
+//! match. It uses only replies, events and queries, never the rows.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ use crate::fault::{Fault, hold};
 /// The largest page.
 const PAGE: usize = proto::im::limit::PAGE_MAX;
 
-/// Everything that was told of one conversation.
+/// One conversation as clients observed it.
 #[derive(Clone, Debug, Default)]
 pub struct Talk {
     /// The last number.
@@ -29,7 +29,7 @@ pub struct Talk {
     pub messages: BTreeMap<u64, Message>,
 }
 
-/// What clients were told.
+/// Everything that clients observed.
 #[derive(Clone, Debug, Default)]
 pub struct Transcript {
     /// Conversations with messages.
@@ -38,18 +38,18 @@ pub struct Transcript {
     pub keys: BTreeMap<(ConversationId, UserId, ClientKey), u64>,
     /// Accounts that were made.
     pub people: BTreeSet<UserId>,
-    /// Who is in which group.
+    /// Members by group.
     pub members: BTreeMap<GroupId, BTreeSet<UserId>>,
     /// Groups that are no more.
     pub dismissed: BTreeSet<GroupId>,
-    /// Messages that somebody deleted for itself.
+    /// Messages that a user deleted for itself.
     hidden: BTreeSet<(ConversationId, UserId, Sequence)>,
     pub(super) seen: super::Seen,
     last: LogTime,
 }
 
 impl Transcript {
-    /// Hears what came of a command that was accepted.
+    /// Observes the result of a command that was accepted.
     ///
     /// # Errors
     /// A number is out of turn, a key has two numbers, or time went back.
@@ -123,7 +123,7 @@ impl Transcript {
             return Ok(());
         };
         let Some(user) = actor(command) else {
-            return Err(Fault(format!("nobody sent {command:?}")));
+            return Err(Fault(format!("no sender in {command:?}")));
         };
         let place = (send.conversation.clone(), user.clone(), send.key);
         let known = self.keys.get(&place).copied();
@@ -143,7 +143,7 @@ impl Transcript {
         Ok(())
     }
 
-    /// Compares what was told with what the rows answer.
+    /// Compares the transcript with what the rows answer.
     ///
     /// # Errors
     /// The first difference.
@@ -168,7 +168,7 @@ impl Transcript {
         *self.seen.entry(what).or_default() += times;
     }
 
-    /// Counts anew what each participant has not read.
+    /// Recounts each member's unread messages.
     fn compare_unread(
         &self,
         rows: &dyn View,
@@ -195,7 +195,7 @@ impl Transcript {
                 format!("{user} has {} unread in {conversation}, not {counted}", view.unread)
             })?;
             hold(view.head.head.0 == talk.head, || {
-                format!("{conversation} is at {}, told {}", view.head.head, talk.head)
+                format!("{conversation} is at {}, expected {}", view.head.head, talk.head)
             })?;
             sum += counted;
         }
@@ -225,7 +225,7 @@ const fn actor(command: &Command) -> Option<&UserId> {
     }
 }
 
-/// How many messages count as unread for somebody who has read up to a number.
+/// How many messages count as unread for a user who has read up to a number.
 #[must_use]
 pub fn unread<'a>(
     messages: impl Iterator<Item = &'a Message>,

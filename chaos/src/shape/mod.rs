@@ -1,8 +1,7 @@
-//! A bad path in real time: a relay of datagrams in front of a node, with the links of the
-//! simulations in it.
+//! Real-time traffic shaper: a UDP proxy in front of a node that uses the simulations' link model.
 //!
-//! Clients send to the relay instead of the node; each has a socket of its own towards the node, so
-//! that answers find their way. What happens to packets can be changed while they flow.
+//! Clients send to the proxy instead of the node. Each gets its own socket towards the node, so
+//! that replies can be routed back. Link conditions can change at run time.
 
 mod weather;
 
@@ -28,7 +27,7 @@ use crate::{
 
 /// Clients at most; others are not served.
 pub const CLIENTS_MAX: usize = 1_024;
-/// Datagrams on their way at most: some seconds of hundreds of clients. More are dropped.
+/// Datagrams in flight at most: some seconds of hundreds of clients. More are dropped.
 pub const WAITING_MAX: usize = 200_000;
 /// Datagrams that were read but not looked at yet.
 const READ_MAX: usize = 4_096;
@@ -51,7 +50,7 @@ pub struct Counts {
 pub enum Order {
     /// Something else happens to packets from now on.
     Change(Weather),
-    /// Tells what happened so far.
+    /// Reports the counts so far.
     Count(tokio::sync::oneshot::Sender<Counts>),
 }
 
@@ -60,7 +59,7 @@ pub struct Shaper {
     socket: Arc<UdpSocket>,
     to: SocketAddr,
     weather: Weather,
-    /// All share one link, as people in one house do.
+    /// All clients share one link, as on a home network.
     is_shared: bool,
     dice: Dice,
     clients: Vec<Client>,
@@ -117,7 +116,7 @@ impl Shaper {
         })
     }
 
-    /// Lets all clients share one link, and says from which seed its accidents follow.
+    /// Lets all clients share one link, and says from which seed its impairments follow.
     #[must_use]
     pub fn with(mut self, is_shared: bool, seed: u64) -> Self {
         self.is_shared = is_shared;
@@ -134,7 +133,7 @@ impl Shaper {
         Ok(self.socket.local_addr()?)
     }
 
-    /// Relays until nobody can give orders any more.
+    /// Relays until the command channel closes.
     ///
     /// # Errors
     ///
@@ -252,7 +251,7 @@ impl Shaper {
 async fn read(client: usize, socket: Arc<UdpSocket>, answers: Sender<Answer>) {
     let mut buffer = vec![0; DATAGRAM_MAX];
     while !answers.is_closed() {
-        // An error tells of one datagram that nobody took, not of the socket.
+        // An error concerns one undeliverable datagram, not the socket.
         if let Ok(length) = socket.recv(&mut buffer).await {
             let bytes = buffer.get(..length).unwrap_or_default().to_vec();
             let _full = answers.try_send(Answer { client, bytes });

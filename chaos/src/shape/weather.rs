@@ -1,4 +1,4 @@
-//! What a path does to packets, as it is written on a command line.
+//! Link conditions as command-line flags.
 
 use core::time::Duration;
 
@@ -16,7 +16,7 @@ pub struct Weather {
     /// Losses come in spells of so many milliseconds on average, not one by one.
     #[arg(long)]
     pub spell: Option<u64>,
-    /// Milliseconds on the way.
+    /// One-way delay in milliseconds.
     #[arg(long, default_value_t = 0)]
     pub delay: u64,
     /// Packets are held up by up to so many milliseconds.

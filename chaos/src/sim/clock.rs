@@ -1,5 +1,5 @@
-//! Time of a simulation: it goes on when the threads that tokio does not know (those that write
-//! logs and rows) have had a moment to do what was asked of them.
+//! Simulated clock: it advances after the threads outside tokio (log and row writers) have had a
+//! moment for their work.
 
 use std::{thread, time::Duration};
 

@@ -1,14 +1,13 @@
-//! What clients of a replicated list asked and were told, and whether it may have been so.
+//! Linearizability checker for client histories of a replicated list.
 //!
-//! A write appends its own words and is told its place, a read is told the length. So the order is
-//! known, and whether the history is linearizable can be decided by looking at each place once,
-//! instead of by search.
+//! A write appends a unique value and returns its position; a read returns the length. The order is
+//! therefore known, and one pass over the positions decides linearizability, without a search.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::fault::{Fault, hold};
 
-/// What came of a write.
+/// The result of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// It is at this place.
@@ -26,7 +25,7 @@ pub enum Asked {
     Write {
         /// The words.
         words: String,
-        /// What came of it.
+        /// The result.
         outcome: Outcome,
     },
     /// How long the list is.
@@ -43,7 +42,7 @@ pub struct Operation {
     pub from: u64,
     /// When it was answered.
     pub to: u64,
-    /// What.
+    /// The operation and its result.
     pub asked: Asked,
 }
 
@@ -131,9 +130,9 @@ impl History {
             match &operation.asked {
                 Asked::Read { length: told } => {
                     hold(*told >= seen, || {
-                        format!("a read was told {told} when {seen} were certain: {operation:?}")
+                        format!("a read returned {told} when {seen} were certain: {operation:?}")
                     })?;
-                    hold(*told <= length, || format!("a read was told {told} of {length}"))?;
+                    hold(*told <= length, || format!("a read returned {told} of {length}"))?;
                 }
                 Asked::Write { words, .. } => {
                     let place = places.get(words);
@@ -210,9 +209,9 @@ mod tests {
         let late = vec![write(1, 2, "a", Outcome::Place(1)), write(3, 4, "b", Outcome::Place(0))];
         find(late, &["b", "a"], "b is at Some(0), before 2");
         let stale = vec![write(1, 2, "a", Outcome::Place(0)), read(3, 4, 0)];
-        find(stale, &["a"], "a read was told 0 when 1");
+        find(stale, &["a"], "a read returned 0 when 1");
         let back = vec![write(1, 9, "a", Outcome::Place(0)), read(2, 3, 1), read(4, 5, 0)];
-        find(back, &["a"], "a read was told 0 when 1");
+        find(back, &["a"], "a read returned 0 when 1");
         let future = vec![write(1, 2, "a", Outcome::Place(0)), read(3, 4, 2)];
         find(future, &["a"], "told 2 of 1");
     }

@@ -1,7 +1,7 @@
-//! A whole cluster in one thread: real nodes of `cluster` with their logs and rows in files, over
-//! links that are late and break, with time that is simulated. Nodes are cut off, killed, lose
-//! their power, are added and removed while clients write and read; in the end everything is
-//! healed, and what clients were told is compared with what every node holds.
+//! Cluster simulation in one thread: real nodes of `cluster` with their logs and rows in files,
+//! over links with delay and failures, in simulated time. Nodes are partitioned, killed, lose their
+//! power, are added and removed while clients write and read; in the end everything is healed, and
+//! the client history is compared with what every node holds.
 //!
 //! From the seed follow the faults, the links' delays and what clients do. Not from the seed: when
 //! the threads that write logs and rows are done (simulated time waits for them a moment, see
@@ -164,7 +164,7 @@ async fn agree(world: &Shared) -> Result<Vec<String>, Fault> {
             }
         };
         if timeout(HEAL_WITHIN, caught_up).await.is_err() {
-            // A removal that nobody waited for any more may have been done meanwhile.
+            // A removal that timed out may have completed meanwhile.
             let all: Vec<_> = nodes.iter().map(|node| node.handle.status()).collect();
             let is_out =
                 all.iter().any(|one| one.leader == Some(one.node) && !one.nodes.contains_key(&id));
@@ -255,7 +255,7 @@ async fn run_node(world: &Shared, id: u16, start: Start) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Writes and says what came of it.
+/// Writes and returns the outcome.
 async fn write(node: &Node, words: String, flaw: Flaw) -> Outcome {
     let answer = node.append(words);
     if flaw != Flaw::SureClients {

@@ -1,4 +1,4 @@
-//! What goes wrong, one thing after the other.
+//! Nemesis: injects one fault after another.
 
 use std::time::Duration;
 
@@ -57,7 +57,7 @@ impl Nemesis {
         *self.world.borrow_mut().seen.entry(what).or_default() += 1;
     }
 
-    /// Everybody who belongs, running or not.
+    /// All members, running or not.
     fn members(&self) -> Vec<u16> {
         let world = self.world.borrow();
         world.up.keys().chain(&world.down).copied().collect()

@@ -1,5 +1,5 @@
-//! Links that are late, break, and lose one direction or both. A stream keeps its order, as it does
-//! over QUIC: what is lost comes later, and when nothing comes for long the stream breaks.
+//! Simulated network with delay, loss, and one-way or two-way partitions. Streams stay ordered, as
+//! over QUIC: lost data arrives late, and a long silence breaks the stream.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -36,14 +36,14 @@ pub(super) struct Weather {
     pub(super) delay_ms: u64,
     /// So many of a thousand chunks are lost once.
     pub(super) lost_permille: u64,
-    /// From whom nothing reaches whom.
+    /// Partitioned directions, as (from, to).
     pub(super) cut: BTreeSet<(NodeId, NodeId)>,
 }
 
 struct State {
     weather: Weather,
     dice: Dice,
-    /// Nodes that run: where streams to them are handed over, and which life it is.
+    /// Nodes that run: where streams to them are handed over, and which incarnation it is.
     running: BTreeMap<NodeId, (mpsc::Sender<(NodeId, Stream)>, u64)>,
     peers: BTreeMap<NodeId, watch::Sender<Peers>>,
     lives: u64,
@@ -55,7 +55,7 @@ pub(super) struct Net {
     state: Arc<Mutex<State>>,
 }
 
-/// One end of a stream: which life of which node.
+/// One end of a stream: which incarnation of which node.
 type End = (NodeId, u64);
 
 impl Net {
@@ -160,7 +160,7 @@ impl Net {
 }
 
 impl State {
-    /// Tells everybody to whom a link is up.
+    /// Publishes each node's set of linked peers.
     fn tell(&self) {
         for (me, peers) in &self.peers {
             let reaches = |other: &NodeId| {

@@ -1,4 +1,4 @@
-//! A node of the simulated cluster: it hosts a list, is killed and loses its power.
+//! A simulated cluster node: hosts a replicated list and can be killed or lose power.
 
 use std::{
     collections::BTreeMap,
@@ -74,7 +74,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// One life of a node. Cheap to clone.
+/// One incarnation of a node. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Node {
     pub(super) handle: Handle,
@@ -110,7 +110,7 @@ impl Node {
         }
     }
 
-    /// The length of the list, as certain as can be; `None` when nobody could say.
+    /// A linearizable read of the list's length; `None` if it failed.
     pub(super) async fn read(&self) -> Option<u64> {
         self.handle.linearizable().await.ok()?;
         self.length()
@@ -134,7 +134,7 @@ impl Node {
 
     pub(super) async fn kill(&self) {
         self.collector.abort();
-        // Who waits is told that it is not known.
+        // Pending writes end with an unknown outcome.
         locked(&self.heard.waiting).clear();
         self.handle.kill().await;
     }
@@ -148,8 +148,8 @@ impl Node {
         dice: &mut Dice,
         lies: bool,
     ) -> Result<(), Fault> {
-        // Nobody acts on what this thread has not read yet: what is durable later than this was
-        // promised to nobody.
+        // Anything that becomes durable after this point was never acknowledged: this thread has
+        // not seen it yet.
         let end = self.handle.log_end();
         let end = end.map(|(path, end)| (path, if lies { end / 2 } else { end }));
         let log = dir.join("log");

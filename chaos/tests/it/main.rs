@@ -1,4 +1,4 @@
-//! Seeds that gate. `cargo xtask sweep` looks for more.
+//! Regression seeds. `cargo xtask sweep` searches for more.
 
 #[cfg(test)]
 mod pure;

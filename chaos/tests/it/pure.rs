@@ -1,3 +1,5 @@
+//! Tests of the state machine simulations and their checkers.
+
 use chaos::{
     fault::Fault,
     pure::{Calls, Chat, Replicated, Seen, simulate},

@@ -1,4 +1,4 @@
-//! The relay with real sockets.
+//! Tests of the traffic shaper with real sockets.
 
 use std::{
     net::{Ipv4Addr, SocketAddr, UdpSocket},
@@ -61,8 +61,7 @@ impl Path {
 
     fn change(&self, weather: &str) {
         self.orders.blocking_send(Order::Change(Weather::read(weather).unwrap())).unwrap();
-        // Orders are followed one after the other: when this one is, what is sent next meets the
-        // new weather.
+        // Commands run in order: once this one is answered, the new conditions apply.
         self.counts();
     }
 

@@ -1,3 +1,5 @@
+//! Tests of the cluster simulation and its checkers.
+
 use chaos::sim::{Flaw, Report, simulate};
 
 /// Simulated.
@@ -28,7 +30,7 @@ fn assert_found(flaw: Flaw, words: &str) {
 
 #[test]
 fn reads_that_ask_nobody_are_found_to_be_stale() {
-    assert_found(Flaw::LocalReads, "a read was told");
+    assert_found(Flaw::LocalReads, "a read returned");
 }
 
 #[test]

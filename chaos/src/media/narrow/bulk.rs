@@ -1,5 +1,5 @@
-//! A download: it sends more until a queue is full and packets get lost, as TCP with CUBIC does
-//! (RFC 9438).
+//! Bulk download as cross traffic: like TCP CUBIC (RFC 9438), it speeds up until the queue
+//! overflows.
 
 use core::time::Duration;
 use std::collections::VecDeque;
@@ -19,18 +19,18 @@ const KEPT: f64 = 0.7;
 const GROWTH: f64 = 0.4;
 /// The first window, in packets.
 const WINDOW: f64 = 10.0;
-/// Without an answer for so long all is sent anew.
+/// Retransmission timeout.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A sender with endless data. Its answers take the rest of the round trip and are never lost.
 #[derive(Debug)]
 pub struct Bulk {
     rest: Duration,
-    /// Packets that may be on their way.
+    /// Packets that may be in flight.
     window: f64,
     /// The window at the last loss, and when that was; `None`: it doubles in each round trip.
     turned: Option<(f64, Instant)>,
-    /// Packets on their way, by number: when they left, and when their answer comes, if ever.
+    /// Packets in flight, by number: when they left, and when their answer comes, if ever.
     flying: VecDeque<(Instant, Option<Instant>)>,
     heard_at: Instant,
     sums: (u64, u64, Duration, u32),
@@ -54,7 +54,8 @@ impl Bulk {
         }
     }
 
-    /// Hears what came. A packet is lost when a later one was answered: here nothing overtakes.
+    /// Processes acknowledgements. A packet is lost when a later one was answered: here nothing
+    /// overtakes.
     fn hear(&mut self, now: Instant) {
         let answered = |(_, at): &(Instant, Option<Instant>)| at.is_some_and(|at| at <= now);
         while let Some(newest) = self.flying.iter().rposition(answered) {
@@ -67,7 +68,7 @@ impl Bulk {
                 }
             }
             match lost_at {
-                // Those that were on their way at the last loss say nothing new.
+                // Those that were in flight at the last loss say nothing new.
                 Some(left) if self.turned.is_none_or(|(_, at)| left > at) => {
                     self.turned = Some((self.window, now));
                     self.window = (self.window * KEPT).max(2.0);

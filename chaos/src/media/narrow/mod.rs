@@ -1,8 +1,7 @@
-//! Links that are too narrow for all that is wanted of them.
+//! Bandwidth-limited link scenarios.
 //!
-//! Codemap: `room` a camera in three encodings and who watches it; `bulk` a download; `steps` a
-//! link that becomes narrow and wide again; `shares` a link that several use; `steady` one that is
-//! wide enough and loses much.
+//! Codemap: `room` a camera with three simulcast encodings and its viewer; `bulk` a download;
+//! `steps` capacity drop and recovery; `shares` fairness; `steady` enough capacity with heavy loss.
 
 pub mod bulk;
 pub mod room;
@@ -17,7 +16,7 @@ use proto::{time::Instant, unit::Bitrate};
 use super::flow::{Flow, Sample};
 use crate::link::Link;
 
-/// Somebody who uses a link.
+/// A sender on a link.
 pub trait Tenant {
     /// Lets a millisecond pass.
     fn tick(&mut self, now: Instant, link: &mut Link);
@@ -47,7 +46,7 @@ fn arrived(samples: &[Sample], from: Instant, to: Instant) -> Bitrate {
     Bitrate::from_bps(sum / count.max(1))
 }
 
-/// The way that so many hundredths of all tenths of a second did not exceed.
+/// A percentile of the one-way delay over the 100 ms samples.
 fn way(samples: &[Sample], from: Instant, to: Instant, percent: usize) -> Duration {
     let mut ways: Vec<Duration> = between(samples, from, to).map(|sample| sample.way).collect();
     ways.sort_unstable();

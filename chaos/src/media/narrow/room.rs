@@ -1,5 +1,5 @@
-//! A room whose camera stands next to the house, and somebody who watches it over a link that
-//! others may use, too: the house's core, its engine, and a stock browser.
+//! Simulated room: a camera next to the SFU and a viewer behind a possibly shared link. Uses the
+//! forwarding core, the RTP session and a stock browser model.
 
 use core::time::Duration;
 use std::sync::Arc;
@@ -51,9 +51,9 @@ pub struct Room {
     asked: Option<Instant>,
     /// Key frames that it made.
     pub keyframes: u32,
-    /// Pictures and packets of sound so far.
+    /// Video frames and audio packets so far.
     next: [u32; 2],
-    /// Packets of each encoding, and of sound.
+    /// Packets of each encoding, and of audio.
     numbers: [u64; 4],
     burst: Vec<(Quality, Arc<[u8]>)>,
     /// The encoding that was last sent, from 1; 0: none.
@@ -64,7 +64,7 @@ pub struct Room {
 }
 
 impl Room {
-    /// Somebody comes to watch, at the end of `path`; `None` never.
+    /// Adds a viewer at the end of `path`. Never `None`.
     #[must_use]
     pub fn new(now: Instant, path: &Path) -> Option<Self> {
         let number = |every: u64| u32::try_from(now.0 / every + 1).unwrap_or(0);
@@ -109,7 +109,7 @@ impl Room {
         Some(room)
     }
 
-    /// Wants the picture up to a quality from now on.
+    /// Sets the highest video quality wanted.
     pub fn view(&mut self, now: Instant, quality_max: Quality) {
         let settings = ViewSettings { quality_max, ..ViewSettings::default() };
         self.put(now, Input::View { slot: SEEN, settings });
@@ -120,7 +120,7 @@ impl Room {
         self.obey(now);
     }
 
-    /// What was recorded by now reaches the house.
+    /// What was recorded by now reaches the SFU.
     fn record(&mut self, now: Instant) {
         while u64::from(self.next[1]) * SOUND_US <= now.0 {
             let number = self.next[1];
@@ -207,7 +207,7 @@ impl Room {
         }
         self.burst.clear();
         for (slot, quality) in recalls {
-            // Nothing is kept: a fresh picture is asked for.
+            // Nothing is kept: a key frame is asked for.
             self.put(now, Input::Recalled { slot, quality, packets: &[] });
         }
     }

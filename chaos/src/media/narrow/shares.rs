@@ -1,4 +1,4 @@
-//! A link that several use, and what each gets of it.
+//! Fairness between flows that share a bottleneck.
 
 use core::{fmt::Write as _, time::Duration};
 
@@ -13,26 +13,25 @@ use crate::{
     },
 };
 
-/// Who uses the link.
+/// The kind of flow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum User {
-    /// Somebody who watches a camera of 150, 500 and 1700 kbit/s, so many milliseconds away and
-    /// back.
+    /// A viewer of a camera of 150, 500 and 1700 kbit/s, with this RTT in milliseconds.
     Room(u64),
-    /// Pictures whose rate follows the estimate, as from one node to many who watch.
+    /// Video whose rate follows the estimate, as from one node to many viewers.
     Elastic(u64),
     /// A download.
     Bulk(u64),
 }
 
-/// Some who share a link. The second comes later than the first by so many seconds.
+/// Two flows on one link.
 #[derive(Clone, Copy, Debug)]
 pub struct Case {
     /// What the link carries.
     pub link: Bitrate,
     /// Both.
     pub users: [User; 2],
-    /// See above.
+    /// Seconds by which the second starts later.
     pub later: u64,
 }
 
@@ -106,13 +105,13 @@ pub fn run(case: &Case, seed: u64) -> Shares {
 
 /// What is tried.
 pub const CASES: [(&str, Case); 9] = [
-    ("two who watch", Case { link: kbps(1_600), users: [User::Room(40); 2], later: 0 }),
+    ("two viewers", Case { link: kbps(1_600), users: [User::Room(40); 2], later: 0 }),
     (
-        "two who watch, 20 s apart",
+        "two viewers, 20 s apart",
         Case { link: kbps(2_000), users: [User::Room(40); 2], later: 20 },
     ),
     (
-        "two who watch, 20 and 200 ms away",
+        "two viewers, 20 and 200 ms away",
         Case { link: kbps(1_600), users: [User::Room(20), User::Room(200)], later: 10 },
     ),
     ("two nodes' flows", Case { link: kbps(4_000), users: [User::Elastic(40); 2], later: 0 }),
@@ -130,7 +129,7 @@ pub const CASES: [(&str, Case); 9] = [
         Case { link: kbps(4_000), users: [User::Bulk(40), User::Elastic(40)], later: 20 },
     ),
     (
-        "a download, then somebody who watches",
+        "a download, then a viewer",
         Case { link: kbps(4_000), users: [User::Bulk(40), User::Room(40)], later: 20 },
     ),
 ];

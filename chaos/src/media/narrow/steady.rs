@@ -1,5 +1,4 @@
-//! A link that carries all that is wanted and loses much besides: whether the picture stays what it
-//! is.
+//! Layer stability on a link with enough capacity and heavy random loss.
 
 use core::{fmt::Write as _, time::Duration};
 
@@ -11,32 +10,32 @@ use crate::{
     media::Path,
 };
 
-/// What the link carries: more than the full picture with its repairs, less than bursts of them.
+/// What the link carries: more than the top layer with its repairs, less than bursts of them.
 const LINK: Bitrate = Bitrate::from_kbps(12_000);
 
-/// There and back.
+/// The round-trip time.
 const ROUND_TRIP: Duration = Duration::from_millis(100);
 
-/// What is counted lies between these, in seconds: the way up is none of it.
+/// The measured interval in seconds, which excludes the ramp-up.
 const COUNTED: (u64, u64) = (20, 80);
 
 /// The largest encoding, as samples count them.
 const FULL: usize = 3;
 
-/// How it went.
+/// The results.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     /// How often another encoding came.
     pub changes: usize,
     /// Key frames that the camera made.
     pub keyframes: u32,
-    /// Hundredths of the time in which the full picture was sent.
+    /// Hundredths of the time in which the top layer was sent.
     pub full: usize,
-    /// Thousandths of the time in which the picture stood.
+    /// Thousandths of the time in which the video was frozen.
     pub frozen: u64,
 }
 
-/// Lets somebody watch who loses so many packets in a thousand, both ways.
+/// Runs a viewer with this loss, in per mille, in both directions.
 #[must_use]
 pub fn run(loss: u64, seed: u64) -> Seen {
     let terms = Terms { delay: ROUND_TRIP / 2, loss: Loss::Independent(loss), ..Terms::default() };
@@ -71,7 +70,7 @@ pub const LOSSES: [u64; 5] = [0, 100, 200, 400, 600];
 #[must_use]
 pub fn table(seeds: u64) -> String {
     let mut table = format!(
-        "A camera of 150, 500 and 1700 kbit/s over {LINK}, {} ms away and back, for {} s; the worst of {seeds} runs\n\n\
+        "A camera of 150, 500 and 1700 kbit/s over {LINK}, {} ms RTT, for {} s; the worst of {seeds} runs\n\n\
          | loss | changes of encoding | key frames | full picture | frozen | on average |\n|---|---|---|---|---|---|",
         ROUND_TRIP.as_millis(),
         COUNTED.1 - COUNTED.0,

@@ -1,4 +1,4 @@
-//! A link that carries everything, then a quarter of that, then everything again.
+//! Capacity step response: full capacity, a quarter of it, then full again.
 
 use core::{fmt::Write as _, time::Duration};
 
@@ -13,7 +13,7 @@ use crate::{
 /// What the link carries: all that is wanted and a little more.
 pub const WIDE: Bitrate = Bitrate::from_kbps(3_000);
 
-/// When it becomes narrow, when wide again, and when everybody goes, in seconds.
+/// Times of the drop, the recovery and the end, in seconds.
 const NARROW_AT: u64 = 20;
 const WIDE_AT: u64 = 40;
 const ENDS_AT: u64 = 60;
@@ -24,7 +24,7 @@ const EMPTIES_IN: u64 = 2;
 /// The largest encoding, as samples count them.
 const FULL: usize = 3;
 
-/// What is wanted of the picture.
+/// The video quality that the viewer requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wanted {
     /// All of it, all the time.
@@ -33,19 +33,19 @@ pub enum Wanted {
     SmallUntilWide,
 }
 
-/// How it went.
+/// The results.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
-    /// From the beginning to the full picture.
+    /// From the beginning to the top layer.
     pub full_after: Duration,
     /// What arrived while the link was narrow, in hundredths of what it could carry.
     pub used: u64,
     /// The queue then, at the median and at most, after the time that it may take to empty.
     pub queue: [Duration; 2],
-    /// Thousandths of that time in which the picture stood.
+    /// Thousandths of that time in which the video was frozen.
     pub frozen: u64,
-    /// From the moment at which the link was wide again to the full picture; `None`: it did not
-    /// come to stay.
+    /// From the moment at which the link was wide again to the top layer; `None`: it did not come
+    /// to stay.
     pub back_after: Option<Duration>,
 }
 
@@ -117,7 +117,7 @@ pub fn table(seeds: u64) -> String {
         let most = |what: &dyn Fn(&Seen) -> Duration| all.iter().map(what).max();
         let ms = |time: Option<Duration>| time.unwrap_or_default().as_millis();
         let back = all.iter().map(|seen| seen.back_after.unwrap_or(Duration::MAX)).max();
-        let kind = if wanted == Wanted::Full { "" } else { ", little wanted before" };
+        let kind = if wanted == Wanted::Full { "" } else { ", low demand before" };
         let _infallible = write!(
             table,
             "\n| {round_trip} ms, {} %{kind} | {} | {} % | {}, {} ms | {:.1} % | {} |",

@@ -1,4 +1,4 @@
-//! Whole calls over bad paths: what was promised for them.
+//! Quality targets of whole calls over impaired paths.
 
 use core::time::Duration;
 
@@ -41,7 +41,7 @@ fn a_browser_sees_and_hears_through_forty_percent_loss() {
     assert!(got.iter().all(|got| got.frozen < 20), "{got:?}");
 }
 
-/// Asking for what was lost takes longer than browsers wait: it is sent again before anybody asks.
+/// A NACK takes longer than browsers wait, so packets are retransmitted proactively.
 #[test]
 fn a_browser_sees_and_hears_through_loss_and_a_second_of_jitter_together() {
     let watch = |seed| downlink::run(&path(seed, 200, 1_000), Bitrate::from_kbps(300)).got;

@@ -20,7 +20,7 @@ fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
-/// The layers of a camera, together with its sound.
+/// The layers of a camera, together with its audio.
 fn layers() -> Demand {
     Demand::Layers(vec![kbps(150), kbps(500), kbps(1_250), kbps(2_500)])
 }
@@ -29,7 +29,7 @@ fn clean() -> Terms {
     Terms { delay: ms(25), ..Terms::default() }
 }
 
-/// Lets one flow run over a link that changes each second. Its reports take a way that loses and
+/// Lets one flow run over a link that changes each second. Its reports take a path that loses and
 /// delays as much.
 fn run(seed: u64, demand: Demand, seconds: u64, terms: impl Fn(u64) -> Terms) -> Vec<Sample> {
     let mut link = Link::new(terms(0), seed);

@@ -1,4 +1,4 @@
-//! What people who come wait for, and what it costs those who are there.
+//! Tests of time to first frame and of its cost to existing viewers.
 
 use core::time::Duration;
 

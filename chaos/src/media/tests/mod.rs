@@ -1,3 +1,5 @@
+//! Tests of media over impaired links.
+
 mod calls;
 mod flow;
 mod joins;

@@ -1,4 +1,4 @@
-//! Links that carry less than is wanted of them.
+//! Tests of bandwidth-limited links.
 
 use core::time::Duration;
 
@@ -13,7 +13,7 @@ fn a_link_that_becomes_narrow_and_wide_again_is_followed() {
     {
         let seen = steps::run(Duration::from_millis(round_trip), loss, wanted, seed);
         let case = format!("{round_trip} ms, loss {loss}, {wanted:?}, seed {seed}: {seen:?}");
-        // Where packets get lost besides, the full picture and its repairs hardly fit: it comes and
+        // Where packets get lost besides, the top layer and its repairs hardly fit: it comes and
         // goes.
         assert!(seen.used > 25 && seen.queue[0] < Duration::from_millis(60), "{case}");
         if loss == 0 {
