@@ -1,4 +1,4 @@
-//! Makes types of the chat socket's published schema, without protoc.
+//! Code generation from the chat socket's published schema, without protoc.
 
 use std::error::Error;
 

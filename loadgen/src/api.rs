@@ -1,4 +1,4 @@
-//! What a back end and an operator ask of a node by HTTP.
+//! HTTP client for a node's back-end and admin APIs.
 
 use std::collections::BTreeMap;
 
@@ -77,7 +77,7 @@ impl Api {
         request.send().await.is_ok_and(|answer| answer.status().is_success())
     }
 
-    /// The node's figures that have no labels.
+    /// The node's metrics that have no labels.
     pub(crate) async fn metrics(&self) -> Result<BTreeMap<String, f64>> {
         let answer = self.client.get(format!("{}/metrics", self.url)).send().await?;
         let text = answer.error_for_status()?.text().await?;

@@ -3,14 +3,14 @@
 //!
 //! - [`chat`]: `stoa-loadgen chat`, writers, idle connections and audiences against nodes that run
 //!   somewhere
-//! - [`mod@bench`]: `stoa-loadgen bench-im`, which starts nodes here and measures what
-//!   docs/performance.md tells of chat
-//! - [`media`]: `stoa-loadgen media`, rooms with pictures, sound and messages, against a server
-//!   that runs somewhere
+//! - [`mod@bench`]: `stoa-loadgen bench-im`, which starts nodes here and runs the chat benchmarks
+//!   of docs/performance.md
+//! - [`media`]: `stoa-loadgen media`, rooms with video, audio and messages, against a server that
+//!   runs somewhere
 //! - [`live`]: `stoa-loadgen bench-live`, viewers of live streams, here and at nginx
 //! - [`socket`], [`api`], [`token`], [`wire`]: the wire
-//! - [`clock`], [`histogram`], [`own`], [`report`], [`yardstick`]: time, latencies, how tired the
-//!   generator is, tables, how fast the machine is
+//! - [`clock`], [`histogram`], [`self_monitor`], [`report`], [`calibration`]: time, latencies, the
+//!   generator's own load, tables, how fast the machine is
 
 mod api;
 mod bench;
@@ -46,7 +46,7 @@ struct Args {
 enum Task {
     /// Loads nodes that are running with chat.
     Chat(chat::Args),
-    /// Fills rooms with people who send and receive pictures, sound and messages.
+    /// Fills rooms with participants who send and receive video, audio and messages.
     Media(media::Args),
     /// Starts nodes on this machine and measures chat on them.
     BenchIm(bench::Args),

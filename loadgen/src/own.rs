@@ -1,4 +1,4 @@
-//! How tired the generator itself is: its CPU time, and how late its timers ring.
+//! Self-monitoring of the generator: its CPU time and timer lag.
 
 use std::{
     fs,

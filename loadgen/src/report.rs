@@ -1,11 +1,11 @@
-//! What people and programs read: lines, tables, and the machine's load beside them.
+//! Report output: lines, tables and the machine's load average.
 
 use std::{
     fs,
     io::{self, Write as _},
 };
 
-/// Prints a line. A closed output is nobody's concern.
+/// Prints a line. A closed output is ignored.
 pub(crate) fn say(line: &str) {
     let mut out = io::stdout().lock();
     let _ = writeln!(out, "{line}");
@@ -34,7 +34,7 @@ pub(crate) fn load() -> f64 {
     text.split_whitespace().next().and_then(|first| first.parse().ok()).unwrap_or(0.0)
 }
 
-/// A number of things a second, for people.
+/// Formats a rate for display.
 pub(crate) fn rate(per_second: f64) -> String {
     format!("{per_second:.0}")
 }
@@ -45,7 +45,7 @@ pub(crate) fn ms(ms: f64) -> String {
 }
 
 /// A count as a number to reckon with.
-#[expect(clippy::cast_precision_loss, reason = "figures for people")]
+#[expect(clippy::cast_precision_loss, reason = "for display only")]
 pub(crate) const fn float(count: u64) -> f64 {
     count as f64
 }

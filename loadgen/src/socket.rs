@@ -41,7 +41,7 @@ pub(crate) struct Socket {
     pub(crate) connected: pb::Connected,
 }
 
-/// Somebody, and which node they go to.
+/// A user and the node it connects to.
 #[derive(Clone, Debug)]
 pub(crate) struct Person {
     pub(crate) user: String,
@@ -52,7 +52,7 @@ pub(crate) struct Person {
 }
 
 impl Socket {
-    /// Opens a socket for somebody.
+    /// Opens a socket for a user.
     pub(crate) async fn open(person: &Person) -> Result<Self> {
         timeout(PATIENCE, Self::enter(person)).await.context("the socket did not open in time")?
     }

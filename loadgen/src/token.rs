@@ -32,7 +32,7 @@ struct Claims<'a> {
     video: Option<Grant<'a>>,
 }
 
-/// What somebody may do in a room.
+/// A participant's permissions in a room.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Grant<'a> {
@@ -49,12 +49,12 @@ const fn is_false(flag: &bool) -> bool {
 }
 
 impl Key {
-    /// A person's token for chat.
+    /// A user's token for chat.
     pub(crate) fn user(&self, user: &str) -> Result<String> {
         self.sign(user, true, None)
     }
 
-    /// A person's token for a room.
+    /// A user's token for a room.
     pub(crate) fn room(&self, room: &str, identity: &str, can_publish: bool) -> Result<String> {
         let grant = Grant { room_join: true, room, can_publish, can_publish_data: true };
         self.sign(identity, false, Some(grant))

@@ -1,7 +1,7 @@
-//! How fast this machine is now: the same work for the kernel, measured beside the results.
+//! Machine speed calibration: a fixed kernel workload, measured beside the results.
 //!
-//! Virtual machines change their speed by half within an hour. Who compares figures of different
-//! hours divides them by this one.
+//! Virtual machines change speed by half within an hour. Divide by this value to compare results
+//! from different hours.
 
 use std::{
     io::{self, Read as _, Write as _},

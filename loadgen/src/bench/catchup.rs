@@ -1,7 +1,8 @@
-//! A device that was away comes back: it syncs, and pulls what it missed of every conversation.
+//! Catch-up benchmark: an offline device reconnects, syncs, and pulls what it missed of every
+//! conversation.
 //!
 //! The log's clock cannot be set back by any client, so the device is not away for real days: it
-//! misses as many messages as somebody with this many conversations gets in thirty days. Nothing of
+//! misses as many messages as a user with this many conversations gets in thirty days. Nothing of
 //! syncing depends on the time in between as long as the change log is kept.
 
 use std::{collections::BTreeMap, time::Duration};
@@ -49,7 +50,7 @@ pub(super) async fn catch_up(args: &Args) -> Result<Value> {
     let nodes = Nodes::start(&args.stoa, &args.data, 1).await?;
     let urls = nodes.urls();
     let mut owner = people(&urls, &nodes.key, "traveller", 1).await?;
-    let owner = owner.pop().context("nobody travels")?;
+    let owner = owner.pop().context("no user for the offline device")?;
     let writers = people(&urls, &nodes.key, "correspondent", CONVERSATIONS).await?;
     let mut sockets = open_all(&writers).await?;
     // One message each before, so that the conversations exist when the device leaves.
@@ -156,7 +157,7 @@ async fn pull_all(
     Ok(())
 }
 
-/// Has everybody write to one person, so many messages in all, as fast as they are stored.
+/// Sends `count` messages in total from all sockets to one user, as fast as they are stored.
 async fn write(sockets: &mut [Socket], to: &str, round: u64, count: usize) -> Result<()> {
     let writers = sockets.len().max(1);
     let each = count.div_ceil(writers);

@@ -1,5 +1,5 @@
-//! The leader is killed while people write: how long until writes are acknowledged again, as
-//! clients of the other nodes see it.
+//! Failover benchmark: time from killing the leader under load until clients of other nodes get
+//! writes acknowledged again.
 
 use anyhow::{Context as _, Result, bail};
 use serde_json::{Value, json};
@@ -28,11 +28,11 @@ const WRITERS_EACH: usize = 4;
 const BEFORE: Duration = Duration::from_millis(700);
 /// Writers go on for this long after the kill; a longer gap fails the run.
 const AFTER: Duration = Duration::from_secs(4);
-/// A refused write is sent again after this long, whatever the refusal says: the gap is to be
-/// measured closely.
+/// A refused write is retried after this long, whatever the refusal says: the gap is to be measured
+/// closely.
 const AGAIN_AFTER: Duration = Duration::from_millis(10);
 
-/// Kills leaders and tells percentiles.
+/// Kills leaders and reports percentiles.
 pub(super) async fn failover(args: &Args) -> Result<Value> {
     let mut nodes = Nodes::start(&args.stoa, &args.data, 3).await?;
     let people = people(&nodes.urls(), &nodes.key, "prober", 3 * WRITERS_EACH).await?;

@@ -1,4 +1,4 @@
-//! `stoa-loadgen bench-im`: starts nodes here, and measures what docs/performance.md tells of chat.
+//! `stoa-loadgen bench-im`: the chat benchmarks of docs/performance.md, on nodes it starts locally.
 //!
 //! Nodes are processes of the program as an operator starts them ([`node`]). Each part can be run
 //! alone.
@@ -26,7 +26,7 @@ pub(crate) enum Part {
     Half,
     /// Memory of an idle connection.
     Idle,
-    /// Deliveries a second in one live room.
+    /// Deliveries a second in one live chat.
     Live,
     /// The leader killed: until writes are acknowledged again.
     Failover,
@@ -79,7 +79,7 @@ pub(crate) struct Args {
     /// Idle connections.
     #[arg(long, default_value_t = 15_000)]
     connections: usize,
-    /// Connections in the live room; each number is a row.
+    /// Connections in the live chat; each number is a row.
     #[arg(long, value_delimiter = ',', default_values_t = [1_000, 4_000, 8_000])]
     audience: Vec<usize>,
     /// How often the leader is killed.

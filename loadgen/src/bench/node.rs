@@ -51,7 +51,7 @@ pub(crate) async fn until<F: Future<Output = bool>>(
     let deadline = clock::now() + PATIENCE;
     while !holds().await {
         if clock::now() >= deadline {
-            bail!("waited in vain for {what}");
+            bail!("timed out waiting for {what}");
         }
         sleep(LOOK_EVERY).await;
     }
@@ -235,7 +235,7 @@ impl Nodes {
 fn config(id: u16, port: u16, certificates: &str, key: &Key) -> String {
     let (name, secret) = (&key.name, &key.secret);
     let join = id > 1;
-    // The generator's few sockets stand for many people's.
+    // The generator's few sockets stand for many users'.
     let bounds = ["frames", "sends", "pulls"];
     let bounds =
         bounds.map(|what| format!("{what}_per_second = 1000000\n{what}_burst = 1000000\n"));

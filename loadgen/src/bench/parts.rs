@@ -1,4 +1,4 @@
-//! The parts that put a load on nodes that keep running.
+//! Steady-state benchmarks: writes, idle connections and live chat.
 
 use std::time::Duration;
 
@@ -72,8 +72,7 @@ pub(super) async fn writes(args: &Args) -> Result<Value> {
     Ok(Value::Array(rows))
 }
 
-/// At half of the rate that many writers reached, at fixed times: what people see who do not fill
-/// the cluster.
+/// At half of the rate that many writers reached, at fixed times: latency below saturation.
 pub(super) async fn half(args: &Args, results: &Map<String, Value>) -> Result<Value> {
     let rated = |count: u16| {
         let rows = results.get("writes").and_then(Value::as_array)?;
@@ -124,7 +123,7 @@ pub(super) async fn idle(args: &Args) -> Result<Value> {
     )
 }
 
-/// How many deliveries a second one live room gives.
+/// How many deliveries a second one live chat gives.
 pub(super) async fn live(args: &Args) -> Result<Value> {
     let nodes = Nodes::start(&args.stoa, &args.data, 1).await?;
     report::head(&live::COLUMNS);

@@ -1,5 +1,5 @@
-//! A node with much in its log is killed and started again; then its rows are deleted, so that they
-//! are made again from snapshot and log.
+//! Restart benchmark: a node with a large log is killed and restarted, then restarted without its
+//! rows, which it rebuilds from snapshot and log.
 
 use std::{fs, time::Duration};
 
@@ -13,7 +13,7 @@ use crate::{
     report::{self, float, ms},
 };
 
-/// Writers that fill the log, and what each has on its way.
+/// Writers that fill the log, and what each has in flight.
 const WRITERS: usize = 64;
 const IN_FLIGHT: usize = 16;
 

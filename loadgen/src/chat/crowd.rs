@@ -1,4 +1,4 @@
-//! Connections that are only there, and answer pings.
+//! Idle connections that only answer pings.
 
 use std::sync::{
     Arc,
@@ -21,7 +21,7 @@ use crate::{
 /// Progress is shown every so many.
 const PROGRESS_EVERY: usize = 2_500;
 
-/// People who are connected.
+/// The open idle connections.
 pub(crate) struct Crowd {
     tasks: JoinSet<()>,
     open: Arc<AtomicUsize>,
@@ -37,7 +37,7 @@ pub(crate) struct Opened {
 }
 
 impl Opened {
-    /// For people.
+    /// A human-readable summary.
     pub(crate) fn line(&self) -> String {
         let failure = self.first_failure.as_deref().unwrap_or("none");
         let (opened, failed) = (self.opened, self.failed);
@@ -60,7 +60,7 @@ impl Crowd {
         Ok(Self::connect(&people).await)
     }
 
-    /// Connects people who have accounts.
+    /// Connects users who have accounts.
     pub(crate) async fn connect(people: &[Person]) -> (Self, Opened) {
         let began = clock::now();
         let open = Arc::new(AtomicUsize::new(0));

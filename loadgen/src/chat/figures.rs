@@ -1,4 +1,4 @@
-//! What the nodes themselves say of a stretch of time.
+//! Node metrics and their changes over an interval.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use futures_util::future::try_join_all;
 
 use crate::{api::Api, report::float, token::Key};
 
-/// The figures of all nodes at one moment, added up.
+/// The metrics of all nodes at one moment, added up.
 pub(crate) struct Figures(BTreeMap<String, f64>, usize);
 
 impl Figures {
@@ -23,12 +23,12 @@ impl Figures {
         Ok(Self(sums, urls.len()))
     }
 
-    /// One figure.
+    /// One metric.
     pub(crate) fn get(&self, name: &str) -> f64 {
         self.0.get(name).copied().unwrap_or(0.0)
     }
 
-    /// How much a figure has grown.
+    /// How much a metric has grown.
     pub(crate) fn grown(&self, before: &Self, name: &str) -> f64 {
         self.get(name) - before.get(name)
     }

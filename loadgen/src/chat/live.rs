@@ -1,4 +1,4 @@
-//! An audience of one live room, and those who speak in it.
+//! Live chat load: an audience and its senders.
 
 use std::{
     sync::{
@@ -26,7 +26,7 @@ use crate::{
     wire::{Ask, Told, pb, text},
 };
 
-/// Messages a second that one person may say in a live room, by docs/im.md, less a little.
+/// Messages a second that one user may say in a live chat, by docs/im.md, less a little.
 const PER_SPEAKER: f64 = 4.0;
 /// Of these, in ten, so many are of high priority; the rest is normal. The room takes 40 and 30 a
 /// second.
@@ -46,7 +46,7 @@ pub(crate) struct Plan {
     pub(crate) time: Duration,
 }
 
-/// What came of it.
+/// The result.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Outcome {
@@ -54,7 +54,7 @@ pub(crate) struct Outcome {
     /// Messages the room accepted, a second.
     pub(crate) said_per_s: f64,
     pub(crate) throttled: u64,
-    /// Messages that arrived at somebody, a second.
+    /// Deliveries per second.
     pub(crate) deliveries_per_s: f64,
     /// Frames that carried them, a second.
     pub(crate) frames_per_s: f64,
@@ -156,7 +156,7 @@ async fn join(socket: &mut Socket, room: &str) -> Result<()> {
         .await?
     {
         Told::LiveJoined(_) => Ok(()),
-        other => bail!("joining the live room was answered {other:?}"),
+        other => bail!("joining the live chat was answered {other:?}"),
     }
 }
 
@@ -234,7 +234,7 @@ async fn speak(
         }
         due += period;
     }
-    // What was said last is still on its way.
+    // What was said last is still in flight.
     let linger = to + Duration::from_millis(500);
     let _over =
         tokio::time::timeout_at(linger, async { while socket.next(|_, _| ()).await.is_ok() {} })

@@ -1,10 +1,8 @@
-//! `stoa-loadgen chat`: writers, idle connections and audiences of live rooms, against nodes that
-//! run somewhere.
+//! `stoa-loadgen chat`: chat load against running nodes.
 //!
-//! - [`writes`]: people who write to each other, in pairs, as fast as they are answered or at a
-//!   rate
-//! - [`crowd`]: connections that are only there
-//! - [`live`]: an audience of a live room, and who speaks in it
+//! - [`writes`]: pairs of users who message each other, closed-loop or at a fixed rate
+//! - [`idle`]: idle connections
+//! - [`live_chat`]: a live chat's audience and senders
 
 pub(crate) mod crowd;
 pub(crate) mod figures;
@@ -40,7 +38,7 @@ pub(crate) struct Args {
     /// Its secret.
     #[arg(long, default_value = "secret", env = "STOA_LOADGEN_SECRET", hide_env_values = true)]
     secret: String,
-    /// People who write.
+    /// Number of writers.
     #[arg(long, default_value_t = 64)]
     writers: usize,
     /// Messages of one writer that wait for their answer.
@@ -62,10 +60,10 @@ pub(crate) struct Args {
     /// Connections that do nothing, beside the writers.
     #[arg(long, default_value_t = 0)]
     connections: usize,
-    /// Connections in one live room, after the writers are done.
+    /// Connections in one live chat, after the writers are done.
     #[arg(long, default_value_t = 0)]
     live_audience: usize,
-    /// Messages a second in the live room.
+    /// Messages a second in the live chat.
     #[arg(long, default_value_t = 60.0)]
     live_rate: f64,
     /// Where the results are written as JSON.
@@ -132,7 +130,7 @@ pub(crate) fn write_json(path: Option<&std::path::Path>, results: &Value) -> Res
     fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
 }
 
-/// People of one name with numbers, spread over the nodes. Their accounts are made where they are
+/// Users of one name with numbers, spread over the nodes. Their accounts are made where they are
 /// missing.
 pub(crate) async fn people(
     urls: &[String],

@@ -1,4 +1,4 @@
-//! One person who writes to another one, and reads what comes.
+//! Chat client: one user who writes to another and reads incoming messages.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -18,8 +18,8 @@ use crate::{
     wire::{Ask, Told, pb, text},
 };
 
-/// After the time is over, messages that are on their way are awaited for this long; those of
-/// others half as long.
+/// After the time is over, messages that are in flight are awaited for this long; those of others
+/// half as long.
 const DRAIN: Duration = Duration::from_secs(3);
 const LINGER: Duration = Duration::from_millis(700);
 
@@ -40,7 +40,7 @@ impl Window {
     }
 }
 
-/// How somebody writes.
+/// A client's send schedule.
 #[derive(Clone, Debug)]
 pub(crate) enum Pace {
     /// Only reads.
@@ -51,7 +51,7 @@ pub(crate) enum Pace {
     Timed { offset: Duration, period: Duration },
 }
 
-/// What one person saw. Latencies are of messages acknowledged, or delivered, within the window.
+/// What one user saw. Latencies are of messages acknowledged, or delivered, within the window.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
     /// From the moment a message was due to its `sent`.
@@ -89,7 +89,7 @@ impl Tally {
     }
 }
 
-/// Latencies as they come. They are counted when all is over: a thousand people's histograms fit
+/// Latencies as they come. They are counted when all is over: a thousand clients' histograms fit
 /// into no processor's cache, and what the generator uses the nodes on the same machine lack.
 #[derive(Default)]
 struct Noted {
@@ -98,7 +98,7 @@ struct Noted {
     late: Vec<Duration>,
 }
 
-/// A message on its way: its request, when it was due, its client id.
+/// A message in flight: its request, when it was due, its client id.
 #[derive(Clone, Copy)]
 struct Sending {
     rid: u32,
@@ -116,7 +116,7 @@ pub(crate) struct Talker {
     tally: Tally,
     noted: Noted,
     sending: VecDeque<Sending>,
-    /// Refused for a while: sent again under the same client id.
+    /// Refused for a while: retried under the same client id.
     again: VecDeque<(Instant, Sending)>,
     sent: u64,
 }

@@ -1,4 +1,4 @@
-//! People who write to each other in pairs.
+//! Write load: pairs of users who message each other.
 
 use std::{
     sync::{
@@ -23,7 +23,7 @@ use crate::{
     token::Key,
 };
 
-/// Between everybody being connected and the first message.
+/// Delay between the last connection and the first message.
 const LEAD: Duration = Duration::from_millis(200);
 /// Progress is shown this often.
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
@@ -43,7 +43,7 @@ pub(crate) struct Plan {
     pub(crate) shows_progress: bool,
 }
 
-/// What came of it.
+/// The result.
 pub(crate) struct Outcome {
     pub(crate) tally: Tally,
     /// Acknowledged messages a second.

@@ -1,4 +1,4 @@
-//! Latencies, counted in buckets of which each is at most 1/32 wide.
+//! Latency histogram with a relative bucket width of at most 1/32.
 
 use std::time::Duration;
 
@@ -87,7 +87,7 @@ impl Histogram {
     }
 }
 
-#[expect(clippy::cast_precision_loss, reason = "a figure for people")]
+#[expect(clippy::cast_precision_loss, reason = "for display only")]
 fn us_to_ms(us: u64) -> f64 {
     us as f64 / 1e3
 }

@@ -1,3 +1,5 @@
+//! Tests of the latency histogram.
+
 use std::time::Duration;
 
 use super::{Histogram, bucket, upper};

@@ -1,5 +1,4 @@
-//! Players of HLS: each asks for the playlist as often as a segment lasts, and for the newest
-//! segment in it.
+//! HLS players: each fetches the playlist and its newest segment once per segment duration.
 
 use std::{
     cell::RefCell,
@@ -21,7 +20,7 @@ use tokio::{
 
 use super::players::{Came, THROW_AWAY};
 
-/// Seconds of a segment, here and in what the other server is told.
+/// Segment duration in seconds, also configured on the other server.
 pub(super) const SEGMENT_S: u64 = 2;
 /// Longest head of an answer that is understood.
 const HEAD_BYTES_MAX: usize = 8_192;
@@ -35,7 +34,7 @@ pub(super) struct Players {
 }
 
 impl Players {
-    /// Seats `count` players of a playlist, evenly over the time of a segment.
+    /// Starts `count` players of a playlist, evenly over the time of a segment.
     pub(super) fn seat(address: SocketAddr, playlist: &str, count: usize) -> Self {
         let (mut tasks, mut all) = (JoinSet::new(), Vec::new());
         let apart = Duration::from_secs(SEGMENT_S) / u32::try_from(count.max(1)).unwrap_or(1);
@@ -144,7 +143,8 @@ impl Connection {
         Ok(())
     }
 
-    /// Asks for a file. Returns what came of its body with the head, and how long the body is.
+    /// Requests a file. Returns the body bytes that arrived with the headers, and the body's
+    /// length.
     async fn ask(&mut self, path: &str) -> Result<(Vec<u8>, usize)> {
         let ask = format!("GET {path} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
         self.socket.write_all(ask.as_bytes()).await?;

@@ -1,5 +1,5 @@
-//! `stoa-loadgen bench-live`: what it costs to serve viewers of one live stream, here and at a
-//! server that others made.
+//! `stoa-loadgen bench-live`: the cost of serving one live stream's viewers, on Stoa and on a
+//! third-party server.
 //!
 //! The same players watch both, one server after the other: [`players`] for streams that never end,
 //! [`hls`] for files.
@@ -29,7 +29,7 @@ use crate::{
 
 /// Players begin with what the server has kept; that is over by then.
 const WARM_UP: Duration = Duration::from_secs(4);
-/// A player that gets less than this part of the film is not being served.
+/// A player that gets less than this part of the test video is not being served.
 const SERVED: f64 = 0.9;
 /// What one player is to have.
 const PLAYER_BITS_PER_S: f64 = 1_000_000.0;
@@ -60,7 +60,7 @@ pub(crate) struct Args {
     /// How long each row is measured, in seconds.
     #[arg(long, default_value_t = 10)]
     seconds: u64,
-    /// Only these ways.
+    /// Only these protocols.
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Way::Rtmp, Way::Flv, Way::Hls])]
     ways: Vec<Way>,
     /// Only these servers.
@@ -77,7 +77,7 @@ struct Row {
     server: Kind,
     /// Players at 1 Mbit/s that a processor would serve.
     for_each_core: f64,
-    /// Not everybody was served: nothing can be said of the server.
+    /// Some players were starved, so the result is not valid.
     is_starved: bool,
     json: Value,
 }

@@ -1,5 +1,5 @@
-//! Players that cost next to nothing: each is a socket that asks as a player does, and whose bytes
-//! the kernel throws away.
+//! Minimal players: each is a socket that sends a player's request and lets the kernel discard the
+//! response.
 
 use std::{
     io::{ErrorKind, Write as _},
@@ -22,7 +22,7 @@ const EVERY: Duration = Duration::from_millis(100);
 const GROUPS: u32 = 10;
 /// Most that is dropped at once: what a socket holds.
 const AT_ONCE_MAX: usize = 4 * 1024 * 1024;
-/// While others are being seated, those who sit have to go on swallowing.
+/// Connected players must keep draining while others connect.
 const SEATED_AT_ONCE: usize = 50;
 
 /// One player.
@@ -38,17 +38,17 @@ pub(super) struct Players {
     scrap: Vec<u8>,
 }
 
-/// What came for everybody in some time.
+/// Bytes received in an interval.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Came {
     /// Bytes for all of them.
     pub(super) all: u64,
-    /// Bytes for whom the fewest came.
+    /// Bytes of the slowest player.
     pub(super) least: u64,
 }
 
 impl Players {
-    /// Seats `count` players that say `asks` and nothing more.
+    /// Starts `count` players that send `asks` and nothing more.
     pub(super) async fn seat(address: SocketAddr, asks: &[u8], count: usize) -> Result<Self> {
         let mut seated =
             Self { players: Vec::with_capacity(count), scrap: Vec::with_capacity(AT_ONCE_MAX) };

@@ -1,8 +1,8 @@
-//! All that an RTMP player says, in one piece: nothing in it depends on the answers.
+//! An RTMP player's complete request, in one piece: none of it depends on the responses.
 
 /// Bytes of a handshake's packet after the first (RTMP 1.0, 5.2.3).
 const PACKET_BYTES: usize = 1_536;
-/// Bytes of a chunk until somebody says otherwise (5.4.1).
+/// The default chunk size (5.4.1).
 const CHUNK_BYTES: usize = 128;
 const COMMAND: u8 = 20;
 

@@ -1,5 +1,5 @@
-//! What is measured: a node of ours, nginx with its RTMP module, and MediaMTX; and the encoder that
-//! sends both the same film.
+//! Servers under test (Stoa, nginx with its RTMP module, MediaMTX) and the encoder that sends each
+//! the same test video.
 
 use std::{
     fs,
@@ -22,9 +22,9 @@ use crate::{
 
 /// Where Debian keeps the module.
 const RTMP_MODULE: &str = "/usr/lib/nginx/modules/ngx_rtmp_module.so";
-/// The film's name at every server.
+/// The test video's name at every server.
 pub(super) const STREAM: &str = "film";
-/// Length of the film, which is sent over and over.
+/// Length of the test video, which is sent over and over.
 const FILM_S: &str = "20";
 
 /// Which server.
@@ -41,7 +41,7 @@ pub(crate) enum Kind {
     Cached,
 }
 
-/// A server that has the film. It ends when this is dropped.
+/// A server that has the test video. It ends when this is dropped.
 pub(super) struct Server {
     /// Where RTMP is spoken.
     pub(super) rtmp: SocketAddr,
@@ -72,8 +72,8 @@ impl Drop for Running {
     }
 }
 
-/// Makes a film of a constant 1 Mbit/s: 25 pictures a second with a key frame every two seconds,
-/// and sound.
+/// Makes a test video of a constant 1 Mbit/s: 25 frames per second with a key frame every two
+/// seconds, and audio.
 pub(super) fn film(folder: &Path) -> Result<PathBuf> {
     let path = folder.join("film.flv");
     let x264 = "-c:v libx264 -preset veryfast -bf 0 -g 50 -sc_threshold 0 -b:v 890k -minrate 890k -maxrate 890k -bufsize 890k -x264-params nal-hrd=cbr";
@@ -85,12 +85,12 @@ pub(super) fn film(folder: &Path) -> Result<PathBuf> {
         .arg(&path)
         .status()
         .context("cannot run ffmpeg")?;
-    ensure!(status.success(), "ffmpeg cannot make a film: {status}");
+    ensure!(status.success(), "ffmpeg cannot make the test video: {status}");
     Ok(path)
 }
 
 impl Server {
-    /// Starts a server and sends it the film.
+    /// Starts a server and sends it the test video.
     pub(super) async fn start(kind: Kind, stoa: &Path, data: &Path, film: &Path) -> Result<Self> {
         match kind {
             Kind::Stoa => Self::stoa(stoa, data, film).await,
@@ -109,7 +109,7 @@ impl Server {
         self.http = http;
         let playlist = self.playlist.clone();
         let api = api(http)?;
-        until("the cache to have the film", || api.is_ok(&playlist)).await?;
+        until("the cache to have the stream", || api.is_ok(&playlist)).await?;
         self.processes.push(nginx.0.id().to_string());
         self._cache = Some((nginx, folder));
         Ok(self)
@@ -122,7 +122,7 @@ impl Server {
         let (rtmp, http) = (local(port + 11), local(port));
         let playlist = format!("/live/{STREAM}.m3u8");
         let encoder = send(film, rtmp)?;
-        until("the node to have the film", || node.api.is_ok(&playlist)).await?;
+        until("the node to have the stream", || node.api.is_ok(&playlist)).await?;
         let processes = vec![node.pid().context("the node has ended")?.to_string()];
         let (_server, _encoder) = (Keeps::Stoa { _nodes: nodes }, encoder);
         Ok(Self { rtmp, http, playlist, processes, _encoder, _server, _cache: None })
@@ -139,7 +139,7 @@ impl Server {
         let api = api(http)?;
         until("nginx to answer", || api.is_ok("/nginx.conf")).await?;
         let _encoder = send(film, rtmp)?;
-        until("nginx to have the film", || api.is_ok(&playlist)).await?;
+        until("nginx to have the stream", || api.is_ok(&playlist)).await?;
         let _server = Keeps::Other { _server: nginx, _folder: folder };
         Ok(Self { rtmp, http, playlist, processes, _encoder, _server, _cache: None })
     }
@@ -156,7 +156,7 @@ impl Server {
         until("MediaMTX to answer", || api.is_ok("/v3/paths/list")).await?;
         let _encoder = send(film, rtmp)?;
         let path = format!("/v3/paths/get/live/{STREAM}");
-        until("MediaMTX to have the film", || api.is_ok(&path)).await?;
+        until("MediaMTX to have the stream", || api.is_ok(&path)).await?;
         let (playlist, _server) =
             (String::new(), Keeps::Other { _server: server, _folder: folder });
         Ok(Self { rtmp, http, playlist, processes, _encoder, _server, _cache: None })
@@ -203,7 +203,7 @@ fn nginx(root: &Path, config: &str) -> Result<Running> {
     Ok(Running(nginx.context("cannot start nginx")?))
 }
 
-/// Sends the film in real time for as long as it is held.
+/// Sends the test video in real time for as long as it is held.
 fn send(film: &Path, rtmp: SocketAddr) -> Result<Running> {
     let encoder = Command::new("ffmpeg")
         .args(["-v", "error", "-re", "-stream_loop", "-1", "-i"])
@@ -223,7 +223,7 @@ fn free() -> Result<SocketAddr> {
     Ok(TcpListener::bind(local(0))?.local_addr()?)
 }
 
-/// One process, no logs of requests, and folders where anybody may write.
+/// One process, no logs of requests, and world-writable folders.
 fn nginx_head(root: &Path) -> String {
     let root = root.display();
     format!(
@@ -253,7 +253,7 @@ fn nginx_config(root: &Path, rtmp: SocketAddr, http: SocketAddr) -> String {
     )
 }
 
-/// RTMP and its own API, for everybody.
+/// RTMP and its own API, without authentication.
 fn mediamtx_config(rtmp: SocketAddr, api: SocketAddr) -> String {
     format!(
         "logLevel: error\nrtsp: no\nhls: no\nwebrtc: no\nsrt: no\nrtmpAddress: {rtmp}\napi: yes\napiAddress: {api}\n\

@@ -1,13 +1,13 @@
-//! `stoa-loadgen media`: rooms full of people who send and receive pictures, sound and messages, in
-//! one process.
+//! `stoa-loadgen media`: rooms of participants who send and receive video, audio and data messages,
+//! in one process.
 //!
-//! - [`scenario`]: what is simulated, by flags or from a file
-//! - [`run`]: who comes when, and what is counted
-//! - [`server`]: how people get into rooms, at Stoa and at Janus
-//! - [`crew`]: the threads, and [`client`]: a connection of one of them
-//! - [`film`]: what is sent, and [`watch`]: what is seen and heard of it
+//! - [`scenario`]: the load, from flags or a file
+//! - [`run`]: ramp-up, churn and measurement
+//! - [`server`]: signalling for Stoa and Janus
+//! - [`pool`]: the worker threads, and [`client`]: one connection
+//! - [`test_media`]: the media sent, and [`playout`]: the receiver model
 //! - [`peers`]: `stoa-loadgen bench-peers`, the same load for Stoa and Janus
-//! - [`tally`], [`outcome`]: the figures
+//! - [`stats`], [`outcome`]: the results
 
 mod client;
 mod crew;

@@ -87,7 +87,7 @@ pub(crate) async fn command(args: Args) -> Result<()> {
         "packets/s",
         "cores",
         "us a packet",
-        "picture p50 ms",
+        "video p50 ms",
         "p99 ms",
         "lost %",
         "frozen %",
@@ -121,7 +121,7 @@ fn row(kind: Kind, outcome: &Outcome) -> Vec<String> {
     ]
 }
 
-/// Says how ours stands beside the others. Who did not serve everybody is not compared.
+/// Compares Stoa with the other servers, except those that did not serve all participants.
 fn compare(outcomes: &[(Kind, Outcome)]) {
     let served = |outcome: &Outcome| {
         let [expected, here] = outcome.people;

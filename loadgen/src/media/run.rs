@@ -1,4 +1,4 @@
-//! Has people come, stay and be replaced, and counts until the time is over.
+//! Scenario runner: ramp-up, churn and measurement.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -28,9 +28,9 @@ use crate::{
     report::{self, float},
 };
 
-/// Who is not there so long after the last one set out is not waited for.
+/// Join timeout, counted from the last participant's start.
 const LATE_MAX: Duration = Duration::from_secs(20);
-/// Between everybody being there and the first figure: estimates of links find their level.
+/// Delay between the last join and measuring, for bandwidth estimates to converge.
 const SETTLE: Duration = Duration::from_secs(3);
 /// Looks come every second, now and then a little early.
 const HALF_A_SECOND: Duration = Duration::from_millis(500);
@@ -39,7 +39,7 @@ const LEAVE_MAX: Duration = Duration::from_secs(5);
 /// Different refusals that are kept; others are counted together.
 const REFUSALS_MAX: usize = 20;
 
-/// Everybody.
+/// All participants.
 struct Crowd {
     shared: Arc<Shared>,
     visits: JoinSet<Result<()>>,
@@ -47,9 +47,9 @@ struct Crowd {
     guests: VecDeque<(Person, CancellationToken)>,
     end: CancellationToken,
     refusals: BTreeMap<String, u64>,
-    /// People who were ever invited.
+    /// Participants who were ever invited.
     invited: u32,
-    /// People that are still to be replaced.
+    /// Participants that are still to be replaced.
     owed: f64,
 }
 
@@ -66,7 +66,7 @@ impl Crowd {
         }
     }
 
-    /// Has everybody come, publishers first. Returns when the last one sets out.
+    /// Schedules all joins, publishers first. Returns the start time of the last.
     fn invite_all(&mut self) -> Instant {
         let load = self.shared.args.load.clone();
         let groups = [(true, load.publishers), (false, load.subscribers)];
@@ -108,7 +108,7 @@ impl Crowd {
         {
             self.owed -= 1.0;
             leaves.cancel();
-            // Nobody has had this name.
+            // An unused name.
             let number = person.number + self.invited;
             self.invite(Person { number, id: self.invited, ..person }, clock::now());
         }
@@ -130,7 +130,7 @@ impl Crowd {
     async fn send_home(mut self) -> BTreeMap<String, u64> {
         self.look();
         self.end.cancel();
-        // Who does not leave is left behind.
+        // Participants that do not leave in time are abandoned.
         let _late = timeout(LEAVE_MAX, async { while self.visits.join_next().await.is_some() {} });
         let _late = _late.await;
         self.refusals
@@ -178,7 +178,7 @@ pub(crate) async fn run(args: Args) -> Result<Outcome> {
     let mut story = Story::default();
     let mut watch = Watch::begin(&shared);
     let is_over = watch_for_end();
-    // Everybody comes.
+    // Ramp-up.
     let is_waited_for = |here: u64| here < expected && clock::now() < all_came + LATE_MAX;
     while is_waited_for(story.here + crowd.look()) && !is_over.is_cancelled() {
         watch.second(&mut story, expected).await?;
@@ -221,7 +221,7 @@ pub(crate) async fn run(args: Args) -> Result<Outcome> {
     })
 }
 
-/// Whoever interrupts the program wants to know what was seen until then.
+/// An interrupted run still reports its results so far.
 fn watch_for_end() -> CancellationToken {
     let is_over = CancellationToken::new();
     let interrupted = is_over.clone();
@@ -257,7 +257,7 @@ impl<'a> Watch<'a> {
         let per_s = |count: u64| float(count) / time.as_secs_f64().max(1e-3);
         let stage = if story.measured_from.is_some() { "measuring" } else { "coming" };
         report::note(&format!(
-            "{:4} s {stage}: {} of {expected} there, sent {:.0}/s {:.1} Mbit/s, received {:.0}/s {:.1} Mbit/s, lost {:.2} %, slowest picture {:.0} ms",
+            "{:4} s {stage}: {} of {expected} there, sent {:.0}/s {:.1} Mbit/s, received {:.0}/s {:.1} Mbit/s, lost {:.2} %, slowest frame {:.0} ms",
             story.seconds.len(),
             story.here,
             per_s(tally.sent.packets),

@@ -1,4 +1,4 @@
-//! What is counted: plain sums, so that threads and seconds can be added up.
+//! Media statistics: plain sums, so that threads and seconds can be added up.
 
 use std::time::Duration;
 
@@ -18,16 +18,16 @@ pub(crate) struct Share {
     pub(crate) there: u64,
 }
 
-/// How pictures were seen, all viewers and cameras together.
+/// Video playout, over all viewers and cameras.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Seen {
-    /// Pictures of each encoding of this generator, the smallest first.
+    /// Frames of each encoding of this generator, the smallest first.
     pub(crate) layers: [u64; 3],
-    /// Pictures of others.
+    /// Frames of others.
     pub(crate) foreign: u64,
     /// Time during which a camera was watched.
     pub(crate) watched: Duration,
-    /// Of this, while the picture stood still.
+    /// The frozen part of that time.
     pub(crate) frozen: Duration,
     pub(crate) freezes: u64,
     /// Cameras that were watched, once for each viewer.
@@ -41,15 +41,15 @@ pub(crate) struct Seen {
 pub(crate) struct Waits {
     /// From setting out until media may flow.
     pub(crate) join: Histogram,
-    /// From setting out until the first picture.
+    /// From setting out until the first frame.
     pub(crate) first_picture: Histogram,
-    /// A picture's way from its sender until all of it was there.
+    /// From sending a frame until it was completely received.
     pub(crate) picture: Histogram,
     pub(crate) sound: Histogram,
     pub(crate) message: Histogram,
 }
 
-/// People in rooms.
+/// Participants in rooms.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct People {
     pub(crate) came: u64,
@@ -58,7 +58,7 @@ pub(crate) struct People {
     pub(crate) lost: u64,
 }
 
-/// How tired the generator was.
+/// The generator's own load.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Own {
     /// How late it did what was due, and how long what came may have waited for it.
@@ -67,7 +67,7 @@ pub(crate) struct Own {
     pub(crate) worked: Duration,
     /// Time during which they could have worked but no processor was free.
     pub(crate) queued: Duration,
-    /// Pictures and sound that it never sent, and datagrams that the kernel did not take.
+    /// Video and audio that it never sent, and datagrams that the kernel did not take.
     pub(crate) unsent: u64,
 }
 
@@ -79,9 +79,9 @@ pub(crate) struct Tally {
     pub(crate) received: Traffic,
     /// Packets of media, each counted once however often it was sent.
     pub(crate) media: Share,
-    /// Of these, how many came after later ones: overtaken, or sent again.
+    /// Of these, how many came after later ones: overtaken, or retransmitted.
     pub(crate) overtaken: u64,
-    /// Packets of sound that were there when they had to be played.
+    /// Audio packets that were there when they had to be played.
     pub(crate) sound: Share,
     pub(crate) seen: Seen,
     pub(crate) waits: Waits,
@@ -118,7 +118,7 @@ impl Share {
 }
 
 impl Seen {
-    /// The part of the time during which pictures stood still, from 0 to 1.
+    /// The part of the time during which video was frozen, from 0 to 1.
     pub(crate) fn frozen_part(&self) -> f64 {
         self.frozen.as_secs_f64() / self.watched.as_secs_f64().max(1e-3)
     }

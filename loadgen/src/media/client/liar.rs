@@ -1,9 +1,9 @@
-//! Somebody with good keys who lies: what a server has to bear beside everybody else. They need no
-//! key of others, only to be let in.
+//! Faulty client: an authenticated participant that sends corrupt media and false feedback, which a
+//! server must tolerate beside the others. It needs only its own keys.
 
 /// One in so many packets jumps to another number, and to another time.
 const JUMPS: u32 = 40;
-/// The farthest jump of a number: behind it nobody could tell how often numbers wrapped.
+/// The largest sequence number jump; beyond it the rollover counter is ambiguous.
 const JUMP_MAX: u32 = 30_000;
 /// One in so many packets has a payload descriptor of nonsense: layers, picture ids and key frames
 /// that are none.
@@ -11,10 +11,10 @@ const NONSENSE: u32 = 3;
 const DESCRIPTOR: usize = 6;
 /// One in so many packets that came is reported lost.
 const DENIED: u32 = 3;
-/// Datagrams that are kept to be sent again.
+/// Datagrams kept for replay.
 const KEPT_MAX: usize = 200;
 
-/// Makes lies up, the same ones for the same number.
+/// Generates faults, deterministically per client number.
 #[derive(Debug)]
 pub(super) struct Liar {
     noise: u32,
@@ -33,7 +33,7 @@ impl Liar {
         (self.noise >> 8) % end.max(1)
     }
 
-    /// Changes what is sent next: its number, its time and what it says of its picture.
+    /// Changes what is sent next: its number, its time and what it says of its frame.
     pub(super) fn twist(&mut self, seq: &mut u64, time: &mut u32, payload: &mut [u8]) {
         if self.below(JUMPS) == 0 {
             *seq += u64::from(self.below(JUMP_MAX));

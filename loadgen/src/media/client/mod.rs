@@ -1,5 +1,4 @@
-//! Somebody in a room: a WebRTC connection with what it sends, and the eyes and ears of who
-//! receives.
+//! Media client: one participant's WebRTC connection, with its sender and playout models.
 
 mod liar;
 mod socket;
@@ -101,21 +100,21 @@ impl Kit {
     }
 }
 
-/// Places for media of others.
+/// Numbers of receiving media sections.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Sections {
     pub(crate) audio: usize,
     pub(crate) video: usize,
 }
 
-/// Who comes.
+/// A client's configuration.
 #[derive(Clone, Debug)]
 pub(crate) struct Setup {
     /// When they set out, since the program began.
     pub(crate) began: Duration,
     /// Their address as servers see it.
     pub(crate) ip: IpAddr,
-    /// Gives each person moments of their own.
+    /// Staggers the clients' schedules.
     pub(crate) number: u32,
     /// Their camera, the smallest encoding first; empty: none.
     pub(crate) camera: Vec<Encoding>,
@@ -131,7 +130,7 @@ pub(crate) struct Setup {
     pub(crate) lies: bool,
 }
 
-/// Somebody in a room.
+/// One participant's client.
 pub(crate) struct Client {
     socket: Socket,
     peer: Peer,
@@ -140,7 +139,7 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    /// Gets somebody ready; their offer, unless the server is to make one.
+    /// Creates a client and its offer, unless the server offers.
     pub(crate) fn new(
         setup: Setup,
         kit: &Kit,
@@ -176,7 +175,7 @@ impl Client {
         Ok(self.peer.rtc.sdp_api().accept_offer(offer)?.to_sdp_string())
     }
 
-    /// Sends only the encodings that somebody wants, the smallest first.
+    /// Sends only the subscribed encodings, listed smallest first.
     pub(crate) fn want(&mut self, at: Duration, wanted: [bool; 3]) {
         self.peer.studio.want(at, wanted);
     }
@@ -219,7 +218,7 @@ impl Client {
     }
 }
 
-/// How far somebody has come.
+/// Connection progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     Coming,
@@ -233,7 +232,7 @@ enum Stream {
     Audio(Speaker),
 }
 
-/// Messages that somebody writes.
+/// A client's outgoing data messages.
 #[derive(Debug)]
 struct Chat {
     channel: Option<ChannelId>,

@@ -1,5 +1,4 @@
-//! A connection's own socket. Servers tell clients apart by their addresses, so they cannot share
-//! one.
+//! Per-connection UDP socket. Servers distinguish clients by address, so they cannot share one.
 
 use std::{
     io::IoSliceMut,
@@ -42,7 +41,7 @@ pub(super) struct Socket {
 }
 
 impl Socket {
-    /// Opens a socket of somebody who has this address.
+    /// Opens a socket for a client with this address.
     pub(super) fn open(ip: IpAddr) -> Result<Self> {
         let any: IpAddr =
             if ip.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
@@ -54,7 +53,7 @@ impl Socket {
         Ok(Self { socket: mio::net::UdpSocket::from_std(socket), state, local })
     }
 
-    /// Tells when there is something to read.
+    /// Registers for read readiness.
     pub(super) fn register(&mut self, registry: &Registry, token: Token) -> Result<()> {
         Ok(registry.register(&mut self.socket, token, Interest::READABLE)?)
     }

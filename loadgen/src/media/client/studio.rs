@@ -1,4 +1,4 @@
-//! What somebody sends: pictures in one or more encodings, and sound.
+//! Media sender: video in one or more encodings, and audio.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::media::film::{Encoding, RIDS, Reel, Voice};
 const OPUS: u8 = 111;
 const VP8: u8 = 96;
 
-/// Packets of one encoding that can be sent again, and for how long.
+/// Packets of one encoding that can be retransmitted, and for how long.
 const KEPT_MAX: usize = 2_000;
 const KEPT_FOR: Duration = Duration::from_secs(3);
 
@@ -43,7 +43,7 @@ impl Studio {
         Self { lies, ..Self::default() }
     }
 
-    /// Begins to send. `number` gives each person moments of their own.
+    /// Starts sending. `number` staggers the clients' schedules.
     pub(super) fn begin(&mut self, rtc: &mut Rtc, at: Duration, number: u32) {
         let first = at + Duration::from_micros(u64::from(number) * 7_919 % 33_000);
         let lies = self.lies;
@@ -62,7 +62,7 @@ impl Studio {
         for track in &self.reels {
             let mut direct = rtc.direct_api();
             if let Some(stream) = direct.stream_tx_by_mid(track.mid, track.rid) {
-                // By itself the library stops sending again at 15 % of what it sends.
+                // By itself the library stops retransmitting at 15 % of what it sends.
                 stream.set_rtx_cache(KEPT_MAX, KEPT_FOR, None);
             }
         }
@@ -82,13 +82,13 @@ impl Studio {
         reels.chain(voice).min().unwrap_or(Duration::MAX)
     }
 
-    /// Makes the next picture one that needs no other.
+    /// Makes the next frame a key frame.
     pub(super) fn refresh(&mut self, rid: Option<Rid>) {
         let asked = self.reels.iter_mut().filter(|track| rid.is_none() || track.rid == rid);
         asked.for_each(|track| track.media.wants_key = true);
     }
 
-    /// Sends only the encodings that somebody wants, the smallest first.
+    /// Sends only the subscribed encodings, listed smallest first.
     pub(super) fn want(&mut self, at: Duration, wanted: [bool; 3]) {
         for (track, is_wanted) in self.reels.iter_mut().zip(wanted) {
             track.media.switch(at, is_wanted);
@@ -131,7 +131,7 @@ fn ticks(at: Duration, in_a_ms: u128) -> u32 {
 }
 
 impl<T> Track<T> {
-    /// Writes a packet: its payload type, its time, and whether it is a picture's last.
+    /// Writes a packet: its payload type, its time, and whether it is a frame's last.
     fn write(
         &mut self,
         rtc: &mut Rtc,

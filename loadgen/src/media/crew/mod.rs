@@ -1,5 +1,5 @@
-//! Threads that drive everybody's connections. Signalling, which is another matter, gives them
-//! orders and waits for answers.
+//! Worker pool: threads that drive all media connections. Signalling runs separately, submits jobs
+//! and awaits their results.
 
 mod worker;
 
@@ -17,9 +17,9 @@ use super::{
 };
 use crate::clock;
 
-/// Orders that wait for one thread. Who gives more waits.
+/// Capacity of a thread's job queue; senders wait when it is full.
 const ORDERS_MAX: usize = 256;
-/// Stands for an order among the sockets.
+/// The poll token that signals a job.
 const WAKE: Token = Token(usize::MAX);
 
 /// Something that a thread is to do.
@@ -34,7 +34,7 @@ struct Desk {
 #[derive(Clone)]
 pub(crate) struct Crew(Arc<[Desk]>);
 
-/// Where somebody's connection is.
+/// A client's thread and slot.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Place {
     thread: usize,
@@ -44,7 +44,7 @@ pub(crate) struct Place {
 impl Crew {
     /// Starts so many threads.
     pub(crate) fn start(threads: usize) -> Result<Self> {
-        // Each person takes two files; usually fewer are allowed than may be asked for.
+        // Each participant takes two files; usually fewer are allowed than may be asked for.
         let mut files = getrlimit(Resource::Nofile);
         files.current = files.maximum;
         setrlimit(Resource::Nofile, files)?;
@@ -61,31 +61,31 @@ impl Crew {
         Ok(Self((0..threads.max(1)).map(desk).collect::<Result<_>>()?))
     }
 
-    /// Lets somebody in at the thread of their number; their place, and their offer unless the
-    /// server is to make one.
+    /// Adds a client on the thread for its number. Returns its slot and its offer, unless the
+    /// server offers.
     pub(crate) async fn open(&self, setup: Setup) -> Result<(Place, Option<String>)> {
         let thread = usize::try_from(setup.number).unwrap_or(0) % self.0.len();
         let (slot, offer) = self.ask(thread, |worker| worker.open(setup)).await??;
         Ok((Place { thread, slot }, offer))
     }
 
-    /// Does something with somebody.
+    /// Runs a closure on a client.
     pub(crate) async fn with<T: Send + 'static>(
         &self,
         place: Place,
         act: impl FnOnce(&mut Client, &mut Turn<'_>) -> T + Send + 'static,
     ) -> Result<T> {
         let done = self.ask(place.thread, move |worker| worker.with(place.slot, act)).await?;
-        done.context("nobody is there")
+        done.context("no client in this slot")
     }
 
-    /// Shows somebody out. Their freezes from `from` on count.
+    /// Removes a client. Its freezes count from `from` on.
     pub(crate) async fn close(&self, place: Place, from: Duration) -> Result<()> {
         self.ask(place.thread, move |worker| worker.close(place.slot, from)).await
     }
 
-    /// What was counted since the last time. With `from` everybody who is there says what it was
-    /// like since then.
+    /// Statistics since the last call. With `from`, connected clients add their playout statistics
+    /// since then.
     pub(crate) async fn take(&self, from: Option<Duration>) -> Result<Tally> {
         let mut tally = Tally::default();
         for thread in 0..self.0.len() {
@@ -108,7 +108,7 @@ impl Crew {
         let desk = self.0.get(thread).context("no such thread")?;
         let (reply, answer) = oneshot::channel();
         let order: Order = Box::new(move |worker| {
-            // Who asked may have gone.
+            // The caller may be gone.
             let _gone = reply.send(work(worker));
         });
         desk.orders.send(order).await.map_err(|_| anyhow!("the thread has ended"))?;

@@ -1,4 +1,4 @@
-//! One thread and everybody it works for.
+//! Worker thread: the event loop for a set of clients.
 
 use std::{cmp::Reverse, collections::BinaryHeap, fs, time::Duration};
 
@@ -18,9 +18,9 @@ use crate::{
 
 /// A thread with nothing to do looks up so often.
 const REST_MAX: Duration = Duration::from_millis(100);
-/// Sockets that are told of at once.
+/// Most socket events per poll.
 const EVENTS_MAX: usize = 1_024;
-/// Orders that are followed before sockets and timers get their turn.
+/// Jobs run before sockets and timers get their turn.
 const ORDERS_MAX: usize = 16;
 
 /// The thread.
@@ -29,7 +29,7 @@ pub(crate) struct Worker {
     kit: Kit,
     run: u32,
     clients: Slab<Client>,
-    /// When to look after whom. Somebody may be in it for a moment that has become too early.
+    /// Client deadlines. An entry may be stale and fire early.
     timers: BinaryHeap<Reverse<(Duration, usize)>>,
     tally: Tally,
     usage: Usage,
@@ -50,7 +50,7 @@ impl Worker {
         }
     }
 
-    /// Works until nobody can give orders any more.
+    /// Runs until the job queue closes.
     pub(super) fn work(mut self) {
         let mut events = Events::with_capacity(EVENTS_MAX);
         let mut buffers = Buffers::default();
@@ -77,7 +77,7 @@ impl Worker {
         }
     }
 
-    /// Does what was asked; `false` when nobody can ask any more.
+    /// Runs queued jobs; `false` once the queue is closed.
     fn follow_orders(&mut self) -> bool {
         for _ in 0..ORDERS_MAX {
             match self.orders.try_recv() {
@@ -106,7 +106,7 @@ impl Worker {
         }
     }
 
-    /// Lets somebody in; their place, and their offer unless the server is to make one.
+    /// Adds a client. Returns its slot and its offer, unless the server offers.
     pub(super) fn open(&mut self, setup: Setup) -> Result<(usize, Option<String>)> {
         let entry = self.clients.vacant_entry();
         let slot = entry.key();
@@ -116,7 +116,7 @@ impl Worker {
         Ok((slot, offer))
     }
 
-    /// Does something with somebody, and all that follows from it.
+    /// Runs a closure on a client and processes the resulting output.
     pub(super) fn with<T>(
         &mut self,
         slot: usize,
@@ -134,7 +134,7 @@ impl Worker {
         Some(done)
     }
 
-    /// Shows somebody out.
+    /// Removes a client.
     pub(super) fn close(&mut self, slot: usize, from: Duration) {
         self.with(slot, |client, turn| {
             client.sum_up(from, turn);
@@ -143,7 +143,7 @@ impl Worker {
         self.clients.try_remove(slot);
     }
 
-    /// Has everybody say what it was like.
+    /// Collects every client's playout statistics.
     pub(super) fn sum_up(&mut self, from: Duration) {
         let slots: Vec<usize> = self.clients.iter().map(|(slot, _)| slot).collect();
         for slot in slots {

@@ -1,4 +1,4 @@
-//! What a made-up picture or sound says of itself, in the last bytes of its payload, which decoders
+//! Timestamp trailer of synthetic video and audio, in the last payload bytes, which decoders
 //! ignore.
 
 use std::time::Duration;

@@ -1,14 +1,13 @@
-//! Pictures and sound that are made up and yet real: browsers decode them, and each says when it
-//! was sent.
+//! Synthetic test video and audio: browsers can decode them, and each frame carries its send time.
 //!
-//! A plain surface takes few bytes of VP8; what follows them, up to the size of a camera's picture,
-//! decoders ignore. The sound is 200 ms of a tone in Opus, over and over, with the mark in the
+//! A plain surface takes few bytes of VP8; what follows them, up to the size of a camera's frame,
+//! decoders ignore. The audio is 200 ms of a tone in Opus, over and over, with the mark in the
 //! padding of each packet (RFC 6716 section 3.2.5).
 //!
 //! The surfaces: `ffmpeg -f lavfi -i color=c=0x3a5f7d:size=1280x720:rate=30 -frames:v 120 -c:v
 //! libvpx -b:v 300k -g 999 -auto-alt-ref 0 -lag-in-frames 0 -deadline realtime -cpu-used 8
-//! -error-resilient 1`, the first picture and the smallest of the last 80. The tone: `ffmpeg -f
-//! lavfi -i sine=frequency=300:sample_rate=48000 -af volume=2 -c:a libopus -b:a 24k -vbr off
+//! -error-resilient 1`, the first frame and the smallest of the last 80. The tone: `ffmpeg -f lavfi
+//! -i sine=frequency=300:sample_rate=48000 -af volume=2 -c:a libopus -b:a 24k -vbr off
 //! -frame_duration 20`, packets 100 to 109.
 
 mod mark;
@@ -23,7 +22,7 @@ pub(crate) use self::mark::Mark;
 
 /// Names of simulcast encodings, the smallest first.
 pub(crate) const RIDS: [&str; 3] = ["q", "h", "f"];
-/// Time between two packets of sound.
+/// Time between two audio packets.
 pub(crate) const SOUND_EVERY: Duration = Duration::from_millis(20);
 
 /// Bytes of a full payload, as libwebrtc cuts them.
@@ -31,11 +30,11 @@ const PAYLOAD_MAX: usize = 1_150;
 /// Bytes of the VP8 payload descriptor (RFC 7741 section 4.2) with everything in it that servers
 /// rewrite.
 const DESCRIPTOR: usize = 6;
-/// A key frame is so many times as large as the mean picture.
+/// A key frame is so many times as large as the mean frame.
 const KEY_TIMES: usize = 5;
 /// What has not been sent by then is never sent: the generator cannot keep up.
 const BEHIND_MAX: Duration = Duration::from_secs(1);
-/// Somebody speaks for so long before another does.
+/// Length of one speaker's turn.
 const TURN: Duration = Duration::from_secs(4);
 /// Loudness of the tone, and of nothing, in dBov (RFC 6464).
 const LOUDNESS: [i8; 2] = [-127, -15];
@@ -68,7 +67,7 @@ pub(crate) enum Video {
     P1080,
 }
 
-/// One encoding of a camera's pictures.
+/// One encoding of a camera's frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Encoding {
     /// Pixels across.
@@ -77,9 +76,9 @@ pub(crate) struct Encoding {
     pub(crate) height: u32,
     /// Bits a second.
     pub(crate) bits_per_s: u32,
-    /// Pictures a second.
+    /// Frames per second.
     per_second: u32,
-    /// A plain surface: a picture that needs no other, and one that changes nothing.
+    /// A plain surface: a key frame and an unchanged delta frame.
     surface: [&'static [u8]; 2],
 }
 
@@ -132,24 +131,24 @@ fn step(next: &mut Duration, every: Duration, at: Duration) -> u64 {
     u64::try_from(missed).unwrap_or(u64::MAX)
 }
 
-/// Makes the pictures of one encoding.
+/// Makes the frames of one encoding.
 #[derive(Debug)]
 pub(crate) struct Reel {
     encoding: Encoding,
     layer: u8,
     next: Duration,
     number: u16,
-    /// Bytes that a key frame took from the pictures after it.
+    /// Bytes that a key frame took from the frames after it.
     owed: usize,
     noise: u32,
-    /// The next picture needs no other.
+    /// The next frame is a key frame.
     pub(crate) wants_key: bool,
-    /// Somebody wants it.
+    /// The encoding has subscribers.
     is_on: bool,
 }
 
 impl Reel {
-    /// An encoding whose first picture is due at some time. `number` makes its sizes its own.
+    /// An encoding whose first frame is due at some time. `number` makes its sizes its own.
     pub(crate) fn new(encoding: Encoding, layer: u8, first: Duration, number: u32) -> Self {
         Self {
             encoding,
@@ -163,12 +162,12 @@ impl Reel {
         }
     }
 
-    /// When the next picture is due; never while nobody wants any.
+    /// When the next frame is due; never while paused.
     pub(crate) const fn due(&self) -> Duration {
         if self.is_on { self.next } else { Duration::MAX }
     }
 
-    /// Somebody wants its pictures from now on, or nobody.
+    /// Resumes or pauses the encoding.
     pub(crate) fn switch(&mut self, at: Duration, is_on: bool) {
         if is_on && !self.is_on {
             (self.next, self.wants_key) = (at, true);
@@ -176,12 +175,12 @@ impl Reel {
         self.is_on = is_on;
     }
 
-    /// Goes on to the next picture; how many were missed.
+    /// Goes on to the next frame; how many were missed.
     pub(crate) fn step(&mut self, at: Duration) -> u64 {
         step(&mut self.next, Duration::from_secs(1) / self.encoding.per_second, at)
     }
 
-    /// The payloads of a picture that is sent now.
+    /// The payloads of a frame that is sent now.
     pub(crate) fn picture(&mut self, run: u32, sent_at: Duration) -> Vec<Vec<u8>> {
         let is_key = std::mem::take(&mut self.wants_key);
         let [key, delta] = self.encoding.surface;
@@ -199,7 +198,7 @@ impl Reel {
         picture.chunks(picture.len().div_ceil(parts)).enumerate().map(part).collect()
     }
 
-    /// Bytes of the next picture. On average they make up the encoding's rate.
+    /// Bytes of the next frame. On average they make up the encoding's rate.
     fn size(&mut self, is_key: bool) -> usize {
         let mean = self.encoding.bits_per_s / 8 / self.encoding.per_second;
         let mean = usize::try_from(mean).unwrap_or(0);
@@ -226,13 +225,13 @@ pub(crate) struct Voice {
     turn: (u32, u32),
 }
 
-/// 20 ms of sound.
+/// 20 ms of audio.
 pub(crate) struct Sound {
     /// What is sent.
     pub(crate) payload: Vec<u8>,
     /// Its loudness in dBov.
     pub(crate) level: i8,
-    /// Somebody speaks.
+    /// Voice activity.
     pub(crate) is_speech: bool,
 }
 

@@ -1,3 +1,5 @@
+//! Tests of the synthetic video and audio.
+
 use std::time::Duration;
 
 use super::{Encoding, Mark, PAYLOAD_MAX, Reel, Video, Voice, encodings};
@@ -58,8 +60,7 @@ fn pictures_have_the_rate_of_their_encoding_and_fit_packets() {
 #[test]
 fn a_picture_that_was_asked_for_needs_no_other() {
     let mut reel = Reel::new(only(Video::P720), 0, Duration::ZERO, 3);
-    // The lowest bit of a picture's first byte (RFC 6386 section 9.1), after the payload
-    // descriptor.
+    // The lowest bit of a frame's first byte (RFC 6386 section 9.1), after the payload descriptor.
     let mut is_key = |ask: bool| {
         reel.wants_key |= ask;
         reel.picture(RUN, Duration::ZERO)[0][6] & 1 == 0

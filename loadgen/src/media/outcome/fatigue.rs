@@ -1,4 +1,4 @@
-//! Tells a tired generator from a tired server.
+//! Saturation check: distinguishes an overloaded generator from an overloaded server.
 
 use std::{fs, time::Duration};
 
@@ -13,7 +13,7 @@ const BUSY: f64 = 0.85;
 /// Of their time, the share for which they may wait for a processor.
 const QUEUED: f64 = 0.10;
 
-/// How tired the generator was.
+/// The generator's own load.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Fatigue {
@@ -25,7 +25,7 @@ pub(crate) struct Fatigue {
     pub(crate) queued: f64,
     /// What it should have sent and did not.
     pub(crate) unsent: u64,
-    /// Datagrams that the machine threw away because nobody read them in time.
+    /// Datagrams that the kernel dropped because receive buffers were full.
     pub(crate) dropped: u64,
 }
 
@@ -42,7 +42,7 @@ impl Fatigue {
         }
     }
 
-    /// Why figures are not to be trusted; empty: they are.
+    /// Why results are not to be trusted; empty: they are.
     pub(crate) fn complaints(&self) -> Vec<String> {
         let Self { late_p99_ms, busy, queued, unsent, dropped } = *self;
         let mut complaints = Vec::new();
@@ -51,8 +51,8 @@ impl Fatigue {
         complain(busy > BUSY, format!("its threads worked {:.0} % of the time", busy * 100.0));
         let percent = queued * 100.0;
         complain(queued > QUEUED, format!("it waited for a processor {percent:.0} % of the time"));
-        complain(unsent > 0, format!("{unsent} things that it should have sent it did not"));
-        complain(dropped > 0, format!("{dropped} datagrams were dropped because nobody read them"));
+        complain(unsent > 0, format!("{unsent} frames or datagrams were never sent"));
+        complain(dropped > 0, format!("{dropped} datagrams were dropped by full receive buffers"));
         complaints
     }
 }

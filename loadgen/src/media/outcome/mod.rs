@@ -1,4 +1,4 @@
-//! What came of a run, for people, for programs and as a page.
+//! Results of a run, as text, JSON and HTML.
 
 mod fatigue;
 mod page;
@@ -22,7 +22,7 @@ use crate::{
 /// Everything that is known after a run.
 pub(crate) struct Outcome {
     pub(crate) args: Args,
-    /// How people came in, from the first on.
+    /// Join latencies over the whole run.
     pub(crate) arrivals: Waits,
     /// What was counted while it was measured.
     pub(crate) tally: Tally,
@@ -32,7 +32,7 @@ pub(crate) struct Outcome {
     pub(crate) seconds: Vec<Second>,
     /// Of these, the first that was measured.
     pub(crate) measured_from: usize,
-    /// People who should have been there, and who were when it ended.
+    /// Participants expected, and present at the end.
     pub(crate) people: [u64; 2],
     /// What servers said to those who were not let in or sent away, and how often.
     pub(crate) refusals: BTreeMap<String, u64>,
@@ -50,7 +50,7 @@ pub(crate) struct Second {
     pub(crate) received_mbit: f64,
     /// In percent.
     pub(crate) loss: f64,
-    /// Pictures' way: median, 99th percentile and the longest.
+    /// Video latency: median, 99th percentile and maximum.
     pub(crate) picture_ms: [f64; 3],
     /// In percent.
     pub(crate) frozen: f64,
@@ -81,7 +81,7 @@ impl Outcome {
     /// A file cannot be written.
     pub(crate) fn tell(&self) -> Result<()> {
         report::say(&format!("\n{}\n", self.args.load.describe()));
-        report::head(&["what people wait for", "median", "95 %", "99 %", "longest"]);
+        report::head(&["latency", "median", "95 %", "99 %", "longest"]);
         for (name, [median, most, nearly_all, longest]) in self.waits() {
             report::row(&[name.to_owned(), median, most, nearly_all, longest]);
         }
@@ -100,11 +100,11 @@ impl Outcome {
     fn waits(&self) -> Vec<(&'static str, [String; 4])> {
         let Waits { picture, sound, message, .. } = &self.tally.waits;
         let all = [
-            ("to be in the room, ms", &self.arrivals.join),
-            ("for the first picture, ms", &self.arrivals.first_picture),
-            ("for a picture on its way, ms", picture),
-            ("for sound on its way, ms", sound),
-            ("for a message on its way, ms", message),
+            ("join, ms", &self.arrivals.join),
+            ("first frame, ms", &self.arrivals.first_picture),
+            ("video, ms", picture),
+            ("audio, ms", sound),
+            ("data message, ms", message),
         ];
         let told = |of: &Histogram| [of.ms(500), of.ms(950), of.ms(990), of.max_ms()].map(ms);
         let there = all.into_iter().filter(|(_, of)| of.count() > 0);
@@ -131,13 +131,13 @@ impl Outcome {
             facts.push(("lost after repair", told));
         }
         if sound.due > 0 {
-            facts.push(("sound concealed", percent(sound.missing())));
+            facts.push(("audio concealed", percent(sound.missing())));
         }
         if seen.views > 0 {
             let (times, whom) = (seen.freezes, seen.frozen_views);
             let part = percent(seen.frozen_part());
             let told = format!("{part} of the time, {times} times, {whom} of {} views", seen.views);
-            facts.push(("pictures frozen", told));
+            facts.push(("video frozen", told));
             facts.push(("encodings seen", self.layers()));
         }
         if self.tally.written > 0 {
@@ -175,16 +175,16 @@ impl Outcome {
         parts.join(", ")
     }
 
-    /// Whether the figures are to be trusted, and why not.
+    /// Whether the results are to be trusted, and why not.
     fn verdict(&self) -> String {
         let complaints = self.fatigue.complaints();
         if complaints.is_empty() {
             let Fatigue { late_p99_ms, busy, .. } = self.fatigue;
             let busy = busy * 100.0;
-            return format!("the generator was rested: {late_p99_ms:.1} ms late, {busy:.0} % busy");
+            return format!("the generator kept up: {late_p99_ms:.1} ms late, {busy:.0} % busy");
         }
         let complaints = complaints.join("; ");
-        format!("THE GENERATOR WAS TIRED, delays and losses may be its own: {complaints}")
+        format!("THE GENERATOR WAS OVERLOADED, delays and losses may be its own: {complaints}")
     }
 
     /// Everything, for programs.

@@ -1,4 +1,4 @@
-//! The results as one page that needs nothing else.
+//! Self-contained HTML report.
 
 use std::fmt::Write as _;
 
@@ -34,7 +34,7 @@ pub(super) fn page(outcome: &Outcome) -> String {
     let is_tired = !outcome.fatigue.complaints().is_empty();
     let class = if is_tired { "verdict tired" } else { "verdict" };
     let _ = writeln!(page, "<p class=\"{class}\">{}</p>", escape(&outcome.verdict()));
-    page += "<table><tr><th>What people wait for<th>median<th>95 %<th>99 %<th>longest\n";
+    page += "<table><tr><th>Latency<th>median<th>95 %<th>99 %<th>longest\n";
     for (name, waits) in outcome.waits() {
         let _ = writeln!(page, "<tr><td>{name}<td>{}", waits.join("<td>"));
     }
@@ -54,17 +54,17 @@ fn plots(outcome: &Outcome) -> String {
     };
     let plots: [(&str, &[Line<'_>]); 6] = [
         (
-            "Pictures on their way, ms",
+            "Video latency, ms",
             &[
                 line("median", |s| s.picture_ms[0]),
                 line("99 %", |s| s.picture_ms[1]),
                 line("longest", |s| s.picture_ms[2]),
             ],
         ),
-        ("People", &[line("in rooms", |s| crate::report::float(s.people))]),
+        ("Participants", &[line("in rooms", |s| crate::report::float(s.people))]),
         ("Mbit/s", &[line("received", |s| s.received_mbit), line("sent", |s| s.sent_mbit)]),
         ("Lost after repair, %", &[line("packets", |s| s.loss)]),
-        ("Frozen, % of the time", &[line("pictures", |s| s.frozen)]),
+        ("Frozen, % of the time", &[line("video", |s| s.frozen)]),
         ("The generator's own delay, ms", &[line("99 %", |s| s.late_ms)]),
     ];
     plots.map(|(title, lines)| plot(title, outcome.measured_from, lines)).concat()

@@ -1,4 +1,4 @@
-//! Lines over time as SVG.
+//! Time series plots as SVG.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! What is simulated: flags of the command line, or the same names in a file.
+//! Scenario definition: command-line flags, or the same names in a file.
 
 #[cfg(test)]
 mod tests;
@@ -16,7 +16,7 @@ use super::{
 };
 use crate::report::float;
 
-/// People who come in a second unless `--ramp` says otherwise.
+/// Participants who come in a second unless `--ramp` says otherwise.
 const ARRIVALS_PER_S: f64 = 50.0;
 
 /// Which server's signalling is spoken.
@@ -47,7 +47,7 @@ pub(crate) struct Args {
     pub(crate) html: Option<PathBuf>,
 }
 
-/// Where people go.
+/// The server under test.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Target {
     /// A node, such as `http://127.0.0.1:7880` or `https://rooms.example.com`; once for each.
@@ -65,7 +65,8 @@ pub(crate) struct Target {
     /// Rooms are called so, with a number from 1.
     #[arg(long, default_value = "load")]
     pub(crate) room: String,
-    /// Processes of the server, if it runs on this machine: their processor time is told as well.
+    /// Processes of the server, if it runs on this machine: their processor time is reported as
+    /// well.
     #[arg(long, value_delimiter = ',')]
     pub(crate) pid: Vec<u32>,
     /// Media ports of a node that are reached by others, such as `7882=9000`: by a relay that
@@ -77,16 +78,16 @@ pub(crate) struct Target {
     pub(crate) threads: usize,
 }
 
-/// Who goes there and what they do.
+/// The participants and their behaviour.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Load {
     /// Rooms.
     #[arg(long, default_value_t = 1)]
     pub(crate) rooms: u32,
-    /// People in each room who send.
+    /// Participants in each room who send.
     #[arg(long, default_value_t = 1)]
     pub(crate) publishers: u32,
-    /// People in each room who only receive.
+    /// Participants in each room who only receive.
     #[arg(long, default_value_t = 3)]
     pub(crate) subscribers: u32,
     /// Publishers receive each other as well, as in a call.
@@ -111,19 +112,19 @@ pub(crate) struct Load {
     /// Chat messages a second in each room.
     #[arg(long, num_args = 0..=1, default_missing_value = "1", default_value_t = 0.0)]
     pub(crate) chat: f64,
-    /// People who leave in a minute, all rooms together; another comes for each.
+    /// Participants who leave in a minute, all rooms together; another comes for each.
     #[arg(long, default_value_t = 0.0)]
     pub(crate) churn: f64,
-    /// Seconds that are measured, once everybody is there.
+    /// Seconds that are measured, once all participants have joined.
     #[arg(long, default_value_t = 30)]
     pub(crate) duration: u64,
-    /// Seconds over which people come; usually 50 come in a second.
+    /// Seconds over which participants come; usually 50 come in a second.
     #[arg(long)]
     pub(crate) ramp: Option<f64>,
 }
 
 impl Load {
-    /// Everybody in a room.
+    /// Participants per room.
     pub(crate) const fn people(&self) -> u32 {
         self.publishers.saturating_add(self.subscribers)
     }
@@ -143,7 +144,7 @@ impl Load {
         let further = [
             (self.simulcast, "simulcast"),
             (self.audio, "microphones"),
-            (self.call, "everybody sees everybody"),
+            (self.call, "publishers subscribe too"),
             (self.lies, "publishers lie"),
         ];
         parts.extend(further.iter().filter(|(is_so, _)| *is_so).map(|(_, what)| (*what).into()));
@@ -157,15 +158,15 @@ impl Load {
         encodings(self.video, self.simulcast, self.kbps)
     }
 
-    /// The time over which people come.
+    /// The time over which participants come.
     pub(crate) fn ramp(&self) -> Duration {
         let all = float(u64::from(self.rooms) * u64::from(self.people()));
         let seconds = self.ramp.unwrap_or(all / ARRIVALS_PER_S);
         Duration::try_from_secs_f64(seconds).unwrap_or_default()
     }
 
-    /// How often one of the people in a room writes, and how long after coming first: they take
-    /// turns from 0 on.
+    /// How often one of the participants in a room writes, and how long after coming first: they
+    /// take turns from 0 on.
     pub(crate) fn writes(&self, turn: u32) -> Option<(Duration, Duration)> {
         let people = self.people().max(1);
         let seconds = float(u64::from(people)) / self.chat;
@@ -178,7 +179,7 @@ impl Load {
     fn check(&self) -> Result<()> {
         if self.rooms == 0 || self.people() == 0 {
             bail!(
-                "there is nobody: --rooms, and --publishers or --subscribers, must be more than 0"
+                "no participants: --rooms, and --publishers or --subscribers, must be more than 0"
             );
         }
         if self.publishers > 0 && self.video == Video::Off && !self.audio {

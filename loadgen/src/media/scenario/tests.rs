@@ -1,3 +1,5 @@
+//! Tests of scenario flags and files.
+
 use std::time::Duration;
 
 use super::{Args, Load, Video};
@@ -63,7 +65,7 @@ fn a_load_is_described_by_what_is_in_it() {
     let described = load("--subscribers 0 --publishers 4 --call --audio --churn 6").describe();
     assert_eq!(
         described,
-        "rooms 1, publishers 4 and subscribers 0 in each, cameras 720p, microphones, everybody sees everybody, 6 replaced in a minute"
+        "rooms 1, publishers 4 and subscribers 0 in each, cameras 720p, microphones, publishers subscribe too, 6 replaced in a minute"
     );
     assert!(load("--video off --audio").describe().contains("no cameras, microphones"));
 }

@@ -1,5 +1,4 @@
-//! Has media go by other ports than the server names: by a relay that loses and delays, such as
-//! `stoa-chaos shape`.
+//! Media port mapping: redirects media through a lossy proxy, such as `stoa-chaos shape`.
 
 use std::{num::ParseIntError, str::FromStr};
 
@@ -20,7 +19,7 @@ impl FromStr for Detour {
     }
 }
 
-/// Writes detours into the candidates of a server's description (RFC 8839 section 5.1).
+/// Writes mapped ports into the candidates of a server's description (RFC 8839 section 5.1).
 pub(super) fn redirect(sdp: &str, detours: &[Detour]) -> String {
     let mut out = String::with_capacity(sdp.len());
     for line in sdp.lines() {

@@ -39,7 +39,7 @@ pub(super) type Socket = WebSocketStream<Box<dyn Pipe>>;
 pub(super) struct Door {
     pipe: Box<dyn Pipe>,
     host: String,
-    /// Our own address on the way there.
+    /// The local address of the connection.
     pub(super) ip: IpAddr,
 }
 
@@ -80,12 +80,12 @@ impl Door {
         request.headers_mut().insert(header.0, HeaderValue::from_str(&header.1)?);
         let config = WebSocketConfig::default().read_buffer_size(READ_BYTES).write_buffer_size(0);
         let entering = client_async_with_config(request, self.pipe, Some(config));
-        let entered = timeout(PATIENCE, entering).await.context("the server did not let us in")?;
+        let entered = timeout(PATIENCE, entering).await.context("the WebSocket handshake timed out")?;
         Ok(entered.map_err(refusal)?.0)
     }
 }
 
-/// What a server says who does not let somebody in.
+/// The error for a refused handshake.
 fn refusal(error: Error) -> anyhow::Error {
     let Error::Http(response) = error else { return error.into() };
     let body = response.body().as_deref().unwrap_or_default();

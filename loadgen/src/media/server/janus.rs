@@ -1,5 +1,5 @@
-//! Rooms of Janus' VideoRoom plugin, by its WebSocket API (janus.conf.meetecho.com/docs: "JSON
-//! APIs", "VideoRoom plugin").
+//! Signalling client for Janus' VideoRoom plugin, by its WebSocket API
+//! (janus.conf.meetecho.com/docs: "JSON APIs", "VideoRoom plugin").
 
 use std::time::Duration;
 
@@ -27,11 +27,11 @@ const ROOM_FIRST: u32 = 10_000;
 const PATIENCE: Duration = Duration::from_secs(20);
 /// A session ends without a sign of life in a minute.
 const ALIVE_EVERY: Duration = Duration::from_secs(20);
-/// Who is to be watched may come late: it is looked again so often.
+/// Polling interval for publishers that join late.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// The room is there already.
 const ROOM_EXISTS: u64 = 427;
-/// Nobody with this number sends.
+/// No publisher has this id.
 const NO_SUCH_FEED: u64 = 428;
 
 /// A session with a handle in it.
@@ -85,7 +85,7 @@ impl Handle {
         Ok(handle)
     }
 
-    /// Makes a room that does not limit what is sent, unless somebody was quicker.
+    /// Makes a room that does not limit what is sent, unless it exists.
     async fn make_room(&mut self, room: u32) -> Result<()> {
         let body = json!({ "request": "create", "room": room, "publishers": 1_000, "bitrate": 0, "videocodec": "vp8", "audiocodec": "opus" });
         let (told, _) = self.ask(body, None).await?;
@@ -95,7 +95,7 @@ impl Handle {
         }
     }
 
-    /// Watches everybody who is to publish in the room, as soon as they do.
+    /// Subscribes to all of the room's publishers as soon as they publish.
     async fn watch(&mut self, visit: &Visit, place: Place, room: u32) -> Result<()> {
         let feeds = 1..=visit.shared.args.load.publishers;
         let streams: Vec<Value> = feeds.map(|feed| json!({ "feed": feed })).collect();
@@ -152,7 +152,7 @@ impl Handle {
         let mut answer = self.send(message).await?;
         let sdp = answer.pointer("/jsep/sdp").and_then(Value::as_str).map(str::to_owned);
         let told = answer.pointer_mut("/plugindata/data").map(Value::take);
-        Ok((told.context("an answer without words")?, sdp))
+        Ok((told.context("a response without plugin data")?, sdp))
     }
 
     /// Sends a request and waits for its outcome.

@@ -1,11 +1,11 @@
-//! Chat in a room, as the public client SDKs write it on their data channel.
+//! Data channel chat messages, in the format of the public client SDKs.
 
 use std::time::Duration;
 
 use livekit_protocol::{ChatMessage, DataPacket, data_packet::Value};
 use prost::Message as _;
 
-/// As long as people's messages are.
+/// A message of typical length.
 const WORDS: &str = "I think we should begin, the others will be here soon.";
 
 /// A message that is sent now.

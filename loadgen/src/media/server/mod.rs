@@ -1,4 +1,4 @@
-//! How people get into rooms: each server's signalling, over the wire that everybody may use.
+//! Signalling clients for each server, using only its public protocol.
 
 mod detour;
 mod door;
@@ -27,7 +27,7 @@ use super::{
 };
 use crate::token::Key;
 
-/// Somebody who is to be in a room.
+/// A simulated participant.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Person {
     /// Which room, from 1.
@@ -35,11 +35,11 @@ pub(crate) struct Person {
     /// Their number there, from 1; publishers and others each have their own.
     pub(crate) number: u32,
     pub(crate) publishes: bool,
-    /// Their number among all people.
+    /// Their number among all participants.
     pub(crate) id: u32,
 }
 
-/// What everybody's visit has in common.
+/// State shared by all sessions of a run.
 pub(crate) struct Shared {
     pub(crate) crew: Crew,
     pub(crate) args: Args,
@@ -47,7 +47,7 @@ pub(crate) struct Shared {
     pub(crate) measured_from: AtomicU64,
 }
 
-/// Somebody's visit to a room.
+/// One participant's session in a room.
 pub(crate) struct Visit {
     pub(crate) shared: Arc<Shared>,
     pub(crate) person: Person,
@@ -101,7 +101,7 @@ impl Visit {
         Sections { audio: if_any(load.audio), video: if_any(load.video != Video::Off) }
     }
 
-    /// Who they are to the threads. Without `offers` the server makes the offer.
+    /// The client's configuration for the worker pool. Without `offers` the server makes the offer.
     fn setup(&self, began: Duration, ip: IpAddr) -> Setup {
         let (load, person) = (&self.shared.args.load, &self.person);
         let order = person.number + if person.publishes { 0 } else { load.publishers };

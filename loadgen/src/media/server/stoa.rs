@@ -1,4 +1,5 @@
-//! Rooms of Stoa, by the signalling of the public client SDKs with one connection for both ways.
+//! Signalling client for Stoa: the public client SDKs' protocol, with one peer connection for both
+//! directions.
 
 use std::{io::Write as _, time::Duration};
 
@@ -32,7 +33,7 @@ const PROTOCOL: i32 = 17;
 /// Clients say so often that they are there.
 const PING_EVERY: Duration = Duration::from_secs(5);
 
-/// Somebody's signalling.
+/// One participant's signalling connection.
 struct Talk<'a> {
     visit: &'a Visit,
     place: Place,
@@ -102,8 +103,8 @@ impl Talk<'_> {
                 let wanted = self.wanted.get_or_insert_default();
                 (wanted.audio, wanted.video) = (wanted.audio + audio, wanted.video + video);
             }
-            // Clients that send several encodings leave out those that nobody wants; others are not
-            // asked to.
+            // Clients that send several encodings leave out those without subscribers; others are
+            // not asked to.
             Told::SubscribedQualityUpdate(update) if self.visit.shared.args.load.simulcast => {
                 let qualities = update.subscribed_codecs.into_iter().flat_map(|c| c.qualities);
                 let mut wanted = [false; 3];
@@ -138,7 +139,7 @@ fn offer(sdp: String, id: u32) -> pb::SessionDescription {
     pb::SessionDescription { r#type, sdp, id, ..pb::SessionDescription::default() }
 }
 
-/// Everything that is known at the door, as it stands in the address.
+/// The join request, encoded for the URL.
 fn join_request(visit: &Visit, sdp: String) -> Result<String> {
     let load = &visit.shared.args.load;
     let mut tracks = Vec::new();

@@ -1,4 +1,4 @@
-//! Which numbered packets came, each counted once however often it is sent.
+//! Packet arrival tracking by sequence number; duplicates count once.
 
 use crate::media::tally::Share;
 
@@ -43,7 +43,7 @@ impl Arrivals {
         Share { due: seq - newest, there: 1 }
     }
 
-    /// Notes whether a packet is there; `true` if that is news.
+    /// Notes whether a packet is there; `true` if that changed.
     fn mark(&mut self, seq: u64, is_there: bool) -> bool {
         let word = usize::try_from(seq % WINDOW / BITS).unwrap_or(0);
         let Some(word) = self.came.get_mut(word) else { return false };

@@ -1,9 +1,9 @@
-//! How late a player plays: as long after the quickest packet as media lately needed, so that what
-//! comes unevenly is played evenly.
+//! Adaptive jitter buffer: the playout delay, relative to the fastest packet, follows recent
+//! jitter.
 
 use std::time::Duration;
 
-/// The longest ways of this long and of as long before count.
+/// The longest transit times of this long and of as long before count.
 const PERIOD: Duration = Duration::from_secs(5);
 /// A second is played by so much faster or slower while the delay changes: more would be seen, as
 /// libwebrtc holds it.
@@ -11,12 +11,12 @@ const CHANGE: f64 = 0.1;
 /// Later than this is too late to talk.
 const DELAY_MAX_US: i64 = 1_000_000;
 
-/// A player's buffer. All ways are in microseconds, and against the sender's clock, whose beginning
-/// is not known.
+/// A player's buffer. All transit times are in microseconds, and against the sender's clock, whose
+/// beginning is not known.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Buffer {
     quickest: Option<i64>,
-    /// The longest ways, beyond the quickest, of this period and the last.
+    /// The longest transit times, beyond the quickest, of this period and the last.
     longest: [i64; 2],
     period_began: Duration,
     delay: i64,

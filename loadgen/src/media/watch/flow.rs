@@ -1,4 +1,4 @@
-//! How evenly pictures come. What counts as a freeze is what browsers count (W3C webrtc-stats,
+//! Video freeze detection. What counts as a freeze is what browsers count (W3C webrtc-stats,
 //! `freezeCount`): a gap longer than three times the mean of the last 30, and by 150 ms longer than
 //! it.
 
@@ -10,14 +10,14 @@ const GAPS_MAX: usize = 30;
 const GAPS_MIN: usize = 5;
 const LONGER_BY: Duration = Duration::from_millis(150);
 
-/// The time from one picture to the next.
+/// The time from one frame to the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Gap {
     pub(crate) time: Duration,
     pub(crate) is_freeze: bool,
 }
 
-/// Pictures of one camera, as they are shown.
+/// Frames of one camera, as they are shown.
 #[derive(Debug, Default)]
 pub(crate) struct Flow {
     last: Option<Duration>,
@@ -25,7 +25,7 @@ pub(crate) struct Flow {
 }
 
 impl Flow {
-    /// Shows a picture; the gap that it ends, if it is not the first.
+    /// Shows a frame; the gap that it ends, if it is not the first.
     pub(crate) fn on_picture(&mut self, at: Duration) -> Option<Gap> {
         let gap = self.open(at);
         if let Some(gap) = gap {

@@ -1,10 +1,9 @@
-//! What somebody sees and hears who gets these packets. Pure: time is an argument, counted from the
-//! program's beginning.
+//! Playout model of a receiver. Pure: time is an argument, counted from program start.
 //!
-//! - [`Camera`]: pictures put together, freezes, when a key frame is asked for
-//! - [`Speaker`]: sound that is there when it has to be played
+//! - [`VideoReceiver`]: frame assembly, freezes and key frame requests
+//! - [`AudioReceiver`]: audio that arrives in time for playout
 //!
-//! Both play by a buffer that follows the way, as browsers' do; it is simpler than theirs.
+//! Both use an adaptive jitter buffer, simpler than a browser's.
 
 mod arrivals;
 mod buffer;
@@ -23,10 +22,10 @@ use super::{
 };
 
 /// A key frame is asked for when nothing could be shown for so long, as libwebrtc does: before the
-/// first picture, and later.
+/// first frame, and later.
 const BLIND_MAX: Duration = Duration::from_millis(200);
 const STUCK_MAX: Duration = Duration::from_secs(3);
-/// What players wait at least, for pictures and for sound.
+/// What players wait at least, for video and for audio.
 const DELAYS: [Duration; 2] = [Duration::ZERO, Duration::from_millis(40)];
 
 /// One camera as one viewer sees it.
@@ -95,7 +94,7 @@ impl Camera {
         is_late
     }
 
-    /// Nobody watches any more. Freezes from `from` on count.
+    /// Ends playout. Freezes from `from` on count.
     pub(crate) fn end(&mut self, at: Duration, from: Duration, tally: &mut Tally) {
         if let Some(gap) = self.flow.open(at) {
             tally.seen.watched += gap.time;

@@ -1,5 +1,5 @@
-//! Puts packets together to pictures that can be shown: whole ones, each of which needs the one
-//! before it unless it is a key frame.
+//! Frame assembly: a frame is decodable when it is complete and is a key frame or follows a
+//! decodable frame.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -8,16 +8,16 @@ use crate::media::film::Mark;
 /// Packets kept while an earlier one is missing.
 const AHEAD_MAX: usize = 4_096;
 
-/// What a packet says of its place in a picture.
+/// What a packet says of its place in a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Piece {
-    /// The first of a picture that needs no other.
+    /// The first packet of a key frame.
     pub(crate) starts_key: bool,
-    /// The last of its picture.
+    /// The last of its frame.
     pub(crate) ends: bool,
-    /// When the picture was made, on the sender's clock.
+    /// When the frame was made, on the sender's clock.
     pub(crate) made: Duration,
-    /// What the picture says of itself; in its last packet.
+    /// What the frame says of itself; in its last packet.
     pub(crate) mark: Option<Mark>,
 }
 
@@ -32,7 +32,7 @@ pub(crate) struct Pictures {
 }
 
 impl Pictures {
-    /// Takes a packet by its extended number. `show` is told of the last packet of each picture
+    /// Takes a packet by its extended number. `show` is called with the last packet of each frame
     /// that can be shown with it, in order.
     pub(crate) fn on_piece(&mut self, seq: u64, piece: Piece, mut show: impl FnMut(Piece)) {
         if self.next.is_some_and(|next| seq < next) {
@@ -76,7 +76,7 @@ impl Pictures {
         }
     }
 
-    /// Whether all packets of the picture that begins there came.
+    /// Whether all packets of the frame that begins there came.
     fn is_whole(&self, start: u64) -> bool {
         for (expected, (seq, piece)) in (start..).zip(self.ahead.range(start..)) {
             if expected != *seq {

@@ -1,3 +1,5 @@
+//! Tests of the playout model.
+
 use std::time::Duration;
 
 use super::{
@@ -12,7 +14,7 @@ const fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
-/// Pictures of two packets each; every tenth needs no other.
+/// Frames of two packets each; every tenth needs no other.
 fn piece(seq: u64) -> Piece {
     let ends = seq % 2 == 1;
     let mark = ends.then(|| Mark { sent_at: ms(seq), layer: 1 });
