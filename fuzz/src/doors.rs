@@ -1,4 +1,4 @@
-//! What comes by HTTP: tokens, join requests, WHIP and WHEP bodies, session descriptions.
+//! Fuzz targets for HTTP input: tokens, join requests, WHIP and WHEP bodies, SDP.
 
 use gateway::{
     auth::Keys,

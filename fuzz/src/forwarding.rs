@@ -1,4 +1,5 @@
-//! The forwarding core, driven by bytes: any order of packets and commands must keep its promises.
+//! Fuzz target for the forwarding core: its invariants must hold for any order of packets and
+//! commands.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,7 +46,7 @@ struct World {
     burst: usize,
     /// Highest sequence number sent by (track, quality).
     sent: BTreeMap<(u64, Quality), u64>,
-    /// Who owns each slot, and the numbers it got.
+    /// Each slot's owner and the sequence numbers it received.
     slots: BTreeMap<SlotId, (SubscriberId, BTreeSet<u64>)>,
 }
 
@@ -108,7 +109,7 @@ impl World {
         assert!(!woken || next > self.now, "woken, and woken again at once");
     }
 
-    /// A slot that begins anew counts anew.
+    /// A restarted slot restarts its numbering.
     fn forget(&mut self, input: &Input<'_>) {
         match input {
             Input::Subscribe { subscriber, slot, .. } => {

@@ -1,4 +1,4 @@
-//! What comes by the chat socket.
+//! Fuzz targets for chat socket frames.
 
 use bytes::Bytes;
 use gateway::im::{

@@ -1,10 +1,10 @@
-//! Fuzz targets: plain functions of bytes, one for each place that reads what came from outside.
+//! Fuzz targets: plain functions of bytes, one for each place that reads untrusted input.
 //!
 //! Each target calls the real code and checks what must hold of its result; a violation is a panic.
 //! `cargo test -p fuzz` replays the committed corpus and seeded mutations of it; `cargo xtask fuzz
 //! TARGET` searches with libFuzzer.
 //!
-//! Codemap: [`doors`] tokens, join requests, WHIP bodies, descriptions; [`signalling`] frames and
+//! Codemap: [`http`] tokens, join requests, WHIP bodies, descriptions; [`signalling`] frames and
 //! whole sessions; [`im`] chat frames; [`packets`] STUN, framing, payload descriptors;
 //! [`forwarding`] the forwarding core; [`rtp`] RTP, RTCP and repairs, [`srtp`] changes of keys;
 //! [`live`] RTMP and FLV; [`rtsp`] cameras; [`live_rtp`] packets into frames; [`media`] HLS

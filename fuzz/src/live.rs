@@ -1,4 +1,4 @@
-//! Live streams from outside: RTMP of both sides, AMF0 and FLV, HLS of other servers.
+//! Fuzz targets for stream ingest: RTMP server and client, AMF0, FLV, and pulled HLS.
 
 use std::sync::Arc;
 
@@ -75,7 +75,7 @@ pub fn hls_playlist(data: &[u8]) {
     }
 }
 
-/// What whoever comes to the server sends, its handshake included.
+/// A client's bytes to the server, including the handshake.
 pub fn rtmp_server(data: &[u8]) {
     let run = |step: usize| {
         let (mut server, mut seen) = (Server::default(), Vec::new());

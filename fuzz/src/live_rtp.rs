@@ -1,4 +1,4 @@
-//! RTP of participants, as mixers and recorders read it.
+//! Fuzz targets for the RTP depacketizer and jitter buffer of mixers and recorders.
 
 use bytes::Bytes;
 use live_core::{
@@ -16,7 +16,7 @@ use proto::{
 const CODECS: [Codec; 6] =
     [Codec::Vp8, Codec::Vp9, Codec::H264, Codec::Av1, Codec::Opus, Codec::OpusRed];
 
-/// Things that one packet brings at most: frames of redundant sound, what was missing, a
+/// Things that one packet brings at most: frames of redundant audio, what was missing, a
 /// configuration, a request.
 const BROUGHT_MAX: usize = 16;
 
@@ -57,7 +57,7 @@ pub fn payloads(mut data: &[u8]) {
         let len = usize::from(u16::from_be_bytes([high, low]) % 1_500).min(data.len());
         let (payload, rest) = data.split_at(len);
         data = rest;
-        // Sometimes one is missing, sometimes a picture ends without a marker.
+        // Sometimes one is missing, sometimes a frame ends without a marker.
         seq += 1 + u64::from(flags & 0x0E == 0x0E);
         time = time.wrapping_add(u32::from(flags & 0x10 != 0) * 3_000);
         sent += payload.len();

@@ -1,4 +1,4 @@
-//! What viewers ask of HLS, what publishers say of their codecs, and files that may be anything.
+//! Fuzz targets for HLS requests, signed URLs, codec configurations and recording files.
 
 use std::sync::Arc;
 
@@ -36,8 +36,7 @@ pub fn hls_query(data: &[u8]) {
     }
 }
 
-/// A stream's name, `?`, and what stands behind it: nobody is let in by a signature that was made
-/// for another stream or time.
+/// A stream name, `?`, and a query: a signature for another stream or time must never be accepted.
 pub fn signed_url(data: &[u8]) {
     const NOW_S: u64 = 0x6942_1234;
     let Ok(text) = std::str::from_utf8(data) else { return };

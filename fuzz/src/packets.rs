@@ -1,4 +1,4 @@
-//! What comes by UDP and framed TCP before anybody vouches for it.
+//! Fuzz targets for unauthenticated UDP and framed TCP input.
 
 use proto::media::Codec;
 use sfu_core::input::{Picture, PictureId};

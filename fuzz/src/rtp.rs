@@ -1,5 +1,5 @@
-//! RTP, RTCP and what repairs them, as a client may send it: alone, and through the whole receiving
-//! half of a connection.
+//! Fuzz targets for a client's RTP, RTCP, RED and FEC: each parser alone, and the whole receive
+//! path.
 
 use std::{collections::HashSet, time::Duration};
 
@@ -134,7 +134,7 @@ pub fn redundancy(data: &[u8]) {
     assert!(same.into_iter().all(|(a, b)| (a.ticks_back, a.payload) == (b.ticks_back, b.payload)));
 }
 
-/// Packets and parity in any order: a byte says which, the next how long it is.
+/// Media and FEC packets in any order: a byte says which, the next how long it is.
 pub fn parity(mut data: &[u8]) {
     let mut decoder = fec::Decoder::default();
     while !data.is_empty() {
@@ -146,7 +146,7 @@ pub fn parity(mut data: &[u8]) {
         } else {
             decoder.on_packet(bytes, &IDS);
         }
-        // Each parity brings back one packet at most, and is forgotten then.
+        // Each FEC packet recovers one packet at most, and is forgotten then.
         for _ in 0..=48 {
             let Some(packet) = decoder.recover() else { break };
             assert!(Header::read(packet).is_ok(), "what came back is no packet");
@@ -220,7 +220,7 @@ pub fn receiver(mut data: &[u8]) {
             );
         };
         let came = inbound.handle_rtp(now, &opener, &mut packet, &mut Anywhere, &mut take);
-        // Its number may be so far away that nobody could know how often it wrapped.
+        // Its sequence number may be too far off to infer the rollover counter.
         assert!(!matches!(came, Err(Refused::NoKeys)));
         if inbound.due_at().is_some_and(|due| due <= now) {
             let mut out = Vec::new();

@@ -1,4 +1,4 @@
-//! Cameras, by the RTSP client that asks them.
+//! Fuzz target for the RTSP client's handling of camera responses.
 
 use std::sync::LazyLock;
 

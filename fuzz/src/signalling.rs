@@ -1,4 +1,4 @@
-//! What comes by WebSocket and data channel.
+//! Fuzz targets for WebSocket signalling and data channel messages.
 
 use std::time::Duration;
 

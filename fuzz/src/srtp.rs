@@ -1,4 +1,4 @@
-//! SRTP while keys change: what was sealed with others is never taken, and nothing counts twice.
+//! Fuzz target for SRTP rekeying: packets protected with other keys and replays are never accepted.
 
 use std::{collections::HashSet, time::Duration};
 
@@ -21,7 +21,7 @@ const KEYS: usize = 6;
 const PROFILES: [Profile; 3] =
     [Profile::AeadAes128Gcm, Profile::AeadAes256Gcm, Profile::Aes128CmSha1_80];
 
-/// Datagrams that are remembered, to be sent again.
+/// Datagrams kept for replay.
 const SENT_MAX: usize = 256;
 
 fn keys(number: usize, is_client: bool) -> (Opener, Sealer) {
@@ -39,7 +39,7 @@ struct Sealed {
     counted: bool,
 }
 
-/// The house's end of a connection, and what it took.
+/// The server's end of a connection, and what it took.
 struct House {
     session: Session,
     now: Instant,
@@ -65,7 +65,7 @@ impl House {
     }
 }
 
-/// For each step: new keys for the house, or a datagram sealed with some, new or from before.
+/// For each step: new keys for the server, or a datagram sealed with some, new or from before.
 pub fn changes(mut data: &[u8]) {
     let config = Config { ssrc: Ssrc(1), ntp_at_zero: 0, start: None };
     let session = Session::new(config, Instant(0));
@@ -83,7 +83,7 @@ pub fn changes(mut data: &[u8]) {
                 let (opener, sealer) = keys(key, false);
                 house.session.secure(opener, sealer);
                 house.key = Some(key);
-                // Reports are told apart by numbers that begin anew with new keys.
+                // SRTCP indexes restart with new keys.
                 sent.iter_mut().filter(|sealed| sealed.is_report).for_each(|s| s.counted = false);
                 continue;
             }

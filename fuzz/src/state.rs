@@ -1,4 +1,4 @@
-//! What the replicated state reads: commands, log segments, snapshots.
+//! Fuzz targets for inputs of the replicated state: commands, log segments, snapshots.
 
 use std::fs;
 
@@ -15,7 +15,7 @@ const COMMANDS_MAX: usize = 64;
 const LOG: Options = Options { segment_bytes: 1 << 14, recent_bytes: 1 << 14 };
 
 /// A history of commands, each behind a byte of seconds that pass and two of length. Whatever it
-/// is, two replicas end with the same rows, and the rows are sound.
+/// is, two replicas end with the same rows, and the rows are consistent.
 pub fn chat_commands(data: &[u8]) {
     let (mut one, mut other) = (Memory::default(), Memory::default());
     let mut at = LogTime(1_000_000);

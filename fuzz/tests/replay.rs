@@ -1,4 +1,4 @@
-//! Replays the committed corpus and seeded mutations of it through every target.
+//! Replay of the committed corpus, and of seeded mutations of it, through every target.
 
 use std::{
     fs,
