@@ -1,5 +1,4 @@
-//! Makes types and codecs of the chat socket's schema, without protoc, and JSON schemas for the
-//! OpenAPI document.
+//! Code generation without protoc: types and codecs of the chat schema, JSON schemas for OpenAPI.
 
 use std::{env, error::Error, fs, path::Path};
 

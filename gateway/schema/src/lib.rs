@@ -1,7 +1,7 @@
 //! Messages of the chat socket and of the REST API: protobuf types with ProtoJSON, generated from
 //! `stoa/im/v1`.
 //!
-//! They are a crate of their own because a megabyte of generated code would else be compiled with
+//! They are a separate crate because a megabyte of generated code would otherwise be compiled with
 //! every change of the gateway, and once more for its tests.
 #![expect(
     missing_docs,
