@@ -1,6 +1,6 @@
-//! Echoes messages over a WebSocket that is set up as the chat socket is, for conformance suites,
-//! which judge by echoes. `echo [BYTES]`: largest message, 16 MiB unless said. Prints the address
-//! it listens on.
+//! WebSocket echo server for conformance suites, configured like the chat socket.
+//!
+//! `echo [BYTES]` sets the largest message, 16 MiB by default. Prints its listen address.
 
 use std::io::Write as _;
 

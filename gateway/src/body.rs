@@ -1,13 +1,12 @@
-//! Reading the body of a request within a limit.
+//! Size-limited reading of request bodies.
 
 use std::time::Duration;
 
 use axum::body::{Body, BodyDataStream, Bytes};
 use futures_util::StreamExt as _;
 
-/// What is read of a body beyond its limit, and thrown away, before the refusal is sent: who is cut
-/// off while it still sends does not see the answer. Less leaves ordinary clients with a reset,
-/// more is a free ride.
+/// Bytes beyond the limit that are read and discarded before the error is sent: a client cut off
+/// while sending never sees the response. Less gives ordinary clients a reset; more invites abuse.
 const DISCARDED_MAX: usize = 8 << 20;
 
 /// Throwing away takes no longer than this.

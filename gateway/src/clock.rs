@@ -1,4 +1,4 @@
-//! Wall time as an argument: the only module of the doors that reads a clock.
+//! Injectable wall clock. No other module of the gateway reads the system time.
 
 use std::{
     fmt,
@@ -8,7 +8,7 @@ use std::{
 
 use proto::time::LogTime;
 
-/// Tells wall time. Timers run on the runtime's own clock.
+/// Source of wall time. Timers use the runtime's own clock.
 #[derive(Clone)]
 pub struct Clock(Arc<dyn Fn() -> LogTime + Send + Sync>);
 

@@ -1,4 +1,4 @@
-//! What the operator decides about the doors.
+//! Gateway configuration.
 
 use std::time::Duration;
 
@@ -6,22 +6,23 @@ use proto::{media::Codec, room::RoomSettings};
 
 use crate::{auth::Keys, limit::Limits, mixes::Live};
 
-/// Configuration of the doors. Everything has a default but the keys: without keys nobody comes in.
+/// Gateway configuration. Everything has a default except the keys, without which no client is
+/// admitted.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// API keys whose tokens are accepted.
     pub keys: Keys,
     /// Faults may be simulated and the pages' own tokens issued.
     pub dev: bool,
-    /// Told to clients; empty if there are no regions.
+    /// Sent to clients; empty if there are no regions.
     pub region: String,
     /// Names this node to clients and in logs, such as `ND_0`.
     pub node: String,
     /// TURN and STUN servers that clients should use besides the node itself.
     pub ice_servers: Vec<IceServer>,
-    /// Moderators may unmute somebody else's track.
+    /// Moderators may unmute another participant's track.
     pub enable_remote_unmute: bool,
-    /// Where notices are sent.
+    /// Webhook receivers.
     pub webhook: Option<Webhook>,
     /// Codecs that may be published.
     pub codecs: Vec<Codec>,
@@ -35,9 +36,9 @@ pub struct Config {
     /// The client's address is taken from the last entry of `X-Forwarded-For`. Only behind a proxy
     /// that sets it.
     pub behind_proxy: bool,
-    /// What goes out live.
+    /// Egress and live streaming.
     pub live: Live,
-    /// Bounds of what outside parties may use.
+    /// Rate and resource limits.
     pub limits: Limits,
 }
 
@@ -80,7 +81,7 @@ pub struct IceServer {
     pub credential: String,
 }
 
-/// Where notices of what happens in rooms are sent.
+/// Webhook configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Webhook {
     /// The key that signs them.

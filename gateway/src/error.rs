@@ -1,4 +1,4 @@
-//! Everything that can go wrong at a door, and how each dialect is told.
+//! Gateway errors and their HTTP forms: problem details (RFC 9457), and plain text for LiveKit.
 
 use std::{fmt, sync::Arc, time::Duration};
 
@@ -26,7 +26,7 @@ pub enum Error {
     /// The token is for another room.
     #[error("permission denied: the token is for another room")]
     WrongRoom,
-    /// The token names nobody.
+    /// The token has no identity.
     #[error("the access token names no identity")]
     IdentityMissing,
     /// Neither token nor request name a room.
@@ -43,21 +43,21 @@ pub enum Error {
     /// A part of the request could not be read.
     #[error("the request could not be read: {0}")]
     Malformed(&'static str),
-    /// A field of the request holds what it cannot.
+    /// A request field has an invalid value.
     #[error("the request could not be read: {0}")]
     Field(Fault),
     /// The path has no such method.
-    #[error("the path has no such method")]
+    #[error("method not allowed for this path")]
     MethodUnknown,
     /// A list is too long.
     #[error("{what} are more than {limit}")]
     TooMany {
-        /// What.
+        /// The name of the list.
         what: &'static str,
         /// How many there may be.
         limit: usize,
     },
-    /// The body is not of the media type of its door.
+    /// The body is not of the media type of its endpoint.
     #[error("the body must be {0}")]
     MediaType(&'static str),
     /// The request must name the state it is meant for.
@@ -81,14 +81,14 @@ pub enum Error {
     /// Known, but not supported.
     #[error("not supported: {0}")]
     Unsupported(&'static str),
-    /// The node said no.
+    /// The node refused the request.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// Chat said no.
+    /// The chat state machine rejected the request.
     #[error(transparent)]
     Rejected(#[from] Reject),
     /// The node could not find out in time whether a change was made.
-    #[error("it is not known whether the request had its effect")]
+    #[error("outcome unknown: the request may or may not have taken effect")]
     OutcomeUnknown,
     /// The user or the password is wrong.
     #[error("the user or the password is wrong")]
@@ -96,41 +96,41 @@ pub enum Error {
     /// The password is too short or too long.
     #[error("the password is shorter than 8 or longer than 256 bytes")]
     PasswordWeak,
-    /// Nobody makes an account by itself here.
-    #[error("accounts cannot be made here by oneself")]
+    /// Self-service sign-up is disabled.
+    #[error("self-service sign-up is disabled")]
     SignUpClosed,
     /// The idempotency key was used for another request.
     #[error("the idempotency key was used for another request")]
     KeyReused,
-    /// The live room takes no more messages of this priority now.
-    #[error("the live room takes no more messages of this priority, try again in {} ms", after.as_millis())]
+    /// The live chat takes no more messages of this priority now.
+    #[error("live chat rate limit reached for this priority, try again in {} ms", after.as_millis())]
     LiveThrottled {
         /// When to try again.
         after: Duration,
     },
-    /// The client is not in the live room.
-    #[error("not in the live room")]
+    /// The client is not in the live chat.
+    #[error("not in the live chat")]
     LiveNotJoined,
-    /// May not write in the live room.
-    #[error("the person may not write in the live room until {until_ms} ms since 1970")]
+    /// Muted in the live chat.
+    #[error("user is muted in the live chat until {until_ms} ms since 1970")]
     LiveMuted {
-        /// Until when.
+        /// Expiry, in milliseconds since 1970.
         until_ms: u64,
     },
-    /// May not be in the live room.
-    #[error("the person was sent out of the live room until {until_ms} ms since 1970")]
+    /// Banned from the live chat.
+    #[error("user is banned from the live chat until {until_ms} ms since 1970")]
     LiveOut {
-        /// Until when.
+        /// Expiry, in milliseconds since 1970.
         until_ms: u64,
     },
-    /// Nobody orders the live room.
-    #[error("nobody orders the live room at the moment, try again")]
+    /// The live chat has no sequencer.
+    #[error("live chat has no leader now, try again")]
     LiveUnavailable {
-        /// Who ordered it is gone, and it is not known whether it did what was asked.
+        /// The sequencer was lost, and the request's outcome is unknown.
         unknown: bool,
     },
     /// The node takes no more sockets or requests now.
-    #[error("the node takes no more work now")]
+    #[error("the node is overloaded")]
     Overloaded,
     /// The node is shutting down.
     #[error("the node is shutting down")]
@@ -145,7 +145,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// What a field holds cannot be.
+    /// An error for an invalid field value.
     pub(crate) fn field(place: &str, cause: impl fmt::Display) -> Self {
         Self::Field(Fault::new(place, cause))
     }
@@ -236,15 +236,15 @@ impl Error {
         }
     }
 
-    /// The plain-text answer of the room dialect: 401 for everything a token lacks, 400 for names,
-    /// 404 for rooms.
+    /// The plain-text response of LiveKit signalling: 401 for everything a token lacks, 400 for
+    /// names, 404 for rooms.
     #[must_use]
     pub fn plain(&self) -> Response {
         let status = match self.code() {
             ErrorCode::GrantMissing | ErrorCode::WrongRoom => StatusCode::UNAUTHORIZED,
             code => status_of(code),
         };
-        // The dialect's clients look for this sentence to tell "no such room" from "no such path".
+        // LiveKit clients look for this sentence to distinguish "no such room" from "no such path".
         let text = match self.code() {
             ErrorCode::RoomNotFound => {
                 format!("requested room does not exist [{}]", self.code())

@@ -1,9 +1,9 @@
-//! Requests whose heads are longer than the HTTP library reads: access tokens travel in them, with
-//! up to half a megabyte of metadata.
+//! Request headers beyond the HTTP library's size limit.
 //!
-//! [`Heads`] stands between a connection and the library. It hands short heads on as they come.
-//! From a long one it takes the token and leaves a ticket in its place, for which
-//! [`Tokens::give_back`] puts the token into the request again.
+//! Access tokens travel in the request head, with up to half a megabyte of metadata.
+//! [`LongHeaderStream`] sits between a connection and the library and passes short heads through.
+//! In a long one it replaces the token with a placeholder (a ticket), which
+//! [`ExtractedTokens::restore`] swaps back after parsing.
 
 use std::{
     collections::BTreeMap,

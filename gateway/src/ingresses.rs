@@ -1,5 +1,4 @@
-//! What the REST API, the server API and WHIP share about streams that come into rooms: who may
-//! manage them, where they are sent, and the keys that let them in.
+//! Ingress logic shared by REST, the server API and WHIP: authorization, ingest URLs, stream keys.
 
 use axum::http::HeaderMap;
 use proto::{
@@ -19,7 +18,7 @@ use crate::{
     node::{Answer, Call, Refusal},
 };
 
-/// Whether a token allows to manage what comes into a room, or into all: `roomAdmin` or
+/// Whether a token may manage the ingresses of a room, or of all rooms: `roomAdmin` or
 /// `ingressAdmin` for the room; `ingressAdmin`, or `roomRecord` as back ends have it, without one.
 pub(crate) fn check_rights(claims: &Claims, room: Option<&RoomName>) -> Result<(), Error> {
     let grant = &claims.grant;
@@ -45,12 +44,12 @@ pub(crate) fn ingress_id(bits: [u8; 12]) -> IngressId {
     minted("IN_", &bits).into()
 }
 
-/// A key that nobody guesses: more than 128 bits.
+/// An unguessable stream key of more than 128 bits.
 pub(crate) fn stream_key() -> StreamKey {
     StreamKey(minted("", &rand::random::<[u8; 24]>()))
 }
 
-/// Where a stream is sent, and with which key.
+/// An ingest URL and its stream key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Entrance {
     pub(crate) url: String,
@@ -58,7 +57,8 @@ pub(crate) struct Entrance {
 }
 
 impl Shared {
-    /// Asks something of an ingress, and returns it as it is then; `None`: there is none any more.
+    /// Applies an ingress command and returns the new state; `None` if the ingress no longer
+    /// exists.
     pub(crate) async fn ask_ingress(
         &self,
         ingress: IngressId,
@@ -106,8 +106,8 @@ impl Shared {
         }
     }
 
-    /// Where the stream of an ingress is sent, at the address that the request was sent to. One
-    /// that is sent anyway has no entrance.
+    /// The ingest URL of an ingress, on the request's host. An ingress of an existing stream has
+    /// none.
     pub(crate) fn entrance(&self, headers: &HeaderMap, ingress: &Ingress) -> Entrance {
         let host = self.host(headers);
         let url = match &ingress.input {
@@ -164,7 +164,7 @@ fn claims(guest: Guest, now_s: u64) -> Claims {
     Claims { grant, ..Claims::new(String::new(), now_s, token) }
 }
 
-/// The WHIP door of a room, whatever it is called.
+/// The WHIP endpoint of a room, whatever it is called.
 fn whip_door(host: &Host<'_>, room: &RoomName) -> Option<String> {
     let mut url = Url::parse(&format!("{}://{}/whip", host.scheme, host.authority)).ok()?;
     url.path_segments_mut().ok()?.push(room.as_str());
@@ -172,6 +172,6 @@ fn whip_door(host: &Host<'_>, room: &RoomName) -> Option<String> {
 }
 
 fn unexpected(answer: &Answer) -> Error {
-    tracing::error!(?answer, "the node's answer does not fit the call");
+    tracing::error!(?answer, "internal: unexpected response type");
     Error::Internal
 }

@@ -1,11 +1,12 @@
-//! The doors: room signalling, server API, WHIP and WHEP, webhooks, pages. The gateway checks
-//! tokens and limits, translates dialects into [`node::Request`]s and [`node::SessionEvent`]s back,
-//! and decides nothing about rooms.
+//! HTTP and WebSocket gateway: room signalling, server API, WHIP and WHEP, webhooks, pages.
 //!
-//! It is not a media server and not a store: media goes past it, and what it holds of a session
-//! (its socket, what its client called its tracks) is rebuilt when the client joins anew. It knows
-//! no rooms, no shards and no cluster: it asks one bounded queue, and each session listens on a
-//! bounded queue of its own.
+//! The gateway checks tokens and limits, translates client protocols into [`node_api::Request`]s
+//! and [`node_api::SessionEvent`]s back, and decides nothing about rooms.
+//!
+//! It is not a media server and not a store: media bypasses it, and its session state (the socket,
+//! the client's track ids) is rebuilt when the client rejoins. It knows no rooms, no shards and no
+//! cluster: it sends requests over one bounded queue, and each session listens on a bounded queue
+//! of its own.
 //!
 //! ```
 //! use gateway::{Clock, Config, Gateway, auth::{Keys, Token}};
@@ -19,18 +20,19 @@
 //! assert_eq!(keys.verify(&token, 1_799_999_999).unwrap().identity.unwrap().as_str(), "ada");
 //! ```
 //!
-//! Invariants: every queue, map and buffer that outside parties fill has a maximum in
-//! [`limit::Limits`] or beside its type, and a counter that rises when it is hit; tokens, join
-//! requests and the contents of messages are never logged; parsers of outside bytes
+//! Invariants: every queue, map and buffer that clients fill has a maximum in
+//! [`rate_limit::Limits`] or beside its type, and a counter that rises when it is hit; tokens, join
+//! requests and the contents of messages are never logged; parsers of untrusted input
 //! ([`auth::Keys::verify`], [`livekit::join::params::Attempt::from_query`],
 //! [`livekit::signal::decode_frame`], [`livekit::data::rewrite`], [`livekit::sdp::sending`],
 //! [`livekit::sdp::parse_candidate`]) are pure and total.
 //!
-//! Codemap: [`node`] what is asked of the node; [`auth`] tokens; [`error`] refusals as each dialect
-//! tells them; [`limit`] bounds; `listen` the accept loop; `heads` long requests; `peer` where
-//! requests come from; [`files`] what goes past the layers; `server` routes and layers; `shared`
-//! what all doors share; [`livekit`] the room dialect and the server API; [`mixes`] what goes out
-//! live; `ingresses` what comes in; [`whip`], [`webhook`] and `web` the other doors.
+//! Codemap: [`node_api`] the interface to the node; [`auth`] tokens; [`error`] errors in each
+//! protocol's form; [`rate_limit`] rate and resource limits; `listen` the accept loop;
+//! `long_headers` oversized request headers; `client_address` client IP addresses; [`sendfile`] the
+//! fast path for files; `server` routes and middleware; `state` shared handler state; [`livekit`]
+//! LiveKit signalling and the server API; [`egress`] rooms sent out as streams; `ingress` streams
+//! published into rooms; [`whip`], [`webhook`] and `web` the other interfaces.
 
 pub mod auth;
 mod body;

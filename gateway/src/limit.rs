@@ -1,4 +1,4 @@
-//! Bounds of what outside parties may use, and how they are kept.
+//! Rate limits (token buckets) and resource limits for clients.
 
 use std::{
     collections::BTreeMap,
@@ -18,7 +18,7 @@ use crate::error::Error;
 /// first.
 pub const ADDRESSES_MAX: usize = 65_536;
 
-/// How often something may happen.
+/// A rate limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pace {
     /// On average.
@@ -53,8 +53,8 @@ pub struct Limits {
     pub data_bytes_max: usize,
     /// A request's head has to arrive within this, and its body and answer within this again.
     pub request_after_max: Duration,
-    /// Who takes nothing of what is sent to it for this long has gone, and its connection is
-    /// closed: endless answers would wait for ever.
+    /// A connection whose client reads nothing for this long is closed; streaming responses would
+    /// otherwise block forever.
     pub takes_within: Duration,
     /// Signal frames a second from one client, on average.
     pub frames_per_second: u32,
@@ -161,7 +161,7 @@ impl<K: Ord> Buckets<K> {
     }
 }
 
-/// Keeps the bounds that concern the whole process.
+/// Enforces the process-wide limits.
 #[derive(Debug)]
 pub(crate) struct Keeper {
     limits: Limits,

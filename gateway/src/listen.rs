@@ -1,5 +1,4 @@
-//! The accept loop: a bounded number of connections, each with bounded headers that have to arrive
-//! in time.
+//! TCP accept loop, with limits on connection count, header size and header read time.
 
 use std::{future::Future, io, sync::Arc, time::Duration};
 
@@ -32,15 +31,15 @@ const DRAIN_AFTER_MAX: Duration = Duration::from_secs(10);
 /// The pause after the system ran out of file descriptors or memory.
 const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);
 
-/// What connections are served by.
+/// The services behind the listener.
 #[derive(Clone)]
 pub(crate) struct Doors {
     pub(crate) router: Router,
-    /// What goes past the routes.
+    /// The `sendfile` fast path.
     pub(crate) files: Option<Files>,
-    /// Dates those.
+    /// For the fast path's `Date` header.
     pub(crate) clock: Clock,
-    /// Whether connections are a proxy's, which says for whom it asks.
+    /// Whether connections come from a proxy that sets `X-Forwarded-For`.
     pub(crate) behind_proxy: bool,
 }
 
@@ -67,7 +66,7 @@ pub(crate) async fn serve(
             }
         };
         let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
-            // Closing at once tells balancers more than waiting would.
+            // Closing at once is a clearer signal to load balancers than waiting.
             metrics::counter!("stoa_gateway_connections_refused_total").increment(1);
             continue;
         };
@@ -84,7 +83,7 @@ pub(crate) async fn serve(
     closing.cancel();
     open.close();
     if timeout(DRAIN_AFTER_MAX, open.wait()).await.is_err() {
-        tracing::warn!("requests were still open when the doors closed");
+        tracing::warn!("shutdown interrupted open requests");
     }
 }
 

@@ -1,5 +1,4 @@
-//! What the REST API and the server API share about mixes: who may, how they are asked for, and
-//! where they are watched.
+//! Egress logic shared by REST and the server API: authorization, commands, playback URLs.
 
 use std::{fmt, net::IpAddr, path::PathBuf, sync::Arc};
 
@@ -21,29 +20,28 @@ use crate::{
     node::{Answer, Call, Refusal, ViewerMessage},
 };
 
-/// A change that did not say which version it is for is made anew so often when somebody else is
-/// quicker.
+/// Most attempts of an unversioned update that conflicts with concurrent ones.
 const CHANGES_MAX: u32 = 8;
 /// Digits of ids: as many letters as digits of base 58, so that none is more likely.
 const DIGITS: &[u8] = b"123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 
-/// What the operator decides about what goes out live.
+/// Egress and live streaming configuration.
 #[derive(Clone, Debug)]
 pub struct Live {
-    /// The TCP port of RTMP, as callers are told.
+    /// The RTMP port advertised to callers.
     pub rtmp_port: u16,
-    /// What each API key may use.
+    /// Egress quota per API key.
     pub allowance: Allowance,
     /// The node's live streams; `None`: it has none.
     pub origin: Option<Arc<dyn Origin>>,
-    /// Where the node has pictures that mixes may show.
+    /// Directory of egress logo and background images.
     pub images: PathBuf,
     /// The node has no program that mixes rooms.
     pub is_mixing_disabled: bool,
 }
 
 impl Default for Live {
-    /// Port 1935; 100 mixes for each key, of any length.
+    /// Port 1935; 100 egresses for each key, of any length.
     fn default() -> Self {
         let allowance = Allowance { mixes: 100, minutes: 0 };
         Self {
@@ -56,29 +54,28 @@ impl Default for Live {
     }
 }
 
-/// Whoever serves live streams here.
+/// The node's live streaming origin.
 pub trait Origin: fmt::Debug + Send + Sync {
-    /// The query that lets somebody watch a stream from now on, without `?`; empty: everybody may.
+    /// The signed playback query of a stream, without `?`; empty if playback is public.
     fn sign(&self, stream: &StreamName, now_s: u64) -> String;
 
-    /// Whether somebody may watch a stream: the same answer as at the stream's own doors.
+    /// Whether a client may play a stream: the same check as at its playback endpoints.
     fn admits(&self, stream: &StreamName, watcher: &Watcher<'_>) -> bool;
 
     /// Every stream that is there, here or at another node.
     fn streams(&self) -> Vec<Stream>;
 
-    /// Lets somebody watch over WebRTC whom [`Self::admits`] let in. They are gone when the queue
-    /// is dropped.
+    /// Adds a WebRTC viewer that [`Self::admits`] accepted. Dropping the queue removes it.
     ///
     /// # Errors
-    /// There is no such stream, the live has ended, or there are too many viewers.
+    /// The stream is unknown or has ended, or there are too many viewers.
     fn watch(&self, stream: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, Refusal>;
 
-    /// Takes a stream over for somebody who sends it over WebRTC. The live has ended when the queue
-    /// is dropped.
+    /// Claims a stream for a WebRTC publisher. Dropping the queue ends the stream.
     ///
     /// # Errors
-    /// They may not send it, somebody else does, or there are too many streams.
+    /// The client is not authorized, another publisher holds the stream, or there are too many
+    /// streams.
     fn publish(
         &self,
         stream: &StreamName,
@@ -86,14 +83,14 @@ pub trait Origin: fmt::Debug + Send + Sync {
     ) -> Result<mpsc::Sender<ViewerMessage>, Refusal>;
 }
 
-/// Somebody who wants to watch, or to send.
+/// A client that requests to play or publish a stream.
 #[derive(Clone, Copy, Debug)]
 pub struct Watcher<'a> {
     /// What stood behind the `?` of the request, as sent.
     pub query: &'a str,
     /// The page that shows the player.
     pub referer: Option<&'a str>,
-    /// Where they come from.
+    /// The client's address.
     pub address: IpAddr,
 }
 
@@ -102,42 +99,42 @@ pub struct Watcher<'a> {
 pub struct Stream {
     /// Its name.
     pub name: StreamName,
-    /// Whether something comes at the moment.
+    /// Whether media is arriving.
     pub live: bool,
-    /// Who watches it here.
+    /// Viewers on this node.
     pub viewers: usize,
     /// The node that it is sent to.
     pub node: NodeId,
-    /// How it does, if this node fetches it from another server.
+    /// Pull status, if this node pulls it from another server.
     pub pull: Option<Pull>,
-    /// What of it cannot be passed on, cut or recorded here, for people.
+    /// Human-readable reasons why parts of it cannot be forwarded, segmented or recorded here.
     pub faults: Vec<String>,
 }
 
-/// A stream that is fetched from another server.
+/// A stream pulled from another server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pull {
-    /// Where it is, without its key.
+    /// Source URL, without its key.
     pub source: String,
-    /// How it does.
+    /// The pull's state.
     pub state: PullState,
 }
 
-/// How a stream does that is fetched.
+/// The state of a pull.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PullState {
     /// The first try.
     Connecting,
-    /// It comes.
+    /// Media is arriving.
     Live,
     /// It did not work and is tried again.
     Failed {
-        /// What happened last, for people.
+        /// The last error, human-readable.
         reason: String,
     },
 }
 
-/// Where a stream is watched.
+/// Playback URLs of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Playback {
     pub(crate) rtmp: String,
@@ -173,8 +170,8 @@ pub(crate) fn stream_name() -> StreamName {
     format!("{:016x}", rand::random::<u64>()).into()
 }
 
-/// Whether a token allows mixes of a room: `roomRecord` or `roomAdmin`. One that names no room is a
-/// back end's, for all.
+/// Whether a token allows egresses of a room: `roomRecord` or `roomAdmin`. One that names no room
+/// is a back end's, for all.
 pub(crate) fn check_rights(claims: &Claims, room: &RoomName) -> Result<(), Error> {
     let grant = &claims.grant;
     match &grant.room {
@@ -187,7 +184,7 @@ pub(crate) fn check_rights(claims: &Claims, room: &RoomName) -> Result<(), Error
 }
 
 impl Shared {
-    /// Asks something of a mix, and returns it as it is then.
+    /// Applies an egress command and returns the new state.
     pub(crate) async fn ask_mix(&self, mix: MixId, action: Action) -> Result<Mix, Error> {
         match self.call(Call::Mix(Box::new(Command { mix, action }))).await? {
             Answer::Mix(mix) => Ok(*mix),
@@ -195,7 +192,7 @@ impl Shared {
         }
     }
 
-    /// The mixes of a room, the newest last, or of all.
+    /// The egresses of a room, the newest last, or of all.
     pub(crate) async fn mixes(&self, room: Option<RoomName>) -> Result<Vec<Mix>, Error> {
         match self.call(Call::Mixes { room }).await? {
             Answer::Mixes(mixes) => Ok(mixes),
@@ -203,8 +200,8 @@ impl Shared {
         }
     }
 
-    /// Changes the spec of a mix that was just read. Without a version, whatever somebody else
-    /// changes meanwhile stays.
+    /// Updates the spec of an egress that was just read. Without a version, concurrent changes are
+    /// preserved.
     pub(crate) async fn change_mix(
         &self,
         mut mix: Mix,
@@ -244,7 +241,7 @@ impl Shared {
         Host { scheme: if is_secure { "https" } else { "http" }, authority, name }
     }
 
-    /// Where a stream is watched, at the address that the request was sent to.
+    /// Playback URLs of a stream, on the request's host.
     pub(crate) fn playback(&self, headers: &HeaderMap, stream: &StreamName) -> Playback {
         let Host { scheme: http, authority: host, name } = self.host(headers);
         let live = &self.config.live;
@@ -262,6 +259,6 @@ impl Shared {
 }
 
 fn unexpected(answer: &Answer) -> Error {
-    tracing::error!(?answer, "the node's answer does not fit the call");
+    tracing::error!(?answer, "internal: unexpected response type");
     Error::Internal
 }

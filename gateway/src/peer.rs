@@ -1,4 +1,4 @@
-//! The other end of a connection, and for whom it asks.
+//! Client IP address: the TCP peer, or `X-Forwarded-For` behind a proxy.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -8,12 +8,12 @@ use axum::{extract::ConnectInfo, http::HeaderMap};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Peer {
     pub(crate) address: SocketAddr,
-    /// It is a proxy, and says in `X-Forwarded-For` for whom it asks.
+    /// The peer is a proxy that names the client in `X-Forwarded-For`.
     pub(crate) is_proxy: bool,
 }
 
 impl Peer {
-    /// Where a request comes from, the same for every door. A proxy appends the address it saw, so
+    /// The client's address, the same for every endpoint. A proxy appends the address it saw, so
     /// only the last entry can be trusted.
     pub(crate) fn client(self, headers: &HeaderMap) -> ConnectInfo<SocketAddr> {
         let forwarded = || {

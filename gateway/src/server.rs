@@ -1,4 +1,4 @@
-//! The HTTP server: routes of all doors behind the layers they share.
+//! HTTP server: all routes and their shared middleware.
 
 use std::{future::Future, io, time::Duration};
 
@@ -27,7 +27,7 @@ use crate::{
 /// Browsers may remember for a day what cross-origin requests are allowed.
 const CORS_AGE_MAX: Duration = Duration::from_secs(86_400);
 
-/// All doors of a node.
+/// All HTTP and WebSocket endpoints of a node.
 #[derive(Clone, Debug)]
 pub struct Gateway {
     shared: Shared,
@@ -35,13 +35,13 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    /// Doors that ask the node through `requests`.
+    /// A gateway that reaches the node through `requests`.
     #[must_use]
     pub fn new(config: Config, requests: node::Requests, clock: Clock) -> Self {
         Self { shared: Shared::new(config, requests, clock), files: None }
     }
 
-    /// The same doors, with files that very many ask for.
+    /// Adds the `sendfile` fast path.
     #[must_use]
     pub fn with_files(self, files: Files) -> Self {
         Self { files: Some(files), ..self }
@@ -56,8 +56,8 @@ impl Gateway {
         self.router_with(Router::new())
     }
 
-    /// A router's own layers run after it has matched the path, so paths are mended in front of an
-    /// outer one.
+    /// A router's own layers run after it has matched the path, so paths are normalised in front of
+    /// an outer one.
     fn router_with(&self, extra: Router) -> Router {
         let Limits { body_bytes_max, request_after_max, .. } = self.shared.config.limits;
         let routes = Router::new()
@@ -87,7 +87,7 @@ impl Gateway {
         shutdown: impl Future<Output = ()> + Send + 'static,
     ) -> io::Result<()> {
         let address = listener.local_addr()?;
-        tracing::info!(%address, "doors open");
+        tracing::info!(%address, "HTTP server started");
         let doors = listen::Doors {
             router: self.router_with(extra),
             files: self.files.clone(),
@@ -95,11 +95,11 @@ impl Gateway {
             behind_proxy: self.shared.config.behind_proxy,
         };
         listen::serve(listener, doors, self.shared.config.limits, shutdown).await;
-        tracing::info!(%address, "doors closed");
+        tracing::info!(%address, "HTTP server stopped");
         Ok(())
     }
 
-    /// From here on nobody new comes in; sessions that are in stay until the node ends them.
+    /// Refuses new sessions; existing ones stay until the node ends them.
     pub fn begin_drain(&self) {
         self.shared.begin_drain();
     }
@@ -123,7 +123,7 @@ fn cors() -> CorsLayer {
         .max_age(CORS_AGE_MAX)
 }
 
-/// What belongs to an answer whoever gave it, the layer for other origins included.
+/// Adds the headers that every response needs, including those from the CORS layer.
 async fn complete(request: Request, next: Next) -> Response {
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
     // What is only read may be cached for all origins. Otherwise some clients look for their own.

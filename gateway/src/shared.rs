@@ -1,4 +1,4 @@
-//! What every door shares: configuration, keys, the queue to the node, the clock and the limits.
+//! Shared handler state: configuration, keys, the queue to the node, the clock and the limits.
 
 use std::{
     ops::Deref,

@@ -1,5 +1,4 @@
-//! What tests of the doors share: a gateway on a loopback port, tokens, and the other end of the
-//! node's queue.
+//! Test fixtures: a gateway on a loopback port, tokens, and a fake node.
 
 use std::sync::{Arc, Mutex};
 
@@ -44,7 +43,7 @@ pub(crate) struct Served {
     pub(crate) requests: mpsc::Receiver<Request>,
 }
 
-/// Serves all doors on a loopback port for as long as the test's runtime lives.
+/// Serves all endpoints on a loopback port for as long as the test's runtime lives.
 pub(crate) async fn serve(config: Config) -> Served {
     serve_at(config, clock()).await
 }
@@ -158,7 +157,7 @@ pub(crate) fn publication(sid: &str, source: Source) -> Publication {
     }
 }
 
-/// A node that has mixes as it is told, in the simplest way.
+/// A minimal fake node that applies egress commands.
 pub(crate) fn mixes() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'static {
     let mixes = Mutex::new(Vec::<Mix>::new());
     let refuse = |code: ErrorCode| {
@@ -222,7 +221,7 @@ fn mix(id: &MixId, start: &live::command::Start) -> Mix {
     }
 }
 
-/// A node that has ingresses as it is told, in the simplest way.
+/// A minimal fake node that applies ingress commands.
 pub(crate) fn ingresses() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'static {
     let all = Mutex::new(Vec::<Ingress>::new());
     move |call| {
@@ -254,7 +253,7 @@ pub(crate) fn ingresses() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 
     }
 }
 
-/// A token that allows mixes: of one room, or a back end's for all.
+/// A token that allows egresses: of one room, or a back end's for all.
 pub(crate) fn recorder(room: Option<&str>) -> String {
     let room = room.map(str::to_owned);
     token("", VideoGrant { room_record: Some(true), room, ..VideoGrant::default() })

@@ -1,4 +1,4 @@
-//! The claims of an access token as written, and what they mean after defaults.
+//! JWT claims (RFC 7519) of an access token: wire form, and effective values after defaults.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -110,10 +110,10 @@ pub struct VideoGrant {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RoomConfig {
-    /// Closes when nobody came for so many seconds.
+    /// Seconds until a room that no participant has joined is closed.
     #[serde(skip_serializing_if = "Option::is_none", alias = "empty_timeout")]
     pub empty_timeout: Option<u32>,
-    /// Closes when everybody has been gone for so many seconds.
+    /// Seconds until the room is closed after its last participant left.
     #[serde(skip_serializing_if = "Option::is_none", alias = "departure_timeout")]
     pub departure_timeout: Option<u32>,
     /// Most participants.
@@ -127,12 +127,12 @@ pub struct RoomConfig {
     pub other: BTreeMap<String, Value>,
 }
 
-/// What a checked token means.
+/// The claims of a verified token.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Claims {
     /// The API key that issued it.
     pub key: String,
-    /// Who it was issued to, if anybody.
+    /// The subject, if any.
     pub identity: Option<Identity>,
     /// Rights and description, defaults filled in.
     pub grant: Grant,
@@ -144,7 +144,7 @@ pub struct Claims {
     pub token: Token,
 }
 
-/// What a participant is called and says of itself.
+/// A participant's name, metadata and attributes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Description {
     /// Display name.

@@ -1,4 +1,4 @@
-//! Which claim of a well-signed token cannot be read: whoever wrote the token wants to know.
+//! Diagnostics for token issuers: finds the invalid claim in a correctly signed token.
 
 use jsonwebtoken::DecodingKey;
 use serde_json::{Map, Value};

@@ -1,7 +1,7 @@
 //! Access tokens: JWTs signed with HS256 by one of the configured API keys.
 //!
 //! [`Keys::verify`] is pure: time is an argument. It is the only way to obtain [`Claims`] from
-//! outside text.
+//! untrusted input.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -20,7 +20,7 @@ pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
 /// participant, encoded.
 pub const TOKEN_BYTES_MAX: usize = 1024 * 1024;
 
-/// Clocks of issuers may be off by this much, in seconds, as the field's servers allow.
+/// Allowed clock skew of issuers, in seconds, as in comparable servers.
 pub const LEEWAY_S: u64 = 60;
 
 /// Why a token was not accepted.

@@ -1,3 +1,5 @@
+//! Tests of access token signing and verification.
+
 use std::collections::BTreeMap;
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};

@@ -1,4 +1,4 @@
-//! A connection of which something was read already.
+//! TCP stream with a prefix of bytes that were already read from it.
 
 use std::{
     io::{self, IoSlice},

@@ -1,8 +1,7 @@
-//! Files that very many ask for, such as those of HLS: answered past the layers that other doors
-//! share, and sent by the kernel.
+//! `sendfile` fast path for hot files, such as HLS segments, which bypasses the HTTP middleware.
 //!
-//! Every connection begins here. With its first request for anything else it is the usual doors',
-//! for good.
+//! Every connection starts here. Its first request for anything else hands it to the router
+//! permanently.
 
 mod begun;
 
@@ -26,14 +25,14 @@ use tokio_util::sync::CancellationToken;
 pub(crate) use self::begun::Begun;
 use crate::{clock::Clock, peer::Peer};
 
-/// Bytes of a request that are read at once. Longer ones are for the usual doors.
+/// Bytes of a request that are read at once. Longer ones go to the router.
 const REQUEST_BYTES_MAX: usize = 4 * 1024;
 /// Headers of a request; browsers send about fifteen.
 const HEADERS_MAX: usize = 48;
 /// `MSG_MORE` and `MSG_NOSIGNAL` of send(2): the file follows, in the same packet.
 const MORE: i32 = 0x8000 | 0x4000;
 
-/// What is answered.
+/// The response to a file request.
 #[derive(Debug)]
 pub struct Answer {
     /// Head and whole body.
@@ -54,8 +53,8 @@ pub struct Files {
 
 impl Files {
     /// Files whose path begins with `below`. `find` gets `GET` requests without a body, with the
-    /// asker's address as [`ConnectInfo`](axum::extract::ConnectInfo); `None`: the request is
-    /// for the usual doors.
+    /// client's address as [`ConnectInfo`](axum::extract::ConnectInfo); `None`: the request goes to
+    /// the router.
     pub fn new<F>(
         below: &'static str,
         find: impl Fn(Request<()>) -> F + Send + Sync + 'static,
@@ -66,7 +65,7 @@ impl Files {
         Self { below, find: Arc::new(move |request| Box::pin(find(request))) }
     }
 
-    /// Answers what is asked for on a connection, as long as it is files. `None`: it has ended.
+    /// Serves a connection for as long as it requests files. `None`: it has ended.
     ///
     /// # Errors
     /// The connection broke.
@@ -151,7 +150,7 @@ async fn hung_up(socket: &TcpStream) {
     }
 }
 
-/// The head of an answer, with what the layers of other doors would add.
+/// The response head, including the headers that the middleware would add.
 fn head(response: &Response<Bytes>, clock: &Clock) -> Vec<u8> {
     let mut head = Vec::with_capacity(512);
     let status = response.status();

@@ -1,3 +1,5 @@
+//! Tests of the `sendfile` fast path.
+
 use std::{
     io::Write as _,
     net::SocketAddr,
@@ -21,8 +23,8 @@ use crate::{limit::Limits, listen};
 /// A segment of 4 Mbit/s: more than a socket takes at once.
 const LONG: usize = 1_000_000;
 
-/// Doors with `/files/short`, `/files/long`, `/files/who` and `/files/never`, and everything else
-/// by the usual way. Behind a proxy.
+/// A server with `/files/short`, `/files/long`, `/files/who` and `/files/never`, and everything
+/// else through the router. Behind a proxy.
 async fn doors() -> (SocketAddr, Arc<AtomicUsize>) {
     let mut long = tempfile::tempfile().unwrap();
     long.write_all(&[7; LONG]).unwrap();
@@ -56,7 +58,7 @@ async fn doors() -> (SocketAddr, Arc<AtomicUsize>) {
     (address, never)
 }
 
-/// Where a request comes from, as doors see it.
+/// The client address as handlers see it.
 fn client(extensions: &axum::http::Extensions) -> String {
     extensions.get::<ConnectInfo<SocketAddr>>().unwrap().0.ip().to_string()
 }

@@ -1,5 +1,6 @@
-//! What chat knows of calls: which are open, and whom moderators sent out. The control loop tells
-//! it, and never waits.
+//! Chat's view of media rooms: open rooms, and participants removed by moderators.
+//!
+//! The control loop updates it and never blocks.
 
 use std::{
     collections::BTreeSet,
@@ -12,16 +13,16 @@ use proto::{
 };
 use tokio::sync::Notify;
 
-/// Something that happened to a call, as far as its live room is concerned.
+/// A room event that affects the room's live chat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum CallNews {
-    /// It was opened: whoever is in its live room without its token has to go.
+    /// The room opened: live chat members without its token must leave.
     Opened(LiveRoom),
-    /// A moderator sent somebody out.
+    /// A moderator removed a participant.
     Removed(LiveRoom, Identity),
 }
 
-/// The calls of the cluster, as this node sees them. Cheap to clone.
+/// The open rooms of the cluster, as this node sees them. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Calls(Arc<Inner>);
 
@@ -34,7 +35,7 @@ struct Inner {
 #[derive(Debug, Default)]
 struct State {
     open: BTreeSet<LiveRoom>,
-    /// Taken whenever there are any, so that there are never more than happened a moment ago.
+    /// Drained as soon as it is non-empty, so it stays short.
     news: Vec<CallNews>,
 }
 
@@ -45,7 +46,7 @@ impl Calls {
 
     /// A call was opened.
     pub fn opened(&self, room: &RoomName) {
-        // A call whose name is no live room's has none.
+        // A room whose name is not a valid live chat id has no live chat.
         let Ok(room) = LiveRoom::try_from(room.as_str()) else { return };
         let mut state = self.state();
         if state.open.insert(room.clone()) {
@@ -61,14 +62,14 @@ impl Calls {
         }
     }
 
-    /// A moderator sent somebody out of a call.
+    /// A moderator removed a participant from a room.
     pub fn removed(&self, room: &RoomName, identity: &Identity) {
         let Ok(room) = LiveRoom::try_from(room.as_str()) else { return };
         self.state().news.push(CallNews::Removed(room, identity.clone()));
         self.0.told.notify_one();
     }
 
-    /// What happened was not told: these are the open calls now.
+    /// Replaces the set of open rooms after events were missed.
     pub fn are(&self, open: impl Iterator<Item = RoomName>) {
         let open: BTreeSet<LiveRoom> =
             open.filter_map(|room| LiveRoom::try_from(room.as_str()).ok()).collect();
@@ -84,7 +85,7 @@ impl Calls {
         self.state().open.contains(room)
     }
 
-    /// What happened since it was asked last; waits for something.
+    /// Waits for events and returns all since the last call.
     pub(crate) async fn next(&self) -> Vec<CallNews> {
         loop {
             let news = std::mem::take(&mut self.state().news);

@@ -1,4 +1,4 @@
-//! The shell around the pure parts: the queues to and from the node, the locks, the timers.
+//! I/O shell around chat's pure parts: queues to and from the node, locks and timers.
 
 use std::{
     ops::Deref,
@@ -34,7 +34,7 @@ use super::{
 };
 use crate::{Gateway, Shared, error::Error, rest};
 
-/// Notices that are handled before others may ask the hub.
+/// Node events handled per acquisition of the hub's lock.
 const NOTICES_AT_ONCE: usize = 128;
 
 /// Chat on a node. Cheap to clone.
@@ -51,7 +51,7 @@ pub struct Inner {
     pub(crate) mint: Mint,
     /// Requests, and refreshes of tokens.
     pub(crate) attempts: rest::attempts::Attempts,
-    /// Log-ins and sign-ups, which cost a hash each.
+    /// Logins and sign-ups, which cost a hash each.
     pub(crate) entries: rest::attempts::Attempts,
     pub(crate) replays: rest::replay::Replays,
     requests: Requests,
@@ -76,8 +76,7 @@ pub(crate) enum Pending {
 }
 
 impl Chat {
-    /// Chat beside the other doors of `gateway`, which asks the node through `requests`.
-    /// [`Self::run`] must run.
+    /// Chat for `gateway`, which reaches the node through `requests`. [`Self::run`] must run.
     #[must_use]
     pub fn new(gateway: &Gateway, config: Config, requests: Requests, mint: Mint) -> Self {
         let shared = gateway.shared().clone();
@@ -105,7 +104,7 @@ impl Chat {
         socket::router(self.clone()).merge(rest::router(self.clone()))
     }
 
-    /// Delivers what the node tells, and what is due. Ends when the node closes its queue.
+    /// Delivers node events and runs timers. Ends when the node closes its queue.
     pub async fn run(self, mut notices: Notices) {
         let mut taken = Vec::with_capacity(NOTICES_AT_ONCE);
         loop {
@@ -130,7 +129,7 @@ impl Chat {
         self.close_all(Close::Draining);
     }
 
-    /// From here on every session is told to go elsewhere.
+    /// Closes every session, so that clients reconnect to another node.
     pub fn close_all(&self, close: Close) {
         self.hub(|hub| hub.close_all(close));
         self.live(|live| live.close_all(close));
@@ -157,7 +156,7 @@ impl Chat {
         });
     }
 
-    /// Whether a live room is a call's, and only for those who have its token.
+    /// Whether a live chat belongs to a call and requires its room token.
     pub(crate) fn is_for_its_call(&self, room: &LiveRoom) -> bool {
         let Config { live_in_calls, live_in_calls_open, calls, .. } = &self.config;
         *live_in_calls && !live_in_calls_open && calls.is_open(room)
@@ -176,7 +175,7 @@ impl Chat {
                         answers.extend(answered);
                     }
                     Notice::Skipped => {
-                        tracing::warn!("part of the log was skipped: all sessions connect again");
+                        tracing::warn!("log gap after snapshot; disconnecting all chat sessions");
                         hub.close_all(Close::Draining);
                         for_live.push(LiveNews::Skipped);
                     }
@@ -199,22 +198,21 @@ impl Chat {
         if !for_live.is_empty() {
             self.live(|live| for_live.into_iter().for_each(|news| tell_live(live, now, news)));
         }
-        // First answers, then wake-ups for events: a session that is told both writes once.
+        // Replies first, then wake-ups for events: a session that gets both writes once.
         for Answered { back, reply } in answers {
             back.send(reply);
         }
         wake(&asleep);
     }
 
-    /// Asks the hub; what it has for other nodes is sent. Soft state that does not get through is
-    /// lost.
+    /// Runs `ask` on the hub and sends the resulting peer messages, best effort.
     pub(crate) fn hub<T>(&self, ask: impl FnOnce(&mut Hub) -> T) -> T {
         let (answer, asleep) = self.hub_quietly(ask);
         wake(&asleep);
         answer
     }
 
-    /// As [`Self::hub`], and says which sessions are to be woken for what they were told.
+    /// As [`Self::hub`], but returns the sessions to wake.
     fn hub_quietly<T>(&self, ask: impl FnOnce(&mut Hub) -> T) -> (T, Vec<Arc<Mailbox>>) {
         let mut hub = self.hub.lock().unwrap_or_else(PoisonError::into_inner);
         let before = hub.poll_timeout();
@@ -227,8 +225,7 @@ impl Chat {
         (answer, asleep)
     }
 
-    /// Asks the live rooms; what they have for other nodes is sent, and the log is asked what they
-    /// ask.
+    /// Runs `ask` on the live chats and sends the resulting peer messages and lease requests.
     pub(crate) fn live<T>(&self, ask: impl FnOnce(&mut Live) -> T) -> T {
         let mut live = self.live.lock().unwrap_or_else(PoisonError::into_inner);
         let before = live.poll_timeout();
@@ -253,7 +250,7 @@ impl Chat {
         }
     }
 
-    /// Ends the live rooms of calls that closed. Ends when nobody tells any more.
+    /// Ends the live chats of calls that closed. Ends when the channel closes.
     pub async fn end_with_calls(self, mut closed: mpsc::Receiver<RoomName>) {
         while let Some(name) = closed.recv().await {
             let Ok(room) = LiveRoom::try_from(name.as_str()) else { continue };
@@ -264,7 +261,7 @@ impl Chat {
             let action = Action::Live { room, action };
             let ended = self.change(Command { actor: Self::by_backend(None), action }).await;
             if let Err(error) = ended {
-                tracing::warn!(%error, "a live room did not end with its call");
+                tracing::warn!(%error, "could not end the live chat of a closed room");
             }
         }
     }
@@ -299,7 +296,7 @@ impl Chat {
     }
 
     /// Puts a session's change into the node's queue, in order, if there is room. Its answer goes
-    /// into the mailbox.
+    /// into the resume buffer.
     pub(crate) fn change_now(
         &self,
         command: Command,
@@ -318,7 +315,7 @@ impl Chat {
         Ok(())
     }
 
-    /// Puts a question into the node's queue, in order.
+    /// Puts a query into the node's queue, in order.
     pub(crate) async fn begin_question(&self, query: Query) -> Result<Pending, Error> {
         let (back, answer) = oneshot::channel();
         self.put(Request::Query { query: Box::new(query), back }).await?;
@@ -341,7 +338,7 @@ impl Chat {
         })
     }
 
-    /// A change, and what came of it.
+    /// Proposes a command and waits for its reply.
     pub(crate) async fn change(&self, command: Command) -> Result<Reply, Error> {
         let Pending::Change(reply) = self.begin_change(command).await? else {
             return Err(Error::Internal);
@@ -349,7 +346,7 @@ impl Chat {
         self.reply(reply).await
     }
 
-    /// A question, and the answer.
+    /// Runs a query and waits for its result.
     pub(crate) async fn question(&self, query: Query) -> Result<Box<Answer>, Error> {
         let Pending::Question(answer) = self.begin_question(query).await? else {
             return Err(Error::Internal);
@@ -381,8 +378,7 @@ impl Chat {
         }
     }
 
-    /// Whether a user's token is good now: its log-in lives, its epoch holds, its account is
-    /// active.
+    /// Whether a user's token is still valid: login not ended, epoch current, account active.
     pub(crate) async fn check_access(&self, user: &User) -> Result<(), Error> {
         let ask = Ask::Access { user: user.user.clone(), session: user.login, epoch: user.epoch };
         let answer = self.question(Query { viewer: None, ask }).await?;
@@ -430,7 +426,7 @@ fn count_messages(events: &[Event]) {
     }
 }
 
-/// What live rooms are told, in order.
+/// An event for the live chats, handled in order.
 enum LiveNews {
     Frames(NodeId, pb::LiveFrames),
     Held(LiveRoom, LiveLease),

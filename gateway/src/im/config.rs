@@ -1,4 +1,4 @@
-//! What the operator decides about chat.
+//! Chat configuration.
 
 use std::{fmt, time::Duration};
 
@@ -12,18 +12,17 @@ pub struct Config {
     /// Signs access tokens; the same on every node. Without one, tokens of this node end with its
     /// process.
     pub secret: Secret,
-    /// People may make accounts by themselves.
+    /// Allows self-service sign-up.
     pub sign_up: bool,
     /// How long an access token is good.
     pub access_lives: Duration,
     /// How long a refresh token is good.
     pub refresh_lives: Duration,
-    /// Whoever may join a call may join the live room of its name, with the call's token; it ends
-    /// with the call.
+    /// A room token also admits to the live chat of the same name, which ends with the room.
     pub live_in_calls: bool,
-    /// Whoever has an account may join the live room of a call without the call's token.
+    /// Any account may join a room's live chat without the room token.
     pub live_in_calls_open: bool,
-    /// The calls there are; the node tells.
+    /// The open rooms, maintained by the node.
     pub calls: Calls,
     /// This node.
     pub node: NodeId,
@@ -92,9 +91,9 @@ pub struct Limits {
     pub sends_per_second: u32,
     /// Messages of one socket at once.
     pub sends_burst: u32,
-    /// Questions a second of one socket, on average.
+    /// Queries a second of one socket, on average.
     pub pulls_per_second: u32,
-    /// Questions of one socket at once.
+    /// Queries of one socket at once.
     pub pulls_burst: u32,
     /// Requests of one socket that wait for the node. Beyond it nothing is read.
     pub in_flight_max: usize,
@@ -112,14 +111,14 @@ pub struct Limits {
     pub rest: RestLimits,
 }
 
-/// Bounds of what one may ask by REST.
+/// Rate limits of the REST API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RestLimits {
     /// Requests a second of one user.
     pub user_per_second: u32,
     /// Requests a second of all back ends.
     pub backend_per_second: u32,
-    /// Log-ins tried a minute for one account.
+    /// Logins tried a minute for one account.
     pub logins_per_minute: u32,
     /// Accounts made a minute from one address.
     pub sign_ups_per_minute: u32,

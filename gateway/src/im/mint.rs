@@ -1,4 +1,4 @@
-//! Randomness as an argument: ids, keys and tokens are made here and nowhere else.
+//! Injectable randomness: the only source of chat's ids, keys and tokens.
 
 use std::{fmt, sync::Arc};
 
@@ -45,7 +45,7 @@ impl Mint {
         ClientKey((time | tail | (0x7 << 76) | (0b10 << 62)).to_be_bytes())
     }
 
-    /// A log-in.
+    /// A login.
     #[must_use]
     pub fn session(&self) -> SessionId {
         SessionId(u64::from_be_bytes(self.bytes()))

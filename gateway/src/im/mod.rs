@@ -1,9 +1,9 @@
-//! Chat: the socket, its wire, who is connected, who is told what, live rooms, tokens.
+//! Chat gateway: WebSocket, wire format, session registry, fan-out, live chat and tokens.
 //!
-//! What is decided is decided by the node ([`port`]); here requests are read ([`op`]), answers and
-//! events are told, and soft state (presence, typing, live rooms) is kept. [`Chat`] is the shell
-//! around the pure parts: [`hub`] (who is connected, who is told what), [`mailbox`] and [`outbox`]
-//! (what gives way when a client reads slowly), [`live`] (chatter that is not stored), [`wire`]
+//! The node makes all decisions ([`node_api`]). This module parses requests ([`requests`]),
+//! delivers responses and events, and holds soft state (presence, typing, live chat). [`Chat`] is
+//! the I/O shell around the pure parts: [`hub`] (sessions and fan-out), [`resume_buffer`] and
+//! [`send_queue`] (backpressure for slow clients), [`live_chat`] (ephemeral messages), [`wire`]
 //! (codecs), [`token`].
 
 pub mod calls;

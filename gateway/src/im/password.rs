@@ -1,4 +1,4 @@
-//! Passwords: argon2id with OWASP's parameters, off the reactor, a bounded number at once.
+//! Password hashing: argon2id with OWASP's parameters, off the reactor, with bounded concurrency.
 
 use std::sync::Arc;
 
@@ -86,7 +86,7 @@ impl Hasher {
         let running = Arc::clone(&self.running).acquire_owned().await;
         let runs = running.map_err(|_| Error::Internal)?;
         let done = tokio::task::spawn_blocking(move || {
-            // Held until the work is done, even if nobody waits for it any more.
+            // Held until the work is done, even if the caller is gone.
             let _held = (waits, runs);
             work()
         });

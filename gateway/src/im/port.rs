@@ -1,8 +1,7 @@
-//! What chat asks of the node and what it hears back.
+//! Interface between chat and the node: requests, replies and events.
 //!
-//! Requests go over one bounded queue, in order: the node proposes commands of one queue in the
-//! order it takes them. Notices come over another bounded queue in the order of the log. The
-//! gateway knows neither the log nor the cluster.
+//! Requests use one bounded queue, and the node proposes commands in queue order. Events arrive
+//! over another bounded queue in log order. The gateway depends on neither the log nor the cluster.
 
 use bytes::Bytes;
 use proto::{
@@ -23,14 +22,14 @@ pub type Notices = mpsc::Receiver<Notice>;
 /// Why there is no answer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// Chat itself said no; nothing was changed.
+    /// The chat state machine rejected it; nothing was changed.
     #[error(transparent)]
     Rejected(#[from] Reject),
-    /// The node or cluster said no; nothing was changed.
+    /// The node or cluster refused it; nothing was changed.
     #[error(transparent)]
     Refusal(#[from] Refusal),
     /// The change was proposed, and it is not known whether it was made.
-    #[error("it is not known whether the request had its effect")]
+    #[error("outcome unknown: the request may or may not have taken effect")]
     Unknown,
 }
 
@@ -44,21 +43,21 @@ impl From<Refused> for Error {
     }
 }
 
-/// The answer's way back. Dropped without an answer: the node is stopping.
+/// Reply channel. Dropped without a reply if the node is stopping.
 pub type Back<T> = oneshot::Sender<Result<T, Refused>>;
 
-/// The way back of a change's answer.
+/// The destination of a command's reply.
 #[derive(Debug)]
 pub enum ChangeBack {
-    /// To somebody who waits for it. Dropped without an answer: the node is stopping.
+    /// A waiting caller. Dropped without a reply if the node is stopping.
     Asker(Back<Reply>),
-    /// Into a session's mailbox, as a frame: most changes are messages, and their answer need not
-    /// pass through anybody else.
+    /// A session's resume buffer, as a frame: most commands are messages, whose replies need no
+    /// intermediate task.
     Session(InFlight),
 }
 
 impl ChangeBack {
-    /// Tells what came of the change. Whoever asked may be gone.
+    /// Sends the command's result. The caller may be gone.
     pub fn send(self, reply: Result<Reply, Refused>) {
         match self {
             Self::Asker(back) => drop(back.send(reply)),
@@ -67,29 +66,28 @@ impl ChangeBack {
     }
 }
 
-/// Anything chat asks of the node.
+/// A request from chat to the node.
 #[derive(Debug)]
 pub enum Request {
-    /// A change. Answered when it has been applied on this node, with the notice of its events.
+    /// A command. The reply comes with its events, once it is applied on this node.
     Propose {
-        /// What is asked, and by whom.
+        /// The command and its actor.
         command: Box<Command>,
-        /// The way back.
+        /// The reply's destination.
         back: ChangeBack,
     },
-    /// A question. Answered from a state that has all events in the notices so far, and every
-    /// change that was answered on this node.
+    /// A query. It sees all events delivered so far, and every command acknowledged on this node.
     Query {
-        /// What is asked, and by whom.
+        /// The query and its viewer.
         query: Box<Query>,
-        /// The way back.
+        /// The reply channel.
         back: Back<Box<Answer>>,
     },
     /// Soft state for other nodes. May be lost.
     Relay(Relay),
 }
 
-/// Soft state between the gateways of a cluster: opaque to everybody else.
+/// Soft state between the gateways of a cluster: opaque to other components.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Relay {
     /// To which node; `None`: to all others.
@@ -98,22 +96,22 @@ pub struct Relay {
     pub frame: Bytes,
 }
 
-/// The answer to a change, given when its events are with those they concern: a client hears both
-/// at once.
+/// A command's reply, sent after its events are queued so that a client receives both at once.
 #[derive(Debug)]
 pub struct Answered {
-    /// The way back.
+    /// The reply's destination.
     pub back: ChangeBack,
-    /// What came of the change.
+    /// The command's result.
     pub reply: Result<Reply, Refused>,
 }
 
-/// What the node tells.
+/// An event from the node.
 #[derive(Debug)]
 pub enum Notice {
     /// Events of a stretch of the log, in its order, and answers to what was proposed here.
     Applied(Vec<Event>, Vec<Answered>),
-    /// Part of the log was skipped, because a snapshot was installed: nobody knows what was missed.
+    /// Part of the log was skipped, because a snapshot was installed: the missed events are
+    /// unknown.
     Skipped,
     /// A frame of another node's gateway.
     Relayed {
@@ -126,6 +124,6 @@ pub enum Notice {
     NodeUp(NodeId),
     /// A link to another node broke: its soft state is void.
     NodeDown(NodeId),
-    /// Whether this node has links to a majority of those who vote. Until it is told, it has.
+    /// Whether this node has links to a majority of voters. Assumed true until reported.
     Quorum(bool),
 }

@@ -1,4 +1,4 @@
-//! What is known of a client's program, and what it should not use because of it. Pure.
+//! Client detection (browser, OS) and the codecs disabled for each client. Pure.
 
 use livekit_protocol as pb;
 use proto::media::Codec;

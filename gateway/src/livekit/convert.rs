@@ -1,4 +1,4 @@
-//! Our nouns as messages of the room dialect, and back.
+//! Conversion between domain types and LiveKit protocol messages.
 
 use livekit_protocol as pb;
 use proto::{
@@ -286,7 +286,7 @@ pub(crate) fn delivery(kind: i32) -> Delivery {
     }
 }
 
-/// Codecs as clients are told which they may publish with.
+/// The codecs that a client may publish, in wire form.
 pub(crate) fn codec_list(codecs: &[Codec]) -> Vec<pb::Codec> {
     codecs
         .iter()

@@ -1,4 +1,4 @@
-//! Mixes in the words of the room dialect, where they are called egress.
+//! Conversion of egresses to LiveKit's `EgressInfo`.
 
 use livekit_protocol as pb;
 use proto::{
@@ -7,8 +7,7 @@ use proto::{
     time::LogTime,
 };
 
-/// What a mix is for callers of the server API and receivers of webhooks. Keys of targets stay
-/// secret.
+/// An egress as the server API and webhooks report it. Stream keys of targets are redacted.
 pub(crate) fn info(mix: &Mix) -> pb::EgressInfo {
     let ended_at = if mix.runs() { LogTime(0) } else { mix.since };
     let (status, error) = match mix.state {
@@ -20,7 +19,7 @@ pub(crate) fn info(mix: &Mix) -> pb::EgressInfo {
             (pb::EgressStatus::EgressComplete, "")
         }
         MixState::Ended(EndReason::Failed) => {
-            (pb::EgressStatus::EgressFailed, "the mixer does not run")
+            (pb::EgressStatus::EgressFailed, "the egress worker is not running")
         }
     };
     let targets = mix.spec.targets.iter();
@@ -70,7 +69,7 @@ pub(crate) fn file_info(file: &File) -> pb::FileInfo {
     }
 }
 
-/// Pictures that were taken, if any.
+/// Screenshots, if any.
 fn images(mix: &Mix) -> Option<pb::ImagesInfo> {
     let Shots { count, first_at, last_at } = mix.made.shots;
     (count > 0).then(|| pb::ImagesInfo {
@@ -93,7 +92,7 @@ fn stream(target: &Target, push: Push, ended_at: LogTime) -> pb::StreamInfo {
         _ if is_over => (pb::stream_info::Status::Finished, ""),
         PushState::Connecting | PushState::Live => (pb::stream_info::Status::Active, ""),
         PushState::Broken => {
-            (pb::stream_info::Status::Failed, "the push broke off and is tried again")
+            (pb::stream_info::Status::Failed, "push interrupted; retrying")
         }
         PushState::TimedOut => (pb::stream_info::Status::Failed, ErrorCode::PushTimedOut.text()),
     };
@@ -113,12 +112,11 @@ fn nanoseconds(at: LogTime) -> i64 {
     i64::try_from(at.0.saturating_mul(1_000_000)).unwrap_or(i64::MAX)
 }
 
-/// A layout by one of the dialect's names; its colour schemes are not told apart. `None`: there is
-/// none of this name.
+/// A layout by its LiveKit name, ignoring the colour scheme. `None` for unknown names.
 pub(crate) fn layout(name: &str) -> Option<Layout> {
     let plain = name.strip_suffix("-dark").or_else(|| name.strip_suffix("-light")).unwrap_or(name);
     match plain {
-        // In the dialect's grid a shared screen is large.
+        // In LiveKit's grid a shared screen is large.
         "" | "grid" | "screen" => Some(Layout::Screen),
         "speaker" => Some(Layout::Speaker),
         "single-speaker" => Some(Layout::Single { identity: None }),

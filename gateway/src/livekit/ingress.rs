@@ -1,4 +1,4 @@
-//! Ingresses in the words of the room dialect.
+//! Conversion of ingresses to LiveKit's `IngressInfo`.
 
 use livekit_protocol as pb;
 use proto::{
@@ -6,8 +6,8 @@ use proto::{
     time::LogTime,
 };
 
-/// What an ingress is for callers of the server API and receivers of webhooks. Its key is for those
-/// who may manage it, and is not told here.
+/// An ingress as the server API and webhooks report it, without its stream key, which only its
+/// managers may see.
 pub(crate) fn info(ingress: &Ingress) -> pb::IngressInfo {
     let guest = &ingress.guest;
     let since = nanoseconds(ingress.since);

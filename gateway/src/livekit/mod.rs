@@ -1,9 +1,9 @@
-//! The room dialect: LiveKit's wire protocol 17 at the edge, our commands and events inside.
+//! LiveKit protocol adapter: wire protocol 17 outside, our commands and events inside.
 //!
-//! Codemap: [`join`] the doors `/rtc` and `/rtc/v1`; `session` one task a participant; [`signal`]
-//! what it decides, pure; [`negotiate`] and [`sdp`] what is read from descriptions; [`data`] what
-//! is rewritten in data messages; [`client`] what is known of browsers; `convert`, `egress` and
-//! `ingress` our nouns as its messages; `twirp` the server API.
+//! Codemap: [`join`] the endpoints `/rtc` and `/rtc/v1`; `session` one task per participant;
+//! [`signal`] its pure state machine; [`negotiate`] and [`sdp`] SDP inspection; [`data`] data
+//! packet rewriting; [`client`] browser detection; `convert`, `egress` and `ingress` type
+//! conversions; `twirp` the server API.
 
 pub mod client;
 pub(crate) mod convert;

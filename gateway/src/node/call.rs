@@ -1,4 +1,4 @@
-//! Calls of administrators and back ends.
+//! Administrative API calls to the node, and their responses.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,52 +26,52 @@ pub enum Call {
     Ready,
     /// Lists open rooms; empty: all. Answer: [`Answer::Rooms`].
     ListRooms {
-        /// Which.
+        /// The room names.
         names: Vec<RoomName>,
     },
     /// Closes a room. Answer: [`Answer::Done`].
     DeleteRoom {
-        /// Which.
+        /// The room.
         room: RoomName,
     },
     /// Lists a room's participants. Answer: [`Answer::Participants`].
     ListParticipants {
-        /// Where.
+        /// The room.
         room: RoomName,
     },
     /// Finds one participant. Answer: [`Answer::Participant`].
     Participant {
-        /// Where.
+        /// The room.
         room: RoomName,
-        /// Who.
+        /// The participant's identity.
         identity: Identity,
     },
-    /// Sends a participant out and refuses its tokens from then on. Answer: [`Answer::Done`].
+    /// Removes a participant and refuses its tokens from then on. Answer: [`Answer::Done`].
     RemoveParticipant {
-        /// Where.
+        /// The room.
         room: RoomName,
-        /// Who.
+        /// The participant's identity.
         identity: Identity,
-        /// Tokens issued before this time are refused, in seconds since 1970, also of somebody who
-        /// is not in the room; `None`: those that were issued until now.
+        /// Tokens issued before this time are refused, in seconds since 1970, even for an identity
+        /// that is not in the room; `None`: those that were issued until now.
         revoke_before_s: Option<u64>,
     },
-    /// Mutes or unmutes somebody's track. Answer: [`Answer::Track`].
+    /// Mutes or unmutes a participant's track. Answer: [`Answer::Track`].
     MuteTrack {
-        /// Where.
+        /// The room.
         room: RoomName,
-        /// Whose.
+        /// The participant's identity.
         identity: Identity,
-        /// Which.
+        /// The track.
         track: TrackSid,
         /// The new state.
         muted: bool,
     },
     /// Changes a participant. Answer: [`Answer::Participant`].
     UpdateParticipant {
-        /// Where.
+        /// The room.
         room: RoomName,
-        /// Who.
+        /// The participant's identity.
         identity: Identity,
         /// New name, if any.
         name: Option<String>,
@@ -84,53 +84,53 @@ pub enum Call {
     },
     /// Subscribes a participant to tracks or takes them away. Answer: [`Answer::Done`].
     UpdateSubscriptions {
-        /// Where.
+        /// The room.
         room: RoomName,
-        /// Who.
+        /// The participant's identity.
         identity: Identity,
-        /// Which tracks.
+        /// The tracks.
         tracks: BTreeSet<TrackSid>,
         /// The new state.
         subscribed: bool,
     },
     /// Replaces a room's metadata. Answer: [`Answer::Room`].
     UpdateRoomMetadata {
-        /// Which.
+        /// The room.
         room: RoomName,
         /// The new metadata.
         metadata: String,
     },
     /// Sends data to participants. Answer: [`Answer::Done`].
     SendData {
-        /// Where.
+        /// The room.
         room: RoomName,
-        /// How.
+        /// Reliable or lossy.
         delivery: Delivery,
-        /// To whom by identity; with `to_sids` empty as well: everybody.
+        /// Recipients by identity; if `to_sids` is empty too, all participants.
         to: Vec<Identity>,
-        /// To whom by session.
+        /// Recipients by session.
         to_sids: Vec<ParticipantSid>,
-        /// What, already encoded for clients.
+        /// The payload, already encoded for clients.
         payload: Bytes,
     },
     /// Moves a participant to another room, which is opened if need be. Answer: [`Answer::Done`].
     MoveParticipant {
-        /// From where.
+        /// The room.
         room: RoomName,
-        /// Who.
+        /// The participant's identity.
         identity: Identity,
-        /// To where.
+        /// The destination room.
         destination: RoomName,
     },
-    /// Asks something of a mix. Answer: [`Answer::Mix`], as it is then.
+    /// An egress command. Answer: [`Answer::Egress`], with the new state.
     Mix(Box<live::Command>),
-    /// Lists mixes, those that ended of late among them. Answer: [`Answer::Mixes`].
+    /// Lists egresses, including recently ended ones. Answer: [`Answer::Egresses`].
     Mixes {
         /// Of which room; `None`: of all.
         room: Option<RoomName>,
     },
-    /// Asks something of an ingress. Answer: [`Answer::Ingress`], as it is then, or
-    /// [`Answer::Done`] when there is none any more.
+    /// An ingress command. Answer: [`Answer::Ingress`], with the new state, or [`Answer::Done`]
+    /// when there is none any more.
     Ingress(Box<ingress::Command>),
     /// Lists ingresses. Answer: [`Answer::Ingresses`].
     Ingresses,
@@ -151,9 +151,9 @@ pub enum Answer {
     Participants(Vec<Participant>),
     /// A track.
     Track(Box<Publication>),
-    /// A mix.
+    /// An egress.
     Mix(Box<Mix>),
-    /// Mixes.
+    /// Egresses.
     Mixes(Vec<Mix>),
     /// An ingress.
     Ingress(Box<Ingress>),

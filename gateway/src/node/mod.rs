@@ -1,4 +1,4 @@
-//! What the doors ask of the node and what they hear back.
+//! Interface between the gateway and the node: requests, replies and session events.
 //!
 //! The gateway holds no room state. It sends [`Request`]s over one bounded queue and receives each
 //! session's [`SessionEvent`]s over a bounded queue of its own; a session that does not drain its
@@ -34,7 +34,7 @@ pub use self::{
 pub struct Refusal {
     /// Stable code.
     pub code: ErrorCode,
-    /// What happened and what to do, for people. Holds no internals.
+    /// Human-readable cause and remedy. Exposes no internals.
     pub message: String,
     /// Whether trying again makes sense.
     pub retry: Retry,
@@ -43,24 +43,24 @@ pub struct Refusal {
 /// The queue towards the node.
 pub type Requests = mpsc::Sender<Request>;
 
-/// The answer's way back. Dropped without an answer: the node is stopping.
+/// Reply channel. Dropped without a reply if the node is stopping.
 pub type Reply<T> = oneshot::Sender<Result<T, Refusal>>;
 
-/// Anything a door asks of the node.
+/// A request from the gateway to the node.
 #[derive(Debug)]
 pub enum Request {
-    /// A participant wants in.
+    /// A participant joins.
     Join {
-        /// Who, and how.
+        /// The join parameters.
         join: Box<Join>,
         /// Answered when the participant is in the room.
         reply: Reply<Joined>,
     },
-    /// Whether a join would be let in; nothing changes.
+    /// Whether a join would be admitted; nothing changes.
     Validate {
         /// The room.
         room: RoomName,
-        /// Who wants in.
+        /// The joining identity.
         identity: Identity,
         /// Its rights and description.
         grant: Box<Grant>,
@@ -71,26 +71,26 @@ pub enum Request {
     },
     /// A message of a session that joined. Not answered; results come as [`SessionEvent`]s.
     Session {
-        /// Whose.
+        /// The session.
         session: ParticipantSid,
-        /// What.
+        /// The message.
         message: Message,
     },
     /// A call of an administrator or back end; rights were already checked.
     Api {
-        /// What.
+        /// The call.
         call: Call,
         /// Answered when done.
         reply: Reply<Answer>,
     },
 }
 
-/// A participant that wants in. The token was already checked.
+/// A join request whose token was already verified.
 #[derive(Debug)]
 pub struct Join {
-    /// The room it wants into.
+    /// The room to join.
     pub room: RoomName,
-    /// Who it is.
+    /// The participant's identity.
     pub identity: Identity,
     /// Its rights and description.
     pub grant: Grant,
@@ -113,14 +113,14 @@ pub struct Join {
     pub events: mpsc::Sender<SessionEvent>,
 }
 
-/// A participant that is in.
+/// The result of a successful join.
 #[derive(Debug)]
 pub struct Joined {
-    /// Itself.
+    /// The joined participant.
     pub participant: Participant,
     /// Its room.
     pub room: Room,
-    /// Everybody else that is not hidden.
+    /// All other visible participants.
     pub others: Vec<Participant>,
 }
 
@@ -151,16 +151,16 @@ pub enum Message {
     Offer {
         /// Echoed in [`SessionEvent::Answer`].
         request: u32,
-        /// The description.
+        /// The SDP.
         sdp: String,
         /// Sections the client sends on, with its track id and kind.
         sending: Vec<(Mid, String, MediaKind)>,
-        /// What it wishes to send pictures by, for those sections where it said so.
+        /// Preferred video codecs, for the sections that have one.
         codecs: Vec<(Mid, Codec)>,
     },
     /// The client's answer to the node's last offer.
     Answer {
-        /// The description.
+        /// The SDP.
         sdp: String,
     },
     /// A candidate of the client.
@@ -175,37 +175,37 @@ pub enum Message {
     Publish(Box<PublishIntent>),
     /// A track of its own ends.
     Unpublish {
-        /// Which.
+        /// The track.
         track: TrackSid,
     },
     /// A track of its own is muted or unmuted.
     Mute {
-        /// Which.
+        /// The track.
         track: TrackSid,
         /// The new state.
         muted: bool,
     },
     /// Subscribes or unsubscribes.
     Subscribe {
-        /// Which tracks.
+        /// The tracks.
         tracks: BTreeSet<TrackSid>,
         /// The new state.
         subscribed: bool,
     },
     /// What it wants of tracks it receives.
     View {
-        /// Which tracks.
+        /// The tracks.
         tracks: Vec<TrackSid>,
-        /// How.
+        /// The subscription settings.
         settings: ViewSettings,
     },
-    /// It would rather have pictures late than none: they are never paused for want of bandwidth.
+    /// Never pause subscribed video for lack of bandwidth: the client prefers delay.
     KeepPictures,
     /// Who may subscribe to its tracks.
     SetAudience {
         /// The new audience.
         audience: Audience,
-        /// Those of an audience of some who are named by session.
+        /// Allowed subscribers that are given by sid.
         by_session: BTreeMap<ParticipantSid, TrackAccess>,
     },
     /// Changes its own name, data or attributes. Answered by [`SessionEvent::Updated`].
@@ -221,28 +221,28 @@ pub enum Message {
     },
     /// Audio features of a track of its own.
     UpdateTrack {
-        /// Which.
+        /// The track.
         track: TrackSid,
         /// As the client numbers them.
         audio_features: Vec<i32>,
     },
     /// A data message, already rewritten for its receivers.
     Data {
-        /// How.
+        /// Reliable or lossy.
         delivery: Delivery,
-        /// To whom; with `to_sids` empty as well: everybody else.
+        /// Recipients; if `to_sids` is empty too, all other participants.
         to: Vec<Identity>,
         /// To which sessions.
         to_sids: Vec<ParticipantSid>,
-        /// What.
+        /// The payload.
         payload: Bytes,
     },
-    /// The client came back on a new socket: an ICE restart follows from its side, or is wanted
-    /// from ours in dual mode.
+    /// The client resumed on a new socket: an ICE restart follows from its side, or is wanted from
+    /// ours in dual mode.
     Resumed,
-    /// It goes.
+    /// The participant leaves.
     Leave {
-        /// Why.
+        /// The reason.
         reason: LeaveReason,
     },
     /// A fault for demonstrations, only in `--dev`.
@@ -252,9 +252,9 @@ pub enum Message {
 /// Faults a client may ask for in `--dev`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Simulation {
-    /// Everybody in the room seems to speak for this many seconds.
+    /// Every participant in the room seems to speak for this many seconds.
     Speakers {
-        /// How long.
+        /// The duration.
         seconds: u32,
     },
     /// The node forgets the session, as if it had died.
@@ -269,7 +269,7 @@ pub enum Simulation {
 /// A media section as negotiated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Section {
-    /// Which.
+    /// The section's mid.
     pub mid: Mid,
     /// What it carries.
     pub kind: MediaKind,
@@ -284,16 +284,16 @@ pub struct Section {
 pub enum SessionEvent {
     /// The answer to the client's offer. Names of outbound tracks are already in the text.
     Answer {
-        /// Of which request.
+        /// The request id.
         request: u32,
-        /// The description.
+        /// The SDP.
         sdp: String,
         /// What each section carries, in SDP order.
         sections: Vec<Section>,
     },
     /// The node's offer (dual mode).
     Offer {
-        /// The description.
+        /// The SDP.
         sdp: String,
         /// What each section carries, in SDP order.
         sections: Vec<Section>,
@@ -301,16 +301,16 @@ pub enum SessionEvent {
     /// The client should add receiving sections and offer again; 0 and 0: only offer again (single
     /// mode).
     SectionsNeeded {
-        /// For sound.
+        /// Audio sections.
         audio: u32,
-        /// For pictures.
+        /// Video sections.
         video: u32,
     },
     /// A session description or candidate was refused.
     NegotiationRefused {
         /// Of which request, for an offer.
         request: Option<u32>,
-        /// Why.
+        /// The error.
         refusal: Refusal,
     },
     /// A track of its own was accepted.
@@ -324,17 +324,17 @@ pub enum SessionEvent {
     PublishRefused {
         /// The client's own id.
         cid: String,
-        /// Why.
+        /// The error.
         refusal: Refusal,
     },
     /// A track of its own ended by decision of the node or a moderator.
     Unpublished {
-        /// Which.
+        /// The track.
         track: TrackSid,
     },
     /// A moderator muted or unmuted a track of its own.
     Muted {
-        /// Which.
+        /// The track.
         track: TrackSid,
         /// The new state.
         muted: bool,
@@ -353,14 +353,15 @@ pub enum SessionEvent {
     Quality(Vec<(ParticipantSid, ConnectionQuality, f32)>),
     /// Congestion paused tracks it receives, or they go on.
     StreamState(Vec<(ParticipantSid, TrackSid, bool)>),
-    /// Somebody receives a track of its own for the first time.
+    /// One of its tracks got its first subscriber.
     FirstSubscriber {
-        /// Which.
+        /// The track.
         track: TrackSid,
     },
-    /// Which encodings of a track of its own somebody wants; none wanted: `None`.
+    /// The highest quality of one of its tracks that any subscriber needs (dynacast); `None` if
+    /// there is no demand.
     Wanted {
-        /// Which.
+        /// The track.
         track: TrackSid,
         /// Of which codec.
         codec: Option<Codec>,
@@ -369,23 +370,23 @@ pub enum SessionEvent {
     },
     /// A publisher allowed or forbade it a track.
     Access {
-        /// Whose.
+        /// The publisher.
         publisher: ParticipantSid,
-        /// Which.
+        /// The track.
         track: TrackSid,
         /// Whether it is allowed.
         allowed: bool,
     },
     /// A subscription cannot be served.
     SubscriptionRefused {
-        /// Which track.
+        /// The track.
         track: TrackSid,
-        /// Why.
+        /// The error.
         refusal: Refusal,
     },
     /// The answer to [`Message::Update`].
     Updated {
-        /// Of which request.
+        /// The request id.
         request: u32,
         /// Done, or why not.
         result: Result<(), Refusal>,
@@ -395,7 +396,7 @@ pub enum SessionEvent {
     DataFromClient {
         /// How it came.
         delivery: Delivery,
-        /// What.
+        /// The payload.
         payload: Bytes,
     },
     /// It has been moved to another room; everything of the old room is void. The client keeps its
@@ -412,14 +413,14 @@ pub struct Moved {
     pub room: Room,
     /// Itself, with its new sid.
     pub participant: Participant,
-    /// Everybody else there.
+    /// The other participants there.
     pub others: Vec<Participant>,
 }
 
 /// How loud a participant is.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Speaker {
-    /// Who.
+    /// The participant.
     pub sid: ParticipantSid,
     /// Loudness, 0.0..=1.0.
     pub level: f32,
@@ -430,7 +431,7 @@ pub struct Speaker {
 /// How a session ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leave {
-    /// Why.
+    /// The reason.
     pub reason: LeaveReason,
     /// Whether the client should join again by itself.
     pub rejoin: bool,

@@ -1,15 +1,14 @@
-//! Those who watch a live stream over WebRTC: no participants of anything, and known to this node
-//! alone.
+//! Messages of WebRTC stream viewers, which are local to this node and are not room participants.
 
 use super::Reply;
 
-/// What a viewer asks of the node. Its connection ends when nobody can ask any more, and nobody
-/// listens when it has ended.
+/// A viewer's message to the node. The connection ends when all senders are dropped, and the queue
+/// closes when the connection ends.
 #[derive(Debug)]
 pub enum ViewerMessage {
     /// The client's offer, or the same one again with new ICE credentials.
     Offer {
-        /// The description.
+        /// The SDP.
         sdp: String,
         /// The description that answers it.
         reply: Reply<String>,

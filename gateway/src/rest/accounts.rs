@@ -1,4 +1,4 @@
-//! Accounts: sign-up, import, state, password, deletion, presence.
+//! Account endpoints: sign-up, import, state, password, deletion, presence.
 
 use std::collections::BTreeSet;
 
@@ -42,7 +42,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/accounts",
         request: Some("SignUp"),
         answer: "Account",
-        summary: "Makes an account. Without a token only where sign-up is open.",
+        summary: "Creates an account. Without a token only where sign-up is open.",
         secured: false,
         keyed: true,
         created: false,
@@ -64,7 +64,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/accounts/import",
         request: Some("Import"),
         answer: "ImportDone",
-        summary: "Makes up to 500 accounts; those that exist stay as they are. Back ends only.",
+        summary: "Creates up to 500 accounts; existing ones are unchanged. Back ends only.",
         secured: true,
         keyed: false,
         created: false,
@@ -75,7 +75,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/accounts/{user}",
         request: None,
         answer: "Account",
-        summary: "Tells of an account: one's own, or any to back ends.",
+        summary: "Returns an account: the caller's own, or any for back ends.",
         secured: true,
         keyed: false,
         created: false,
@@ -86,7 +86,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/accounts/{user}",
         request: None,
         answer: "Done",
-        summary: "Deletes an account: one's own, or any by back ends. Its id is not given again.",
+        summary: "Deletes an account: one's own, or any by back ends. Its id is never reused.",
         secured: true,
         keyed: false,
         created: false,
@@ -97,7 +97,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/accounts/{user}/state",
         request: Some("StateSet"),
         answer: "Done",
-        summary: "Switches an account on or off. Back ends only.",
+        summary: "Enables or disables an account. Back ends only.",
         secured: true,
         keyed: false,
         created: false,
@@ -119,7 +119,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/presence",
         request: None,
         answer: "Presences",
-        summary: "How users are, as others see them. At most 100.",
+        summary: "Returns the presence of up to 100 users, as others see it.",
         secured: true,
         keyed: false,
         created: false,
@@ -212,7 +212,7 @@ pub(super) fn page_of<K>(
             "after" if !value.is_empty() => page.after = Some(key(&value)?),
             "limit" => {
                 let limit: usize =
-                    value.parse().map_err(|_| Error::field("limit", "this is no number"))?;
+                    value.parse().map_err(|_| Error::field("limit", "this is not a number"))?;
                 page.limit = limit.clamp(1, proto::im::limit::PAGE_MAX);
             }
             _ => {}
@@ -256,7 +256,7 @@ async fn try_import(chat: &Chat, request: Request) -> Result<Bytes, Error> {
                 rows.push((named, None));
                 accounts.push(account);
             }
-            // What is wrong with one of them does not keep the others out.
+            // An invalid entry does not fail the others.
             Err(error) if error.status().is_client_error() => rows.push((named, Some(error))),
             Err(error) => return Err(error),
         }
@@ -291,7 +291,7 @@ fn imported(user: String, outcome: &Imported) -> pb::ImportedOne {
         ..pb::ImportedOne::default()
     };
     match outcome {
-        // Only messages have places, and only groups come without somebody.
+        // Only messages have sequence numbers, and only groups have failed members.
         Imported::Created | Imported::Placed { .. } | Imported::Without { .. } => {
             done(user, "created")
         }

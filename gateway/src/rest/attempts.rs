@@ -1,7 +1,7 @@
-//! How often something was tried by somebody: log-ins of an account, sign-ups of an address,
-//! requests of a bearer.
+//! REST rate limits: logins per account, sign-ups per address, requests per token bearer.
 //!
-//! Each kind has an [`Attempts`] of its own, so that a flood of one does not make another forget.
+//! Each kind has its own [`RequestLimits`], so that a flood of one cannot evict the buckets of
+//! another.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -15,7 +15,7 @@ use crate::{error::Error, limit::Buckets};
 /// Most that are counted at once.
 const COUNTED_MAX: usize = 65_536;
 
-/// Buckets by who and what.
+/// Token buckets by caller and operation.
 #[derive(Debug)]
 pub(crate) struct Attempts(Mutex<Buckets<String>>);
 

@@ -1,5 +1,4 @@
-//! Bodies of requests as tools send them: compressed, with a byte-order mark, or something else
-//! than JSON, which is named.
+//! Request body decoding: gzip, byte-order marks, and diagnostics for bodies that are not JSON.
 
 use std::io::Read as _;
 
@@ -35,7 +34,7 @@ pub(super) fn unpacked(headers: &HeaderMap, body: Bytes) -> Result<Bytes, Error>
         }
         Some(other) => {
             let cause =
-                format!("{} is not read here; send gzip or nothing", normalise::quoted(other));
+                format!("{} is not supported; send gzip or no encoding", normalise::quoted(other));
             Err(Error::field("Content-Encoding", cause))
         }
     }
@@ -48,10 +47,10 @@ pub(super) fn object(headers: &HeaderMap, body: &[u8]) -> Result<Map<String, Val
         Ok(other) => format!("an object is expected, not {}", normalise::sort(&other)),
         Err(error) => no_json(headers, body).unwrap_or_else(|| error.to_string()),
     };
-    Err(Error::field("the body is no JSON object", cause))
+    Err(Error::field("the body is not a JSON object", cause))
 }
 
-/// What a body is that is no JSON, if that can be told.
+/// Describes a body that is not JSON, if its format is recognised.
 fn no_json(headers: &HeaderMap, body: &[u8]) -> Option<String> {
     let kind = headers.get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
     let kind = kind.unwrap_or_default().to_ascii_lowercase();
@@ -98,7 +97,7 @@ mod tests {
         }
         let packed = Bytes::from_static(b"\x8b\x00\x80{}\x03");
         let brotli = unpacked(&with(header::CONTENT_ENCODING, "br"), packed).unwrap_err();
-        assert!(brotli.to_string().contains("br is not read"), "{brotli}");
+        assert!(brotli.to_string().contains("br is not supported"), "{brotli}");
     }
 
     #[test]

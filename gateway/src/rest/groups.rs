@@ -1,4 +1,4 @@
-//! What only back ends ask about groups.
+//! Group endpoints for back ends only.
 
 use axum::{
     Router,
@@ -24,7 +24,7 @@ pub(super) const EXTRAS: &[Extra] = &[Extra {
     path: "/v1/groups",
     request: None,
     answer: "Groups",
-    summary: "Lists groups, without how many are in them. Back ends only.",
+    summary: "Lists groups, without member counts. Back ends only.",
     secured: true,
     keyed: false,
     created: false,

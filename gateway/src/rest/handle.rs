@@ -1,4 +1,4 @@
-//! One request of a table's route, from its token to its answer.
+//! Generic handler for the route table, from authentication to response.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +42,7 @@ use crate::{
 /// Longest idempotency key, in bytes.
 const KEY_BYTES_MAX: usize = 128;
 
-/// Parameters by which lists go on, here or elsewhere.
+/// Pagination parameters of this and other APIs.
 const PLACES: &[&str] =
     &["after", "before", "cursor", "from", "next", "offset", "page", "skip", "start"];
 
@@ -56,7 +56,7 @@ pub(super) fn method(route: &'static Route) -> MethodRouter<Chat> {
                         path: Result<Path<BTreeMap<String, String>>, PathRejection>,
                         request: Request| async move {
         let Ok(Path(path)) = path else {
-            return respond(Err(Error::Malformed("the path holds an escape that is none")));
+            return respond(Err(Error::Malformed("the path has invalid percent-encoding")));
         };
         respond(Box::pin(serve(&chat, route, path, request)).await)
     };
@@ -74,7 +74,7 @@ pub(super) fn respond(answer: Result<Bytes, Error>) -> Response {
     }
 }
 
-/// Who asks, in whose name.
+/// The caller, and the user it acts for.
 pub(super) struct Caller {
     bearer: Bearer,
     /// The user that acts, if one does.
@@ -93,7 +93,7 @@ impl Caller {
         }
     }
 
-    /// As the node is told.
+    /// The actor for commands to the node.
     pub(super) fn actor(&self) -> Actor {
         match &self.bearer {
             Bearer::User(user) => user.actor(),
@@ -106,7 +106,7 @@ impl Caller {
         if self.is_backend() { Ok(()) } else { Err(Error::GrantMissing("imAdmin")) }
     }
 
-    /// What tells this caller's requests from others'.
+    /// A key that identifies this caller.
     fn name(&self) -> String {
         match &self.bearer {
             Bearer::User(user) => format!("user {}", user.user),
@@ -115,7 +115,7 @@ impl Caller {
     }
 }
 
-/// Checks the token, and that it may ask so often.
+/// Verifies the token and applies its bearer's rate limit.
 pub(super) async fn caller(
     chat: &Chat,
     headers: &HeaderMap,
@@ -151,9 +151,9 @@ fn with_plus(id: &str) -> String {
     id.replace(' ', "+")
 }
 
-/// The query of a request that takes these parameters. Others are passed over, as programs add some
-/// of their own; not those that look like a misspelt one, or by which lists go on elsewhere: such a
-/// list would begin anew for ever.
+/// Parses a query with these known parameters. Others are ignored, since programs add their own,
+/// except likely typos and other APIs' pagination parameters: ignoring those would return the first
+/// page forever.
 pub(super) fn query_of(query: Option<&str>, known: &[&str]) -> Result<Pairs, Error> {
     let mut pairs = pairs(query)?;
     pairs.iter().try_for_each(|(name, value)| check_parameter((name, value), known, &pairs))?;
@@ -166,7 +166,7 @@ fn check_parameter(
     known: &[&str],
     given: &[(String, String)],
 ) -> Result<(), Error> {
-    // Who asks is said anywhere.
+    // Parameters that identify the caller are valid on every route.
     if known.contains(&name) || matches!(name, "as" | "access_token") {
         return Ok(());
     }
@@ -200,7 +200,7 @@ pub(super) async fn object(request: Request) -> Result<(Parts, Map<String, Value
     Ok((parts, object, text))
 }
 
-/// Who asks, and the body as a message of the schema: `name`. Who may not ask learns nothing about
+/// The caller, and the body as the schema message `name`. Unauthorized callers learn nothing about
 /// the body.
 pub(super) async fn called<T: DeserializeOwned>(
     chat: &Chat,
@@ -229,7 +229,7 @@ pub(super) type Row<T> = Result<T, Error>;
 /// The rows of an import.
 pub(super) struct Rows<T> {
     pub(super) rows: Vec<Row<T>>,
-    /// What was passed over in each.
+    /// What was ignored in each.
     pub(super) passed: Vec<Passed>,
 }
 
@@ -241,8 +241,8 @@ impl<T> Rows<T> {
     }
 }
 
-/// The rows of an import, which is a message with one list: `message` and `list`. What is wrong
-/// with one of them does not keep the others out. For back ends and administrators only.
+/// The rows of an import, which is a message with one list: `message` and `list`. An invalid entry
+/// does not fail the others. For back ends and administrators only.
 pub(super) async fn rows<T: DeserializeOwned>(
     chat: &Chat,
     request: Request,
@@ -296,7 +296,7 @@ pub(super) async fn rows<T: DeserializeOwned>(
     Ok(rows)
 }
 
-/// The body of a request that anybody may make, as a message of the schema: `name`.
+/// The body of an unauthenticated request, as a message of the schema: `name`.
 pub(super) async fn message<T: DeserializeOwned>(
     request: Request,
     name: &str,
@@ -328,7 +328,7 @@ pub(super) fn parse<T: DeserializeOwned>(
 pub(super) fn idempotency(caller: &str, headers: &HeaderMap) -> Result<Option<Name>, Error> {
     let Some(key) = headers.get("idempotency-key") else { return Ok(None) };
     if key.is_empty() || key.len() > KEY_BYTES_MAX {
-        return Err(Error::Malformed("the idempotency key has not 1 to 128 bytes"));
+        return Err(Error::Malformed("the idempotency key must have 1 to 128 bytes"));
     }
     Ok(Some(replay::name(&[caller.as_bytes(), key.as_bytes()])))
 }
@@ -343,7 +343,7 @@ async fn serve(
     let query = parts.uri.query();
     let caller = caller(chat, &parts.headers, query).await?;
     if caller.user.is_none() && route.acting == Acting::User {
-        return Err(Error::Malformed("a back end says in whose name: as"));
+        return Err(Error::Malformed("a back end must name the acting user with the parameter as"));
     }
     let now = Instant::now();
     let acting = caller.user.as_ref().map_or("", |user| user.as_str());
@@ -407,7 +407,7 @@ fn check_body(
     let parameters = document::parameters(route);
     let meant = query.iter().find(|(name, _)| parameters.contains(&name.as_str()));
     match meant.filter(|_| fields.is_empty()) {
-        Some((name, _)) => Err(Error::field(name, "this stands in the body, not in the query")),
+        Some((name, _)) => Err(Error::field(name, "this belongs in the body, not in the query")),
         None => Ok(()),
     }
 }
@@ -417,8 +417,7 @@ fn frame(
     mut fields: Map<String, Value>,
     key: Option<&Name>,
 ) -> Result<pb::client_frame::Body, Error> {
-    // What makes repeating harmless in the state comes from the idempotency key, where the request
-    // brings nothing.
+    // If the request has no key of its own, the state's key is derived from the idempotency key.
     let own = if route.frame == "send" { "cmid" } else { "key" };
     let has_key =
         document::kind(route.request, own).is_some() && route.frame != "groupAttributeSet";

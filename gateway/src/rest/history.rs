@@ -1,9 +1,8 @@
-//! Messages of another system on their way into a conversation: each with its time, and with what
-//! it answers.
+//! Message history import, preserving timestamps and reply references.
 //!
-//! A row that is refused moves all that follow it up by one place. Whoever counted places then
-//! names another message than the one that was answered: such a reply comes without what it
-//! answers, and the row says so.
+//! A rejected row lowers the sequence numbers of all later rows by one, so a precomputed reference
+//! would point at the wrong message. Such a reply is imported without its reference, and the row's
+//! result says so.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +28,7 @@ use crate::{
     },
 };
 
-/// Brings messages into a conversation, in order; tells what became of each.
+/// Imports messages into a conversation, in order, and returns each row's result.
 pub(super) async fn bring(
     chat: &Chat,
     conversation: &ConversationId,
@@ -42,7 +41,7 @@ pub(super) async fn bring(
     let step = |messages| Action::ImportMessages { conversation: conversation.clone(), messages };
     for row in given {
         let answers = row.as_ref().ok().and_then(Answered::of);
-        // What it answers has its place only once it was brought in.
+        // The reply's target has a sequence number only once it is imported.
         if waiting.len() >= STEP || answers.as_ref().is_some_and(|answers| !done.knows(answers)) {
             let keys: Vec<ClientKey> = waiting.iter().map(|message| message.key).collect();
             let outcomes = in_steps(chat, std::mem::take(&mut waiting), step).await?;
@@ -64,7 +63,7 @@ pub(super) async fn bring(
     Ok(done.rows.into_iter().map(Option::unwrap_or_default).collect())
 }
 
-/// A message as it was sent, without what it answers.
+/// A message as it was sent, without its reply reference.
 fn sent(one: pb::MessageImport, has_times: bool, now: LogTime) -> Row<ImportedMessage> {
     if has_times && one.at == 0 {
         // It would be the newest of all, and every later row out of order.
@@ -83,12 +82,12 @@ fn sent(one: pb::MessageImport, has_times: bool, now: LogTime) -> Row<ImportedMe
     })
 }
 
-/// Which message another one answers.
+/// The message that another one replies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Answered {
     /// The one of an earlier row.
     Row(ClientKey),
-    /// The one in this place of the conversation.
+    /// The one with this sequence number.
     Place(Sequence),
 }
 
@@ -140,11 +139,11 @@ impl Rows {
         }
     }
 
-    /// The place of the message that is meant, or why it is not known.
+    /// The target's sequence number, or why it is unknown.
     fn place(&self, answered: &Answered) -> Result<Sequence, String> {
         match answered {
             Answered::Row(key) => self.places.get(key).copied().ok_or_else(|| {
-                "replyToCmid was left out: no row before this one brought such a message".to_owned()
+                "replyToCmid was left out: no earlier row imported such a message".to_owned()
             }),
             Answered::Place(seq) if self.moved_from().is_some_and(|from| seq.0 >= from) => {
                 Err(format!(
@@ -155,7 +154,7 @@ impl Rows {
         }
     }
 
-    /// The place that the first refused row would have.
+    /// The sequence number that the first refused row would have.
     fn moved_from(&self) -> Option<u64> {
         let is_refused = |row: &Option<pb::ImportedRow>| {
             row.as_ref().is_some_and(|row| row.outcome == "refused")

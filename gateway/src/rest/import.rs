@@ -1,5 +1,5 @@
-//! Bulk import of what was elsewhere: friends, groups, members. Accounts are imported in
-//! `accounts`, messages in `history`.
+//! Bulk import from another system: friends, groups, members. Accounts are imported in `accounts`,
+//! messages in `history`.
 
 use axum::{
     Router,
@@ -45,22 +45,22 @@ pub(super) const EXTRAS: &[Extra] = &[
     extra(
         "/v1/friends/import",
         "FriendsImport",
-        "Makes friends of up to 500 pairs, whatever their rules. Back ends only.",
+        "Imports up to 500 friendships, ignoring contact rules. Back ends only.",
     ),
     extra(
         "/v1/groups/import",
         "GroupsImport",
-        "Makes groups as they were elsewhere: up to 500, members counted too. Nothing is said in them. Back ends only.",
+        "Imports groups: up to 500 groups and members in total. Posts no group notices. Back ends only.",
     ),
     extra(
         "/v1/groups/{group}/members/import",
         "MembersImport",
-        "Brings in up to 500 members as they were elsewhere. Nothing is said in the group. Back ends only.",
+        "Imports up to 500 members. Posts no group notices. Back ends only.",
     ),
     extra(
         "/v1/conversations/{conversation}/messages/import",
         "MessagesImport",
-        "Appends up to 500 messages with the time and sender they had elsewhere. They are neither unread nor pushed. Back ends only.",
+        "Appends up to 500 messages with their original time and sender. They are neither unread nor pushed. Back ends only.",
     ),
 ];
 
@@ -72,8 +72,7 @@ pub(super) fn router() -> Router<Chat> {
         .route("/v1/conversations/{conversation}/messages/import", post(messages))
 }
 
-/// Brings rows in, some at a time, in order; what is wrong with one of them does not keep the
-/// others out.
+/// Imports rows in batches, in order; an invalid row does not fail the others.
 async fn bring<T>(
     chat: &Chat,
     Rows { rows, passed }: Rows<T>,
@@ -96,7 +95,7 @@ async fn bring<T>(
     tell(rows.collect(), &passed)
 }
 
-/// The answer, which also says what was passed over in rows that came in.
+/// The answer, which also says what was ignored in rows that came in.
 fn tell(mut rows: Vec<pb::ImportedRow>, passed: &[Passed]) -> Result<Bytes, Error> {
     for (row, passed) in rows.iter_mut().zip(passed) {
         if row.outcome == "created" {
@@ -106,7 +105,7 @@ fn tell(mut rows: Vec<pb::ImportedRow>, passed: &[Passed]) -> Result<Bytes, Erro
     encode(&pb::Imported { rows })
 }
 
-/// Adds what was passed over in a row to what is said of it.
+/// Adds what was ignored in a row to what is said of it.
 pub(super) fn note(message: &mut String, passed: &Passed) {
     if passed.first().is_some() {
         let gap = if message.is_empty() { "" } else { "; " };
@@ -114,7 +113,7 @@ pub(super) fn note(message: &mut String, passed: &Passed) {
     }
 }
 
-/// Brings good rows in, a command for some of them at a time.
+/// Imports valid rows, with one command per batch.
 pub(super) async fn in_steps<T>(
     chat: &Chat,
     rows: Vec<T>,

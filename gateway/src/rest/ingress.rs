@@ -1,5 +1,4 @@
-//! Streams that come into rooms: `/v1/rooms/{room}/ingress`. Asked with the tokens of rooms, not of
-//! chat.
+//! Ingress endpoints: `/v1/rooms/{room}/ingress`. They take room tokens, not chat tokens.
 
 use axum::{
     Router,
@@ -41,22 +40,22 @@ pub(super) const EXTRAS: &[Extra] = &[
             ("POST", ALL),
             Some("IngressSpec"),
             "Ingress",
-            "Lets a stream into a room as a participant whenever it is sent. A token with roomAdmin for the room, or a back end's.",
+            "Creates an ingress: the stream joins the room as a participant whenever it is published. Needs a token with roomAdmin for the room, or a back end's.",
         )
     },
-    Extra::new(("GET", ALL), None, "Ingresses", "The ingresses of a room."),
-    Extra::new(("GET", ONE), None, "Ingress", "An ingress, and how it is."),
+    Extra::new(("GET", ALL), None, "Ingresses", "Lists the ingresses of a room."),
+    Extra::new(("GET", ONE), None, "Ingress", "Returns an ingress and its state."),
     Extra::new(
         ("PATCH", ONE),
         Some("IngressSpec"),
         "Ingress",
-        "Changes who the stream is in the room. If it is there, it leaves and comes again.",
+        "Updates the ingress participant. If it is in the room, it leaves and rejoins.",
     ),
     Extra::new(
         ("DELETE", ONE),
         None,
         "Done",
-        "Sends the stream out of the room, and takes its key back.",
+        "Deletes an ingress: removes its participant and revokes its stream key.",
     ),
 ];
 
@@ -90,8 +89,8 @@ impl Asked {
         if ingress.guest.room == self.room { Ok(ingress) } else { Err(Error::NotFound) }
     }
 
-    /// Who manages one room brings no stream into it that they may not watch: for that the request
-    /// carries the stream's signature.
+    /// A room's administrator may use only streams it may play, so the request carries the stream's
+    /// signature.
     fn check_input(&self, chat: &Chat, input: &Input) -> Result<(), Error> {
         let (Input::Stream { name }, Some(_)) = (input, &self.claims.grant.room) else {
             return Ok(());
@@ -176,7 +175,7 @@ async fn change(
     let answer = async {
         let asked = Asked::read(&chat, room, request).await?;
         if asked.given.input.is_some() || asked.given.stream.is_some() {
-            return Err(Error::Malformed("what comes in stays as it is; make another ingress"));
+            return Err(Error::Malformed("the input cannot be changed; create another ingress"));
         }
         let before = asked.ingress(&chat, &id).await?;
         let guest = Box::new(changed(before.guest, &asked.given));

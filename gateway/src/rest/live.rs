@@ -1,4 +1,4 @@
-//! What back ends do in live rooms: say something, restrain people, end a room.
+//! Live chat endpoints for back ends: send, read, mute or ban a user, end the chat.
 
 use axum::{
     Router,
@@ -35,7 +35,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/rooms/{room}/live/messages",
         request: Some("LiveSend"),
         answer: "LiveSent",
-        summary: "Says something in a live room, whether anybody is there or not. No rate limits it. Back ends only.",
+        summary: "Sends a message to a live chat, even an empty one. Not rate-limited. Back ends only.",
         secured: true,
         keyed: false,
         created: false,
@@ -46,7 +46,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/rooms/{room}/live/restraints",
         request: Some("LiveRestrain"),
         answer: "Done",
-        summary: "Lets somebody not write in a live room for a while, or not be in it. Back ends only.",
+        summary: "Temporarily mutes or bans a user in a live chat. Back ends only.",
         secured: true,
         keyed: false,
         created: false,
@@ -57,7 +57,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/rooms/{room}/live",
         request: None,
         answer: "LiveBatch",
-        summary: "Tells the newest messages of a live room, how many are in it, and its likes. Back ends only.",
+        summary: "Returns a live chat's newest messages, audience count and likes. Back ends only.",
         secured: true,
         keyed: false,
         created: false,
@@ -68,7 +68,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/rooms/{room}/live",
         request: None,
         answer: "Done",
-        summary: "Ends a live room for everybody; what was said in it is gone. Back ends only.",
+        summary: "Ends a live chat for all members and discards its messages. Back ends only.",
         secured: true,
         keyed: false,
         created: false,
@@ -97,7 +97,7 @@ async fn say(State(chat): State<Chat>, Path(name): Path<String>, request: Reques
     respond(Box::pin(answer).await)
 }
 
-/// Says something in a live room in the name of the system.
+/// Sends a system message to a live chat.
 pub(super) async fn announce(
     chat: &Chat,
     room: &LiveRoom,
@@ -141,7 +141,7 @@ async fn look(State(chat): State<Chat>, Path(name): Path<String>, request: Reque
         let (parts, _, _) = object(request).await?;
         caller(&chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
         let room = room_of(&name)?;
-        // Looking must not make a room: who orders it is asked first.
+        // Reading must not create a room, so the lease is queried first.
         let answer =
             chat.question(Query { viewer: None, ask: Ask::LiveRoom(room.clone()) }).await?;
         let Answer::LiveRoom(lease) = *answer else { return Err(Error::Internal) };

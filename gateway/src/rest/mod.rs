@@ -1,10 +1,10 @@
-//! The REST API under `/v1/`: what the socket does, by HTTP, for users, back ends and
+//! The REST API under `/v1/`: the chat socket's operations over HTTP, for users, back ends and
 //! administrators.
 //!
-//! Most routes are rows of a table ([`routes`]): they ask exactly what a frame of the socket asks.
-//! Accounts, sessions, imports, settings and lists for back ends are in [`accounts`], [`sessions`],
-//! [`import`], [`settings`] and [`groups`]; what goes out live is in [`bypass`], what comes into
-//! rooms in [`ingress`]. The OpenAPI document is made from the same table and the schema.
+//! Most routes are rows of a table ([`routes`]): each maps to one socket frame. Accounts, sessions,
+//! imports, settings and lists for back ends are in [`accounts`], [`sessions`], [`import`],
+//! [`settings`] and [`groups`]; streams out of and into rooms are in [`egress`] and [`ingress`].
+//! The OpenAPI document is generated from the same table and the schema.
 
 mod accounts;
 pub(crate) mod attempts;

@@ -1,7 +1,7 @@
-//! Answers by idempotency key: a request that comes again gets the answer of the first time.
+//! Idempotency cache: a retry with the same idempotency key gets the original response.
 //!
-//! This is the quick half, on one node and for a while. The lasting half is in the state: messages,
-//! groups and accounts are made with a key of their own, which is derived from the idempotency key.
+//! The cache is local to a node and expires. Durable idempotency is in the replicated state:
+//! messages, groups and accounts are created with a key derived from the idempotency key.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -23,7 +23,7 @@ const ANSWER_BYTES_MAX: usize = 16 * 1024;
 /// Answers are kept for this long.
 const KEPT_FOR: Duration = Duration::from_mins(10);
 
-/// Which request it is: whose, and its key.
+/// Identifies a request by caller and idempotency key.
 pub(crate) type Name = [u8; 32];
 
 #[derive(Debug, Default)]
@@ -32,7 +32,7 @@ struct Kept {
     order: VecDeque<(Instant, Name)>,
 }
 
-/// Answers that may have to be told again.
+/// Cached responses for retried requests.
 #[derive(Debug, Default)]
 pub(crate) struct Replays(Mutex<Kept>);
 

@@ -1,10 +1,9 @@
-//! The table of routes that ask what the socket asks: a path, a method, the request's frame, the
-//! answer.
+//! Route table that maps REST paths and methods to socket frames and response types.
 //!
-//! What stands in the path and in the query goes into the fields of the request of the same name;
-//! the rest is its body in proto3 JSON.
+//! Path and query parameters fill the request fields of the same name; the rest is the body, in
+//! proto3 JSON.
 
-/// Who may ask.
+/// The callers that a route allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Acting {
     /// A user, or a back end in the name of one (`as`).
@@ -74,7 +73,7 @@ const fn done(
 
 /// Every route of this kind.
 pub(crate) const ROUTES: &[Route] = &[
-    // People.
+    // Users.
     get("/v1/account", "accountGet", "AccountGet", "Account"),
     done("PUT", "/v1/account/rules", "contactRulesSet", "ContactRulesSet"),
     get("/v1/profiles", "profileGet", "ProfileGet", "Profiles"),

@@ -1,5 +1,6 @@
-//! Sessions: log-in, refresh, log-out. A refresh token names its user, device and log-in, and is
-//! good once.
+//! Login, token refresh and logout endpoints.
+//!
+//! A refresh token names its user, device and login, and is single-use.
 
 use std::time::Duration;
 
@@ -53,7 +54,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/sessions/refresh",
         request: Some("Refresh"),
         answer: "TokenPair",
-        summary: "Changes a refresh token for new tokens. Within 30 s the same one gets the same next one; later, using it again ends the log-in.",
+        summary: "Exchanges a refresh token for new tokens. Reuse within 30 s returns the same refresh token; later reuse ends the login.",
         secured: false,
         keyed: false,
         created: false,
@@ -64,7 +65,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/sessions",
         request: None,
         answer: "Done",
-        summary: "Ends all log-ins and voids all tokens.",
+        summary: "Ends all logins and revokes all tokens.",
         secured: true,
         keyed: false,
         created: false,
@@ -125,7 +126,7 @@ async fn try_log_in(chat: &Chat, request: Request) -> Result<Bytes, Error> {
 }
 
 /// Whether it is the account's password. An unknown account takes as long as a known one, and is
-/// not told apart.
+/// indistinguishable.
 pub(super) async fn check_password(
     chat: &Chat,
     user: &UserId,
@@ -158,7 +159,8 @@ async fn try_refresh(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let presented = refresh_hash(&asked.refresh_token);
     let named = named(&asked.refresh_token).ok_or(Reject::RefreshInvalid)?;
     let (user, device, session) = named;
-    // By log-in, whose number only its holder knows: nobody uses up somebody else's tries.
+    // Keyed by login id, which only its holder knows, so that no caller can exhaust another's
+    // attempts.
     let name = format!("refresh {session}");
     chat.attempts.minute(Instant::now(), name, chat.config.limits.rest.logins_per_minute * 6)?;
     // What follows a token is always the same: two tabs that renew at once, and a request that
@@ -169,7 +171,7 @@ async fn try_refresh(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let action =
         AccountAction::Refresh { device: device.clone(), session, presented, next, expires_at };
     let Reply::Refreshed { epoch } = change(chat, &user, action).await? else {
-        // It had been used before: the log-in is over.
+        // It had been used before: the login is over.
         return Err(Reject::RefreshInvalid.into());
     };
     pair(chat, Access { user, device, login: session, epoch }, token, expires_at)
@@ -213,7 +215,7 @@ async fn revoke(State(chat): State<Chat>, request: Request) -> Response {
         let (parts, _, _) = object(request).await?;
         let caller = caller(&chat, &parts.headers, parts.uri.query()).await?;
         let user = caller.user.clone();
-        let user = user.ok_or(Error::Malformed("a back end says in whose name: as"))?;
+        let user = user.ok_or(Error::Malformed("a back end must name the acting user with the parameter as"))?;
         let action = Action::Account { user, action: AccountAction::RevokeAll };
         chat.change(Command { actor: caller.actor(), action }).await?;
         encode(&pb::Done {})

@@ -1,4 +1,4 @@
-//! Settings of the whole installation: one row of the log, the same on every node.
+//! Endpoints for cluster-wide settings: one replicated row, the same on every node.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         path: "/v1/settings",
         request: Some("Settings"),
         answer: "Settings",
-        summary: "Changes settings; what is absent stays. Live log-ins stay until the next one. Back ends only.",
+        summary: "Updates settings; absent fields are unchanged. Existing logins remain until the next login. Back ends only.",
         secured: true,
         keyed: false,
         created: false,
@@ -108,7 +108,7 @@ fn apply(mut settings: Settings, change: &pb::Settings) -> Result<Settings, Erro
     }
     let day = Duration::from_hours(24);
     if settings.retention.is_some_and(|kept| kept < day) || settings.request_lives < day {
-        return Err(Error::Malformed("retention and the life of requests are a day at least"));
+        return Err(Error::Malformed("retention and request lifetime must be at least a day"));
     }
     Ok(settings)
 }

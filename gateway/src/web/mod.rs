@@ -1,8 +1,7 @@
-//! The built pages, the health answers, and tokens for the pages of a node in `--dev`.
+//! Static web pages, health checks, and demo tokens for `--dev`.
 //!
-//! Pages are built into `web/dist` before the program is compiled and travel inside it. Names with
-//! a hash in them never change their content, so they may be kept forever; everything else is asked
-//! for again by its tag.
+//! Pages are built into `web/dist` before compilation and embedded in the binary. Files with a hash
+//! in their name are immutable and may be cached forever; all others are revalidated by ETag.
 
 mod encoding;
 mod page;
@@ -23,12 +22,12 @@ use axum::{
 
 use crate::{Shared, error::Error, node::Call};
 
-/// The node must answer a readiness question within this. Longer hides a stuck node, shorter flaps
+/// The node must answer a readiness probe within this. Longer hides a stuck node, shorter flaps
 /// under load.
 const READY_AFTER_MAX: Duration = Duration::from_secs(2);
 
-/// What pages may load and where they may connect to. Styles set from scripts need `unsafe-inline`;
-/// scripts do not.
+/// Content Security Policy: what pages may load and where they may connect to. Styles set from
+/// scripts need `unsafe-inline`; scripts do not.
 const CONTENT_POLICY: &str = "default-src 'self'; connect-src 'self' ws: wss:; img-src 'self' data: blob:; \
     media-src 'self' blob: mediastream:; worker-src 'self' blob:; style-src 'self' 'unsafe-inline'; \
     object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";
@@ -38,7 +37,7 @@ const CONSOLE_POLICY: &str = "default-src 'self'; connect-src 'self' http: https
     style-src 'self' 'unsafe-inline'; object-src 'none'; base-uri 'none'; form-action 'self'; \
     frame-ancestors 'none'";
 
-/// What pages of ours may ask the browser for, and nobody they embed.
+/// Permissions Policy: browser features allowed for our pages, but not for embedded ones.
 const PERMISSIONS: &str = "camera=(self), microphone=(self), display-capture=(self), \
     speaker-selection=(self), screen-wake-lock=(self), autoplay=(self), fullscreen=(self), picture-in-picture=(self)";
 

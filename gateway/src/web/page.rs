@@ -1,4 +1,4 @@
-//! Files of the built pages.
+//! Embedded static files of the web pages.
 
 use std::borrow::Cow;
 

@@ -1,3 +1,5 @@
+//! Tests of static pages, health checks and demo tokens.
+
 use axum::http::{HeaderMap, HeaderValue};
 use reqwest::{Client, Method};
 use serde_json::{Value, json};

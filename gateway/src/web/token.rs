@@ -1,5 +1,4 @@
-//! Tokens for the pages, only in `--dev`: a newcomer opens the page and is in a room, or sees the
-//! console.
+//! Demo tokens, only in `--dev`: the pages can join a room or open the console without a back end.
 
 use axum::{
     Json,
@@ -19,7 +18,7 @@ use crate::{
 /// How long a token is valid. Tokens are refreshed during the call.
 const VALID_SECS: u64 = 6 * 60 * 60;
 
-/// Who wants in where.
+/// A request for a demo token.
 #[derive(Debug, Deserialize)]
 pub(super) struct Wish {
     #[serde(default)]
@@ -33,14 +32,14 @@ pub(super) struct Wish {
     console: bool,
 }
 
-/// What opens a room.
+/// An issued demo token.
 #[derive(Debug, Serialize)]
 pub(super) struct Ticket {
     token: String,
     url: String,
 }
 
-/// Issues a token to anybody who asks, in `--dev`; otherwise there is no such resource.
+/// Issues a token to any caller, in `--dev`; otherwise there is no such resource.
 pub(super) async fn issue(
     State(shared): State<Shared>,
     headers: HeaderMap,
@@ -60,7 +59,7 @@ pub(super) async fn issue(
     Ok(Json(Ticket { token, url: socket_url(&headers) }))
 }
 
-/// What the console needs: every room, what goes out live, chat, and the nodes.
+/// What the console needs: every room, egress, chat, and the nodes.
 fn operator(expires_at: u64) -> Token {
     let video = VideoGrant {
         room_create: Some(true),
@@ -90,7 +89,7 @@ fn participant(wish: Wish, expires_at: u64) -> Result<Token, Error> {
     token.name = (!name.is_empty()).then_some(name);
     if let Some(video) = &mut token.video {
         video.can_update_own_metadata = Some(true);
-        // Whoever is in a room may go live with it and bring viewers in.
+        // Every participant may start an egress and invite viewers.
         video.room_admin = Some(true);
     }
     Ok(token)

@@ -1,4 +1,4 @@
-//! Makes, signs and sends events; one worker for every queue.
+//! Webhook delivery: building, signing and sending events, with one worker per queue.
 
 use std::{
     sync::{Arc, atomic::Ordering},
@@ -26,9 +26,9 @@ use crate::{
     livekit::{convert, egress, ingress, twirp::known},
 };
 
-/// The first wait before an event is sent again; each further one is twice as long.
+/// First retry delay; each further one doubles.
 const RETRY_FIRST_AFTER: Duration = Duration::from_millis(250);
-/// The longest wait before an event is sent again.
+/// Longest retry delay.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(5);
 /// Longest time one attempt may take.
 const ATTEMPT_MAX: Duration = Duration::from_secs(10);
@@ -52,7 +52,7 @@ pub(super) fn client() -> reqwest::Result<reqwest::Client> {
         .build()
 }
 
-/// Describes what happened, in the words of the wire; the time is left open.
+/// Builds a webhook event, without its timestamp.
 pub(super) fn event(
     kind: WebhookKind,
     room: &Room,
@@ -69,13 +69,13 @@ pub(super) fn event(
     }
 }
 
-/// Describes who left and why, likewise.
+/// Builds the event for a participant that left, with the reason.
 pub(super) fn left_event(room: &Room, gone: &Participant, reason: LeaveReason) -> pb::WebhookEvent {
     let participant = Some(known::participant(convert::left_info(gone, reason)));
     pb::WebhookEvent { participant, ..event(WebhookKind::ParticipantLeft, room, None, None) }
 }
 
-/// Describes what happened to a mix, likewise.
+/// Describes what happened to an egress, likewise.
 pub(super) fn mix_event(kind: WebhookKind, mix: &Mix) -> pb::WebhookEvent {
     pb::WebhookEvent {
         event: kind.event().to_owned(),
@@ -145,7 +145,7 @@ async fn deliver(inner: &Inner, url: usize, item: &Item, dropped: u32) -> End {
     let body = match body(&event, item.event.1.as_ref()) {
         Ok(body) => body,
         Err(error) => {
-            tracing::error!(%error, event = event.event, "a webhook event cannot be written");
+            tracing::error!(%error, event = event.event, "could not encode a webhook event");
             return End::Refused;
         }
     };
@@ -153,7 +153,7 @@ async fn deliver(inner: &Inner, url: usize, item: &Item, dropped: u32) -> End {
     let mut wait = RETRY_FIRST_AFTER;
     loop {
         if Instant::now() >= too_old_at {
-            tracing::warn!(url, event = event.event, "a webhook event was too old and dropped");
+            tracing::warn!(url, event = event.event, "webhook dropped: not delivered within its maximum age");
             return End::TooOld;
         }
         match attempt(inner, url, &body).await {
@@ -170,8 +170,7 @@ async fn deliver(inner: &Inner, url: usize, item: &Item, dropped: u32) -> End {
     }
 }
 
-/// The event in proto3 JSON, with what only we tell beside it: receivers pass over what they do not
-/// know.
+/// The event in proto3 JSON with our extension fields; receivers ignore unknown fields.
 fn body(event: &pb::WebhookEvent, recording: Option<&Value>) -> serde_json::Result<Vec<u8>> {
     let mut json = serde_json::to_value(event)?;
     if let (Some(fields), Some(recording)) = (json.as_object_mut(), recording) {

@@ -1,9 +1,8 @@
-//! Tells back ends what happens in rooms: signed `POST`s that the public webhook receivers accept.
+//! Webhooks: room events as signed `POST`s that the public webhook receivers accept.
 //!
-//! [`Webhooks::notify`] never waits. Every pair of address and room has a queue of its own, so
-//! events of a room arrive in order and a slow receiver delays nobody else. Queues are bounded;
-//! what does not fit or grows too old is dropped, counted, and its number travels in the next
-//! event's `num_dropped`.
+//! [`Webhooks::notify`] never blocks. Each pair of URL and room has its own queue, so a room's
+//! events arrive in order and a slow receiver delays no other. Queues are bounded; events that
+//! overflow or expire are dropped, counted, and reported in the next event's `num_dropped`.
 
 mod deliver;
 mod queue;
@@ -46,7 +45,7 @@ pub const AGE_MAX: Duration = Duration::from_secs(300);
 /// Most deliveries under way at once.
 const DELIVERIES_MAX: usize = 64;
 
-/// Closed rooms that wait for who listens.
+/// Most closed rooms queued for the listener.
 const CLOSED_MAX: usize = 4_096;
 
 /// Why webhooks could not be set up.
@@ -62,7 +61,7 @@ pub enum WebhookError {
         index: usize,
     },
     /// The HTTP client could not be made.
-    #[error("the HTTP client could not be made")]
+    #[error("the HTTP client could not be created")]
     Client(#[source] reqwest::Error),
 }
 
@@ -85,13 +84,13 @@ pub enum WebhookKind {
     TrackUnpublished,
     /// A publisher fell silent on a track that it did not mute.
     TrackInterrupted,
-    /// Something comes of such a track again.
+    /// Media arrives on an interrupted track again.
     TrackResumed,
-    /// A mix was asked for.
+    /// An egress was asked for.
     EgressStarted,
-    /// A mix changed: its state, how it is made, or a push of it.
+    /// An egress changed: its state, its spec or a push target.
     EgressUpdated,
-    /// A mix ended.
+    /// An egress ended.
     EgressEnded,
     /// A stream came into a room.
     IngressStarted,
@@ -99,11 +98,11 @@ pub enum WebhookKind {
     IngressEnded,
     /// A file of a recording is finished.
     RecordingFinished,
-    /// A finished file is in the store for files.
+    /// A finished file was uploaded to the object store.
     RecordingStored,
     /// Nothing can be recorded, such as on a full disk. It is tried again and again.
     RecordingFailed,
-    /// A picture of a stream was taken.
+    /// A screenshot of a stream was taken.
     ScreenshotTaken,
 }
 
@@ -172,7 +171,7 @@ struct Inner {
     closed: OnceLock<mpsc::Sender<RoomName>>,
 }
 
-/// Who signs.
+/// The signing key.
 struct Signer {
     keys: Keys,
     api_key: String,
@@ -213,7 +212,7 @@ impl Webhooks {
         Ok(Self { inner: Arc::new(inner) })
     }
 
-    /// Tells every address what happened. Never waits.
+    /// Queues an event for every URL. Never blocks.
     pub fn notify(
         &self,
         kind: WebhookKind,
@@ -231,22 +230,22 @@ impl Webhooks {
         self.send(&room.name, || deliver::event(kind, room, participant, track));
     }
 
-    /// Tells every address who left, and why. Never waits.
+    /// Queues a participant's departure and its reason for every URL. Never blocks.
     pub fn notify_left(&self, room: &Room, gone: &Participant, reason: LeaveReason) {
         self.send(&room.name, || deliver::left_event(room, gone, reason));
     }
 
-    /// Tells every address what happened to a mix. Never waits.
+    /// Queues an egress event for every URL. Never blocks.
     pub fn notify_mix(&self, kind: WebhookKind, mix: &Mix) {
         self.send(&mix.room, || deliver::mix_event(kind, mix));
     }
 
-    /// Tells every address what became of an ingress. Never waits.
+    /// Queues an ingress event for every URL. Never blocks.
     pub fn notify_ingress(&self, kind: WebhookKind, ingress: &Ingress) {
         self.send(&ingress.guest.room, || deliver::ingress_event(kind, ingress));
     }
 
-    /// Tells every address what became of a recording. Never waits.
+    /// Queues a recording event for every URL. Never blocks.
     pub fn notify_recording(&self, kind: WebhookKind, recorded: &Recorded) {
         self.send_with(&recorded.queue(), || (recorded.event(kind), recorded.json()));
     }
@@ -272,7 +271,7 @@ impl Webhooks {
         }
     }
 
-    /// The rooms that close from here on, as back ends are told: once in a cluster. For one
+    /// Subscribes to room closures, which like webhooks are reported once per cluster. Supports one
     /// listener.
     #[must_use]
     pub fn closed_rooms(&self) -> mpsc::Receiver<RoomName> {

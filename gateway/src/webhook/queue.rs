@@ -1,4 +1,4 @@
-//! Bounded queues of events, one for every pair of address and room.
+//! Bounded webhook queues, one per pair of URL and room.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::{QUEUE_MAX, QUEUED_TOTAL_MAX};
 
-/// What happened, and what only we tell of it: `recording`.
+/// An event and our extension field `recording`.
 pub(super) type Told = (pb::WebhookEvent, Option<serde_json::Value>);
 
 /// An event that waits.
@@ -33,7 +33,7 @@ impl Item {
 /// What became of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Push {
-    /// It waits and nobody works on its queue: somebody should start.
+    /// Queued, and the queue has no worker: the caller must start one.
     First,
     /// It waits behind others.
     Waiting,
@@ -53,7 +53,7 @@ struct Table {
     total: usize,
 }
 
-/// All queues. A queue exists exactly while somebody works on it.
+/// All queues. A queue exists exactly while it has a worker.
 #[derive(Default)]
 pub(super) struct Queues {
     table: Mutex<Table>,
@@ -95,7 +95,7 @@ impl Queues {
         item
     }
 
-    /// Drops a queue and tells how many events were in it.
+    /// Drops a queue and returns how many events were in it.
     pub(super) fn discard(&self, url: usize, room: &RoomName) -> usize {
         let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
         let count = table.queues.remove(&(url, room.clone())).map_or(0, |q| q.items.len());

@@ -1,4 +1,4 @@
-//! Files of recordings, as back ends are told of them.
+//! Webhook payloads for recording files.
 
 use livekit_protocol as pb;
 use proto::{
@@ -16,9 +16,9 @@ use crate::livekit::egress;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Recorded {
-    /// The stream; `None`: nobody wrote down which.
+    /// The stream; `None` if unknown.
     pub stream: Option<StreamName>,
-    /// The mix that was recorded.
+    /// The egress that was recorded.
     #[serde(rename = "bypass")]
     pub mix: Option<MixId>,
     /// The room that was mixed.
@@ -31,7 +31,7 @@ pub struct Recorded {
     pub began_at: LogTime,
     /// Its length in milliseconds.
     pub lasts_ms: u32,
-    /// Where it is: a path of the node's API, or an address in the store for files.
+    /// Where it is: a path of the node's API, or a URL in the object store.
     pub location: String,
     /// Why nothing can be written.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -39,13 +39,13 @@ pub struct Recorded {
 }
 
 impl Recorded {
-    /// What happens to one stream is told in order.
+    /// The queue key, which keeps the events of one stream in order.
     pub(super) fn queue(&self) -> RoomName {
         let stream = || self.stream.as_ref().map(|stream| stream.as_str().into());
         self.room.clone().or_else(stream).unwrap_or_else(|| "".into())
     }
 
-    /// The event; for a mix in the words of the room dialect as well.
+    /// The event, with LiveKit's egress info if it belongs to an egress.
     pub(super) fn event(&self, kind: WebhookKind) -> pb::WebhookEvent {
         let file = || {
             egress::file_info(&File {

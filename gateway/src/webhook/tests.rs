@@ -1,3 +1,5 @@
+//! Tests of webhook delivery.
+
 use std::{
     sync::{Arc, Mutex},
     time::Duration,
@@ -32,7 +34,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 type Received = (HeaderMap, Bytes);
 
-/// A back end: tells what it received, answers as it is told to, and may be held up.
+/// A fake back end: reports what it receives, responds as scripted, and can be stalled.
 #[derive(Clone)]
 struct Receiver {
     out: mpsc::Sender<Received>,

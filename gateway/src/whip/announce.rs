@@ -1,4 +1,4 @@
-//! What a WHIP offer sends, as tracks of the room.
+//! Mapping of a WHIP offer's media sections to room tracks.
 
 use std::collections::BTreeSet;
 
@@ -29,7 +29,7 @@ pub(super) fn sending(offer: &Offer) -> Vec<(Mid, String, MediaKind)> {
 }
 
 /// Sources of the sections of an offer: the first of a kind is camera or microphone, the next the
-/// screen and its sound.
+/// screen and its audio.
 #[derive(Default)]
 pub(super) struct Sources {
     audio: usize,

@@ -1,4 +1,4 @@
-//! Picks the tracks a viewer with few media sections receives.
+//! Track selection for a WHEP viewer with a limited number of media sections.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,11 +36,11 @@ impl Slots {
     }
 }
 
-/// Who watches.
+/// A WHEP viewer.
 #[derive(Clone, Debug)]
 pub(super) struct Viewer {
     pub(super) identity: Identity,
-    /// Whose tracks it asked for; `None`: everybody's.
+    /// The publisher it asked for; `None`: any.
     pub(super) whose: Option<Identity>,
     pub(super) slots: Slots,
     /// What it can play, by its offer.
@@ -54,9 +54,8 @@ pub(super) struct Viewer {
 type Candidate<'a> = (&'a Participant, &'a Publication);
 
 impl Viewer {
-    /// What it should receive of `roster`: screen shares before cameras, what is heard beside what
-    /// is seen, tracks that are not muted first, and otherwise what it receives already, then
-    /// who came first.
+    /// Selects tracks from `roster`: screen shares before cameras, audio that matches the video,
+    /// unmuted tracks first, then current subscriptions, then join order.
     pub(super) fn choose(
         &self,
         roster: &BTreeMap<ParticipantSid, Participant>,

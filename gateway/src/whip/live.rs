@@ -1,6 +1,7 @@
-//! WHIP and WHEP of live streams. Who sends or watches is no participant of anything: the stream's
-//! signature lets them in, as at its other doors, and from then on the secret name of their
-//! resource is enough.
+//! WHIP and WHEP endpoints of live streams.
+//!
+//! Publishers and viewers are not room participants. The stream's URL signature authorizes them, as
+//! for its other protocols; after that the secret resource id is enough.
 
 use std::{
     collections::BTreeMap,
@@ -38,24 +39,23 @@ use crate::{
     node::{Refusal, ViewerMessage},
 };
 
-/// What live streams are sent and watched by, whatever rooms are for.
+/// Codecs of live streams, independent of those configured for rooms.
 const CODECS: [Codec; 3] = [Codec::H264, Codec::Vp8, Codec::Opus];
 
-/// Everybody who watches or sends a live stream through this gateway; the node limits how many
-/// there are.
+/// All stream viewers and publishers on this gateway; the node limits how many there are.
 #[derive(Debug, Default)]
 pub(super) struct Viewers(Mutex<BTreeMap<String, Arc<Viewer>>>);
 
-/// Somebody who watches or sends.
+/// A stream viewer or publisher.
 #[derive(Debug)]
 struct Viewer {
     messages: mpsc::Sender<ViewerMessage>,
     ice: tokio::sync::Mutex<Ice>,
-    /// Dropped with the viewer: nobody need wait for its end any more.
+    /// Dropped with the viewer, which cancels the wait for its end.
     _seat: oneshot::Sender<()>,
 }
 
-/// The ICE session of now.
+/// The current ICE session.
 #[derive(Debug)]
 struct Ice {
     offer: String,
@@ -132,7 +132,7 @@ impl Doors {
     }
 }
 
-/// A stream that is not there may begin soon: players that are told when to ask again do so.
+/// A missing stream may start soon, and players honour `Retry-After`.
 fn not_yet(refusal: Refusal) -> Refusal {
     match refusal.code {
         ErrorCode::StreamNotFound => {
@@ -209,7 +209,7 @@ impl Viewer {
 impl Viewers {
     /// Gives a viewer a resource under a new secret name, until either side ends it.
     fn seat(self: &Arc<Self>, messages: mpsc::Sender<ViewerMessage>, ice: Ice) -> String {
-        // 128 bits of the thread's cryptographic generator: nobody guesses it.
+        // 128 bits of the thread's cryptographic generator: unguessable.
         let id = format!("{:032x}", rand::random::<u128>());
         let (seat, left) = oneshot::channel();
         let (viewers, name, connection) = (Arc::clone(self), id.clone(), messages.clone());

@@ -1,13 +1,14 @@
-//! WHIP in (RFC 9725) and WHEP out (draft-ietf-wish-whep): one `POST` of an offer is a participant
-//! of a room.
+//! WHIP ingest (RFC 9725) and WHEP playback (draft-ietf-wish-whep): one `POST` of an offer creates
+//! a room participant.
 //!
 //! A WHIP client publishes what its offer sends. A WHEP client is hidden and receives what its
 //! offer has room for. Each has a resource with an unguessable name, where `PATCH` trickles
 //! candidates or restarts ICE and `DELETE` ends.
 //!
-//! Codemap: [`offer`] and [`sdpfrag`] read bodies, pure; `choose` picks what a viewer sees, pure;
-//! `session` is the task behind a resource; `announce` and `refusal` are its words; `table` finds
-//! it; `live` serves those who send and watch live streams; this file is HTTP.
+//! Codemap: [`offer`] and [`sdpfrag`] parse bodies, pure; `track_selection` picks a viewer's
+//! tracks, pure; `session` is the task behind a resource; `offered_tracks` and `refusal` build its
+//! tracks and errors; `sessions` is the registry; `live` serves publishers and viewers of live
+//! streams; this file is HTTP.
 
 mod announce;
 mod choose;
@@ -67,7 +68,7 @@ const ACCEPT_POST: HeaderName = HeaderName::from_static("accept-post");
 /// What may be patched into a session (RFC 5789 3.1).
 const ACCEPT_PATCH: HeaderName = HeaderName::from_static("accept-patch");
 
-/// Which way media goes.
+/// The direction of media.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Door {
     /// Into the room.
@@ -112,7 +113,7 @@ pub(crate) fn router(shared: Shared) -> Router {
         .with_state(doors)
 }
 
-/// Tells what may be posted, also to those who came with another method.
+/// Adds `Accept-Post`, also for requests with another method.
 pub(crate) async fn accept_offers(mut response: Response) -> Response {
     response.headers_mut().insert(ACCEPT_POST, HeaderValue::from_static(SDP));
     response
@@ -145,7 +146,7 @@ async fn publish(
 /// What a viewer may ask for besides its offer.
 #[derive(Debug, Default, Deserialize)]
 struct View {
-    /// Whose tracks; absent: everybody's.
+    /// The publisher to watch; absent: any.
     participant: Option<String>,
 }
 
@@ -250,7 +251,7 @@ impl Doors {
         let query = uri.query();
         let id = uri.path().rsplit('/').next().unwrap_or_default();
         let handle = self.table.find(id);
-        // A key is looked for among all there are: not for anybody who makes up a session.
+        // Finding a stream key scans all ingresses, so it is not done for made-up sessions.
         let checked = if handle.is_some() {
             self.shared.authorize_or_key(headers, query).await
         } else {
@@ -315,7 +316,7 @@ fn created(config: &Config, resource: &str, etag: &str, answer: String) -> Resul
     Ok(response)
 }
 
-/// A STUN or TURN server as standard clients are told of it (RFC 9725 4.6).
+/// A STUN or TURN server as `Link` headers (RFC 9725 4.6).
 fn links(server: &IceServer) -> impl Iterator<Item = String> {
     let quoted = |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"");
     let (name, secret) = (quoted(&server.username), quoted(&server.credential));
@@ -329,7 +330,7 @@ fn links(server: &IceServer) -> impl Iterator<Item = String> {
     })
 }
 
-/// The room and identity a token is good for at a door.
+/// The room and identity a token is good for at an endpoint.
 fn entitled(claims: &Claims, door: Door, room: &str) -> Result<(RoomName, Identity), Error> {
     if room.len() > NAME_BYTES_MAX {
         return Err(Error::NameTooLong { what: "the room's name", limit: NAME_BYTES_MAX });
@@ -358,7 +359,8 @@ fn entitled(claims: &Claims, door: Door, room: &str) -> Result<(RoomName, Identi
     Ok((room, identity))
 }
 
-/// An offer with those of its sections alone that the door can use; refused when there are none.
+/// An offer with those of its sections alone that the endpoint can use; refused when there are
+/// none.
 fn usable(door: Door, mut offer: Offer, codecs: &[Codec]) -> Result<Offer, Error> {
     let (fits, message): (fn(Direction) -> bool, _) = match door {
         Door::Whip => {

@@ -1,4 +1,4 @@
-//! What a client offered, and when its offer is made again without it.
+//! WHIP and WHEP negotiation state: the client's offer, and server-side renegotiation with it.
 
 use std::time::Duration;
 
@@ -14,9 +14,8 @@ const FREE_AFTER: Duration = Duration::from_millis(200);
 /// How often a taken section is waited for.
 const WAITS_MAX: u32 = 10;
 
-/// What a fragment asks of the ICE session of now, which is known by its user name fragment and
-/// entity tag: to go on with new credentials, user name fragment and password, or only to take
-/// candidates.
+/// Checks a fragment against the current ICE session's ufrag and ETag. Returns the new ufrag and
+/// password for an ICE restart, or `None` if it only trickles candidates.
 pub(super) fn judge(
     fragment: &Fragment,
     if_match: Option<&str>,
@@ -39,9 +38,9 @@ pub(super) fn judge(
 
 /// The client's side of the negotiation.
 pub(super) struct Negotiation {
-    /// The offer, with the ICE credentials of now.
+    /// The offer, with the current ICE credentials.
     pub(super) offer: String,
-    /// The client's user name fragment of now.
+    /// The client's current user name fragment.
     pub(super) ufrag: Option<String>,
     /// What the client sends: section, track id, kind.
     pub(super) sending: Vec<(Mid, String, MediaKind)>,

@@ -1,5 +1,6 @@
-//! Reads of an offer what the doors need: its media sections, their direction, their track ids and
-//! simulcast ids. Pure and bounded; the media plane reads the rest itself.
+//! SDP offer parser for WHIP and WHEP: media sections, directions, track ids and simulcast rids.
+//!
+//! Pure and bounded; the media plane parses the rest.
 
 use std::fmt::Write as _;
 
@@ -27,7 +28,7 @@ pub struct SdpError {
 /// What is wrong with a line of a description.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    /// Larger than the limit of its door.
+    /// Larger than the limit of its endpoint.
     #[error("the body is too large")]
     TooLarge,
     /// Not text.
@@ -65,7 +66,7 @@ pub enum Fault {
     TooManyCandidates,
 }
 
-/// Which way media of a section flows, seen from who offers.
+/// The direction of a media section, from the offerer's side.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Direction {
     /// Both ways.
@@ -103,30 +104,29 @@ impl Direction {
     }
 }
 
-/// One section for sound or pictures.
+/// One section for audio or video.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OfferSection {
     /// Its identification.
     pub mid: Mid,
     /// What it carries.
     pub kind: MediaKind,
-    /// Which way.
+    /// Its direction.
     pub direction: Direction,
     /// The client's track id, the second word of `a=msid`, if it is there and usable.
     pub track: Option<String>,
     /// Simulcast encodings the client sends, in its order; empty without simulcast.
     pub rids: Vec<Rid>,
-    /// The client wants or sends two channels of sound.
+    /// The client wants or sends two channels of audio.
     pub stereo: bool,
-    /// What the client offers for it, as far as it is known here. Redundancy is no codec by
-    /// itself.
+    /// What the client offers for it, as far as it is known here. RED does not count as a codec.
     pub codecs: Vec<Codec>,
 }
 
-/// What an offer says, as far as the doors need it.
+/// What an offer says, as far as the endpoints need it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Offer {
-    /// Sections for sound and pictures that were not rejected, in order.
+    /// Sections for audio and video that were not rejected, in order.
     pub sections: Vec<OfferSection>,
     /// The client's ICE user name fragment, of the first section that names one.
     pub ufrag: Option<String>,
@@ -308,8 +308,8 @@ fn codec_of_rtpmap(value: &str) -> Option<Codec> {
     Codec::from_mime(name).filter(|codec| *codec != Codec::OpusRed)
 }
 
-/// Whether an answer takes none of the offered sections of sound and pictures: it gives each of
-/// them port 0.
+/// Whether an answer takes none of the offered sections of audio and video: it gives each of them
+/// port 0.
 #[must_use]
 pub fn is_refused(answer: &str) -> bool {
     let media = lines(answer).filter(|(_, key, _)| *key == Some('m'));
@@ -356,7 +356,7 @@ pub struct IceLines {
     pub pwd: String,
     /// Candidates in `candidate:` form, each once.
     pub candidates: Vec<String>,
-    /// Whether the side that wrote it only answers checks (RFC 8445 2.7).
+    /// Whether the side that wrote it is ICE lite (RFC 8445 2.7).
     pub lite: bool,
     /// The value of the first media line.
     pub media: String,

@@ -1,4 +1,4 @@
-//! Why a session of a standard client is refused, where only this door knows.
+//! Errors specific to WHIP and WHEP sessions.
 
 use std::time::Duration;
 
@@ -15,17 +15,17 @@ use crate::{
 /// A viewer of a room without tracks may ask again after this long.
 pub(super) const NOTHING_RETRY_AFTER: Duration = Duration::from_secs(2);
 
-/// Nobody publishes anything a viewer could receive.
+/// No published track can be received by the viewer.
 pub(super) fn nothing_published() -> Error {
     let code = ErrorCode::NothingPublished;
-    let message = "nobody publishes what this offer could receive".to_owned();
+    let message = "no published track matches this offer".to_owned();
     Error::Refused(Refusal { code, message, retry: Retry::After(NOTHING_RETRY_AFTER) })
 }
 
 /// What is published cannot be received by any codec of the viewer's offer.
 pub(super) fn nothing_fits() -> Error {
     let code = ErrorCode::SdpUnacceptable;
-    let message = "what is published has none of the codecs of this offer".to_owned();
+    let message = "the published tracks use none of the codecs of this offer".to_owned();
     Error::Refused(Refusal { code, message, retry: Retry::Never })
 }
 
@@ -56,7 +56,7 @@ pub(super) fn left(leave: &Leave) -> Error {
         | LeaveReason::Removed
         | LeaveReason::RoomDeleted
         | LeaveReason::RoomClosed
-        | LeaveReason::Moved => (ErrorCode::StaleSession, "the session was ended before it was up"),
+        | LeaveReason::Moved => (ErrorCode::StaleSession, "the session ended before it was established"),
     };
     Error::Refused(Refusal { code, message: message.to_owned(), retry: Retry::Never })
 }

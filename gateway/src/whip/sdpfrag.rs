@@ -1,5 +1,4 @@
-//! Fragments of session descriptions as trickled by `PATCH` (RFC 8840, RFC 9725 section 4.3).
-//! Pure and bounded.
+//! Trickle ICE SDP fragments sent by `PATCH` (RFC 8840, RFC 9725 section 4.3). Pure and bounded.
 
 use std::fmt::Write as _;
 

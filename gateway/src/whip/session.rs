@@ -1,5 +1,4 @@
-//! The task behind a WHIP or WHEP resource: joins, negotiates, follows the node's events and obeys
-//! requests.
+//! Task of a WHIP or WHEP resource: joins, negotiates, and handles node events and HTTP requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +32,7 @@ use crate::{
 /// Most tracks a viewer is remembered to have been refused.
 const REFUSED_MAX: usize = 256;
 
-/// What a client posted, checked.
+/// A validated WHIP or WHEP request.
 pub(super) struct Wish {
     pub(super) door: Door,
     pub(super) resource: String,
@@ -98,7 +97,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// Runs a session from its first offer to its end. Tells through `reply` whether it came up.
+    /// Runs a session from its first offer to its end. Reports through `reply` whether it came up.
     pub(super) async fn run(
         shared: Shared,
         wish: Wish,
@@ -113,7 +112,7 @@ impl Session {
                 return;
             }
         };
-        tracing::info!(room = %wish.room, identity = %wish.identity, participant = %session.sid, door = ?wish.door, "session of a standard client opened");
+        tracing::info!(room = %wish.room, identity = %wish.identity, participant = %session.sid, door = ?wish.door, "WHIP/WHEP session opened");
         let opened = session.establish(&wish).await;
         let good = opened.is_ok();
         // A client that hung up meanwhile will not come back for its session.
@@ -310,7 +309,7 @@ impl Session {
             }
             SessionEvent::Unpublished { track } => {
                 self.published.retain(|_, published| *published != track);
-                // The dialect cannot say that a track ended, only that everything did.
+                // WHIP cannot say that a track ended, only that everything did.
                 self.done |= self.published.is_empty() && self.viewer.is_none();
             }
             SessionEvent::PublishRefused { cid, refusal } => {
@@ -333,7 +332,7 @@ impl Session {
                 }
             }
             SessionEvent::SubscriptionRefused { track, refusal } => {
-                tracing::info!(participant = %self.sid, %track, code = %refusal.code, "track cannot be watched");
+                tracing::info!(participant = %self.sid, %track, code = %refusal.code, "subscription refused");
                 if let Some(viewer) = &mut self.viewer
                     && viewer.refused.len() < REFUSED_MAX
                 {
@@ -346,10 +345,10 @@ impl Session {
                 self.roster = moved.others.into_iter().map(|p| (p.sid.clone(), p)).collect();
             }
             SessionEvent::Leave(leave) => {
-                tracing::info!(participant = %self.sid, reason = ?leave.reason, "session of a standard client ended by the node");
+                tracing::info!(participant = %self.sid, reason = ?leave.reason, "WHIP/WHEP session ended by the node");
                 self.over = true;
             }
-            // Neither dialect has words for the rest.
+            // Neither WHIP nor WHEP can express the other events.
             SessionEvent::Answer { .. }
             | SessionEvent::Offer { .. }
             | SessionEvent::NegotiationRefused { .. }
@@ -378,15 +377,15 @@ impl Session {
         if self.negotiation.again_at.is_none_or(|at| at > Instant::now()) {
             return;
         }
-        tracing::debug!(participant = %self.sid, "offering again");
+        tracing::debug!(participant = %self.sid, "renegotiating");
         // The client knows nothing of this: its sections stay as they are, only their content
         // changes.
         if let Err(error) = self.negotiate().await {
-            tracing::debug!(participant = %self.sid, %error, "an offer made again was refused");
+            tracing::debug!(participant = %self.sid, %error, "renegotiation refused");
         }
     }
 
-    /// Makes a viewer's subscriptions what they should be. Tells whether it receives anything.
+    /// Makes a viewer's subscriptions what they should be. Returns whether it receives anything.
     async fn follow(&mut self) -> Result<bool, Error> {
         let Some(viewer) = &self.viewer else { return Ok(true) };
         let wanted = viewer.choose(&self.roster);
@@ -400,7 +399,7 @@ impl Session {
             if tracks.is_empty() {
                 continue;
             }
-            tracing::debug!(participant = %self.sid, ?tracks, subscribed, "viewer's choice changes");
+            tracing::debug!(participant = %self.sid, ?tracks, subscribed, "viewer's track selection changed");
             // As a call, because it is answered when it is done: the offer must come after it.
             let (room, identity) = (self.room.clone(), identity.clone());
             let call = Call::UpdateSubscriptions { room, identity, tracks, subscribed };
@@ -462,7 +461,7 @@ impl Session {
         }
         let reason = LeaveReason::ClientInitiated;
         if let Err(error) = self.tell(Message::Leave { reason }).await {
-            tracing::debug!(participant = %self.sid, %error, "the node did not hear the good-bye");
+            tracing::debug!(participant = %self.sid, %error, "could not send the leave message to the node");
         }
     }
 

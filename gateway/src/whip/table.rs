@@ -1,4 +1,4 @@
-//! Finds sessions by the secret name of their resource.
+//! Registry of WHIP and WHEP sessions by secret resource id.
 
 use std::{
     collections::BTreeMap,
@@ -35,7 +35,7 @@ pub(super) struct Table {
     sessions: Mutex<BTreeMap<String, Handle>>,
 }
 
-/// A session's place in the table, given back when dropped.
+/// A session's entry in the table, removed on drop.
 #[derive(Debug)]
 pub(super) struct Seat {
     table: Arc<Table>,
@@ -56,7 +56,7 @@ impl Drop for Seat {
 }
 
 impl Table {
-    /// A place for one more session, under a new secret name.
+    /// Registers a session under a new secret id.
     pub(super) fn seat(
         self: &Arc<Self>,
         (room, identity): (RoomName, Identity),
@@ -67,7 +67,7 @@ impl Table {
             metrics::counter!("stoa_gateway_whip_refused_total").increment(1);
             return Err(Error::Overloaded);
         }
-        // 128 bits of the thread's cryptographic generator: nobody guesses it.
+        // 128 bits of the thread's cryptographic generator: unguessable.
         let id = format!("{:032x}", rand::random::<u128>());
         let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
         sessions.insert(id.clone(), Handle { room, identity, since, commands });

@@ -1,4 +1,4 @@
-//! A client's signalling socket.
+//! Signalling test client.
 
 use futures_util::{SinkExt as _, StreamExt as _};
 use livekit_protocol as pb;

@@ -1,3 +1,5 @@
+//! Tests of the gateway's HTTP responses.
+
 use std::{io::Write as _, time::Duration};
 
 use gateway::{
@@ -76,7 +78,7 @@ async fn tokens_that_are_not_accepted_are_told_apart_before_the_upgrade() {
     for (token, status, name) in table {
         let Refused(found, text) = refused(&node, &format!("/rtc?access_token={token}")).await;
         assert_eq!(found, status, "{name}: {text}");
-        // Browsers show what they are told with 401 and 403, and nothing else.
+        // Browsers show the response text only for 401 and 403.
         let status = if status == 400 { 403 } else { status };
         let text = get(&node.address, &format!("/rtc/validate?access_token={token}")).await;
         assert!(text.starts_with(&format!("HTTP/1.1 {status}")) && text.contains(name), "{text}");

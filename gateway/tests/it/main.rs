@@ -1,5 +1,5 @@
-//! The doors over real sockets: an independent WebSocket client on one side, the other end of the
-//! node's queue on the other.
+//! Gateway integration tests over real sockets, with an independent WebSocket client and a fake
+//! node.
 
 #[cfg(test)]
 mod client;

@@ -1,4 +1,4 @@
-//! The other end of the node's queue: it answers what a test tells it to.
+//! Fake node, whose replies the test controls.
 
 use std::time::Duration;
 
@@ -65,7 +65,7 @@ impl Node {
         timeout(PATIENCE, self.requests.recv()).await.expect("no request came").unwrap()
     }
 
-    /// Lets the next one in who asks.
+    /// Admits the next join request.
     pub(crate) async fn admit(&mut self) -> Peer {
         let Request::Join { join, reply } = self.next().await else { panic!("not a join") };
         self.joined += 1;
@@ -94,7 +94,7 @@ impl Node {
         (room(&peer.join), participant(&peer.sid, &peer.join))
     }
 
-    /// Answers the two questions of a session that comes back.
+    /// Answers the two queries of a resuming session.
     pub(crate) async fn resync(&mut self, peer: &Peer) {
         for _ in 0..2 {
             let Request::Api { call, reply } = self.next().await else { panic!("not a call") };

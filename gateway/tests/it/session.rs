@@ -1,3 +1,5 @@
+//! Tests of signalling sessions over real sockets.
+
 use std::{io::Write as _, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE};

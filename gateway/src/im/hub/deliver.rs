@@ -1,4 +1,4 @@
-//! Events of the log to the mailboxes of those whom they concern.
+//! Fan-out of log events to the sessions of the affected users.
 
 use proto::im::{
     account::AccountState,
@@ -71,12 +71,12 @@ impl Hub {
                     pb::Trimmed { conversation: conversation.to_string(), first: first.0 };
                 self.tell_all(conversation, Body::Trimmed(trimmed), &Item::Receipt);
             }
-            // Live rooms are not the hub's.
+            // Live chats are not the hub's.
             Event::Configured | Event::LiveHeld { .. } | Event::LiveEnded { .. } => {}
         }
     }
 
-    /// Every node hears of every message, and most have nobody to tell.
+    /// Every node sees every message, and most have no recipient for it.
     fn on_message(&self, conversation: &ConversationId, message: &Message) {
         let push = || {
             Encoded::new(Body::Message(pb::MessagePush {
@@ -102,8 +102,8 @@ impl Hub {
         }
     }
 
-    /// Members who came later than the message may not see it, and who they are is not known here:
-    /// groups are only told that something changed, and each member asks for what it may see.
+    /// Members who joined after the message may not be allowed to see it, and the hub does not know
+    /// which they are. Groups therefore get only a hint, and each member fetches what it may see.
     fn on_message_changed(&self, conversation: &ConversationId, message: &Message) {
         let body = match conversation {
             ConversationId::Private(_) => Body::MessageChanged(pb::MessagePush {

@@ -1,5 +1,6 @@
-//! What other nodes told: how users are there, what they wish, who writes. Believed until it is
-//! told again, or not.
+//! Remote presence: status, presence settings and typing indicators reported by other nodes.
+//!
+//! Entries expire unless they are refreshed.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -11,12 +12,12 @@ use tokio::time::Instant;
 
 use super::presence::{BELIEVED_FOR, DOUBTED_FOR, Published, Wish};
 
-/// Clients forget that somebody writes after this long.
+/// Clients expire a typing indicator after this long.
 const TYPES_FOR: Duration = Duration::from_secs(5);
-/// Writers of one node that are remembered, in case it goes.
+/// Typing indicators remembered per node, to clear them if it goes down.
 const TYPING_MAX: usize = 4_096;
 
-/// What one node told of one user.
+/// One node's report about one user.
 #[derive(Debug)]
 struct Told<T> {
     what: T,
@@ -25,11 +26,11 @@ struct Told<T> {
 
 type ByNode<T> = BTreeMap<NodeId, Told<T>>;
 
-/// What other nodes told.
+/// Soft state reported by other nodes.
 #[derive(Debug, Default)]
 pub(super) struct Elsewhere {
     presences: BTreeMap<UserId, ByNode<Published>>,
-    /// Wishes that are not the usual one, for those who come in here later.
+    /// Non-default presence settings, for users who connect here later.
     wishes: BTreeMap<UserId, ByNode<Wish>>,
     typing: BTreeMap<NodeId, BTreeMap<(UserId, ConversationId), Instant>>,
 }
@@ -39,12 +40,12 @@ impl Elsewhere {
         self.presences.is_empty() && self.wishes.is_empty()
     }
 
-    /// How a user is on other nodes.
+    /// A user's presence on other nodes.
     pub(super) fn presences(&self, name: &UserId) -> impl Iterator<Item = &Published> {
         self.presences.get(name).into_iter().flat_map(BTreeMap::values).map(|told| &told.what)
     }
 
-    /// How a user who is on other nodes wishes to be seen, if not as usual.
+    /// The non-default presence setting of a user on other nodes, if any.
     pub(super) fn wish(&self, name: &UserId) -> Option<Wish> {
         let told = self.wishes.get(name)?.values().max_by_key(|told| told.until);
         told.map(|told| told.what.clone())
@@ -87,7 +88,7 @@ impl Elsewhere {
         there.insert(key, now + TYPES_FOR);
     }
 
-    /// The node may not know any more what it told.
+    /// Shortens the expiry of a node's reports: it may have lost its state.
     pub(super) fn doubt(&mut self, now: Instant, node: NodeId) -> bool {
         let by = now + DOUBTED_FOR;
         let doubted = doubt(&mut self.presences, node, by);
@@ -98,7 +99,7 @@ impl Elsewhere {
         forget(&mut self.presences, name, node);
     }
 
-    /// Whose presence was not told again in time. Wishes that were not are forgotten here.
+    /// Returns the presence entries that were not refreshed in time, and drops such settings.
     pub(super) fn expired(&mut self, now: Instant) -> Vec<(UserId, NodeId)> {
         for (name, node) in expired(&self.wishes, now) {
             forget(&mut self.wishes, &name, node);
@@ -111,7 +112,7 @@ impl Elsewhere {
         there.map(|(name, _)| name.clone()).collect()
     }
 
-    /// Forgets a node's wishes, and who wrote there a moment ago.
+    /// Removes a node's presence settings and recent typing indicators.
     pub(super) fn forget_node(
         &mut self,
         now: Instant,

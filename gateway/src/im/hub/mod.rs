@@ -1,9 +1,11 @@
-//! Who is connected here, and who is told what. Pure: time is an argument, frames leave through
-//! mailboxes, and what is for other nodes is collected until the shell takes it.
+//! Registry of local chat sessions, and event routing to them.
 //!
-//! A user's groups are learnt once, when its first session comes ([`Hub::load`]), and kept up by
-//! events; until then events about it are noted, because they may be newer than the answer. A frame
-//! is encoded once for each codec, whoever gets it.
+//! Pure: time is an argument, frames leave through resume buffers, and messages for other nodes are
+//! collected until the shell drains them.
+//!
+//! A user's groups are loaded once, when the first session attaches ([`Hub::load`]), and then
+//! maintained from events. Events during the load are recorded, because they may be newer than its
+//! result. A frame is encoded once per codec, however many sessions receive it.
 
 use std::{
     cell::RefCell,
@@ -40,27 +42,27 @@ use super::{
 
 /// Most sessions of a user on one node; the oldest is closed for a new one.
 pub const SESSIONS_MAX: usize = 8;
-/// Largest number of members here who are told that somebody writes, or has read, in a group.
+/// Most local members of a group for typing indicators and receipts to be pushed.
 pub const CHATTY_MEMBERS_MAX: usize = 100;
 /// Most users a user may watch.
 pub const SUBSCRIPTIONS_MAX: usize = 500;
 
-/// Who is connected here, and what is known of other nodes.
+/// Local sessions, and the soft state of other nodes.
 #[derive(Debug, Default)]
 pub struct Hub {
     users: BTreeMap<UserId, User>,
     /// Members of groups who are connected here.
     groups: BTreeMap<GroupId, BTreeSet<UserId>>,
-    /// Who here watches whom.
+    /// Local presence subscribers, by watched user.
     watchers: BTreeMap<UserId, BTreeSet<UserId>>,
-    /// What other nodes told.
+    /// Soft state reported by other nodes.
     elsewhere: Elsewhere,
     /// Users whose presence may have changed.
     dirty: BTreeSet<UserId>,
-    /// Users whose last socket went, by when others are told.
+    /// Users whose last socket closed, by the time they are published as offline.
     leaving: BTreeSet<(Instant, UserId)>,
     flush_at: Option<Instant>,
-    /// When other nodes are told again how users are here, and what they told is looked through.
+    /// When local presence is next sent to other nodes and remote entries are expired.
     refresh_at: Option<Instant>,
     relays: Vec<Relay>,
     /// Sessions that have something new and were not woken yet.
@@ -74,13 +76,13 @@ struct User {
     /// Sessions that have a socket.
     live: usize,
     groups: BTreeSet<GroupId>,
-    /// What events said before the groups were known.
+    /// Membership changes seen while the groups are loading.
     loading: Option<BTreeMap<GroupId, bool>>,
     watches: BTreeSet<UserId>,
     wish: Wish,
-    /// What others were told last.
+    /// The presence last published.
     told: Published,
-    /// The last socket went; others are told then.
+    /// When the user is published as offline, after the last socket closed.
     offline_at: Option<Instant>,
 }
 
@@ -138,7 +140,7 @@ impl Hub {
         }
     }
 
-    /// A session's socket is gone; the session may come back.
+    /// A session's socket closed; the session may resume.
     pub fn disconnected(&mut self, now: Instant, name: &UserId) {
         let Some(user) = self.users.get_mut(name) else { return };
         user.live = user.live.saturating_sub(1);
@@ -189,7 +191,7 @@ impl Hub {
         }
     }
 
-    /// Somebody here writes.
+    /// A local user started or stopped typing.
     pub fn typing(&mut self, name: &UserId, conversation: &ConversationId, typing: bool) {
         if !self.is_in(name, conversation) {
             return;
@@ -210,7 +212,7 @@ impl Hub {
         }
     }
 
-    /// A frame of another node; what is for live rooms is handed back.
+    /// A frame of another node; what is for live chats is handed back.
     pub fn handle_relay(
         &mut self,
         now: Instant,
@@ -253,13 +255,13 @@ impl Hub {
         None
     }
 
-    /// Sessions to be woken by [`Mailbox::wake_for_items`]: only when all is said, so that each
-    /// wakes and writes once.
+    /// Sessions to be woken by [`ResumeBuffer::wake_for_items`]: only after everything is queued,
+    /// so that each wakes and writes once.
     pub fn drain_asleep(&mut self) -> Vec<Arc<Mailbox>> {
         self.asleep.take()
     }
 
-    /// What is for other nodes, in order.
+    /// Drains the messages for other nodes, in order.
     pub fn drain_relays(&mut self) -> Vec<Relay> {
         std::mem::take(&mut self.relays)
     }
@@ -269,7 +271,7 @@ impl Hub {
         self.relays.push(Relay { to, frame });
     }
 
-    /// Members here who are told small things: nobody in large groups.
+    /// Local members who receive typing indicators and receipts: none in large groups.
     fn chatty<'a>(
         &'a self,
         conversation: &'a ConversationId,
@@ -298,7 +300,7 @@ impl Hub {
         }
     }
 
-    /// A user without sessions whose absence was told is forgotten.
+    /// Removes a user without sessions once it was published as offline.
     fn forget_if_gone(&mut self, name: &UserId) {
         let Some(user) = self.users.get(name) else { return };
         if !user.sessions.is_empty() || user.live > 0 || user.told != Published::default() {

@@ -1,5 +1,6 @@
-//! How users are: soft state, told to those who watch, at most once a second for each user, absence
-//! after a while.
+//! Presence: soft state pushed to subscribers at most once a second per user.
+//!
+//! Going offline is published after a grace period.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -17,25 +18,25 @@ use crate::im::{
 
 /// Changes wait for this long, so that several become one.
 pub const COALESCE_FOR: Duration = Duration::from_secs(1);
-/// Somebody whose last socket broke is online for this long: most come back at once.
+/// Grace period after a user's last socket broke: most clients reconnect at once.
 pub const OFFLINE_AFTER: Duration = Duration::from_secs(5);
-/// Other nodes are told again how users are here, in case they came later or a frame was lost.
+/// Interval for resending local presence, in case a node joined later or a frame was lost.
 pub const REFRESH_EVERY: Duration = Duration::from_secs(30);
-/// What another node told is believed for this long: it may have died without a word.
+/// Lifetime of another node's report: the node may have died silently.
 pub const BELIEVED_FOR: Duration = Duration::from_secs(90);
-/// What a node told before its link broke is believed for this long once another link is up.
+/// Remaining lifetime of a node's earlier reports once its link is re-established.
 pub const DOUBTED_FOR: Duration = Duration::from_secs(5);
 /// Longest text beside a status, in bytes.
 pub const TEXT_BYTES_MAX: usize = 64;
 /// Users in one frame to another node.
 const RELAYED_MAX: usize = 500;
 
-/// How a user wishes to be seen.
+/// The presence that a user has set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wish {
-    /// The status; `Offline` is no wish.
+    /// The status; never `Offline`.
     pub status: pb::Status,
-    /// Words beside it.
+    /// Status text.
     pub text: String,
 }
 
@@ -46,7 +47,7 @@ impl Default for Wish {
 }
 
 impl Wish {
-    /// As another node tells it.
+    /// Parses another node's report.
     #[must_use]
     pub fn read(presence: &pb::Presence) -> Self {
         Self { status: presence.status(), text: presence.text.clone() }
@@ -58,12 +59,12 @@ impl Wish {
     }
 }
 
-/// What others see.
+/// Presence as other users see it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Published {
     /// The status; never `Invisible`.
     pub status: pb::Status,
-    /// Words beside it.
+    /// Status text.
     pub text: String,
 }
 
@@ -79,14 +80,14 @@ impl Published {
 pub enum PresenceError {
     /// The text is too long.
     TextTooLong,
-    /// Being offline is not a wish: disconnect, or be invisible.
+    /// Offline cannot be set: disconnect, or be invisible.
     Offline,
     /// Too many users are watched.
     TooMany,
 }
 
 impl Hub {
-    /// A user here sets how it wishes to be seen. Its own devices are told as it is.
+    /// Sets a local user's presence. The user's own devices receive the unmasked setting.
     ///
     /// # Errors
     /// [`PresenceError`]; nothing changes.
@@ -116,7 +117,7 @@ impl Hub {
         self.mark(now, name);
     }
 
-    /// A user here watches others. Answers how they are.
+    /// Subscribes a local user to the presence of others and returns its current state.
     ///
     /// # Errors
     /// [`PresenceError::TooMany`]; nothing changes.
@@ -145,7 +146,7 @@ impl Hub {
         }
     }
 
-    /// How users are, as others see them.
+    /// The presence of users, as others see it.
     #[must_use]
     pub fn presences(&self, names: &BTreeSet<UserId>) -> pb::Presences {
         let one = |name: &UserId| self.seen(name).told(name);
@@ -159,7 +160,7 @@ impl Hub {
         all.find(|seen| seen.status != pb::Status::Offline).cloned().unwrap_or_default()
     }
 
-    /// What others are to see of a user as it is here.
+    /// A user's visible presence, from local state only.
     fn present(&self, now: Instant, name: &UserId) -> Published {
         let Some(user) = self.users.get(name) else { return Published::default() };
         let is_here = user.live > 0 || user.offline_at.is_some_and(|at| at > now);
@@ -181,14 +182,14 @@ impl Hub {
         self.flush_at.into_iter().chain(leaving).chain(self.refresh_at).min()
     }
 
-    /// Tells what is due.
+    /// Publishes the presence changes that are due.
     pub fn handle_timeout(&mut self, now: Instant) {
         while let Some((at, name)) = self.leaving.pop_first() {
             if at > now {
                 self.leaving.insert((at, name));
                 break;
             }
-            // Somebody who came back and went again has a later entry.
+            // A user who reconnected and left again has a later entry.
             let Some(user) = self.users.get_mut(&name) else { continue };
             if user.offline_at == Some(at) {
                 user.offline_at = None;
@@ -225,8 +226,7 @@ impl Hub {
         self.refresh_at = Some(self.refresh_at.map_or(at, |earlier| earlier.min(at)));
     }
 
-    /// Tells other nodes again, and forgets what they did not tell again. With nobody anywhere the
-    /// clock stops.
+    /// Resends local presence and expires remote entries. The timer stops when no node has users.
     fn refresh(&mut self, now: Instant) {
         self.tell_node(None);
         for (name, node) in self.elsewhere.expired(now) {
@@ -236,7 +236,7 @@ impl Hub {
         self.refresh_at = anybody.then(|| now + REFRESH_EVERY);
     }
 
-    /// Makes a change, and tells those who watch the user if it shows.
+    /// Applies a change and notifies the user's subscribers if it is visible.
     fn change_elsewhere(&mut self, name: &UserId, change: impl FnOnce(&mut Self)) {
         let before = self.seen(name);
         change(self);
@@ -268,8 +268,8 @@ impl Hub {
         self.refresh_by(now + REFRESH_EVERY);
     }
 
-    /// A link to another node came up: it is told how users are here. It may have started anew, so
-    /// that what it told before is believed for a moment only, unless it tells it again.
+    /// A link to another node came up: sends it local presence. It may have restarted, so its
+    /// earlier reports expire soon unless it repeats them.
     pub fn node_up(&mut self, now: Instant, node: NodeId) {
         self.tell_node(Some(node));
         if self.elsewhere.doubt(now, node) {
@@ -283,7 +283,8 @@ impl Hub {
         let all: Vec<pb::Presence> = here.map(|(name, user)| user.told.told(name)).collect();
         let wishing = self.users.iter().filter(|(_, user)| user.wish != Wish::default());
         let wishes: Vec<pb::Presence> = wishing.map(|(name, user)| user.wish.told(name)).collect();
-        // Wishes first: who comes in there meanwhile is not shown as it does not wish to be.
+        // Settings first, so that a user who connects there meanwhile is not shown with the wrong
+        // status.
         for some in wishes.chunks(RELAYED_MAX) {
             let presences = pb::Presences { presences: some.to_vec() };
             self.relay(node, pb::relay::What::Wishes(presences));
@@ -294,7 +295,7 @@ impl Hub {
         }
     }
 
-    /// Another node is gone, and with it all who were there: what they were writing, too.
+    /// Another node is down: clears the presence and typing indicators of its users.
     pub fn node_down(&mut self, now: Instant, node: NodeId) {
         for name in self.elsewhere.users_of(node) {
             self.change_elsewhere(&name, |hub| hub.elsewhere.forget(&name, node));

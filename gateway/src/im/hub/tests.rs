@@ -1,3 +1,5 @@
+//! Tests of event fan-out and presence.
+
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -87,7 +89,7 @@ fn leave(world: &mut World, mailbox: &Mailbox) {
     world.hub.detach(mailbox);
 }
 
-/// What a session was told, in words.
+/// The frames that a session received, as text.
 fn told(mailbox: &Mailbox) -> Vec<String> {
     let mut words = Vec::new();
     while let Some(frame) = mailbox.take(Instant::now()) {
@@ -379,7 +381,7 @@ fn an_invisible_user_who_comes_in_on_another_node_is_invisible_there() {
     let bob = there.enter("bob", &[]);
     let invisible = Wish { status: pb::Status::Invisible, text: String::new() };
     there.hub.set_presence(there.now, &user("bob"), invisible).unwrap();
-    // Nobody heard that; a link that comes up tells it again.
+    // That message was lost; it is resent when a link comes up.
     there.relayed();
     there.hub.node_up(there.now, NodeId(1));
     for frame in there.relayed() {
@@ -388,7 +390,7 @@ fn an_invisible_user_who_comes_in_on_another_node_is_invisible_there() {
     let second = here.enter("bob", &[]);
     here.pass(COALESCE_FOR);
     assert!(told(&ada).is_empty());
-    // He leaves everywhere, and with him goes his wish.
+    // He disconnects from all nodes, which clears his presence setting.
     leave(&mut there, &bob);
     leave(&mut here, &second);
     there.pass(OFFLINE_AFTER);
@@ -430,7 +432,7 @@ fn a_node_is_believed_as_long_as_it_tells_again() {
     let (mut here, mut there) = (World::new(), World::new());
     there.enter("bob", &[]);
     there.pass(COALESCE_FOR);
-    // Nobody heard it the first time.
+    // The first message was lost.
     there.relayed();
     let ada = here.enter("ada", &[]);
     here.hub.watch(&user("ada"), [user("bob")].into()).unwrap();

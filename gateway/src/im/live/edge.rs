@@ -1,4 +1,4 @@
-//! The audience of a room at this node: who is here, what waits for the holder, what it told.
+//! Live chat edge: local members, requests pending at the sequencer, and its last known state.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -28,16 +28,15 @@ use crate::{
 const PENDING_MAX: usize = 4_096;
 /// Messages of the back end that wait until there is a holder.
 const UNSAID_MAX: usize = 64;
-/// Clients that wait to be let in.
+/// Most pending joins.
 const JOINING_MAX: usize = 20_000;
-/// The holder is told the audience again this often, in case something was lost.
+/// Interval for repeating the audience report, in case one was lost.
 const REFRESH_EVERY: Duration = Duration::from_secs(10);
-/// A room that was taken over again and again rests: up to `TAKE_AFTER` times two to the power of
-/// this.
+/// Exponential backoff of repeated takeovers: up to `TAKE_AFTER` times two to the power of this.
 const TAKES_MAX: u32 = 6;
-/// After this long without, the next take-over is quick again.
+/// The backoff resets after this long without a takeover.
 const TAKES_KEPT: Duration = Duration::from_mins(1);
-/// What was missed is asked for again no sooner than this.
+/// Least interval between catch-up requests.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
 
 #[derive(Debug)]
@@ -58,17 +57,17 @@ pub(super) type Seek = (Instant, Option<u64>);
 /// The audience of a room at this node.
 #[derive(Debug)]
 pub(super) struct Edge {
-    /// Who orders the room, by which epoch.
+    /// The lease holder and its epoch.
     pub(super) holder: Option<(NodeId, u64)>,
     pub(super) seek: Option<Seek>,
     takes: Takes,
-    /// The holder has told what there is, and is believed to be there.
+    /// The holder has sent its state and is considered reachable.
     settled: bool,
     restrained: Vec<Restraint>,
     audience: BTreeMap<u128, Member>,
     waits: Waits,
     pending: BTreeMap<u64, Waiting>,
-    /// What the back end says, until there is a holder.
+    /// Back-end messages deferred until there is a holder.
     unsaid: Vec<(pb::LiveMessage, Waiting)>,
     ring: Ring,
     have: u64,
@@ -113,7 +112,7 @@ impl Edge {
         self.audience.get(&session).map(|member| Arc::clone(&member.mailbox))
     }
 
-    /// Ends the sessions of everybody here.
+    /// Closes the sessions of all local members.
     pub(super) fn close_all(&self, close: Close) {
         for member in self.audience.values() {
             member.mailbox.close(close);
@@ -124,7 +123,7 @@ impl Edge {
         self.audience.keys().copied().collect()
     }
 
-    /// What keeps somebody from writing at a time, if anything does.
+    /// The mute or ban that applies to a member at a time, if any.
     pub(super) fn restraint(&self, speaker: &Speaker, at_ms: u64) -> Option<&Restraint> {
         self.restrained.iter().find(|restraint| {
             (restraint.guest, &restraint.who) == (speaker.guest, &speaker.id)
@@ -132,7 +131,7 @@ impl Edge {
         })
     }
 
-    /// Others are restrained now. Answers who is to go; they were told.
+    /// Replaces the restrictions. Notifies banned members and returns their sessions.
     pub(super) fn restrain(&mut self, restrained: &[Restraint], room: &str) -> Vec<u128> {
         self.restrained = restrained.to_vec();
         self.send_out(room, |speaker| {
@@ -141,7 +140,7 @@ impl Edge {
         })
     }
 
-    /// Tells those who have to go, each with the reason. Answers who they are.
+    /// Notifies the members who must leave, with the reason, and returns their sessions.
     pub(super) fn send_out(
         &self,
         room: &str,
@@ -171,7 +170,7 @@ impl Edge {
         gone
     }
 
-    /// What was known of the room, for who orders it next.
+    /// The last known state, to seed the next sequencer.
     pub(super) const fn known(&self) -> (&Ring, u64) {
         (&self.ring, self.shown.likes)
     }
@@ -187,7 +186,7 @@ impl Edge {
         }
     }
 
-    /// Somebody comes: answered at once, or when the holder has told what there is.
+    /// Adds a member. Replies at once, or when the holder has sent its state.
     pub(super) fn join(
         &mut self,
         now: Instant,
@@ -210,7 +209,7 @@ impl Edge {
         Ok(())
     }
 
-    /// Tells a back end what there is, now or when the holder has told.
+    /// Sends the state to a back end, now or once it is synced.
     pub(super) fn look_in(&mut self, now: Instant, room: &str, back: Look) {
         self.waits.onlookers.add(now, back);
         if self.settled {
@@ -219,7 +218,7 @@ impl Edge {
         }
     }
 
-    /// Somebody goes. True: it was here.
+    /// Removes a member. Returns whether it was present.
     pub(super) fn leave(&mut self, session: u128) -> bool {
         self.waits.joining.retain(|(mailbox, ..)| mailbox.id != session);
         let was_here = self.audience.remove(&session).is_some();
@@ -231,12 +230,12 @@ impl Edge {
         self.totals.likes = self.totals.likes.saturating_add(count as u64);
     }
 
-    /// Who orders the room, if it can be asked.
+    /// The lease holder, if it can take requests.
     pub(super) fn ready(&self) -> Option<(NodeId, u64)> {
         self.holder.filter(|_| self.settled)
     }
 
-    /// Keeps who waits for the holder's answer.
+    /// Registers a request that waits for the holder's reply.
     pub(super) fn wait(&mut self, now: Instant, ticket: u64, who: Waiter) -> Result<(), Waiter> {
         if self.pending.len() >= PENDING_MAX {
             return Err(who);
@@ -249,7 +248,7 @@ impl Edge {
         self.pending.remove(&ticket).map(|waiting| waiting.who)
     }
 
-    /// Keeps what the back end says until there is a holder.
+    /// Defers a back-end message until there is a holder.
     pub(super) fn keep_unsaid(&mut self, now: Instant, message: pb::LiveMessage, who: Waiter) {
         if self.unsaid.len() >= UNSAID_MAX {
             return who.tell(Err(LiveError::Unavailable));
@@ -262,8 +261,7 @@ impl Edge {
         unsaid.into_iter().map(|(message, waiting)| (message, waiting.who)).collect()
     }
 
-    /// Somebody orders the room. What another had taken and not answered may or may not have been
-    /// said.
+    /// Follows a lease holder. Requests pending at the previous one have an unknown outcome.
     pub(super) fn follow(&mut self, now: Instant, lease: (NodeId, u64), is_up: bool, life: u64) {
         if self.holder != Some(lease) {
             self.unsettle();
@@ -340,8 +338,7 @@ impl Edge {
         }
     }
 
-    /// What the holder tells, passed on to everybody here. False: something was missed, and is to
-    /// be asked for.
+    /// Fans out the sequencer's broadcast to local members. False: there is a gap to catch up on.
     pub(super) fn told(
         &mut self,
         now: Instant,
@@ -394,7 +391,7 @@ impl Edge {
         true
     }
 
-    /// One frame for each priority that something was said with, the counts in the first.
+    /// One frame per priority that has messages, with the counts in the first.
     fn push(&self, fresh: &[Arc<pb::LiveMessage>], counts: pb::LiveBatch) {
         let order = [
             (pb::Priority::High, Priority::High),
@@ -422,7 +419,7 @@ impl Edge {
         }
     }
 
-    /// The room is over: everybody here is told.
+    /// Notifies all local members that the live chat ended.
     pub(super) fn close(self, room: &str) {
         let ended = Body::LiveEnded(pb::LiveEnded { room: room.to_owned(), removed: false });
         let mut frame = Encoded::new(ended);
@@ -439,7 +436,7 @@ impl Edge {
         }
     }
 
-    /// Answers those who have waited too long. True: the holder is to be told the audience again.
+    /// Times out pending requests. True: an audience report is due.
     pub(super) fn expire(&mut self, now: Instant) -> (bool, Vec<u128>) {
         let mut refused = Vec::new();
         self.waits.joining.retain(|(mailbox, rid, until)| {

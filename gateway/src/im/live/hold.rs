@@ -1,5 +1,7 @@
-//! A room that this node orders: it numbers what is said, keeps the newest, limits rates, counts
-//! the nodes' audiences.
+//! Live chat sequencer, run by the node that holds the lease.
+//!
+//! Assigns offsets to messages, retains the newest, applies rate limits and sums the nodes'
+//! audience counts.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -12,7 +14,7 @@ use crate::im::wire::pb;
 
 /// Nodes with an audience of one room.
 const NODES_MAX: usize = 256;
-/// A node's audience is believed in for this long.
+/// Lifetime of a node's audience report.
 const ATTENDS_FOR: Duration = Duration::from_secs(30);
 /// A lease is renewed this often; it is forgotten after an hour.
 const RENEW_EVERY: Duration = Duration::from_mins(20);
@@ -31,11 +33,11 @@ struct Attendance {
 pub(super) enum HoldDue {
     Nothing,
     Renew,
-    /// Nobody has been there for a while.
+    /// The room has been empty for a while.
     End,
 }
 
-/// A room that this node orders.
+/// The sequencer of a live chat whose lease this node holds.
 #[derive(Debug)]
 pub(super) struct Hold {
     pub(super) epoch: u64,
@@ -48,7 +50,7 @@ pub(super) struct Hold {
     ring: Ring,
     rates: Rates,
     nodes: BTreeMap<NodeId, Attendance>,
-    /// Of earlier epochs and earlier lives of nodes.
+    /// Likes from earlier epochs and earlier incarnations of edges.
     likes_before: u64,
     came: u32,
     went: u32,
@@ -91,7 +93,8 @@ impl Hold {
         }
     }
 
-    /// A node tells its audience. Whether that changed anything, and the answer if it asks for one.
+    /// Handles a node's audience report. Returns whether anything changed, and the catch-up reply
+    /// if one was requested.
     pub(super) fn attend(
         &mut self,
         now: Instant,
@@ -129,7 +132,7 @@ impl Hold {
         (changed, told)
     }
 
-    /// Somebody says something: its offset.
+    /// Appends a message and returns its offset.
     pub(super) fn say(
         &mut self,
         now: Instant,
@@ -153,12 +156,12 @@ impl Hold {
         Ok(self.offset)
     }
 
-    /// What happened since it was asked last, and the nodes to be told.
+    /// The activity since the last call, and the nodes to send it to.
     pub(super) fn tell(&mut self) -> (pb::LiveTold, Vec<NodeId>) {
         let told = pb::LiveTold {
             from: self.told,
             head: self.offset,
-            // What does not fit into the ring any more was too much for anybody.
+            // Messages already evicted from the ring were more than any client could take.
             messages: self.ring.between(self.told, self.offset),
             likes: self.likes(),
             audience: self.audience(),
@@ -180,7 +183,7 @@ impl Hold {
         true
     }
 
-    /// Forgets audiences that were not told again. True: there was one.
+    /// Drops audience reports that were not refreshed. Returns whether there were any.
     pub(super) fn expire(&mut self, now: Instant) -> bool {
         let old = |at: &Attendance| at.audience > 0 && at.until <= now;
         let gone: Vec<NodeId> =

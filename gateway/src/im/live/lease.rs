@@ -1,22 +1,24 @@
-//! What is asked of the log: who orders which room. A few at once, one of a room.
+//! Lease requests to the replicated log, which decides the sequencer of each live chat.
+//!
+//! Requests in flight are bounded, with at most one per room.
 
 use std::collections::{BTreeSet, VecDeque};
 
 use proto::im::live::{LiveAction, LiveRoom};
 
-/// Questions that are on their way at once.
+/// Most lease requests in flight.
 const ASKING_MAX: usize = 64;
 
-/// Something to ask the log.
+/// A lease request to the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseAsk {
-    /// About which room.
+    /// The live chat.
     pub room: LiveRoom,
-    /// What.
+    /// The lease operation.
     pub action: LiveAction,
 }
 
-/// Questions that wait or are on their way.
+/// Lease requests that are queued or in flight.
 #[derive(Debug, Default)]
 pub(super) struct Leases {
     waiting: VecDeque<LeaseAsk>,
@@ -25,14 +27,14 @@ pub(super) struct Leases {
 }
 
 impl Leases {
-    /// Asks, unless something is asked about the room already. Whoever asks looks again later.
+    /// Queues a request unless the room already has one. The caller checks again later.
     pub(super) fn ask(&mut self, room: &LiveRoom, action: LiveAction) {
         if self.rooms.insert(room.clone()) {
             self.waiting.push_back(LeaseAsk { room: room.clone(), action });
         }
     }
 
-    /// What is to be asked now.
+    /// The requests to send now.
     pub(super) fn drain(&mut self) -> Vec<LeaseAsk> {
         let count = ASKING_MAX.saturating_sub(self.on_the_way).min(self.waiting.len());
         self.on_the_way += count;

@@ -1,17 +1,16 @@
-//! Live rooms: chatter that is not stored. Pure: time is an argument, frames leave through
-//! mailboxes, what is for other nodes and what is to be asked of the log is collected until the
-//! shell takes it.
+//! Live chat: ephemeral messages for an audience, never persisted.
 //!
-//! One node orders a room: it has the room's lease (`lease`) and its `Hold`. Every node with people
-//! in the room has an `Edge`: it tells the holder, in totals, how many they are and how often they
-//! liked, passes on what they say, and passes what the holder tells to all of them, encoded once.
-//! The holder's own people are served by an edge as well. Frames between nodes may be lost: totals
-//! are told again, offsets show what is missing, and who waits for an answer waits for so long
-//! only.
+//! Pure: time is an argument, frames leave through resume buffers, and peer messages and lease
+//! requests are collected until the shell drains them.
 //!
-//! A node that lost the holder takes the lease over by comparing epochs, and goes on with what it
-//! had under a new epoch. A holder that has no links to a quorum orders nothing until the log says
-//! that the lease is still its own.
+//! One node, the holder, has a room's lease (`lease`) and runs its `Sequencer`. Every node with
+//! members, the holder included, has an `Edge`. The edge reports member and like totals, forwards
+//! its members' messages, and fans out the sequencer's broadcasts, encoded once. Frames between
+//! nodes may be lost: totals are repeated, offsets reveal gaps, and every request has a timeout.
+//!
+//! A node that loses the holder takes over the lease by compare-and-swap on the epoch, and
+//! continues from its own state under a new epoch. A holder that loses its links to a quorum stops
+//! sequencing until the log confirms its lease.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -53,58 +52,57 @@ use super::{
 };
 use crate::error::Error;
 
-/// Messages that are told to those who come.
+/// Most messages replayed to a joining client.
 pub const RING_MAX: usize = 200;
-/// Bytes of messages that are told to those who come: what ten thousand rooms keep must fit into
-/// memory.
+/// Most bytes replayed to a joining client: the buffers of ten thousand rooms must fit in memory.
 pub const RING_BYTES_MAX: usize = 64 * 1024;
-/// What happened in a room is told this often.
+/// Broadcast interval.
 pub const TICK_EVERY: Duration = Duration::from_millis(100);
-/// Live rooms with people on a node, at once.
+/// Most live chats with members on one node.
 pub const ROOMS_MAX: usize = 10_000;
-/// Live rooms that a node orders, at once: those without people are kept for a while.
+/// Most sequencers on one node: those of empty rooms are kept for a while.
 pub const HOLDS_MAX: usize = 20_000;
-/// Live rooms of one session at once.
+/// Live chats of one session at once.
 pub const ROOMS_PER_SESSION_MAX: usize = 8;
 /// An empty room is remembered for this long.
 pub const EMPTY_KEPT: Duration = Duration::from_mins(10);
 /// Largest message, in bytes.
 pub const MESSAGE_BYTES_MAX: usize = 4 * 1024;
-/// Bytes of a message for who it is from.
+/// Bytes allowed in a message for the sender's names.
 const NAMES_BYTES_MAX: usize = 1024;
 /// Likes of one session in one frame.
 const LIKES_MAX: u32 = 100;
-/// Who waits for the holder is answered by then.
+/// Timeout of requests to the holder.
 pub const ANSWER_AFTER_MAX: Duration = Duration::from_secs(5);
 /// A holder without a link has this long to get one back.
 pub const TAKE_AFTER: Duration = Duration::from_millis(500);
 /// A lease that was not answered for is asked for again.
 pub const SEEK_EVERY: Duration = Duration::from_secs(1);
-/// Frames of another node in one parcel.
+/// Frames of another node in one batch.
 const FRAMES_MAX: usize = 65_536;
 
 /// Why something was not done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LiveError {
-    /// Too much: try again after this.
+    /// Rate-limited: retry after this.
     Throttled(Duration),
     /// Not in the room.
     NotJoined,
     /// May listen only.
     ReadOnly,
-    /// May not write until then, in milliseconds since 1970.
+    /// Muted until then, in milliseconds since 1970.
     Muted(u64),
-    /// May not come in until then, in milliseconds since 1970.
+    /// Banned until then, in milliseconds since 1970.
     Out(u64),
-    /// The room is a call's: its token is needed, or was taken away.
+    /// The live chat belongs to a call, and the room token is missing or revoked.
     Closed,
     /// Too many rooms, of the session or of the node.
     TooManyRooms,
     /// The message is too large.
     TooLarge,
-    /// Nobody orders the room at the moment: nothing was done.
+    /// The room has no sequencer now; the request had no effect.
     Unavailable,
-    /// Who ordered the room is gone: it may have been done.
+    /// The sequencer was lost; the outcome is unknown.
     Unknown,
 }
 
@@ -125,19 +123,19 @@ impl From<LiveError> for Error {
     }
 }
 
-/// What opens the live room of a call to somebody.
+/// A member's credential for the live chat of a call.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Opens {
-    /// Nothing: it is in rooms that are no call's.
+    /// None: enough only for live chats that belong to no call.
     #[default]
     Nothing,
-    /// A pass of who watches the call.
+    /// A viewer's chat token.
     Pass,
     /// The token of this identity in the call.
     Token(Identity),
 }
 
-/// Who speaks in a room.
+/// A member of a live chat.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Speaker {
     /// The account, or the identity in the call.
@@ -146,15 +144,15 @@ pub struct Speaker {
     pub name: String,
     /// It came with the token of a call.
     pub guest: bool,
-    /// What it has for a room that is a call's.
+    /// Its credential, if the live chat belongs to a call.
     pub opens: Opens,
-    /// May say something.
+    /// May send messages.
     pub may_speak: bool,
-    /// When it came, in milliseconds since 1970.
+    /// Join time, in milliseconds since 1970.
     pub at: u64,
 }
 
-/// All live rooms of a node.
+/// All live chats of a node.
 #[derive(Debug)]
 pub struct Live {
     me: NodeId,
@@ -169,7 +167,7 @@ pub struct Live {
     leases: Leases,
     dirty: Dirty,
     wakes: Wakes,
-    /// Tickets and lives; never used twice, also not by an earlier process of this node.
+    /// Next request id or incarnation; never reused, even across restarts of this node.
     next: u64,
 }
 
@@ -181,7 +179,7 @@ struct Dirty {
     at: Option<Instant>,
 }
 
-/// When which room is looked at.
+/// Per-room timers.
 #[derive(Debug, Default)]
 struct Wakes {
     at: BTreeSet<(Instant, LiveRoom)>,
@@ -227,11 +225,11 @@ impl Live {
         self.next
     }
 
-    /// A session comes into a room. What was said and counted so far is answered to `rid`, perhaps
+    /// Joins a session to a room. Recent messages and counts are sent in reply to `rid`, perhaps
     /// later.
     ///
     /// # Errors
-    /// [`LiveError`]; there is no other answer then.
+    /// [`LiveChatError`]; there is no other answer then.
     pub fn join(
         &mut self,
         now: Instant,
@@ -283,13 +281,13 @@ impl Live {
         }
     }
 
-    /// A room has become a call's: whoever has nothing that opens it has to go.
+    /// The live chat now belongs to a call: removes members without a credential for it.
     pub fn close_to_strangers(&mut self, now: Instant, room: &LiveRoom) {
         self.send_out(now, room, |speaker| speaker.opens == Opens::Nothing);
     }
 
-    /// A moderator sent somebody out of a call: out of its live room as well. It may come again as
-    /// it may to the call.
+    /// Removes a participant whom a moderator removed from the call. It may rejoin on the same
+    /// terms as the call.
     pub fn follow_removal(&mut self, now: Instant, room: &LiveRoom, identity: &Identity) {
         let is_it = |opens: &Opens| matches!(opens, Opens::Token(own) if own == identity);
         self.send_out(now, room, |speaker| is_it(&speaker.opens));
@@ -310,11 +308,10 @@ impl Live {
         }
     }
 
-    /// Says something in a room. The offset is answered to `rid`, or why it was not taken, perhaps
-    /// later.
+    /// Sends a message. Its offset or an error is sent in reply to `rid`, perhaps later.
     ///
     /// # Errors
-    /// [`LiveError`]; there is no other answer then.
+    /// [`LiveChatError`]; there is no other answer then.
     pub fn send(
         &mut self,
         now: Instant,
@@ -341,8 +338,7 @@ impl Live {
         Ok(())
     }
 
-    /// Says something in the name of the back end, whether anybody is there or not. No rate limits
-    /// it.
+    /// Sends a back-end message, even to an empty room. Not rate-limited.
     pub fn announce(
         &mut self,
         now: Instant,
@@ -367,7 +363,7 @@ impl Live {
         self.look(now, room);
     }
 
-    /// Tells a back end what there is in a room: its newest messages and the counts.
+    /// Returns a room's newest messages and counts to a back end.
     pub fn look_in(&mut self, now: Instant, room: &LiveRoom, back: Look) {
         if self.has_room_for(room) {
             self.edge(now, room).look_in(now, room.as_str(), back);
@@ -376,7 +372,7 @@ impl Live {
         }
     }
 
-    /// Takes it to the holder.
+    /// Submits a message to the sequencer.
     fn say(
         &mut self,
         now: Instant,
@@ -419,19 +415,18 @@ impl Live {
         }
     }
 
-    /// Closes the sessions of everybody who is in a room: the node is going. Guests are known
-    /// nowhere else.
+    /// Closes all members' sessions at shutdown. Guests are registered nowhere else.
     pub fn close_all(&self, close: Close) {
         self.edges.values().for_each(|edge| edge.close_all(close));
     }
 
-    /// Rooms with people here, and rooms that are ordered here.
+    /// The numbers of local edges and sequencers.
     #[must_use]
     pub fn counts(&self) -> (usize, usize) {
         (self.edges.len(), self.holds.len())
     }
 
-    /// What is for other nodes now, and what is to be asked of the log.
+    /// Drains the peer messages that are due and the lease requests.
     pub fn drain(&mut self, now: Instant) -> (Vec<Relay>, Vec<LeaseAsk>) {
         (self.post.flush(now), self.leases.drain())
     }
@@ -443,7 +438,7 @@ impl Live {
         self.dirty.at.into_iter().chain(self.post.flush_at).chain(wake).min()
     }
 
-    /// Tells what happened, if it is time, and looks at the rooms where something is due.
+    /// Broadcasts if the tick is due, and runs the rooms' timers.
     pub fn handle_timeout(&mut self, now: Instant) {
         let due = self.wakes.at.iter().take_while(|(at, _)| *at <= now);
         let due: Vec<LiveRoom> = due.map(|(_, room)| room.clone()).collect();

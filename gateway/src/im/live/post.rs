@@ -1,5 +1,4 @@
-//! What is for other nodes, gathered for a moment: one parcel for each node instead of a frame for
-//! each word.
+//! Batching of live chat frames for other nodes: one message per node after a short delay.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -11,10 +10,10 @@ use crate::im::{port::Relay, wire::pb};
 
 /// Frames are gathered for this long.
 const GATHERED_FOR: Duration = Duration::from_millis(10);
-/// Bytes of frames in one parcel, if more than one is.
+/// Most bytes in a batch of several frames.
 const PARCEL_BYTES_MAX: usize = 512 * 1024;
-/// Bytes of frames that wait for one node; more are dropped, and asked for again by who misses
-/// them.
+/// Most bytes queued for one node; further frames are dropped, and the receiver requests what it
+/// misses.
 const WAITING_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 #[derive(Debug, Default)]
@@ -23,7 +22,7 @@ struct Waiting {
     bytes: usize,
 }
 
-/// What waits to leave.
+/// Queued frames, by destination node.
 #[derive(Debug, Default)]
 pub(super) struct Post {
     waiting: BTreeMap<NodeId, Waiting>,
@@ -45,7 +44,7 @@ impl Post {
         true
     }
 
-    /// What is due.
+    /// Returns the batches that are due.
     pub(super) fn flush(&mut self, now: Instant) -> Vec<Relay> {
         if self.flush_at.is_none_or(|at| at > now) {
             return Vec::new();

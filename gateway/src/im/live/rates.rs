@@ -1,4 +1,4 @@
-//! How much may be said in a room: token buckets of users, priorities and bytes.
+//! Live chat rate limits: token buckets per user, per priority and for bytes.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -13,14 +13,14 @@ const USER_PER_SECOND: u32 = 5;
 const USER_BURST: u32 = 10;
 /// Messages a second of a room, by priority: high, normal, low.
 const ROOM_PER_SECOND: [u32; 3] = [40, 30, 10];
-/// Bytes a second that a room tells each of its audience.
+/// Bytes per second that a room sends to each member.
 const BYTES_PER_SECOND: u32 = 8 * 1024;
 /// Bytes at once.
 const BYTES_BURST: u32 = 4 * BYTES_PER_SECOND;
 /// Users whose rate is remembered in a room; they are forgotten together.
 const SENDERS_MAX: usize = 4_096;
 
-/// Who speaks: an account, a guest, or the back end.
+/// The sender: an account, a guest, or the back end.
 pub(super) type SpeakerKey = (bool, String);
 
 /// The level of a token bucket, in thousandths.

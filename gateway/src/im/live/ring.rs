@@ -1,4 +1,4 @@
-//! The newest messages of a room.
+//! Ring buffer of a live chat's newest messages.
 
 use std::{collections::VecDeque, sync::Arc};
 

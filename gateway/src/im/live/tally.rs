@@ -1,4 +1,4 @@
-//! What an edge keeps count of, and who only wants to know it.
+//! Audience counters of an edge, and back ends waiting to read them.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use tokio::{sync::oneshot, time::Instant};
 use super::ANSWER_AFTER_MAX;
 use crate::im::{mailbox::Mailbox, wire::pb};
 
-/// Back ends that wait to be told of one room.
+/// Most back ends waiting for one room's state.
 const ONLOOKERS_MAX: usize = 64;
 
 /// How often the room was taken over here.
@@ -17,7 +17,7 @@ pub(super) struct Takes {
     pub(super) at: Option<Instant>,
 }
 
-/// What people here were shown.
+/// The counts last pushed to local members.
 #[derive(Debug, Default)]
 pub(super) struct Shown {
     pub(super) epoch: u64,
@@ -25,36 +25,35 @@ pub(super) struct Shown {
     pub(super) audience: u64,
 }
 
-/// What the holder is told.
+/// The totals reported to the sequencer.
 #[derive(Debug, Default)]
 pub(super) struct Totals {
-    /// Of which totals; another one begins with 0.
+    /// Incarnation of these totals; a new one counts from 0.
     pub(super) life: u64,
     pub(super) likes: u64,
     pub(super) came: u32,
     pub(super) went: u32,
 }
 
-/// Whether the holder is asked what was missed, with the next attendance.
+/// Whether the next audience report requests a catch-up.
 #[derive(Debug, Default)]
 pub(super) struct Missed {
     pub(super) asks: bool,
     pub(super) asked_at: Option<Instant>,
 }
 
-/// Who is told as soon as the holder has said what there is.
+/// Requests that wait for the sequencer's state.
 #[derive(Debug, Default)]
 pub(super) struct Waits {
-    /// Clients that wait to be let in, and until when.
+    /// Pending joins, with their deadlines.
     pub(super) joining: Vec<(Arc<Mailbox>, u32, Instant)>,
     pub(super) onlookers: Onlookers,
 }
 
-/// The way back to a back end that looks into a room. Dropped: nobody orders the room at the
-/// moment.
+/// Reply channel of a back end that reads a room. Dropped if the room has no sequencer.
 pub type Look = oneshot::Sender<pb::LiveBatch>;
 
-/// Back ends that look into a room without being in it.
+/// Back ends that read a room without joining it.
 #[derive(Debug, Default)]
 pub(super) struct Onlookers(Vec<(Look, Instant)>);
 
@@ -73,7 +72,7 @@ impl Onlookers {
 
     pub(super) fn tell(&mut self, state: &pb::LiveBatch) {
         for (back, _) in std::mem::take(&mut self.0) {
-            // Whoever asked may be gone.
+            // The caller may be gone.
             let _gone = back.send(state.clone());
         }
     }

@@ -1,4 +1,4 @@
-//! What happens to rooms: leases, links, frames of other nodes, time.
+//! Live chat event handlers: lease changes, link changes, frames from other nodes, timers.
 
 use proto::{
     id::NodeId,
@@ -20,7 +20,7 @@ impl Live {
         let room = &ask.room;
         self.leases.answered(room);
         match answer {
-            // Who waits asks again.
+            // The requester retries.
             None => {
                 if let Some(hold) = self.holds.get_mut(room) {
                     hold.renew_at = hold.renew_at.min(now + SEEK_EVERY);
@@ -51,8 +51,8 @@ impl Live {
         self.look(now, room);
     }
 
-    /// The log says who orders a room from now on. Whoever is told of it in the log's order
-    /// (`in_order`) and is the holder begins to order.
+    /// The log assigned a room's lease. The holder starts sequencing when it learns this in log
+    /// order (`in_order`).
     pub fn handle_lease(
         &mut self,
         now: Instant,
@@ -90,7 +90,7 @@ impl Live {
         self.look(now, room);
     }
 
-    /// The log says that a room's lease is gone; `closed`: the room is over for everybody.
+    /// The log released a room's lease; `closed`: the live chat has ended for all members.
     pub fn handle_end(&mut self, now: Instant, room: &LiveRoom, epoch: u64, closed: bool) {
         if self.holds.get(room).is_some_and(|hold| hold.epoch <= epoch) {
             self.holds.remove(room);
@@ -114,7 +114,7 @@ impl Live {
         self.look(now, room);
     }
 
-    /// Part of the log was skipped: everything is asked anew.
+    /// Part of the log was skipped: all leases are queried again.
     pub fn lose_track(&mut self, now: Instant) {
         for (room, hold) in &mut self.holds {
             (hold.confirmed, hold.renew_at) = (false, now);
@@ -127,7 +127,7 @@ impl Live {
         }
     }
 
-    /// A link to another node came up: it may have started anew.
+    /// A link to another node came up: it may have restarted.
     pub fn node_up(&mut self, now: Instant, node: NodeId) {
         self.up.insert(node);
         let its = self.edges.iter_mut().filter(|(_, edge)| is_of(edge, node));
@@ -143,8 +143,8 @@ impl Live {
         }
     }
 
-    /// The links to another node broke: its audiences are gone, and rooms that it ordered are taken
-    /// over soon.
+    /// The links to another node broke: its audiences are gone, and rooms that it sequenced are
+    /// taken over soon.
     pub fn node_down(&mut self, now: Instant, node: NodeId) {
         self.up.remove(&node);
         self.post.forget(node);
@@ -167,7 +167,7 @@ impl Live {
         }
     }
 
-    /// Whether this node has links to a quorum. Without one it orders nothing: others may have
+    /// Whether this node has links to a quorum. Without one it stops sequencing: others may have
     /// taken its rooms over.
     pub fn set_quorum(&mut self, now: Instant, has_quorum: bool) {
         if self.has_quorum == has_quorum {
@@ -186,7 +186,7 @@ impl Live {
         }
     }
 
-    /// Frames of another node. What is of another lease than ours is void.
+    /// Handles another node's frames, ignoring those of another lease epoch.
     pub fn handle_frames(&mut self, now: Instant, from: NodeId, frames: pb::LiveFrames) {
         for frame in frames.frames.into_iter().take(FRAMES_MAX) {
             let (Ok(room), Some(what)) = (LiveRoom::try_from(frame.room.as_str()), frame.what)
@@ -294,8 +294,7 @@ impl Live {
         self.look(now, room);
     }
 
-    /// Tells the holder how many are here. An edge without people is forgotten once the holder was
-    /// told.
+    /// Reports the local audience to the holder. An empty edge is removed after its report.
     pub(super) fn tell_attendance(&mut self, now: Instant, room: &LiveRoom) {
         let Some(edge) = self.edges.get_mut(room) else { return };
         let is_idle = edge.is_idle();
@@ -313,7 +312,7 @@ impl Live {
         self.look(now, room);
     }
 
-    /// Tells every node with an audience what happened.
+    /// Broadcasts new activity to every node with an audience.
     pub(super) fn tell(&mut self, now: Instant, room: &LiveRoom) {
         let Some(hold) = self.holds.get_mut(room).filter(|hold| hold.confirmed) else { return };
         let epoch = hold.epoch;
@@ -366,7 +365,7 @@ impl Live {
         }
     }
 
-    /// Sets when the room is looked at next.
+    /// Schedules the room's next timer.
     pub(super) fn look(&mut self, now: Instant, room: &LiveRoom) {
         let edge = self.edges.get(room).map(super::Edge::wake_at);
         let hold = self.holds.get(room).map(Hold::wake_at);

@@ -1,4 +1,4 @@
-//! Who is told what became of a message.
+//! Reply target for the result of a live chat message.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// Who waits for what became of a message.
+/// The requester waiting for a message's result.
 #[derive(Debug)]
 pub(super) enum Waiter {
     /// A client.
@@ -30,7 +30,7 @@ impl Waiter {
                 let refused = |error: LiveError| Body::Error(output::error(&Error::from(error)));
                 mailbox.answer(rid, result.map_or_else(refused, Body::LiveSent));
             }
-            // Who asked may be gone.
+            // The caller may be gone.
             Self::Caller(back) => drop(back.send(result)),
         }
     }

@@ -1,4 +1,4 @@
-//! A change that a session asked for, until it is answered.
+//! In-flight command of a chat session, tracked until its reply.
 
 use std::sync::{Arc, atomic::Ordering};
 
@@ -15,12 +15,12 @@ use crate::{
     },
 };
 
-/// The way back of a session's change: its answer goes into the mailbox. Dropped without one, it is
-/// not known what came of it.
+/// Reply handle of a session's command: the reply goes into the resume buffer. Dropping it reports
+/// an unknown outcome.
 #[derive(Debug)]
 pub struct InFlight {
     mailbox: Arc<Mailbox>,
-    /// A later socket counts its requests anew.
+    /// A later socket restarts its request ids.
     socket: u64,
     rid: u32,
     about: String,

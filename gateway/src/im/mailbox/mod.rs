@@ -1,5 +1,6 @@
-//! One session's mailbox: what waits for its socket and what may have to be sent again. It outlives
-//! the socket.
+//! Resume buffer of a chat session: its send queue, and sent pushes retained for replay.
+//!
+//! It outlives the socket.
 
 use std::{
     collections::VecDeque,
@@ -50,9 +51,9 @@ pub enum Close {
     Unauthorized(ErrorCode),
     /// The account may not be used.
     Forbidden(ErrorCode),
-    /// Nothing was heard of the client.
+    /// The client timed out.
     Idle,
-    /// Another log-in or socket took its place.
+    /// Another login or socket took its place.
     Replaced,
     /// The client sends too much.
     TooFast,
@@ -101,25 +102,25 @@ impl Close {
     }
 }
 
-/// Who a session belongs to.
+/// The owner of a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Owner {
     /// The account.
     pub user: UserId,
     /// The installation.
     pub device: DeviceId,
-    /// The log-in of its token, if it has one.
+    /// The login of its token, if it has one.
     pub login: Option<SessionId>,
     /// The epoch of its token, if it has one.
     pub epoch: Option<u32>,
 }
 
-/// A session's mailbox.
+/// A session's resume buffer.
 #[derive(Debug)]
 pub struct Mailbox {
     /// Names the session; unguessable.
     pub id: u128,
-    /// Whose it is.
+    /// The session's owner.
     pub owner: Owner,
     /// How its frames are written.
     pub codec: Codec,
@@ -150,7 +151,7 @@ struct Kept {
 }
 
 impl Mailbox {
-    /// An empty mailbox.
+    /// An empty resume buffer.
     #[must_use]
     pub fn new(id: u128, owner: Owner, codec: Codec) -> Self {
         let inner = Mutex::new(Inner::default());
@@ -215,8 +216,7 @@ impl Mailbox {
         self.put(Item::Control(self.codec.encode(&frame)));
     }
 
-    /// Closes the session. The first reason stands, but for one after which the client might come
-    /// back.
+    /// Closes the session. The first reason wins, unless it is a resumable one.
     pub fn close(&self, close: Close) {
         let mut inner = self.lock();
         if inner.closed.is_none_or(|before| before.resumable() && !close.resumable()) {
@@ -267,7 +267,7 @@ impl Mailbox {
         }
     }
 
-    /// Forgets what is too old to be sent again.
+    /// Drops pushes that are too old to replay.
     pub fn trim(&self, now: Instant) {
         self.lock().trim(now);
     }
@@ -287,7 +287,7 @@ impl Mailbox {
         Some(missed.map(|kept| self.codec.numbered(&kept.frame, kept.push)).collect())
     }
 
-    /// A new socket takes the session over. Answers its number.
+    /// A new socket takes the session over. Returns its number.
     pub fn reopen(&self) -> u64 {
         let mut inner = self.lock();
         if inner.closed.is_some_and(Close::resumable) {

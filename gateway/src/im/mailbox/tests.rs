@@ -1,3 +1,5 @@
+//! Tests of the resume buffer.
+
 use std::time::Duration;
 
 use bytes::Bytes;

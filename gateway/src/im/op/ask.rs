@@ -1,4 +1,4 @@
-//! Reads requests: messages and conversations here, people and groups in their own modules.
+//! Request parsing for messages and conversations. Accounts and groups have their own modules.
 
 use proto::{
     im::{
@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Reads a request that the node answers. Requests about the socket itself, presence, typing and
-/// live rooms are not for the node: `None`.
+/// live chats are not for the node: `None`.
 ///
 /// # Errors
 /// [`Error::Malformed`] when a field holds what it cannot.
@@ -102,7 +102,7 @@ fn message(body: Body, asker: &Asker<'_>) -> Read {
                 pb::GoneHow::Unspecified | pb::GoneHow::Recalled => Gone::Recalled,
                 pb::GoneHow::Deleted => Gone::Deleted,
                 pb::GoneHow::Expired => {
-                    return Err(Error::field("how", "only time lets messages expire"));
+                    return Err(Error::field("how", "expiry cannot be requested; messages expire by time only"));
                 }
             };
             let action = MessageAction::Withdraw { how };

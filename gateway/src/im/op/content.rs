@@ -1,4 +1,4 @@
-//! Contents and options of messages, both ways.
+//! Conversion of message content and options to and from the wire schema.
 
 use proto::{
     im::{
@@ -69,7 +69,7 @@ fn merged_item(item: pb::MergedItem) -> MergedItem {
     MergedItem { sender: item.sender, at: LogTime(item.at), text: item.text }
 }
 
-/// How a client wants a message to travel.
+/// Parses a message's delivery options.
 pub(crate) fn read_options(options: Option<pb::Options>) -> Result<MessageOptions, Error> {
     let options = options.unwrap_or_default();
     let priority = options.priority();

@@ -1,4 +1,4 @@
-//! Reads requests about groups, and tells of groups.
+//! Group requests and responses: conversion from and to the wire schema.
 
 use proto::{
     im::{
@@ -130,7 +130,7 @@ fn membership(body: Body, asker: &Asker<'_>) -> Read {
             } else {
                 let until = ban.until.map(|until| time::moment("until", until)).transpose()?;
                 if until == Some(LogTime(0)) {
-                    return Err(Error::field("until", "0 has passed; absent stands for ever"));
+                    return Err(Error::field("until", "0 is in the past; omit the field for no expiry"));
                 }
                 GroupAction::Ban { user, until }
             };

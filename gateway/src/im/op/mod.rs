@@ -1,8 +1,6 @@
-//! What clients ask for, as commands and questions to the node, and the node's answers as the
-//! schema tells them.
+//! Translation of client requests into commands and queries, and of results into the wire schema.
 //!
-//! Pure: both doors, the socket and the REST API, use it; what is minted or hashed comes in as an
-//! argument.
+//! Pure and shared by the WebSocket and the REST API. Random values and hashes are arguments.
 
 pub mod ask;
 mod content;
@@ -25,18 +23,18 @@ pub(crate) use text::{conversation, group as group_id, id, key, session, user};
 
 use crate::error::Error;
 
-/// What a request comes to: a change, a question, or a change and then a question.
+/// A parsed request: a command, a query, or a command followed by a query.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Asked {
-    /// The change.
+    /// The command.
     pub action: Option<Action>,
-    /// The question; its answer is told instead of the change's reply.
+    /// The query; its result is returned instead of the command's reply.
     pub ask: Option<Ask>,
     /// What the answer is about, where the node's answer does not say: a conversation or a name.
     pub about: String,
 }
 
-/// In whose name a request is read.
+/// The user on whose behalf a request is parsed.
 #[derive(Clone, Copy, Debug)]
 pub struct Asker<'a> {
     /// The user.
@@ -63,8 +61,8 @@ impl Asked {
     }
 }
 
-/// A name of an enumeration, by its number. One that this version lacks is refused: what stands for
-/// absent does something else than was asked for.
+/// An enum variant by number. Unknown numbers are rejected: the default would do something other
+/// than what was requested.
 pub(crate) fn known<E: TryFrom<i32>>(field: &str, number: i32) -> Result<E, Error> {
     E::try_from(number).map_err(|_| Error::field(field, format!("{number} is not known here")))
 }

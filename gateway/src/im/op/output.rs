@@ -1,4 +1,4 @@
-//! The node's answers as the schema tells them.
+//! Conversion of the node's results into the wire schema.
 
 use std::time::Duration;
 
@@ -45,7 +45,7 @@ pub fn reply(reply: Reply, about: &str) -> Body {
         }
         Reply::Counter { value } => Body::Counter(pb::Counter { value }),
         Reply::Revised { revision } => Body::Revised(pb::Revised { revision }),
-        // What accounts and housekeeping answer is told by their own doors.
+        // Account and housekeeping replies are rendered by their own endpoints.
         Reply::Done
         | Reply::Reused
         | Reply::Imported(_)
@@ -66,7 +66,7 @@ pub(crate) fn member_failed(user: &UserId, reject: &Reject) -> pb::MemberFailed 
     }
 }
 
-/// A refusal as a frame tells it.
+/// An error in wire form.
 #[must_use]
 pub fn error(error: &Error) -> pb::Error {
     let code = error.code();
@@ -85,8 +85,8 @@ pub fn error(error: &Error) -> pb::Error {
     }
 }
 
-/// The answer to the question after a change, with what the change said by itself: who could not be
-/// brought into a new group.
+/// The result of the query after a command, merged with the command's reply: the users who could
+/// not be added to a new group.
 #[must_use]
 pub fn completed(answer: &Answer, reply: &Reply, about: &str) -> Option<Body> {
     let mut told = self::answer(answer, about)?;
@@ -96,8 +96,7 @@ pub fn completed(answer: &Answer, reply: &Reply, about: &str) -> Option<Body> {
     Some(told)
 }
 
-/// The answer to a question, `about` what the request said; `None` for questions that no client
-/// asks.
+/// The answer to a query, `about` what the request said; `None` for queries that no client asks.
 #[must_use]
 pub fn answer(answer: &Answer, about: &str) -> Option<Body> {
     let body = match answer {
@@ -348,7 +347,7 @@ pub fn code(code: ErrorCode) -> pb::Error {
     }
 }
 
-/// A message as clients are told of it.
+/// A message in wire form.
 #[must_use]
 pub fn message(message: &proto::im::message::Message) -> pb::Message {
     content::write_message(message)

@@ -1,4 +1,4 @@
-//! Reads requests about accounts and between them, and tells of both.
+//! Account and relationship requests and responses: conversion from and to the wire schema.
 
 use proto::im::{
     account::{
@@ -41,7 +41,7 @@ pub(super) fn relation(body: Body, asker: &Asker<'_>) -> Read {
             });
             let groups = groups
                 .transpose()
-                .map_err(|_| Error::Malformed("groups holds what is no friend group"))?;
+                .map_err(|_| Error::Malformed("groups contains an invalid friend group"))?;
             with(&update.user, RelationAction::SetFriend { remark: update.remark, groups })?
         }
         Body::Block(block) => {
@@ -91,7 +91,7 @@ fn with(peer: &str, action: RelationAction) -> Read {
 }
 
 fn friend_group(set: pb::FriendGroupSet) -> Read {
-    let malformed = |_| Error::Malformed("number is no friend group");
+    let malformed = |_| Error::Malformed("number is not a valid friend group");
     let number = u16::try_from(set.number).map_err(malformed)?;
     let name = set.name.clone();
     let name = text::label(name);
@@ -155,7 +155,7 @@ pub(crate) fn profile(set: pb::ProfileSet) -> Result<Profile, Error> {
 }
 
 fn read_field(field: pb::CustomField) -> Result<CustomField, Error> {
-    // One that is not known may be meant for fewer people than any that is.
+    // An unknown visibility may be stricter than any known one.
     let visibility = match known("visibility", field.visibility)? {
         pb::Visibility::Public => Visibility::Public,
         pb::Visibility::Friends => Visibility::Friends,

@@ -1,4 +1,4 @@
-//! Small things of requests: ids, keys, pages, cursors.
+//! Parsers for request fields: ids, keys, pages, cursors.
 
 use std::{collections::BTreeMap, str::FromStr};
 
@@ -26,7 +26,7 @@ const PAGE: usize = 50;
 pub(crate) fn id<T: FromStr<Err = IdError>>(field: &str, text: &str) -> Result<T, Error> {
     text.parse().map_err(|error| match error {
         IdError::Length { bytes: 0 } => Error::field(field, "this is missing or empty"),
-        error => Error::field(field, format!("{} is no id: {error}", quoted(text))),
+        error => Error::field(field, format!("{} is not a valid id: {error}", quoted(text))),
     })
 }
 
@@ -40,14 +40,14 @@ pub(crate) fn group(text: &str) -> Result<GroupId, Error> {
 
 pub(crate) fn conversation(text: &str) -> Result<ConversationId, Error> {
     let read = id("conversation", text);
-    // Sorted as people sort, or as the client found them.
+    // The client sorted the ids by locale, or not at all.
     let swapped = || {
         let (high, low) = text.strip_prefix("c:")?.split_once(':')?;
         format!("c:{low}:{high}").parse::<ConversationId>().ok()
     };
     read.map_err(|error| match swapped() {
         Some(meant) => {
-            let cause = format!("the ids stand in the order of their bytes: {meant}");
+            let cause = format!("the ids must be in the order of their bytes: {meant}");
             Error::field("conversation", cause)
         }
         None => error,
@@ -68,7 +68,7 @@ pub(crate) fn users<C: FromIterator<UserId>>(field: &str, texts: &[String]) -> R
 pub(crate) fn key(field: &str, bytes: &[u8]) -> Result<ClientKey, Error> {
     let wrong = || {
         let uuid = if bytes.len() == UUID_TEXT {
-            "; of a UUID its bytes are meant, not its text"
+            "; send the UUID's bytes, not its text"
         } else {
             ""
         };
@@ -82,7 +82,7 @@ pub(crate) fn key_or(bytes: &[u8], fresh: ClientKey) -> Result<ClientKey, Error>
     if bytes.is_empty() { Ok(fresh) } else { key("key", bytes) }
 }
 
-/// A name by which people know a thing again, whatever keyboard it was typed on.
+/// Normalises a label, so that it compares equal whatever keyboard it was typed on.
 pub(crate) fn label(text: String) -> String {
     ComposingNormalizerBorrowed::new_nfc().normalize(&text).into_owned()
 }

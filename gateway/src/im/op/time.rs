@@ -1,6 +1,7 @@
-//! Times that clients give, in milliseconds since 1970. One in another unit would be a moment long
-//! past, or none that ever comes, and the request would be done without effect: it is refused, and
-//! the unit is named.
+//! Validation of client timestamps, in milliseconds since 1970.
+//!
+//! A value in another unit would lie in the distant past or future, and the request would succeed
+//! without effect. It is rejected with an error that names the unit.
 
 use std::{ops::RangeInclusive, time::Duration};
 
@@ -27,7 +28,7 @@ pub(crate) fn moment(field: &str, ms: u64) -> Result<LogTime, Error> {
     let unit = match ms {
         0 => return Ok(LogTime(0)),
         SECONDS_FROM..MILLIS_FROM => "in seconds",
-        1..SECONDS_FROM => "how long something lasts",
+        1..SECONDS_FROM => "a duration",
         _ if MICROS.contains(&ms) => "in microseconds",
         _ if NANOS.contains(&ms) => "in nanoseconds",
         _ => return Ok(LogTime(ms)),
@@ -40,7 +41,7 @@ pub(crate) fn moment(field: &str, ms: u64) -> Result<LogTime, Error> {
 pub(crate) fn past(field: &str, ms: u64, now: LogTime) -> Result<LogTime, Error> {
     let at = moment(field, ms)?;
     if at > now + AHEAD_MAX {
-        return Err(Error::field(field, format!("{ms} lies ahead; it is {} now", now.0)));
+        return Err(Error::field(field, format!("{ms} is in the future; it is {} now", now.0)));
     }
     Ok(at)
 }
@@ -80,7 +81,7 @@ pub(crate) fn day(field: &str, number: u32) -> Result<u32, Error> {
         _ => 31,
     };
     if year > 9_999 || month > 12 || day > days {
-        return Err(Error::field(field, format!("{number} is no day written as YYYYMMDD")));
+        return Err(Error::field(field, format!("{number} is not a date in the form YYYYMMDD")));
     }
     Ok(number)
 }
@@ -99,7 +100,7 @@ mod tests {
     fn a_time_in_another_unit_is_named_and_not_taken() {
         for (ms, unit) in [
             (1_800_000_000, "in seconds"),
-            (3_600_000, "how long"),
+            (3_600_000, "a duration"),
             (1_800_000_000_000_000, "microseconds"),
             (1_800_000_000_000_000_000, "nanoseconds"),
         ] {
@@ -116,7 +117,7 @@ mod tests {
     #[test]
     fn what_was_does_not_lie_ahead() {
         assert_eq!(past("at", NOW.0 + 60_000, NOW), Ok(LogTime(NOW.0 + 60_000)));
-        assert!(past("at", NOW.0 * 2, NOW).unwrap_err().to_string().contains("ahead"));
+        assert!(past("at", NOW.0 * 2, NOW).unwrap_err().to_string().contains("future"));
     }
 
     #[test]

@@ -1,10 +1,10 @@
-//! What waits for a socket: bounded, by class, and getting coarser instead of longer.
+//! Bounded priority send queue of a chat socket, which coalesces frames instead of growing.
 //!
-//! Frames leave by class, [`Class::Control`] first. When the bound is reached, live messages of low
-//! priority and typing are dropped, presence is folded to the latest of each user, more of live
-//! rooms is dropped, messages become one [`Coarse::Hint`] for each conversation, changes and
-//! receipts one [`Coarse::Sync`]; only when answers alone fill it, the client is given up
-//! ([`Overflow`]). Everything that is dropped or folded can be fetched, and is counted.
+//! Frames leave by class, [`Class::Control`] first. A full queue sheds load in this order: it drops
+//! low-priority live chat and typing, keeps only each user's latest presence, drops more live chat,
+//! replaces messages with one [`Summary::Hint`] per conversation, and replaces changes and receipts
+//! with one [`Summary::Sync`]. The client is disconnected ([`Overflow`]) only when responses alone
+//! fill the queue. Everything dropped or coalesced can be fetched, and is counted.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -26,21 +26,21 @@ pub enum Item {
     Control(Bytes),
     /// Rows of the user's change log, up to this one.
     Change(Bytes, UserSeq),
-    /// Somebody's cursor in a conversation.
+    /// A user's cursor in a conversation.
     Receipt(Bytes),
     /// A new message.
     Message(Bytes, ConversationId, Sequence),
     /// A message that changed; the conversation's last message is this.
     MessageChanged(Bytes, ConversationId, Sequence),
-    /// A live room.
+    /// A live chat.
     Live(Bytes, Priority),
-    /// How a user is.
+    /// A user's presence.
     Presence(Bytes, UserId),
-    /// Somebody writes.
+    /// A typing indicator.
     Typing(Bytes),
 }
 
-/// What is more important in live rooms.
+/// Priority of live chat messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Priority {
     /// Dropped last.
@@ -60,11 +60,11 @@ pub enum Class {
     Sync,
     /// Messages.
     Message,
-    /// Live rooms.
+    /// Live chats.
     LiveHigh,
-    /// Live rooms.
+    /// Live chats.
     LiveNormal,
-    /// Live rooms.
+    /// Live chats.
     LiveLow,
     /// Typing and presence.
     Ephemeral,
@@ -82,12 +82,12 @@ impl Class {
     ];
 }
 
-/// What takes the place of frames that were left out.
+/// A summary that replaces coalesced frames.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Coarse {
     /// The conversation moved on to this message; older ones may have changed.
     Hint {
-        /// Which.
+        /// The conversation.
         conversation: ConversationId,
         /// Its last message.
         head: Sequence,
@@ -98,7 +98,7 @@ pub enum Coarse {
     Sync(UserSeq),
 }
 
-/// What leaves.
+/// A dequeued item.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outgoing {
     /// A frame as it was put in. `kept`: it gets a push number and is kept for resuming.
@@ -112,7 +112,7 @@ pub enum Outgoing {
     Coarse(Coarse),
 }
 
-/// Answers alone fill the outbox: the client does not read what it asks for.
+/// Answers alone fill the send queue: the client does not read what it asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the client reads too slowly")]
 pub struct Overflow;
@@ -120,13 +120,13 @@ pub struct Overflow;
 /// What was dropped or folded so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Dropped {
-    /// Frames of live rooms, and typing.
+    /// Frames of live chats, and typing.
     pub dropped: u64,
     /// Frames that became a hint or a sync.
     pub folded: u64,
 }
 
-/// The outbox of one session.
+/// The send queue of one session.
 #[derive(Debug, Default)]
 pub struct Outbox {
     queues: [VecDeque<Item>; 7],
@@ -227,7 +227,7 @@ impl Outbox {
 
     fn has_room_for(&self, item: &Item) -> bool {
         let bytes = item.frame().len();
-        // One large answer must get through an empty outbox.
+        // One large answer must get through an empty send queue.
         self.frames == 0 || (self.frames < FRAMES_MAX && self.bytes + bytes <= BYTES_MAX)
     }
 
@@ -255,7 +255,7 @@ impl Outbox {
                 return;
             }
         }
-        // Presence is soft: who needs it subscribes again.
+        // Presence is soft state: a client that needs it resubscribes.
         self.drop_where(Class::Ephemeral, |_| true);
     }
 
@@ -331,7 +331,7 @@ impl Outbox {
         }
     }
 
-    /// Receipts go with changes: the conversation's row in the change log tells of them as well.
+    /// Receipts go with changes: the conversation's row in the change log covers them as well.
     fn fold_changes(&mut self) {
         let mut newest = self.sync;
         for item in std::mem::take(self.queue(Class::Sync)) {

@@ -1,3 +1,5 @@
+//! Tests of the send queue's ordering and load shedding.
+
 use bytes::Bytes;
 use proto::im::id::{ConversationId, Sequence, UserId, UserSeq};
 
@@ -82,7 +84,7 @@ fn frames_leave_by_class_and_in_order_within_one() {
     assert_eq!(drain(&mut outbox), expected);
 }
 
-/// One row: what fills the outbox, what comes on top, what leaves of what.
+/// One row: what fills the send queue, what comes on top, what leaves of what.
 struct Row {
     fill: &'static dyn Fn(usize) -> Item,
     then: Item,

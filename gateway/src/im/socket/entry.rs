@@ -1,5 +1,4 @@
-//! From an open socket to a session: the first frame, the token, a session that goes on or a new
-//! one.
+//! Chat socket handshake: first frame, authentication, and a new or resumed session.
 
 use std::sync::Arc;
 
@@ -37,7 +36,7 @@ pub(super) async fn enter(
     who: Option<Who>,
     permit: OwnedSemaphorePermit,
 ) {
-    // Boxed: an idle session does not carry what was needed to let it in.
+    // Boxed, so that an idle session does not hold the handshake's state.
     match Box::pin(admit(&chat, &mut pipe, who)).await {
         Ok(admitted) => Session::new(chat, pipe, admitted).run(permit).await,
         Err((close, error)) => {
@@ -47,7 +46,7 @@ pub(super) async fn enter(
     }
 }
 
-/// A client that is in.
+/// A client that completed the handshake.
 pub(super) struct Admitted {
     pub(super) mailbox: Arc<Mailbox>,
     pub(super) socket: u64,
@@ -97,8 +96,7 @@ async fn admit(chat: &Chat, pipe: &mut Pipe, who: Option<Who>) -> Result<Admitte
     Ok(admitted)
 }
 
-/// Somebody with the token of a call. There is nothing to load, nothing to resume, and nobody is
-/// told.
+/// Admits a guest with a room token. There is nothing to load or resume, and no presence.
 async fn admit_guest(
     chat: &Chat,
     pipe: &mut Pipe,
@@ -181,8 +179,8 @@ async fn begin_session(
     Ok((mailbox, socket))
 }
 
-/// The session that goes on, the number of its new socket, and what its client missed. In one step,
-/// so that it does not end meanwhile.
+/// The resumed session, the number of its new socket, and what its client missed. In one step, so
+/// that it does not end meanwhile.
 fn resume_session(
     chat: &Chat,
     user: &User,

@@ -1,5 +1,6 @@
-//! People who come with the token of a call, or with a pass of who watches it: they have no
-//! account, and may use the live room of the call's name only.
+//! Guest access with a room token or a viewer's chat token.
+//!
+//! Guests have no account and may use only the live chat named after the room.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ const NOBODY: &str = "guest";
 /// Longest name, in characters.
 const NAME_CHARS_MAX: usize = 64;
 
-/// Somebody with a token of a call.
+/// A client with a room token or a viewer's chat token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Guest {
     pub(super) room: LiveRoom,
@@ -31,7 +32,7 @@ pub(super) struct Guest {
 }
 
 impl Guest {
-    /// Who a token of a call lets in; `None`: it is another kind of token.
+    /// The guest that a room token admits; `None` for other kinds of token.
     pub(super) fn read(chat: &Chat, token: &str) -> Option<Result<Self, Error>> {
         let claims = chat.shared.config.keys.verify(token, chat.now_s()).ok()?;
         let flag = |name: &str| claims.token.other.get(name).and_then(Value::as_bool);
@@ -49,7 +50,7 @@ impl Guest {
                 room,
                 speaker: Speaker {
                     id: identity.to_string(),
-                    // Who watches from outside goes on doing so when it has to leave the call.
+                    // A stream viewer remains a viewer when removed from the call.
                     opens: if claims.grant.room_join {
                         Opens::Token(identity)
                     } else {
@@ -65,7 +66,7 @@ impl Guest {
         })
     }
 
-    /// As whom it is in a live room, from `at` on.
+    /// The guest as a live chat member, from `at` on.
     pub(super) fn speaker_in(&self, room: &LiveRoom, at: u64) -> Result<Speaker, Error> {
         if self.room == *room {
             Ok(Speaker { at, ..self.speaker.clone() })
@@ -74,7 +75,7 @@ impl Guest {
         }
     }
 
-    /// A mailbox for it. It cannot be resumed: what live rooms told is not kept.
+    /// Creates the guest's buffer. Guests cannot resume: live chat frames are not retained.
     pub(super) fn mailbox(chat: &Chat, codec: Codec) -> Result<Arc<Mailbox>, Error> {
         let user = NOBODY.parse().map_err(|_| Error::Internal)?;
         let device = DeviceId::try_from(NOBODY).map_err(|_| Error::Internal)?;
@@ -83,7 +84,7 @@ impl Guest {
         Ok(Arc::new(Mailbox::new(id, owner, codec)))
     }
 
-    /// Whether a newer token is of the same person in the same call.
+    /// Whether a newer token is of the same identity in the same call.
     pub(super) fn is(&self, other: &Self) -> bool {
         self.room == other.room && self.speaker.id == other.speaker.id
     }

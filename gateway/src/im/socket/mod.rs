@@ -1,4 +1,4 @@
-//! The door `/im/v1/ws`: a socket is opened, its first frame says who it is, then a session runs.
+//! Chat WebSocket endpoint `/im/v1/ws`: upgrade, authentication by the first frame, session.
 
 use axum::{
     Router,
@@ -39,7 +39,7 @@ async fn open(
     request: Request,
 ) -> Response {
     let Ok(upgrade) = upgrade else {
-        return Error::Malformed("this is a WebSocket").into_response();
+        return Error::Malformed("this endpoint needs a WebSocket upgrade").into_response();
     };
     let (parts, _) = request.into_parts();
     let let_in = || {
@@ -68,10 +68,9 @@ async fn open(
     let selected = upgrade.selected_protocol().and_then(|name| name.to_str().ok());
     let codec = match selected.and_then(Codec::from_subprotocol) {
         Some(codec) => codec,
-        // Who asks for nothing, such as a tool on a command line, is answered in what people can
-        // read.
+        // A client that requests no subprotocol, such as a command-line tool, gets JSON.
         None if !asked => Codec::Json,
-        None => return Error::Unsupported("none of the subprotocols").into_response(),
+        None => return Error::Unsupported("no supported subprotocol was offered").into_response(),
     };
     upgrade
         .on_upgrade(move |socket| entry::enter(chat, pipe::Pipe::new(socket, codec), user, permit))
@@ -88,7 +87,7 @@ pub fn tuned(upgrade: WebSocketUpgrade, frame_bytes_max: usize) -> WebSocketUpgr
         .max_write_buffer_size(WRITE_BYTES_MAX)
 }
 
-/// Who comes in.
+/// The authenticated client.
 enum Who {
     User(User),
     Guest(Box<guest::Guest>),

@@ -14,9 +14,9 @@ use crate::im::{
     },
 };
 
-/// A socket that is closed by us may take this long to say good-bye.
+/// Timeout of the closing handshake.
 const LINGER_AFTER_MAX: Duration = Duration::from_secs(2);
-/// Clients come back after a random time of up to this long, in milliseconds.
+/// Clients reconnect after a random time of up to this long, in milliseconds.
 const RECONNECT_WITHIN_MS: u32 = 5_000;
 
 pub(super) struct Pipe {

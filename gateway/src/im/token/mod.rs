@@ -1,5 +1,5 @@
-//! Whose request it is: access tokens that we sign after a log-in, and tokens that back ends sign
-//! with an API key.
+//! Chat authentication: access tokens issued at login, and tokens that back ends sign with an API
+//! key.
 //!
 //! [`Tokens::verify`] is pure: time is an argument.
 
@@ -28,7 +28,7 @@ mod tests;
 /// The issuer of our own tokens.
 const ISSUER: &str = "stoa.im";
 
-/// From 2001 to 5138 in milliseconds: no time in seconds that anybody means.
+/// From 2001 to 5138 in milliseconds: implausible as seconds.
 const MILLIS: Range<u64> = 1_000_000_000_000..100_000_000_000_000;
 
 /// What an access token of ours says.
@@ -38,13 +38,13 @@ pub struct Access {
     pub user: UserId,
     /// The installation.
     pub device: DeviceId,
-    /// The log-in.
+    /// The login.
     pub login: SessionId,
     /// The account's epoch.
     pub epoch: u32,
 }
 
-/// Whose request it is.
+/// The authenticated caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Bearer {
     /// A user.
@@ -60,7 +60,7 @@ pub struct User {
     pub user: UserId,
     /// The installation, if the token says.
     pub device: Option<DeviceId>,
-    /// The log-in, if there was one.
+    /// The login, if there was one.
     pub login: Option<SessionId>,
     /// The account's epoch, if the token says.
     pub epoch: Option<u32>,
@@ -69,7 +69,7 @@ pub struct User {
 }
 
 impl User {
-    /// As the node is told.
+    /// The actor for commands to the node.
     #[must_use]
     pub fn actor(&self) -> Actor {
         Actor::User { user: self.user.clone(), session: self.login, epoch: self.epoch }
@@ -130,15 +130,16 @@ impl Tokens {
             .map_err(|_| Error::Internal)
     }
 
-    /// The random part of the refresh token that follows another: the same at every node, and known
-    /// to nobody who has only that.
+    /// Derives the random part of the next refresh token: the same on every node, and unpredictable
+    /// from the previous token alone.
     #[must_use]
     pub fn after(&self, refresh: &str) -> String {
         let text = format!("after {refresh}");
         URL_SAFE_NO_PAD.encode(hmac::sign(&self.follows, text.as_bytes()))
     }
 
-    /// Whose token it is, if it is good. Whether its log-in still lives only the node knows.
+    /// Verifies a token and returns its bearer. Only the node knows whether the login is still
+    /// active.
     ///
     /// # Errors
     /// [`Error::Auth`], or [`Error::GrantMissing`] for tokens of API keys that are not for chat.
@@ -162,13 +163,13 @@ impl Tokens {
             return Err(AuthError::Expired.into());
         }
         let flag = |name: &str| claims.token.other.get(name).and_then(Value::as_bool);
-        // Whom a back end's token was made for says nothing of users: `as` names them.
+        // The subject of a back end's token is not a user: `as` names the user.
         if flag("imAdmin") == Some(true) {
             return Ok(Bearer::Backend);
         }
         let user = match &claims.identity {
             Some(identity) => {
-                let no_id = |error| AuthError::Claim(format!("sub is no id of a user: {error}"));
+                let no_id = |error| AuthError::Claim(format!("sub is not a valid user id: {error}"));
                 Some(UserId::try_from(identity.as_str()).map_err(no_id)?)
             }
             None => None,
@@ -181,7 +182,7 @@ impl Tokens {
         let epoch = claims.token.other.get("epoch").and_then(Value::as_u64);
         Ok(Bearer::User(User {
             user: user.ok_or(Error::IdentityMissing)?,
-            device: device.map_err(|error| AuthError::Claim(format!("did is no id: {error}")))?,
+            device: device.map_err(|error| AuthError::Claim(format!("did is not a valid id: {error}")))?,
             login: None,
             epoch: epoch.and_then(|epoch| u32::try_from(epoch).ok()),
             expires_at_s,

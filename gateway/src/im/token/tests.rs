@@ -1,3 +1,5 @@
+//! Tests of chat access tokens.
+
 use std::collections::BTreeMap;
 
 use proto::im::id::SessionId;
@@ -74,7 +76,7 @@ fn back_ends_sign_tokens_of_users_and_of_their_own() {
     assert_eq!(nobody, Err(Error::IdentityMissing));
     let odd = verify(of_key("a b", &[("im", json!(true))]));
     let Err(Error::Auth(AuthError::Claim(why))) = odd else { panic!("{odd:?}") };
-    assert!(why.starts_with("sub is no id"), "{why}");
+    assert!(why.starts_with("sub is not a valid user id"), "{why}");
 }
 
 #[test]

@@ -1,5 +1,4 @@
-//! JSON as it comes: with a byte-order mark, with half a letter beyond the basic plane, and frames
-//! of which one field is wrong.
+//! Lenient JSON parsing: byte-order marks, lone surrogates, and frames with one invalid field.
 
 use std::borrow::Cow;
 
@@ -13,13 +12,13 @@ use super::{
 
 /// Windows writes it before UTF-8.
 const BYTE_ORDER_MARK: &[u8] = b"\xEF\xBB\xBF";
-/// U+FFFD, as it stands in an escape: what browsers show for half a letter.
+/// U+FFFD as escape digits: what browsers show for a lone surrogate.
 const REPLACEMENT: &[u8] = b"fffd";
 
 /// Reads JSON.
 ///
 /// # Errors
-/// Where it is none.
+/// The input is not JSON.
 pub(crate) fn parse(bytes: &[u8]) -> serde_json::Result<Value> {
     let bytes = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
     serde_json::from_slice(bytes).or_else(|error| match whole_letters(bytes) {
@@ -28,8 +27,8 @@ pub(crate) fn parse(bytes: &[u8]) -> serde_json::Result<Value> {
     })
 }
 
-/// Replaces halves of letters: programs that count in UTF-16 cut texts within one, and JSON then
-/// has `\ud83d` alone.
+/// Replaces lone surrogates: UTF-16 programs may cut a string inside a pair, leaving `\ud83d` alone
+/// in the JSON.
 fn whole_letters(bytes: &[u8]) -> Cow<'_, [u8]> {
     let mut mended = Cow::Borrowed(bytes);
     let mut at = 0;
@@ -66,7 +65,7 @@ pub(super) fn frame(bytes: &[u8]) -> Result<pb::ClientFrame, Unreadable> {
             None => Unreadable::Frame,
         });
     };
-    // What is wrong with one of them does not keep the others out.
+    // An invalid entry does not fail the others.
     let mut faults = Vec::new();
     let mut good = Vec::with_capacity(frames.len());
     for frame in frames {

@@ -1,8 +1,8 @@
-//! The wire of the chat socket: types of `schema/stoa/im/v1`, in protobuf and in proto3 JSON.
+//! Wire format of the chat socket: types of `schema/stoa/im/v1`, in protobuf and in proto3 JSON.
 //!
-//! [`Codec::decode`] is pure and total: it reads what clients sent. A frame for many is encoded
-//! once without a number; [`Codec::numbered`] and [`Codec::join`] complete encoded frames without
-//! reading them again.
+//! [`Codec::decode`] is pure and total: it parses untrusted input. A frame with many recipients is
+//! encoded once without a push number; [`Codec::numbered`] and [`Codec::join`] complete encoded
+//! frames without parsing them again.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use prost::{Message as _, encoding};
@@ -26,10 +26,10 @@ const FRAMES_TAG: u32 = 1;
 /// A frame could not be read.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum Unreadable {
-    /// It is none.
+    /// Not a valid frame.
     #[error("the frame could not be read")]
     Frame,
-    /// It is one, but requests in it cannot be read.
+    /// A valid frame that contains invalid requests.
     #[error("a request could not be read")]
     Requests(Box<Misread>),
 }
@@ -81,7 +81,7 @@ impl Codec {
     /// Reads what a client sent.
     ///
     /// # Errors
-    /// [`Unreadable`] when it is not a frame of the schema, or requests in it are not.
+    /// [`DecodeError`] when it is not a frame of the schema, or requests in it are not.
     pub fn decode(self, frame: &[u8]) -> Result<pb::ClientFrame, Unreadable> {
         match self {
             Self::Protobuf => pb::ClientFrame::decode(frame).map_err(|error| {
@@ -108,7 +108,7 @@ impl Codec {
         }
     }
 
-    /// Writes a push: an answer to nobody.
+    /// Encodes a push: a frame without a request id.
     #[must_use]
     pub fn push(self, body: pb::server_frame::Body) -> Bytes {
         self.encode(&pb::ServerFrame { rid: 0, push: 0, body: Some(body) })
@@ -165,7 +165,7 @@ impl Codec {
     }
 }
 
-/// A push encoded at most once for each codec, whoever gets it.
+/// A push encoded at most once for each codec, for all recipients.
 #[derive(Debug)]
 pub struct Encoded {
     body: pb::ServerFrame,

@@ -1,11 +1,10 @@
-//! Reads JSON as people and programming languages write it: into the form that the generated types
-//! take, or into what is wrong, and where.
+//! Normalisation of lenient JSON for the generated types, with errors that name the field.
 //!
-//! `null` stands for absent, a whole number may be text or `1.0`, text may be a whole number, and
-//! keys may be written as in the schema (`ban_until`). The generated types refuse every key and
-//! every name of an enumeration that the schema lacks. Most such keys are passed over before: they
-//! are those of a later client, or a program's own, or come from an answer that is sent back. Not
-//! those that look like a misspelt field, or stand where an absent field acts.
+//! `null` means absent, an integer may be a string or `1.0`, a string may be an integer, and keys
+//! may use the schema's spelling (`ban_until`). The generated types reject unknown keys and enum
+//! names, so most unknown keys are removed first: they come from a newer client, from the
+//! application, or from a response that is sent back. A key is still rejected if it looks like a
+//! misspelt field, or appears where an absent field has an effect.
 
 use std::{collections::BTreeMap, fmt, sync::OnceLock};
 
@@ -16,16 +15,16 @@ use serde::{
 };
 use serde_json::{Map, Value};
 
-/// Keys without a field in one object that are compared with every field; others are passed over.
+/// Keys without a field in one object that are compared with every field; others are ignored.
 const COMPARED_MAX: usize = 32;
-/// Keys that are named where it is told what was passed over.
+/// Most ignored keys that are listed in a report.
 const NAMED_MAX: usize = 8;
 /// Longest text of a request that is repeated in an error, in letters.
 const QUOTED_MAX: usize = 40;
 
-/// Messages that do something else than was meant, often for good, where none of these fields is
-/// given: they lift a mute, take a role away, let everybody in, give an old message today's date. A
-/// key without a field may have been meant for one of them.
+/// Messages that have an unintended, often permanent effect when none of these fields is given:
+/// they lift a mute, remove a role, admit all users, or give an old message today's date. An
+/// unknown key may have been meant for one of them.
 const DECIDING: &[(&str, &[&str])] = &[
     ("ContactRules", &["friends", "messages", "invitations"]),
     ("ContactRulesSet", &["rules"]),
@@ -52,7 +51,7 @@ const ONE_OF: &[&str] = &["ClientFrame", "Content"];
 /// does no harm there.
 const HARMLESS: &[&str] = &["Platform", "Priority"];
 
-/// What cannot be read, and where it stands.
+/// An invalid field and its path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
     /// The field, such as `accounts[3].user`; empty for the whole.
@@ -70,7 +69,7 @@ pub(crate) enum Door {
     Rest,
 }
 
-/// Keys that were passed over because no field has them.
+/// Keys that were ignored because no field has them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Passed(Vec<String>);
 
@@ -90,7 +89,7 @@ impl Passed {
 
 impl fmt::Display for Passed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "passed over, because there are no such fields: {}", self.0.join(", "))
+        write!(f, "ignored, no such fields: {}", self.0.join(", "))
     }
 }
 
@@ -136,10 +135,10 @@ impl fmt::Display for Fault {
     }
 }
 
-/// Brings the fields of a message into the form that its type takes, and tells what it passed over.
+/// Brings the fields of a message into the form that its type takes, and reports the ignored keys.
 ///
 /// # Errors
-/// The first [`Fault`].
+/// The first [`FieldError`].
 pub(crate) fn mend(
     message: &str,
     fields: &mut Map<String, Value>,
@@ -153,7 +152,7 @@ pub(crate) fn mend(
 /// Reads a message.
 ///
 /// # Errors
-/// The first [`Fault`].
+/// The first [`FieldError`].
 pub(crate) fn read<T: DeserializeOwned>(
     message: &str,
     mut fields: Map<String, Value>,
@@ -171,10 +170,10 @@ pub(crate) fn no_field(message: &str, key: &str) -> Fault {
     Fault::new(quoted(key), cause)
 }
 
-/// Reads fields that were mended.
+/// Reads fields that were normalised.
 ///
 /// # Errors
-/// A [`Fault`] where two fields exclude each other.
+/// A [`FieldError`] where two fields exclude each other.
 pub(crate) fn typed<T: DeserializeOwned>(fields: Map<String, Value>) -> Result<T, Fault> {
     serde_json::from_value(Value::Object(fields)).map_err(Fault::here)
 }
@@ -279,7 +278,7 @@ impl Mender {
                 let number = whole(value).filter(|number| (*least..=*most).contains(number));
                 let number = number.ok_or_else(|| {
                     let given = quoted(&value.to_string());
-                    Fault::here(format!("{given} is no whole number from {least} to {most}"))
+                    Fault::here(format!("{given} is not an integer from {least} to {most}"))
                 })?;
                 *value = Value::String(number.to_string());
                 Ok(())
@@ -397,7 +396,7 @@ fn messages() -> &'static Messages {
 /// the shorter a name is, the less may be wrong with it.
 pub(crate) fn is_slip(key: &str, field: &str) -> bool {
     let plain = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
-    // Nothing longer is a slip, and comparing costs the product of both lengths.
+    // Nothing longer is a typo, and comparing costs the product of both lengths.
     if is_own(key) || key.len() > field.len() + 4 {
         return false;
     }

@@ -1,3 +1,5 @@
+//! Tests of the chat socket's codecs.
+
 use bytes::Bytes;
 use prost::Message as _;
 
@@ -87,7 +89,7 @@ fn a_wrong_field_is_named_and_costs_one_request() {
             r#""send":{"content":{"text":{"text":true}}}"#,
             "send.content.text.text: text is expected",
         ),
-        (r#""hideMessages":{"seqs":["1","x"]}"#, "hideMessages.seqs[1]: \"x\" is no whole number"),
+        (r#""hideMessages":{"seqs":["1","x"]}"#, "hideMessages.seqs[1]: \"x\" is not an integer"),
         (r#""send":{"cmid":"a b"}"#, "send.cmid: this is not base64"),
         (r#""send":{"cmid":"xxxxxxxxxxxxxxxxxxxxxx"}"#, "send.cmid: this is not base64"),
         // Passed over, each of them would do something else than was asked for.

@@ -1,5 +1,4 @@
-//! What an agent writes down for others: captions of what a participant said stand under that
-//! participant's name.
+//! Attribution of an agent's transcriptions to the participant who spoke.
 
 use prost::encoding::{WireType, encode_key, encode_varint};
 use proto::id::Identity;
@@ -18,8 +17,8 @@ pub(super) const fn is_text(tag: u32) -> bool {
     matches!(tag, CHAT_MESSAGE | STREAM_HEADER)
 }
 
-/// Whose words a message of the agent `me` says it has; `None`: its own, or it is no text. Only the
-/// header of a text stream has a name: receivers find the rest by the stream's id.
+/// The participant to whom the agent `me` attributes a message; `None`: its own, or it is no text.
+/// Only the header of a text stream has a name: receivers find the rest by the stream's id.
 pub(super) fn speaker<'a>(packet: &'a [u8], me: &Identity) -> Result<Option<&'a str>, DataError> {
     let (mut named, mut is_words) = (None, false);
     for field in Fields(packet) {

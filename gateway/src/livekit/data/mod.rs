@@ -1,8 +1,8 @@
-//! What is rewritten in a client's data message before others see it. Pure.
+//! Rewriting of a client's data packets before they are forwarded. Pure.
 //!
 //! Messages are edited at the protobuf wire level, not decoded and encoded: clients are newer than
-//! we are, and fields that we do not know must reach the receiver. Who sent it and on which channel
-//! are ours to say.
+//! we are, and fields that we do not know must reach the receiver. The server sets the sender and
+//! the channel.
 
 use bytes::{Buf, Bytes};
 use prost::encoding::{WireType, decode_key, decode_varint, encode_key, encode_varint};
@@ -33,7 +33,7 @@ const USER_RECEIVER_SIDS: u32 = 3;
 const USER_SENDER_IDENTITY: u32 = 5;
 const USER_RECEIVERS: u32 = 6;
 
-/// Whose message it is.
+/// The sender of a data packet.
 #[derive(Clone, Copy, Debug)]
 pub struct Sender<'a> {
     /// The session.
@@ -42,8 +42,7 @@ pub struct Sender<'a> {
     pub identity: &'a Identity,
     /// Hidden senders stay unnamed.
     pub hidden: bool,
-    /// Only programmed participants may send transcriptions, and write down what others have said
-    /// under their names.
+    /// Only agents may send transcriptions and attribute text to other participants.
     pub agent: bool,
 }
 
@@ -52,7 +51,7 @@ pub struct Sender<'a> {
 pub struct Rewritten {
     /// The new bytes.
     pub payload: Bytes,
-    /// Who receives it; with `to_sids` empty as well: everybody else.
+    /// Recipients; if `to_sids` is empty too, all other participants.
     pub to: Vec<Identity>,
     /// Which sessions receive it.
     pub to_sids: Vec<ParticipantSid>,

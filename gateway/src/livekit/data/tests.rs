@@ -1,3 +1,5 @@
+//! Tests of data packet rewriting.
+
 use livekit_protocol as pb;
 use proptest::prelude::*;
 use prost::Message as _;

@@ -1,5 +1,7 @@
-//! The doors `/rtc` and `/rtc/v1`: a participant is let in before its socket is opened, so that the
-//! HTTP status says why not.
+//! Signalling endpoints `/rtc` and `/rtc/v1`.
+//!
+//! A participant is admitted before the WebSocket upgrade, so that the HTTP status can explain a
+//! refusal.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -102,7 +104,7 @@ const fn is_about_the_bearer(error: &Error) -> bool {
 
 /// The query is not logged: it holds the token and, in offers, ICE credentials.
 fn refuse(parts: &Parts, error: &Error) -> Response {
-    tracing::info!(path = parts.uri.path(), %error, code = %error.code(), "participant not let in");
+    tracing::info!(path = parts.uri.path(), %error, code = %error.code(), "join refused");
     metrics::counter!("stoa_gateway_joins_refused_total").increment(1);
     error.plain()
 }
@@ -171,8 +173,7 @@ fn start(
     session::start(shared, Entry { profile, joined, opening: visit.attempt.opening, key, events })
 }
 
-/// A client that lost its socket. Unknown sessions are told over the socket, where clients expect
-/// it.
+/// Resumes a session. An unknown session is reported over the socket, where clients expect it.
 fn come_back(
     shared: &Shared,
     visit: Visit,
@@ -182,7 +183,7 @@ fn come_back(
 ) -> Response {
     let arrivals = shared.sessions.find(&resume.sid, &visit.room, &visit.identity);
     let (sid, opening) = (resume.sid.clone(), visit.attempt.opening);
-    tracing::info!(participant = %sid, reason = resume.reason, known = arrivals.is_some(), "participant comes back");
+    tracing::info!(participant = %sid, reason = resume.reason, known = arrivals.is_some(), "session resumed");
     upgrade.on_upgrade(async move |socket| {
         let arrival = Arrival { socket, permit, opening };
         let arrival = match arrivals {
@@ -196,7 +197,7 @@ fn come_back(
     })
 }
 
-/// A checked wish to come in.
+/// An authorized join request.
 struct Visit {
     claims: Claims,
     room: RoomName,
@@ -315,7 +316,7 @@ fn needs_two_connections(attempt: &Attempt, codecs: &[Codec]) -> bool {
     }
 }
 
-/// Where a token lets its bearer in, and as whom.
+/// The room and identity that a token grants.
 fn place(claims: &Claims) -> Result<(RoomName, Identity), Error> {
     if !claims.grant.room_join {
         return Err(Error::GrantMissing("roomJoin"));

@@ -1,4 +1,4 @@
-//! What a client asks for when it opens its socket, from the query string. Pure.
+//! Join and resume parameters, parsed from the query string. Pure.
 
 use std::{collections::BTreeMap, io::Read as _};
 
@@ -32,9 +32,9 @@ pub struct Attempt {
     pub single_pc: bool,
     /// Whether tracks of others are subscribed by themselves.
     pub auto_subscribe: bool,
-    /// Whether pictures are paused where there is no bandwidth for them.
+    /// Whether video may be paused when bandwidth is short.
     pub allow_pause: bool,
-    /// The session to come back to.
+    /// The session to resume.
     pub resume: Option<Resume>,
     /// The client's program.
     pub client: pb::ClientInfo,
@@ -46,7 +46,7 @@ pub struct Attempt {
     pub opening: Vec<Request>,
 }
 
-/// A session to come back to.
+/// A session to resume.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Resume {
     /// Its own sid.

@@ -1,3 +1,5 @@
+//! Tests of join request parsing.
+
 use std::io::Write as _;
 
 use base64::{

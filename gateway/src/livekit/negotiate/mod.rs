@@ -1,9 +1,8 @@
-//! Which sending section of an offer belongs to which announced track. Pure.
+//! Matching of an SDP offer's sending media sections to announced tracks. Pure.
 //!
 //! Announcements and offers come in any order, and browsers change track ids; the rules are those
-//! of the dialect's reference server: the id in the section decides, then an id of one of the
-//! codecs, then what the section carried before, then the first announced track of that kind that
-//! no section names.
+//! of LiveKit's server: the id in the section decides, then an id of one of the codecs, then what
+//! the section carried before, then the first announced track of that kind that no section names.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -98,9 +97,8 @@ impl Uplink {
         Announced::Publish(Box::new(self.insert(request, kind, VecDeque::new())))
     }
 
-    /// Takes the sending sections of an offer. Returns what the node is told of them, and
-    /// announcements whose turn has come because an earlier track of their id is no longer
-    /// sent.
+    /// Takes the sending sections of an offer. Returns their mapping for the node, and
+    /// announcements whose turn has come because an earlier track of their id is no longer sent.
     pub fn offered(
         &mut self,
         sections: Vec<Sending>,
@@ -131,8 +129,8 @@ impl Uplink {
         (resolved, next)
     }
 
-    /// By which codecs the sections of the last offer are to carry pictures: as announced, and as
-    /// sent once that is known.
+    /// The preferred video codec of each section of the last offer: as announced, or as sent once
+    /// that is known.
     #[must_use]
     pub fn wished(&self) -> Vec<(Mid, Codec)> {
         let of = |cid: &String| self.tracks.get(cid)?.codec;
@@ -179,8 +177,8 @@ impl Uplink {
         (!cids.is_empty(), next)
     }
 
-    /// Forgets everything that was published; the client moved and announces anew, or keeps sending
-    /// the same sections.
+    /// Forgets everything that was published; the client moved and announces again, or keeps
+    /// sending the same sections.
     pub fn rename(&mut self, publications: &BTreeMap<TrackSid, Publication>) {
         for publication in publications.values() {
             let of_kind = |track: &&mut Track| {

@@ -1,3 +1,5 @@
+//! Tests of matching media sections to announced tracks.
+
 use proto::room::Publication;
 
 use super::*;
@@ -24,7 +26,7 @@ fn publish(uplink: &mut Uplink, cid: &str, sid: &str) -> Publication {
     publication
 }
 
-/// Offers these sections, and says which ids the node was told.
+/// Offers these sections and returns the ids passed to the node.
 fn offer(uplink: &mut Uplink, sections: &[(&str, &str)]) -> (Vec<(String, String)>, usize) {
     let sections = sections.iter().map(|(mid, cid)| section(mid, MediaKind::Video, cid)).collect();
     let (told, next) = uplink.offered(sections);

@@ -1,5 +1,4 @@
-//! What is read from session descriptions and candidates, and nothing more. Pure; the media threads
-//! parse SDP in full.
+//! Minimal parsing of SDP and ICE candidates. Pure; the media threads parse SDP in full.
 
 use std::{borrow::Cow, collections::BTreeSet};
 
@@ -20,7 +19,7 @@ pub const CANDIDATE_BYTES_MAX: usize = 4096;
 /// A section of an offer that the client sends on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sending {
-    /// Which section.
+    /// The section's mid.
     pub mid: Mid,
     /// What it carries.
     pub kind: MediaKind,
@@ -28,7 +27,7 @@ pub struct Sending {
     pub cid: Option<String>,
 }
 
-/// Reads the sections of `sdp` that the client sends sound or pictures on, in order.
+/// Reads the sections of `sdp` that the client sends audio or video on, in order.
 ///
 /// Sections without a usable mid, rejected ones and data channels are left out.
 #[must_use]
@@ -51,7 +50,7 @@ pub fn sending(sdp: &str) -> Vec<Sending> {
     sections
 }
 
-/// Whether each section of `sdp` for sound or pictures names one of `codecs`.
+/// Whether each section of `sdp` for audio or video names one of `codecs`.
 #[must_use]
 pub fn has_codecs(sdp: &str, codecs: &[Codec]) -> bool {
     let media = sections(sdp).filter(|section| kind_of(section).is_some());
@@ -79,7 +78,7 @@ pub fn without_codecs(sdp: String, codecs: &[Codec]) -> String {
     out
 }
 
-/// The payload types of codecs with their repairs, unless the section has no others.
+/// The payload types of codecs with their RTX types, unless the section has no others.
 fn types_of<'a>(section: &'a str, codecs: &[Codec]) -> BTreeSet<&'a str> {
     let named = payload_types(section);
     let (gone, left): (Vec<_>, Vec<_>) =

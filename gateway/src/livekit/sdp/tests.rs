@@ -1,3 +1,5 @@
+//! Tests of SDP and ICE candidate parsing.
+
 use super::*;
 
 const CHROMIUM: &str = "v=0\r\no=- 1 2 IN IP4 127.0.0.1\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0 1 2 3\r\n\

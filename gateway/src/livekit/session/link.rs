@@ -1,4 +1,4 @@
-//! A session's socket: frames in, a bounded outbox, pings.
+//! Signalling WebSocket: inbound frames, a bounded send queue, pings.
 
 use std::{
     sync::{
@@ -46,7 +46,7 @@ pub(super) enum Incoming {
     Lost,
 }
 
-/// The outbox is full: the client does not read.
+/// The send queue is full: the client does not read.
 #[derive(Debug)]
 pub(super) struct Full;
 
@@ -54,12 +54,12 @@ pub(super) struct Full;
 pub(super) struct Link {
     reader: SplitStream<WebSocket>,
     outbox: mpsc::Sender<Outgoing>,
-    /// What waits in the outbox, by weight.
+    /// What waits in the send queue, by weight.
     waiting: Arc<AtomicUsize>,
     writer: AbortOnDropHandle<()>,
     permit: OwnedSemaphorePermit,
     bucket: Bucket,
-    /// Nothing is read before: the client sends too much, and TCP tells it so.
+    /// Reading is paused until then: the client sends too fast, and TCP applies backpressure.
     read_at: Instant,
     heard_at: Instant,
     garbage: u32,
@@ -95,8 +95,8 @@ impl Link {
         }
     }
 
-    /// Puts a frame into the outbox. The roster of a large room is larger than any sensible limit,
-    /// so one frame weighs at most half of it: two such frames may wait, but not three.
+    /// Puts a frame into the send queue. The roster of a large room is larger than any sensible
+    /// limit, so one frame weighs at most half of it: two such frames may wait, but not three.
     pub(super) fn push(&self, frame: Bytes) -> Result<(), Full> {
         let weight = weight(&frame, &self.limits);
         if self.waiting.load(Ordering::Relaxed) + weight > self.limits.outbox_bytes_max {
@@ -106,7 +106,7 @@ impl Link {
         self.outbox.try_send(Outgoing::Frame { frame, weight }).map_err(|_| Full)
     }
 
-    /// Closes the socket after what is in the outbox, without making the caller wait.
+    /// Closes the socket after what is in the send queue, without making the caller wait.
     pub(super) fn close(self) {
         let Self { mut reader, outbox, writer, permit, .. } = self;
         let _ = outbox.try_send(Outgoing::Close);

@@ -1,8 +1,7 @@
-//! One task a participant. It outlives its socket: a client that lost its connection finds its
-//! session again.
+//! Signalling session task, one per participant. It outlives its socket so that clients can resume.
 //!
-//! The loop is: take one input, let [`Signal`] decide, perform its outputs, wait. Nothing is
-//! decided here.
+//! The loop takes one input, passes it to [`Signal`], performs the outputs and waits. It makes no
+//! decisions itself.
 
 use std::{
     collections::BTreeMap,
@@ -53,7 +52,7 @@ pub(crate) struct Entry {
     pub(crate) events: mpsc::Receiver<SessionEvent>,
 }
 
-/// Sessions by participant, for those who come back.
+/// Sessions by participant, for resuming.
 #[derive(Debug, Default)]
 pub(crate) struct Registry(Mutex<BTreeMap<ParticipantSid, Handle>>);
 
@@ -112,9 +111,9 @@ pub(crate) fn start(shared: &Shared, entry: Entry) -> mpsc::Sender<Arrival> {
     arrivals_tx
 }
 
-/// Tells a client that its session is unknown, so that it joins anew.
+/// Notifies a client that its session is unknown, so that it rejoins.
 pub(crate) async fn turn_away(arrival: Arrival, sid: &ParticipantSid) {
-    tracing::info!(participant = %sid, "session unknown, client joins anew");
+    tracing::info!(participant = %sid, "unknown session; client must rejoin");
     let leave =
         leave_request(pb::DisconnectReason::StateMismatch, pb::leave_request::Action::Reconnect);
     link::say_and_close(arrival, encode(Response::Leave(leave))).await;
@@ -155,7 +154,7 @@ impl Session {
                 Input::Event(Some(event)) => self.signal.handle_event(now, event),
                 Input::Event(None) => self.signal.handle_event(now, node_is_gone()),
                 Input::Socket(Incoming::Request(request)) => {
-                    tracing::trace!(participant = %self.registered.sid, request = name_of(&*request), "heard");
+                    tracing::trace!(participant = %self.registered.sid, request = name_of(&*request), "received");
                     self.signal.handle_request(now, *request);
                 }
                 Input::Socket(Incoming::Ignored) => {}
@@ -199,7 +198,7 @@ impl Session {
     }
 
     fn on_lost(&mut self, now: Moment) {
-        tracing::info!(participant = %self.registered.sid, "signalling lost");
+        tracing::info!(participant = %self.registered.sid, "signalling connection lost");
         self.link = None;
         self.signal.handle_disconnected(now);
     }
@@ -242,7 +241,7 @@ impl Session {
         tracing::trace!(participant = %self.registered.sid, response = name_of(&response), "sent");
         if link.push(encode(response)).is_err() {
             metrics::counter!("stoa_gateway_sockets_slow_total").increment(1);
-            tracing::warn!(participant = %self.registered.sid, "socket too slow, closed");
+            tracing::warn!(participant = %self.registered.sid, "closed a signalling socket that did not drain");
             self.on_lost(moment(&self.shared));
         }
     }
@@ -260,7 +259,7 @@ impl Session {
             .ok()
     }
 
-    /// Events that wait in their queue meanwhile are told afterwards; their versions say which is
+    /// Events that wait in their queue meanwhile are sent afterwards; their versions say which is
     /// newer.
     async fn resync(&mut self, room: RoomName) {
         let names = vec![room.clone()];
@@ -303,7 +302,7 @@ const fn node_is_gone() -> SessionEvent {
     SessionEvent::Leave(Leave { reason: LeaveReason::ServerShutdown, rejoin: true })
 }
 
-/// The variant's name alone: contents hold tokens, descriptions and what people say to each other.
+/// The variant's name alone: contents hold tokens, SDP and user messages.
 fn name_of(message: &impl std::fmt::Debug) -> String {
     let text = format!("{message:?}");
     text.split('(').next().unwrap_or_default().to_owned()

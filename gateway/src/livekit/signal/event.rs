@@ -1,4 +1,4 @@
-//! Events of the node.
+//! Signalling handlers for node events.
 
 use livekit_protocol as pb;
 use pb::{
@@ -111,8 +111,8 @@ impl Signal {
         sdp::candidates(sdp).into_iter().map(trickle).collect()
     }
 
-    /// The dialect has no words for a refused offer; a client without an answer would wait 15 s and
-    /// join again.
+    /// The protocol has no message for a refused offer; a client without an answer would wait 15 s
+    /// and join again.
     fn on_negotiation_refused(&mut self, request: Option<u32>, refusal: &Refusal) {
         tracing::warn!(participant = %self.me.sid, ?request, %refusal, "negotiation refused");
         if request.is_none() && refusal.code == ErrorCode::CandidateMalformed {
@@ -138,7 +138,7 @@ impl Signal {
         self.publish(next);
     }
 
-    /// A client that ended its track itself needs no telling.
+    /// A client that unpublished the track itself is not notified.
     fn on_unpublished(&mut self, track: &TrackSid) {
         let (known, next) = self.uplink.unpublished(track);
         if known {

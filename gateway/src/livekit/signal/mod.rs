@@ -1,10 +1,10 @@
-//! What a participant's signalling decides: requests of the client and events of the node in,
-//! responses and messages for the node out. Pure: no sockets, no clocks, no waiting.
+//! Signalling state machine of a participant: client requests and node events in, responses and
+//! messages for the node out. Pure: no sockets, no clocks, no waiting.
 //!
 //! Call one `handle_*`, then take [`Signal::poll_output`] until it is empty, then wait until
-//! [`Signal::poll_timeout`]. The first response on a socket is `join`, or `reconnect` when the
-//! client came back; whatever happens while there is no socket is told afterwards by one full
-//! update, and the few responses that a client would wait for are kept.
+//! [`Signal::poll_timeout`]. The first response on a socket is `join`, or `reconnect` after a
+//! resume. Changes during a disconnection are sent afterwards as one full update, and the few
+//! responses that a client would wait for are buffered.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -33,27 +33,27 @@ mod request;
 #[cfg(test)]
 mod tests;
 
-/// Clients are told to ping this often, in seconds.
+/// Ping interval announced to clients, in seconds.
 pub const PING_EVERY_S: i32 = 5;
-/// Clients are told to give up after this long without an answer, in seconds.
+/// Ping timeout announced to clients, in seconds.
 pub const PING_AFTER_MAX_S: i32 = 15;
 /// A participant gets a fresh token this often.
 pub const REFRESH_EVERY: Duration = Duration::from_secs(300);
 /// What changes of a participant is in a fresh token too, but tokens are signed no more often than
 /// this.
 pub const REFRESH_PAUSE: Duration = Duration::from_secs(1);
-/// A fresh token is valid this long: twice [`REFRESH_EVERY`], so that one may be missed. One that
-/// lived longer at the join keeps its end: whose laptop slept for an hour comes back with it.
+/// A fresh token is valid this long: twice [`REFRESH_EVERY`], so that one may be missed. A join
+/// token with a later expiry keeps it, so that a laptop that slept for an hour can reconnect.
 pub const REFRESHED_FOR: Duration = Duration::from_secs(600);
 /// Responses kept for a client that is away.
 pub const MISSED_MAX: usize = 64;
-/// Participants that left while a client was away, kept to be told.
+/// Most departures buffered for a disconnected client.
 pub const DEPARTED_MAX: usize = 4096;
 /// Changes of its own description a client may have under way.
 pub const UPDATES_MAX: usize = 32;
 /// The protocol number we speak. 18 would move data channels to negotiated ids.
 pub const PROTOCOL: i32 = 17;
-/// The level of the dialect that clients gate their behaviour on. Not our version.
+/// The LiveKit server version that clients gate their behaviour on. Not our version.
 pub const DIALECT_VERSION: &str = "1.13.5";
 
 /// Where tracks may come from.
@@ -83,14 +83,14 @@ pub fn decode_frame(frame: &[u8]) -> Result<Option<pb::signal_request::Message>,
 pub struct Moment {
     /// For timers.
     pub at: Instant,
-    /// For what clients and tokens are told.
+    /// For timestamps in responses and tokens.
     pub wall: LogTime,
 }
 
-/// What a session knows of the server and its client for good.
+/// A session's fixed server and client parameters.
 #[derive(Clone, Debug, Default)]
 pub struct Profile {
-    /// As told to the client.
+    /// As sent to the client.
     pub server: pb::ServerInfo,
     /// Servers to reach us by.
     pub ice_servers: Vec<pb::IceServer>,
@@ -106,7 +106,7 @@ pub struct Profile {
     pub resume_after_max: Duration,
     /// One peer connection or two.
     pub single_pc: bool,
-    /// It asked that its pictures are never paused.
+    /// The client asked that its subscribed video is never paused.
     pub keeps_pictures: bool,
     /// The client's protocol number.
     pub protocol: i32,
@@ -132,9 +132,9 @@ pub enum Output {
         /// The token.
         token: Box<Token>,
     },
-    /// Tell the node.
+    /// Send this to the node.
     Node(Box<Message>),
-    /// Ask the node for the room and everybody in it, then call [`Signal::handle_roster`].
+    /// Ask the node for the room and its participants, then call [`Signal::handle_roster`].
     Resync(RoomName),
     /// Close the socket after what was sent; the session goes on.
     Close,
@@ -151,7 +151,7 @@ pub struct Signal {
     uplink: Uplink,
     updates: Updates,
     offers: u32,
-    /// The connections whose candidates were told one by one.
+    /// The peer connections whose candidates were trickled.
     trickled: BTreeSet<i32>,
     data_sequence: u32,
     refresh_at: Instant,
@@ -161,7 +161,7 @@ pub struct Signal {
     outputs: VecDeque<Output>,
 }
 
-/// Who the session is.
+/// The session's own participant.
 #[derive(Debug)]
 struct Me {
     sid: ParticipantSid,
@@ -199,7 +199,7 @@ struct Updates {
     pending: BTreeMap<u32, pb::UpdateParticipantMetadata>,
 }
 
-/// What happened while the client was away, beyond what a full update tells.
+/// Events during a disconnection that a full update does not cover.
 #[derive(Debug, Default)]
 struct Missed {
     responses: VecDeque<Response>,
@@ -207,7 +207,7 @@ struct Missed {
 }
 
 impl Signal {
-    /// A session that was let in and whose first socket is expected. `opening` is handled right
+    /// A session that was admitted and whose first socket is expected. `opening` is handled right
     /// after `join`.
     #[must_use]
     pub fn new(
@@ -216,8 +216,8 @@ impl Signal {
         joined: Joined,
         opening: Vec<pb::signal_request::Message>,
     ) -> Self {
-        // A token that does not say when it was issued could not be told from later ones when it is
-        // revoked.
+        // A token that does not say when it was issued could not be distinguished from later ones
+        // when it is revoked.
         let issued = profile.token.nbf.filter(|seconds| *seconds > 0);
         profile.token.nbf = issued.or(Some(joined.participant.joined_at.as_secs()));
         let uplink = Uplink::new(profile.codecs.clone());
@@ -239,7 +239,7 @@ impl Signal {
         }
     }
 
-    /// A socket is there: the first one, or one of a client that came back.
+    /// A socket connected, for the join or a resume.
     pub fn handle_connected(&mut self, now: Moment) {
         match std::mem::replace(&mut self.link, Link::Up) {
             Link::Expected { joined, opening, until: _ } => {
@@ -276,7 +276,7 @@ impl Signal {
         }
     }
 
-    /// The answer to [`Output::Resync`]: the room and everybody in it, as they are now.
+    /// The answer to [`Output::Resync`]: the room and its participants, as they are now.
     pub fn handle_roster(&mut self, room: Option<&Room>, participants: &[Participant]) {
         let Missed { responses, mut departed } = std::mem::take(&mut self.missed);
         let mut infos = Vec::with_capacity(participants.len() + departed.len());
@@ -369,9 +369,8 @@ impl Signal {
         }
     }
 
-    /// A participant as the client is told of it. Of itself it is told that it may publish what
-    /// there are codecs for: clients refuse the rest at once, but would wait for an answer in
-    /// vain.
+    /// A participant in wire form. The client's own permissions list only sources that have codecs:
+    /// clients then reject other tracks at once instead of waiting in vain for an answer.
     fn info(&self, participant: &Participant) -> pb::ParticipantInfo {
         let mut info = convert::participant_info(participant);
         let has = |kind| self.profile.codecs.iter().any(|codec| codec.kind() == kind);
@@ -395,7 +394,7 @@ impl Signal {
         info
     }
 
-    /// The node filters hidden participants; this is the second lock on that door.
+    /// The node filters hidden participants; this is defence in depth.
     fn sees(&self, participant: &Participant) -> bool {
         !participant.permission.hidden || participant.sid == self.me.sid
     }

@@ -1,4 +1,4 @@
-//! Requests of the client.
+//! Signalling handlers for client requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,7 +66,7 @@ impl Signal {
             }
             Request::StoreDataBlobRequest(request) => self.refuse_blob(request.request_id),
             Request::GetDataBlobRequest(request) => self.refuse_blob(request.request_id),
-            // Sizes of own pictures are read from key frames, not from what clients say of them.
+            // Published video dimensions are read from key frames, not taken from the client.
             Request::UpdateLayers(_)
             | Request::UpdateVideoTrack(_)
             | Request::UpdateDataSubscription(_) => {}
@@ -114,7 +114,7 @@ impl Signal {
             Announced::Queued => (Reason::Queued, ""),
             Announced::LimitExceeded => (Reason::LimitExceeded, "too many tracks are announced"),
             Announced::Unsupported => {
-                (Reason::UnsupportedType, "this server takes no tracks of this type")
+                (Reason::UnsupportedType, "unsupported track type")
             }
             Announced::Invalid => (Reason::InvalidRequest, "an id is missing, or a name too long"),
         };
@@ -192,7 +192,7 @@ impl Signal {
         }
     }
 
-    /// Faults for demonstrations. Elsewhere they are not heard.
+    /// Simulated faults, ignored outside `--dev`.
     fn on_simulate(&mut self, simulate: pb::SimulateScenario) {
         let Some(scenario) = simulate.scenario.filter(|_| self.profile.dev) else { return };
         match scenario {
@@ -234,9 +234,9 @@ impl Signal {
         self.respond(request_id, Reason::UnsupportedType, "not supported by this server", echo);
     }
 
-    /// As servers answer that could keep them, but were not told to.
+    /// Responds like a server on which blob storage is disabled.
     fn refuse_blob(&mut self, request_id: u32) {
-        self.respond(request_id, Reason::NotAllowed, "data blobs are not kept here", None);
+        self.respond(request_id, Reason::NotAllowed, "data blob storage is not enabled", None);
     }
 
     pub(super) fn respond(
@@ -255,7 +255,7 @@ impl Signal {
     }
 }
 
-/// How a refusal is told in a `RequestResponse`.
+/// The `RequestResponse` reason for an error code.
 pub(super) const fn reason_of(code: ErrorCode) -> Reason {
     match code {
         ErrorCode::RoomNotFound | ErrorCode::ParticipantNotFound | ErrorCode::TrackNotFound => {
@@ -273,8 +273,7 @@ pub(super) const fn reason_of(code: ErrorCode) -> Reason {
     }
 }
 
-/// Who is named by identity, and those who are named by session alone: the node knows whose these
-/// are.
+/// Allowed subscribers by identity, and those given only by sid, which the node resolves.
 fn audience(
     permission: pb::SubscriptionPermission,
 ) -> (Audience, BTreeMap<ParticipantSid, TrackAccess>) {

@@ -1,4 +1,4 @@
-//! Bodies in both forms: protobuf, and its JSON mapping with names in either spelling.
+//! Twirp body encodings: protobuf, and ProtoJSON with camelCase or snake_case names.
 
 use axum::{
     http::{HeaderMap, HeaderValue, header},
@@ -82,7 +82,7 @@ impl Form {
     ) -> Result<Response, TwirpError> {
         let json = || {
             serde_json::to_value(message).map_err(|error| {
-                tracing::error!(%error, "an answer has no JSON form");
+                tracing::error!(%error, "could not encode a response as JSON");
                 TwirpError::internal()
             })
         };

@@ -1,5 +1,4 @@
-//! Errors of the server API: JSON with a code, a message and, as `meta`, our stable number and
-//! name.
+//! Twirp errors: JSON with a code, a message and, as `meta`, our stable number and name.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +43,7 @@ pub(super) enum TwirpCode {
     FailedPrecondition,
     /// Known but not supported.
     Unimplemented,
-    /// Ours.
+    /// An internal error.
     Internal,
     /// Overloaded or shutting down.
     Unavailable,
@@ -138,7 +137,7 @@ impl TwirpCode {
 pub(super) struct TwirpError {
     /// The API's code.
     pub(super) code: TwirpCode,
-    /// What happened and what to do, for people.
+    /// Human-readable cause and remedy.
     pub(super) msg: String,
     /// `code` and `name` of our table, and `retry_after_ms` or `retry_node` where trying again
     /// makes sense.
@@ -179,7 +178,7 @@ impl TwirpError {
         Self::new(TwirpCode::Unimplemented, ErrorCode::UnsupportedRequest, msg.to_owned())
     }
 
-    /// Ours; details are in the log only.
+    /// An internal error; details are in the log only.
     #[must_use]
     pub(super) fn internal() -> Self {
         Self::from(Error::Internal)

@@ -1,5 +1,4 @@
-//! Takes out of messages the enum numbers that we do not know. The binary form carries them, the
-//! JSON form cannot.
+//! Removal of unknown enum values, which binary protobuf can carry but the JSON encoder cannot.
 
 use livekit_protocol as pb;
 

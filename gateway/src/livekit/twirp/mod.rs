@@ -1,9 +1,9 @@
-//! The server API of the room dialect: `POST /twirp/livekit.RoomService/<Method>`, `livekit.Egress`
-//! and `livekit.Ingress`, in JSON and protobuf.
+//! LiveKit server API (Twirp): `POST /twirp/livekit.RoomService/<Method>`, `livekit.Egress` and
+//! `livekit.Ingress`, in JSON and protobuf.
 //!
-//! Rights are checked here, before the node hears of a call. [`room`], [`egress`] and [`ingress`]
-//! hold the methods, [`body`] the two forms, `spelling` what JSON answers have besides, [`error`]
-//! how refusals are told, [`nonce`] what makes sending data again harmless.
+//! Grants are checked here, before a call reaches the node. [`room`], [`egress`] and [`ingress`]
+//! hold the methods, [`body`] the two encodings, `spelling` the extra JSON fields, [`error`] the
+//! error format, [`deduplicate`] idempotency for `SendData`.
 
 mod body;
 mod egress;

@@ -1,4 +1,4 @@
-//! Remembers the nonces of recent data messages, so that a back end may safely send one again.
+//! Idempotency of `SendData`: deduplication by recent nonces, so that a back end can retry safely.
 
 use std::{
     collections::{BTreeSet, VecDeque},

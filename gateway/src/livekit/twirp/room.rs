@@ -1,4 +1,4 @@
-//! The methods of `RoomService`.
+//! Twirp `RoomService` methods.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -270,7 +270,7 @@ fn info(participant: &Participant) -> pb::ParticipantInfo {
     known::participant(convert::participant_info(participant))
 }
 
-/// A message of a back end as clients receive it: from nobody in the room.
+/// A back end's data packet as clients receive it: without a sender.
 pub(super) fn data_call(room: RoomName, request: pb::SendDataRequest) -> Call {
     let delivery = convert::delivery(request.kind);
     let sids = destination_sids(&request).to_vec();
@@ -333,6 +333,6 @@ fn within(count: usize, what: &str) -> Result<(), TwirpError> {
 
 /// The node answered something else than was asked.
 fn unexpected(answer: &Answer) -> Outcome {
-    tracing::error!(?answer, "the node's answer does not fit the call");
+    tracing::error!(?answer, "internal: unexpected response type");
     Err(TwirpError::internal())
 }

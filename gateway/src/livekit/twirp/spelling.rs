@@ -1,9 +1,9 @@
-//! JSON answers for those who read them without a schema.
+//! JSON responses in both camelCase and snake_case, for clients without a schema.
 //!
 //! Protobuf's JSON mapping has two spellings, `numParticipants` and `num_participants`, and leaves
 //! out what is zero or empty. Programs written for this server read the first; those written for
-//! others the second, with every field there. So answers have both. Lists stand in one spelling,
-//! the first: some readers with a schema would add them up.
+//! others the second, with every field present. So responses have both. Lists appear only in the
+//! first spelling: some readers with a schema would concatenate them.
 
 use serde_json::{Map, Value, json};
 
@@ -147,7 +147,7 @@ pub(super) fn complete(answer: &mut Value, shape: Shape) {
             }
             for (name, inner) in fields.iter_mut() {
                 let known = shape.inner().iter().find(|(of, _)| of == name);
-                // What is in a map was named by people.
+                // Map keys are user-defined.
                 if name != "attributes" && name != "participantAttributes" {
                     complete(inner, known.map_or(Shape::Other, |(_, shape)| *shape));
                 }

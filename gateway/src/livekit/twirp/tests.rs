@@ -1,3 +1,5 @@
+//! Tests of the Twirp `RoomService`.
+
 use axum::http::StatusCode;
 use livekit_protocol as pb;
 use prost::Message;

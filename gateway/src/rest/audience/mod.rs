@@ -1,8 +1,7 @@
-//! People who watch a room live: a pass for the room's chat, and the way into the call if a host
-//! lets them in.
+//! Viewer endpoints: a token for a room's live chat, and promotion into the call by a host.
 //!
-//! A viewer asks in the live room. A host answers here; the live room tells the answer to
-//! everybody, and only the viewer it names can use it. `tokens` says why.
+//! A viewer asks in the live chat and a host responds here. The response is broadcast in the live
+//! chat, but only the viewer it names can use it; see `tokens`.
 
 #[cfg(test)]
 mod tests;
@@ -54,32 +53,32 @@ pub(super) const EXTRAS: &[Extra] = &[
             ("POST", PASS),
             Some("PassAsk"),
             "Pass",
-            "Lets somebody who may watch a room's stream into its live room. With an earlier pass as token they stay who they were.",
+            "Issues a live chat token (pass) to an authorized viewer of a room's stream. Sending an earlier pass as the token keeps the identity.",
         )
     },
     Extra::new(
         ("POST", INVITATIONS),
         Some("Invite"),
         "Done",
-        "Lets a viewer into the room: the live room tells it. A token with roomAdmin for the room.",
+        "Invites a viewer into the room through the live chat. Needs a token with roomAdmin for the room.",
     ),
     Extra::new(
         ("DELETE", INVITATION),
         None,
         "Done",
-        "Tells a viewer who asked that it is not let in.",
+        "Declines a viewer's request to join.",
     ),
     Extra::new(
         ("POST", ACCEPT),
         Some("InvitationAccept"),
         "Admission",
-        "Makes an invitation into a token for the room. Only with the pass of the viewer who is invited.",
+        "Exchanges an invitation for a room token. Needs the invited viewer's pass.",
     ),
     Extra::new(
         ("GET", AUDIENCE),
         None,
         "Audience",
-        "Whether the room is live, since when, and who watches. Any token for the room.",
+        "Returns the room's live status, start time and viewer count. Any token for the room.",
     ),
 ];
 
@@ -99,7 +98,7 @@ fn sign(chat: &Chat, key: &str, token: &Token) -> Result<String, Error> {
     })
 }
 
-/// Whose token it is, if whoever has it does not ask too often.
+/// Verifies the token and applies its bearer's rate limit.
 fn authorize(chat: &Chat, parts: &Parts) -> Result<Claims, Error> {
     let claims = chat.shared.authorize(&parts.headers, parts.uri.query())?;
     let identity = claims.identity.as_ref().map_or("", |who| who.as_str());
@@ -135,7 +134,7 @@ async fn pass(State(chat): State<Chat>, Path(stream): Path<String>, request: Req
     respond(Box::pin(answer).await)
 }
 
-/// The mix behind a stream, if somebody may watch it and its call has a live room.
+/// The egress behind a stream, if the client may play it and its room has a live chat.
 async fn watched(chat: &Chat, stream: &StreamName, watcher: &Watcher<'_>) -> Result<Mix, Error> {
     let origin = chat.shared.config.live.origin.as_ref().filter(|_| chat.config.live_in_calls);
     let origin = origin.ok_or(Error::NotFound)?;
@@ -147,7 +146,7 @@ async fn watched(chat: &Chat, stream: &StreamName, watcher: &Watcher<'_>) -> Res
     mixes.rev().find(|mix| mix.runs() && mix.stream == *stream).ok_or(Error::NotFound)
 }
 
-/// Whether somebody may let others into a room.
+/// Whether a token may invite viewers into a room.
 fn check_host(claims: &Claims, room: &RoomName) -> Result<(), Error> {
     match &claims.grant.room {
         _ if !claims.grant.room_admin => Err(Error::GrantMissing("roomAdmin")),
@@ -189,7 +188,7 @@ async fn decline(
     respond(Box::pin(answer).await)
 }
 
-/// Tells the room's live room something that is for programs.
+/// Sends a machine-readable message to the room's live chat.
 async fn tell(
     chat: &Chat,
     room: &RoomName,

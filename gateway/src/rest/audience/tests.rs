@@ -1,3 +1,5 @@
+//! Tests of viewer chat tokens and invitations.
+
 use std::sync::{Arc, Mutex};
 
 use proto::id::{NodeId, RoomName, StreamName};
@@ -16,7 +18,7 @@ use crate::{
     testing::{self, NOW_S},
 };
 
-/// An origin that lets those in who know a word, and remembers what else it was told of them.
+/// An origin that admits clients with a secret word and records their other details.
 #[derive(Debug, Default)]
 struct Door(Mutex<Vec<String>>);
 

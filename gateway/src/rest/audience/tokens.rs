@@ -1,8 +1,7 @@
-//! The three tokens on a viewer's way into a call: a pass for the chat, an invitation, and what
-//! opens the call.
+//! Tokens for promoting a viewer into a call: chat token, invitation and room token.
 //!
-//! Nothing is kept between them. An invitation may be read by everybody: it is worth nothing
-//! without the pass of the viewer it names, which only that viewer has.
+//! The flow is stateless. An invitation may be public: it is useless without the chat token of the
+//! viewer it names, which only that viewer has.
 
 use proto::id::RoomName;
 use serde_json::Value;
@@ -12,14 +11,14 @@ use crate::{
     error::Error,
 };
 
-/// The claim of a pass: its bearer may be in the live room of the call it names.
+/// The claim of a chat token: its bearer may be in the live chat of the call it names.
 pub(crate) const WATCHES: &str = "watches";
 const INVITED: &str = "invited";
-/// A viewer's pass is good for an evening.
+/// Lifetime of a viewer's chat token: an evening.
 const PASS_S: u64 = 6 * 60 * 60;
-/// An invitation is good for as long as somebody needs to comb their hair.
+/// Lifetime of an invitation: enough to get ready for the camera.
 const INVITATION_S: u64 = 5 * 60;
-/// Whoever is in the call gets fresh tokens there.
+/// Lifetime of the room token, which is refreshed during the call.
 const ADMISSION_S: u64 = 10 * 60;
 
 /// Whether a token has one of the claims above.
@@ -44,7 +43,7 @@ fn token(identity: &str, room: &RoomName, claim: &str, expires_at_s: u64) -> Tok
     }
 }
 
-/// A pass for somebody who watches a room. Who had one for the same room stays who they were.
+/// A chat token for a viewer of a room. An earlier token for the same room keeps the identity.
 pub(super) fn pass(
     before: Option<&Claims>,
     fresh: String,
@@ -64,10 +63,11 @@ pub(super) fn invitation(identity: &str, room: &RoomName, now_s: u64) -> Token {
     token(identity, room, INVITED, now_s.saturating_add(INVITATION_S))
 }
 
-/// What opens the room for who has both: the pass and the invitation of one viewer.
+/// A room token in exchange for a viewer's chat token and invitation.
 ///
 /// # Errors
-/// [`Error::GrantMissing`] or [`Error::WrongRoom`]: the two are not for each other, or not for this room.
+/// [`Error::GrantMissing`] or [`Error::WrongRoom`]: the two are not for each other, or not for this
+/// room.
 pub(super) fn admission(
     pass: &Claims,
     invitation: &Claims,

@@ -1,5 +1,4 @@
-//! Pictures that mixes show, in the words of the REST API and in ours, and whether this node has
-//! them.
+//! Egress logo and background images: REST conversion, and a check that this node has the files.
 
 use std::path::Path;
 
@@ -16,12 +15,12 @@ use tokio::{fs::File, io::AsyncReadExt as _};
 use super::spec::small;
 use crate::{error::Error, im::wire::pb, node::Refusal};
 
-/// Width of a logo in percent of the picture's, if nothing is said.
+/// Default logo width, in percent of the canvas.
 const LOGO_PERCENT: u8 = 12;
 /// What PNG and JPEG files begin with.
 const BEGINNINGS: [&[u8]; 2] = [b"\x89PNG", b"\xFF\xD8\xFF"];
 
-/// Changes a canvas by what was given. `fields` tells null from nothing.
+/// Applies the given fields to a canvas. `fields` distinguishes null from absent.
 pub(super) fn apply(
     canvas: &mut Canvas,
     given: &pb::BypassSpec,
@@ -69,15 +68,15 @@ pub(super) fn told(logo: &Logo) -> pb::BypassLogo {
     }
 }
 
-/// Refuses pictures that this node does not have. Another one may make the mix: what that lacks is
-/// told with the mix.
+/// Rejects images that this node lacks. Another node may run the egress; images missing there are
+/// reported in its status.
 pub(super) async fn check(folder: &Path, given: &pb::BypassSpec) -> Result<(), Error> {
     let logo = given.logo.as_ref().map(|logo| &logo.image);
     for name in given.background_image.iter().chain(logo).filter(|name| !name.is_empty()) {
-        // What is no name of a file is refused with the rest of what cannot be.
+        // Invalid file names are rejected later, by spec validation.
         if is_plain_name(name) && !is_picture(&folder.join(name)).await {
             let message = format!(
-                "there is no PNG or JPEG file {name} of up to 4 MB in the node's folder of images"
+                "there is no PNG or JPEG file {name} of up to 4 MB in the node's image directory"
             );
             let (code, retry) = (ErrorCode::MixSpecInvalid, Retry::Never);
             return Err(Refusal { code, message, retry }.into());

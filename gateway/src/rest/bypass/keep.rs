@@ -1,4 +1,4 @@
-//! What is kept of a mix, and what is not mixed, in the words of the REST API and in ours.
+//! Egress recording, screenshot and passthrough settings: conversion from and to the REST schema.
 
 use std::time::Duration;
 
@@ -10,10 +10,10 @@ use serde_json::{Map, Value};
 
 use crate::{error::Error, im::wire::pb};
 
-/// Screenshots are this far apart if nothing is said.
+/// Default screenshot interval.
 const SHOTS_EVERY: Duration = Duration::from_secs(10);
 
-/// Changes a spec by what was given. `fields` tells null from nothing.
+/// Applies the given fields to a spec. `fields` distinguishes null from absent.
 pub(super) fn apply(
     spec: &mut MixSpec,
     given: &pb::BypassSpec,

@@ -1,8 +1,8 @@
-//! Rooms that go out live: `/v1/rooms/{room}/bypass` and `/v1/lives`. Asked with the tokens of
-//! rooms, not of chat.
+//! Egress endpoints: `/v1/rooms/{room}/bypass` and `/v1/lives`. They take room tokens, not chat
+//! tokens.
 //!
-//! The path without an id is the room's newest mix. `spec` reads and writes how a mix is made,
-//! `keep` what is kept of it, `images` what it shows besides people.
+//! The path without an id addresses the room's newest egress. `spec` converts the egress spec,
+//! `recording` its recording settings, `images` its logo and background.
 
 mod images;
 mod keep;
@@ -64,34 +64,34 @@ pub(super) const EXTRAS: &[Extra] = &[
             "POST",
             ONE,
             "Bypass",
-            "Mixes a room into a live stream. A token with roomRecord or roomAdmin.",
+            "Starts an egress: sends a room out as a live stream. Needs a token with roomRecord or roomAdmin.",
         )
     },
-    extra("GET", ONE, "Bypass", "The room's newest mix."),
+    extra("GET", ONE, "Bypass", "Returns the room's newest egress."),
     Extra {
         request: Some("BypassSpec"),
-        ..extra("PATCH", ONE, "Bypass", "Changes the room's newest mix while it runs.")
+        ..extra("PATCH", ONE, "Bypass", "Updates the room's newest egress while it runs.")
     },
     extra(
         "DELETE",
         ONE,
         "Bypass",
-        "Ends the room's newest mix. Its URLs stay its own for an hour.",
+        "Stops the room's newest egress. Its URLs stay reserved for an hour.",
     ),
-    extra("GET", NAMED, "Bypass", "A mix, also if it ended within the last hour."),
+    extra("GET", NAMED, "Bypass", "Returns an egress, even one that ended within the last hour."),
     Extra {
         request: Some("BypassSpec"),
         ..extra(
             "PATCH",
             NAMED,
             "Bypass",
-            "Changes a mix while it runs. If-Match names the version that was changed.",
+            "Updates a running egress. If-Match gives the expected version.",
         )
     },
-    extra("DELETE", NAMED, "Bypass", "Ends a mix. Its URLs stay its own for an hour."),
+    extra("DELETE", NAMED, "Bypass", "Stops an egress. Its URLs stay reserved for an hour."),
     Extra {
         query: &["room"],
-        ..extra("GET", "/v1/lives", "Lives", "What is live: mixes, and what is sent to any node.")
+        ..extra("GET", "/v1/lives", "Lives", "Lists streams: egresses, and streams published to any node.")
     },
 ];
 
@@ -102,7 +102,7 @@ pub(super) fn router() -> Router<Chat> {
         .route("/v1/lives", get(lives))
 }
 
-/// A request whose token allows mixes of its room.
+/// A request whose token allows egresses of its room.
 struct Asked {
     room: RoomName,
     claims: Claims,
@@ -114,7 +114,7 @@ struct Asked {
 impl Asked {
     async fn read(chat: &Chat, room: &str, request: Request) -> Result<Self, Error> {
         let (parts, mut fields, body) = object(request).await?;
-        // Below, keys tell null and an empty list from nothing.
+        // Below, the keys distinguish null and empty lists from absent fields.
         normalise::rename("BypassSpec", &mut fields);
         let claims = authorize(chat, &parts)?;
         let room = RoomName::from(room);
@@ -122,7 +122,7 @@ impl Asked {
         Ok(Self { room, claims, parts, fields, body })
     }
 
-    /// The named mix of the room, or the newest.
+    /// The named egress of the room, or the newest.
     async fn mix(&self, chat: &Chat, id: Option<&str>) -> Result<Mix, Error> {
         let mixes = chat.shared.mixes(Some(self.room.clone())).await?;
         let is_meant = |mix: &Mix| id.is_none_or(|id| mix.id.as_str() == id);
@@ -134,7 +134,7 @@ impl Asked {
     }
 }
 
-/// Whose token it is, if it does not ask too often.
+/// Verifies the token and applies its bearer's rate limit.
 fn authorize(chat: &Chat, parts: &Parts) -> Result<Claims, Error> {
     let claims = chat.shared.authorize(&parts.headers, parts.uri.query())?;
     let identity = claims.identity.as_ref().map_or("", |who| who.as_str());
@@ -172,7 +172,7 @@ async fn start(State(chat): State<Chat>, Path(room): Path<String>, request: Requ
             spec,
             allowance: chat.shared.config.live.allowance,
         };
-        // The same key makes the same mix, whichever node is asked.
+        // The same key makes the same egress, whichever node is asked.
         let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
         let id = mix_id(bits.unwrap_or_else(rand::random));
         let mix = chat.shared.ask_mix(id, Action::Start(Box::new(begin))).await?;
@@ -242,7 +242,7 @@ async fn alter(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> T
     let version = version(&asked.parts.headers)?;
     let mix = asked.mix(chat, id).await?;
     if given.stream.as_deref().is_some_and(|name| name != mix.stream.as_str()) {
-        return Err(Error::Malformed("the stream's name stays as it is"));
+        return Err(Error::Malformed("the stream name cannot be changed"));
     }
     images::check(&chat.shared.config.live.images, &given).await?;
     let change = |spec: &mut MixSpec| spec::apply(spec, &given, &asked.fields);
@@ -257,7 +257,7 @@ async fn end(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> Tol
     Ok((asked, mix))
 }
 
-/// A mix, with its version as the entity tag.
+/// An egress, with its version as the entity tag.
 fn respond_with(chat: &Chat, told: Told) -> Response {
     let answer = told.and_then(|(asked, mix)| Ok((asked.tell(chat, &mix)?, mix.version)));
     match answer {
@@ -279,7 +279,7 @@ fn version(headers: &HeaderMap) -> Result<Option<u32>, Error> {
         return Ok(None);
     }
     let number = tag.trim_matches('"').parse();
-    number.map(Some).map_err(|_| Error::Malformed("If-Match is not the version of a mix"))
+    number.map(Some).map_err(|_| Error::Malformed("If-Match is not an egress version"))
 }
 
 async fn lives(State(chat): State<Chat>, request: Request) -> Response {
@@ -305,7 +305,7 @@ async fn lives(State(chat): State<Chat>, request: Request) -> Response {
             let name = stream.name.as_str();
             match lives.iter_mut().find(|live| live.stream == name) {
                 Some(live) => (live.viewers, live.faults) = (viewers, stream.faults),
-                // Who may see one room alone does not learn what else is pushed.
+                // A token for one room must not reveal other streams.
                 None if room.is_none() => lives.push(pb::LiveStream {
                     stream: name.to_owned(),
                     live: stream.live,

@@ -1,4 +1,4 @@
-//! How a mix is made, in the words of the REST API and in ours.
+//! Egress spec: conversion from and to the REST schema.
 
 use std::time::Duration;
 
@@ -23,12 +23,12 @@ use crate::{
 /// Targets that do not answer are tried again this often.
 const RETRY_EVERY: Duration = Duration::from_secs(30);
 
-/// What a new mix has before anything is said of it.
+/// Sets the defaults of a new egress.
 pub(super) fn begin(spec: &mut MixSpec, given: &pb::BypassSpec) {
     spec.video = (!given.audio_only.unwrap_or_default()).then(VideoSpec::default);
 }
 
-/// Changes a spec by what was given. `fields` tells an empty list from none.
+/// Applies the given fields to a spec. `fields` distinguishes an empty list from an absent one.
 pub(super) fn apply(
     spec: &mut MixSpec,
     given: &pb::BypassSpec,
@@ -162,7 +162,7 @@ fn colour(text: &str) -> Result<Colour, Error> {
     Ok(Colour { red, green, blue })
 }
 
-/// A mix as its callers see it. Keys of targets stay secret.
+/// An egress as its callers see it. Keys of targets stay secret.
 pub(super) fn bypass(mix: &Mix, playback: Playback) -> pb::Bypass {
     pb::Bypass {
         id: mix.id.to_string(),
@@ -198,7 +198,7 @@ pub(super) fn playback(playback: Playback) -> pb::BypassPlayback {
     pb::BypassPlayback { rtmp, flv, hls, whep }
 }
 
-/// A mix among what is live.
+/// An egress as an entry of the stream list.
 pub(super) fn live(mix: &Mix) -> pb::LiveStream {
     pb::LiveStream {
         stream: mix.stream.to_string(),
@@ -210,7 +210,7 @@ pub(super) fn live(mix: &Mix) -> pb::LiveStream {
     }
 }
 
-/// How a stream does that is fetched.
+/// A pull's status in wire form.
 pub(super) fn pull(pull: Pull) -> pb::LivePull {
     let (state, fault) = match pull.state {
         PullState::Connecting => ("connecting", String::new()),

@@ -1,3 +1,5 @@
+//! Tests of the egress endpoints.
+
 use reqwest::{Client, Method, header::HeaderMap};
 use serde_json::{Value, json};
 use tokio::{net::TcpListener, sync::mpsc};

@@ -1,5 +1,4 @@
-//! The OpenAPI 3.1 document, made from the table of routes and the schema, so that it cannot say
-//! anything else.
+//! OpenAPI 3.1 document, generated from the route table and the schema so that it cannot drift.
 
 use std::{collections::BTreeMap, sync::OnceLock};
 
@@ -54,7 +53,7 @@ pub(super) fn kind(message: &str, field: &str) -> Option<Kind> {
 }
 
 /// Names of the fields of a route's request that its path does not hold: parameters of the query
-/// where the route is a question.
+/// where the route is a query.
 pub(super) fn parameters(route: &Route) -> Vec<&'static str> {
     static FIELDS: OnceLock<Fields> = OnceLock::new();
     let fields = FIELDS.get_or_init(fields).get(route.request);
@@ -157,7 +156,7 @@ fn document() -> Value {
         "info": {
             "title": "Stoa",
             "version": "1",
-            "description": "Accounts, relations, groups, conversations and messages; rooms that go out live. Bodies are proto3 JSON of the chat socket's schema.",
+            "description": "Accounts, relations, groups, conversations and messages; room egress. Bodies are proto3 JSON of the chat socket's schema.",
             "license": { "name": "Apache-2.0", "identifier": "Apache-2.0" },
         },
         "paths": paths,
@@ -253,9 +252,9 @@ fn query_parameters(request: &str, taken: &[Value]) -> Vec<Value> {
 fn acting_parameter(needed: bool) -> Value {
     let parameter = parameter("as", "query", false, &json!({ "type": "string" }));
     let text = if needed {
-        "The user in whose name a back end asks. Needed with its tokens, ignored with a user's own."
+        "The user on whose behalf a back end acts. Needed with its tokens, ignored with a user's own."
     } else {
-        "The user in whose name a back end asks, if it does not ask on its own."
+        "The user on whose behalf a back end acts, unless it acts as itself."
     };
     described(parameter, text)
 }
@@ -269,7 +268,7 @@ fn described(mut parameter: Value, text: &str) -> Value {
 
 fn key_parameter() -> Value {
     let schema = json!({ "type": "string", "minLength": 1, "maxLength": 128 });
-    let text = "The same request with the same key, within ten minutes and at this node, gets the same answer; messages, groups and accounts are made once for good. The key with another request is refused with 1015.";
+    let text = "The same request with the same key, within ten minutes and at this node, gets the same response; messages, groups and accounts are never created twice. Reusing the key for another request is refused with 1015.";
     described(parameter("Idempotency-Key", "header", false, &schema), text)
 }
 

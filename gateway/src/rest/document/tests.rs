@@ -1,3 +1,5 @@
+//! Tests of the OpenAPI document.
+
 use serde_json::Value;
 
 use super::{Kind, ROUTES, document, kind, words};

@@ -1,3 +1,5 @@
+//! Tests of the SDP offer and fragment parsers.
+
 use proptest::prelude::*;
 use proto::media::MediaKind;
 

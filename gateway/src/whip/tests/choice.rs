@@ -1,3 +1,5 @@
+//! Tests of WHEP track selection.
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{

@@ -1,3 +1,5 @@
+//! Tests of the WHIP and WHEP endpoints of rooms.
+
 use std::sync::{
     Arc,
     atomic::{AtomicU64, Ordering},

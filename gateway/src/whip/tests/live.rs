@@ -1,3 +1,5 @@
+//! Tests of the WebRTC endpoints of live streams.
+
 use std::sync::Arc;
 
 use proto::{

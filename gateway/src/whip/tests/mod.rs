@@ -1,12 +1,12 @@
-//! Tests of the parsers and the choice (`bodies`, `choice`), of the doors over HTTP (`doors`), and
-//! of those for live streams (`live`).
+//! WHIP and WHEP tests: parsers (`bodies`), track selection (`choice`), HTTP endpoints of rooms
+//! (`endpoints`) and of live streams (`live`).
 
 mod bodies;
 mod choice;
 mod doors;
 mod live;
 
-/// What OBS and the like send: one sound and one picture, bundled.
+/// What OBS and the like send: one audio and one video track, bundled.
 pub(super) const SENDING: &str = "v=0\r\n\
 o=- 1 1 IN IP4 127.0.0.1\r\n\
 s=-\r\n\

@@ -1,3 +1,5 @@
+//! Tests of live chat over real sockets.
+
 use gateway::{
     auth::{Keys, Token},
     im::wire::pb::{self, client_frame, server_frame::Body},

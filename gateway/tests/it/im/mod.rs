@@ -1,5 +1,4 @@
-//! The chat socket and the REST API over real sockets, with a node that answers what the test tells
-//! it to.
+//! Integration tests of the chat socket and the REST API over real sockets, with a scripted node.
 
 mod live;
 mod rest;

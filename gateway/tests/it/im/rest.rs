@@ -1,3 +1,5 @@
+//! Tests of the chat REST API.
+
 use std::sync::Arc;
 
 use proto::{

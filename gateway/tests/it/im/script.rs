@@ -1,5 +1,4 @@
-//! The other end of chat's queues: it lets everybody in, gives messages their places, and keeps
-//! what was asked.
+//! Scripted chat node: admits every user, assigns sequence numbers and records requests.
 
 use std::{
     collections::BTreeMap,
@@ -118,7 +117,7 @@ impl World {
     }
 }
 
-/// Whoever takes a live room has it.
+/// Grants every lease request.
 fn live(
     notices: &mpsc::Sender<Notice>,
     leases: &mut BTreeMap<LiveRoom, LiveLease>,

@@ -1,3 +1,5 @@
+//! Tests of the chat WebSocket.
+
 use std::{sync::Arc, time::Duration};
 
 use futures_util::SinkExt as _;
@@ -190,7 +192,7 @@ async fn revoked_and_disabled_accounts_lose_their_sockets_at_once() {
     };
     assert_eq!((closing.code, closing.reason.unwrap().code), (4403, 3003));
     assert_eq!(ada.closed().await, 4403);
-    // Bob's token has no log-in of ours: it is not the one that ended.
+    // Bob's token has no login of ours: it is not the one that ended.
     assert_eq!(bob.ask(2, client_frame::Body::Ping(pb::Ping {})).await, Body::Done(pb::Done {}));
 }
 

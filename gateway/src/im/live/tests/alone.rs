@@ -1,4 +1,4 @@
-//! One node.
+//! Tests of live chat on a single node.
 
 use std::time::Duration;
 
@@ -208,7 +208,7 @@ fn who_is_muted_may_listen_and_who_is_sent_out_may_not_come_back() {
     bob.read();
     assert!(!bob.ended);
     assert_eq!(bob.audience, 1);
-    // Once nobody is there the node does not know any more, and asks.
+    // Once the room is empty the node forgets its state, and has to ask.
     let (now, session) = (world.now, bob.mailbox.id);
     world.live(0).leave_all(now, session);
     world.pass(Duration::from_secs(1));

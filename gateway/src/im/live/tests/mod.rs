@@ -1,3 +1,5 @@
+//! Tests of live chat in a simulated cluster.
+
 mod alone;
 mod several;
 mod world;

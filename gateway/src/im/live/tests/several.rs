@@ -1,4 +1,4 @@
-//! Several nodes.
+//! Tests of live chat across several nodes.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -12,7 +12,7 @@ use crate::im::wire::pb::{self, live_frame::What, server_frame::Body};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// One person on each of three nodes; the first node orders.
+/// One client on each of three nodes; the first node is the sequencer.
 fn show(world: &mut World) -> Vec<Person> {
     (0..3).map(|node| world.enter(node, "show")).collect()
 }
@@ -82,8 +82,7 @@ fn rates_are_of_the_room_wherever_one_is() {
     assert_eq!(people[2].shown.len(), 10);
 }
 
-/// Everything that was acknowledged is shown to everybody, at one offset, however much is lost and
-/// however late it comes.
+/// Every acknowledged message reaches every client at the same offset, despite loss and delay.
 #[test]
 fn what_links_lose_is_made_good() {
     for seed in 0..40 {
@@ -162,7 +161,7 @@ fn a_holder_that_began_anew_orders_anew() {
     let mut people = show(&mut world);
     world.say(&mut people[1], "show", "one");
     let before = people[1].epoch;
-    // So quickly that nobody missed it.
+    // So quickly that no node noticed.
     world.start(0);
     world.pass(SECOND);
     assert!(matches!(world.say(&mut people[1], "show", "two"), Body::LiveSent(_)));

@@ -1,4 +1,4 @@
-//! Some nodes with links that lose and delay, and a log that grants leases.
+//! Simulated cluster: nodes, links with loss and delay, and a log that grants leases.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -180,7 +180,7 @@ impl World {
         u64::try_from((self.now - self.start).as_millis()).unwrap()
     }
 
-    /// A node begins, or begins anew, with links to all others.
+    /// Starts or restarts a node, with links to all others.
     pub(super) fn start(&mut self, node: usize) {
         self.nodes[node] = Some(Live::new(id(node), self.ms() + 1));
         for other in 0..self.nodes.len() {
@@ -203,7 +203,7 @@ impl World {
         }
     }
 
-    /// Cuts a node off from all others, or links it again. Everybody notices.
+    /// Partitions a node from all others, or heals the partition. All nodes notice.
     pub(super) fn cut_off(&mut self, node: usize, off: bool) {
         let now = self.now;
         for other in (0..self.nodes.len()).filter(|other| *other != node) {
@@ -257,7 +257,7 @@ impl World {
         self.live(person.at).join(now, who, &room(name), speaker).map(|()| person.next)
     }
 
-    /// Somebody who is in a room, with what it was told.
+    /// A client that has joined a room, with the frames it received.
     pub(super) fn enter(&mut self, at: usize, name: &str) -> Person {
         let mut person = self.person(at);
         let rid = self.join(&mut person, name).unwrap();
@@ -278,7 +278,7 @@ impl World {
         self.live(person.at).send(now, session, &room(name), message).map(|()| person.next)
     }
 
-    /// Says something and waits for what became of it.
+    /// Sends a message and waits for the result.
     pub(super) fn say(&mut self, person: &mut Person, name: &str, text: &str) -> Body {
         let rid = self.send(person, name, said(text, pb::Priority::High)).unwrap();
         self.pass(Duration::from_millis(300));
@@ -334,7 +334,7 @@ impl World {
         self.nodes.len() > 1 && others.clone().all(|other| self.cut.contains(&(node, other)))
     }
 
-    /// What `im::live` does.
+    /// Mimics the `im` crate's handling of leases.
     fn answer(&mut self, node: usize, ask: &LeaseAsk) {
         self.log.asked += 1;
         let now = self.now;
@@ -378,8 +378,7 @@ impl World {
         }
     }
 
-    /// Everybody but those who are cut off: they are told when they are back, which a snapshot
-    /// stands for here.
+    /// Notifies all nodes except partitioned ones, which catch up later as if from a snapshot.
     fn tell_all(&mut self, tell: impl Fn(&mut Live)) {
         for node in 0..self.nodes.len() {
             let is_cut = self.is_cut_off(node);

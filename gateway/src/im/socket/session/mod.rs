@@ -1,4 +1,4 @@
-//! One session on one socket: reads requests, writes what waits, pings, and ends.
+//! Event loop of a chat connection: reads requests, flushes the send queue, pings and closes.
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
@@ -59,7 +59,7 @@ pub(super) struct Session {
     guest: Option<Box<Guest>>,
 }
 
-/// What a client may still send.
+/// The client's rate limits.
 struct Rates {
     frames: Bucket,
     sends: Bucket,
@@ -337,7 +337,7 @@ impl Session {
             Body::LiveJoin(_) | Body::LiveLeave(_) | Body::LiveSend(_) | Body::LiveLike(_) => {
                 self.serve_live(rid, body)
             }
-            // Whoever came with the token of a call may use its live room, and nothing else.
+            // A guest may use only its room's live chat.
             _ if self.guest.is_some() => Err(Error::GrantMissing("im")),
             Body::Typing(typing) => {
                 let conversation = op::conversation(&typing.conversation)?;
@@ -366,7 +366,7 @@ impl Session {
             let renewed =
                 Guest::read(&self.chat, token).ok_or(Error::GrantMissing("roomJoin"))??;
             if !guest.is(&renewed) {
-                return Err(Error::Malformed("the token is not of this session: connect with it"));
+                return Err(Error::Malformed("the token belongs to another session: reconnect with it"));
             }
             self.expires_at = instant_of(&self.chat, Instant::now(), renewed.expires_at_s);
             return Ok(());
@@ -378,7 +378,7 @@ impl Session {
             && user.login == owner.login
             && user.epoch == owner.epoch;
         if !is_same {
-            return Err(Error::Malformed("the token is not of this session: connect with it"));
+            return Err(Error::Malformed("the token belongs to another session: reconnect with it"));
         }
         self.chat.check_access(&user).await?;
         self.expires_at = instant_of(&self.chat, Instant::now(), user.expires_at_s);
@@ -413,7 +413,7 @@ async fn end(chat: &Chat, mailbox: &Arc<Mailbox>, socket: u64, close: Close) {
     });
 }
 
-/// What a request asks of the node: a change, a question, or one after the other.
+/// What a request asks of the node: a change, a query, or one after the other.
 struct Asking {
     change: Option<Command>,
     then: Option<Query>,
@@ -458,7 +458,7 @@ fn answering(
     }
 }
 
-/// Waits for the node's answer and tells it.
+/// Waits for the node's reply and converts it to a response.
 async fn complete(
     chat: &Chat,
     pending: Pending,

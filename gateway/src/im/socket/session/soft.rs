@@ -1,4 +1,4 @@
-//! Requests about soft state, which the log does not hear of: presence and live rooms.
+//! Soft-state requests, which bypass the log: presence and live chat.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -27,7 +27,7 @@ impl Session {
                 Error::TooMany { what: "the bytes of the text", limit: 64 }
             }
             PresenceError::Offline => {
-                Error::field("status", "nobody is offline here; others see STATUS_INVISIBLE as it")
+                Error::field("status", "offline cannot be set; use STATUS_INVISIBLE to appear offline")
             }
             PresenceError::TooMany => {
                 Error::TooMany { what: "subscriptions", limit: SUBSCRIPTIONS_MAX }
@@ -53,7 +53,7 @@ impl Session {
         Ok(Told::Done(pb::Done {}))
     }
 
-    /// Answers may come later, through the mailbox.
+    /// Answers may come later, through the resume buffer.
     pub(super) fn serve_live(&self, rid: u32, body: Body) -> Result<Option<Told>, Error> {
         let (now, session) = (Instant::now(), self.mailbox.id);
         match body {
@@ -62,8 +62,8 @@ impl Session {
                 let speaker = self.speaker(&room, &join.token)?;
                 let who = (Arc::clone(&self.mailbox), rid);
                 self.chat.live(|live| {
-                    // Asked while nothing else happens in live rooms: a call that opens next finds
-                    // who is in already.
+                    // Checked under the live chat lock, so that a room that opens next sees this
+                    // member.
                     if speaker.opens == Opens::Nothing && self.chat.is_for_its_call(&room) {
                         return Err(LiveError::Closed);
                     }
@@ -94,7 +94,7 @@ impl Session {
         Ok(None)
     }
 
-    /// As whom it is in a live room. The token of a call, if it brings one, says what it may there.
+    /// The client as a live chat member. A room token, if given, sets its permissions.
     fn speaker(&self, room: &LiveRoom, token: &str) -> Result<Speaker, Error> {
         let at = self.chat.shared.clock.now().0;
         if let Some(guest) = &self.guest {
@@ -115,7 +115,7 @@ fn users(names: &[String]) -> Result<BTreeSet<UserId>, Error> {
     names.iter().map(|name| op::id("users", name)).collect()
 }
 
-/// A live room may be named like a room of calls.
+/// A live chat may be named like a room of calls.
 fn live_room(name: &str) -> Result<LiveRoom, Error> {
     LiveRoom::try_from(name).map_err(|_| Error::Malformed("room is not a name"))
 }

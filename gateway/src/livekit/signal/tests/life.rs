@@ -1,4 +1,4 @@
-//! Data, resuming, faults on purpose, moving, and how a session ends.
+//! Tests of data packets, resuming, simulated faults, room moves and session end.
 
 use super::*;
 

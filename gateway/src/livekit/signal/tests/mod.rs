@@ -1,3 +1,5 @@
+//! Tests of the signalling state machine.
+
 use livekit_protocol as pb;
 use pb::{
     request_response::Reason, signal_request::Message as Request,

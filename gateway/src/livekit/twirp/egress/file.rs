@@ -1,11 +1,11 @@
-//! File outputs as recordings.
+//! Mapping of egress file outputs to recordings.
 
 use livekit_protocol as pb;
 use proto::live::{Recording, keep::is_pattern};
 
 use super::TwirpError;
 
-/// The dialect's variables in paths, and ours.
+/// LiveKit's variables in paths, and ours.
 const VARIABLES: [(&str, &str); 2] = [("{room_name}", "{inputName}"), ("{time}", "{startTime}")];
 
 /// A recording for the files that are asked for: one at most.
@@ -24,7 +24,7 @@ pub(super) fn recording(
         return Err(TwirpError::unimplemented("only one MP4 file is supported"));
     }
     if file.output.is_some() {
-        let msg = "files go where the nodes are configured to store them, not where a request says";
+        let msg = "file storage is set in the node configuration, not per request";
         return Err(TwirpError::unimplemented(msg));
     }
     let names = names(&file.filepath);

@@ -1,4 +1,4 @@
-//! The methods of `Egress`, as far as they are about whole rooms that go out live.
+//! Twirp `Egress` service, for room composite egress only.
 
 mod file;
 #[cfg(test)]
@@ -121,7 +121,7 @@ impl Caller<'_> {
         self.form.write(&egress::info(&mix))
     }
 
-    /// A mix that runs, if the token is good for its room.
+    /// An egress that runs, if the token is good for its room.
     async fn running(&self, id: &str) -> Result<Mix, TwirpError> {
         let rights = self.rights.claims;
         if !rights.grant.room_record && !rights.grant.room_admin {
@@ -153,7 +153,7 @@ fn spec(request: &pb::RoomCompositeEgressRequest) -> Result<MixSpec, TwirpError>
         return Err(TwirpError::unimplemented("only streams and one MP4 file are supported"));
     }
     if request.video_only || !request.custom_base_url.is_empty() {
-        let msg = "neither pictures without sound nor custom templates are supported";
+        let msg = "neither video-only output nor custom templates are supported";
         return Err(TwirpError::unimplemented(msg));
     }
     let (single, file) = match &request.output {
@@ -207,7 +207,7 @@ fn preset_of(preset: i32) -> Result<VideoSpec, TwirpError> {
     Ok(VideoSpec { width, height, fps, bitrate, ..VideoSpec::default() })
 }
 
-/// Picture and rate of the sound; 0 is the dialect's default.
+/// Video settings and audio bitrate; 0 selects LiveKit's default.
 fn advanced(options: &pb::EncodingOptions) -> Result<(VideoSpec, Option<Bitrate>), TwirpError> {
     fn number<T: TryFrom<i32>>(number: i32, or: T) -> Result<T, TwirpError> {
         match number {

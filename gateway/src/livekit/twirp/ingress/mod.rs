@@ -1,4 +1,4 @@
-//! The methods of `Ingress`: streams that come into rooms by RTMP and WHIP.
+//! Twirp `Ingress` service: RTMP and WHIP streams published into rooms.
 
 #[cfg(test)]
 mod tests;
@@ -59,7 +59,7 @@ impl Caller<'_> {
         self.show(&shared.create_ingress(id, input, guest).await?)
     }
 
-    /// Empty fields stay as they are, as the dialect has it.
+    /// Empty fields stay as they are, as LiveKit has it.
     async fn update_ingress(&self, request: pb::UpdateIngressRequest) -> Outcome {
         let shared = &self.api.shared;
         let before = shared.ingress(self.rights.claims, &request.ingress_id).await?;
@@ -102,7 +102,7 @@ impl Caller<'_> {
         self.form.write(&self.info(ingress))
     }
 
-    /// With the key: who may manage an ingress may send it.
+    /// Includes the stream key: a caller that may manage an ingress may publish to it.
     fn info(&self, ingress: &Ingress) -> pb::IngressInfo {
         let Entrance { url, key: stream_key } = self.api.shared.entrance(self.headers, ingress);
         pb::IngressInfo { url, stream_key, ..ingress::info(ingress) }

@@ -1,3 +1,5 @@
+//! Tests of the Twirp `Ingress` service.
+
 use serde_json::{Value, json};
 
 use crate::{
