@@ -1,5 +1,6 @@
-//! Prints what it costs to cut a stream for HLS all the time, and to write its playlists: `cargo
-//! run --release -p live-core --example hls_cost`.
+//! HLS cost benchmark: continuous segmenting and playlist rendering.
+//!
+//! Run with `cargo run --release -p live-core --example hls_cost`.
 
 use std::{sync::Arc, time::Instant};
 
@@ -41,7 +42,7 @@ fn main() {
     println!("a playlist of {} bytes: {} ns", bytes / 10_000, writing.as_nanos() / 10_000);
 }
 
-/// 30 pictures a second at 2 Mbit/s, and sound at 128 kbit/s.
+/// 30 frames a second at 2 Mbit/s, and audio at 128 kbit/s.
 fn stream() -> Vec<Unit> {
     let frame = |kind, us, keyframe, size| {
         let data = Bytes::from(vec![0x41; size]);

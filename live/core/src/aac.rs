@@ -15,14 +15,14 @@ const LC: u8 = 2;
 const SBR: u8 = 5;
 const PS: u8 = 29;
 
-/// What an AudioSpecificConfig says.
+/// A parsed AudioSpecificConfig.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Specific {
     /// The audio object type under any extension: 2 is low complexity.
     pub object_type: u8,
-    /// Samples a second, as heard.
+    /// Output sample rate.
     pub rate_hz: u32,
-    /// 1..=8, as heard.
+    /// Output channels, 1..=8.
     pub channels: u8,
     /// How long a frame lasts, in samples at `rate_hz`: 1024 or 960, twice that with spectral band
     /// replication.
@@ -83,7 +83,7 @@ pub fn config(rate_hz: u32, channels: u8) -> Option<AudioConfig> {
     Some(AudioConfig { codec: AudioCodec::Aac, record, rate_hz, channels })
 }
 
-/// The ADTS header (1.A.2.2) of a frame of `len` bytes, for decoders that are not told the record.
+/// The ADTS header (1.A.2.2) of a frame of `len` bytes, for decoders that are not given the record.
 /// `None`: there is none for such a stream.
 #[must_use]
 pub fn adts(record: &[u8], len: usize) -> Option<[u8; 7]> {
@@ -124,7 +124,7 @@ pub fn read_adts(bytes: &[u8]) -> Option<(u32, u8, usize, usize)> {
     (len > head && len <= bytes.len()).then_some((rate_hz, channels, head, len))
 }
 
-/// What a decoder must know, from the record. `None`: it cannot be read.
+/// The decoder configuration for a record. `None`: it is malformed.
 #[must_use]
 pub fn read_config(record: Bytes) -> Option<AudioConfig> {
     let Specific { rate_hz, channels, .. } = Specific::read(&record)?;

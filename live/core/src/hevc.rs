@@ -1,4 +1,4 @@
-//! What one has to know of HEVC (ITU-T H.265) to pass it on.
+//! Minimal HEVC parsing (ITU-T H.265) for passthrough: resolution and key frame detection.
 
 use proto::bits::Bits;
 
@@ -72,9 +72,8 @@ fn skip_profile(bits: &mut Bits<'_>, layers: u8) -> Option<()> {
     bits.skip(more)
 }
 
-/// Whether viewers can begin with a picture: it is an IRAP picture (7.4.2.2), also one that
-/// pictures before it in time refer beyond. `picture` is its NAL units, each behind its length in
-/// four bytes.
+/// Whether viewers can start at this frame: any IRAP picture (7.4.2.2), including open-GOP ones.
+/// `picture` is its NAL units with 4-byte length prefixes.
 #[must_use]
 pub fn is_keyframe(picture: &[u8]) -> bool {
     let mut rest = picture;
@@ -93,7 +92,7 @@ pub fn is_keyframe(picture: &[u8]) -> bool {
 mod tests {
     use super::{is_keyframe, size};
 
-    /// A picture of units of these kinds.
+    /// A frame with NAL units of these types.
     fn picture(kinds: &[u8]) -> Vec<u8> {
         kinds.iter().flat_map(|kind| [0, 0, 0, 3, kind << 1, 1, 0x80]).collect()
     }

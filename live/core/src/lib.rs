@@ -1,19 +1,18 @@
-//! Live streams as timed frames, and every format they come and go in. Bytes and times in, bytes
-//! and decisions out.
+//! Sans-IO live streaming: timed frames, and their container formats and protocols.
 //!
-//! It is *not* a server: no sockets, files, clocks or threads. `live-origin` moves the bytes,
+//! This is *not* a server: no sockets, files, clocks or threads. `live-origin` does the IO,
 //! `live-mixer` runs the codecs.
 //!
-//! A stream is a sequence of [`media::Unit`]s: configurations, then [`media::Frame`]s that refer to
-//! them. Everything that comes in becomes units; everything that goes out is made of them.
+//! A stream is a sequence of [`media::Unit`]s: codec configurations, then [`media::Frame`]s that
+//! refer to them. Every input is converted to units, and every output is built from them.
 //!
-//! Codemap: [`media`] units, frames, time; [`wire`] what node and mixer tell each other; [`h264`],
-//! [`hevc`], [`aac`] what codecs say of themselves; `ingest` what every publisher's units become;
-//! [`amf`], [`rtmp`], [`flv`] the RTMP family; [`ts`] transport streams; [`mp4`], [`hls`] segments
-//! and playlists; [`record`] what files hold and how they are named; [`hotlink`] signed URLs;
-//! [`rtp`] packets into frames and back; [`rtsp`] when frames of cameras are played; [`mix`] who is
-//! where in a mix, and how loud; [`relay`] one person as sent; [`log`] what a stream keeps for
-//! those who come; [`utc`] dates.
+//! Codemap: [`media`] units, frames, time; [`worker_protocol`] messages between node and mixer;
+//! [`h264`], [`hevc`], [`aac`] codec headers; `ingest` normalisation of published units; [`amf`],
+//! [`rtmp`], [`flv`] the RTMP family; [`ts`] MPEG-TS; [`mp4`], [`hls`] segments and playlists;
+//! [`record`] contents and names of recordings; [`url_signing`] access control; [`rtp`] jitter
+//! buffer, depacketizer and packetizer; [`rtsp`] timing of camera frames; [`mix`] layout and audio
+//! mixing; [`passthrough`] egress of one participant without transcoding; [`gop_cache`] recent
+//! frames for new viewers; [`utc`] dates.
 
 pub mod aac;
 pub mod amf;

@@ -1,4 +1,4 @@
-//! What a stream is made of.
+//! Media types of a stream: timestamps, codec configurations, frames and units.
 
 use std::sync::Arc;
 
@@ -6,8 +6,8 @@ use bytes::Bytes;
 use proto::media::MediaKind;
 use serde::{Deserialize, Serialize};
 
-/// A moment on a stream's own timeline: microseconds since it began. One timeline for sound and
-/// picture.
+/// A moment on a stream's own timeline: microseconds since it began. One timeline for audio and
+/// video.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -48,7 +48,7 @@ impl Time {
     }
 }
 
-/// Codecs of pictures.
+/// Video codecs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum VideoCodec {
     /// H.264 (ISO/IEC 14496-10).
@@ -64,7 +64,7 @@ pub enum VideoCodec {
 }
 
 impl VideoCodec {
-    /// What people call it, in small letters.
+    /// The common name, in lower case.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -77,7 +77,7 @@ impl VideoCodec {
     }
 }
 
-/// Codecs of sound.
+/// Audio codecs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum AudioCodec {
     /// AAC (ISO/IEC 14496-3), raw frames without ADTS.
@@ -87,7 +87,7 @@ pub enum AudioCodec {
 }
 
 impl AudioCodec {
-    /// What people call it, in small letters.
+    /// The common name, in lower case.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -97,10 +97,10 @@ impl AudioCodec {
     }
 }
 
-/// What a decoder must know before the first picture.
+/// Video decoder configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VideoConfig {
-    /// Which codec.
+    /// The codec.
     pub codec: VideoCodec,
     /// The codec's configuration record as MP4 and FLV carry it: the body of `avcC` (ISO/IEC
     /// 14496-15 5.3.3.1), `hvcC`, `av1C` or `vpcC`; empty for VP8. A publisher that says it
@@ -112,10 +112,10 @@ pub struct VideoConfig {
     pub height: u32,
 }
 
-/// What a decoder must know before the first sound.
+/// Audio decoder configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AudioConfig {
-    /// Which codec.
+    /// The codec.
     pub codec: AudioCodec,
     /// AAC: the AudioSpecificConfig (ISO/IEC 14496-3 1.6.2.1). Opus: the identification header
     /// (RFC 7845 5.1), with its magic. A publisher that says it later sends an empty one
@@ -127,16 +127,16 @@ pub struct AudioConfig {
     pub channels: u8,
 }
 
-/// One coded picture (all its slices and layers), or one coded packet of sound.
+/// One coded video frame (all its slices and layers), or one coded audio packet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame {
-    /// Sound or picture.
+    /// Audio or video.
     pub kind: MediaKind,
-    /// When it is decoded. Does not decrease within a kind.
+    /// Decoding timestamp. Does not decrease within a kind.
     pub dts: Time,
-    /// When it is heard or seen; not before `dts`.
+    /// Presentation timestamp; not before `dts`.
     pub pts: Time,
-    /// Whether decoding can begin here. Always true for sound.
+    /// Whether decoding can begin here. Always true for audio.
     pub keyframe: bool,
     /// H.264 and HEVC: NAL units, each behind its length in 4 bytes, without parameter sets that
     /// are in the configuration. AV1: one temporal unit without its delimiter. Others: as
@@ -148,14 +148,14 @@ pub struct Frame {
 /// change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Unit {
-    /// Pictures from here on are coded like this.
+    /// The configuration of the following video frames.
     Video(Arc<VideoConfig>),
-    /// Sound from here on is coded like this.
+    /// The configuration of the following audio frames.
     Audio(Arc<AudioConfig>),
-    /// A picture or sound.
+    /// A video or audio frame.
     Frame(Frame),
-    /// What the encoder says to players at this place, such as a cue point or a caption: values of
-    /// AMF0, a name first. Only RTMP and FLV have room for it.
+    /// Script data from the encoder for players, such as a cue point or a caption: values of AMF0,
+    /// a name first. Only RTMP and FLV have room for it.
     Data(Bytes),
 }
 

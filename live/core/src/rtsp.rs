@@ -1,8 +1,8 @@
-//! When frames of another server's RTSP stream are decoded and played.
+//! Decoding and presentation timestamps (DTS, PTS) for pulled RTSP streams.
 //!
-//! RTP tells only when a frame is seen or heard, sound and picture each by a clock of its own. A
-//! camera's clocks drift apart by seconds a day; its sender reports (RFC 3550 6.4.1) tell by how
-//! much. When a picture is decoded follows from the order in which pictures come.
+//! RTP carries only presentation times, on separate clocks for audio and video. A camera's clocks
+//! drift apart by seconds a day; its sender reports (RFC 3550 6.4.1) give the offset. The DTS of a
+//! video frame is derived from the order of arrival.
 
 use std::collections::VecDeque;
 
@@ -13,11 +13,11 @@ use crate::media::Time;
 /// Where timelines begin: decoding is a little before, and first frames may be of a moment before
 /// the first one.
 const BEGINS_AT: i64 = 1_000_000;
-/// Most pictures that are decoded before one that is shown earlier (ITU-T H.264 A.3.1).
+/// Most frames that are decoded before one that is shown earlier (ITU-T H.264 A.3.1).
 const REORDER_MAX: usize = 16;
-/// Between the times of decoding of first pictures, of which nothing earlier is known.
+/// Between the times of decoding of first frames, of which nothing earlier is known.
 const FIRST_STEP: i64 = 1_000;
-/// A clock that is off by more has been set anew.
+/// A clock that is off by more has been reset.
 const CLOCK_JUMP: i64 = 2_000_000;
 /// Times are not believed beyond this, so that sums of them have room: 2 000 years.
 const TIME_MAX: i64 = 1 << 56;
@@ -34,7 +34,7 @@ pub struct Timing {
     order: Order,
 }
 
-/// Sound or picture.
+/// Timing of the audio or the video track.
 #[derive(Clone, Copy, Debug, Default)]
 struct Track {
     /// By how much its frames are later than its RTP clock says; `None`: no report came.
@@ -50,13 +50,13 @@ impl Timing {
         Self::default()
     }
 
-    /// The server's clocks begin anew, and so do its times.
+    /// Resets the timeline after the server's clocks restarted.
     pub fn restart(&mut self) {
         let order = Order { depth: self.order.depth, ..Order::default() };
         *self = Self { order, ..Self::default() };
     }
 
-    /// Takes what the pictures' parameter sets say: how many may be decoded before one that is
+    /// Takes what the video's parameter sets say: how many frames may be decoded before one that is
     /// shown earlier.
     pub fn reorder(&mut self, most: u8) {
         self.order.depth = self.order.depth.max(usize::from(most).min(REORDER_MAX));
@@ -109,8 +109,8 @@ impl Timing {
     }
 }
 
-/// The order in which pictures come: the times at which they are shown, sorted, are the times at
-/// which they are decoded, `depth` pictures later.
+/// The order in which frames come: the times at which they are shown, sorted, are the times at
+/// which they are decoded, `depth` frames later.
 #[derive(Clone, Debug, Default)]
 struct Order {
     depth: usize,
@@ -125,7 +125,7 @@ impl Order {
         self.shown.insert(place, shown);
         let first = self.shown.front().copied().unwrap_or(shown);
         if first < self.last && self.depth < REORDER_MAX {
-            // Nobody said that pictures come in another order than they are shown in.
+            // The stream reorders frames without having signalled it.
             self.depth += 1;
         }
         let missing = (self.depth + 1).saturating_sub(self.shown.len());
@@ -146,7 +146,7 @@ mod tests {
 
     const PICTURE: i64 = 40_000;
 
-    /// Times of pictures that come in this order, from the first one on.
+    /// Times of frames that come in this order, from the first one on.
     fn placed(timing: &mut Timing, order: &[i64]) -> Vec<(i64, i64)> {
         let us = |time: Time| i64::try_from(time.0).unwrap() - BEGINS_AT;
         let place = |at: &i64| {

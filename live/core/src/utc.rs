@@ -1,4 +1,4 @@
-//! Wall time as text, in UTC.
+//! UTC date and time formatting.
 
 use std::fmt;
 

@@ -1,5 +1,7 @@
-//! What a node and the mixer it runs tell each other: over the worker's standard input and output,
-//! each message behind its length in 4 bytes, big-endian, in postcard.
+//! Worker protocol between a node and its mixer process.
+//!
+//! Postcard messages with a 4-byte big-endian length prefix, over the worker's standard input and
+//! output.
 
 use bytes::{Buf, Bytes, BytesMut};
 use proto::{
@@ -17,39 +19,39 @@ pub const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// From the node to its mixer.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToMixer {
-    /// How to mix. Comes first, and again with every change.
+    /// The egress spec. Comes first, and again with every change.
     Spec(Box<MixSpec>),
-    /// Somebody is in the room, or its name changed.
+    /// A participant joined or was renamed.
     Member {
-        /// Who.
+        /// The participant's identity.
         identity: Identity,
         /// Display name; the identity where there is none.
         name: String,
     },
-    /// Somebody left; their tracks end with them.
+    /// A participant left; their tracks end with them.
     Left {
-        /// Who.
+        /// The participant's identity.
         identity: Identity,
     },
     /// A track begins, or what is known of it changed.
     Track(TrackInfo),
     /// A track ended.
     Gone {
-        /// Which.
+        /// The track.
         track: TrackKey,
     },
     /// A packet of a track, in order of arrival.
     Rtp(Packet),
-    /// A picture that the next specs may name: PNG or JPEG.
+    /// An image that the next specs may name: PNG or JPEG.
     Image {
         /// The name of its file.
         name: String,
-        /// What is in it.
+        /// The file's contents.
         file: Bytes,
     },
     /// Whether [`FromMixer::Opus`] is of use; at first it is not.
     Opus {
-        /// Somebody listens over WebRTC.
+        /// There are WebRTC viewers.
         wanted: bool,
     },
     /// End after what is in the encoder has been sent.
@@ -59,29 +61,29 @@ pub enum ToMixer {
 /// From a mixer to its node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum FromMixer {
-    /// A piece of the mixed stream. Sound comes as AAC.
+    /// A piece of the mixed stream. Audio comes as AAC.
     Unit(Unit),
     /// A decoder cannot go on without a key frame.
     Keyframe {
-        /// Of which track.
+        /// The track.
         track: TrackKey,
-        /// Which encoding.
+        /// The encoding.
         quality: Quality,
     },
     /// Which encodings of a track are of use: the smallest that fills its box; `None`: it is not
     /// seen.
     View {
-        /// Which track.
+        /// The track.
         track: TrackKey,
         /// The largest of use.
         quality_max: Option<Quality>,
     },
-    /// Once a second.
+    /// Statistics, once a second.
     Figures(Figures),
-    /// The same sound once more for viewers over WebRTC, while [`ToMixer::Opus`] wants it: Opus at
+    /// The same audio once more for viewers over WebRTC, while [`ToMixer::Opus`] wants it: Opus at
     /// 48 kHz, 20 ms each, on the stream's timeline.
     Opus(Frame),
-    /// What the stream shows, as JPEG: as often as [`MixSpec::screenshots`] says.
+    /// What the stream shows, as JPEG: as often as [`EgressSpec::screenshots`] says.
     Shot(Bytes),
     /// What [`ToMixer::Image`] brought cannot be shown.
     NoImage {
@@ -95,9 +97,9 @@ pub enum FromMixer {
 pub struct TrackInfo {
     /// Its key in the node's media plane.
     pub track: TrackKey,
-    /// Whose it is.
+    /// The publisher's identity.
     pub identity: Identity,
-    /// Sound or picture.
+    /// Audio or video.
     pub kind: MediaKind,
     /// Where it comes from.
     pub source: Source,
@@ -111,7 +113,7 @@ pub struct TrackInfo {
 /// One RTP packet, decrypted, without its header extensions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Packet {
-    /// Of which track.
+    /// The track.
     pub track: TrackKey,
     /// Which encoding; each has sequence numbers and RTP time of its own.
     pub quality: Quality,
@@ -119,7 +121,7 @@ pub struct Packet {
     pub seq: SeqNo,
     /// RTP time.
     pub time: RtpTime,
-    /// Marker bit: the last packet of a picture.
+    /// Marker bit: the last packet of a video frame.
     pub marker: bool,
     /// How the payload is coded.
     pub codec: Codec,
@@ -141,10 +143,10 @@ pub struct SenderClock {
     pub time: RtpTime,
 }
 
-/// How a mixer does.
+/// Statistics of a mixer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Figures {
-    /// Frames encoded since the last figures.
+    /// Frames encoded since the last report.
     pub frames: u32,
     /// Frames left out since then because the processor was late.
     pub frames_late: u32,
@@ -181,7 +183,7 @@ pub fn write<M: Serialize>(message: &M, out: &mut Vec<u8>) -> Result<(), WireErr
 /// Takes the next message out of what has come; `None`: it is not whole yet.
 ///
 /// # Errors
-/// The other side does not speak this language: nothing after it can be read.
+/// The peer uses another protocol: nothing after it can be read.
 pub fn read<M: DeserializeOwned>(buffer: &mut BytesMut) -> Result<Option<M>, WireError> {
     let Some(head) = buffer.first_chunk::<4>() else { return Ok(None) };
     let len = u32::from_be_bytes(*head) as usize;

@@ -1,7 +1,7 @@
 //! AMF0 values (Adobe AMF0 specification), as RTMP commands and FLV metadata carry them.
 //!
-//! What is read is bounded: [`DEPTH_MAX`] values inside each other, [`VALUES_MAX`] in all; texts
-//! are never longer than what they are read from.
+//! Parsing is bounded: [`DEPTH_MAX`] nesting levels, [`VALUES_MAX`] values in total; strings are
+//! never longer than the input.
 
 mod read;
 mod write;
@@ -34,9 +34,9 @@ pub enum Value {
     List(Vec<Self>),
     /// Milliseconds since 1970.
     Date(f64),
-    /// Nothing.
+    /// AMF0 `null`.
     Null,
-    /// Not even that; also what stands for kinds of values that nobody sends.
+    /// AMF0 `undefined`; also stands for types that are unused in practice.
     Undefined,
 }
 

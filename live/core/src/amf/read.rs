@@ -1,4 +1,4 @@
-//! Bytes into values.
+//! AMF0 decoder.
 
 use super::{DEPTH_MAX, VALUES_MAX, Value};
 
@@ -6,10 +6,10 @@ use super::{DEPTH_MAX, VALUES_MAX, Value};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AmfError {
     /// The bytes end inside a value.
-    #[error("an AMF value ends too early")]
+    #[error("truncated AMF value")]
     Short,
     /// No value begins with this byte.
-    #[error("there is no AMF value of kind {0}")]
+    #[error("unknown AMF type marker {0}")]
     Unknown(u8),
     /// More than [`DEPTH_MAX`] or [`VALUES_MAX`].
     #[error("too many AMF values")]
@@ -50,7 +50,7 @@ impl<'a> Reader<'a> {
             0x05 => Value::Null,
             // Undefined, and "unsupported".
             0x06 | 0x0D => Value::Undefined,
-            // A reference to an object before: nobody needs what it says.
+            // A reference to an earlier object; its value is never needed.
             0x07 => {
                 self.take(2)?;
                 Value::Undefined

@@ -1,3 +1,5 @@
+//! Tests of AMF0 encoding and decoding.
+
 use proptest::prelude::*;
 
 use super::{AmfError, DEPTH_MAX, VALUES_MAX, Value, fields, read_all, write_all};

@@ -1,4 +1,4 @@
-//! Values into bytes.
+//! AMF0 encoder.
 
 use bytes::{BufMut, Bytes, BytesMut};
 

@@ -1,13 +1,13 @@
-//! How sound stands in a tag (FLV specification E.4.2, Enhanced RTMP v2 "Enhanced Audio").
+//! FLV audio tags (FLV specification E.4.2, Enhanced RTMP v2 "Enhanced Audio").
 
 use bytes::{Buf, BufMut, Bytes};
 
 use super::read::{FlvError, Modified, modified, one_track};
 use crate::media::AudioCodec;
 
-/// AAC, "44 kHz, 16 bits, stereo": what is written there whatever the sound is.
+/// AAC, "44 kHz, 16 bits, stereo": what is written there whatever the audio is.
 const AAC: u8 = 0xAF;
-/// The format that says that the codec follows as four letters.
+/// The format that signals that a FourCC follows.
 const ENHANCED: u8 = 9;
 
 /// Packet types of Enhanced RTMP.
@@ -29,7 +29,7 @@ pub(super) const fn fourcc(codec: AudioCodec) -> [u8; 4] {
     }
 }
 
-/// What stands before a configuration record or sound.
+/// Writes the tag header that precedes a configuration record or an audio frame.
 pub(super) fn put_head(out: &mut &mut [u8], codec: AudioCodec, config: bool) {
     match codec {
         AudioCodec::Aac => out.put_slice(&[AAC, u8::from(!config)]),
@@ -78,7 +78,7 @@ fn read_enhanced(mut body: Bytes, packet_type: u8) -> Result<Option<AudioTag>, F
     Ok(match packet_type {
         SEQUENCE_START => Some(AudioTag::Config { codec, record: body }),
         CODED_FRAMES => Some(AudioTag::Frame { offset_us, data: body }),
-        // The end, and where each channel is heard.
+        // Sequence end and multichannel configuration.
         _ => None,
     })
 }

@@ -1,4 +1,4 @@
-//! A stream of tags.
+//! Incremental FLV demuxer.
 
 use bytes::{Buf, Bytes, BytesMut};
 use proto::media::MediaKind;
@@ -21,7 +21,7 @@ pub struct Demuxer {
 }
 
 impl Demuxer {
-    /// Takes what came. Call [`Self::poll_unit`] until there is none, then there is room again.
+    /// Buffers input. Call [`Self::poll_unit`] until it returns `None` to free the buffer.
     pub fn handle_input(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
     }

@@ -1,8 +1,8 @@
-//! FLV tags (Adobe FLV specification annex E and Enhanced RTMP v2) from units and back.
+//! FLV muxing and demuxing (Adobe FLV specification annex E and Enhanced RTMP v2).
 //!
-//! Out: [`header`], [`metadata`] if wanted, then [`put_tag`] for each unit. In: [`Demuxer`] for a
-//! file or HTTP-FLV, [`Reader`] for bodies of tags, which RTMP carries too. H.264 and AAC are
-//! written as every player knows them, all else as Enhanced RTMP has it.
+//! Output: [`header`], optionally [`metadata`], then [`put_tag`] for each unit. Input: [`Demuxer`]
+//! for a file or HTTP-FLV, [`Reader`] for tag bodies, which RTMP also carries. H.264 and AAC use
+//! the legacy format that every player supports; other codecs use Enhanced RTMP.
 
 mod audio;
 mod demux;
@@ -23,12 +23,12 @@ use crate::media::{AudioCodec, Time, Unit, VideoCodec};
 #[cfg(test)]
 mod tests;
 
-/// What a unit does not say and its tag must: how frames are coded, and when a configuration comes.
+/// State that a tag needs and a unit lacks: the codecs, and the timestamp for configurations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Context {
-    /// How pictures are coded.
+    /// The video codec.
     pub video: VideoCodec,
-    /// How sound is coded.
+    /// The audio codec.
     pub audio: AudioCodec,
     /// The latest time at which something was decoded.
     pub at: Time,

@@ -1,4 +1,4 @@
-//! Bodies of tags into units.
+//! FLV tag body parser.
 
 use std::sync::Arc;
 
@@ -20,16 +20,16 @@ use crate::{
 /// A publisher that has sent so many tags of audio that cannot be passed on, and no video, has
 /// nothing else.
 const ALONE_MAX: u32 = 100;
-/// Longest thing that is said to players, in bytes.
+/// Largest script data forwarded to players, in bytes.
 const DATA_BYTES_MAX: usize = 16 * 1024;
-/// Widest and highest picture that metadata is believed.
+/// Largest width or height accepted from metadata.
 const SIDE_MAX: f64 = 16_384.0;
 
 /// Why a tag could not be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FlvError {
     /// The tag ends too early.
-    #[error("a tag ends too early")]
+    #[error("truncated FLV tag")]
     Short,
     /// Longer than [`super::TAG_BYTES_MAX`].
     #[error("a tag of {0} bytes is too long")]
@@ -37,14 +37,14 @@ pub enum FlvError {
     /// What came is not FLV.
     #[error("this is not FLV")]
     NotFlv,
-    /// Pictures are coded in a way that is not supported; the number is FLV's, or four letters.
+    /// Unsupported video codec: an FLV codec id or a FourCC.
     #[error("the video codec {0:#x} is not supported: send H.264, HEVC, AV1, VP9 or VP8")]
     VideoCodec(u32),
-    /// Sound is coded in a way that is not supported; the number is FLV's, or four letters.
+    /// Unsupported audio codec: an FLV codec id or a FourCC.
     #[error("the audio codec {0:#x} is not supported: send AAC or Opus")]
     AudioCodec(u32),
     /// The configuration record of a codec cannot be read.
-    #[error("the configuration of a codec cannot be read")]
+    #[error("malformed codec configuration record")]
     Config,
 }
 
@@ -120,8 +120,8 @@ impl Reader {
         if *tags > ALONE_MAX && !self.has_video { Err(error) } else { Ok(()) }
     }
 
-    /// Reads a script tag, or the same by RTMP. What it says of the stream itself is learnt, and
-    /// told to players by [`super::metadata`]; anything else is for them.
+    /// Reads a script tag or RTMP data message. Stream metadata is consumed, and regenerated for
+    /// players by [`super::metadata`]; other data is forwarded.
     pub fn read_script(&mut self, body: &[u8]) -> Option<Unit> {
         let mut values = amf::read_all(body).ok()?;
         if values.first().and_then(Value::as_text) == Some("@setDataFrame") {

@@ -1,3 +1,5 @@
+//! Tests of FLV muxing and demuxing.
+
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
@@ -64,7 +66,7 @@ fn read(parts: &[&[u8]]) -> Vec<Unit> {
 }
 
 fn stream(codec: VideoCodec, sound: AudioCodec) -> Vec<Unit> {
-    // Only H.264 and HEVC have pictures that are shown later than they are decoded.
+    // Only H.264 and HEVC have frames that are shown later than they are decoded.
     let later = if matches!(codec, VideoCodec::H264 | VideoCodec::Hevc) { 66 } else { 0 };
     vec![
         Unit::Video(Arc::new(video(codec))),

@@ -1,4 +1,4 @@
-//! How pictures stand in a tag (FLV specification E.4.3, Enhanced RTMP v2 "Enhanced Video").
+//! FLV video tags (FLV specification E.4.3, Enhanced RTMP v2 "Enhanced Video").
 
 use bytes::{Buf, BufMut, Bytes};
 
@@ -8,7 +8,7 @@ use crate::media::{Frame, VideoCodec};
 /// Frame types in the first byte.
 const KEY: u8 = 1;
 const INTER: u8 = 2;
-/// No picture but a command to the player.
+/// A command frame, which carries no video.
 const COMMAND: u8 = 5;
 
 /// Packet types of Enhanced RTMP.
@@ -35,7 +35,7 @@ pub(super) const fn fourcc(codec: VideoCodec) -> [u8; 4] {
     }
 }
 
-/// What stands before a configuration record.
+/// Writes the tag header that precedes a configuration record.
 pub(super) fn put_config_head(out: &mut &mut [u8], codec: VideoCodec) {
     if codec == VideoCodec::H264 {
         out.put_slice(&[KEY << 4 | 7, 0, 0, 0, 0]);
@@ -45,7 +45,7 @@ pub(super) fn put_config_head(out: &mut &mut [u8], codec: VideoCodec) {
     }
 }
 
-/// What stands before a picture.
+/// Writes the tag header that precedes a video frame.
 pub(super) fn put_head(out: &mut &mut [u8], codec: VideoCodec, frame: &Frame) {
     let kind = if frame.keyframe { KEY } else { INTER } << 4;
     // The difference of what is written, not what is left of the exact one: both are rounded down.
@@ -139,7 +139,7 @@ fn read_enhanced(
     Ok(Some(VideoTag::Frame { codec, keyframe, offset_ms, offset_us, data: body }))
 }
 
-/// How many milliseconds after its decoding a picture is shown, in 24 bits with sign.
+/// The composition time offset (PTS - DTS) in milliseconds: signed, 24 bits.
 fn offset(body: &mut Bytes) -> Result<i32, FlvError> {
     let offset = body.try_get_int(3).map_err(|_| FlvError::Short)?;
     i32::try_from(offset).map_err(|_| FlvError::Short)

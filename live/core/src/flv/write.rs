@@ -1,4 +1,4 @@
-//! Units into tags.
+//! FLV muxer.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use proto::media::MediaKind;
@@ -80,7 +80,7 @@ pub fn put_tag(out: &mut BytesMut, unit: &Unit, context: Context) {
     }
 }
 
-/// The tag that tells players size, rates and codecs before the first picture.
+/// The `onMetaData` tag with resolution, rates and codecs, sent before the first frame.
 #[must_use]
 pub fn metadata(video: Option<&VideoConfig>, audio: Option<&AudioConfig>) -> Bytes {
     let mut out = BytesMut::new();

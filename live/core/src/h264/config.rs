@@ -79,7 +79,7 @@ fn number(set: &[u8]) -> Option<u32> {
     Bits::new(set.get(before..)?).ue()
 }
 
-/// What a decoder must know, from one parameter set of each kind. `None`: the first is none, or
+/// The decoder configuration, from one parameter set of each kind. `None`: the first is no SPS, or
 /// both are too long.
 #[must_use]
 pub fn video_config(sps: &[u8], pps: &[u8]) -> Option<VideoConfig> {
@@ -87,8 +87,8 @@ pub fn video_config(sps: &[u8], pps: &[u8]) -> Option<VideoConfig> {
     read_config(Config { length_bytes: 4, sps: sets(sps), pps: sets(pps) }.write()?)
 }
 
-/// What a decoder must know, from the record. `None`: there is no sequence parameter set in it that
-/// can be read.
+/// The decoder configuration, from the record. `None`: there is no sequence parameter set in it
+/// that can be read.
 #[must_use]
 pub fn read_config(record: Bytes) -> Option<VideoConfig> {
     let Sps { width, height, .. } = Sps::read(Config::read(&record)?.sps.first()?)?;

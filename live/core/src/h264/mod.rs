@@ -1,9 +1,8 @@
-//! H.264 as far as a server reads it (ITU-T H.264): NAL units, sequence parameter sets, and the
-//! configuration record.
+//! H.264 parsing (ITU-T H.264): NAL units, sequence parameter sets and the configuration record.
 //!
-//! Frames hold NAL units behind lengths of 4 bytes: [`nals`] splits them, [`push`] makes them,
-//! [`annex_b`] reads what comes with start codes. [`video_config`] makes a configuration of
-//! parameter sets, [`Config`] gives them back.
+//! Frames hold NAL units with 4-byte length prefixes: [`nals`] splits them, [`push`] appends one,
+//! [`annex_b`] parses the start code format. [`video_config`] builds a configuration from parameter
+//! sets; [`Config`] extracts them.
 
 mod config;
 mod nal;

@@ -1,10 +1,10 @@
-//! NAL units: what separates them, and what they are.
+//! H.264 NAL unit types and framing (length prefixes and Annex B).
 
 use bytes::{BufMut, BytesMut};
 
-/// A part of a picture that others are needed for (table 7-1).
+/// Slice of a non-IDR picture (table 7-1).
 pub const SLICE: u8 = 1;
-/// A part of a picture at which decoding can begin.
+/// Slice of an IDR picture.
 pub const IDR: u8 = 5;
 /// Supplemental enhancement information.
 pub const SEI: u8 = 6;

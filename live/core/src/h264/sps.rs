@@ -1,8 +1,8 @@
-//! What a sequence parameter set says (ITU-T H.264 7.3.2.1.1 and annex E).
+//! Sequence parameter set (SPS) parser (ITU-T H.264 7.3.2.1.1 and annex E).
 
 use proto::bits::Bits;
 
-/// Widest and highest picture taken for real: level 6.2 ends at 16 864 pixels.
+/// Largest accepted width or height: level 6.2 ends at 16 864 pixels.
 const SIDE_MAX: u32 = 16_864;
 /// Longest sequence parameter set that is read; real ones have 10 to 100 bytes.
 const SPS_BYTES_MAX: usize = 1_024;
@@ -22,18 +22,18 @@ pub struct Sps {
     pub height: u32,
     /// chroma_format_idc: 0 grey, 1 for 4:2:0, 2 for 4:2:2, 3 for 4:4:4.
     pub chroma: u8,
-    /// Bits of a brightness sample, 8..=14.
+    /// Luma bit depth, 8..=14.
     pub luma_bits: u8,
-    /// Bits of a colour sample, 8..=14.
+    /// Chroma bit depth, 8..=14.
     pub chroma_bits: u8,
-    /// How many pictures may be decoded before one that is shown earlier: 0 means no B frames need
+    /// How many frames may be decoded before one that is shown earlier: 0 means no B frames need
     /// reordering. `None`: not said.
     pub reorder_max: Option<u8>,
 }
 
 impl Sps {
     /// Reads the NAL unit, its first byte included. `None`: it is no sequence parameter set, or its
-    /// size is no picture's.
+    /// dimensions are invalid.
     #[must_use]
     pub fn read(nal: &[u8]) -> Option<Self> {
         if super::nal_type(nal) != super::SPS || nal.len() > SPS_BYTES_MAX {
@@ -115,7 +115,7 @@ fn skip_scaling_list(bits: &mut Bits<'_>, len: u8) -> Option<()> {
     Some(())
 }
 
-/// Passes over what orders pictures; whether they are shown in the order in which they are decoded.
+/// Skips the picture order count fields; returns whether output order equals decoding order.
 fn order_count(bits: &mut Bits<'_>) -> Option<bool> {
     match bits.ue()? {
         0 => bits.ue().map(|_| false),
@@ -189,7 +189,7 @@ fn reorder_max(bits: &mut Bits<'_>) -> Option<u8> {
     bits.ue().and_then(|frames| u8::try_from(frames).ok()).filter(|frames| *frames <= 16)
 }
 
-/// E.1.2; whether there was one.
+/// Skips the HRD parameters (E.1.2); returns whether they were present.
 fn skip_buffer_model(bits: &mut Bits<'_>) -> Option<bool> {
     if !bits.bit()? {
         return Some(false);
@@ -205,8 +205,8 @@ fn skip_buffer_model(bits: &mut Bits<'_>) -> Option<bool> {
     Some(true)
 }
 
-/// The payload of a NAL unit of H.264 or HEVC without the bytes that keep start codes out of it
-/// (ITU-T H.264 7.4.1).
+/// The payload of a NAL unit of H.264 or HEVC without emulation prevention bytes (ITU-T H.264
+/// 7.4.1).
 pub(crate) fn unescape(nal: &[u8]) -> Vec<u8> {
     let mut zeros = 0_u8;
     let mut out = Vec::with_capacity(nal.len());

@@ -1,3 +1,5 @@
+//! Tests of H.264 parsing.
+
 use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;
 

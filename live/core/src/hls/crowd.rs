@@ -1,30 +1,31 @@
-//! About how many people ask for something, in little memory.
+//! HLS viewer count estimate in constant memory.
 //!
-//! Linear counting (Whang, Vander-Zanden and Taylor 1990): everybody marks one of many bits, and
-//! how many are still free says how many came.
+//! Linear counting (Whang, Vander-Zanden and Taylor 1990): each viewer sets one bit of a bitmap,
+//! and the number of bits still clear gives the estimate.
 
 use std::time::Duration;
 
 use proto::time::Instant;
 
-/// Bits of one window: 2 KiB. Ten people are counted as ten, thousands to about one percent.
+/// Bits of one window: 2 KiB. Ten viewers are counted as ten, thousands to about one percent.
 const BITS: usize = 16_384;
 const WORDS: usize = BITS / 64;
-/// Whoever has not asked for this long, or up to twice as long, has gone. Players ask for a
+/// A viewer without a request for this long, or up to twice as long, has left. Players reload the
 /// playlist every few seconds.
 const WINDOW: Duration = Duration::from_secs(10);
 
-/// Those who asked within the last seconds.
+/// Estimates the number of distinct recent viewers.
 #[derive(Clone, Debug, Default)]
 pub struct Crowd {
-    /// Who asked since `began_at`, and who in the window before it; empty until somebody asks.
+    /// Bitmaps of the window since `began_at` and of the previous one; empty until the first
+    /// request.
     now: Vec<u64>,
     before: Vec<u64>,
     began_at: Instant,
 }
 
 impl Crowd {
-    /// Somebody asks; `who` is the same number each time, and of nobody else if possible.
+    /// Records a request. `who` is a stable and preferably unique hash of the viewer.
     pub fn note(&mut self, now: Instant, who: u64) {
         self.turn(now);
         self.now.resize(WORDS, 0);
@@ -34,7 +35,7 @@ impl Crowd {
         }
     }
 
-    /// About how many different ones there are.
+    /// The estimated number of distinct viewers.
     pub fn count(&mut self, now: Instant) -> usize {
         self.turn(now);
         let words = self.now.len().max(self.before.len());

@@ -1,5 +1,4 @@
-//! How a stream of another server is followed: which segments are new, and when what is in them
-//! goes on.
+//! Playlist reader for HLS pulls: finds new segments and paces their frames.
 
 use std::time::Duration;
 
@@ -10,28 +9,28 @@ use crate::media::Time;
 
 /// It begins so many segments before the newest.
 const BEHIND: usize = 2;
-/// So many may be new at once. Who is further behind begins anew.
+/// Most new segments at once. A reader that is further behind restarts near the live edge.
 const NEW_MAX: usize = 16;
-/// What comes first waits for so long: then the next segment may take its time. As much later it
-/// may be without waiting anew.
+/// Initial buffering delay, which gives the next segment time to arrive. Frames may be this late
+/// without rebuffering.
 const AHEAD: Duration = Duration::from_secs(1);
 /// Nothing waits longer than this, or than two of the longest segments, whatever its time says.
 const WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// Where somebody is in a stream of another server.
+/// The read position in a pulled HLS stream.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Follower {
     /// The number of the next segment.
     next: Option<u64>,
-    /// When something went on, and its time.
+    /// Pacing anchor: when a frame was forwarded, and its timestamp.
     pace: Option<(Instant, Time)>,
     /// The longest segment.
     target: Duration,
 }
 
 impl Follower {
-    /// Takes a playlist, and returns which of its segments are new. Numbers that go back are of a
-    /// server that was started anew.
+    /// Takes a playlist, and returns which of its segments are new. Decreasing sequence numbers
+    /// mean that the server restarted.
     pub fn take<'m>(&mut self, media: &'m Media) -> &'m [String] {
         self.target = media.target;
         let count = media.segments.len();
@@ -42,7 +41,7 @@ impl Follower {
         media.segments.get(known..).unwrap_or_default()
     }
 
-    /// When a frame of this time goes on: at the pace it was recorded at.
+    /// When to forward a frame with this timestamp, for real-time pacing.
     pub fn due(&mut self, now: Instant, time: Time) -> Instant {
         let due = self.pace.map(|(at, first)| at + Duration::from_micros(time.since(first)));
         let wait_max = WAIT_MAX.max(self.target * 2);

@@ -1,14 +1,14 @@
-//! HLS with low latency (RFC 8216, draft-pantos-hls-rfc8216bis): units in, playlists and files out.
+//! Low-Latency HLS packaging (RFC 8216, draft-pantos-hls-rfc8216bis).
 //!
-//! A [`Segmenter`] holds the last minute of one stream as [segments](SEGMENT) of parts. Names never
-//! come back with other bytes, also not after a restart, so that any cache may keep what it got; a
-//! playlist is a function of the state alone. Whether a request for a playlist must wait is said by
-//! [`Edge::answer`]. A [`Crowd`] counts who asks. [`read_playlist`] and [`Follower`] are for
-//! streams of other servers.
+//! A [`Segmenter`] holds the last minute of one stream as [segments](SEGMENT) made of parts. A file
+//! name is never reused for other bytes, even after a restart, so any cache may keep a file; a
+//! playlist is a pure function of the state. [`LiveEdge::availability`] decides whether a playlist
+//! request must block. [`ViewerEstimate`] counts viewers. [`read_playlist`] and [`PlaylistReader`]
+//! are for pulling from other servers.
 //!
-//! Segments begin with key frames, as long as these come in time. Parts are offered while a frame
-//! comes at least every [`STEP_US_MAX`] microseconds; rarer ones cannot be cut into parts that keep
-//! the rules.
+//! Segments start with key frames as long as these arrive in time. Parts are offered while a frame
+//! arrives at least every [`STEP_US_MAX`] microseconds; sparser frames cannot be cut into
+//! conforming parts.
 
 mod crowd;
 mod follow;
@@ -39,7 +39,7 @@ pub const STEP_US_MAX: u64 = PART_US - PART_US_MIN;
 /// How long files are kept when no playlist names them any more, in microseconds.
 pub const RETIRED_US: u64 = 15_000_000;
 
-/// What can be chosen for a stream.
+/// HLS settings of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
     /// Segments are at least about this long.

@@ -1,4 +1,4 @@
-//! Playlists as text.
+//! HLS playlist rendering: multivariant and media playlists.
 
 use std::fmt::Write as _;
 
@@ -14,9 +14,9 @@ const PARTS_TARGETS: u64 = 3;
 const LINES_BYTES: usize = 64;
 
 impl Segmenter {
-    /// The playlist of all there is, to stand at `{stream}.m3u8`: it names the media playlist
-    /// `{stream}/index.m3u8`. `carried` is appended to its name. `None`: there is nothing to
-    /// play yet.
+    /// The multivariant playlist, served at `{stream}.m3u8`: it names the media playlist
+    /// `{stream}/index.m3u8`. `carried` is appended to its name. `None`: there is nothing to play
+    /// yet.
     #[must_use]
     pub fn main_playlist(&self, stream: &str, carried: &str) -> Option<String> {
         let coded = &self.listed().last()?.coded;

@@ -1,21 +1,21 @@
-//! What a request for a playlist asks for, and whether it must wait (rfc8216bis 6.2.5.2).
+//! Blocking playlist reload (rfc8216bis 6.2.5.2): query parsing and the decision to wait.
 
-/// Longest query of one's own that is carried on to the files, in bytes.
+/// Longest non-HLS query that is propagated to file URLs, in bytes.
 pub const CARRIED_BYTES_MAX: usize = 1_024;
 /// Parts beyond the newest that may be asked for: what comes in 3 s (rfc8216bis 6.2.5.2, advance
 /// part limit).
 const PARTS_AHEAD_MAX: u64 = 9;
 
-/// What stands behind the `?` of a request.
+/// The parsed query string of a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Query {
     /// What the playlist must contain.
     pub ask: Option<Ask>,
-    /// All that is not about HLS, such as a signature: the files' names carry it on.
+    /// Non-HLS parameters such as a signature, which are propagated to file URLs.
     pub carried: String,
 }
 
-/// Something that does not exist yet, perhaps.
+/// The segment and part that a blocking reload waits for (`_HLS_msn`, `_HLS_part`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ask {
     /// The number of a segment.
@@ -35,7 +35,7 @@ pub enum QueryError {
     Carried,
 }
 
-/// How far a stream is.
+/// The live edge of a stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Edge {
     /// The number of the segment that is not whole yet.
@@ -55,9 +55,9 @@ pub struct Edge {
 pub enum Answer {
     /// It contains what is asked for.
     Now,
-    /// It will.
+    /// It will soon: the request blocks.
     Wait,
-    /// It will not for long: the request is wrong.
+    /// The request is too far ahead of the live edge, and invalid.
     TooFar,
 }
 

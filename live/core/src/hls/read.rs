@@ -1,5 +1,4 @@
-//! Playlists of other servers (RFC 8216 section 4), as far as somebody needs who follows a live
-//! stream.
+//! HLS playlist parser (RFC 8216 section 4): the subset needed to pull a live stream.
 
 use std::time::Duration;
 
@@ -38,8 +37,8 @@ pub struct Media {
 /// Why a playlist is of no use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlaylistError {
-    /// What came is none.
-    #[error("this is no HLS playlist")]
+    /// The input is not a playlist.
+    #[error("not an HLS playlist")]
     NotHls,
     /// Its segments are encrypted.
     #[error("the stream is encrypted")]

@@ -1,4 +1,4 @@
-//! Cuts a stream into segments and parts and keeps the latest of them.
+//! HLS segmenter: cuts a stream into segments and parts and keeps a sliding window of them.
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
@@ -11,14 +11,14 @@ use crate::{
     mp4::{Fed, Feed, Fragmenter, Head, Mp4Error, Purpose, Tracks},
 };
 
-/// Segments are numbered from the seconds since this moment (2026), in milliseconds since 1970:
-/// whoever starts anew goes on with higher numbers, as players expect, without having kept any.
+/// Segments are numbered from the seconds since this moment (2026), in milliseconds since 1970: a
+/// restarted segmenter continues with higher numbers, as players expect, without persistent state.
 const NUMBERS_SINCE_MS: u64 = 1_767_225_600_000;
 /// A part ends before a frame that would make it longer than this. Publishers round times to
 /// milliseconds.
 const PART_US_SOON: u64 = PART_US - 2_000;
-/// A segment of a target of n seconds may last until it rounds to n + 1 (RFC 8216 4.3.3.1); this is
-/// left for pictures to end it.
+/// A segment of a target of n seconds may last until it rounds to n + 1 (RFC 8216 4.3.3.1); this
+/// margin lets it end at a video frame.
 const OVER_US: u64 = 450_000;
 /// The most a playlist says a segment lasts beyond its target.
 const OVER_US_MAX: u64 = 499_000;
@@ -38,9 +38,9 @@ pub struct Segmenter {
     part_begins: Time,
     pace: Pace,
     next_number: u64,
-    /// The next segment does not go on from the one before.
+    /// The next segment follows a discontinuity.
     breaks: bool,
-    /// How many breaks have left the playlist.
+    /// How many discontinuities have left the playlist.
     pub(super) breaks_gone: u64,
     /// What every playlist says is the longest segment, in seconds; known with the first.
     pub(super) target_s: Option<u64>,
@@ -58,14 +58,14 @@ pub struct Segmenter {
 #[derive(Debug)]
 struct Writing {
     feed: Feed,
-    /// What runs, and how its head is called.
+    /// The current tracks and their init segment.
     coded: Option<Arc<Coded>>,
     heads: u32,
     fragmenter: Option<Fragmenter>,
     fault: Option<Mp4Error>,
 }
 
-/// A head and what it is for.
+/// An init segment and the tracks it describes.
 #[derive(Debug)]
 pub(super) struct Coded {
     pub(super) name: String,
@@ -116,12 +116,12 @@ struct Beat {
     us: u64,
 }
 
-/// What stands behind a name.
+/// The result of looking up a file name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum File {
     /// These bytes, for ever.
     Ready(Bytes),
-    /// A playlist has announced it: it comes with the next [`Edge`].
+    /// A playlist has announced it: it comes with the next [`LiveEdge`].
     Soon,
     /// Nothing, or nothing any more.
     Gone,
@@ -162,8 +162,7 @@ impl Segmenter {
         self.edge() != before
     }
 
-    /// From now on this much is kept. Zero: what a playlist needs, for a stream that nobody
-    /// watches.
+    /// Sets the retention window. Zero: only what a playlist needs, for an unwatched stream.
     pub const fn keep(&mut self, window: Duration) {
         self.settings.window = window;
     }
@@ -176,7 +175,7 @@ impl Segmenter {
         self.ended = true;
     }
 
-    /// How far the stream is.
+    /// The live edge.
     #[must_use]
     pub fn edge(&self) -> Edge {
         let offered = |segment: &Segment| {
@@ -264,7 +263,7 @@ impl Segmenter {
         self.breaks = !self.kept.is_empty();
         (self.anchor, self.pace) = (None, Pace::default());
         if tracks.audio.is_none() {
-            // Pictures alone may come rarely: parts are offered when it is known how often.
+            // Video-only streams may have sparse frames: parts are offered once the rate is known.
             self.pace.step_us = u64::MAX;
         }
         // Times are those of the stream: segments follow each other on one timeline.
@@ -320,7 +319,7 @@ impl Segmenter {
         };
         let (lasts, grace) = match frame.kind {
             MediaKind::Video => (self.pace.picture.us, 0),
-            // A picture is a better end than sound: it gets the chance.
+            // Prefer cutting at a video frame to cutting at an audio frame.
             MediaKind::Audio => (self.pace.sound.us, if has_video { STEP_US_MAX / 2 } else { 0 }),
         };
         passed + lasts > longest + grace || self.open_bytes() > self.settings.bytes_max / 4
@@ -335,7 +334,7 @@ impl Segmenter {
         match frame.kind {
             MediaKind::Video => passed + self.pace.picture.us > PART_US_SOON,
             MediaKind::Audio => {
-                // Better to end before a picture, if one comes in time.
+                // Better to end before a video frame, if one comes in time.
                 let picture = self.pace.picture.next().map(|next| next.since(self.part_begins));
                 let picture_comes = picture.is_some_and(|at| at >= passed && at <= PART_US_SOON);
                 passed + self.pace.sound.us > PART_US_SOON && !picture_comes
@@ -391,11 +390,11 @@ impl Segmenter {
         let rounded = (lasts.max(wanted) + 500_000) / 1_000_000;
         let target = *self.target_s.get_or_insert_with(|| rounded.max(1));
         segment.us = lasts.min(target * 1_000_000 + OVER_US_MAX);
-        // What a stall made too long is in the last part, which nobody was told of yet.
+        // Excess duration from a stall is in the last part, which is not listed yet.
         if let Some(last) = segment.parts.last_mut() {
             last.us = last.us.saturating_sub(lasts - segment.us);
         }
-        // Nobody saw the first growing: if it has no good parts, it has none.
+        // The first segment is not listed while it grows, so non-conforming parts can be omitted.
         segment.offers_parts &= !self.kept.is_empty() || self.pace.step_us <= STEP_US_MAX;
         // Audio comes often enough, if not in this one.
         let can_have_parts = segment.offers_parts || segment.coded.tracks.audio.is_some();
@@ -407,7 +406,7 @@ impl Segmenter {
         self.forget(target);
     }
 
-    /// Lets go of what is too old or too much.
+    /// Evicts segments beyond the time or byte limit.
     fn forget(&mut self, target_s: u64) {
         // No playlist is shorter than three target durations (RFC 8216 6.2.2).
         let least = us(self.settings.window).max(3_000_000 * target_s);
@@ -418,7 +417,7 @@ impl Segmenter {
             self.retired += 1;
         }
         let listed_from = self.listed().next().map_or(0, |segment| segment.begins.0);
-        // Nobody has an old playlist of a stream that nobody watches.
+        // No client holds an old playlist of an unwatched stream.
         let still_us = if self.settings.window.is_zero() { 0 } else { RETIRED_US };
         let is_old = |segment: &Segment| segment.begins.0 + segment.us + still_us <= listed_from;
         while self.retired > 0 && self.kept.front().is_some_and(is_old) {

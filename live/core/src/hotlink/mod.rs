@@ -1,7 +1,8 @@
-//! Who may push and play: signed URLs by the field's convention, and lists of pages and addresses.
+//! URL signing (hotlink protection), referrer lists and IP address lists for push and play.
 //!
-//! `txSecret = md5(key + stream + txTime)`, `txTime` a Unix time in hexadecimal:
-//! `/live/show.flv?txSecret=..&txTime=..`. The same check stands at every door.
+//! The signature follows the industry convention `txSecret = md5(key + stream + txTime)`, `txTime`
+//! a Unix time in hexadecimal: `/live/show.flv?txSecret=..&txTime=..`. Every endpoint applies the
+//! same check.
 
 mod network;
 
@@ -16,38 +17,38 @@ pub const QUERY_BYTES_MAX: usize = 4096;
 /// Longest name of a stream, in bytes.
 pub const NAME_BYTES_MAX: usize = 128;
 
-/// Digits of a time, good until 2106. The sum does not say where the name ends: with more digits a
-/// URL for `film6` would be one for `film` that lasts for a thousand years.
+/// Digits of a time, good until 2106. The hashed text does not mark where the name ends: with more
+/// digits a URL for `film6` would be one for `film` that lasts for a thousand years.
 const TIME_DIGITS_MAX: usize = 8;
 
-/// What somebody wants with a stream.
+/// The requested action on a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Action {
-    /// Send it.
+    /// Publish the stream.
     Push,
-    /// Watch it.
+    /// Play the stream.
     Play,
 }
 
-/// Somebody at a door.
+/// A request to publish or play, from any endpoint.
 #[derive(Clone, Copy, Debug)]
 pub struct Visit<'a> {
-    /// What they want.
+    /// The requested action.
     pub action: Action,
-    /// Which stream.
+    /// The stream name.
     pub stream: &'a str,
-    /// What stood behind the `?`, as sent.
+    /// The raw query string.
     pub query: &'a str,
     /// The page that showed the player, from the HTTP `Referer` or RTMP's `pageUrl`.
     pub referer: Option<&'a str>,
-    /// Where they come from.
+    /// The client's address.
     pub address: Option<IpAddr>,
 }
 
 /// The rules for one action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rules {
-    /// Keys of signatures: the main one and its successor or predecessor. Empty: nobody is let in,
+    /// Signing keys: the main one and its successor or predecessor. Empty: all requests are denied,
     /// unless `open`.
     pub keys: Vec<String>,
     /// Whether no signature is needed.
@@ -55,22 +56,22 @@ pub struct Rules {
     /// Hosts whose pages may show the stream, with `*.` for all below; empty: all, players without
     /// a page too.
     pub referers: Vec<String>,
-    /// Where people are let in from; empty: everywhere.
+    /// Allowed client networks; empty: all.
     pub addresses: Vec<Network>,
-    /// Where they are not.
+    /// Denied client networks.
     pub addresses_denied: Vec<Network>,
 }
 
 /// The rules of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Gate {
-    /// For those who send.
+    /// Rules for publishers.
     pub push: Rules,
-    /// For those who watch.
+    /// Rules for viewers.
     pub play: Rules,
 }
 
-/// Why somebody is not let in.
+/// Why access is denied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Denied {
     /// The name has characters that no stream has, or too many.
@@ -85,19 +86,19 @@ pub enum Denied {
     /// The time in the signature has passed.
     #[error("the signed URL has expired")]
     Expired,
-    /// The page is not on the list.
-    #[error("the page may not show this stream")]
+    /// The referrer is not allowed.
+    #[error("referrer is not allowed")]
     Referer,
-    /// The address is not let in.
-    #[error("the address is not let in")]
+    /// The client address is not allowed.
+    #[error("client address is not allowed")]
     Address,
 }
 
 impl Gate {
-    /// Checks a visit at a Unix time in seconds.
+    /// Checks a request at a Unix time in seconds.
     ///
     /// # Errors
-    /// [`Denied`] says which rule stands against it.
+    /// [`AccessDenied`] says which rule failed.
     pub fn check(&self, visit: &Visit<'_>, now_s: u64) -> Result<(), Denied> {
         if !is_name(visit.stream) {
             return Err(Denied::Name);
@@ -113,7 +114,7 @@ impl Gate {
 }
 
 impl Rules {
-    /// Whether all who ask by the same URL get the same answer, so that a cache may give it.
+    /// Whether the decision depends only on the URL, so that a cache may serve the response.
     #[must_use]
     pub const fn are_by_url(&self) -> bool {
         self.referers.is_empty() && self.addresses.is_empty() && self.addresses_denied.is_empty()
@@ -149,7 +150,7 @@ impl Rules {
         if !self.keys.iter().any(signed) {
             return if self.open && self.keys.is_empty() { Ok(()) } else { Err(Denied::Forged) };
         }
-        // The sum is over the text as it was sent, so the time is read only after it.
+        // The digest is over the text as it was sent, so the time is read only after it.
         match u64::from_str_radix(time, 16) {
             _ if time.len() > TIME_DIGITS_MAX => Err(Denied::Forged),
             Ok(until_s) if until_s >= now_s => Ok(()),
@@ -188,7 +189,7 @@ fn digest(key: &str, stream: &str, time: &str) -> String {
     text
 }
 
-/// Compares in a time that does not tell how much is right.
+/// Constant-time comparison.
 fn equal(ours: &str, theirs: &str) -> bool {
     let differ = |(a, b): (u8, u8)| a ^ b.to_ascii_lowercase();
     ours.len() == theirs.len()

@@ -1,4 +1,4 @@
-//! Addresses and networks, as lists name them.
+//! IP addresses and CIDR networks for allow and deny lists.
 
 use std::{
     fmt,

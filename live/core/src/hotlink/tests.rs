@@ -1,3 +1,5 @@
+//! Tests of URL signing and access lists.
+
 use super::{Action, Denied, Gate, Network, NetworkError, Rules, Visit, sign};
 
 const KEY: &str = "e12c46f2612d5106e2034781ab261ca3";

@@ -1,4 +1,4 @@
-//! Configurations as every output needs them, whatever an encoder left out.
+//! Codec configuration normalisation: fills in fields that encoders omit and outputs need.
 
 use std::sync::Arc;
 

@@ -1,10 +1,9 @@
-//! The way of every publisher's units into a stream: what comes out keeps the promises of
-//! [`crate::media`], whatever the source.
+//! Ingest normalisation: makes any publisher's units satisfy the invariants of [`crate::media`].
 //!
-//! Audio and video get one timeline that goes on at the pace of time, also where the publisher's
-//! clocks jump or count from different moments. A configuration is complete, and is passed on with
-//! the first frame that needs it: nobody waits for a kind that was announced and never
-//! comes, or has stopped. H.264 has its parameter sets in the configuration and nowhere else.
+//! Audio and video share one timeline that advances in real time, even if the publisher's clocks
+//! jump or have different origins. A configuration is complete and is emitted with the first frame
+//! that needs it, so no reader waits for a track that was announced but never starts, or has
+//! stopped. H.264 parameter sets appear only in the configuration.
 
 mod config;
 mod timeline;
@@ -19,8 +18,8 @@ pub(crate) use self::wrapping::Wrapping;
 use crate::media::{AudioConfig, Frame, Time, Unit, VideoConfig};
 
 /// A stream begins without a kind that was announced if no frame of it comes for this long, in
-/// microseconds. Encoders send audio and video of one moment up to so far apart; longer makes those
-/// wait who watch a stream whose camera or microphone is off.
+/// microseconds. Encoders send audio and video of one moment up to so far apart; longer delays
+/// viewers of a stream whose camera or microphone is off.
 const ANNOUNCED_US_MAX: u64 = 3_000_000;
 /// Frames that wait for the other kind, and their bytes.
 const HELD_MAX: usize = 2_048;
@@ -29,16 +28,16 @@ const HELD_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// twice as long as it usually pauses.
 const STOPPED_US: u64 = 5_000_000;
 
-/// What follows from what came.
+/// Output of [`Ingest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Ingested {
     /// The next piece of the stream.
     Unit(Unit),
-    /// There is no more of a kind for now. When it comes back, its configuration is said anew.
+    /// A track has stopped. If it resumes, its configuration is emitted again.
     Stopped(MediaKind),
 }
 
-/// What one publisher sends, on its way into the stream.
+/// Normalises the units of one publisher.
 #[derive(Debug)]
 pub(crate) struct Ingest {
     timeline: Timeline,
@@ -50,7 +49,7 @@ pub(crate) struct Ingest {
     out: VecDeque<Ingested>,
 }
 
-/// What is known of one kind.
+/// State of the audio or the video track.
 #[derive(Debug, Default)]
 struct Lane {
     /// A frame is expected: its configuration came, or was announced.
@@ -102,7 +101,7 @@ impl Ingest {
         self.out.pop_front()
     }
 
-    /// Nothing more comes: lets go of what waits.
+    /// End of input: flushes buffered units.
     pub(crate) fn finish(&mut self) {
         if !self.held.is_empty() {
             self.begin();
@@ -184,7 +183,7 @@ impl Ingest {
             || bytes >= HELD_BYTES_MAX
     }
 
-    /// Says how the stream is coded, and lets go of what waited.
+    /// Emits the configurations and flushes buffered units.
     fn begin(&mut self) {
         self.has_begun = true;
         let held = std::mem::take(&mut self.held);
@@ -208,7 +207,7 @@ impl Ingest {
         }
     }
 
-    /// Says how a kind is coded, if that is not known.
+    /// Emits a track's configuration unless it was already sent.
     fn tell(&mut self, kind: MediaKind) {
         let lane = self.lane(kind);
         if !std::mem::replace(&mut lane.is_told, true) {

@@ -1,4 +1,4 @@
-//! What encoders send, and what becomes of it.
+//! Tests of ingest normalisation against encoder quirks.
 
 use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! One timeline for audio and video of a publisher, whatever its clocks do.
+//! Timestamp normalisation: one timeline for a publisher's audio and video across clock jumps.
 
 use proto::{media::MediaKind, time::Instant};
 

@@ -1,7 +1,7 @@
-//! Clocks whose numbers begin at 0 again.
+//! Timestamp unwrapping.
 
-/// Numbers of `BITS` bits as ones that go on: each is as near to the one before as it can be, and
-/// none is below 0.
+/// Unwraps `BITS`-bit timestamps: each result is the one nearest to the previous, and never
+/// negative.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Wrapping<const BITS: u32> {
     latest: Option<u64>,

@@ -1,4 +1,4 @@
-//! A piece of a stream, with its bytes for each way out made once.
+//! GOP cache chunks: runs of units, serialised once for each output protocol.
 
 use std::sync::{Arc, OnceLock};
 
@@ -11,18 +11,17 @@ use crate::{
     rtmp,
 };
 
-/// What is said between the frames of one chunk, in bytes at most: it is not what the stream is
-/// for.
+/// Most bytes of script data in one chunk: it is incidental to the media.
 const DATA_BYTES_MAX: usize = 64 * 1024;
 
-/// Which sound a player knows. What it does not know is left out for it.
+/// The audio codecs that a player supports. Other audio is omitted for it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Sound {
-    /// All that streams have.
+    /// Every codec.
     #[default]
     Any,
-    /// AAC alone, as before Enhanced RTMP v2: FFmpeg up to version 7 looks for any other sound's
-    /// codec for 90 s before it plays.
+    /// AAC alone, as before Enhanced RTMP v2: FFmpeg up to version 7 probes any other audio codec
+    /// for 90 s before it plays.
     Aac,
 }
 
@@ -39,7 +38,7 @@ impl Sound {
         if is_old("Lavf/", 62) || is_old("VLC/", 4) { Self::Aac } else { Self::Any }
     }
 
-    /// Whether it has this.
+    /// Whether the codec is supported.
     #[must_use]
     pub fn has(self, codec: AudioCodec) -> bool {
         self == Self::Any || codec == AudioCodec::Aac
@@ -48,19 +47,19 @@ impl Sound {
 
 type Put = fn(&mut BytesMut, &Unit, Context);
 
-/// Bytes for one way out.
+/// Serialised bytes for one output protocol.
 #[derive(Debug, Default)]
 struct Written {
     any: OnceLock<Bytes>,
-    /// Without sound that is not AAC, if there is such.
+    /// Without audio that is not AAC, if there is such.
     aac: OnceLock<Option<Bytes>>,
 }
 
-/// Some units in a row. Immutable, shared by all who watch.
+/// Consecutive units. Immutable, shared by all viewers.
 #[derive(Debug)]
 pub struct Chunk {
     units: Vec<Unit>,
-    /// How the stream was coded before this chunk, for those who begin here.
+    /// The configurations in effect before this chunk, for viewers that start here.
     head: Option<Arc<Self>>,
     /// How frames are coded before the first configuration in it.
     context: Context,
@@ -169,7 +168,7 @@ pub(super) struct Open {
     audio: Option<Arc<AudioConfig>>,
     start: bool,
     from: Option<Time>,
-    /// Bytes that are neither sound nor picture.
+    /// Bytes that are neither audio nor video.
     data_bytes: usize,
 }
 
@@ -179,8 +178,7 @@ impl Open {
         Self { video, audio, ..Self::default() }
     }
 
-    /// Takes what an encoder says between frames, as far as there is room. Without frames nobody
-    /// would be told.
+    /// Adds script data, up to the limit. A chunk without frames would never be delivered.
     pub(super) fn push_data(&mut self, values: Bytes) {
         self.data_bytes += values.len();
         if self.has_frames() && self.data_bytes <= DATA_BYTES_MAX {
@@ -231,8 +229,8 @@ impl Open {
         for unit in &before {
             context = context.after(unit);
         }
-        // Who begins here is told everything at once, also what the chunk itself says first:
-        // players ask what there is before they look further.
+        // A viewer that starts here gets all configurations at once, including those at the start
+        // of the chunk: players determine the tracks before they read on.
         let says = open.units.iter().take_while(|unit| !matches!(unit, Unit::Frame(_)));
         let (mut video, mut audio) = (None, None);
         for unit in before.iter().chain(says) {

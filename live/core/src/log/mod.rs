@@ -1,8 +1,8 @@
-//! What a stream keeps: the latest pictures from a key frame on, in chunks that are written once
-//! and sent to thousands.
+//! GOP cache: a stream's latest frames, starting at a key frame.
 //!
-//! Every viewer is a [`Cursor`]; there is no queue for each. Who falls behind what is kept goes on
-//! at the newest key frame.
+//! Frames are grouped into chunks that are serialised once and sent to thousands of viewers. A
+//! viewer is only a [`Cursor`] and has no queue. One that falls behind the cache skips to the
+//! newest key frame.
 
 mod chunk;
 mod tail;
@@ -19,38 +19,38 @@ use crate::{
     media::{AudioConfig, Frame, Time, Unit, VideoConfig},
 };
 
-/// Most that one stream keeps: a group of pictures of 10 s at 10 Mbit/s.
+/// Most that one stream keeps: a GOP of 10 s at 10 Mbit/s.
 pub const KEPT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Audio and video of this long stay kept also when a newer key frame is there, for viewers whose
 /// network pauses. It is longer than a stream may wait for its other kind before it begins, and
 /// then comes all at once: recordings have that, too.
 pub const KEPT_FOR: Duration = Duration::from_secs(5);
-/// Who comes this long after the push broke off is told that the live has ended; who watches waits
-/// as long.
+/// This long after the publisher is interrupted, new viewers find the stream ended; current viewers
+/// wait as long.
 pub const BROKEN_FOR_MAX: Duration = Duration::from_secs(7);
-/// The name of a stream whose push broke off stays its own for this long.
+/// The name of a stream whose push was interrupted stays its own for this long.
 pub const RESERVED_FOR: Duration = Duration::from_secs(3600);
 /// How long a frame lasts of which nothing is known: a 25th of a second.
 const FRAME: Duration = Duration::from_millis(40);
-/// A publisher that was silent for this long makes way for another.
+/// A publisher that was silent for this long can be replaced by another.
 pub const SILENT_FOR_MAX: Duration = Duration::from_secs(5);
 
-/// Where a viewer is.
+/// A viewer's read position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cursor {
     /// Index of the next chunk, counted from the stream's first; `None`: the viewer has not begun.
     next: Option<u64>,
     /// Index of the chunk from which on configurations are known.
     knows: u64,
-    /// Who must not miss anything begins here, or as soon after it as there is something; `None`:
-    /// the newest key frame is best.
+    /// A reader that must not skip starts here, or at the first cached position after it; `None`:
+    /// at the newest key frame.
     from: Option<u64>,
 }
 
 impl Cursor {
     /// A viewer that has seen nothing.
     pub const START: Self = Self { next: None, knows: u64::MAX, from: None };
-    /// Somebody who wants all that is kept of a live.
+    /// A reader that starts at the oldest cached chunk.
     pub const ALL: Self = Self { from: Some(0), ..Self::START };
 }
 
@@ -66,22 +66,22 @@ pub enum Read {
     },
     /// Nothing yet.
     Nothing,
-    /// The live has ended.
+    /// The stream has ended.
     Ended,
 }
 
-/// Whether units come.
+/// The state of the stream's publisher.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Life {
-    /// Somebody publishes.
+    /// A publisher is active.
     Live,
-    /// The push broke off.
+    /// The publisher disconnected without ending the stream.
     Broken { since: Instant },
     /// The publisher said that this is the end.
     Ended { since: Instant },
 }
 
-/// A stream's memory.
+/// The GOP cache of one stream.
 #[derive(Debug)]
 pub struct Log {
     life: Life,
@@ -90,8 +90,8 @@ pub struct Log {
     chunks: VecDeque<Arc<Chunk>>,
     /// Index of the first chunk kept.
     first: u64,
-    /// Index of the first chunk since the latest break: who comes now has nothing of what was
-    /// before, only a hole in time.
+    /// Index of the first chunk since the latest interruption: earlier ones would only give a new
+    /// viewer a gap.
     unbroken: u64,
     bytes: usize,
     open: Open,
@@ -107,8 +107,8 @@ pub struct Log {
 }
 
 impl Log {
-    /// A stream somebody begins to publish. Chunks hold about `chunk` of it: longer costs latency,
-    /// shorter costs a write more a viewer.
+    /// The cache of a newly published stream. Chunks hold about `chunk` of it: longer costs
+    /// latency, shorter costs a write more a viewer.
     #[must_use]
     pub fn new(now: Instant, chunk: Duration) -> Self {
         Self {
@@ -170,7 +170,7 @@ impl Log {
         }
     }
 
-    /// Nothing more comes of a kind: who begins from here on is not told of it, and does without.
+    /// A track has stopped: viewers that start from here on do not get its configuration.
     fn stop(&mut self, kind: MediaKind) -> bool {
         let sealed = self.seal();
         match kind {
@@ -214,7 +214,7 @@ impl Log {
         true
     }
 
-    /// Lets go of what no viewer starts from and few still wait for.
+    /// Evicts chunks that no viewer starts from and few still need.
     fn forget(&mut self) {
         let Some(last) = self.chunks.back().map(|chunk| chunk.until()) else { return };
         let kept_us = u64::try_from(KEPT_FOR.as_micros()).unwrap_or(u64::MAX);
@@ -243,8 +243,7 @@ impl Log {
             return if self.is_over(now) { Read::Ended } else { Read::Nothing };
         };
         let Some(chunk) = self.chunk(at) else { return Read::Nothing };
-        // A viewer that begins or jumped must hear how the stream is coded; that is a piece of its
-        // own.
+        // A viewer that starts or skipped needs the configurations, as a separate chunk.
         if cursor.next != Some(at) && cursor.knows != at {
             *cursor = Cursor { next: Some(at), knows: at, ..*cursor };
             if let Some(head) = chunk.head() {
@@ -255,8 +254,8 @@ impl Log {
         Read::Chunk { chunk: Arc::clone(chunk), skipped }
     }
 
-    /// For somebody who wants all that comes from now on: it begins with the newest key frame, or
-    /// with the live if there is none yet.
+    /// A cursor that misses nothing from now on. It starts at the newest key frame, or at the start
+    /// of the stream if there is none yet.
     #[must_use]
     pub fn from_now(&self) -> Cursor {
         Cursor { from: Some(self.newest_start().unwrap_or(self.unbroken)), ..Cursor::START }
@@ -268,10 +267,10 @@ impl Log {
         Duration::from_micros(self.latest.unwrap_or_default().since(chunk.until()))
     }
 
-    /// Where somebody begins, or goes on who was too late.
+    /// The chunk at which a new or lagging reader starts.
     fn start_for(&self, cursor: &Cursor) -> Option<u64> {
         let Some(from) = cursor.from else { return self.newest_start() };
-        // The live itself begins with all that is needed, also where audio comes before the first
+        // The stream itself begins with all that is needed, also where audio comes before the first
         // key frame.
         let begins = from.max(self.unbroken);
         let is_whole = begins == self.unbroken && self.first <= begins && begins < self.end();
@@ -302,7 +301,7 @@ impl Log {
         self.seal();
     }
 
-    /// The push broke off.
+    /// The push was interrupted.
     pub fn on_broken(&mut self, now: Instant) {
         self.finish();
         self.unbroken = self.end();
@@ -317,7 +316,7 @@ impl Log {
         self.life = Life::Ended { since: now };
     }
 
-    /// Whether a publisher may take the stream over: nobody publishes, or only in name.
+    /// Whether another publisher may take over: the current one is gone or silent.
     #[must_use]
     pub fn is_free(&self, now: Instant) -> bool {
         self.life != Life::Live || now.since(self.heard_at) >= SILENT_FOR_MAX
@@ -341,7 +340,7 @@ impl Log {
         (self.life, self.heard_at) = (Life::Live, now);
     }
 
-    /// Whether viewers are told that the live has ended.
+    /// Whether the stream has ended for viewers.
     #[must_use]
     pub fn is_over(&self, now: Instant) -> bool {
         match self.life {
@@ -351,7 +350,7 @@ impl Log {
         }
     }
 
-    /// Whether nothing of the stream is wanted any more, not even its name.
+    /// Whether the stream and the reservation of its name have expired.
     #[must_use]
     pub fn is_forgotten(&self, now: Instant) -> bool {
         match self.life {
@@ -361,7 +360,7 @@ impl Log {
         }
     }
 
-    /// Whether somebody publishes.
+    /// Whether a publisher is active.
     #[must_use]
     pub fn is_live(&self) -> bool {
         self.life == Life::Live

@@ -1,4 +1,4 @@
-//! A stream frame by frame, for those who cannot wait until a chunk is full.
+//! Unit-by-unit GOP cache reader, for consumers that cannot wait for a full chunk.
 
 use std::collections::VecDeque;
 
@@ -12,7 +12,7 @@ use crate::media::{Frame, Time, Unit};
 /// comes.
 const OPUS_FRAMES_MAX: usize = 50;
 
-/// Where somebody is who takes every unit at once.
+/// The position of a reader that takes each unit as it arrives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tail {
     /// The chunk, counted as a [`super::Cursor`] does, and how many of its units are known;
@@ -21,13 +21,13 @@ pub struct Tail {
     opus: u64,
 }
 
-/// What is new of a stream.
+/// Units added since the last read.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fresh {
-    /// Units as they were published. Whoever begins, or was too late, gets the newest key frame
-    /// and what came since, behind its configurations.
+    /// Units as they were published. A new or lagging reader gets the newest key frame and what
+    /// came since, behind its configurations.
     pub units: Vec<Unit>,
-    /// The same sound once more as Opus, if the publisher sends it.
+    /// The same audio once more as Opus, if the publisher sends it.
     pub opus: Vec<Frame>,
 }
 
@@ -39,7 +39,7 @@ impl Fresh {
     }
 }
 
-/// Opus beside the stream's own sound.
+/// Opus beside the stream's own audio.
 #[derive(Debug, Default)]
 pub(super) struct Opus {
     frames: VecDeque<Frame>,
@@ -63,8 +63,7 @@ impl Opus {
 }
 
 impl Log {
-    /// Takes in a frame of the stream's sound coded once more, as Opus: only those who follow frame
-    /// by frame get it.
+    /// Adds a frame of the Opus rendition of the audio. Only unit readers get it.
     pub fn push_opus(&mut self, mut frame: Frame) {
         // Before the stream's first frame there is no timeline to put it on.
         let Some(dts) = self.ingest.timeline().read(frame.kind, frame.dts) else { return };
@@ -72,7 +71,7 @@ impl Log {
         self.opus.push(frame);
     }
 
-    /// Everything that is new; `None`: the live has ended.
+    /// Everything that is new; `None`: the stream has ended.
     pub fn follow(&self, now: Instant, tail: &mut Tail) -> Option<Fresh> {
         let open = self.end();
         let mut fresh = Fresh::default();
@@ -89,7 +88,7 @@ impl Log {
         };
         let sealed = (chunk..open).filter_map(|at| self.chunk(at)).flat_map(|chunk| chunk.units());
         fresh.units.extend(sealed.chain(self.open.units()).skip(known).cloned());
-        // Opus comes while somebody wants it: what is kept may be from long ago.
+        // Opus is produced on demand, so cached frames may be stale.
         let begins_at = fresh.units.iter().find_map(|unit| match unit {
             Unit::Frame(frame) if is_newcomer => Some(frame.dts),
             _ => None,

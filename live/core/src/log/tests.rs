@@ -1,3 +1,5 @@
+//! Tests of the GOP cache.
+
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -34,7 +36,7 @@ fn frame(kind: MediaKind, ms: u64, keyframe: bool, len: usize) -> Unit {
     Unit::Frame(Frame { kind, dts: at, pts: at, keyframe, data: vec![0; len].into() })
 }
 
-/// Pictures every 40 ms, a key frame every second, with sound.
+/// Frames every 40 ms, a key frame every second, with audio.
 fn run(log: &mut Log, from_ms: u64, until_ms: u64) {
     for ms in (from_ms..until_ms).step_by(40) {
         log.push(BEGAN, frame(MediaKind::Video, ms, ms % 1_000 == 0, 1_000));

@@ -1,27 +1,28 @@
-//! When the next picture and the next sound are due. Both count from one beginning, so the stream
-//! has one timeline; neither ever goes back.
+//! Video and audio output clocks of the mixer.
+//!
+//! Both are monotonic and share an origin, so the stream has one timeline.
 
 use proto::time::Instant;
 
 use super::RATE_HZ;
 use crate::media::Time;
 
-/// Behind by more than this, sound leaves a gap instead of making up for it: the process was
+/// Behind by more than this, audio leaves a gap instead of making up for it: the process was
 /// stopped, not slow.
 const BEHIND_MAX_US: u64 = 5_000_000;
 
-/// A picture that is due.
+/// A frame that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tick {
     /// Its place on the timeline.
     pub time: Time,
     /// Whether it must be a key frame.
     pub keyframe: bool,
-    /// Pictures that were left out before it, because it was too late for them.
+    /// Frames that were left out before it, because it was too late for them.
     pub late: u32,
 }
 
-/// When pictures are due: at whole multiples of the frame's duration, whatever happened before.
+/// Schedules video frames at whole multiples of the frame's duration, whatever happened before.
 #[derive(Clone, Debug)]
 pub struct Pictures {
     began: Instant,
@@ -51,9 +52,8 @@ impl Pictures {
         *self = Self { next: (due * u64::from(changed.fps)).div_ceil(1_000_000), ..changed };
     }
 
-    /// When the timeline of the sound that goes with them begins. A picture shows what was captured
-    /// up to a frame before it is due, half a frame on average: sound is to be heard as much
-    /// later.
+    /// The origin of the matching audio timeline. A frame shows video captured up to one frame
+    /// interval before it is due, half an interval on average, so audio is delayed by as much.
     #[must_use]
     pub fn sound_began(&self) -> Instant {
         Instant(self.began.0.saturating_sub(self.time(1).0 / 2))
@@ -65,8 +65,8 @@ impl Pictures {
         Instant(self.began.0 + self.time(self.next).0)
     }
 
-    /// Returns the newest picture that is due, if one is. Older ones are left out: making up for
-    /// them would only make the next late too.
+    /// Returns the newest frame that is due, if one is. Older ones are left out: making up for them
+    /// would only make the next late too.
     pub fn take(&mut self, now: Instant) -> Option<Tick> {
         let passed = now.0.checked_sub(self.due_at().0)?;
         let late = passed * u64::from(self.fps) / 1_000_000;
@@ -78,7 +78,7 @@ impl Pictures {
         Some(Tick { time: self.time(frame), keyframe, late })
     }
 
-    /// The picture that was taken last could not be encoded: if it was to be a key frame, the next
+    /// The frame that was taken last could not be encoded: if it was to be a key frame, the next
     /// one is.
     pub fn give_back(&mut self, tick: &Tick) {
         if tick.keyframe {
@@ -91,7 +91,7 @@ impl Pictures {
     }
 }
 
-/// When sound is due: every sample exactly once, in blocks.
+/// Schedules audio: every sample exactly once, in blocks.
 #[derive(Clone, Debug)]
 pub struct Samples {
     began: Instant,
@@ -112,7 +112,7 @@ impl Samples {
         Instant(self.began.0 + Time::from_ticks(self.next + self.block, RATE_HZ).0)
     }
 
-    /// Returns the first sample of a block that is due. Call until it is `None`: late sound is made
+    /// Returns the first sample of a block that is due. Call until it is `None`: late audio is made
     /// up for, unless all stood still for seconds.
     pub fn take(&mut self, now: Instant) -> Option<u64> {
         let behind = now.0.checked_sub(self.due_at().0)?;

@@ -1,9 +1,8 @@
-//! What a mixer decides: who is where, how loud, and when. It never sees a codec, a clock or a
-//! pipe.
+//! Mixer logic: layout, audio levels and timing, without codecs, system clocks or pipes.
 //!
-//! [`People`] keeps who is there and who speaks; [`Scene`] gives each of them a box; [`Surface`] is
-//! what the boxes are painted into; [`Sound`] adds up what is heard; [`Pictures`] and [`Samples`]
-//! say when the next of each is due, on one timeline.
+//! [`MixParticipants`] tracks participants and the active speaker; [`Scene`] assigns their tiles;
+//! [`Surface`] is the drawing target; [`AudioMix`] sums the audio; [`VideoClock`] and
+//! [`AudioClock`] schedule the output on one timeline.
 
 mod canvas;
 mod clock;

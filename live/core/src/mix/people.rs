@@ -1,4 +1,4 @@
-//! Who is in the room, what they send, and who speaks.
+//! Participants of a mix, their tracks, and active speaker detection.
 
 use std::time::Duration;
 
@@ -10,35 +10,33 @@ use proto::{
 
 use crate::wire::TrackInfo;
 
-/// Most people that are kept; a room that is mixed has far fewer who send anything.
+/// Most participants that are kept; a room that is mixed has far fewer who send anything.
 const PEOPLE_MAX: usize = 10_000;
-/// Most tracks of one person that are kept.
+/// Most tracks of one participant that are kept.
 const TRACKS_MAX: usize = 16;
-/// Over this time loudness is averaged. With [`LOUDER`], another speaker takes over after 1.1 times
-/// this: sooner, and the picture jumps at every "yes"; later, and one looks at somebody who is
-/// silent.
+/// Averaging window for audio levels. With [`LOUDER`], another speaker takes over after 1.1 times
+/// this: sooner, and the layout jumps at every "yes"; later, and it shows a silent participant.
 const HEARD_OVER: Duration = Duration::from_millis(1_500);
-/// How many times louder than the present speaker somebody must be on average to take over.
+/// How many times louder than the present speaker a participant must be on average to take over.
 const LOUDER: u32 = 2;
-/// Average loudness below which nobody is a speaker: breath and keyboards.
+/// Average loudness below which audio does not count as speech: breath and keyboards.
 const QUIET: u32 = 8_000;
 
-/// Somebody in the room.
+/// A participant in the room.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Person {
-    /// Who.
+    /// The participant's identity.
     pub identity: Identity,
     /// Display name.
     pub name: String,
     /// What they send, in order of publishing.
     pub tracks: Vec<TrackInfo>,
-    /// Average loudness in thousandths of what [`People::hear`] was told.
+    /// Average level, in thousandths of the unit passed to [`MixParticipants::update_speaker`].
     loudness: u32,
 }
 
 impl Person {
-    /// The pictures that can be seen: cameras, and what is like one (`screen` false), or shared
-    /// screens.
+    /// Visible video tracks: cameras and similar sources (`screen` false), or shared screens.
     pub fn pictures(&self, screen: bool) -> impl Iterator<Item = &TrackInfo> {
         self.tracks.iter().filter(move |track| {
             track.kind == MediaKind::Video
@@ -48,7 +46,7 @@ impl Person {
     }
 }
 
-/// Everybody in the room, in order of joining.
+/// All participants, in join order.
 #[derive(Clone, Debug, Default)]
 pub struct People {
     list: Vec<Person>,
@@ -57,25 +55,25 @@ pub struct People {
 }
 
 impl People {
-    /// Everybody, in order of joining.
+    /// All participants, in join order.
     pub fn iter(&self) -> impl Iterator<Item = &Person> {
         self.list.iter()
     }
 
-    /// Who speaks, or spoke last.
+    /// The active speaker, or the most recent one.
     #[must_use]
     pub const fn speaker(&self) -> Option<&Identity> {
         self.speaker.as_ref()
     }
 
-    /// Somebody is there, or has another name.
+    /// Adds or renames a participant.
     pub fn enter(&mut self, identity: &Identity, name: &str) {
         if let Some(person) = self.person(identity) {
             name.clone_into(&mut person.name);
         }
     }
 
-    /// Somebody left. Returns their tracks, which end with them.
+    /// Removes a participant. Returns their tracks, which end with them.
     pub fn leave(&mut self, identity: &Identity) -> Vec<TrackKey> {
         self.speaker.take_if(|speaker| speaker == identity);
         let mut gone = Vec::new();
@@ -112,8 +110,8 @@ impl People {
         self.list.iter().flat_map(|person| &person.tracks).find(|known| known.track == track)
     }
 
-    /// Takes how loud tracks have been since the last call, 0..=100 each, and returns whether
-    /// somebody else speaks since.
+    /// Takes how loud tracks have been since the last call, 0..=100 each, and returns whether the
+    /// active speaker changed.
     pub fn hear(&mut self, now: Instant, loud: impl Fn(TrackKey) -> u32) -> bool {
         let passed = self.heard_at.replace(now).map_or(Duration::ZERO, |at| now.since(at));
         let ms = |time: Duration| u32::try_from(time.as_millis().min(10_000)).unwrap_or(10_000);
@@ -135,7 +133,7 @@ impl People {
         changed
     }
 
-    /// Finds somebody, or lets them in at the end. `None`: the room is full.
+    /// Finds or appends a participant. `None`: the room is full.
     fn person(&mut self, identity: &Identity) -> Option<&mut Person> {
         let at = match self.list.iter().position(|person| person.identity == *identity) {
             Some(at) => at,

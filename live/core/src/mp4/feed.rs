@@ -1,4 +1,4 @@
-//! Audio and video in order of time, and where something new begins.
+//! Interleaver: orders audio and video by time and detects discontinuities.
 
 use std::collections::VecDeque;
 
@@ -13,16 +13,17 @@ const SETTLE_US: u64 = 4_000_000;
 /// Segments have at most so much audio before their first video, in microseconds: players pass over
 /// a short hole. What is longer is a piece of its own.
 const LEAD_US_MAX: u64 = 500_000;
-/// Who joins between key frames waits for the next one, this long at most, in microseconds.
+/// A reader that joins between key frames waits for the next one, this long at most, in
+/// microseconds.
 const KEYFRAME_US_MAX: u64 = 10_000_000;
 /// Frames wait this long, in microseconds, for earlier ones of the other kind, beyond how late that
 /// kind usually is.
 const PATIENCE_US: u64 = 200_000;
 /// No kind is believed to be later than this, in microseconds.
 const LATE_US_MAX: u64 = 10_000_000;
-/// Times of a kind that go back further than this, in microseconds, begin anew.
+/// Times of a kind that go back further than this, in microseconds, are a discontinuity.
 const BACK_US_MAX: u64 = 1_000_000;
-/// In segments, a longer pause of all or of one kind, in microseconds, is a new beginning, if the
+/// In segments, a longer pause of all or of one kind, in microseconds, is a discontinuity, if the
 /// stream does not always pause like that.
 const GAP_US_MAX: u64 = 5_000_000;
 /// Most frames that wait.
@@ -30,7 +31,7 @@ const PENDING_MAX: usize = 2_048;
 /// Most bytes that wait.
 const PENDING_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// What comes out of a [`Feed`].
+/// What comes out of an [`Interleaver`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fed {
     /// What follows is coded like this, and begins with a key frame. It does not go on from what
@@ -76,7 +77,7 @@ pub struct Feed {
     out: VecDeque<Fed>,
 }
 
-/// One kind.
+/// State of the audio or the video track.
 #[derive(Debug, Default)]
 struct Lane {
     waiting: VecDeque<Frame>,
@@ -99,7 +100,7 @@ impl Feed {
         Self { purpose, ..Self::default() }
     }
 
-    /// Takes a unit in; [`Feed::pop`] says what follows.
+    /// Takes a unit in; [`Interleaver::pop`] says what follows.
     pub fn push(&mut self, unit: Unit) {
         match unit {
             Unit::Video(config) => {
@@ -126,8 +127,8 @@ impl Feed {
         self.out.pop_front()
     }
 
-    /// Nothing comes for a while, or ever: lets go of everything that waits. Afterwards something
-    /// new may begin.
+    /// Nothing comes for a while, or ever: releases everything that waits. Afterwards something new
+    /// may begin.
     pub fn finish(&mut self) {
         if self.running.is_none() {
             self.settle(true);
@@ -184,7 +185,7 @@ impl Feed {
         }
     }
 
-    /// Whether a frame does not go on from those before.
+    /// Whether a frame follows a discontinuity.
     fn begins_anew(&mut self, frame: &Frame) -> bool {
         let video_said = std::mem::take(&mut self.video.is_repeated);
         let audio_said = std::mem::take(&mut self.audio.is_repeated);
@@ -265,7 +266,7 @@ impl Feed {
         (self.video, self.audio) = (Lane::default(), Lane::default());
     }
 
-    /// Finds out what runs, from what has come.
+    /// Determines the active tracks from the buffered frames.
     fn settle(&mut self, now: bool) {
         let Some(since) = self.settling_since else { return };
         let waited = self.latest.unwrap_or_default().since(since);
@@ -319,7 +320,7 @@ impl Feed {
             || all().map(|frame| frame.data.len()).sum::<usize>() >= PENDING_BYTES_MAX
     }
 
-    /// Lets go of the frames before which none can come any more.
+    /// Releases the frames before which none can come any more.
     fn release(&mut self, everything: bool) {
         let both = self.runs(MediaKind::Video) && self.runs(MediaKind::Audio);
         loop {

@@ -1,5 +1,6 @@
-//! Fragments: `moof` and `mdat`, written by hand into one buffer, because it is done three times a
-//! second for every stream.
+//! MP4 fragment writer (`moof` and `mdat`).
+//!
+//! It writes directly into one buffer because it runs three times a second for every stream.
 
 use bytes::Bytes;
 use proto::media::MediaKind;
@@ -15,7 +16,7 @@ use crate::media::{Frame, Time};
 const FLAGS_SYNC: u32 = 0x0200_0000;
 /// Depends on others, and decoding cannot begin here.
 const FLAGS_DELTA: u32 = 0x0101_0000;
-/// How long the only picture is taken to last, in ticks: a 30th of a second.
+/// How long a lone video frame is taken to last, in ticks: a 30th of a second.
 const PICTURE_TICKS: u64 = 3_000;
 /// The last frame of all is not taken to last longer, in ticks, however rare frames are: a second.
 const LAST_TICKS_MAX: u64 = 90_000;
@@ -25,11 +26,11 @@ const LAST_TICKS_MAX: u64 = 90_000;
 pub struct Fragment {
     /// `moof` and `mdat`.
     pub bytes: Bytes,
-    /// Whether decoding can begin here: its first picture is a key frame, or there are no pictures
-    /// in the stream.
+    /// Whether decoding can begin here: its first video frame is a key frame, or the stream has no
+    /// video.
     pub independent: bool,
-    /// When its first picture is shown, or its first sound heard where the stream has no pictures;
-    /// in ticks of that track.
+    /// Presentation time of its first video frame, or first audio frame without video; in ticks of
+    /// that track.
     pub begins: u64,
     /// When its latest track ends, on the file's time.
     pub ends: Time,
@@ -46,7 +47,7 @@ pub struct Fragmenter {
     video: Lane,
     audio: Lane,
     sound: Option<(SoundClock, u32)>,
-    /// When the latest picture began and how far it was from the one before, in ticks.
+    /// When the latest video frame began and how far it was from the one before, in ticks.
     picture: Option<(u64, u64)>,
 }
 
@@ -63,7 +64,7 @@ struct Lane {
 struct Sample {
     begins: u64,
     lasts: u64,
-    /// From decoding to showing.
+    /// PTS minus DTS.
     shown_after: u64,
     size: usize,
     keyframe: bool,
@@ -112,7 +113,7 @@ impl Fragmenter {
     }
 
     /// Ends the open fragment, if there is anything in it. `next` is the frame that comes behind
-    /// it, if it is known: it says how long the last picture lasts.
+    /// it, if it is known: it says how long the last video frame lasts.
     pub fn cut(&mut self, next: Option<&Frame>) -> Option<Fragment> {
         if let Some(next) = next.filter(|next| next.kind == MediaKind::Video) {
             let begins = self.ticks(next.dts, VIDEO_HZ);
@@ -143,7 +144,7 @@ impl Fragmenter {
     fn push_picture(&mut self, frame: &Frame) {
         let at = self.ticks(frame.dts, VIDEO_HZ);
         let (begins, lasts) = match self.picture {
-            // No two pictures at the same time.
+            // No two frames at the same time.
             Some((before, _)) => (at.max(before + 1), at.max(before + 1) - before),
             None => (at, PICTURE_TICKS),
         };

@@ -1,5 +1,4 @@
-//! The head of a file or stream: `ftyp` and `moov`, and what the configurations are called in
-//! playlists.
+//! MP4 initialization segment (`ftyp` and `moov`) and codec strings for playlists (RFC 6381).
 
 use std::{num::NonZeroU32, time::Duration};
 
@@ -24,10 +23,10 @@ use crate::media::{AudioCodec, AudioConfig, VideoCodec, VideoConfig};
 pub const DURATION_BYTES: usize = 4;
 /// The longest configuration record that is accepted, in bytes: parameter sets are a few hundred.
 const RECORD_BYTES_MAX: usize = 64 * 1024;
-/// Ticks a second of the file's own times.
+/// The movie timescale.
 const MOVIE_HZ: u32 = 1_000;
 
-/// What comes before the first fragment.
+/// The initialization segment, which precedes the first fragment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Head {
     /// `ftyp` and `moov`.
@@ -40,8 +39,8 @@ pub struct Head {
 }
 
 impl Tracks {
-    /// The head for what is coded like this. `made_ms` is told as the time the file was made, in
-    /// milliseconds since 1970.
+    /// The init segment for these tracks. `made_ms` is the creation time, in milliseconds since
+    /// 1970.
     ///
     /// # Errors
     /// A configuration record is malformed, or there is none.

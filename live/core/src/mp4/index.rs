@@ -1,5 +1,4 @@
-//! Where decoding can begin, at the end of a file: players seek by it instead of reading every
-//! fragment.
+//! Random access index (`mfra`) at the end of a file: players seek without reading every fragment.
 
 use bytes::Bytes;
 
@@ -23,7 +22,7 @@ pub struct Index {
 }
 
 impl Index {
-    /// For a file with or without pictures.
+    /// For a file with or without video.
     #[must_use]
     pub const fn new(has_video: bool) -> Self {
         let track = if has_video { VIDEO_TRACK } else { AUDIO_TRACK };

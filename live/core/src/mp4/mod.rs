@@ -1,9 +1,10 @@
-//! Fragmented MP4 (ISO/IEC 14496-12, CMAF): one head for each configuration, then fragments that
-//! hold sound and picture.
+//! Fragmented MP4 (ISO/IEC 14496-12, CMAF): an init segment for each configuration, then fragments
+//! with audio and video.
 //!
-//! [`Feed`] puts a stream's units in order of time and says where something new begins;
-//! [`Tracks::head`] makes the head; [`Fragmenter`] makes the fragments, with times that neither
-//! drift nor jump. [`read`] finds them again in files: to join them, and to mend what was cut off.
+//! [`Interleaver`] orders a stream's units by time and marks discontinuities;
+//! [`Tracks::init_segment`] builds the init segment; [`Fragmenter`] builds the fragments, with
+//! timestamps that neither drift nor jump. [`read`] parses files, to concatenate them and to repair
+//! truncated ones.
 
 mod feed;
 mod fragment;
@@ -22,33 +23,33 @@ pub use self::{
 };
 use crate::media::{AudioConfig, VideoConfig};
 
-/// Ticks a second of pictures' time.
+/// The video timescale.
 pub const VIDEO_HZ: u32 = 90_000;
-/// The number of the track with pictures.
+/// The video track ID.
 pub const VIDEO_TRACK: u32 = 1;
-/// The number of the track with sound.
+/// The audio track ID.
 pub const AUDIO_TRACK: u32 = 2;
 
-/// How a stream is coded: one track of pictures, one of sound, or both.
+/// A stream's codec configurations: one video track, one audio track, or both.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tracks {
-    /// Pictures.
+    /// The video configuration.
     pub video: Option<Arc<VideoConfig>>,
-    /// Sound.
+    /// The audio configuration.
     pub audio: Option<Arc<AudioConfig>>,
 }
 
-/// Why a configuration has no place in an MP4 file.
+/// Why a configuration cannot be muxed into MP4.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Mp4Error {
-    /// There is neither sound nor picture.
-    #[error("the stream has neither sound nor picture")]
+    /// There is neither audio nor video.
+    #[error("stream has neither audio nor video")]
     Empty,
-    /// The configuration record of the pictures is malformed.
-    #[error("the configuration of the pictures is malformed")]
+    /// The video configuration record is malformed.
+    #[error("malformed video configuration")]
     Video,
-    /// The configuration record of the sound is malformed.
-    #[error("the configuration of the sound is malformed")]
+    /// The audio configuration record is malformed.
+    #[error("malformed audio configuration")]
     Audio,
 }
 

@@ -1,7 +1,7 @@
-//! Finds heads and fragments in files again, of which one may have been cut off anywhere.
+//! Fragmented MP4 parser for files that may be truncated at any byte.
 //!
-//! [`Walk`] says which bytes it wants and what they were; it never wants more than
-//! [`BOX_BYTES_MAX`] at once. Media are skipped.
+//! [`BoxWalker`] requests byte ranges, at most [`BOX_BYTES_MAX`] at once, and returns headers and
+//! fragments. Media data is skipped.
 
 use super::{AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK};
 use crate::media::Time;
@@ -11,7 +11,7 @@ pub const BOX_BYTES_MAX: usize = 1024 * 1024;
 /// Longest front of a box: length, name, long length.
 const FRONT_BYTES_MAX: u64 = 16;
 
-/// What a file does not have, but should.
+/// Why a file cannot be parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     /// Lengths do not add up.
@@ -49,9 +49,9 @@ pub struct FileHead {
     pub lasts_ms: u32,
     /// Where that is written.
     pub lasts_at: u64,
-    /// Ticks a second of the sound, if there is any.
+    /// The audio timescale, if there is audio.
     pub sound_hz: Option<u32>,
-    /// Whether there are pictures.
+    /// Whether there is video.
     pub has_video: bool,
     /// How its tracks are coded, as it is written there: the same for files that can be joined.
     pub coding: Vec<u8>,
@@ -81,7 +81,7 @@ pub struct TrackPart {
     begins_at: usize,
 }
 
-/// Goes through a file.
+/// Sans-IO iterator over the header and fragments of a file.
 #[derive(Clone, Debug)]
 pub struct Walk {
     len: u64,
@@ -123,7 +123,8 @@ impl Walk {
         Self { len, at: whole, whole, state: State::Front, head: Some(head) }
     }
 
-    /// Which bytes to bring to [`Walk::on_bytes`]: from where, and how many. `None`: that was all.
+    /// Which bytes to bring to [`BoxWalker::on_bytes`]: from where, and how many. `None`: that was
+    /// all.
     #[must_use]
     pub fn wants(&self) -> Option<(u64, usize)> {
         let left = self.len.saturating_sub(self.at);
@@ -315,7 +316,7 @@ impl TrackPart {
         let track = number(tfhd, 4).ok_or(ReadError::Malformed)?;
         let begins = long_number(tfdt, 4).ok_or(ReadError::Foreign)?;
         let samples = number(trun, 4).ok_or(ReadError::Malformed)?;
-        // As `fragment` writes them: pictures with four numbers, sound with two.
+        // As `fragment` writes them: video samples with four numbers, audio with two.
         let (flags, width) = match number(trun, 0) {
             Some(0x0F01) => (true, 16),
             Some(0x0301) => (false, 8),

@@ -1,4 +1,4 @@
-//! How long a packet of sound is, and when it begins: to the sample, whatever its sender rounded.
+//! Sample-accurate audio timestamps and durations, despite rounding by the sender.
 
 use crate::media::{AudioCodec, AudioConfig};
 
@@ -18,9 +18,9 @@ pub(super) const fn clock_hz(config: &AudioConfig) -> u32 {
     }
 }
 
-/// Gives packets their places, one behind the other. Times that come rounded to milliseconds are
-/// told from packets that are missing, and a sender's clock that runs a little wrong is followed by
-/// a few samples a packet.
+/// Assigns contiguous timestamps to packets. Times that come rounded to milliseconds are
+/// distinguished from packets that are missing, and a sender's clock that runs a little wrong is
+/// followed by a few samples a packet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SoundClock {
     length: Length,

@@ -1,4 +1,4 @@
-//! Streams made for tests, and what the boxes say when another library reads them.
+//! MP4 tests: synthetic streams, with the boxes read back by an independent library.
 
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ pub(crate) fn sound(us: u64) -> Frame {
     Frame { kind: MediaKind::Audio, dts: Time(us), pts: Time(us), keyframe: true, data }
 }
 
-/// Sound and pictures of `seconds`, as a publisher that counts milliseconds sends them.
+/// Audio and video of `seconds`, as a publisher that counts milliseconds sends them.
 pub(crate) fn stream(seconds: u64, fps: u64, gop: u64) -> Vec<Unit> {
     let ms = |us: u64| us / 1_000 * 1_000;
     let pictures = (0..seconds * fps).map(|i| picture(ms(i * 1_000_000 / fps), i % gop == 0));
@@ -118,7 +118,7 @@ fn opus_av1_and_vp9_have_their_names() {
 #[test]
 fn a_fragment_says_when_each_frame_is_decoded_and_shown() {
     let mut fragmenter = Fragmenter::new(&tracks(true, true), Time(1_000_000));
-    // 25 pictures a second, of which the second is shown last.
+    // 25 frames a second, of which the second is shown last.
     for (us, shown, keyframe) in [(0, 80, true), (40, 160, false), (80, 120, false)] {
         let mut frame = picture(1_000_000 + us * 1_000, keyframe);
         frame.pts = Time(1_000_000 + shown * 1_000);
@@ -164,7 +164,7 @@ fn sound_and_pictures_come_out_in_order_and_begin_with_a_key_frame() {
     let mut feed = Feed::default();
     feed.push(Unit::Video(video_config(1280)));
     feed.push(Unit::Audio(audio_config()));
-    // Joined in the middle of a group of pictures; sound comes late.
+    // Joined in the middle of a GOP; audio comes late.
     let joined = [picture(0, false), sound(0), picture(40_000, true), picture(80_000, false)];
     let late = [sound(21_000), sound(42_000), sound(64_000), picture(120_000, false)];
     for frame in joined.into_iter().chain(late) {
@@ -190,7 +190,7 @@ fn a_configured_kind_that_never_comes_is_left_out() {
     assert_eq!(begun, Some(Fed::Begin(tracks(false, true))));
 }
 
-/// How often something new begins, and the times of all frames in milliseconds.
+/// The number of discontinuities, and the times of all frames in milliseconds.
 fn fed(feed: &mut Feed) -> (usize, Vec<u64>) {
     let (mut begins, mut times) = (0, Vec::new());
     while let Some(fed) = feed.pop() {
@@ -215,7 +215,7 @@ fn audio_from_before_the_first_video_is_kept() {
             Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => true,
         });
         let mut units: Vec<Unit> = units.collect();
-        // The group of pictures goes on from before: it begins where the camera does.
+        // The GOP goes on from before: it begins where the camera does.
         let first = units.iter_mut().find_map(|unit| match unit {
             Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame),
             _ => None,

@@ -1,5 +1,4 @@
-//! Recordings as HLS (RFC 8216): the same bytes, and a playlist that says which of them are which
-//! segment.
+//! HLS VOD playlists for recordings (RFC 8216): segments are byte ranges of the recorded files.
 
 use std::fmt::Write as _;
 
@@ -15,7 +14,8 @@ use crate::{
 /// What every playlist says is the longest segment, in seconds, as long as none is longer: it may
 /// not change while a file grows.
 const TARGET_S: u64 = 10;
-/// Longest playlist, in bytes: about half a day. Who wants what is behind that says from when on.
+/// Longest playlist, in bytes: about half a day. Later media needs a later start time in the
+/// request.
 const PLAYLIST_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// Where decoding can begin in a file, which may still grow.

@@ -1,4 +1,4 @@
-//! One file of several, and whole files of such as were cut off.
+//! MP4 concatenation, and repair of truncated files.
 
 use super::{Ending, name};
 use crate::{
@@ -12,9 +12,9 @@ use crate::{
 /// Why files cannot be one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum JoinError {
-    /// Their sound or pictures are coded differently; joining them would need new coding.
+    /// Their audio or video configurations differ; joining them would need transcoding.
     #[error(
-        "the recordings are coded differently: only such with the same codecs, sizes and rates can be joined"
+        "the recordings are coded differently: joining requires the same codecs, resolutions and sample rates"
     )]
     Differs,
 }
@@ -57,7 +57,8 @@ impl Joiner {
         if !same || head.has_video != self.first.has_video {
             return Err(JoinError::Differs);
         }
-        // A file ends where its successor begins: with a picture. The sound goes over that moment.
+        // A file ends where its successor begins, at a video frame. The audio extends past that
+        // point.
         self.later = self.leading_ends;
         Ok(())
     }

@@ -1,9 +1,8 @@
-//! Recordings: when a file begins and ends, what it is called and what it holds.
+//! Recording logic: file rotation, names and contents.
 //!
-//! A [`Recorder`] turns a stream's units into [steps](Step) for whoever has the disk. Files grow by
-//! whole fragments of about a second, so that one that was cut off anywhere can be played up to
-//! there; [`Mender`] finishes it. [`Joiner`] makes one file of several; [`playlist`] makes HLS of
-//! them.
+//! A [`Recorder`] turns a stream's units into [steps](Step) that the caller performs on disk. Files
+//! grow by complete fragments of about a second, so a truncated file plays up to the cut;
+//! [`Mp4Repair`] finalises it. [`Mp4Concat`] concatenates files; [`playlist`] exposes them as HLS.
 
 mod chapters;
 mod join;
@@ -30,10 +29,10 @@ pub struct Rules {
     pub file_bytes_max: u64,
     /// What may be lost when the machine goes down.
     pub fragment: Duration,
-    /// A stream that broke off and comes back within this time goes on in the same file, without a
-    /// gap.
+    /// A stream that was interrupted and comes back within this time goes on in the same file,
+    /// without a gap.
     pub resume_within: Duration,
-    /// Whether only the sound is kept.
+    /// Whether only the audio is kept.
     pub sound_only: bool,
 }
 
@@ -53,7 +52,7 @@ impl Default for Rules {
 /// What to do next on the disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Begin a file of this name. Names end with [`GROWING`] until it is finished.
+    /// Begin a file of this name. Names end with [`PARTIAL_SUFFIX`] until it is finished.
     Open(String),
     /// Append this to it.
     Write(Bytes),

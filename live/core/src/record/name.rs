@@ -1,4 +1,4 @@
-//! What files are called.
+//! File name templates for recordings.
 
 use std::fmt::Write as _;
 
@@ -43,11 +43,11 @@ enum Piece {
 pub struct Naming {
     /// The pattern.
     pub template: Template,
-    /// `{inputName}`: what people call the input, such as the room.
+    /// `{inputName}`: the input's display name, such as the room.
     pub input_name: String,
     /// `{streamId}`: the stream's name.
     pub stream: String,
-    /// `{taskId}`: what it is recorded for, such as a mix.
+    /// `{taskId}`: what it is recorded for, such as an egress.
     pub task: String,
     /// `{rand}`: drawn once for the recording.
     pub rand: String,
@@ -58,14 +58,14 @@ pub struct Naming {
 pub enum NameError {
     /// An unknown variable, or a brace too many.
     #[error(
-        "names know {{inputName}} {{inputFormat}} {{format}} {{definition}} {{number}} {{taskId}} {{streamId}} {{rand}} {{startTime}} {{endTime}}"
+        "file name templates support {{inputName}} {{inputFormat}} {{format}} {{definition}} {{number}} {{taskId}} {{streamId}} {{rand}} {{startTime}} {{endTime}}"
     )]
     Variable,
     /// A character that not every system has in names.
-    #[error("names have letters, digits, _, - and .")]
+    #[error("file names may contain only letters, digits, _, - and .")]
     Character,
     /// Nothing, or too much.
-    #[error("a pattern for names has 1 to 128 bytes")]
+    #[error("a file name template must have 1 to 128 bytes")]
     Length,
 }
 
@@ -125,9 +125,9 @@ impl Default for Template {
 pub(super) struct Inside<'a> {
     /// `{format}`: what the name ends with.
     pub(super) format: &'a str,
-    /// `{inputFormat}`: how the pictures came, or the sound if there are none.
+    /// `{inputFormat}`: the video codec, or the audio codec without video.
     pub(super) codec: &'a str,
-    /// `{definition}`: rows of a picture, as in `720p`; 0 without pictures.
+    /// `{definition}`: the video height, as in `720p`; 0 without video.
     pub(super) height: u32,
 }
 
@@ -166,7 +166,7 @@ impl Naming {
                 Piece::EndTime => name.push_str(END),
             }
         }
-        // Hidden files are nobody's recordings.
+        // Hidden files never count as recordings.
         if name.is_empty() || name.starts_with('.') {
             name.insert(0, '_');
         }
@@ -185,8 +185,8 @@ pub fn finished(growing: &str, end_ms: u64) -> Option<String> {
     Some(name.replace(END, &Utc::from_unix_ms(end_ms).compact())).filter(|name| is_name(name))
 }
 
-/// Whether a finished recording, or a picture beside it, may be called like this: nothing else is
-/// ever looked for on the disk.
+/// Whether this is a valid name for a finished recording or screenshot. No other name is ever
+/// looked up on disk.
 #[must_use]
 pub fn is_name(name: &str) -> bool {
     let is_media = [".mp4", ".m4a", ".jpg"].iter().any(|ending| name.ends_with(ending));

@@ -1,4 +1,4 @@
-//! Decides what a recording's files hold.
+//! Recorder state machine: turns units into file operations.
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -31,7 +31,7 @@ pub struct Recorder {
     file: Option<Growing>,
     /// How many files there have been.
     number: u32,
-    /// The stream broke off then, in milliseconds since 1970.
+    /// The stream was interrupted then, in milliseconds since 1970.
     broken_ms: Option<u64>,
     fault: Option<Mp4Error>,
 }
@@ -97,9 +97,9 @@ impl Recorder {
         self.drain(wall_ms);
     }
 
-    /// Whether pictures have another size only, and their decoders see that by themselves: senders
-    /// over WebRTC change it often, and a file for each would be of no use. The next file has
-    /// it in its head.
+    /// Whether only the resolution changed and decoders detect that in-band. WebRTC senders change
+    /// it often, and a file for each change would be useless. The next file has it in its init
+    /// segment.
     fn adapts(&mut self, config: &Arc<VideoConfig>) -> bool {
         let Some(known) = self.tracks.as_mut().and_then(|tracks| tracks.video.as_mut()) else {
             return false;
@@ -118,8 +118,8 @@ impl Recorder {
         self.steps.pop_front()
     }
 
-    /// The stream broke off: everything is written. It may come back; until then [`Self::expire`]
-    /// is asked from time to time.
+    /// The stream was interrupted: everything is written. It may come back; until then
+    /// [`Self::expire`] is asked from time to time.
     pub fn on_break(&mut self, wall_ms: u64) {
         self.feed.finish();
         self.drain(wall_ms);
@@ -168,7 +168,7 @@ impl Recorder {
                 file.resumes = true;
                 self.cut(None);
             }
-            // A file is coded in one way.
+            // A file has a single codec configuration.
             _ => self.close(None),
         }
         (self.tracks, self.begins) = (Some(tracks), true);

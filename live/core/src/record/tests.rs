@@ -1,4 +1,4 @@
-//! Recordings made in memory: which files there are, and what they hold.
+//! In-memory recording tests: file rotation and contents.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -149,7 +149,7 @@ fn a_stream_that_comes_back_in_time_goes_on_in_the_same_file() {
         assert_eq!(disk.files.len(), files);
         let (_, moofs) = read(disk.files.first_key_value().unwrap().1);
         let seconds = if files == 1 { 4 } else { 2 };
-        // The sound of the first half ends a little before the picture: the second begins behind
+        // The audio of the first half ends a little before the video: the second begins behind
         // both.
         assert_eq!(track(&moofs, VIDEO_TRACK, 3_000).0, 25 * seconds);
     }
@@ -217,7 +217,7 @@ fn files_are_joined_as_if_they_had_never_been_apart() {
     let whole = record(Rules::default(), stream(12, 30, 60)).files;
     let (joined, whole) = (read(&joined).1, read(whole.first_key_value().unwrap().1).1);
     assert_eq!(track(&joined, VIDEO_TRACK, 0), track(&whole, VIDEO_TRACK, 0));
-    // Sound begins anew in each file, to the sample that its rounded time says.
+    // Audio restarts in each file, at the sample given by its rounded timestamp.
     let (joined, whole) = (track(&joined, AUDIO_TRACK, 48), track(&whole, AUDIO_TRACK, 0));
     assert_eq!(joined.0, whole.0);
     assert!(joined.1.abs_diff(whole.1) <= 48, "{joined:?} and {whole:?}");
@@ -277,7 +277,7 @@ proptest! {
         prop_assert!(ending.name.starts_with("show_20261217-055737_"), "{}", ending.name);
     }
 
-    // Two files of one second can be called the same, which whoever has the disk settles.
+    // Two files from the same second can get the same name; the caller resolves that.
     #[test]
     fn every_frame_from_the_first_key_frame_on_is_in_a_file(fps in 5_u64..61, gop in 1_u64..100, file_s in 2_u64..9) {
         let rules = Rules { file_for: Duration::from_secs(file_s), ..Rules::default() };
@@ -296,7 +296,7 @@ proptest! {
 }
 
 proptest! {
-    /// Mixes are checked where recorders are not known.
+    /// Egress specs are validated in a crate that does not know the recorder.
     #[test]
     fn a_pattern_is_good_for_a_mix_exactly_if_it_is_for_a_recorder(
         pattern in "([a-z/_]|\\{|\\}|\\{(streamId|number|endTime|user)\\}){0,6}",

@@ -1,7 +1,7 @@
-//! One person's tracks as a stream, as they are sent: packets in, units out. No codec runs.
+//! Passthrough egress: one participant's RTP tracks as a stream, without transcoding.
 //!
-//! A [`Relay`] hears what a mixer hears and says what a mixer says, so that whoever runs mixers
-//! runs it as well; but it costs nearly nothing, and needs no process of its own.
+//! A [`PassthroughEgress`] speaks the mixer's worker protocol, so the same supervisor runs both. It
+//! costs almost nothing and needs no separate process.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -22,15 +22,15 @@ use crate::{
     wire::{FromMixer, Packet, ToMixer, TrackInfo},
 };
 
-/// Sound waits so long for the first picture: a stream that begins without one is cut when it
-/// comes.
+/// Audio waits this long for the first video frame: a stream that starts without video has a
+/// discontinuity when it arrives.
 const PICTURE_WITHIN: Duration = Duration::from_secs(3);
 
-/// Passes one person on.
+/// Forwards one participant's tracks.
 #[derive(Debug, Default)]
 pub struct Relay {
     wanted: Option<(Identity, Unmixed)>,
-    /// Whoever begins to watch waits for a key frame, and senders make none by themselves.
+    /// A new viewer waits for a key frame, and senders make none by themselves.
     keyframe_every: Duration,
     tracks: BTreeMap<TrackKey, TrackInfo>,
     clocks: SenderClocks,
@@ -39,7 +39,7 @@ pub struct Relay {
     out: VecDeque<FromMixer>,
 }
 
-/// What comes of one kind.
+/// The audio or the video input.
 #[derive(Debug, Default)]
 struct Side {
     track: Option<(TrackKey, Receiver)>,
@@ -52,7 +52,7 @@ struct Side {
 }
 
 impl Relay {
-    /// Takes a message; [`Relay::poll`] says what follows.
+    /// Takes a message; [`PassthroughEgress::poll`] says what follows.
     pub fn handle(&mut self, now: Instant, message: &ToMixer) {
         match message {
             ToMixer::Spec(spec) => {
@@ -76,7 +76,7 @@ impl Relay {
                 self.choose(now);
             }
             ToMixer::Rtp(packet) => self.take(now, packet),
-            // Tracks say whose they are, and end with those.
+            // Tracks carry their owner's identity and end with the owner.
             ToMixer::Member { .. }
             | ToMixer::Left { .. }
             | ToMixer::Image { .. }
@@ -85,7 +85,7 @@ impl Relay {
         }
     }
 
-    /// What the stream has next; `None`: nothing before [`Relay::next_at`].
+    /// What the stream has next; `None`: nothing before [`PassthroughEgress::next_at`].
     pub fn poll(&mut self, now: Instant) -> Option<FromMixer> {
         if self.out.is_empty() {
             self.picture.pull(now, self.keyframe_every, &mut self.out);
@@ -134,12 +134,12 @@ impl Relay {
             pictures.into_iter().for_each(|track| self.view(track));
         }
         if self.sound.follow(sound) && sound.is_some() {
-            // Known before anything comes, so that nobody begins without it.
+            // Known before any packet arrives, so that no reader starts without it.
             self.out.push_back(FromMixer::Unit(Unit::Audio(Arc::new(opus_config()))));
         }
     }
 
-    /// Says whether pictures of a track are of use.
+    /// Reports whether a video track is needed.
     fn view(&mut self, track: TrackKey) {
         let is_shown = self.picture.track.as_ref().is_some_and(|(shown, _)| *shown == track);
         let quality_max = is_shown.then_some(Quality::High);
@@ -200,7 +200,7 @@ fn wanted(spec: &MixSpec) -> Option<(Identity, Unmixed)> {
     }
 }
 
-/// Which picture and which sound.
+/// The selected video and audio sources.
 const fn sources(unmixed: Unmixed) -> (Option<Source>, Option<Source>) {
     let (picture, sound) = match unmixed.source {
         Source::Unknown | Source::Camera => (Source::Camera, Source::Microphone),

@@ -1,4 +1,4 @@
-//! People whose tracks are passed on, in virtual time.
+//! Passthrough egress tests in virtual time.
 
 use bytes::Bytes;
 use proto::{
@@ -30,7 +30,7 @@ fn spec(who: &str, unmixed: Unmixed) -> ToMixer {
     ToMixer::Spec(Box::new(MixSpec { layout, unmixed: Some(unmixed), ..MixSpec::default() }))
 }
 
-/// A packet that holds a whole frame: 20 ms of sound, or a key frame of VP8 of `width` pixels.
+/// A packet that holds a whole frame: 20 ms of audio, or a key frame of VP8 of `width` pixels.
 fn packet(track: TrackKey, number: u64, at: Instant, width: u8) -> ToMixer {
     let (codec, hz, payload) = match track {
         MICROPHONE => (Codec::Opus, 48, vec![0xFC, 1]),
@@ -49,7 +49,7 @@ fn packet(track: TrackKey, number: u64, at: Instant, width: u8) -> ToMixer {
     })
 }
 
-/// Everything the relay has to say.
+/// Drains the output.
 fn said(relay: &mut Relay, now: Instant) -> Vec<FromMixer> {
     std::iter::from_fn(|| relay.poll(now)).collect()
 }

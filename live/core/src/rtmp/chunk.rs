@@ -1,4 +1,4 @@
-//! Chunks into messages (section 5.3).
+//! RTMP chunk stream reader: message reassembly (section 5.3).
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use super::{RtmpError, kind};
 
 /// Longest message, and most that all unfinished messages of a connection hold together.
 pub const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// The same of those who were not let in yet: they only say what they want.
+/// The same limit before a peer is authorised, when it sends only commands.
 pub const ASKING_BYTES_MAX: usize = 64 * 1024;
 /// Chunk streams of one connection. Publishers use 3 to 6.
 pub const CHUNK_STREAMS_MAX: usize = 64;

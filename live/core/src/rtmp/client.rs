@@ -1,4 +1,4 @@
-//! The side that pushes a stream somewhere else, or plays one from there.
+//! RTMP client session: publishes to, or plays from, another server.
 
 use bytes::Bytes;
 use proto::media::MediaKind;
@@ -17,7 +17,7 @@ use crate::{
     media::{AudioConfig, Frame, Time, Unit, VideoConfig},
 };
 
-/// Questions by number.
+/// Transaction IDs.
 const CONNECT: u32 = 1;
 const RELEASE: u32 = 2;
 const ANNOUNCE: u32 = 3;
@@ -27,11 +27,11 @@ const BEGIN: u32 = 5;
 /// What happens on a connection.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ClientEvent {
-    /// The other side accepted. A push may begin.
+    /// The peer accepted. A push may begin.
     Ready,
     /// A piece of what is played.
     Unit(Unit),
-    /// The other side says that the stream has ended.
+    /// The peer says that the stream has ended.
     Ended,
 }
 
@@ -66,7 +66,7 @@ pub struct Client {
 #[derive(Debug, Default)]
 struct Push {
     context: Context,
-    /// The stream's time at the first frame; the other side counts from 0.
+    /// The stream's time at the first frame; the peer counts from 0.
     from: Option<Time>,
     video: Option<VideoConfig>,
     audio: Option<AudioConfig>,
@@ -115,7 +115,7 @@ impl Client {
     /// The next thing that happens. `None`: more must come.
     ///
     /// # Errors
-    /// The other side refused, or the connection cannot go on.
+    /// The peer refused, or the connection cannot go on.
     pub fn poll_event(&mut self) -> Result<Option<ClientEvent>, RtmpError> {
         if self.state == State::Greeting && self.link.is_open()? {
             self.connect();
@@ -172,7 +172,7 @@ impl Client {
             ("tcUrl", self.target.to_string().as_str().into()),
         ]);
         if self.role == Role::Play {
-            // What we can decode is no question for who passes it on: everything.
+            // Media is forwarded, not decoded: advertise every codec.
             let all = Value::List(vec!["*".into()]);
             fields.extend(amf::fields([("fourCcList", all)]));
         }
@@ -239,7 +239,7 @@ impl Client {
     fn create(&mut self) {
         self.link.lengthen_chunks();
         if self.role == Role::Push {
-            // Some platforms want to be told the name first. Their answers do not matter.
+            // Some platforms require the name first. Their answers do not matter.
             let name = Value::from(self.target.stream.as_str());
             self.link.command(0, "releaseStream", RELEASE, &[Value::Null, name.clone()]);
             self.link.command(0, "FCPublish", ANNOUNCE, &[Value::Null, name]);
@@ -279,7 +279,7 @@ impl Push {
         news
     }
 
-    /// The unit as seconds are counted on the other side.
+    /// The unit as seconds are counted on the peer.
     fn shifted(&mut self, unit: &Unit) -> Unit {
         match unit {
             Unit::Frame(frame) => {
@@ -292,7 +292,7 @@ impl Push {
     }
 }
 
-/// Fails with what the other side said.
+/// Fails with what the peer said.
 fn check(command: &Command, failed: bool) -> Result<(), RtmpError> {
     if !failed {
         return Ok(());
@@ -302,7 +302,7 @@ fn check(command: &Command, failed: bool) -> Result<(), RtmpError> {
     Err(RtmpError::Refused(text.chars().take(200).collect()))
 }
 
-/// The number of a message stream; nobody counts beyond a few.
+/// A message stream ID; these are small in practice.
 #[expect(clippy::cast_possible_truncation, reason = "cut to what fits")]
 const fn whole(stream: f64) -> u32 {
     stream as u32

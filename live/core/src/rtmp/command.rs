@@ -1,4 +1,4 @@
-//! Commands (section 7.2).
+//! RTMP command messages (section 7.2).
 
 use crate::amf::{self, Value};
 
@@ -6,7 +6,7 @@ use crate::amf::{self, Value};
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Command {
     pub(super) name: String,
-    /// By which the answer finds its question; 0: none is wanted.
+    /// The transaction ID; 0: no response is expected.
     pub(super) id: f64,
     pub(super) args: Vec<Value>,
 }
@@ -22,14 +22,14 @@ impl Command {
         self.args.iter().find_map(|value| value.field(name))?.as_text()
     }
 
-    /// Whether it is the answer to question `id`.
+    /// Whether it is the response to transaction `id`.
     pub(super) fn answers(&self, id: u32) -> bool {
         matches!(self.name.as_str(), "_result" | "_error")
             && self.id.to_bits() == f64::from(id).to_bits()
     }
 }
 
-/// What became of something: `level` is `status` or `error`.
+/// A status object: `level` is `status` or `error`.
 pub(super) fn status(level: &str, code: &str, text: &str) -> Value {
     Value::Object(amf::fields([
         ("level", level.into()),

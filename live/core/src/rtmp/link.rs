@@ -1,4 +1,4 @@
-//! What both sides of a connection do alike: the handshake, acknowledgements, pings, aggregates.
+//! RTMP peer logic common to client and server: handshake, acknowledgements, pings, aggregates.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -15,7 +15,7 @@ use crate::amf::{self, Value};
 const HELLO_BYTES: usize = 1_536;
 /// The only version in the clear.
 const VERSION: u8 = 3;
-/// After how many bytes we say that they came, unless told otherwise, and the least we agree to.
+/// The default acknowledgement window in bytes, and the smallest one accepted.
 const WINDOW_BYTES: u32 = 2_500_000;
 const WINDOW_BYTES_MIN: u32 = 16 * 1024;
 /// User control events: a stream begins, a ping, and its answer.
@@ -35,7 +35,7 @@ pub(super) enum Side {
 enum Phase {
     /// The other's version and hello.
     Hello,
-    /// Our hello, sent back. Nobody's echo is checked: encoders exist that send anything.
+    /// The echo of our handshake (C2 or S2). It is not checked: some encoders send arbitrary bytes.
     Echo,
     Chunks,
 }
@@ -69,7 +69,7 @@ impl Link {
     pub(super) fn new(side: Side) -> Self {
         let mut output = BytesMut::new();
         let bytes_max = match side {
-            // Whoever comes may be anybody.
+            // Inbound peers are untrusted.
             Side::Server => chunk::ASKING_BYTES_MAX,
             Side::Client => {
                 put_hello(&mut output);
@@ -96,16 +96,16 @@ impl Link {
     }
 
     pub(super) fn poll_output(&mut self) -> Option<Bytes> {
-        // The room goes with the bytes: thousands of players would keep it for nothing.
+        // Hand over the allocation too: thousands of players would keep it for nothing.
         (!self.output.is_empty()).then(|| std::mem::take(&mut self.output).freeze())
     }
 
-    /// The other side may send media.
+    /// The peer may send media.
     pub(super) const fn trust(&mut self) {
         self.reader.trust();
     }
 
-    /// Lets go of the room for what the other side says, if all of it was read.
+    /// Frees the input buffer if it is empty.
     pub(super) fn rest(&mut self) {
         if self.input.is_empty() {
             self.input = BytesMut::new();

@@ -2,12 +2,12 @@
 //! sessions of both sides.
 //!
 //! [`Server`] and [`Client`] take bytes by `handle_input`, give events by `poll_event` until there
-//! is none, and bytes to be sent by `poll_output`. What players get is not written by their
-//! sessions: [`put_message`] makes it once for all of them, in chunks of [`CHUNK_BYTES`], each
-//! message with a whole header, so that nothing in it depends on who reads it.
+//! is none, and bytes to be sent by `poll_output`. Sessions do not serialise media for players:
+//! [`put_message`] does it once for all of them, in chunks of [`CHUNK_BYTES`], each message with a
+//! full header, so that the bytes do not depend on the connection.
 //!
-//! Memory for one connection is bounded by [`MESSAGE_BYTES_MAX`]: unfinished messages together are
-//! no longer. Until a publisher is accepted it is [`ASKING_BYTES_MAX`].
+//! Memory for one connection is bounded by [`MESSAGE_BYTES_MAX`], which limits the total size of
+//! incomplete messages. Until a publisher is accepted it is [`UNAUTHORIZED_BYTES_MAX`].
 
 mod chunk;
 mod client;

@@ -1,4 +1,4 @@
-//! The side that publishers and players come to.
+//! RTMP server session for publishers and players.
 
 use std::fmt;
 
@@ -24,7 +24,7 @@ const FOURCCS: [&str; 6] = ["av01", "vp09", "hvc1", "vp08", "avc1", "Opus"];
 /// "We pass it on" in the capabilities of Enhanced RTMP v2.
 const CAN_FORWARD: u32 = 4;
 
-/// What somebody wants to publish or play.
+/// A request to publish or play.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Request {
     /// What stands before the stream in the address, such as `live`.
@@ -36,7 +36,7 @@ pub struct Request {
     pub query: String,
     /// The page a player is on, as it says itself.
     pub page_url: Option<String>,
-    /// Which sound it knows.
+    /// The audio codecs that the player supports.
     pub sound: Sound,
 }
 
@@ -50,13 +50,14 @@ impl fmt::Debug for Request {
 /// What happens on a connection.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
-    /// Somebody wants to publish. Answer with [`Server::accept`] or [`Server::refuse`].
+    /// The client wants to publish. Answer with [`Server::accept`] or [`Server::refuse`].
     Publish(Request),
-    /// Somebody wants to play. Answer in the same way, then send what [`super::put_message`] makes.
+    /// The client wants to play. Answer in the same way, then send what [`super::put_message`]
+    /// makes.
     Play(Request),
     /// A piece of what is published.
     Unit(Unit),
-    /// Publishing or playing has ended, as the other side says.
+    /// Publishing or playing has ended, as the peer says.
     Ended,
 }
 
@@ -127,7 +128,7 @@ impl Server {
         self.link.poll_output()
     }
 
-    /// Lets the one who asked begin.
+    /// Accepts the pending request.
     pub fn accept(&mut self) {
         let State::Asking(role) = self.state else { return };
         self.state = State::Doing(role);
@@ -158,7 +159,7 @@ impl Server {
         self.status("error", code, text);
     }
 
-    /// Tells a player that the stream has ended.
+    /// Notifies a player that the stream has ended.
     pub fn finish(&mut self) {
         if self.state == State::Doing(Role::Play) {
             self.state = State::Idle;
@@ -202,10 +203,10 @@ impl Server {
                     return Ok(Some(Event::Ended));
                 }
             }
-            // A live has no length.
+            // A live stream has no duration.
             "getStreamLength" => self.answer(command, Value::Number(0.0)),
-            // releaseStream, FCPublish and others: whoever asks waits for an answer and does
-            // without its content.
+            // releaseStream, FCPublish and others: the client waits for an answer and ignores its
+            // content.
             _ => self.answer(command, Value::Undefined),
         }
         Ok(None)

@@ -1,4 +1,4 @@
-//! Where a stream is pushed to.
+//! RTMP target URL parsing.
 
 use std::{fmt, str::FromStr};
 
@@ -21,20 +21,20 @@ pub struct Target {
     pub(super) stream: String,
 }
 
-/// Why an address is none for a push.
+/// Why a URL is not a valid push target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TargetError {
     /// It begins with neither `rtmp://` nor `rtmps://`.
     #[error("the address must begin with rtmp:// or rtmps://")]
     Scheme,
     /// There is no host in it, or its port is no number.
-    #[error("the address has no host, or a port that is none")]
+    #[error("the address has no host, or an invalid port")]
     Host,
     /// There is no `/app/stream` in it.
     #[error("the address must end with /application/stream")]
     Stream,
     /// Longer than 2 048 bytes, or with control characters.
-    #[error("the address is too long, or no text")]
+    #[error("the address is too long or contains control characters")]
     Text,
 }
 

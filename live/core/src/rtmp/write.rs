@@ -1,4 +1,4 @@
-//! Messages into chunks.
+//! RTMP chunk stream writer.
 
 use bytes::{BufMut, Bytes, BytesMut};
 
@@ -9,7 +9,7 @@ use crate::{
     media::{AudioConfig, Unit, VideoConfig},
 };
 
-/// Bytes of a message between chunk headers. Most pictures fit into one; some old clients allow no
+/// Bytes of a message between chunk headers. Most frames fit into one; some old clients allow no
 /// more than 65 536.
 pub const CHUNK_BYTES: usize = 60_000;
 /// What stands in 24 bits when the timestamp follows in 32.
@@ -75,7 +75,7 @@ pub(super) fn put_unit(out: &mut BytesMut, stream: u32, unit: &Unit, context: Co
     put(out, CHUNK_BYTES, &Outgoing { chunk_stream, timestamp, kind, stream, parts });
 }
 
-/// The message that tells players size, rates and codecs before the first picture.
+/// The `onMetaData` message with resolution, rates and codecs, sent before the first frame.
 #[must_use]
 pub fn metadata(video: Option<&VideoConfig>, audio: Option<&AudioConfig>) -> Bytes {
     let values = amf::write_all(&flv::metadata_values(video, audio));

@@ -1,4 +1,4 @@
-//! Puts the packets of one encoding into order, and decides how long a missing one is waited for.
+//! Jitter buffer: reorders the packets of one encoding and bounds the wait for missing ones.
 
 use std::collections::BTreeMap;
 
@@ -51,8 +51,8 @@ pub(super) struct Buffer {
 }
 
 impl Buffer {
-    /// Takes a packet. What comes twice, after it was given up, or while nobody takes anything, is
-    /// dropped.
+    /// Inserts a packet. It is dropped if it is a duplicate, was already given up, or the buffer is
+    /// full.
     pub(super) fn push(&mut self, held: Held) {
         let seq = held.packet.seq.0;
         if let Some(next) = self.next

@@ -1,30 +1,35 @@
-//! RTP into frames and back.
+//! RTP depacketization and packetization.
 //!
 //! One [`Receiver`] takes all encodings of a track; one [`SenderClocks`] is shared by all tracks of
-//! one sender, so that its sound and picture are played together. The loop:
+//! one sender, so that its audio and video play in sync. The loop:
 //!
 //! ```
-//! # use live_core::{rtp::{Received, Receiver, SenderClocks}, wire::Packet};
+//! # use live_core::{rtp::{Receiver, ReceiverEvent, SenderClocks}, worker_protocol::Packet};
 //! # use proto::time::Instant;
 //! # fn take(now: Instant, receiver: &mut Receiver, clocks: &mut SenderClocks, packet: &Packet) {
 //! receiver.push(now, clocks, packet);
 //! while let Some(received) = receiver.poll(now) {
 //!     match received {
-//!         Received::Video { .. } | Received::Audio { .. } => {} // A decoder for this, from the next frame on.
-//!         Received::Frame { .. } => {}                          // Decode at once, show or play at `play_at`.
-//!         Received::Lost { .. } => {}                           // Conceal sound; pictures go on with a key frame.
-//!         Received::NeedKeyframe { .. } => {}                   // Ask the node.
+//!         // A decoder for this, from the next frame on.
+//!         ReceiverEvent::Video { .. } | ReceiverEvent::Audio { .. } => {}
+//!         // Decode at once, show or play at `play_at`.
+//!         ReceiverEvent::Frame { .. } => {}
+//!         // Conceal audio; video resumes at a key frame.
+//!         ReceiverEvent::Lost { .. } => {}
+//!         // Ask the node.
+//!         ReceiverEvent::NeedKeyframe { .. } => {}
 //!     }
 //! }
 //! // Without another packet: call `poll` again at `receiver.next_at()`.
 //! # }
 //! ```
 //!
-//! The other way, a [`Packetizer`] makes packets of the units of a stream, for viewers over WebRTC.
+//! In the other direction, a [`Packetizer`] makes packets of the units of a stream, for viewers
+//! over WebRTC.
 //!
-//! Codemap: `receiver` which encoding, which frames; `buffer` order and loss; `unpack` payloads
-//! into frames, codec by codec; `clock` when they were captured and are played; `pack` frames into
-//! payloads.
+//! Codemap: `receiver` encoding selection and frame output; `jitter_buffer` reordering and loss;
+//! `depacketizer` payloads into frames, codec by codec; `clock` capture and playout times;
+//! `packetizer` frames into payloads.
 
 mod buffer;
 mod clock;

@@ -1,4 +1,4 @@
-//! The packets of one track, turned into frames and given a time to be played.
+//! RTP receiver of one track: a jitter buffer for each encoding, frame assembly and playout times.
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
@@ -25,22 +25,22 @@ const DEAD_AFTER: Duration = Duration::from_secs(1);
 const ASK_AFTER: Duration = Duration::from_millis(100);
 
 /// Between requests for a key frame, at first and at most. Each costs the sender as much as many
-/// pictures.
+/// frames.
 const ASK_EVERY: Duration = Duration::from_millis(500);
 const ASK_EVERY_MAX: Duration = Duration::from_secs(4);
 
 /// What comes out of a [`Receiver`], in order of decoding.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Received {
-    /// Pictures from here on are coded like this. Comes before the first picture, and when codec,
-    /// size or parameters change: a switch to another encoding is such a change.
+    /// The configuration of the following video frames. Comes before the first frame, and when
+    /// codec, size or parameters change: a switch to another encoding is such a change.
     Video {
-        /// How.
+        /// The configuration.
         config: Arc<VideoConfig>,
     },
-    /// Sound from here on is coded like this. Comes before the first sound.
+    /// The configuration of the following audio frames. Comes before the first one.
     Audio {
-        /// How.
+        /// The configuration.
         config: Arc<AudioConfig>,
     },
     /// A whole frame. Its `pts` and `dts` are when it was captured, on the clock of `now`; they do
@@ -54,12 +54,12 @@ pub enum Received {
     /// Packets did not come in time. Pauses of a sender that saves bandwidth in silence, or is
     /// muted, are not counted.
     Lost {
-        /// How many.
+        /// The number of lost packets.
         packets: u32,
     },
     /// Nothing can be decoded before a key frame; repeated, ever more slowly, until it comes.
     NeedKeyframe {
-        /// Of this encoding.
+        /// The encoding that needs it.
         quality: Quality,
     },
 }
@@ -79,7 +79,7 @@ pub struct Receiver {
     told: Option<Config>,
     /// When the last frame was captured.
     last: u64,
-    /// Packets of sound that are missing, unless the next one brings them.
+    /// Audio packets that are missing, unless the next one brings them.
     missing: u32,
     ready: VecDeque<Received>,
 }
@@ -95,7 +95,7 @@ struct Encoding {
     is_decodable: bool,
 }
 
-/// Asking for a key frame.
+/// State of a key frame request.
 #[derive(Clone, Copy, Debug, Default)]
 struct Asking {
     /// Of this encoding.
@@ -171,8 +171,7 @@ impl Receiver {
     }
 
     /// Chooses the largest encoding wanted. The change is made at its key frame, which is asked
-    /// for; when [`Self::quality`] has followed, the node can be told to send no more than
-    /// this.
+    /// for; when [`Self::quality`] has followed, the node can be asked to send no more than this.
     pub const fn prefer(&mut self, quality_max: Quality) {
         self.quality_max = quality_max;
     }
@@ -188,7 +187,7 @@ impl Receiver {
         &mut self.encodings[quality.index()]
     }
 
-    /// Whether anything of an encoding came of late.
+    /// Whether anything of an encoding came recently.
     fn flows(&self, now: Instant, quality: Quality) -> bool {
         let encoding = self.encodings.get(quality.index());
         let heard_at = encoding.and_then(|encoding| encoding.heard_at);
@@ -245,7 +244,7 @@ impl Receiver {
         }
     }
 
-    /// Sound that was missing may have come with the packet behind it, which brought `frames`.
+    /// Reports lost audio, except what RED recovered from the next packet, which yielded `frames`.
     fn tell_missing(&mut self, frames: usize) {
         let Some(made_up) = frames.checked_sub(1) else { return };
         let made_up = u32::try_from(made_up).unwrap_or(u32::MAX);
@@ -279,7 +278,7 @@ impl Receiver {
                 Config::Audio(config) => Received::Audio { config },
             });
         }
-        // Only sound has an age, in ticks of 48 kHz.
+        // Only audio has an age, in ticks of 48 kHz.
         let captured = captured - i64::from(frame.age) * 125 / 6;
         let play_at = Instant((captured + self.delay).max(0).unsigned_abs());
         self.last = self.last.max(captured.max(0).unsigned_abs());

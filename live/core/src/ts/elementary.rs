@@ -1,4 +1,4 @@
-//! One part of a program: packets into pictures or sound.
+//! MPEG-TS elementary stream: reassembles PES packets into video or audio frames.
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -14,7 +14,7 @@ use crate::{
 /// Samples in a frame of AAC.
 const AAC_SAMPLES: u64 = 1_024;
 
-/// What a part is.
+/// The type of an elementary stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     /// H.264.
@@ -24,7 +24,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// How tables call it (table 2-34).
+    /// Its `stream_type` (table 2-34).
     pub(super) const fn stream_type(self) -> u8 {
         match self {
             Self::Pictures => 0x1B,
@@ -33,7 +33,7 @@ impl Kind {
     }
 }
 
-/// One part of a program.
+/// One elementary stream of a program.
 #[derive(Clone, Debug)]
 pub(super) struct Elementary {
     pub(super) kind: Kind,
@@ -155,8 +155,7 @@ impl Elementary {
     }
 }
 
-/// When a packet (2.4.3.6) is seen and decoded, in ticks, and what is in it. `None`: it does not
-/// say when.
+/// PTS and DTS in ticks, and the payload of a PES packet (2.4.3.6). `None`: it has no timestamp.
 fn read_packet(mut packet: Bytes) -> Option<(u64, u64, Bytes)> {
     let [0, 0, 1, _, _, _, _, flags, more] = *packet.first_chunk::<9>()? else { return None };
     let times = packet.get(9..9 + usize::from(more))?;

@@ -1,8 +1,7 @@
-//! MPEG transport streams (ISO/IEC 13818-1), as the segments of HLS are: H.264 and AAC of the first
-//! program. Segments of audio alone may do without packets.
+//! MPEG-TS demuxer (ISO/IEC 13818-1) for HLS segments: H.264 and AAC of the first program.
 //!
-//! [`Demuxer`] takes bytes as they come and gives units. Times are the stream's own: they go on
-//! where its clock wraps, and jump where it begins anew.
+//! Audio-only segments may also be packed audio. [`Demuxer`] takes bytes incrementally and yields
+//! units. Timestamps are the stream's own: they are unwrapped, and jump where the stream restarts.
 
 mod elementary;
 mod packed;
@@ -20,22 +19,22 @@ use self::{
 };
 use crate::{ingest::Wrapping, media::Unit};
 
-/// Longest picture, and longest segment of audio without packets.
+/// Longest frame, and longest segment of audio without packets.
 const BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Bytes of a packet, and what each begins with (2.4.3.2).
 const PACKET: usize = 188;
 const SYNC: u8 = 0x47;
-/// Where the list of programs is.
+/// The PID of the program association table.
 const PROGRAMS: u16 = 0;
 
 /// Why a stream cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TsError {
     /// What came is no transport stream.
-    #[error("this is no MPEG transport stream")]
+    #[error("not an MPEG transport stream")]
     NotTs,
-    /// A picture is longer than 8 MiB.
-    #[error("a picture is too long")]
+    /// A frame is longer than 8 MiB.
+    #[error("frame is too large")]
     TooLong,
     /// There is nothing in it that is supported.
     #[error("the stream has neither H.264 nor AAC")]
@@ -46,10 +45,10 @@ pub enum TsError {
 #[derive(Clone, Debug, Default)]
 pub struct Demuxer {
     bytes: BytesMut,
-    /// Where it is said what the program consists of.
+    /// The PID of the program map table.
     map: Option<u16>,
     streams: Vec<(u16, Elementary)>,
-    /// What comes without packets.
+    /// Packed audio.
     packed: Option<Elementary>,
     clock: Clock,
     units: VecDeque<Unit>,
@@ -118,7 +117,7 @@ impl Demuxer {
         Ok(())
     }
 
-    /// Learns what the program consists of: it is said again and again.
+    /// Reads the PMT, which is repeated periodically.
     fn learn(&mut self, section: &[u8]) -> Result<(), TsError> {
         let Some(said) = program_map(section) else { return Ok(()) };
         let mut streams = Vec::new();

@@ -1,4 +1,4 @@
-//! Packed audio (RFC 8216 3.4): AAC behind a tag of ID3 that says when it begins.
+//! Packed audio (RFC 8216 3.4): AAC preceded by an ID3 tag with its start time.
 
 use bytes::{Buf as _, Bytes};
 

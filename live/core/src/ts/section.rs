@@ -1,5 +1,6 @@
-//! Tables that say what a transport stream consists of (2.4.4). Ours are short: those that go over
-//! several packets are not read.
+//! PAT and PMT parsing (ISO/IEC 13818-1 2.4.4).
+//!
+//! The expected tables are short: sections that span several packets are not read.
 
 /// What comes before the entries of a table, and behind them.
 const HEAD: usize = 8;
@@ -15,7 +16,7 @@ fn entries(payload: &[u8], table: u8) -> Option<&[u8]> {
     section.get(HEAD..len.checked_sub(CHECKSUM)?)
 }
 
-/// Where the first program is described.
+/// The PMT PID of the first program.
 pub(super) fn programs(payload: &[u8]) -> Option<u16> {
     let (entries, _) = entries(payload, 0)?.as_chunks::<4>();
     // Number 0 is no program.
@@ -23,7 +24,7 @@ pub(super) fn programs(payload: &[u8]) -> Option<u16> {
     first.map(|[_, _, high, low]| u16::from_be_bytes([*high, *low]) & 0x1FFF)
 }
 
-/// The parts of a program: how each is coded, and where it is.
+/// Stream type and PID of each elementary stream of a program.
 pub(super) fn program_map(payload: &[u8]) -> Option<Vec<(u8, u16)>> {
     let entries = entries(payload, 2)?;
     let [_, _, high, low, rest @ ..] = entries else { return None };

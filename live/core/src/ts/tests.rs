@@ -1,3 +1,5 @@
+//! Tests of the MPEG-TS demuxer.
+
 use super::*;
 use crate::{
     aac, h264,

@@ -1,3 +1,5 @@
+//! Tests of the HLS playlist reader.
+
 use std::time::Duration;
 
 use proto::time::Instant;
@@ -20,7 +22,7 @@ fn each_segment_is_fetched_once_and_who_is_far_behind_begins_anew() {
     assert_eq!(new(12, 5), "15 16");
     assert_eq!(new(100, 3), "101 102");
     assert_eq!(new(0, 1), "0", "the server was started anew");
-    // What a server says that means harm.
+    // Input from a malicious server.
     assert_eq!(new(u64::MAX, 1), format!("{}", u64::MAX));
     assert_eq!(new(0, 100), "98 99");
 }

@@ -1,5 +1,4 @@
-//! Streams of every kind go through a segmenter; every playlist on the way is held against the
-//! rules.
+//! Segmenter tests: every playlist of many kinds of streams is checked for conformance.
 
 mod follow;
 mod read;
@@ -136,14 +135,14 @@ fn of_a_stream_that_nobody_watches_three_segments_are_kept() {
 #[derive(Clone, Debug)]
 struct Stretch {
     seconds: u64,
-    /// Pictures a second; 0: none.
+    /// Frames a second; 0: none.
     fps: u64,
-    /// Pictures from key frame to key frame.
+    /// Frames from key frame to key frame.
     gop: u64,
     sound: bool,
-    /// Pictures are shown this many places later, as with B-frames.
+    /// Frames are shown this many places later, as with B-frames.
     reordered: u64,
-    /// Pictures of this many seconds are missing in the middle.
+    /// Frames of this many seconds are missing in the middle.
     stalls: u64,
     width: u32,
 }

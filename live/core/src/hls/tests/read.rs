@@ -1,3 +1,5 @@
+//! Tests of the HLS playlist parser.
+
 use std::time::Duration;
 
 use crate::hls::{Media, Playlist, PlaylistError, read_playlist};

@@ -1,5 +1,4 @@
-//! The rules of RFC 8216 and rfc8216bis, as a viewer can check them who sees one playlist after the
-//! other.
+//! Conformance checker for successive playlists (RFC 8216 and rfc8216bis).
 
 use std::collections::BTreeMap;
 
@@ -10,7 +9,7 @@ use crate::mp4::{
     tests::pieces,
 };
 
-/// A viewer with a good memory.
+/// A viewer that remembers all earlier playlists.
 #[derive(Default)]
 pub(super) struct Watcher {
     target: Option<f64>,
@@ -178,7 +177,7 @@ impl Watcher {
         ensure(*known == said, "a segment that changed")
     }
 
-    /// How many pictures and sounds are in all segments that are still there.
+    /// How many video and audio samples are in all segments that are still there.
     pub(super) fn samples(&self, segmenter: &Segmenter) -> [usize; 2] {
         let mut counts = [0, 0];
         for (name, _, _, head) in self.segments.values() {
@@ -187,8 +186,8 @@ impl Watcher {
             for part in track_parts(segmenter, head, &bytes) {
                 let kind = usize::from(part.track != VIDEO_TRACK);
                 counts[kind] += part.samples as usize;
-                // Every sound begins where the one before ends. The last picture before a cut may
-                // be taken for 2 ms too long or too short.
+                // Every audio sample begins where the one before ends. The last frame before a cut
+                // may be taken for 2 ms too long or too short.
                 let (end, off) =
                     (ends[kind].unwrap_or(part.begins), if kind == 0 { 180 } else { 0 });
                 assert!(end.abs_diff(part.begins) <= off, "{part:?} does not begin at {end}");

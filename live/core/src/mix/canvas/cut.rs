@@ -1,16 +1,16 @@
-//! Bringing a picture of one shape into a box of another.
+//! Scaling and cropping of a frame into a box of another aspect ratio.
 
 use proto::live::Fit;
 
 use super::Area;
 use crate::mix::layout::even;
 
-/// How a picture is scaled and cut for a box.
+/// How a frame is scaled and cut for a box.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cut {
-    /// Width of the whole picture once scaled.
+    /// Width of the whole frame once scaled.
     pub width: u32,
-    /// Height of the whole picture once scaled.
+    /// Height of the whole frame once scaled.
     pub height: u32,
     /// Left edge of what is seen of it.
     pub x: u32,
@@ -21,10 +21,10 @@ pub struct Cut {
 }
 
 impl Cut {
-    /// Fits a picture of `width` times `height` pixels into a box. Without a `fit` it covers the
-    /// box unless too much would be cut off: more than about half of its width, for people sit
-    /// in the middle; or two fifths of its height, where their heads are. A shape of which less
-    /// than a quarter would be seen never covers: that bounds what is scaled.
+    /// Fits a frame of `width` times `height` pixels into a box. Without a `fit` it covers the box
+    /// unless too much would be cut off: more than about half of its width, for participants sit in
+    /// the middle; or two fifths of its height, where their heads are. A shape of which less than a
+    /// quarter would be seen never covers: that bounds what is scaled.
     #[must_use]
     pub fn new((width, height): (u32, u32), area: &Area, fit: Option<Fit>) -> Self {
         let (width, height) = (u64::from(width.max(1)), u64::from(height.max(1)));
@@ -53,7 +53,7 @@ impl Cut {
                 Self { width, height, x: 0, y: 0, area: area.centred(width, height) }
             }
             Fit::Cover => {
-                // A picture that is hardly larger is cut rather than scaled.
+                // A frame that is hardly larger is cut rather than scaled.
                 let as_it_is = (width >= across && height >= down)
                     && width * 32 <= u64::from(scaled_width) * 33
                     && height * 32 <= u64::from(scaled_height) * 33;

@@ -1,4 +1,4 @@
-//! Where a logo lies.
+//! Logo placement.
 
 use proto::live::{Corner, Logo};
 
@@ -6,7 +6,7 @@ use super::Area;
 use crate::mix::layout::even;
 
 /// The logo's place on a canvas of `width` times `height` pixels: as wide as it is to be, in its
-/// corner, in the shape of its `picture`. One that would be higher than the canvas is smaller.
+/// corner, with the aspect ratio of `picture`. One that would be higher than the canvas is smaller.
 #[must_use]
 pub fn place_logo((width, height): (u32, u32), picture: (u32, u32), logo: &Logo) -> Area {
     let margin = even((height / 48).max(6));

@@ -1,5 +1,7 @@
-//! The mixed picture, and painting into it. Planar YUV 4:2:0 with 8 bits, in BT.601's limited
-//! range: what cameras send over WebRTC, so that most pictures are copied as they are.
+//! Compositing canvas and drawing primitives.
+//!
+//! The format is 8-bit planar YUV 4:2:0 in BT.601 limited range. WebRTC cameras send the same, so
+//! most frames are copied without conversion.
 
 mod cut;
 mod logo;
@@ -10,10 +12,10 @@ use proto::live::Colour;
 
 use super::Area;
 
-/// How many pixels of brightness share one of colour, as a shift, for each plane.
+/// Chroma subsampling of each plane, as a shift.
 const SHIFTS: [u32; 3] = [0, 1, 1];
 
-/// One plane of a picture that lies elsewhere.
+/// One borrowed plane of a frame.
 #[derive(Clone, Copy, Debug)]
 pub struct Plane<'a> {
     /// Its rows, one after another.
@@ -22,14 +24,14 @@ pub struct Plane<'a> {
     pub stride: usize,
 }
 
-/// A picture that lies elsewhere, such as in a decoder's memory.
+/// A borrowed frame, such as one in a decoder's memory.
 #[derive(Clone, Copy, Debug)]
 pub struct View<'a> {
-    /// Brightness, blue and red difference.
+    /// Y, Cb and Cr.
     pub planes: [Plane<'a>; 3],
 }
 
-/// How much of each pixel something covers, such as a line of text.
+/// An alpha mask, such as a line of text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Mask {
     /// Pixels in a row.
@@ -45,7 +47,7 @@ impl Mask {
         u32::try_from(self.coverage.len()).unwrap_or(0) / self.width.max(1)
     }
 
-    /// Lets what is below shine through: `percent` is how much is left of what was covered.
+    /// Scales the opacity to `percent`.
     pub fn fade(&mut self, percent: u8) {
         for cover in &mut self.coverage {
             *cover = mix(0, *cover, u8::try_from(u32::from(percent) * 255 / 100).unwrap_or(255));
@@ -58,18 +60,18 @@ impl Mask {
     }
 }
 
-/// A picture that covers more or less of what lies below it, such as a logo.
+/// An image with alpha, such as a logo.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sticker {
-    /// What is seen of it.
+    /// The colour planes.
     pub picture: Picture,
-    /// How much of each of its pixels.
+    /// The opacity of each pixel.
     pub cover: Mask,
 }
 
 impl Sticker {
-    /// Of a picture whose colours were multiplied by how much they cover before it was scaled:
-    /// otherwise colours that nobody is to see would be mixed into its edges.
+    /// From an image that was premultiplied by alpha before scaling: otherwise the colours of
+    /// transparent pixels would bleed into its edges.
     #[must_use]
     pub fn of_multiplied(mut picture: Picture, cover: Mask) -> Self {
         for plane in 0..SHIFTS.len() {
@@ -96,7 +98,7 @@ impl Sticker {
     }
 }
 
-/// A picture of our own.
+/// An owned frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Picture {
     width: u32,
@@ -104,7 +106,7 @@ pub struct Picture {
 }
 
 impl Picture {
-    /// A black picture of even sides.
+    /// A black frame of even sides.
     #[must_use]
     pub fn new(width: u32, height: u32) -> Self {
         let size = |shift: u32| ((width >> shift) * (height >> shift)) as usize;
@@ -112,7 +114,7 @@ impl Picture {
         Self { width, planes: [vec![black; size(0)], vec![grey; size(1)], vec![grey; size(1)]] }
     }
 
-    /// The picture as others are seen.
+    /// Borrows the frame.
     #[must_use]
     pub fn view(&self) -> View<'_> {
         let stride = |shift: u32| (self.width >> shift) as usize;
@@ -121,7 +123,7 @@ impl Picture {
         View { planes: [plane(luma, 0), plane(blue, 1), plane(red, 1)] }
     }
 
-    /// What lies in an area of another picture, such as to be copied back later.
+    /// What lies in an area of another frame, such as to be copied back later.
     #[must_use]
     pub fn of(view: &View<'_>, area: &Area) -> Self {
         let mut out = Self::new(area.width, area.height);
@@ -137,7 +139,7 @@ impl Surface for Picture {
     }
 }
 
-/// Something that can be painted into: a picture of our own, or one that an encoder takes as it is.
+/// A drawing target: an owned frame, or an encoder's input buffer.
 pub trait Surface {
     /// The rows of a plane one after another, and how many bytes lie between the beginnings of two.
     fn plane_mut(&mut self, plane: usize) -> (&mut [u8], usize);
@@ -183,7 +185,7 @@ pub trait Surface {
         }
     }
 
-    /// Lays a picture over what is there, its upper left corner at `x`, `y` (both even).
+    /// Alpha-blends an image, its upper left corner at `x`, `y` (both even).
     fn paste(&mut self, sticker: &Sticker, (x, y): (u32, u32)) {
         let Sticker { picture, cover } = sticker;
         let area = Area { x, y, width: cover.width, height: cover.height() };

@@ -1,4 +1,4 @@
-//! Dividing a canvas.
+//! Layout geometry: grids, strips and custom regions of a canvas.
 
 use proto::live::Region;
 
@@ -84,8 +84,8 @@ impl Area {
         (0..count).map(place).collect()
     }
 
-    /// Takes a strip for `count` people away, a fifth wide: at the right, or below on an upright
-    /// canvas. Returns the rest and the strip's boxes.
+    /// Takes a strip for `count` participants away, a fifth wide: at the right, or below on an
+    /// upright canvas. Returns the rest and the strip's boxes.
     pub(super) fn strip(&self, count: usize) -> (Self, Vec<Self>) {
         if self.is_upright() {
             let (rest, strip) = self.turned().strip(count);

@@ -1,4 +1,4 @@
-//! Who is where: from the layout, the people and who speaks to boxes in pixels.
+//! Video layout: computes tiles in pixels from the layout, participants and active speaker.
 
 mod boxes;
 
@@ -14,27 +14,27 @@ use proto::{
 use super::{Cut, People, Person};
 use crate::wire::TrackInfo;
 
-/// Most people beside a large picture; more would be too small to recognise.
+/// Most participants beside a large tile; more would be too small to recognise.
 const STRIP_MAX: usize = 5;
 
-/// One person's box.
+/// One participant's box.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tile {
-    /// Who.
+    /// The participant's identity.
     pub identity: Identity,
     /// Their name.
     pub name: String,
-    /// The picture; `None`: there is none to see, their name stands instead.
+    /// The video track; `None`: the name is shown instead.
     pub track: Option<TrackKey>,
-    /// Where.
+    /// Position and size on the canvas.
     pub area: Area,
     /// Larger lies on top.
     pub z: u8,
-    /// How the picture fills the box; `None`: whatever shows more of it without cutting much off.
+    /// How the frame fills the box; `None`: whatever shows more of it without cutting much off.
     pub fit: Option<Fit>,
 }
 
-/// Who is where, with a number that tells one arrangement from the next.
+/// A versioned arrangement of tiles.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Scene {
     /// Counts the changes.
@@ -44,7 +44,7 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// Arranges people anew on a canvas of `width` times `height` pixels; returns whether anything
+    /// Recomputes the layout on a canvas of `width` times `height` pixels; returns whether anything
     /// changed.
     pub fn arrange(
         &mut self,
@@ -110,7 +110,7 @@ pub fn quality_for(encodings: &[Encoding], tile: &Tile) -> Quality {
     known.find(fits).unwrap_or(largest)
 }
 
-/// Somebody with something to show: one picture, or their name.
+/// One item to lay out: a participant's video track, or their name.
 #[derive(Clone, Copy)]
 struct Seat<'a> {
     person: &'a Person,
@@ -134,8 +134,8 @@ impl Seat<'_> {
     }
 }
 
-/// Everybody who sends anything, in order of joining: each picture a seat, or one seat for who has
-/// none. Where there are more than fit, those with pictures go first.
+/// All publishing participants in join order: one item for each video track, or one for a
+/// participant without video. If not all fit, items with video take priority.
 fn seats(people: &People) -> Vec<Seat<'_>> {
     let mut seats = Vec::new();
     for person in people.iter().filter(|person| !person.tracks.is_empty()) {
@@ -197,7 +197,8 @@ fn beside(canvas: Area, seats: &[Seat<'_>], large: usize) -> Vec<Tile> {
     std::iter::once(main.tile(area)).chain(strip).collect()
 }
 
-/// Boxes as given. Those with a name are filled first, so that nobody is seen twice by chance.
+/// Boxes as given. Those with a name are filled first, so that no participant is shown twice by
+/// chance.
 fn custom(canvas: Area, seats: &[Seat<'_>], regions: &[proto::live::Region]) -> Vec<Tile> {
     let wanted = |seat: &Seat<'_>, source: Source| match source {
         Source::ScreenShare => seat.is_screen(),

@@ -1,10 +1,10 @@
-//! Keeps the sum of many voices from clipping.
+//! Audio limiter: keeps the sum of the sources from clipping.
 
 use super::Sample;
 
-/// Up to here sound passes as it is.
+/// Up to here audio passes as it is.
 const KNEE: f32 = 0.7;
-/// How fast the limiter lets go again: about 6 dB a second at blocks of 10 ms.
+/// Release rate: about 6 dB a second at blocks of 10 ms.
 const RELEASE: f32 = 1.007;
 /// Samples over which the volume is turned, so that it is not heard as a click.
 const TURN: f32 = 96.0;

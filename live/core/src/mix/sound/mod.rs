@@ -1,5 +1,4 @@
-//! The mixed sound: the loudest sources, each in step with its sender's clock, added up and kept
-//! from clipping.
+//! Audio mixing: the loudest sources, each synchronised to its sender's clock, summed and limited.
 
 mod limiter;
 mod source;
@@ -15,7 +14,7 @@ pub const RATE_HZ: u32 = 48_000;
 /// Most sources heard at once; more is noise.
 const HEARD_MAX: usize = 16;
 
-/// What two ears hear at one moment, left and right, each -1.0..=1.0.
+/// A stereo sample: left and right, each -1.0..=1.0.
 pub type Sample = [f32; 2];
 
 /// All sources and their sum.
@@ -26,7 +25,7 @@ pub struct Sound {
 }
 
 impl Sound {
-    /// Takes decoded sound of a track that is to be heard from `at` on, in samples of the mix's
+    /// Takes decoded audio of a track that is to be heard from `at` on, in samples of the mix's
     /// timeline.
     pub fn push(&mut self, track: TrackKey, at: i64, samples: &[Sample]) {
         self.sources.entry(track).or_default().push(at, samples);

@@ -1,4 +1,4 @@
-//! One voice: a queue that is filled at its sender's pace and read at the mix's.
+//! Audio source with drift compensation: a queue filled at the sender's rate, read at the mixer's.
 
 use std::collections::VecDeque;
 
@@ -8,17 +8,17 @@ use super::Sample;
 const WAITING_MAX: usize = 96_000;
 /// A jump in time beyond 8 ms is a pause or a cut, less is a clock that runs differently.
 const JUMP: i64 = 384;
-/// From 1 ms off on, sound is played faster or slower, until it is a quarter of that off.
+/// From 1 ms off on, audio is played faster or slower, until it is a quarter of that off.
 const OFF_MOST: f32 = 48.0;
 const OFF_LEAST: f32 = 12.0;
 /// An error is made up for within about two seconds, but never by more than 0.5 %, which is not
 /// heard.
 const WITHIN: f32 = 96_000.0;
 const PACE_MOST: f32 = 0.005;
-/// Sound comes and goes over 2.5 ms, not with a click.
+/// Audio comes and goes over 2.5 ms, not with a click.
 const FADE: u8 = 120;
 
-/// One voice.
+/// The sample queue of one audio track.
 #[derive(Debug, Default)]
 pub(super) struct Source {
     waiting: VecDeque<Sample>,
@@ -26,7 +26,7 @@ pub(super) struct Source {
     head: i64,
     /// How far between the first two waiting samples the next one heard lies.
     phase: f32,
-    /// How much later sound should be than it is, in samples, smoothed.
+    /// How much later audio should be than it is, in samples, smoothed.
     off: f32,
     is_correcting: bool,
     /// What was heard last.
@@ -165,7 +165,7 @@ impl Source {
         self.last = before;
     }
 
-    /// Lets sound that begins at `from` come softly.
+    /// Fades in the audio that starts at `from`.
     fn fade_in(&mut self, from: usize) {
         for sample in self.block.iter_mut().skip(from) {
             if self.faded >= FADE {
@@ -189,7 +189,7 @@ fn joined(last: Sample, samples: &[Sample]) -> impl Iterator<Item = Sample> {
     })
 }
 
-/// The sample after `last` when sound stops: a click would be heard.
+/// The next sample of a fade-out from `last`: an abrupt stop would click.
 fn die_away(last: &mut Sample) -> Sample {
     *last = last.map(|value| if value.abs() < 1.0e-5 { 0.0 } else { value * 0.96 });
     *last

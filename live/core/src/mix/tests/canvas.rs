@@ -1,3 +1,5 @@
+//! Tests of cropping and drawing on the canvas.
+
 use proptest::prelude::*;
 use proto::live::{Colour, Corner, Fit, Logo};
 
@@ -101,7 +103,8 @@ fn a_camera_fills_its_box_and_an_upright_phone_is_seen_whole() {
 }
 
 proptest! {
-    /// Whatever the shapes: what is seen lies inside the scaled picture and inside the box, and scaling stays affordable.
+    /// Whatever the shapes: what is seen lies inside the scaled frame and inside the box, and
+    /// scaling stays affordable.
     #[test]
     fn a_cut_is_always_inside(
         picture in (1_u32..5_000, 1_u32..5_000),

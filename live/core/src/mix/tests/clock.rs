@@ -1,3 +1,5 @@
+//! Tests of the mixer's video and audio clocks.
+
 use std::time::Duration;
 
 use proptest::prelude::*;
@@ -43,8 +45,9 @@ fn another_rate_goes_on_from_where_the_last_one_was() {
 }
 
 proptest! {
-    /// However late the processor comes: pictures stand on whole multiples of their duration and only grow, none is older than one
-    /// duration when it is taken, and each is counted once, as taken or as late.
+    /// However late the processor comes: frames stand on whole multiples of their duration and only
+    /// grow, none is older than one duration when it is taken, and each is counted once, as taken
+    /// or as late.
     #[test]
     fn pictures_are_regular_and_lateness_never_adds_up(fps in 1_u32..=60, waits in proptest::collection::vec(0_u64..200_000, 1..300)) {
         let mut pictures = Pictures::new(Instant(7), fps, Duration::from_secs(2));
@@ -64,7 +67,8 @@ proptest! {
         }
     }
 
-    /// Sound comes in blocks without a hole or a sample twice, and is never more than a block behind.
+    /// Audio comes in blocks without a hole or a sample twice, and is never more than a block
+    /// behind.
     #[test]
     fn sound_is_continuous(waits in proptest::collection::vec(0_u64..500_000, 1..100)) {
         let mut samples = Samples::new(Instant(7), 480);

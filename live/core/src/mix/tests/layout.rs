@@ -1,3 +1,5 @@
+//! Tests of video layouts.
+
 use proptest::prelude::*;
 use proto::{
     live::{Fit, Layout, Region},
@@ -165,7 +167,8 @@ fn sources() -> impl Strategy<Value = Source> {
 }
 
 proptest! {
-    /// Whoever sends what: boxes are even, inside the canvas, never over one another, at most 25, and no picture is there twice.
+    /// For any tracks: boxes are even, inside the canvas, never over one another, at most 25, and
+    /// no track is there twice.
     #[test]
     fn boxes_never_collide(
         layout in layouts(),

@@ -1,4 +1,4 @@
-//! The mixer's decisions as properties and in virtual time.
+//! Property tests and virtual-time tests of the mixer logic.
 
 mod canvas;
 mod clock;
@@ -15,7 +15,7 @@ use proto::{
 use super::People;
 use crate::wire::TrackInfo;
 
-/// A track that is not muted, of somebody called `who`.
+/// A track that is not muted, of the participant `who`.
 fn track(who: &str, key: u64, source: Source) -> TrackInfo {
     let is_sound = matches!(source, Source::Microphone | Source::ScreenShareAudio);
     TrackInfo {
@@ -28,7 +28,7 @@ fn track(who: &str, key: u64, source: Source) -> TrackInfo {
     }
 }
 
-/// People who send what is given, in this order; keys count from 1.
+/// Participants who send what is given, in this order; keys count from 1.
 fn people(tracks: &[(&str, Source)]) -> People {
     let mut people = People::default();
     for ((who, source), key) in tracks.iter().zip(1..) {

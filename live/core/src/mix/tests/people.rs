@@ -1,8 +1,10 @@
+//! Tests of active speaker detection.
+
 use proto::{id::TrackKey, media::Source, time::Instant};
 
 use super::people;
 
-/// Lets everybody speak as given for a time, and returns who is the speaker after it.
+/// Applies the given audio levels for a time, and returns the active speaker afterwards.
 fn speak(people: &mut super::People, now: &mut u64, ms: u64, loud: [u32; 2]) -> String {
     for _ in 0..ms / 100 {
         *now += 100_000;

@@ -1,3 +1,5 @@
+//! Tests of audio mixing.
+
 use proptest::prelude::*;
 use proto::id::TrackKey;
 

@@ -1,5 +1,6 @@
-//! Sound and picture of one sender, through the jitter buffer and the mix's clocks, in virtual
-//! time. Each sample and each picture says when it was captured.
+//! A/V sync tests of one sender through the jitter buffer and the mixer's clocks, in virtual time.
+//!
+//! Each audio sample and video frame encodes its capture time.
 
 use std::collections::VecDeque;
 
@@ -20,7 +21,7 @@ use crate::{
 /// How far apart what is seen and what is heard at one moment may have been captured, in
 /// microseconds.
 const APART_MAX: i64 = 45_000;
-/// Sound says when it was captured by how loud it is: this long until it begins anew.
+/// Audio encodes its capture time as an amplitude ramp with this period.
 const RAMP_US: u64 = 1_000_000;
 
 /// One track of a sender whose clock began long ago, with encodings of 30 frames or 50 packets a
@@ -114,7 +115,7 @@ impl Track {
     }
 }
 
-/// What has been heard of late, one ear.
+/// What has been heard recently, one ear.
 #[derive(Default)]
 struct Heard {
     /// Where the first of them lies on the timeline.
@@ -123,12 +124,12 @@ struct Heard {
 }
 
 impl Heard {
-    /// How much later than `captured` the sound was captured that is heard at `time`; `None`
-    /// inside: nobody can tell. `None`: not yet.
+    /// How much later than `captured` the audio was captured that is heard at `time`; `None`
+    /// inside: indeterminate. `None`: not yet.
     fn apart(&self, time: Time, captured: u64) -> Option<Option<i64>> {
         let at = time.as_ticks(RATE_HZ).checked_sub(self.first)?;
         let value = *self.samples.get(usize::try_from(at).unwrap())?;
-        // Between 0.1 and 0.5 a sample is as it was sent; below, sound fades around a hole.
+        // Between 0.1 and 0.5 a sample is as it was sent; below, audio fades around a hole.
         #[expect(clippy::cast_possible_truncation, reason = "a ramp is a second")]
         let heard = ((value - 0.1) / 0.4 * RAMP_US as f32) as i64;
         let apart = heard - (captured % RAMP_US).cast_signed();
@@ -146,8 +147,8 @@ impl Heard {
 }
 
 /// Runs a sender for `seconds`. Of each packet `network` says how long it takes, or that it is
-/// lost. Returns how far apart sound and picture were captured each time a new picture was shown,
-/// after three seconds.
+/// lost. Returns how far apart audio and video were captured each time a new frame was shown, after
+/// three seconds.
 fn watch(seconds: u64, network: impl FnMut(MediaKind) -> Option<u64>) -> Vec<i64> {
     watch_clocks(seconds, [0; 3], network)
 }
@@ -233,10 +234,10 @@ fn loss_and_jitter_do_not_part_them() {
         wrong += apart.iter().filter(|apart| apart.abs() > APART_MAX).count();
         all += apart.len();
     }
-    // How many pictures can be seen depends on which packets are lost: one call has few, all
-    // together have not.
+    // How many frames can be seen depends on which packets are lost: one call has few, all together
+    // have not.
     assert!(all > 400, "{all} pictures");
-    // A hole in the sound is filled with what dies away, which says some other time.
+    // A hole in the audio is filled with what dies away, which says some other time.
     assert!(wrong * 33 <= all, "{wrong} of {all}");
 }
 

@@ -1,3 +1,5 @@
+//! Tests of RTMP chunk streams.
+
 use bytes::{BufMut, Bytes, BytesMut};
 use proptest::prelude::*;
 
@@ -8,7 +10,7 @@ use crate::rtmp::{
     write::{Outgoing, put},
 };
 
-/// Of somebody who was let in.
+/// The reader of an authorised peer.
 fn reader() -> Reader {
     Reader::new(MESSAGE_BYTES_MAX)
 }

@@ -1,2 +1,4 @@
+//! Tests of RTMP.
+
 mod chunks;
 mod sessions;

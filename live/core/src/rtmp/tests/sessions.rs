@@ -1,3 +1,5 @@
+//! Tests of RTMP client and server sessions.
+
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
@@ -131,7 +133,7 @@ fn players_read_messages_that_were_written_for_nobody_in_particular() {
     pair.tell_client(&shared).unwrap();
     pair.server.finish();
     pair.run().unwrap();
-    // AV1 has no size in its record that we read, and the metadata told none.
+    // AV1 has no size in its record that we read, and the metadata gave none.
     let heard = pair.heard.iter().filter(|event| matches!(event, ClientEvent::Unit(_))).count();
     assert_eq!(heard, stream().len());
     assert_eq!(pair.heard[3], ClientEvent::Unit(stream().remove(2)));

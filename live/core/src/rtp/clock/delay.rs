@@ -1,6 +1,6 @@
-//! How long frames are held so that nearly all of them are there when they are due.
+//! Target delay of the jitter buffer: long enough for nearly all frames to arrive before playout.
 
-/// Shorter is of no use: a picture is decoded and painted in steps of 33 ms.
+/// Shorter is of no use: a frame is decoded and painted in steps of 33 ms.
 const DELAY_MIN: i64 = 60_000;
 
 /// Longer is felt in conversations; what comes later than this is left out.
@@ -12,10 +12,10 @@ const MARGIN: i64 = 20_000;
 /// Lateness is counted in steps of 8 ms, up to half a second.
 const STEP: i64 = 8_000;
 
-/// Frames counted before half of them is forgotten: ten seconds of one sender's sound and pictures.
+/// Frames counted before half of them is forgotten: ten seconds of one sender's audio and video.
 const COUNTED_MAX: u32 = 800;
 
-/// So few late frames are an accident.
+/// This many late frames are ignored as outliers.
 const ACCIDENTS: u32 = 2;
 
 /// The delay of one sender, in microseconds.
@@ -55,7 +55,7 @@ impl Delay {
         }
     }
 
-    /// What 95 of 100 frames need.
+    /// The delay that covers the 95th percentile of frames.
     fn wanted(&self) -> i64 {
         let mut left_out = (self.counts.iter().sum::<u32>() / 20).max(ACCIDENTS);
         let last = self.counts.iter().rposition(|count| {

@@ -1,4 +1,4 @@
-//! The least of what was seen in the last ten seconds.
+//! Windowed minimum over the last ten seconds.
 
 /// How much of the past is forgotten at once, in microseconds.
 const PART_US: i64 = 1_250_000;

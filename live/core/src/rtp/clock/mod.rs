@@ -1,11 +1,11 @@
-//! When a sender's sound and pictures were captured, and when they are to be played.
+//! A/V synchronisation (lip sync): capture and playout times of a sender's tracks.
 //!
-//! RTP time becomes the sender's wall clock by its latest report, and that becomes our clock by the
-//! shortest way a packet took of late. The way is the same for sound and pictures, so what it takes
-//! cancels out between them. Pictures that always seem to take much longer are doubted: browsers
-//! date them back. Before the first report, and where reports are wrong, a track is placed by its
-//! arrival. Corrections are made slowly enough not to be heard; what is too far off for that is
-//! corrected at once.
+//! The latest sender report maps RTP time to the sender's wall clock, and the minimum recent
+//! transit time maps that to the local clock. Audio and video share a path, so its delay cancels
+//! out between them. Video that consistently seems to take much longer is distrusted, because
+//! browsers backdate it. Before the first report, and when reports are wrong, a track is timed by
+//! arrival. Corrections are slewed slowly enough to be inaudible; errors too large for that are
+//! stepped.
 
 mod delay;
 mod least;
@@ -21,10 +21,10 @@ use self::{delay::Delay, least::Least};
 /// Clocks are not believed beyond this, so that sums of them have room: 2 000 years.
 const CLOCK_MAX: i64 = 1 << 56;
 
-/// Sound may be played this much faster or slower, in microseconds a second: not heard.
+/// Audio may be played this much faster or slower, in microseconds a second: not heard.
 const SLEW_SOUND: i64 = 5_000;
 
-/// Clocks that say something else by more than this have been set anew.
+/// A clock that differs by more than this has been reset.
 const CLOCK_JUMP: i64 = 5_000_000;
 
 /// Nothing comes so much earlier than everything before it: RTP time jumped ahead.
@@ -33,7 +33,7 @@ const EARLY_MAX: i64 = 200_000;
 /// Behind by more than the longest delay: of no use.
 const LATE_MAX: i64 = 400_000;
 
-/// When everything of a sender was late for so long, the way has got longer.
+/// When everything of a sender was late for so long, the path delay has increased.
 const LATE_FOR: i64 = 500_000;
 
 /// A time of an [`Instant`], for differences that may be negative.
@@ -48,10 +48,10 @@ pub struct SenderClocks {
     node: Least,
     /// From the sender's wall clock to ours, by the packets that were quickest.
     way: Least,
-    /// The same by packets of sound alone.
+    /// The same by audio packets alone.
     sound: Least,
     late_since: Option<i64>,
-    /// By how much the sound is played later than it should be, as of then.
+    /// By how much the audio is played later than it should be, as of then.
     held: i64,
     held_at: i64,
     delay: Delay,
@@ -64,8 +64,8 @@ impl SenderClocks {
         Self::default()
     }
 
-    /// How long after its capture (and the shortest way here) everything of this sender is played:
-    /// 60..=300 ms.
+    /// How long after its capture (and the minimum transit time) everything of this sender is
+    /// played: 60..=300 ms.
     #[must_use]
     pub fn delay(&self) -> Duration {
         Duration::from_micros(self.delay.us().unsigned_abs())
@@ -90,7 +90,7 @@ impl SenderClocks {
         self.way.get().unwrap_or(0)
     }
 
-    /// By how much pictures have to be later than they should be, for the sound is.
+    /// Extra delay that video needs to match the delayed audio.
     fn held(&mut self, at: i64) -> i64 {
         glide(&mut self.held, 0, &mut self.held_at, at, SLEW_SOUND);
         self.held

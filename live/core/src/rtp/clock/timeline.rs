@@ -1,4 +1,4 @@
-//! When the packets of one encoding were captured, on our clock.
+//! Capture timeline of one encoding: maps RTP timestamps to the local clock.
 
 use proto::media::{MediaKind, RtpTime};
 
@@ -7,7 +7,7 @@ use super::{
 };
 use crate::wire::{Packet, SenderClock};
 
-/// Pictures may be moved this much faster or slower, in microseconds a second: not seen.
+/// Fastest slew of the video timeline, in microseconds a second: not visible.
 const SLEW_PICTURES: i64 = 100_000;
 
 /// What is off by more than this is put right at once: a gap is better than minutes out of step.
@@ -17,12 +17,11 @@ const JUMP: i64 = 100_000;
 /// another clock.
 const REPORT_AGE_MAX: i64 = 15_000_000;
 
-/// From capture to sending pictures take at most so much longer than sound, in microseconds: they
-/// are coded. What their clock says beyond is not believed. libwebrtc dates pictures back by up to
-/// 300 ms, and for good, after a moment in which they came late to its encoder (`clip_bias_us_` in
-/// its `rtc_base/timestamp_aligner.cc`). A packet of sound is 20 ms old when it is full: with
-/// coders that take from 15 to 105 ms, sound and picture are at most 45 ms apart by this, which is
-/// not noticed.
+/// Most by which capture-to-send latency of video exceeds that of audio, due to encoding, in
+/// microseconds. Any excess in its timestamps is distrusted. libwebrtc permanently backdates frames
+/// by up to 300 ms after they briefly reached its encoder late (`clip_bias_us_` in its
+/// `rtc_base/timestamp_aligner.cc`). An audio packet is 20 ms old when it is full: with encoders
+/// that take 15 to 105 ms, this keeps the A/V offset within 45 ms, which is not noticeable.
 const CODING_MAX: i64 = 40_000;
 
 /// Coding seldom takes so much longer than it did before. What looks like it is a clock that was
@@ -30,7 +29,7 @@ const CODING_MAX: i64 = 40_000;
 const CODING_GROWS: i64 = 20_000;
 
 /// Late for so long while the sender's other tracks are not: this track's clock is wrong. More than
-/// what it takes to find that the way got longer for all.
+/// what it takes to find that the path delay increased for all.
 const LATE_FOR: i64 = 700_000;
 
 /// The timeline of one encoding.
@@ -48,8 +47,8 @@ pub(in crate::rtp) struct Timeline {
     shift: Option<i64>,
     moved_at: i64,
     late_since: Option<i64>,
-    /// The least by which pictures took longer than sound from capture to sending, in any ten
-    /// seconds; negative where sound took longer.
+    /// The least by which video took longer than audio from capture to sending, in any ten seconds;
+    /// negative where audio took longer.
     coding: Option<i64>,
 }
 
@@ -128,8 +127,8 @@ impl Timeline {
         shift
     }
 
-    /// By how much pictures were captured later than their clock says: not even the quickest of
-    /// late were coded so slowly.
+    /// By how much video frames were captured later than their clock says: not even the quickest
+    /// recent ones were coded so slowly.
     fn dated_back(&mut self, zero: i64, clocks: &SenderClocks) -> i64 {
         let Some((way, sound)) = self.way.get().zip(clocks.sound.get()) else { return 0 };
         let coding = way - zero - sound;
@@ -171,7 +170,7 @@ impl Timeline {
     fn extend(&self, time: RtpTime, at: i64) -> i64 {
         let Some((ticks, then)) = self.newest else { return i64::from(time.0) };
         let expected = ticks + self.ticks((at - then).max(0));
-        // Clocks that went mad begin anew.
+        // Implausible clocks are reset.
         if expected.abs() > CLOCK_MAX { i64::from(time.0) } else { near(expected, time) }
     }
 

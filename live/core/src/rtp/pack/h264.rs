@@ -1,4 +1,4 @@
-//! H.264 with packetization mode 1 (RFC 6184).
+//! H.264 packetizer, packetization mode 1 (RFC 6184).
 
 use std::sync::Arc;
 

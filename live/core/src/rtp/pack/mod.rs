@@ -1,4 +1,4 @@
-//! Frames into packets.
+//! RTP packetizer.
 
 mod h264;
 
@@ -9,7 +9,7 @@ use proto::media::{Codec, MediaKind, RtpTime, SeqNo};
 use self::h264::H264;
 use crate::media::{AudioCodec, Frame, Time, Unit, VideoCodec, VideoConfig};
 
-/// Longest payload, in bytes: with all headers it fits into a datagram on every way.
+/// Longest payload, in bytes: with all headers it fits into a datagram on every path.
 const PAYLOAD_BYTES_MAX: usize = 1_200;
 
 /// A packet without its header.
@@ -19,9 +19,9 @@ pub struct Packed {
     pub seq: SeqNo,
     /// The frame's `pts` in the codec's clock.
     pub time: RtpTime,
-    /// The last packet of a picture.
+    /// The last packet of a video frame.
     pub marker: bool,
-    /// How it is coded.
+    /// The codec.
     pub codec: Codec,
     /// The frame's `pts`.
     pub pts: Time,
@@ -29,8 +29,7 @@ pub struct Packed {
     pub payload: Arc<[u8]>,
 }
 
-/// Makes packets of the pictures or the sound of a stream: H.264 without pictures that are shown in
-/// another order than they are decoded, VP8, Opus.
+/// Packetizes the video or the audio of a stream: H.264 without frame reordering, VP8, Opus.
 #[derive(Clone, Debug)]
 pub struct Packetizer {
     kind: MediaKind,
@@ -41,13 +40,13 @@ pub struct Packetizer {
 #[derive(Clone, Debug)]
 enum Coding {
     H264(H264),
-    /// The picture's number, 15 bits.
+    /// The picture ID, 15 bits.
     Vp8(u16),
     Opus,
 }
 
 impl Packetizer {
-    /// A packetizer for the pictures or for the sound.
+    /// A packetizer for video or for audio.
     #[must_use]
     pub const fn new(kind: MediaKind) -> Self {
         Self { kind, coding: None, seq: 0 }
@@ -103,14 +102,14 @@ impl Packetizer {
         for (number, payload) in (1..).zip(payloads) {
             let seq = SeqNo(self.seq);
             self.seq += 1;
-            // The marker of sound says that it begins after silence (RFC 7587 section 4.1).
+            // The marker of audio says that it begins after silence (RFC 7587 section 4.1).
             let marker = self.kind == MediaKind::Video && number == last;
             out.push(Packed { seq, time, marker, codec, pts: frame.pts, payload });
         }
     }
 }
 
-/// A picture of VP8 in parts (RFC 7741 section 4.2), with a picture id of 15 bits.
+/// A frame of VP8 in parts (RFC 7741 section 4.2), with a picture id of 15 bits.
 fn vp8(data: &[u8], number: u16) -> Vec<Arc<[u8]>> {
     let [high, low] = (number | 0x8000).to_be_bytes();
     let part = |(at, part): (usize, &[u8])| {

@@ -1,4 +1,4 @@
-//! Several encodings of one track.
+//! Tests of simulcast layer switching.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Whole ways: from frames to packets, over a bad network, and back.
+//! RTP round-trip tests: packetizer, impaired network, receiver.
 
 mod layers;
 mod order;
@@ -14,7 +14,7 @@ use proto::{
 use super::{Received, Receiver, SenderClocks};
 use crate::wire::{Packet, SenderClock};
 
-/// A packet that holds a whole frame: sound, or a key frame of VP8 of so many pixels, with `tag` at
+/// A packet that holds a whole frame: audio, or a key frame of VP8 of so many pixels, with `tag` at
 /// its end.
 fn packet(codec: Codec, seq: u64, time: u32, arrived_us: u64, tag: u64) -> Packet {
     let mut payload = match codec {

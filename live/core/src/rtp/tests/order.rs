@@ -1,4 +1,4 @@
-//! Frames of all sizes over a network that reorders, repeats and loses.
+//! Tests of reordering, duplication and loss, with frames of all sizes.
 
 use std::collections::BTreeSet;
 
@@ -88,7 +88,7 @@ fn receive(packets: &[Packet], fates: &[Fate]) -> (Vec<Received>, usize) {
     let mut lost = 0;
     for (number, packet) in packets.iter().enumerate() {
         let (is_lost, twice, later) = fates[number % fates.len()];
-        // The first has to come first: nobody knows that there was one before it.
+        // The first packet must arrive first: the receiver cannot know of an earlier one.
         let later = if number == 0 { 0 } else { later + 1 };
         if is_lost && number > 0 {
             lost += 1;

@@ -1,15 +1,15 @@
-//! Sound and picture of one person in virtual time: what was captured together is played together.
+//! A/V sync tests in virtual time: audio and video captured together are played together.
 
 use proto::{media::Codec, time::Instant};
 
 use super::{clock, frames, packet};
 use crate::rtp::{Receiver, SenderClocks};
 
-/// Sound that is this much ahead or behind is noticed (EBU R37 and ITU-R BT.1359 allow no less).
+/// Audio that is this much ahead or behind is noticed (EBU R37 and ITU-R BT.1359 allow no less).
 const NOTICED_US: i64 = 45_000;
 const SECOND: u64 = 1_000_000;
 
-/// One track and its way here. Times are true times in microseconds.
+/// One track and its network path. Times are true times in microseconds.
 struct Track {
     codec: Codec,
     every: u64,
@@ -52,7 +52,7 @@ fn track(codec: Codec) -> Track {
     }
 }
 
-/// One person and the network.
+/// One participant and the network.
 struct Person {
     sound: Track,
     picture: Track,
@@ -149,7 +149,7 @@ impl Person {
         (captured, arrived, packet)
     }
 
-    /// How far sound and picture are apart at most, of what was captured between two times.
+    /// How far audio and video are apart at most, of what was captured between two times.
     fn apart(&self, from: u64, to: u64) -> i64 {
         let mut sound = self.sound.played.iter().peekable();
         let pictures = self.picture.played.iter().filter(|(at, _)| (from..to).contains(at));
@@ -230,7 +230,7 @@ fn a_capture_that_stalls_while_rtp_time_goes_on_is_put_right_by_the_next_report(
     }
 }
 
-/// As libwebrtc does after pictures came late to its encoder for a moment.
+/// As libwebrtc does after frames came late to its encoder for a moment.
 #[test]
 fn pictures_that_a_browser_dates_back_for_good_are_with_their_sound_again_after_ten_seconds() {
     for back in [60_000, 150_000, 290_000] {
@@ -273,7 +273,7 @@ fn the_delay_follows_the_network_up_at_once_and_down_slowly() {
         person.network = (30_000, jitter);
         person.talk(seconds * SECOND);
         let (_, late) = person.sound.played.last().unwrap();
-        // Less what the shortest way takes.
+        // Minus the minimum transit time.
         late - 50_000
     };
     let (calm, rough) = (delay(1_000, 60), delay(150_000, 4));

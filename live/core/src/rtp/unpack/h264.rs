@@ -1,4 +1,5 @@
-//! H.264 (RFC 6184): single NAL units, STAP-A and FU-A, which is all that browsers send.
+//! H.264 depacketizer (RFC 6184): single NAL units, STAP-A and FU-A, which is all that browsers
+//! send.
 
 use std::sync::Arc;
 
@@ -22,10 +23,10 @@ pub(super) struct H264 {
     data: BytesMut,
     /// A NAL unit that comes in parts; empty between them.
     fragment: BytesMut,
-    /// Something of the picture itself has come.
+    /// Something of the frame itself has come.
     begun: bool,
     keyframe: bool,
-    /// Parameter sets that came with the picture.
+    /// Parameter sets that came with the frame.
     sps: Vec<Bytes>,
     pps: Vec<Bytes>,
     /// Those that are in use.
@@ -99,7 +100,7 @@ impl H264 {
         Some((keyframe, data, Arc::clone(config)))
     }
 
-    /// Puts the parameter sets into use that came with the picture.
+    /// Puts the parameter sets into use that came with the frame.
     fn renew(&mut self) {
         let (sps, pps) = (std::mem::take(&mut self.sps), std::mem::take(&mut self.pps));
         if sps.is_empty() && pps.is_empty() {

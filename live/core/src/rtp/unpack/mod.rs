@@ -1,4 +1,4 @@
-//! Payloads into frames. Packets come in order; what is missing is told.
+//! RTP depacketizer. The caller supplies packets in order and reports gaps.
 
 mod av1;
 mod h264;
@@ -18,7 +18,7 @@ use crate::{
     wire::Packet,
 };
 
-/// Longest picture that is put together; a 1080p key frame at 10 Mbit/s is far below.
+/// Longest frame that is put together; a 1080p key frame at 10 Mbit/s is far below.
 const PICTURE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// How frames are coded.
@@ -38,7 +38,7 @@ pub(super) struct Unpacked {
     pub(super) age: u32,
 }
 
-/// The way of one codec from payloads to frames.
+/// The depacketizer of one codec.
 #[derive(Clone, Debug)]
 pub(super) enum Unpacker {
     Sound(Opus),
@@ -83,18 +83,18 @@ impl Unpacker {
     }
 }
 
-/// Puts pictures together: the payloads of one RTP time, up to the marker.
+/// Assembles video frames: the payloads of one RTP time, up to the marker.
 #[derive(Clone, Debug)]
 pub(super) struct Pictures {
     codec: Codec,
     coding: Coding,
-    /// Of the picture that is being put together.
+    /// Of the frame that is being put together.
     time: Option<RtpTime>,
     state: State,
     len: usize,
 }
 
-/// How far a picture has come.
+/// How far a frame has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     /// The last one was ended, and nothing is missing since.
@@ -123,7 +123,7 @@ impl Pictures {
             (self.time, self.len) = (Some(packet.time), 0);
         }
         self.len += packet.payload.len();
-        // After a loss a picture is only believed to be whole from a packet on that says it is the
+        // After a loss a frame is only believed to be whole from a packet on that says it is the
         // first.
         let begins = match self.state {
             State::Whole => false,
@@ -153,8 +153,8 @@ impl Pictures {
 }
 
 impl Coding {
-    /// Takes a payload, the first of its picture if it `begins` one; `sure`: nothing is missing
-    /// before it. `None`: the picture is spoilt.
+    /// Takes a payload, the first of its frame if it `begins` one; `sure`: nothing is missing
+    /// before it. `None`: the frame is corrupt.
     fn take(&mut self, payload: &[u8], begins: bool, sure: bool) -> Option<()> {
         match self {
             Self::Vp8(vp8) => vp8.take(payload, begins),
@@ -164,7 +164,7 @@ impl Coding {
         }
     }
 
-    /// Ends a picture; `None`: it cannot be decoded.
+    /// Ends a frame; `None`: it cannot be decoded.
     fn end(&mut self) -> Option<Unpacked> {
         let (keyframe, data, config) = match self {
             Self::Vp8(vp8) => vp8.end()?,
@@ -185,7 +185,7 @@ impl Coding {
     }
 }
 
-/// A whole picture: whether it is a key frame, its bytes, and how it is coded.
+/// A whole frame: whether it is a key frame, its bytes, and how it is coded.
 type Picture = (bool, Bytes, Arc<VideoConfig>);
 
 /// Keeps the configuration that is known if nothing of it changed.

@@ -1,4 +1,4 @@
-//! Opus (RFC 7587), alone or with what came before it for redundancy (RFC 2198).
+//! Opus depacketizer (RFC 7587), with optional RED (RFC 2198).
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ const BLOCKS_MAX: usize = 8;
 /// one channel is decoded into two.
 const HEAD: &[u8] = b"OpusHead\x01\x02\x00\x00\x80\xBB\x00\x00\x00\x00\x00";
 
-/// How all sound over WebRTC is coded.
+/// How all audio over WebRTC is coded.
 #[must_use]
 pub const fn config() -> AudioConfig {
     let record = Bytes::from_static(HEAD);

@@ -1,3 +1,5 @@
+//! Tests of the RTP depacketizers.
+
 use bytes::Bytes;
 use proto::{
     id::TrackKey,
@@ -27,7 +29,7 @@ fn packet(codec: Codec, time: u32, marker: bool, payload: &[u8]) -> Packet {
     }
 }
 
-/// What comes of payloads of one picture.
+/// What comes of payloads of one frame.
 fn picture(unpacker: &mut Unpacker, codec: Codec, time: u32, payloads: &[&[u8]]) -> Vec<Unpacked> {
     let mut out = Vec::new();
     for (number, payload) in (1..).zip(payloads) {
@@ -130,7 +132,7 @@ fn a_picture_without_its_first_or_last_part_is_left_out() {
     let (unpacked, config) = one(picture(&mut unpacker, Codec::Vp8, 2, &[&key, &[0, 1, 2]]));
     assert_eq!(unpacked.data, [&key[1..], &[1, 2]].concat());
     assert_eq!((config.width, config.height), (322, 178));
-    // Without a marker the next picture ends it.
+    // Without a marker the next frame ends it.
     unpacker.push(&packet(Codec::Vp8, 3, false, &key), &mut out);
     assert_eq!(out, []);
     unpacker.push(&packet(Codec::Vp8, 4, false, &key), &mut out);

@@ -1,4 +1,4 @@
-//! VP8 (RFC 7741).
+//! VP8 depacketizer (RFC 7741).
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ impl Vp8 {
     }
 }
 
-/// Whether a picture starts here, and what is behind the payload descriptor (section 4.2).
+/// Whether a frame starts here, and what is behind the payload descriptor (section 4.2).
 fn descriptor(mut rest: &[u8]) -> Option<(bool, &[u8])> {
     let first = byte(&mut rest)?;
     let starts = first & 0x10 != 0 && first & 0x0F == 0;
@@ -61,7 +61,7 @@ fn config(data: &[u8]) -> Option<VideoConfig> {
     let [_, _, _, 0x9D, 0x01, 0x2A, w0, w1, h0, h1] = *data.first_chunk::<10>()? else {
         return None;
     };
-    // The two highest bits are a wish for scaling.
+    // The two highest bits are a scaling hint.
     let side = |low, high| u32::from(u16::from_le_bytes([low, high]) & 0x3FFF);
     let (width, height) = (side(w0, w1), side(h0, h1));
     Some(VideoConfig { codec: VideoCodec::Vp8, record: Bytes::new(), width, height })

@@ -1,4 +1,4 @@
-//! VP9 (RFC 9628), with its spatial layers as one superframe.
+//! VP9 depacketizer (RFC 9628), with its spatial layers as one superframe.
 
 use std::sync::Arc;
 
@@ -8,10 +8,10 @@ use proto::bits::Bits;
 use super::{Picture, byte, bytes, renew};
 use crate::media::{VideoCodec, VideoConfig};
 
-/// Layers of one picture; a superframe holds 8.
+/// Spatial layers of one picture; a superframe holds 8.
 const LAYERS_MAX: usize = 8;
 
-/// Pixels of a picture up to which a level goes, and the level ten times (VP9 levels, annex A).
+/// Pixels of a frame up to which a level goes, and the level ten times (VP9 levels, annex A).
 const LEVELS: [(u64, u8); 9] = [
     (36_864, 10),
     (73_728, 11),
@@ -126,7 +126,7 @@ impl Head {
         if profile == 3 {
             bits.bit()?;
         }
-        // An old picture shown again, or one that needs others.
+        // An old frame shown again, or one that needs others.
         if bits.bit()? || bits.bit()? {
             return Some(Self::Other);
         }
@@ -142,7 +142,7 @@ impl Head {
         if !rgb {
             bits.bit()?;
         }
-        // 1: half as many colours across and down, 2: across, 3: as many as pixels.
+        // Chroma subsampling. 1: 4:2:0, 2: 4:2:2, 3: 4:4:4.
         let chroma = match (rgb, odd) {
             (true, _) => 3,
             (false, false) => 1,

@@ -1,4 +1,4 @@
-//! AV1 (RTP payload format for AV1, version 1.0).
+//! AV1 depacketizer (RTP payload format for AV1, version 1.0).
 
 mod sequence;
 
@@ -30,7 +30,7 @@ impl Av1 {
     pub(super) fn take(&mut self, mut rest: &[u8], begins: bool, sure: bool) -> Option<()> {
         let head = byte(&mut rest)?;
         let (goes_on, cut, new) = (head & 0x80 != 0, head & 0x40 != 0, head & 0x08 != 0);
-        // Only a new sequence says that it is the first packet of its picture.
+        // Only a new sequence says that it is the first packet of its frame.
         if begins && !(new || sure) || goes_on != self.fragment.is_some() {
             return None;
         }

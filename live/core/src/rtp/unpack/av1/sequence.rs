@@ -87,7 +87,7 @@ fn skip_tools(bits: &mut Bits<'_>, reduced: bool) -> Option<()> {
         if ordered {
             bits.skip(2)?;
         }
-        // Whether pictures may be of screens: said of each, or here for all.
+        // Screen content tools: chosen for each frame, or here for all.
         let screens = bits.bit()? || bits.bit()?;
         if screens && !bits.bit()? {
             bits.bit()?;
