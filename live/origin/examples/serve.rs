@@ -1,7 +1,7 @@
-//! Publishes an FLV file over and over, as live as it was made, and serves it to everybody: for
-//! trying players.
+//! Example origin for testing players: loops an FLV file in real time, without access control.
 //!
-//! `cargo run -p live-origin --example serve -- FILE.flv 127.0.0.1:8080`, then `http://127.0.0.1:8080/live/show.m3u8` or `.flv`.
+//! `cargo run -p live-origin --example serve -- FILE.flv 127.0.0.1:8080`, then
+//! `http://127.0.0.1:8080/live/show.m3u8` or `.flv`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Connections to other servers, with and without TLS.
+//! Outbound TCP and TLS connections.
 
 use std::{fmt, io, sync::Arc, time::Duration};
 

@@ -1,5 +1,4 @@
-//! The HTTP doors of live streams, by what is asked for: `/live/{stream}.flv`,
-//! `/live/{stream}.m3u8` and what that lists.
+//! HTTP playback endpoints: `/live/{stream}.flv`, `/live/{stream}.m3u8` and the files it lists.
 
 use std::{
     hash::{DefaultHasher, Hash as _, Hasher as _},
@@ -18,7 +17,7 @@ use live_core::hotlink::{Action, Visit};
 
 use crate::{Error, Hls, Hub, flv, hls};
 
-/// Routes for everybody who watches over HTTP.
+/// Routes for HTTP playback.
 pub fn router(hub: Hub, hls: Hls) -> Router {
     Router::new()
         .route("/live/{file}", get(by_ending))
@@ -38,7 +37,7 @@ impl Asked {
         Self { parts, address }
     }
 
-    /// A number that is most likely nobody else's: of the address and the program that asks.
+    /// A hash of client address and user agent, most likely unique to the viewer.
     pub(crate) fn who(&self) -> u64 {
         let mut hasher = DefaultHasher::new();
         self.address.map(|address| address.ip()).hash(&mut hasher);
@@ -46,12 +45,12 @@ impl Asked {
         hasher.finish()
     }
 
-    /// What the program that asks calls itself.
+    /// The `User-Agent` header.
     pub(crate) fn program(&self) -> Option<&str> {
         text(&self.parts.headers, &header::USER_AGENT)
     }
 
-    /// The request as the gate sees it.
+    /// The input of the access check.
     pub(crate) fn visit<'a>(&'a self, stream: &'a str) -> Visit<'a> {
         Visit {
             action: Action::Play,
@@ -63,7 +62,7 @@ impl Asked {
     }
 }
 
-/// Says how long an answer for viewers may be kept: by caches, or else by the viewer alone.
+/// Chooses the `Cache-Control` value: public if shared caches are allowed, else private.
 pub(crate) fn caching(hub: &Hub, [shared, own]: [&'static str; 2]) -> &'static str {
     if hub.is_for_caches() { shared } else { own }
 }

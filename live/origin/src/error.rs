@@ -1,4 +1,4 @@
-//! Refusals as HTTP tells them: problem details (RFC 9457) with the house's stable codes.
+//! HTTP errors: problem details (RFC 9457) with Stoa's stable error codes.
 
 use axum::{
     body::Body,
@@ -21,7 +21,7 @@ pub struct Error {
 }
 
 impl Error {
-    /// A refusal with a stable code and a sentence for people.
+    /// A refusal with a stable code and a human-readable message.
     pub fn new(status: StatusCode, code: ErrorCode, detail: impl Into<String>) -> Self {
         Self { status, code, detail: detail.into() }
     }
@@ -53,7 +53,7 @@ impl From<Refused> for Error {
 }
 
 impl Error {
-    /// As HTTP tells it.
+    /// The HTTP response.
     pub(crate) fn response(self) -> Response<Bytes> {
         let Self { status, code, detail } = self;
         let body = json!({

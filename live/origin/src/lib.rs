@@ -1,11 +1,13 @@
-//! The live origin: streams come in by RTMP and from mixers, viewers are served by RTMP, FLV and
-//! HLS, recorders write files. It moves bytes and keeps connections; what a stream keeps, who may
-//! watch and what bytes look like is decided in `live-core`.
+//! Live origin server: ingest from RTMP and egress workers, playback by RTMP, FLV and HLS, and
+//! recording.
 //!
-//! Codemap: [`hub`] streams, their publishers and viewers; [`doors`] what is asked for over HTTP;
-//! `flv` HTTP-FLV and WebSocket-FLV; [`hls`] playlists and their files; [`record`] recordings on
-//! disk; [`rtmp`] publishers, players and pushes; [`rtsp`] streams of cameras; `dial` the way to
-//! other servers; [`error`] refusals as HTTP tells them.
+//! This crate does the IO and holds the connections; caching, access control and formats are in
+//! `live-core`.
+//!
+//! Codemap: [`registry`] streams, their publishers and viewers; [`http`] playback endpoints; `flv`
+//! HTTP-FLV and WebSocket-FLV; [`hls`] playlists and segments; [`record`] recordings on disk;
+//! [`rtmp`] publishers, players and pushes; [`rtsp`] camera pulls; `connect` outbound connections;
+//! [`error`] HTTP errors.
 
 pub mod clock;
 mod dial;

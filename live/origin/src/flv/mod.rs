@@ -1,4 +1,4 @@
-//! HTTP-FLV and WebSocket-FLV: one endless file a viewer, made of bytes that all share.
+//! HTTP-FLV and WebSocket-FLV playback: an endless file for each viewer, from shared buffers.
 
 use std::{sync::Arc, time::Duration};
 
@@ -24,7 +24,7 @@ use crate::{Error, Hub, doors::Asked, hub::Viewer};
 
 /// A viewer that takes nothing for this long has gone.
 const TAKES_WITHIN: Duration = Duration::from_secs(10);
-/// Bytes that may wait for one WebSocket viewer: two key frames. More is left out by the hub.
+/// Bytes that may wait for one WebSocket viewer: two key frames. More is left out by the registry.
 const WAITING_BYTES_MAX: usize = 1024 * 1024;
 
 /// Serves a stream as FLV, over a WebSocket if one is asked for.
@@ -69,7 +69,7 @@ async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, sound: Sound) {
     loop {
         let chunk = tokio::select! {
             chunk = viewer.next() => chunk,
-            // Viewers say nothing but good-bye.
+            // Viewers send nothing but a close frame.
             heard = socket.recv() => match heard {
                 Some(Ok(Message::Ping(_) | Message::Pong(_))) => continue,
                 _ => return,
@@ -91,7 +91,7 @@ async fn send(socket: &mut WebSocket, bytes: Bytes) -> bool {
     matches!(timeout(TAKES_WITHIN, socket.send(Message::Binary(bytes))).await, Ok(Ok(())))
 }
 
-/// The file's head, which says what is in it. Players wait for sound that is announced, so only
+/// The file's head, which says what is in it. Players wait for audio that is announced, so only
 /// what is there may be.
 fn head_of(first: &Arc<Chunk>, sound: Sound) -> Bytes {
     let (mut video, mut audio) = (None, None);

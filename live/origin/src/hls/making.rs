@@ -1,4 +1,4 @@
-//! One stream's files while they are made and read.
+//! HLS segmenter of one stream, shared between its writer task and request handlers.
 
 use std::{
     sync::{
@@ -23,11 +23,11 @@ use crate::clock::{unix_ms, unix_ms_before};
 pub(super) struct Making {
     segmenter: RwLock<Segmenter>,
     edge: watch::Sender<Edge>,
-    /// When somebody last asked for it, in microseconds of the clock.
+    /// Time of the last request, in microseconds of the clock.
     asked_us: AtomicU64,
     /// The latest playlist and what it carries: most viewers ask for the same one.
     text: Mutex<Option<(Edge, String, Bytes)>>,
-    /// Its files that many ask for.
+    /// Its frequently requested files.
     pub(super) wanted: Wanted,
 }
 
@@ -60,7 +60,7 @@ impl Making {
     }
 
     /// Takes in what comes next and is `behind` the stream, and keeps this much of it all. Returns
-    /// why it cannot be cut, if it cannot.
+    /// why it cannot be segmented, if it cannot.
     pub(super) fn push(
         &self,
         chunk: &Chunk,
@@ -82,7 +82,7 @@ impl Making {
         fault
     }
 
-    /// Why the stream cannot be cut, if it cannot.
+    /// Why the stream cannot be segmented, if it cannot.
     pub(super) fn fault(&self) -> Option<Mp4Error> {
         self.segmenter.read().unwrap_or_else(PoisonError::into_inner).fault()
     }

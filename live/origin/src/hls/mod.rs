@@ -1,7 +1,7 @@
-//! HLS: one follower a stream cuts it into files once; every viewer gets the same bytes.
+//! HLS origin: one task segments each stream, and all viewers get the same bytes.
 //!
-//! Playlists and files are plain HTTP with names that never change their meaning, so that a cache
-//! in front answers all but the first viewer. Requests for what is about to come wait for it, up to
+//! Playlists and files are plain HTTP with names that never change their meaning, so a CDN or cache
+//! answers all but the first viewer. Requests for upcoming media block, up to
 //! [`Config::waiting_max`] at a time.
 
 mod making;
@@ -35,21 +35,21 @@ pub const BELOW: &str = "/live/";
 
 /// Streams that begin are found within this time.
 const LOOKS_EVERY: Duration = Duration::from_secs(1);
-/// Who watches a stream that has ended can do so to its end, within this time.
+/// How long an ended stream stays available, so that viewers can finish it.
 const KEPT_AFTER_END: Duration = Duration::from_secs(60);
 
-/// What can be chosen for HLS.
+/// HLS configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Config {
     /// How streams are cut, and how much of them is kept.
     pub settings: Settings,
-    /// Whether every stream is cut from its beginning on, so that viewers begin at once. Otherwise
-    /// one is cut while it is watched.
+    /// Whether every stream is segmented from its beginning on, so that viewers begin at once.
+    /// Otherwise one is segmented while it is watched.
     pub always: bool,
-    /// A stream is watched until nobody has asked for it for this long.
+    /// A stream counts as watched for this long after the last request.
     pub idle: Duration,
-    /// How much is kept of streams that nobody watches; zero: three segments. More lets the first
-    /// viewer go back, and costs memory for every stream.
+    /// How much is kept of unwatched streams; zero: three segments. More lets the first viewer go
+    /// back, and costs memory for every stream.
     pub unwatched: Duration,
     /// Most requests that wait at the same time.
     pub waiting_max: usize,
@@ -73,7 +73,7 @@ pub struct Answered {
     pub file: Option<Arc<File>>,
 }
 
-/// HLS for all streams of a hub. Cheap to clone.
+/// HLS for all streams of a registry. Cheap to clone.
 #[derive(Clone)]
 pub struct Hls {
     shared: Arc<Shared>,
@@ -111,8 +111,8 @@ impl Hls {
     }
 
     /// Answers a `GET` for a playlist or a file of a live stream, as the routes of
-    /// [`crate::doors::router`] do. `None`: its path is for those. Who asks is in the request
-    /// as `ConnectInfo`.
+    /// [`crate::http::router`] do. `None`: its path is for those. The client's address is in the
+    /// request as `ConnectInfo`.
     pub async fn answer(&self, request: Request<()>) -> Option<Answered> {
         serve::answer(self, Asked::of(request.into_parts().0)).await
     }
@@ -176,14 +176,14 @@ impl Hls {
     }
 }
 
-/// Begins to cut every stream soon after it begins, for as long as anybody holds the [`Hls`].
+/// Starts segmenting every stream soon after it begins, until the last [`Hls`] is dropped.
 async fn follow_all(shared: std::sync::Weak<Shared>) {
     let mut looks = tokio::time::interval(LOOKS_EVERY);
     loop {
         looks.tick().await;
         let Some(shared) = shared.upgrade() else { return };
         let hls = Hls { shared };
-        // Copies are there because somebody watches, and are cut when somebody does so by HLS.
+        // Pulled copies exist on demand, and are segmented only for HLS viewers.
         let begun =
             hls.shared.hub.list().into_iter().filter(|stream| stream.live && !stream.copied);
         for stream in begun {

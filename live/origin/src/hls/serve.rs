@@ -1,4 +1,4 @@
-//! Requests for playlists and files.
+//! HLS request handlers for playlists, segments and parts.
 
 use std::{
     fs::File,
@@ -19,22 +19,21 @@ use crate::{
     hub::Refused,
 };
 
-/// Whoever waits longer than this for what comes next is told to come again: three segments, as the
-/// protocol says.
+/// Timeout of a blocking request, after which the client must retry: three segments, as the
+/// protocol specifies.
 const WAITS_MAX: Duration = Duration::from_secs(6);
 /// The first segment is whole with the second key frame, which may take this long.
 const FIRST_WITHIN: Duration = Duration::from_secs(12);
 
-/// A playlist for whoever asks what there is: it changes. For caches, and for viewers alone, as
-/// [`caching`] chooses.
+/// For the latest playlist, which changes. Public and private variants, chosen by [`caching`].
 pub(crate) const CACHE_LATEST: [&str; 2] = ["public, max-age=1", "private, max-age=1"];
-/// A playlist with what was asked for: nobody asks for it again later.
+/// For a blocking reload, whose URL is not requested again later.
 const CACHE_ASKED: [&str; 2] = ["public, max-age=60", "private, max-age=60"];
 /// Files never change.
 const CACHE_FILE: [&str; 2] =
     ["public, max-age=86400, immutable", "private, max-age=86400, immutable"];
 
-/// What somebody asked for.
+/// A requested playlist or file.
 pub(crate) struct Found {
     head: [(HeaderName, &'static str); 2],
     body: Bytes,
@@ -42,7 +41,7 @@ pub(crate) struct Found {
     file: Option<Arc<File>>,
 }
 
-/// A request for a playlist or a file, answered as [`Answered`]; `None`: its path names neither.
+/// A request for a playlist or a file, answered as [`HlsResponse`]; `None`: its path names neither.
 pub(super) async fn answer(hls: &Hls, asked: Asked) -> Option<Answered> {
     let path = asked.parts.uri.path().strip_prefix(super::BELOW)?;
     // Escaped names are rare, and taken apart by the routes.
@@ -106,7 +105,7 @@ async fn playlist(hls: &Hls, stream: &str, asked: &Asked) -> Result<Found, Error
     Ok(playlist_of(text, caching(&hls.shared.hub, cache)))
 }
 
-/// Lets a viewer in, by the same rules as at every other door.
+/// Checks a viewer's access, by the same rules as every other endpoint.
 fn admit(hls: &Hls, stream: &str, asked: &Asked) -> Result<(Arc<Making>, Query), Error> {
     hls.shared.hub.check(&asked.visit(stream))?;
     let query = Query::parse(asked.parts.uri.query().unwrap_or(""))?;
@@ -137,7 +136,7 @@ async fn wait(
     }
 }
 
-/// A place among those who wait.
+/// A permit for one blocking request.
 struct Place<'a>(&'a Hls);
 
 impl<'a> Place<'a> {
@@ -163,7 +162,7 @@ fn playlist_of(body: Bytes, cache: &'static str) -> Found {
     Found { head, body, file: None }
 }
 
-/// Players on any page may read the answer, refusals too.
+/// Adds CORS headers for any origin, also on errors.
 pub(crate) fn for_all_pages(found: Result<Found, Error>) -> Answered {
     let (mut response, file) = match found {
         Ok(Found { head, body, file }) => {
@@ -191,7 +190,7 @@ fn nothing(making: &Making) -> Error {
         let detail = format!("the stream is live, but HLS cannot carry it: {fault}");
         return Error::new(StatusCode::NOT_IMPLEMENTED, ErrorCode::UnsupportedRequest, detail);
     }
-    let detail = "no segment of the stream is whole yet, try again";
+    let detail = "no segment of the stream is complete yet, try again";
     Error::new(StatusCode::SERVICE_UNAVAILABLE, ErrorCode::StreamNotReady, detail)
 }
 

@@ -1,5 +1,4 @@
-//! Files that many ask for at once, as the kernel takes them: it sends them to any number of
-//! viewers without copying them.
+//! Hot HLS segments as in-memory files, which the kernel sends to any number of viewers zero-copy.
 
 use std::{
     collections::VecDeque,
@@ -14,13 +13,13 @@ use rustix::fs::{MemfdFlags, memfd_create};
 /// Files of one stream that are remembered, those last asked for. Each that becomes one takes a
 /// descriptor, and its memory twice.
 const REMEMBERED_MAX: usize = 8;
-/// A file is made for the so-many-th who asks. Behind a cache nobody does, and each viewer more
-/// saves a copy.
+/// Requests for a segment before it becomes a file. Behind a cache this is not reached; each
+/// further viewer saves a copy.
 const ASKED_MIN: u32 = 4;
 /// Smaller ones are quickly copied.
 const BYTES_MIN: usize = 32 * 1024;
 
-/// What was asked for of one stream.
+/// The recently requested segments of one stream.
 #[derive(Debug, Default)]
 pub(super) struct Wanted(Mutex<VecDeque<Asked>>);
 
@@ -32,7 +31,7 @@ struct Asked {
 }
 
 impl Wanted {
-    /// Notes that somebody asks for a file, and returns it if many did.
+    /// Counts a request for a segment, and returns its file if it is hot.
     pub(super) fn file(&self, name: &str, bytes: &Bytes) -> Option<Arc<File>> {
         if bytes.len() < BYTES_MIN {
             return None;
@@ -54,16 +53,16 @@ impl Wanted {
         if !is_due {
             return file;
         }
-        // Whoever asks meanwhile gets a copy.
+        // Concurrent requests get a copy meanwhile.
         let made = make(bytes).map(Arc::new);
-        let made = made.inspect_err(|error| tracing::debug!(%error, "no file in memory")).ok()?;
+        let made = made.inspect_err(|error| tracing::debug!(%error, "cannot create in-memory segment file")).ok()?;
         if let Some(asked) = self.locked().iter_mut().find(|asked| asked.name == name) {
             asked.file = Some(Arc::clone(&made));
         }
         Some(made)
     }
 
-    /// Gives memory and descriptors back, when nobody watches any more.
+    /// Frees memory and descriptors once the stream has no viewers.
     pub(super) fn forget(&self) {
         self.locked().clear();
     }

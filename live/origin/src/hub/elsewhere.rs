@@ -1,6 +1,7 @@
-//! Streams that other nodes have. One that somebody wants to watch here is fetched once, and goes
-//! to all who watch it here. For all else, such as recorders, pushes and other nodes, it is not
-//! here: its own node sees to that.
+//! Remote streams: on-demand pulls from other nodes.
+//!
+//! A stream requested by a local viewer is pulled once and shared by all local viewers. The copy is
+//! invisible to recorders, pushes and other nodes: the stream's origin node serves those.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -17,25 +18,25 @@ const FETCHES_MAX: usize = 64;
 pub struct Fetch {
     /// The node that has it.
     pub from: NodeId,
-    /// Where it goes. When this is dropped, viewers wait for the stream as for any push that broke
-    /// off.
+    /// Where it goes. When this is dropped, viewers wait for the stream as for any push that was
+    /// interrupted.
     pub into: Publisher,
 }
 
-/// What is elsewhere, and who fetches it.
+/// The streams of other nodes, and the queue of pulls.
 pub(super) struct Elsewhere {
     streams: BTreeMap<StreamName, NodeId>,
     fetches: Option<mpsc::Sender<Fetch>>,
     places: Arc<Semaphore>,
 }
 
-/// A place among the copies that a node may have; given back when dropped.
+/// A permit for one pulled copy; released on drop.
 pub(super) struct Place {
     _permit: OwnedSemaphorePermit,
 }
 
 impl Elsewhere {
-    /// Nothing is elsewhere, until somebody says so.
+    /// Starts with no known remote streams.
     pub(super) fn new(copies_max: usize) -> Self {
         let places = Arc::new(Semaphore::new(copies_max));
         Self { streams: BTreeMap::new(), fetches: None, places }
@@ -55,7 +56,7 @@ impl Drop for Place {
 }
 
 impl Hub {
-    /// Streams that somebody here wants to watch and that are elsewhere, from now on.
+    /// Subscribes to pulls of remote streams that local viewers request from now on.
     #[must_use]
     pub fn fetches(&self) -> mpsc::Receiver<Fetch> {
         let (sender, fetches) = mpsc::channel(FETCHES_MAX);
@@ -63,7 +64,7 @@ impl Hub {
         fetches
     }
 
-    /// Says which streams other nodes have, and where.
+    /// Sets which streams other nodes have, and where.
     pub fn set_elsewhere(&self, streams: BTreeMap<StreamName, NodeId>) {
         write(&self.shared.elsewhere).streams = streams;
     }
@@ -74,7 +75,8 @@ impl Hub {
         read(&self.shared.elsewhere).streams.clone()
     }
 
-    /// Fetches what broke off here and goes on elsewhere, if somebody still waits for it.
+    /// Pulls streams that were interrupted here and continue on another node, if viewers still
+    /// wait.
     pub fn fetch_broken(&self) {
         let now = self.shared.clock.now();
         let is_broken = |stream: &&Arc<Stream>| {
@@ -91,14 +93,14 @@ impl Hub {
         }
     }
 
-    /// A stream for those who watch: one that is here, or that can be fetched.
+    /// A stream for viewers: a local one, or one that can be pulled.
     pub(super) fn watched(&self, name: &StreamName) -> Result<Arc<Stream>, Refused> {
         let here = self.running(name);
         if here.is_ok() {
             return here;
         }
         match self.fetch(name) {
-            // Busy: somebody else was quicker.
+            // Busy: a concurrent caller won.
             Ok(()) | Err(Refused::Busy) => self.running(name),
             Err(Refused::NotFound) => here,
             Err(refused) => Err(refused),

@@ -1,11 +1,11 @@
-//! Streams by name: one publisher each, any number of viewers, no queue between them.
+//! Stream registry: one publisher and any number of viewers for each name, with no queues between.
 //!
-//! A publisher fills its stream's [`Log`]; viewers are woken about ten times a second, read what is
-//! new for their [`Cursor`](live_core::log::Cursor) and write shared bytes. A slow viewer costs
-//! nobody anything: what it missed is left out.
+//! A publisher fills its stream's [`GopCache`]; viewers are woken about ten times a second, read
+//! from their [`Cursor`](live_core::gop_cache::Cursor) and write shared bytes. A slow viewer
+//! affects no other: it skips the media it missed.
 //!
-//! Codemap: `stream` one of them; `publisher` who sends it; `viewer` who reads it; `elsewhere`
-//! streams that other nodes have.
+//! Codemap: `stream` state of one stream; `publisher` write handle; `viewer` read handles;
+//! `remote_streams` pulls from other nodes.
 
 mod elsewhere;
 mod publisher;
@@ -46,13 +46,13 @@ use crate::clock::{Clock, unix_s};
 /// A key's own signature need not last longer than the request it is made for.
 const KEY_SIGNS_FOR_S: u64 = 60;
 
-/// Letters of a key of [`Hub::set_keys`].
+/// Letters of a key of [`StreamRegistry::set_keys`].
 const KEY_LETTERS: usize = 24;
 
-/// What the hub is told once.
+/// Configuration of the registry.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Who may push and play.
+    /// Access rules for push and play.
     pub gate: Gate,
     /// How much of a stream is written to viewers at once: half of it is added to their latency.
     pub flush_every: Duration,
@@ -65,7 +65,7 @@ pub struct Config {
 }
 
 impl Default for Config {
-    /// Nobody is let in; 100 ms; 10 000 streams; 20 000 viewers; 500 copies.
+    /// All access denied; 100 ms; 10 000 streams; 20 000 viewers; 500 copies.
     fn default() -> Self {
         Self {
             gate: Gate::default(),
@@ -80,20 +80,20 @@ impl Default for Config {
 /// Why a publisher or viewer is not served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// The gate says no.
+    /// The access check failed.
     #[error(transparent)]
     Denied(#[from] Denied),
-    /// Somebody else publishes the stream.
-    #[error("the stream is being published by somebody else")]
+    /// Another publisher holds the stream.
+    #[error("another publisher holds this stream")]
     Busy,
     /// There is no such stream.
     #[error("there is no such live stream")]
     NotFound,
-    /// The live has ended.
-    #[error("the live has ended")]
+    /// The stream has ended.
+    #[error("the stream has ended")]
     Ended,
     /// A limit is reached.
-    #[error("the node takes no more streams or viewers")]
+    #[error("node has reached its stream or viewer limit")]
     Full,
 }
 
@@ -108,9 +108,9 @@ struct Shared {
     clock: Clock,
     streams: RwLock<BTreeMap<StreamName, Arc<Stream>>>,
     viewers: AtomicUsize,
-    /// Secrets that stand for a name and its signature.
+    /// Stream keys: secrets that stand for a name and its signature.
     keys: RwLock<BTreeMap<String, StreamName>>,
-    /// Counts how often somebody began to publish, or ceased to.
+    /// Counts publish and unpublish events.
     changes: watch::Sender<u64>,
     elsewhere: RwLock<Elsewhere>,
 }
@@ -120,22 +120,22 @@ struct Shared {
 pub struct Info {
     /// Its name.
     pub name: StreamName,
-    /// Whether somebody publishes it now.
+    /// Whether it has a publisher now.
     pub live: bool,
-    /// Whether it is fetched from another node, for those who watch it here.
+    /// Whether it is pulled from another node for local viewers.
     pub copied: bool,
-    /// Who watches it on this node; those of HLS counted by their requests, about.
+    /// Viewers on this node; HLS viewers are estimated from their requests.
     pub viewers: usize,
-    /// How pictures are coded, with width and height in pixels.
+    /// The video codec, with width and height in pixels.
     pub video: Option<(VideoCodec, u32, u32)>,
-    /// How sound is coded.
+    /// The audio codec.
     pub audio: Option<AudioCodec>,
-    /// What of it cannot be passed on, cut or recorded, for people.
+    /// Human-readable reasons why media cannot be forwarded, segmented or recorded.
     pub faults: Vec<String>,
 }
 
 impl Hub {
-    /// A hub without streams.
+    /// A registry without streams.
     #[must_use]
     pub fn new(config: Config) -> Self {
         let elsewhere = RwLock::new(Elsewhere::new(config.copies_max));
@@ -151,19 +151,19 @@ impl Hub {
         Self { shared: Arc::new(shared) }
     }
 
-    /// Takes a stream over for somebody at a door. Where they name a key of [`Self::set_keys`], it
-    /// is the stream of that key.
+    /// Starts publishing for an external client. A key of [`Self::set_keys`] in place of the name
+    /// selects that key's stream.
     ///
     /// # Errors
-    /// Who it is may not push, or somebody else does, or there are too many streams.
+    /// Access is denied, another publisher holds the stream, or there are too many streams.
     pub fn publish(&self, visit: &Visit<'_>) -> Result<Publisher, Refused> {
         let (address, published) = (visit.address.map(tracing::field::display), self.admit(visit));
         match &published {
             Ok(publisher) => {
-                tracing::info!(stream = %publisher.name(), address, "a push begins");
+                tracing::info!(stream = %publisher.name(), address, "push started");
             }
             Err(refused) => {
-                tracing::info!(stream = shown(visit.stream), address, %refused, "a push is refused");
+                tracing::info!(stream = shown(visit.stream), address, %refused, "push refused");
             }
         }
         published
@@ -174,7 +174,7 @@ impl Hub {
             self.check(visit)?;
             return self.publish_as(&visit.stream.into());
         };
-        // The key is worth a signature; which addresses are let in is another matter.
+        // The key replaces a signature; the address lists still apply.
         let rules = &self.shared.config.gate.push;
         let until_s = unix_s() + KEY_SIGNS_FOR_S;
         let query = rules.keys.first().map(|key| hotlink::sign(key, name.as_str(), until_s));
@@ -183,7 +183,7 @@ impl Hub {
         self.publish_as(&name)
     }
 
-    /// Says which keys let somebody publish, and what. Who publishes by one that is gone is ended.
+    /// Sets the stream keys and their streams. Publishers whose key was removed are ended.
     pub fn set_keys(&self, keys: BTreeMap<String, StreamName>) {
         let before = std::mem::replace(&mut *write(&self.shared.keys), keys);
         let gone = |key: &String| !read(&self.shared.keys).contains_key(key);
@@ -192,7 +192,7 @@ impl Hub {
         }
     }
 
-    /// Ends a live, whoever publishes it.
+    /// Ends a stream, regardless of its publisher.
     fn end(&self, name: &StreamName) {
         let Some(stream) = read(&self.shared.streams).get(name).cloned() else { return };
         let mut log = write(&stream.log);
@@ -205,7 +205,7 @@ impl Hub {
         }
     }
 
-    /// Changes whenever somebody begins to publish, or ceases to.
+    /// Changes on every publish and unpublish.
     #[must_use]
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.shared.changes.subscribe()
@@ -216,14 +216,14 @@ impl Hub {
     }
 
     /// Which of a stream's publishers sends it to this node now, counted from its first; `None`:
-    /// nobody does.
+    /// there is none.
     #[must_use]
     pub fn publisher_of(&self, name: &StreamName) -> Option<usize> {
         let stream = read(&self.shared.streams).get(name).cloned()?;
         stream.is_published().then(|| stream.owner.load(Ordering::Relaxed))
     }
 
-    /// Every stream that somebody sends to this node now, in order.
+    /// All streams currently published to this node, in order.
     #[must_use]
     pub fn published(&self) -> Vec<StreamName> {
         let streams = read(&self.shared.streams);
@@ -231,8 +231,8 @@ impl Hub {
         published.map(|stream| stream.name.clone()).collect()
     }
 
-    /// Takes a stream over for a part of this program, such as a mixer: no signature is asked for.
-    /// A copy of another node's gives way.
+    /// Takes a stream over for an internal component, such as a mixer: no signature is asked for.
+    /// It replaces a copy pulled from another node.
     ///
     /// # Errors
     /// As [`Self::publish`].
@@ -240,7 +240,7 @@ impl Hub {
         self.take(name, None)
     }
 
-    /// Takes a stream over; with a place, for one who brings it from another node.
+    /// Takes a stream over; with a permit, for a pull from another node.
     fn take(&self, name: &StreamName, place: Option<Place>) -> Result<Publisher, Refused> {
         if !is_name(name.as_str()) {
             return Err(Denied::Name.into());
@@ -276,22 +276,22 @@ impl Hub {
     }
 
     fn publisher(&self, stream: Arc<Stream>, ticket: usize, place: Option<Place>) -> Publisher {
-        tracing::info!(stream = %stream.name, copied = place.is_some(), "a live stream begins");
+        tracing::info!(stream = %stream.name, copied = place.is_some(), "stream published");
         self.tell_change();
         let (hub, is_coded) = (self.clone(), AtomicBool::new(false));
         Publisher { hub, stream, ticket, ended: false, is_coded, _place: place }
     }
 
-    /// Begins to watch a stream for somebody at a door.
+    /// Starts playback for an external client.
     ///
     /// # Errors
-    /// Who it is may not watch, there is nothing to watch, or there are too many viewers.
+    /// Access is denied, there is nothing to watch, or there are too many viewers.
     pub fn watch(&self, visit: &Visit<'_>) -> Result<Viewer, Refused> {
         self.check(visit)?;
         self.watch_as(&visit.stream.into())
     }
 
-    /// Begins to watch a stream for somebody whom a part of this program has let in.
+    /// Begins to watch a stream for a viewer that the caller has already authorised.
     ///
     /// # Errors
     /// As [`Self::watch`].
@@ -306,7 +306,7 @@ impl Hub {
         Ok(Viewer::new(self.clone(), stream, Purpose::Watch))
     }
 
-    /// Reads a stream that is published here for a part of this program, such as a recorder. Is no
+    /// Reads a stream that is published here for an internal component, such as a recorder. Is no
     /// viewer, and has no limit.
     ///
     /// # Errors
@@ -315,7 +315,7 @@ impl Hub {
         Ok(Viewer::new(self.clone(), self.published_here(name)?, Purpose::Keep))
     }
 
-    /// Reads a stream for a part of this program that serves viewers, wherever it is published. Is
+    /// Reads a stream for an internal component that serves viewers, wherever it is published. Is
     /// no viewer itself.
     ///
     /// # Errors
@@ -324,7 +324,7 @@ impl Hub {
         Ok(Viewer::new(self.clone(), self.watched(name)?, Purpose::Serve))
     }
 
-    /// Follows a stream that is published here frame by frame, for a part of this program that
+    /// Follows a stream that is published here frame by frame, for an internal component that
     /// passes each on at once. Is no viewer, and has no limit.
     ///
     /// # Errors
@@ -341,8 +341,7 @@ impl Hub {
         Ok(Follower::new(self.clone(), self.watched(name)?, Purpose::Serve))
     }
 
-    /// Somebody without a connection watches a stream, and is counted for some seconds. `who` is
-    /// the same number each time.
+    /// Counts a connectionless (HLS) viewer for some seconds. `who` is a stable hash of the viewer.
     pub(crate) fn see(&self, name: &StreamName, who: u64) {
         if let Some(stream) = read(&self.shared.streams).get(name) {
             stream.crowd().note(self.shared.clock.now(), who);
@@ -360,8 +359,7 @@ impl Hub {
         if stream.is_copy() { Err(Refused::NotFound) } else { Ok(stream) }
     }
 
-    /// Takes note of what of a stream is lost and why, for whoever asks how it does; `None`:
-    /// nothing is any more.
+    /// Records why a stage loses media, for status queries; `None` clears the fault.
     pub fn set_fault(&self, name: &StreamName, part: Part, fault: Option<String>) {
         if let Some(stream) = read(&self.shared.streams).get(name) {
             stream.set_fault(part, fault);
@@ -381,8 +379,8 @@ impl Hub {
         read(&self.shared.streams).values().map(|stream| stream.info(now)).collect()
     }
 
-    /// The query that lets somebody watch a stream until a Unix time in seconds; empty where
-    /// everybody may.
+    /// The signed query for playing a stream until a Unix time in seconds; empty if playback is
+    /// open.
     #[must_use]
     pub fn sign(&self, stream: &StreamName, until_s: u64) -> String {
         let rules = &self.shared.config.gate.play;
@@ -392,20 +390,20 @@ impl Hub {
         }
     }
 
-    /// Whether caches in front may answer viewers: not where pages or addresses are looked at,
-    /// which caches do not do.
+    /// Whether shared caches may serve viewers: not with referrer or address lists, which caches do
+    /// not check.
     pub(crate) fn is_for_caches(&self) -> bool {
         self.shared.config.gate.play.are_by_url()
     }
 
-    /// Whether somebody at a door may do what they want; the same answer at every door.
+    /// The access check, which is the same for every endpoint.
     ///
     /// # Errors
-    /// [`Refused::Denied`].
+    /// [`StreamError::Denied`].
     pub fn check(&self, visit: &Visit<'_>) -> Result<(), Refused> {
         self.shared.config.gate.check(visit, unix_s()).map_err(|denied| {
             metrics::counter!("stoa_live_denied_total").increment(1);
-            tracing::debug!(stream = visit.stream, %denied, "not let in");
+            tracing::debug!(stream = visit.stream, %denied, "access denied");
             denied.into()
         })
     }

@@ -1,4 +1,4 @@
-//! Who publishes a stream.
+//! Publisher handle of a stream.
 
 use std::{
     fmt,
@@ -18,21 +18,21 @@ use super::{
     write,
 };
 
-/// A publisher's hold on a stream. Dropping it means that the push broke off; [`Publisher::end`],
-/// that this was all.
+/// A publisher's hold on a stream. Dropping it means that the push was interrupted;
+/// [`Publisher::end`], that this was all.
 pub struct Publisher {
     pub(super) hub: Hub,
     pub(super) stream: Arc<Stream>,
     pub(super) ticket: usize,
     pub(super) ended: bool,
-    /// Something has come, and operators were told how it is coded.
+    /// Media has arrived and its codecs were logged.
     pub(super) is_coded: AtomicBool,
-    /// Of one who brings the stream from another node; held until it is dropped.
+    /// Set for a pull from another node; held until drop.
     pub(super) _place: Option<Place>,
 }
 
 impl Publisher {
-    /// Puts a unit on its way. Never waits. `false`: another publisher has taken the stream over.
+    /// Publishes a unit. Never blocks. `false`: another publisher has taken the stream over.
     pub fn push(&self, unit: Unit) -> bool {
         let mut log = write(&self.stream.log);
         if self.stream.owner.load(Ordering::Relaxed) != self.ticket {
@@ -48,7 +48,7 @@ impl Publisher {
             let size = video.as_ref().map(|video| format!("{}x{}", video.width, video.height));
             let [video, audio] =
                 [video.map(|video| video.codec.name()), audio.map(|audio| audio.codec.name())];
-            tracing::info!(stream = %self.stream.name, video, size, audio, "a live stream is coded");
+            tracing::info!(stream = %self.stream.name, video, size, audio, "stream codecs detected");
         }
         if is_news {
             self.stream.announce();
@@ -58,8 +58,7 @@ impl Publisher {
         true
     }
 
-    /// Puts a frame of the same sound, coded once more as Opus, on its way to those who follow
-    /// frame by frame.
+    /// Publishes a frame of the Opus rendition of the audio to frame readers.
     pub fn push_opus(&self, frame: Frame) {
         let mut log = write(&self.stream.log);
         if self.stream.owner.load(Ordering::Relaxed) == self.ticket {
@@ -69,13 +68,13 @@ impl Publisher {
         }
     }
 
-    /// Whether anybody watches the stream here.
+    /// Whether the stream has local viewers.
     #[must_use]
     pub fn is_watched(&self) -> bool {
         self.stream.is_watched(self.hub.shared.clock.now())
     }
 
-    /// Whether anybody follows the stream frame by frame: who else would take [`Self::push_opus`]?
+    /// Whether the stream has frame readers, the only consumers of [`Self::push_opus`].
     #[must_use]
     pub fn is_followed(&self) -> bool {
         self.stream.frames.receiver_count() > 0
@@ -92,7 +91,7 @@ impl Publisher {
         &self.stream.name
     }
 
-    /// Ends the live: viewers are told at once, and the name is free.
+    /// Ends the stream: viewers are notified at once, and the name is free.
     pub fn end(mut self) {
         self.ended = true;
     }
@@ -113,7 +112,7 @@ impl Drop for Publisher {
         drop(log);
         self.stream.announce();
         self.hub.tell_change();
-        tracing::info!(stream = %self.stream.name, ended = self.ended, "a live stream stops");
+        tracing::info!(stream = %self.stream.name, ended = self.ended, "stream unpublished");
     }
 }
 

@@ -1,4 +1,4 @@
-//! One stream: what it keeps, whose it is, and who waits for news of it.
+//! State of one stream: GOP cache, current publisher and change notifications.
 
 use std::{
     collections::BTreeMap,
@@ -14,7 +14,7 @@ use tokio::sync::watch;
 
 use super::{Info, read};
 
-/// Where something of a stream is lost.
+/// The stage at which a stream loses media.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
     /// What its publisher sends.
@@ -31,7 +31,7 @@ pub(super) struct Stream {
     pub(super) log: RwLock<Log>,
     /// Counts what there is to read; its value says which publisher owns the stream.
     pub(super) news: watch::Sender<u64>,
-    /// Tells of every frame, for followers.
+    /// Notifies frame readers of every frame.
     pub(super) frames: watch::Sender<()>,
     pub(super) owner: AtomicUsize,
     /// Whether its newest publisher brings it from another node.
@@ -39,7 +39,7 @@ pub(super) struct Stream {
     pub(super) viewers: AtomicUsize,
     /// Viewers without a connection: they ask for playlists.
     pub(super) crowd: Mutex<Crowd>,
-    /// What of its newest publisher's stream is lost, and why, for people.
+    /// Human-readable faults of the latest publisher's stream, by stage.
     faults: Mutex<BTreeMap<Part, String>>,
 }
 
@@ -83,18 +83,18 @@ impl Stream {
         self.is_copy.load(Ordering::Relaxed)
     }
 
-    /// Whether somebody sends it to this node now.
+    /// Whether it is currently published to this node.
     pub(super) fn is_published(&self) -> bool {
         !self.is_copy() && read(&self.log).is_live()
     }
 
-    /// Whether nothing of it is wanted any more. The name of a copy waits for nobody.
+    /// Whether the entry can be removed. The name of a pulled copy is not reserved.
     pub(super) fn is_forgotten(&self, now: Instant) -> bool {
         let log = read(&self.log);
         log.is_forgotten(now) || self.is_copy() && log.is_over(now)
     }
 
-    /// Who watches it here.
+    /// The number of local viewers.
     pub(super) fn count(&self, now: Instant) -> usize {
         self.viewers.load(Ordering::Relaxed) + self.crowd().count(now)
     }
@@ -107,7 +107,7 @@ impl Stream {
         self.crowd.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes note of why something is lost; `None`: it is not any more. Operators are told once.
+    /// Records a fault and logs it once; `None` clears it.
     pub(super) fn set_fault(&self, part: Part, fault: Option<String>) {
         let mut faults = self.faults();
         if faults.get(&part) == fault.as_ref() {
@@ -115,7 +115,7 @@ impl Stream {
         }
         match fault {
             Some(fault) => {
-                tracing::warn!(stream = %self.name, ?part, fault, "some of a live stream is lost");
+                tracing::warn!(stream = %self.name, ?part, fault, "stream is losing media");
                 faults.insert(part, fault);
             }
             None => {

@@ -1,3 +1,5 @@
+//! Tests of the stream registry.
+
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -224,7 +226,7 @@ async fn what_is_fetched_is_for_viewers_alone_and_gives_way_to_a_push() {
     let mut recorder = hub.read_as(&show()).unwrap();
     push.end();
     let copy = {
-        // The encoder went to another node: who records here is done, who watches is not.
+        // The encoder moved to another node: local recorders end, local viewers continue.
         let _viewer = hub.watch_as(&show()).unwrap();
         fetches.try_recv().unwrap().into
     };

@@ -1,4 +1,4 @@
-//! Somebody who watches, and somebody who does for many.
+//! Read handles of a stream: chunk by chunk for viewers, frame by frame for forwarders.
 
 use std::{
     fmt,
@@ -14,11 +14,11 @@ use super::{Hub, read, stream::Stream};
 /// What a stream is read for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// Somebody watches it, and is in the counts of those who do.
+    /// A viewer, included in the viewer counts.
     Watch,
-    /// Viewers who are counted elsewhere.
+    /// Serves viewers that are counted separately.
     Serve,
-    /// Whatever each stream has done once: recording, passing it on. Only where it is published.
+    /// Work done once for each stream, such as recording or forwarding. Only on its origin node.
     Keep,
 }
 
@@ -29,7 +29,7 @@ impl Purpose {
     }
 }
 
-/// A viewer of one stream, or a part of this program that reads it as one.
+/// A viewer of one stream, or an internal component that reads it as one.
 pub struct Viewer {
     hub: Hub,
     stream: Arc<Stream>,
@@ -61,7 +61,7 @@ impl Viewer {
         self
     }
 
-    /// Waits for the next piece; `None`: the live has ended. A viewer that was too late gets the
+    /// Waits for the next piece; `None`: the stream has ended. A viewer that was too late gets the
     /// newest key frame next. Nothing is lost when the returned future is dropped.
     pub async fn next(&mut self) -> Option<Arc<Chunk>> {
         loop {
@@ -74,8 +74,7 @@ impl Viewer {
                 (Read::Nothing, true) => {
                     let _ = self.news.changed().await;
                 }
-                // A push that broke off is over when nothing comes for a while: time says so, not
-                // news.
+                // An interrupted stream ends by timeout, without a notification.
                 (Read::Nothing, false) => {
                     let _ = timeout(BROKEN_FOR_MAX, self.news.changed()).await;
                 }
@@ -91,7 +90,7 @@ impl Viewer {
         }
     }
 
-    /// What there is, and whether somebody publishes.
+    /// The next read, and whether a publisher is active.
     fn look(&mut self) -> (Read, bool) {
         if self.purpose.excludes(&self.stream) {
             return (Read::Ended, false);
@@ -138,7 +137,7 @@ impl fmt::Debug for Viewer {
     }
 }
 
-/// Somebody who takes a stream frame by frame and passes it on to others.
+/// Reads a stream frame by frame, to forward it.
 pub struct Follower {
     hub: Hub,
     stream: Arc<Stream>,
@@ -153,7 +152,7 @@ impl Follower {
         Self { hub, stream, tail: Tail::default(), news, purpose }
     }
 
-    /// Waits for something new; `None`: the live has ended. Nothing is lost when the returned
+    /// Waits for something new; `None`: the stream has ended. Nothing is lost when the returned
     /// future is dropped.
     pub async fn next(&mut self) -> Option<Fresh> {
         loop {

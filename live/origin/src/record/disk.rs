@@ -1,5 +1,4 @@
-//! The file of a recording that is being written, and beside it a small one that says what it is
-//! of, for whoever has to finish it.
+//! Recording file writer, with a sidecar file that names the source for crash recovery.
 
 use std::{
     fs::{self, File, OpenOptions},
@@ -13,7 +12,7 @@ use live_core::record::{Ending, GROWING, Step};
 
 use super::{Event, Listed, Shared, Subject};
 
-/// What the name of the file ends with that says what the one beside it is of.
+/// Suffix of the sidecar file that names a recording's source.
 pub(super) const LABEL: &str = ".of";
 
 /// At most one file at a time.
@@ -62,12 +61,12 @@ impl Disk {
         Ok(())
     }
 
-    /// Brings to the disk what the system has, without waiting for it.
+    /// Starts an fsync without waiting for it.
     pub(super) fn sync(&self) {
         if let Some(file) = self.open.as_ref().map(|open| Arc::clone(&open.file)) {
             tokio::task::spawn_blocking(move || {
                 if let Err(error) = file.sync_data() {
-                    tracing::error!(%error, "a recording may not be on the disk");
+                    tracing::error!(%error, "recording fsync failed");
                 }
             });
         }
@@ -80,7 +79,7 @@ impl Disk {
             Ok(Some(file)) => tell(shared, subject, file),
             Ok(None) => {}
             Err(error) => {
-                tracing::error!(%error, "a recording stays as it is until the next start");
+                tracing::error!(%error, "recording left unfinished until the next start");
             }
         }
     }
@@ -123,27 +122,27 @@ pub(super) fn finish(
     }
     file.sync_data()?;
     let name = shared.settle(path, &ending.name)?;
-    // There is none beside what was joined.
+    // Concatenated files have no sidecar.
     let _ = fs::remove_file(label(path));
-    // The name is on the disk when the folder is.
+    // The rename is durable once the directory is synced.
     File::open(&shared.config.folder)?.sync_all()?;
     Ok(Listed { name, bytes: len, began_s: ending.began_s, lasts_ms: ending.lasts_ms })
 }
 
-/// What says what the growing file at `path` is of.
+/// The sidecar path of the unfinished file at `path`.
 fn label(path: &Path) -> PathBuf {
     let mut label = path.as_os_str().to_owned();
     label.push(LABEL);
     label.into()
 }
 
-/// What a file is of that was cut off; nothing where nobody wrote it down.
+/// The source of a truncated file; empty without a sidecar.
 pub(super) fn labelled(path: &Path) -> Subject {
     let text = fs::read(label(path)).unwrap_or_default();
     serde_json::from_slice(&text).unwrap_or_default()
 }
 
-/// Says that a file is finished.
+/// Reports that a file is finished.
 pub(super) fn tell(shared: &Shared, subject: &Subject, file: Listed) {
     let Listed { name, bytes, lasts_ms, .. } = &file;
     tracing::info!(?subject, name, bytes, lasts_ms, "a recording is finished");

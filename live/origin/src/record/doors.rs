@@ -1,4 +1,4 @@
-//! Recordings over HTTP. Who may ask is found out before.
+//! HTTP endpoints for recordings. Requests are authorised before they get here.
 
 use std::io;
 
@@ -91,7 +91,7 @@ async fn delete(
     let path = recordings.shared.config.folder.join(&name);
     let here = tokio::fs::remove_file(path).await;
     let deleted = match &recordings.shared.store {
-        // A store says yes also to what it does not have.
+        // S3 reports success for a missing object too.
         Some(store) => match (here, store.len(&name).await) {
             (here, Ok(_)) => {
                 here.or_else(missing).map_err(|error| failed(&error))?;
@@ -156,7 +156,7 @@ pub(super) fn failed(error: &io::Error) -> Error {
             Error::new(StatusCode::CONFLICT, ErrorCode::UnsupportedRequest, error.to_string())
         }
         _ => {
-            tracing::error!(%error, "the folder of recordings failed");
+            tracing::error!(%error, "recording storage failed");
             Error::new(
                 StatusCode::INTERNAL_SERVER_ERROR,
                 ErrorCode::Internal,

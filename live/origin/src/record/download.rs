@@ -1,4 +1,4 @@
-//! Recordings as players and people get them: all of one, or the part they ask for.
+//! Recording downloads, with HTTP range requests.
 
 use std::io::{self, SeekFrom};
 
@@ -59,7 +59,7 @@ async fn from_store(store: &Store, name: &str, headers: &HeaderMap) -> io::Resul
     Ok(asked.answer(name, Body::from_stream(pieces)))
 }
 
-/// What is asked for of a file.
+/// The requested byte range of a file.
 #[derive(Clone, Copy, Debug)]
 struct Asked {
     is_part: bool,

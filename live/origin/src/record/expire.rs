@@ -1,4 +1,4 @@
-//! Files that are kept for some time only.
+//! Retention of recordings and screenshots.
 
 use std::{
     fs, io,
@@ -12,7 +12,7 @@ use live_core::record::is_name;
 use super::{Config, Shared, upload::mark};
 use crate::clock::unix_ms;
 
-/// It is looked this often for what is too old.
+/// Interval between retention sweeps.
 const LOOKS_EVERY: Duration = Duration::from_hours(1);
 
 /// How long finished files stay on this node's disk; zero: for good.
@@ -20,11 +20,11 @@ const LOOKS_EVERY: Duration = Duration::from_hours(1);
 pub struct Keep {
     /// Of recordings.
     pub recordings: Duration,
-    /// Of pictures that were taken of streams.
+    /// Of screenshots.
     pub screenshots: Duration,
 }
 
-/// Deletes what is too old, for as long as anybody holds the recordings.
+/// Deletes expired files until the recordings handle is dropped.
 pub(super) async fn run(shared: Weak<Shared>) {
     let mut looks = tokio::time::interval(LOOKS_EVERY);
     loop {
@@ -37,9 +37,9 @@ pub(super) async fn run(shared: Weak<Shared>) {
         };
         match tokio::task::spawn_blocking(work).await {
             Ok(Ok(0)) => {}
-            Ok(Ok(deleted)) => tracing::info!(deleted, "recordings and screenshots were too old"),
+            Ok(Ok(deleted)) => tracing::info!(deleted, "deleted expired recordings and screenshots"),
             Ok(Err(error)) => tracing::error!(%error, "old recordings cannot be deleted"),
-            Err(error) => tracing::error!(%error, "deleting old recordings failed badly"),
+            Err(error) => tracing::error!(%error, "recording retention task failed"),
         }
     }
 }

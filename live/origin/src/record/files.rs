@@ -1,4 +1,4 @@
-//! Finished files: listed, mended, joined.
+//! Recording files on disk: listing, repair and screenshots.
 
 use std::{
     fs::{self, File, OpenOptions},
@@ -64,8 +64,8 @@ impl Shared {
                 let subject = labelled(&path);
                 match self.mend(&path) {
                     Ok(Some(file)) => tell(self, &subject, file),
-                    Ok(None) => tracing::info!(name, "a recording was cut off before it began"),
-                    Err(error) => tracing::warn!(name, %error, "a recording cannot be mended"),
+                    Ok(None) => tracing::info!(name, "truncated recording has no media"),
+                    Err(error) => tracing::warn!(name, %error, "recording repair failed"),
                 }
             }
         }
@@ -92,13 +92,13 @@ impl Shared {
             return Ok(None);
         };
         let Some(ending) = mender.end(growing) else {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "no recording is called so"));
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "invalid recording name"));
         };
         file.set_len(whole)?;
         finish(self, &file, path, whole, &ending).map(Some)
     }
 
-    /// Writes a picture that was taken of a stream.
+    /// Writes a screenshot of a stream.
     pub(super) fn keep_shot(&self, subject: &Subject, jpeg: &[u8]) -> io::Result<()> {
         let now_ms = unix_ms();
         let stream = subject.stream.as_ref().map_or("stream", |stream| stream.as_str());

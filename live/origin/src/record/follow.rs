@@ -1,4 +1,4 @@
-//! One recording's task: from the hub to the recorder, and what that decides to the disk.
+//! Recording task: feeds a stream to the recorder and performs its file operations.
 
 use std::{mem, sync::Arc, time::Duration};
 
@@ -17,7 +17,7 @@ use crate::{
     hub::{Part, Viewer},
 };
 
-/// A stream that begins is found within this time; the hub keeps its beginning for longer.
+/// A stream that begins is found within this time; the registry keeps its beginning for longer.
 const LOOKS_EVERY: Duration = Duration::from_millis(500);
 
 pub(super) struct Follower {
@@ -27,7 +27,7 @@ pub(super) struct Follower {
     recorder: Recorder,
     disk: Disk,
     clock: Clock,
-    /// Why the stream has no place in a file, as far as it was reported.
+    /// Why the stream cannot be muxed, as last reported.
     fault: Option<Mp4Error>,
     /// Nothing can be written; tried again then.
     failed_until: Option<Instant>,
@@ -86,7 +86,7 @@ impl Follower {
         self.write().await;
     }
 
-    /// Follows one live to its end. `true`: the recording was stopped.
+    /// Follows one stream to its end. `true`: the recording was stopped.
     async fn follow(&mut self, mut viewer: Viewer, stopped: &CancellationToken) -> bool {
         loop {
             let chunk = tokio::select! {
@@ -151,7 +151,7 @@ impl Follower {
             (disk, result)
         });
         let Ok((disk, result)) = written.await else {
-            tracing::error!(stream = %self.stream, "writing a recording failed badly");
+            tracing::error!(stream = %self.stream, "recording writer task failed");
             self.recorder.abandon();
             return;
         };

@@ -1,4 +1,4 @@
-//! One recording made of several, of which some may be in the store alone.
+//! Concatenation of recordings, some of which may exist only in S3.
 
 use std::{
     fs::{self, File, OpenOptions},
@@ -25,8 +25,8 @@ use super::{
 pub(super) struct Missing(pub(super) String);
 
 impl Recordings {
-    /// Joins recordings, in this order, into a new one that is called like `name`. It is made also
-    /// if nobody waits for it any more.
+    /// Joins recordings, in this order, into a new one that is called like `name`. It completes
+    /// even if the caller is cancelled.
     pub(super) async fn join(&self, names: Vec<String>, name: String) -> io::Result<Listed> {
         let turn = Arc::clone(&self.shared.joins).acquire_owned().await;
         let turn = turn.map_err(io::Error::other)?;
@@ -63,7 +63,7 @@ impl Recordings {
     }
 
     /// Copies a recording from the store into a file without a name: whatever happens, it is gone
-    /// when nobody reads it any more.
+    /// once it is closed.
     async fn fetch(&self, store: &Store, name: &str) -> io::Result<File> {
         let len = store.len(name).await?;
         let path = self.shared.config.folder.join(format!("{name}.fetched{JOINING}"));

@@ -1,10 +1,9 @@
-//! Recordings: streams followed into files of one folder, and the doors to these.
+//! Stream recording into one folder, and its HTTP endpoints.
 //!
-//! What files hold and how they are called is decided in `live_core::record`. Data reach the system
-//! with every fragment and the disk every [`Config::sync_every`], so that a killed process loses a
-//! second and a machine without power a few. What was cut off is finished when the folder is opened
-//! again. A full disk costs nothing that is written: the file is finished, and a new one begins
-//! when there is room.
+//! `live_core::record` decides file contents and names. Each fragment is written at once, with an
+//! fsync every [`Config::sync_every`], so a killed process loses a second and a power failure a
+//! few. Truncated files are repaired when the folder is reopened. A full disk loses nothing already
+//! written: the file is finalised, and a new one starts when there is space.
 
 mod disk;
 mod doors;
@@ -51,10 +50,10 @@ pub use self::{
 use self::{shelf::Shelf, store::Store};
 use crate::Hub;
 
-/// Recordings that are joined or mended at the same time: it is work for a disk.
+/// Recordings that are joined or repaired at the same time: it is work for a disk.
 const JOINS_MAX: usize = 1;
 
-/// What can be chosen for recordings.
+/// Recording configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// Where the files are. Nothing else may be in there.
@@ -63,7 +62,7 @@ pub struct Config {
     pub rules: Rules,
     /// What they are called.
     pub template: Template,
-    /// How often written data are brought to the disk itself.
+    /// The fsync interval.
     pub sync_every: Duration,
     /// After a failure, writing and storing are tried again this often.
     pub retry_every: Duration,
@@ -105,9 +104,9 @@ struct Shared {
     shelf: Shelf,
     /// Files that are finished and not stored yet, as far as this process made them.
     subjects: Mutex<BTreeMap<String, (Subject, Listed)>>,
-    /// There is another.
+    /// Signals a newly finished file.
     finished: Notify,
-    /// What is in files that were watched of late.
+    /// Segment indexes of recently played files.
     chapters: Mutex<BTreeMap<String, Arc<Chapters>>>,
 }
 
@@ -118,18 +117,18 @@ pub struct Recording {
     task: JoinHandle<()>,
 }
 
-/// What one recording has of its own.
+/// Options of one recording.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Wanted {
-    /// The mix that is recorded, if it is one.
+    /// The egress that is recorded, if any.
     pub mix: Option<(MixId, RoomName)>,
     /// Other rules than those of the node.
     pub rules: Option<Rules>,
     /// Another pattern for names.
     pub template: Option<Template>,
-    /// `{inputName}`: what people call the input.
+    /// `{inputName}`: the input's display name.
     pub input_name: String,
-    /// `{rand}`: something drawn for this recording.
+    /// `{rand}`: a random value for this recording.
     pub rand: String,
 }
 
@@ -138,7 +137,7 @@ impl Recordings {
     /// `events` must be read: those that find no room are counted and lost.
     ///
     /// # Errors
-    /// The folder cannot be read or made, or what is said of the store makes no sense.
+    /// The folder cannot be read or made, or the S3 configuration is invalid.
     pub async fn open(hub: Hub, config: Config, events: mpsc::Sender<Event>) -> io::Result<Self> {
         let (naming, joins) = (Mutex::default(), Arc::new(Semaphore::new(JOINS_MAX)));
         let (running, closing) = (TaskTracker::new(), CancellationToken::new());
@@ -196,18 +195,18 @@ impl Recordings {
         self.shared.store.is_some()
     }
 
-    /// Says that nothing more is kept of something, behind what was said of it.
+    /// Emits [`Event::Over`] for a source, after its other events.
     pub fn end(&self, subject: Subject, shots: Shots) {
         self.shared.tell(Event::Over { subject, shots });
     }
 
-    /// Keeps a picture of a stream, a JPEG.
+    /// Saves a JPEG screenshot of a stream.
     pub fn shoot(&self, subject: Subject, jpeg: Bytes) {
         let shared = Arc::clone(&self.shared);
         self.shared.running.spawn_blocking(move || {
             if let Err(error) = shared.keep_shot(&subject, &jpeg) {
                 metrics::counter!("stoa_recording_failures_total").increment(1);
-                tracing::error!(?subject, %error, "a screenshot cannot be kept");
+                tracing::error!(?subject, %error, "cannot save screenshot");
             }
         });
     }
@@ -219,7 +218,7 @@ impl Recordings {
         self.shared.running.wait().await;
     }
 
-    /// Does something that waits for the disk.
+    /// Runs blocking disk IO.
     async fn blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Shared) -> io::Result<T> + Send + 'static,

@@ -1,4 +1,4 @@
-//! What is told of recordings.
+//! Recording events.
 
 use proto::{
     id::{MixId, RoomName, StreamName},
@@ -13,26 +13,26 @@ use super::Listed;
 pub enum Event {
     /// A file begins.
     FileOpened {
-        /// Of what.
+        /// The recording's source.
         subject: Subject,
     },
     /// A file is finished and can be had.
     FileClosed {
-        /// Of what.
+        /// The recording's source.
         subject: Subject,
         /// The file.
         file: Listed,
     },
-    /// A picture of a stream was taken.
+    /// A screenshot was saved.
     Shot {
-        /// Of what.
+        /// The screenshot's source.
         subject: Subject,
         /// The file, a JPEG.
         file: Listed,
     },
     /// A finished file is in the store.
     Stored {
-        /// Of what, if this process recorded it.
+        /// The source, if this process recorded it.
         subject: Subject,
         /// What it was called when it was finished: where that name was taken it got another.
         was: String,
@@ -41,31 +41,31 @@ pub enum Event {
         /// Where, such as `s3://bucket/folder/name`.
         location: String,
     },
-    /// Nothing can be written; told once, until a file begins again. What is written stays.
+    /// Nothing can be written; emitted once, until a file begins again. What is written stays.
     Failed {
-        /// Of what.
+        /// The recording's source.
         subject: Subject,
-        /// What the system says.
+        /// The operating system's error message.
         reason: String,
         /// Whether the disk is full.
         full: bool,
     },
-    /// Nothing more is kept of it here. Told after everything else.
+    /// Recording of this source has ended on this node. Always its last event.
     Over {
-        /// Of what.
+        /// The recording's source.
         subject: Subject,
-        /// Pictures that were taken.
+        /// The screenshots that were taken.
         shots: Shots,
     },
 }
 
-/// What a recording is of.
+/// The source of a recording.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Subject {
-    /// The stream; `None`: nobody knows.
+    /// The stream; `None`: unknown.
     pub stream: Option<StreamName>,
-    /// The mix, if it is one.
+    /// The egress, if any.
     pub mix: Option<MixId>,
-    /// The room that is mixed.
+    /// The room of the egress.
     pub room: Option<RoomName>,
 }

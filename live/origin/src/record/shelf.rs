@@ -1,5 +1,4 @@
-//! Which recordings the store has, as far as those ask who watch what has been: a store is slow,
-//! and wants money for every question.
+//! Cache of S3 listings for time-shift playback: S3 is slow and bills every request.
 
 use std::{
     collections::BTreeMap,
@@ -12,15 +11,14 @@ use std::{
 use super::store::Store;
 use crate::clock::unix_ms;
 
-/// Questions whose answers are kept.
+/// Most cached listings.
 const QUESTIONS_MAX: usize = 256;
 /// What other nodes store is seen after so many milliseconds.
 const KNOWN_FOR_MS: u64 = 10_000;
-/// Most files that are looked at, screenshots too. What comes behind is found by those who say from
-/// when on they want to watch.
+/// Most files that are looked at, screenshots too. Later files need a start time in the request.
 const LOOKED_AT_MAX: usize = 20_000;
 
-/// What the store answered of late.
+/// Recent S3 listings.
 #[derive(Debug, Default)]
 pub(super) struct Shelf {
     /// Counts what this node has put into the store or taken away.
@@ -37,8 +35,8 @@ struct Answer {
 }
 
 impl Shelf {
-    /// The store has changed: what is known is old. Said before a file leaves the disk, so that it
-    /// always is somewhere.
+    /// Invalidates the cache. Called before a file leaves the disk, so that it is always listed
+    /// somewhere.
     pub(super) fn on_changed(&self) {
         self.changes.fetch_add(1, Ordering::SeqCst);
     }
@@ -54,7 +52,7 @@ impl Shelf {
     ) -> Arc<Vec<String>> {
         let [prefix, after] = question.clone();
         let answer = self.answer(question);
-        // Who asks the same meanwhile waits for this answer.
+        // Concurrent identical queries wait for this result.
         let mut answer = answer.lock().await;
         let (changes, now_ms) = (self.changes.load(Ordering::SeqCst), unix_ms());
         let is_new = |(then, asked_ms): (u64, u64)| {
@@ -66,7 +64,7 @@ impl Shelf {
                     let names = found.into_iter().map(|(name, _)| name);
                     answer.names = Arc::new(names.filter(|name| is_meant(name)).collect());
                 }
-                Err(error) => tracing::warn!(prefix, %error, "the store does not say what it has"),
+                Err(error) => tracing::warn!(prefix, %error, "S3 listing failed"),
             }
             answer.asked = Some((changes, unix_ms()));
         }

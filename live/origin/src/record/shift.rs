@@ -1,7 +1,7 @@
-//! Time shift: what was recorded of a stream, for whoever may watch it, while it is live and after.
+//! Time shift (DVR): playback of a stream's recordings by its viewers, while it is live and after.
 //!
-//! Only files that are called as by default say whose they are. They are on this disk, or in the
-//! store.
+//! Only files with the default name template can be attributed to a stream. They may be on the
+//! local disk or in S3.
 
 use std::{
     collections::BTreeMap,
@@ -43,7 +43,7 @@ const CARRIED_BYTES_MAX: usize = 1_024;
 
 impl Recordings {
     /// `GET /live/{stream}/recorded/index.m3u8?start=&end=`, in seconds since 1970, and the files
-    /// that it names. Who may watch the stream may watch this.
+    /// that it names. The stream's play rules apply.
     pub fn shifted(&self) -> Router {
         Router::new()
             .route("/live/{stream}/recorded/index.m3u8", get(index))
@@ -134,7 +134,7 @@ impl Recordings {
     async fn playlist_of(&self, stream: &str, span: &Span) -> io::Result<Option<String>> {
         let named = |ms: u64| Utc::from_unix_ms(ms).compact();
         let first = named(span.from_ms.saturating_sub(FILE_MS_MAX));
-        // The same question of all who watch on one day.
+        // Viewers of the same day share one query.
         let day = first.get(..8).unwrap_or_default();
         let question = [format!("{stream}_"), format!("{stream}_{day}")];
         // First what is here: it leaves only for the store.
@@ -249,7 +249,7 @@ fn is_time(text: &str) -> bool {
     text.len() == 15 && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
 }
 
-/// Players on any page may read the answer, refusals too.
+/// Adds CORS headers for any origin, also on errors.
 fn for_all_pages(answer: Result<Response, Error>) -> Response {
     let mut response = answer.unwrap_or_else(|error| error.into_response());
     let all = HeaderValue::from_static("*");

@@ -1,4 +1,4 @@
-//! The S3 store that finished recordings are copied to, and what it can be asked.
+//! S3 client for finished recordings.
 
 use std::{ffi::OsString, fmt, io, sync::Arc, time::Duration};
 
@@ -25,12 +25,12 @@ use super::Listed;
 const PART_BYTES: usize = 8 * 1024 * 1024;
 /// S3 takes at most 10 000 parts: longer files have longer ones.
 const PARTS_OF_ONE_MAX: u64 = 9_000;
-/// Parts on their way at the same time.
+/// Parts in flight at the same time.
 const PARTS_MAX: usize = 2;
 /// Bytes read at once: a request is given up after half a minute, however slowly its answer is
 /// taken.
 const READ_BYTES: u64 = 2 * 1024 * 1024;
-/// A request that fails is made anew for so long; after that whoever asked is told.
+/// A failed request is retried for this long; then the caller gets the error.
 const TRIED_FOR: Duration = Duration::from_secs(20);
 /// The head of a recording is within so many bytes.
 const HEAD_BYTES: u64 = 16 * 1024;
@@ -57,7 +57,7 @@ pub struct S3 {
     pub keep: bool,
 }
 
-/// The secret is nobody's business.
+/// Omits the secret.
 impl fmt::Debug for S3 {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut shown = f.debug_struct("S3");
@@ -79,7 +79,7 @@ impl Store {
     /// Prepares requests; none is made.
     ///
     /// # Errors
-    /// What is said of the store makes no sense.
+    /// The S3 configuration is invalid.
     pub(super) fn open(s3: &S3) -> io::Result<Self> {
         let retry = RetryConfig { retry_timeout: TRIED_FOR, ..RetryConfig::default() };
         let builder = environment(s3, std::env::vars_os()).with_bucket_name(&s3.bucket);
@@ -105,7 +105,7 @@ impl Store {
         Key::from(format!("{}/{name}", self.folder))
     }
 
-    /// Where a recording is, for people and other programs.
+    /// The location of a recording, for users and other programs.
     pub(super) fn location(&self, name: &str) -> String {
         format!("s3://{}/{}", self.bucket, self.key(name))
     }
@@ -228,7 +228,7 @@ impl Store {
         Ok(found.take(limit).try_collect().await?)
     }
 
-    /// What a recording says of itself, if it can be heard.
+    /// A recording's metadata, if its header can be read.
     async fn look(&self, name: String, bytes: u64) -> Listed {
         let (mut began_s, mut lasts_ms) = (0, 0);
         let range = 0..bytes.min(HEAD_BYTES);

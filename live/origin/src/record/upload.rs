@@ -1,7 +1,7 @@
-//! Finished recordings on their way to the store.
+//! S3 upload of finished recordings.
 //!
-//! What is to be copied is seen in the folder: every finished recording without a mark beside it.
-//! So nothing is forgotten by a restart, and nothing is lost while the store does not answer.
+//! The folder is the queue: every finished recording without a marker file is pending. Uploads
+//! therefore survive restarts and S3 outages.
 
 use std::{
     fs, io,
@@ -15,11 +15,11 @@ use tokio::time::timeout;
 use super::{Event, Shared, store::Store};
 use crate::clock::unix_ms;
 
-/// What the name of an empty file ends with that says that the recording beside it is in the store.
+/// Suffix of the empty marker file of an uploaded recording.
 const STORED: &str = ".stored";
 
-/// Copies every finished recording, those that are already there too, for as long as anybody holds
-/// the recordings.
+/// Uploads every finished recording, including existing ones, until the recordings handle is
+/// dropped.
 pub(super) async fn run(shared: Weak<Shared>, store: Store) {
     loop {
         let Some(shared) = shared.upgrade() else { return };
@@ -30,7 +30,7 @@ pub(super) async fn run(shared: Weak<Shared>, store: Store) {
                 Ok(there) => on_stored(&shared, &store, name, there),
                 Err(error) => {
                     metrics::counter!("stoa_recording_upload_failures_total").increment(1);
-                    tracing::warn!(name, %error, "a recording cannot be stored yet");
+                    tracing::warn!(name, %error, "S3 upload failed; will retry");
                 }
             }
         }
@@ -44,14 +44,14 @@ async fn upload(shared: &Shared, store: &Store, name: String) -> io::Result<Stri
     let path = shared.config.folder.join(&name);
     store.put(&name, tokio::fs::File::open(&path).await?).await?;
     if !tokio::fs::try_exists(&path).await? {
-        // Somebody deleted it meanwhile, and was told that it is gone.
+        // It was deleted meanwhile, and the deletion was acknowledged.
         shared.subjects().remove(&name);
         store.delete(&name).await?;
         return Err(io::ErrorKind::NotFound.into());
     }
     shared.shelf.on_changed();
     let mark = mark(&path);
-    // First the mark: who dies between the two sends nothing twice.
+    // The marker comes first: a crash between the two steps causes no second upload.
     tokio::fs::write(&mark, []).await?;
     if !store.keep {
         tokio::fs::remove_file(&path).await?;
@@ -65,8 +65,8 @@ async fn upload(shared: &Shared, store: &Store, name: String) -> io::Result<Stri
 async fn own_name(shared: &Shared, store: &Store, name: String) -> io::Result<String> {
     let path = shared.config.folder.join(&name);
     let bytes = tokio::fs::metadata(&path).await?.len();
-    // One that is as long is this one, whose mark was not written. Who may only write is not told
-    // of any.
+    // An object of the same size is this file, whose marker was not written. Write-only credentials
+    // see no objects.
     let is_taken = store.len(&name).await.is_ok_and(|there| there != bytes);
     if !is_taken {
         return Ok(name);
@@ -83,7 +83,7 @@ async fn own_name(shared: &Shared, store: &Store, name: String) -> io::Result<St
 
 fn on_stored(shared: &Shared, store: &Store, was: String, name: String) {
     let location = store.location(&name);
-    tracing::info!(name, location, "a recording is stored");
+    tracing::info!(name, location, "recording uploaded to S3");
     let told = shared.subjects().remove(&name);
     let (subject, file) = told.unwrap_or_default();
     let file = super::Listed { name, ..file };
@@ -108,7 +108,7 @@ fn waiting(folder: &Path) -> io::Result<Vec<String>> {
     Ok(names)
 }
 
-/// What says that the recording at `path` is in the store.
+/// The path of the upload marker of the recording at `path`.
 pub(super) fn mark(path: &Path) -> PathBuf {
     let mut mark = path.as_os_str().to_owned();
     mark.push(STORED);

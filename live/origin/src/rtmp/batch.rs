@@ -1,11 +1,11 @@
-//! Shared bytes on their way into one socket.
+//! Vectored writes of shared buffers to one socket.
 
 use std::{collections::VecDeque, io, io::IoSlice};
 
 use bytes::{Buf, Bytes};
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 
-/// Pieces in one write: the group of pictures that a viewer begins with comes in 20 to 50.
+/// Pieces in one write: the GOP that a viewer begins with comes in 20 to 50.
 const PIECES_MAX: usize = 32;
 
 /// Pieces that are written together.

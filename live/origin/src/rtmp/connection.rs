@@ -1,4 +1,4 @@
-//! One connection: whoever comes to publish or to play.
+//! Inbound RTMP connection of a publisher or player.
 
 use std::{io, net::IpAddr, time::Duration};
 
@@ -21,16 +21,16 @@ use crate::{
     hub::{Publisher, Refused, Viewer},
 };
 
-/// Who connects must have said what it wants within this time, however slowly it speaks.
+/// Deadline for a new connection to request publish or play, however slowly it sends.
 const ASKS_WITHIN: Duration = Duration::from_secs(10);
-/// A publisher that sends neither sound nor picture for this long has gone.
+/// A publisher that sends neither audio nor video for this long has gone.
 const SILENT_FOR_MAX: Duration = Duration::from_secs(30);
-/// Who takes not a byte for this long has gone.
+/// A peer that accepts no byte for this long is gone.
 const TAKES_WITHIN: Duration = Duration::from_secs(10);
 /// Bytes that may wait in the kernel for one player, beyond what is under way. More would only make
-/// it late: the hub leaves out what a slow player misses.
+/// it late: the registry leaves out what a slow player misses.
 const WAITING_BYTES_MAX: u32 = 256 * 1024;
-/// Bytes read at once from a publisher, and from anybody else.
+/// Bytes read at once from a publisher, and from other peers.
 const READ_BYTES: usize = 64 * 1024;
 const READ_BYTES_FEW: usize = 4 * 1024;
 /// The only application: streams are at `rtmp://HOST/live/STREAM`.
@@ -43,9 +43,9 @@ enum Fault {
     Io(#[from] io::Error),
     #[error(transparent)]
     Rtmp(#[from] RtmpError),
-    #[error("the other side is too slow or silent")]
+    #[error("peer timed out")]
     Slow,
-    #[error("the other side was told why")]
+    #[error("refused; reason sent to the peer")]
     Refused,
 }
 
@@ -68,7 +68,7 @@ pub(super) async fn serve(socket: TcpStream, address: IpAddr, hub: Hub) {
             metrics::counter!("stoa_rtmp_faults_total").increment(1);
         }
     }
-    tracing::debug!(%address, %fault, "an RTMP connection ends");
+    tracing::debug!(%address, %fault, "RTMP connection closed");
 }
 
 impl Connection {
@@ -82,8 +82,8 @@ impl Connection {
                     match hub.publish(&visit) {
                         Ok(publisher) => self.publish(publisher, address).await?,
                         Err(refused @ Refused::Denied(Denied::Name)) => {
-                            // What somebody copied may have more at its end than they see.
-                            let text = format!("{refused}; this came: {:?}", visit.stream);
+                            // A pasted value may have invisible trailing characters.
+                            let text = format!("{refused}; received: {:?}", visit.stream);
                             return self.refuse(&text).await;
                         }
                         Err(refused) => return self.refuse(&refused.to_string()).await,
@@ -101,7 +101,7 @@ impl Connection {
         }
     }
 
-    /// The request as the gate sees it.
+    /// The input of the access check.
     async fn visit<'a>(
         &mut self,
         request: &'a Request,
@@ -110,7 +110,7 @@ impl Connection {
     ) -> Result<Visit<'a>, Fault> {
         if request.app != APP {
             if action == Action::Push {
-                tracing::info!(%address, app = request.app, "a push is refused: its application is not live");
+                tracing::info!(%address, app = request.app, "push refused: its application is not live");
             }
             self.refuse("streams are at rtmp://HOST/live/STREAM").await?;
         }
@@ -136,7 +136,7 @@ impl Connection {
                         publisher.set_fault(left_out.map(|error| error.to_string()));
                     }
                     if !publisher.push(unit) {
-                        return self.refuse("somebody else has taken the stream over").await;
+                        return self.refuse("another publisher has taken the stream over").await;
                     }
                 }
                 Ok(Ok(None)) => {
@@ -144,12 +144,12 @@ impl Connection {
                     return Ok(());
                 }
                 Ok(Err(Fault::Rtmp(error))) => {
-                    tracing::info!(stream = %publisher.name(), %address, %error, "a push cannot go on");
+                    tracing::info!(stream = %publisher.name(), %address, %error, "RTMP publish ended with an error");
                     return self.refuse(&error.to_string()).await;
                 }
                 Ok(Err(fault)) => return Err(fault),
                 Err(_) => {
-                    return self.refuse("neither sound nor picture came for too long").await;
+                    return self.refuse("timed out waiting for audio or video").await;
                 }
             }
         }
@@ -223,7 +223,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Takes what a player says, which is little. `true`: it has seen enough.
+    /// Handles the little input that a player sends. `true`: it has stopped playing.
     fn hear(&mut self) -> Result<bool, Fault> {
         // Here and not in the connection: thousands of players would keep it for nothing.
         let mut buffer = [0; 2_048];
@@ -241,12 +241,12 @@ impl Connection {
         Ok(false)
     }
 
-    /// Says why nothing comes of it, and ends the connection.
+    /// Sends the reason for a refusal, and closes the connection.
     async fn refuse(&mut self, text: &str) -> Result<(), Fault> {
         self.server.refuse(text);
         self.flush().await?;
-        // Waits until the other side has read it and closes: a close with something unread would
-        // take the text back.
+        // Waits until the peer has read it and closes: a close with something unread would take the
+        // text back.
         self.socket.shutdown().await?;
         let mut rest = [0; 2_048];
         let gone = async { while matches!(self.socket.read(&mut rest).await, Ok(1..)) {} };
@@ -263,7 +263,7 @@ impl Connection {
     }
 }
 
-/// What a player is told before the first piece.
+/// The metadata that a player gets before the first chunk.
 fn metadata(first: &Chunk, sound: Sound) -> bytes::Bytes {
     let (mut video, mut audio) = (None, None);
     for unit in first.units() {

@@ -1,5 +1,4 @@
-//! RTMP: publishers into the hub, players out of it, pushes from here to other servers, and streams
-//! that those send.
+//! RTMP server for publishers and players, and clients that push to and pull from other servers.
 
 mod batch;
 mod connection;
@@ -18,8 +17,8 @@ pub use self::{
 };
 use crate::Hub;
 
-/// Connections at once: the hub's viewers and publishers, and some that are still saying what they
-/// want.
+/// Connections at once: the registry's viewers and publishers, and some that are still saying what
+/// they want.
 pub const CONNECTIONS_MAX: usize = 25_000;
 /// Before the next try when no connection can be taken: most often there are no more file
 /// descriptors.
@@ -34,7 +33,7 @@ pub async fn serve(listener: TcpListener, hub: Hub, per_address_max: usize) {
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
-            // Lets go of those that have ended.
+            // Releases those that have ended.
             Some(_) = connections.join_next() => continue,
         };
         match accepted {
@@ -51,7 +50,7 @@ pub async fn serve(listener: TcpListener, hub: Hub, per_address_max: usize) {
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, "cannot take an RTMP connection");
+                tracing::warn!(%error, "RTMP accept failed");
                 sleep(ACCEPT_AGAIN_AFTER).await;
             }
         }

@@ -1,4 +1,4 @@
-//! How many connections come from one address.
+//! Per-address RTMP connection limit.
 
 use std::{
     collections::BTreeMap,
@@ -9,7 +9,7 @@ use std::{
 
 use live_core::hotlink::Network;
 
-/// Places for connections, so many for each address.
+/// Limits the connections of each address.
 #[derive(Debug)]
 pub(super) struct Places {
     each_max: usize,
@@ -18,15 +18,15 @@ pub(super) struct Places {
 
 type Taken = Arc<Mutex<BTreeMap<Network, Holder>>>;
 
-/// Who has places.
+/// The connections of one address.
 #[derive(Debug, Default)]
 struct Holder {
     count: usize,
-    /// It was said that there are no more for it.
+    /// Reaching the limit was already logged.
     is_told: bool,
 }
 
-/// The place of a connection, free again when this is dropped.
+/// The permit of one connection; released on drop.
 #[derive(Debug)]
 pub(super) struct Place {
     of: Network,
@@ -39,7 +39,7 @@ impl Places {
         Self { each_max, taken: Taken::default() }
     }
 
-    /// A place for somebody; `None`: they have as many as they may.
+    /// Acquires a permit; `None`: the address is at its limit.
     pub(super) fn take(&self, address: IpAddr) -> Option<Place> {
         let of = Network::of_subscriber(address);
         let mut taken = lock(&self.taken);

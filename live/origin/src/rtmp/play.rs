@@ -1,4 +1,4 @@
-//! Plays streams of other servers.
+//! RTMP pull client.
 
 use std::{fmt, io, net::SocketAddr, time::Duration};
 
@@ -19,8 +19,8 @@ const SILENT_FOR_MAX: Duration = Duration::from_secs(15);
 /// Bytes read at once.
 const READ_BYTES: usize = 64 * 1024;
 
-/// Why another server's stream cannot be played, or no further. Texts are for people, and without
-/// the stream's key.
+/// Why another server's stream cannot be played, or no further. Messages are human-readable and
+/// omit the stream's key.
 #[derive(Debug, thiserror::Error)]
 pub enum PlayError {
     /// The connection does not come up, or broke.
@@ -29,7 +29,7 @@ pub enum PlayError {
     /// The server refused, or does not speak RTMP as we know it.
     #[error(transparent)]
     Rtmp(#[from] RtmpError),
-    /// It says nothing.
+    /// The server timed out.
     #[error("the server has been silent for 15 s")]
     Silent,
 }
@@ -77,7 +77,7 @@ impl Player {
         self.client.left_out()
     }
 
-    /// Says what is to be said, and returns how many bytes came then.
+    /// Sends pending output, then reads; returns the number of bytes read.
     async fn talk(&mut self) -> io::Result<usize> {
         while let Some(bytes) = self.client.poll_output() {
             self.pipe.write_all(&bytes).await?;

@@ -1,4 +1,4 @@
-//! Sends streams to other servers, for as long as it is wanted and whatever happens to them.
+//! RTMP push (restreaming) to other servers, with retries until it is stopped.
 
 use std::{fmt, io, sync::Arc, time::Duration};
 
@@ -18,7 +18,7 @@ use crate::{
     hub::Viewer,
 };
 
-/// The other side must have accepted the stream within this time after connecting.
+/// The peer must have accepted the stream within this time after connecting.
 const ACCEPTS_WITHIN: Duration = Duration::from_secs(10);
 /// A server that takes nothing for this long has gone.
 const TAKES_WITHIN: Duration = Duration::from_secs(10);
@@ -32,10 +32,10 @@ const FAILURES_MAX: u32 = 6;
 /// A push that was live for this long has recovered: the next failure is a first one.
 const STEADY_AFTER: Duration = Duration::from_secs(30);
 
-/// How a push does. Texts are for people, and without the stream's key.
+/// The state of a push. Messages are human-readable and omit the stream's key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PushState {
-    /// Nobody publishes the stream here.
+    /// The stream has no local publisher.
     Idle,
     /// The first try.
     Connecting,
@@ -101,13 +101,13 @@ impl fmt::Debug for Pusher {
 }
 
 impl Push {
-    /// How it does now.
+    /// The current state.
     #[must_use]
     pub fn state(&self) -> PushState {
         self.state.borrow().clone()
     }
 
-    /// Tells each change.
+    /// Subscribes to state changes.
     #[must_use]
     pub fn states(&self) -> watch::Receiver<PushState> {
         self.state.clone()
@@ -129,7 +129,7 @@ enum Fault {
     Rtmp(#[from] RtmpError),
     #[error("the server accepted the connection but not the stream in time")]
     Undecided,
-    #[error("the server takes nothing")]
+    #[error("write to the server timed out")]
     Stalled,
     #[error("the server ended the stream")]
     Ended,
@@ -137,9 +137,9 @@ enum Fault {
 
 /// Why a try ended without a fault.
 enum Done {
-    /// Nobody publishes any more.
+    /// The stream was unpublished.
     StreamEnded,
-    /// Nobody wants the push any more.
+    /// The push was stopped.
     Stopped,
 }
 
@@ -205,7 +205,7 @@ impl Supervisor {
         });
     }
 
-    /// Waits until somebody publishes the stream. `None`: nobody wants the push any more.
+    /// Waits until the stream is published. `None`: the push was stopped.
     async fn viewer(&self) -> Option<Viewer> {
         loop {
             if let Ok(viewer) = self.pusher.hub.read_as(&self.stream) {
@@ -234,7 +234,7 @@ impl Supervisor {
             () = self.stop.cancelled() => return Ok(Done::Stopped),
         };
         self.tell(PushState::Live);
-        tracing::info!(stream = %self.stream, target = %self.target, "a push begins");
+        tracing::info!(stream = %self.stream, target = %self.target, "push started");
         self.send(viewer, client, pipe).await
     }
 
@@ -272,7 +272,7 @@ impl Supervisor {
     }
 }
 
-/// Speaks until the stream may begin.
+/// Runs the session until the server accepts the stream.
 async fn accepted(client: &mut Client, pipe: &mut Box<dyn Pipe>) -> Result<(), Fault> {
     let mut buffer = vec![0; 4_096];
     loop {

@@ -1,8 +1,8 @@
-//! The way from the RTSP client to the server.
+//! Local proxy between the RTSP client library and the server.
 //!
-//! The client connects by itself, to any address that a name stands for, without TLS, and keeps
-//! whatever a server sends. So it connects to this machine instead, and from here bytes go on over
-//! a connection that was made like all others, until more of them come than a picture has.
+//! The library connects by itself, to any address a name resolves to, without TLS, and buffers
+//! input without limit. It is therefore pointed at this loopback proxy, which forwards over an
+//! ordinary outbound connection and closes it when a frame exceeds the size limit.
 
 use std::{
     io,
@@ -23,7 +23,7 @@ use url::Url;
 use super::RtspError;
 use crate::dial::Pipe;
 
-/// Most bytes of one picture, and of the sound that comes with it.
+/// Most bytes of one video frame, and of the audio that comes with it.
 pub(super) const PIECE_MAX: usize = 32 << 20;
 /// Bytes read at once.
 const READ_BYTES: usize = 64 * 1024;
@@ -31,7 +31,7 @@ const READ_BYTES: usize = 64 * 1024;
 /// One connection that goes through here. It ends when this is dropped.
 pub(super) struct Hop {
     at: SocketAddr,
-    /// Bytes that came since the last picture was complete.
+    /// Bytes that came since the last video frame was complete.
     since: Arc<AtomicUsize>,
     _task: AbortOnDropHandle<io::Result<()>>,
 }
@@ -58,12 +58,12 @@ impl Hop {
         Some(near)
     }
 
-    /// A picture is complete.
+    /// A video frame is complete.
     pub(super) fn on_piece(&self) {
         self.since.store(0, Ordering::Relaxed);
     }
 
-    /// Whether the connection ended because a picture was too large.
+    /// Whether the connection ended because a frame was too large.
     pub(super) fn is_full(&self) -> bool {
         self.since.load(Ordering::Relaxed) > PIECE_MAX
     }

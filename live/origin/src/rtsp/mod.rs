@@ -1,7 +1,7 @@
-//! Streams of cameras and other servers by RTSP (RFC 2326), interleaved over one TCP connection:
-//! H.264, HEVC and AAC.
+//! RTSP pull client (RFC 2326) for cameras and other servers: H.264, HEVC and AAC, interleaved over
+//! one TCP connection.
 //!
-//! Codemap: `hop` the way to the server; this file what comes, as pieces of a stream.
+//! Codemap: `local_proxy` the connection to the server; this file converts the media to units.
 
 mod hop;
 
@@ -38,7 +38,7 @@ const BEGINS_WITHIN: Duration = Duration::from_secs(10);
 /// A server of which nothing comes for this long has gone.
 const SILENT_FOR_MAX: Duration = Duration::from_secs(15);
 
-/// Why a stream cannot be played, or no further. Texts are for people, and without addresses and
+/// Why a stream cannot be played, or no further. Messages are human-readable and omit addresses and
 /// passwords.
 #[derive(Debug, thiserror::Error)]
 pub enum RtspError {
@@ -49,7 +49,7 @@ pub enum RtspError {
     #[error("{0}")]
     Io(#[from] io::Error),
     /// The server wants a name and a password, or other ones.
-    #[error("the server wants a name and a password that it knows: rtsp://name:password@host/path")]
+    #[error("the server requires a name and a password that are valid: rtsp://name:password@host/path")]
     Unauthorized,
     /// The server refused.
     #[error("the server answers {0}")]
@@ -60,10 +60,10 @@ pub enum RtspError {
     /// There is nothing that we pass on.
     #[error("there is neither H.264 nor HEVC nor AAC in the stream")]
     NoMedia,
-    /// One picture has no end.
-    #[error("the server sends a picture larger than {} MB", hop::PIECE_MAX >> 20)]
+    /// A video frame exceeds the size limit.
+    #[error("the server sends a frame larger than {} MB", hop::PIECE_MAX >> 20)]
     TooLarge,
-    /// It says nothing.
+    /// The server timed out.
     #[error("the server has been silent for 15 s")]
     Silent,
 }
@@ -83,11 +83,11 @@ impl From<retina::Error> for RtspError {
 pub struct Player {
     session: Demuxed,
     hop: Hop,
-    /// The number of the pictures in the session, and of the sound.
+    /// Indexes of the video and the audio stream in the session.
     video: Option<usize>,
     audio: Option<usize>,
     timing: Timing,
-    /// Pictures before it cannot be decoded.
+    /// Frames before it cannot be decoded.
     had_keyframe: bool,
     ready: VecDeque<Unit>,
 }
@@ -151,7 +151,7 @@ impl Player {
                 self.take_picture(frame);
             }
             CodecItem::AudioFrame(frame) => {
-                // A picture may still be on its way while sound comes.
+                // A video frame may still be incomplete while audio arrives.
                 if self.video.is_none() {
                     self.hop.on_piece();
                 }
@@ -180,7 +180,7 @@ impl Player {
 
     fn push(&mut self, kind: MediaKind, at: i64, keyframe: bool, data: Bytes) {
         let placed = self.timing.place(kind, at).or_else(|| {
-            // The camera began anew; the stream's time goes on all the same.
+            // The camera restarted; the stream's time goes on all the same.
             self.timing.restart();
             self.timing.place(kind, at)
         });
@@ -188,7 +188,7 @@ impl Player {
         self.ready.push_back(Unit::Frame(Frame { kind, dts, pts, keyframe, data }));
     }
 
-    /// Says how the pictures from here on are coded.
+    /// Emits the configuration of the following video frames.
     fn tell_picture(&mut self, stream: usize) {
         let parameters = self.session.streams().get(stream).and_then(|stream| stream.parameters());
         let Some(ParametersRef::Video(video)) = parameters else { return };
@@ -208,7 +208,7 @@ impl Player {
         self.ready.extend(told);
     }
 
-    /// Says how the sound is coded; that does not change.
+    /// Emits the audio configuration, which never changes.
     fn tell_sound(&mut self) -> Result<(), RtspError> {
         let stream = self.audio.and_then(|audio| self.session.streams().get(audio));
         let Some(stream) = stream else { return Ok(()) };
@@ -246,8 +246,7 @@ async fn guarded<T>(library: impl Future<Output = T>) -> Result<T, RtspError> {
     AssertUnwindSafe(library).catch_unwind().await.map_err(|_| RtspError::Unreadable)
 }
 
-/// Asks for what there is, and for it to be sent. Returns the number of the pictures in the
-/// session, and of the sound.
+/// Runs DESCRIBE, SETUP and PLAY. Returns the indexes of the video and the audio stream.
 async fn begin(
     from: Url,
     options: SessionOptions,
@@ -264,7 +263,7 @@ async fn begin(
     Ok((session.play(options).await?.demuxed()?, video, audio))
 }
 
-/// Which streams of a session are played: the first pictures and the first sound that can be.
+/// Selects the first supported video and audio streams of a session.
 fn choose(session: &Session<Described>) -> (Option<usize>, Option<usize>) {
     let find = |encodings: &[&str]| {
         let is_one = |encoding: &str| encodings.contains(&encoding);

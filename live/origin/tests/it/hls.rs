@@ -1,4 +1,4 @@
-//! HLS as players read it.
+//! HLS playback tests.
 
 use std::net::SocketAddr;
 
@@ -59,7 +59,7 @@ async fn ffprobe_reads_every_frame_without_a_fault_in_their_times() {
     .await;
     let [video, audio] = probe(&format!("http://{address}/live/show.m3u8")).await;
     assert_eq!(video.len(), pictures);
-    // Sound from before the first picture is left out.
+    // Audio from before the first video frame is left out.
     assert!(audio.len() <= sounds && audio.len() + 3 >= sounds, "{} of {sounds}", audio.len());
     check_times(&video, 0.002);
     check_times(&audio, 0.000_1);

@@ -1,5 +1,4 @@
-//! The live origin with real parts: streams that ffmpeg made, read by ffprobe over HTTP and from
-//! the disk.
+//! Origin integration tests: streams made by ffmpeg, read by ffprobe over HTTP and from disk.
 
 #[cfg(test)]
 mod hls;

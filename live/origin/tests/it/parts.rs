@@ -1,5 +1,4 @@
-//! What the tests have in common: a real stream, real programs that read, and waiting for
-//! conditions.
+//! Test helpers: a real stream, external readers and polling for conditions.
 
 use std::{
     collections::BTreeMap,
@@ -20,7 +19,7 @@ use live_core::{
 use live_origin::{Hub, hub};
 use tokio::process::Command;
 
-/// Pictures of 320x180, 30 a second with B-frames and a key frame every 2 s, and a tone in AAC.
+/// Frames of 320x180, 30 a second with B-frames and a key frame every 2 s, and a tone in AAC.
 pub(crate) async fn stream(seconds: u32) -> Vec<Unit> {
     let seconds = seconds.to_string();
     let picture = ["-f", "lavfi", "-i", "testsrc2=size=320x180:rate=30"];
@@ -47,7 +46,7 @@ pub(crate) async fn stream(seconds: u32) -> Vec<Unit> {
     units
 }
 
-/// A hub that lets everybody in.
+/// A registry without access control.
 pub(crate) fn hub() -> Hub {
     let open = live_core::hotlink::Rules { open: true, ..Default::default() };
     let gate = live_core::hotlink::Gate { push: open.clone(), play: open };
@@ -59,12 +58,11 @@ pub(crate) fn hub() -> Hub {
 pub(crate) struct Packet {
     pub(crate) dts: f64,
     pub(crate) pts: f64,
-    /// Not known for the first sound of some files.
+    /// Not known for the first audio packet of some files.
     pub(crate) lasts: Option<f64>,
 }
 
-/// What ffprobe finds in a file or under a URL: the packets of pictures and of sound. It must not
-/// complain.
+/// What ffprobe finds in a file or under a URL: the video and audio packets. It must not complain.
 pub(crate) async fn probe(source: &str) -> [Vec<Packet>; 2] {
     let entries = "packet=codec_type,pts_time,dts_time,duration_time";
     let found =
@@ -113,7 +111,7 @@ pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl 
         .unwrap_or_else(|_| panic!("never: {what}"));
 }
 
-/// How many pictures are in whole fragments of all files of a folder.
+/// How many video frames are in whole fragments of all files of a folder.
 pub(crate) fn pictures_in(folder: &Path) -> u32 {
     let mut pictures = 0;
     // Files get other names meanwhile: those are found the next time.

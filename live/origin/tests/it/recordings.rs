@@ -1,4 +1,4 @@
-//! Recordings as other programs read them.
+//! Recording tests, verified with external programs.
 
 use std::{path::Path, time::Duration};
 
@@ -22,7 +22,7 @@ async fn open(hub: &Hub, folder: &Path, rules: Rules) -> (Recordings, mpsc::Rece
     (Recordings::open(hub.clone(), config, events).await.unwrap(), heard)
 }
 
-/// Publishes as fast as the recorder writes: it is never more than two groups of pictures behind.
+/// Publishes as fast as the recorder writes: it is never more than two GOPs behind.
 async fn play(publisher: &Publisher, units: &[Unit], folder: &Path) {
     let mut pictures = 0;
     for unit in units {
@@ -92,7 +92,7 @@ async fn a_recording_is_whole_in_several_files_and_joined_in_one() {
     let [video, audio] = probe(&format!("{url}/all.mp4")).await;
     assert_eq!(video.len(), 300);
     check_times(&video, 0.002);
-    // A sound that goes over the end of a file begins anew by its rounded time.
+    // Audio that crosses a file boundary restarts at its rounded timestamp.
     check_times(&audio, 0.002);
     let listed = parts::run("curl", &["-s", &format!("{url}?prefix=show&limit=2")]).await;
     let listed: serde_json::Value = serde_json::from_slice(&listed.stdout).unwrap();
@@ -167,8 +167,7 @@ async fn a_full_disk_is_told_and_recording_goes_on_when_there_is_room() {
     if let Ok(disk) = std::env::var(SMALL_DISK) {
         return on_a_small_disk(Path::new(&disk)).await;
     }
-    // Everybody may mount a disk within a namespace of one's own, where the system has these at
-    // all.
+    // Any user may mount a file system in a private namespace, where the system supports them.
     if !parts::run("unshare", &["-rm", "true"]).await.status.success() {
         return;
     }

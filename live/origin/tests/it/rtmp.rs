@@ -1,4 +1,4 @@
-//! RTMP with ffmpeg, ffprobe and nginx, and with clients that do not behave.
+//! RTMP tests with ffmpeg, ffprobe, nginx and misbehaving clients.
 
 use std::{net::SocketAddr, process::Stdio, sync::Arc, time::Duration};
 
@@ -28,8 +28,7 @@ async fn serve(hub: &Hub) -> SocketAddr {
     address
 }
 
-/// Pictures of 320x180 with B-frames, a key frame each second, and a tone, as fast as they are
-/// seen.
+/// Frames of 320x180 with B-frames, a key frame each second, and a tone, as fast as they are seen.
 fn publish(url: &str, seconds: u32) -> Child {
     let picture = ["-re", "-f", "lavfi", "-i", "testsrc2=size=320x180:rate=30"];
     let sound = ["-re", "-f", "lavfi", "-i", "sine=frequency=440:sample_rate=44100"];
@@ -59,7 +58,7 @@ async fn what_ffmpeg_publishes_ffprobe_plays_without_a_fault_in_its_times() {
 
     let second = publish(&url, 6).wait_with_output().await.unwrap();
     let text = String::from_utf8_lossy(&second.stderr).into_owned();
-    assert!(text.contains("published by somebody else"), "{text}");
+    assert!(text.contains("another publisher holds"), "{text}");
 
     // Ends when the publisher says that it is over.
     let [video, audio] = probe(&url).await;
@@ -71,7 +70,7 @@ async fn what_ffmpeg_publishes_ffprobe_plays_without_a_fault_in_its_times() {
     assert!(apart < 0.2, "sound and picture begin {apart} s apart");
     let late = run("ffprobe", &["-v", "error", &url]).await;
     let text = String::from_utf8_lossy(&late.stderr).into_owned();
-    assert!(text.contains("the live has ended"), "{text}");
+    assert!(text.contains("the stream has ended"), "{text}");
 }
 
 /// Waits for a state of a push.
@@ -236,7 +235,7 @@ async fn a_publisher_that_sends_nothing_is_told_so_and_its_stream_is_free() {
     assert!(hub.info(&"show".into()).unwrap().live);
     tokio::time::pause();
     let refused = begin(&mut client, &mut socket).await.unwrap_err();
-    assert!(refused.to_string().contains("neither sound nor picture"), "{refused}");
+    assert!(refused.to_string().contains("waiting for audio or video"), "{refused}");
     drop(socket);
     until("nobody publishes", || async { !hub.info(&"show".into()).unwrap().live }).await;
 }

@@ -1,4 +1,4 @@
-//! RTSP with GStreamer's server.
+//! RTSP pull tests against GStreamer's server.
 
 use std::{net::SocketAddr, path::Path, time::Duration};
 
@@ -105,10 +105,10 @@ async fn a_camera_of_our_days_sends_hevc() {
     }
     let config = config.unwrap();
     assert_eq!((config.codec, config.width, config.height), (VideoCodec::Hevc, 320, 180));
-    // Viewers can begin at each, though x265 has other pictures refer to what was before it.
+    // Viewers can begin at each, though x265 has other frames refer to what was before it.
     assert!(keyframes >= 4, "{keyframes} in four seconds");
     shown.sort_unstable();
-    // Nobody says in which order pictures come: the first ones teach it.
+    // The reorder depth is not signalled: it is learnt from the first frames.
     let steps = shown.windows(2).skip(30).take(80).map(|pair| pair[1] - pair[0]);
     assert!(steps.clone().all(|step| (33..=34).contains(&step)), "{:?}", steps.collect::<Vec<_>>());
 }

@@ -1,4 +1,4 @@
-"""GStreamer's RTSP server: sends a file as a camera would, to whoever knows the password. Usage: rtsp_server.py PORT FILE [h265]"""
+"""GStreamer's RTSP server: sends a file as a camera would, with password authentication. Usage: rtsp_server.py PORT FILE [h265]"""
 
 import sys
 
