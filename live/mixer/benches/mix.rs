@@ -1,6 +1,6 @@
-//! What mixing costs: four people at 640x360 in VP8 and Opus become 1280x720 at 30 frames a second
-//! in H.264 (x264 superfast, 2 Mbit/s) and AAC, once by `stoa-mixer` and once by the `ffmpeg`
-//! command with xstack and amix, both in real time, one after the other.
+//! Mixing cost benchmark: four participants at 640x360 in VP8 and Opus become 1280x720 at 30 frames
+//! a second in H.264 (x264 superfast, 2 Mbit/s) and AAC, once by `stoa-mixer` and once by the
+//! `ffmpeg` command with xstack and amix, both in real time, one after the other.
 //!
 //! Run with `cargo bench -p live-mixer [-- SECONDS]`; needs the `ffmpeg` command.
 #![expect(
@@ -29,7 +29,7 @@ use proto::{
     media::MediaKind,
 };
 
-/// Moving pictures that are not alike, with the noise of a camera.
+/// Distinct moving scenes, with the noise of a camera.
 const SCENES: [&str; 4] = [
     "mandelbrot=s=640x360:r=30",
     "testsrc2=s=640x360:r=30",
@@ -57,7 +57,7 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// Makes what people send.
+/// Makes what participants send.
 fn record(folder: &Path, seconds: u64) -> Result<()> {
     for (at, scene) in SCENES.iter().enumerate() {
         let picture = format!("{scene},noise=alls=3:allf=t,format=yuv420p");

@@ -1,4 +1,4 @@
-//! The only place that reads the time.
+//! The worker's monotonic clock, its only time source.
 
 use std::{sync::OnceLock, time::Instant as Monotonic};
 

@@ -1,4 +1,4 @@
-//! Decoders: pictures by libavcodec, sound by libopus.
+//! Decoders: libavcodec for video, libopus for audio.
 
 use ffmpeg_next::{
     Dictionary, Error, Packet, codec, decoder, frame::Video as Picture, threading,
@@ -10,14 +10,14 @@ use live_core::{
     mix::{Plane, Sample, View},
 };
 
-/// Largest side of a picture that is looked at.
+/// Largest side of a frame that is looked at.
 const SIDE_MAX: u32 = 8_192;
-/// Lost packets of sound that are made up for; after 60 ms silence is better than a guess.
+/// Most lost audio packets that are concealed; after 60 ms silence is better than a guess.
 const CONCEALED_MAX: u32 = 3;
 /// Samples in the longest Opus packet: 120 ms.
 const OPUS_SAMPLES_MAX: usize = 5_760;
 
-/// The pixels of a decoded picture, if they lie as the canvas needs them.
+/// The pixels of a decoded frame, if they lie as the canvas needs them.
 pub(crate) fn view(picture: &Picture) -> Option<View<'_>> {
     if picture.format() != Pixel::YUV420P || picture.planes() < 3 {
         return None;
@@ -27,7 +27,7 @@ pub(crate) fn view(picture: &Picture) -> Option<View<'_>> {
     Some(View { planes })
 }
 
-/// Decodes the pictures of one track.
+/// Decodes the video of one track.
 pub(crate) struct VideoDecoder {
     codec: VideoCodec,
     decoder: decoder::Video,
@@ -37,8 +37,8 @@ pub(crate) struct VideoDecoder {
 }
 
 impl VideoDecoder {
-    /// Opens the codec's decoder, with one thread: people are many, cores are few, and more threads
-    /// would delay each.
+    /// Opens the codec's decoder, with one thread: participants are many, cores are few, and more
+    /// threads would delay each.
     pub(crate) fn new(config: &VideoConfig) -> Result<Self, Error> {
         let name = match config.codec {
             VideoCodec::H264 => "h264",
@@ -71,7 +71,7 @@ impl VideoDecoder {
         config.codec == self.codec
     }
 
-    /// Decodes a frame; `into` is changed only if a whole picture comes out, which is returned.
+    /// Decodes a frame; `into` is changed only if a whole frame comes out, which is returned.
     ///
     /// # Errors
     /// What follows can only be decoded from a key frame on.
@@ -103,7 +103,7 @@ impl VideoDecoder {
     }
 }
 
-/// Decodes the sound of one track.
+/// Decodes the audio of one track.
 pub(crate) struct SoundDecoder {
     decoder: opus::Decoder,
     buffer: Vec<f32>,
@@ -125,7 +125,8 @@ impl SoundDecoder {
     }
 
     /// Decodes a packet that is heard from `at` on and gives its samples to `hear`. Before it come
-    /// those of lost packets: the last as this packet repeats it, others as a guess.
+    /// those of lost packets: the last from this packet's in-band FEC, others by packet loss
+    /// concealment.
     pub(crate) fn decode(&mut self, packet: &[u8], at: i64, mut hear: impl FnMut(i64, &[Sample])) {
         let lost = std::mem::take(&mut self.lost).min(CONCEALED_MAX);
         let step = i64::try_from(self.latest).unwrap_or(0);

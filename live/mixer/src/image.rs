@@ -1,5 +1,5 @@
-//! Pictures that operators have in files, such as logos: PNG and JPEG by libavcodec, brought to the
-//! canvas's format once.
+//! Operator-supplied images such as logos: PNG and JPEG, decoded by libavcodec and converted to the
+//! canvas format once.
 
 use std::collections::BTreeMap;
 
@@ -18,10 +18,10 @@ use live_core::{
 
 use crate::pipe::Outlet;
 
-/// Larger pictures are refused by the decoder, before it takes memory for them: 4096 times 4096.
+/// Larger images are refused by the decoder, before it takes memory for them: 4096 times 4096.
 const PIXELS_MAX: &str = "16777216";
 
-/// The pictures that a mix may show, by the names of their files.
+/// The images that a mix may show, by the names of their files.
 #[derive(Default)]
 pub(crate) struct Images {
     /// Counts what came.
@@ -30,25 +30,25 @@ pub(crate) struct Images {
 }
 
 impl Images {
-    /// Takes a file. One that is no picture is left out, and the node is told.
+    /// Decodes a file. An invalid image is skipped and reported to the node.
     pub(crate) fn take(&mut self, name: String, file: &[u8], out: &Outlet) {
         self.version = self.version.wrapping_add(1);
         match decode(file) {
             Ok(picture) => drop(self.decoded.insert(name, picture)),
             Err(error) => {
-                tracing::warn!(name, %error, "a picture is not shown");
+                tracing::warn!(name, %error, "image decoding failed; image skipped");
                 self.decoded.remove(&name);
                 out.offer(FromMixer::NoImage { name });
             }
         }
     }
 
-    /// Lets go of what is not shown any more.
+    /// Releases what is not shown any more.
     pub(crate) fn keep(&mut self, is_shown: impl Fn(&str) -> bool) {
         self.decoded.retain(|name, _| is_shown(name));
     }
 
-    /// A picture, if it is there.
+    /// The image of this name, if loaded.
     pub(crate) fn get(&self, name: &str) -> Option<&Decoded> {
         self.decoded.get(name)
     }
@@ -71,7 +71,7 @@ fn decode(file: &[u8]) -> anyhow::Result<Decoded> {
     Ok(picture)
 }
 
-/// The picture with its colours multiplied by how much they cover.
+/// The image with premultiplied alpha.
 fn multiplied(picture: &Decoded) -> Result<Decoded, Error> {
     let (format, width, height) = (picture.format(), picture.width(), picture.height());
     let (to, how) = (Pixel::RGBA, Flags::BILINEAR);
@@ -86,7 +86,7 @@ fn multiplied(picture: &Decoded) -> Result<Decoded, Error> {
     Ok(rgba)
 }
 
-/// Brings a picture to a size of even sides.
+/// Scales an image to even dimensions.
 pub(crate) fn sticker(picture: &Decoded, (width, height): (u32, u32)) -> Result<Sticker, Error> {
     let (from, to) = (multiplied(picture)?, Pixel::YUVA420P);
     let mut scaled = Decoded::empty();

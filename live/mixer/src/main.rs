@@ -1,18 +1,18 @@
-//! `stoa-mixer`: the worker that mixes one room into one stream.
+//! `stoa-mixer`: the egress worker that mixes one room into one stream.
 //!
-//! A node starts one for each mix and speaks [`live_core::wire`] with it:
-//! [`ToMixer`](live_core::wire::ToMixer) on standard input,
-//! [`FromMixer`](live_core::wire::FromMixer) on standard output, logs on standard error. It ends
-//! when its input does.
+//! A node starts one for each composited egress and speaks [`live_core::worker_protocol`] with it:
+//! [`ToMixer`](live_core::worker_protocol::ToMixer) on standard input,
+//! [`FromMixer`](live_core::worker_protocol::FromMixer) on standard output, logs on standard error.
+//! It ends when its input does.
 //!
-//! Started as `stoa-mixer opus` it recodes one stream's sound instead, see [`recode`]; as
-//! `stoa-mixer pictures` its pictures, see [`pictures`]; as `stoa-mixer still` it makes a JPEG of
-//! one key frame.
+//! Started as `stoa-mixer opus` it transcodes one stream's audio instead, see [`audio_transcoder`];
+//! as `stoa-mixer pictures` its video, see [`video_transcoder`]; as `stoa-mixer still` it makes a
+//! JPEG of one key frame.
 //!
-//! Before it reads a byte it gives up all that it does not need, see [`sandbox`].
+//! Before it reads a byte it drops all privileges that it does not need, see [`sandbox`].
 //!
-//! Three threads: one reads, one encodes pictures, and [`worker`] does the rest by the clock. What
-//! is decided, `live_core::mix` decides.
+//! Three threads: one reads, one encodes video, and [`worker`] does the rest by the clock. The
+//! mixing logic is in `live_core::mix`.
 
 mod clock;
 mod decode;
@@ -34,19 +34,19 @@ use anyhow::{Context as _, anyhow};
 
 use self::text::Fonts;
 
-/// Messages from the node that wait while the worker is busy: a second of 50 people. Then the pipe
-/// fills, and the node sees it.
+/// Messages from the node that wait while the worker is busy: a second of 50 participants. Then the
+/// pipe fills, and the node sees it.
 const MESSAGES_MAX: usize = 4_096;
 
 fn main() -> anyhow::Result<()> {
     tracing_subscriber::fmt().with_writer(io::stderr).with_ansi(false).init();
     ffmpeg_next::init().context("cannot start the codecs")?;
     ffmpeg_next::log::set_level(ffmpeg_next::log::Level::Fatal);
-    // Files can be found as long as this process is not shut in.
+    // Files can only be opened before entering the sandbox.
     let fonts = Fonts::open();
-    // A mix without it is better than none, but somebody should know.
+    // An unsandboxed egress is better than none, but the operator should know.
     if let Err(error) = sandbox::enter() {
-        tracing::warn!(%error, "nothing but its own care keeps a broken decoder from files and network");
+        tracing::warn!(%error, "sandbox unavailable: untrusted media is decoded unconfined");
     }
     let mode = std::env::args().nth(1).unwrap_or_default();
     if mode == "opus" {
@@ -63,7 +63,7 @@ fn main() -> anyhow::Result<()> {
         let (received, messages) = mpsc::sync_channel(MESSAGES_MAX);
         thread::spawn(move || {
             if let Err(error) = pipe::read(io::stdin().lock(), &received) {
-                tracing::error!(%error, "the node cannot be understood");
+                tracing::error!(%error, "unreadable message from the node");
             }
         });
         worker::run(&messages, &out, fonts)?;

@@ -1,7 +1,7 @@
-//! Paints the scene: each box its picture or a name, again only where something is new.
+//! Video compositor: draws each tile's video or name, redrawing only tiles that changed.
 //!
-//! What is painted on goes to the encoder as it is, and comes back: a [`Sheet`] knows what it
-//! shows.
+//! Buffers go to the encoder without a copy and are then reused: an [`OutputFrame`] remembers its
+//! contents.
 
 use std::rc::Rc;
 
@@ -21,12 +21,12 @@ use crate::{
     text::Fonts,
 };
 
-/// Behind the name of who sends no picture.
+/// Background of the name of a participant without video.
 const NOBODY: Colour = Colour { red: 45, green: 48, blue: 54 };
 /// Lower boxes have no room for a name.
 const NAMED_HEIGHT_MIN: u32 = 80;
 
-/// A decoded picture and its number: another number is another picture.
+/// A decoded frame and its number: another number is another frame.
 pub(crate) type Shown<'a> = Option<(u64, &'a Decoded)>;
 
 /// A frame for the encoder, and what was painted on it last.
@@ -35,10 +35,9 @@ pub(crate) struct Sheet {
     pub(crate) frame: Decoded,
     /// For which arrangement it was painted; 0: for none.
     round: u32,
-    /// What each box shows: the picture's number; `None` inside: the name alone. `None`: nothing
-    /// yet.
+    /// What each box shows: the frame's number; `None` inside: the name alone. `None`: nothing yet.
     shown: Vec<Option<Option<u64>>>,
-    /// What lies below that which is above everybody.
+    /// Saved pixels beneath the overlays.
     covered: Vec<(Picture, Area)>,
 }
 
@@ -49,7 +48,7 @@ impl Sheet {
         Self { frame, round: 0, shown: Vec::new(), covered: Vec::new() }
     }
 
-    /// Remembers what is in an area until the sheet is painted on again.
+    /// Remembers what is in an area until the output frame is painted on again.
     pub(crate) fn keep(&mut self, area: &Area) {
         let under = view(&self.frame).map(|view| Picture::of(&view, area));
         self.covered.extend(under.map(|under| (under, *area)));
@@ -69,7 +68,7 @@ impl Surface for Sheet {
     }
 }
 
-/// What is needed to paint.
+/// Composites a scene into output frames.
 pub(crate) struct Painter {
     size: (u32, u32),
     fonts: Rc<Fonts>,
@@ -106,7 +105,7 @@ impl Painter {
         }
     }
 
-    /// Begins anew if the scene or what lies around it changed.
+    /// Resets the tiles if the scene, background or overlays changed.
     pub(crate) fn arrange(&mut self, scene: &Scene, canvas: &Canvas, images: &Images) {
         let around = Some((canvas.clone(), images.version));
         if self.around != around {
@@ -123,7 +122,7 @@ impl Painter {
             scene.tiles.iter().map(|tile| Painted { name: name(tile), scaler: None }).collect();
     }
 
-    /// Paints on a sheet what is new to it. `pictures` finds what a box is to show.
+    /// Paints on an output frame what is new to it. `pictures` finds what a box is to show.
     pub(crate) fn paint<'a>(
         &mut self,
         scene: &Scene,
@@ -174,7 +173,7 @@ impl Painter {
 }
 
 impl Painted {
-    /// The picture, and the name over it.
+    /// The frame, and the name over it.
     fn paint(
         &mut self,
         tile: &Tile,
@@ -196,7 +195,7 @@ impl Painted {
                         sheet.copy(&view, (cut.x, cut.y), &cut.area);
                     }
                 }
-                Err(error) => tracing::warn!(%error, "a picture cannot be scaled"),
+                Err(error) => tracing::warn!(%error, "scaling failed"),
             }
         }
         if self.name.width > 0 {
@@ -224,16 +223,16 @@ fn paint_name(fonts: &Fonts, tile: &Tile, sheet: &mut Sheet) {
     sheet.stamp(&text, (at.x, at.y), WHITE);
 }
 
-/// Brings pictures of one size and format to another size, in the canvas's format.
+/// Brings frames of one size and format to another size, in the canvas's format.
 struct Scaler {
     context: Context,
     out: Decoded,
-    /// The number of the picture that `out` is: each sheet needs it once.
+    /// The number of the frame that `out` is: each output frame needs it once.
     number: Option<u64>,
 }
 
 impl Scaler {
-    /// Scales with what `kept` holds, or anew where the picture or the box changed.
+    /// Scales with the scaler in `kept`, or a new one where the frame or the box changed.
     fn run<'a>(
         kept: &'a mut Option<Self>,
         (number, picture): (u64, &Decoded),
@@ -277,7 +276,7 @@ mod tests {
     use super::{Painter, Sheet};
     use crate::{decode::view, image::Images, text::Fonts};
 
-    /// Brightness of a pixel.
+    /// Luma of a pixel.
     fn pixel(picture: &Picture, x: usize, y: usize) -> u8 {
         let plane = picture.view().planes[0];
         plane.bytes[y * plane.stride + x]
@@ -319,7 +318,7 @@ mod tests {
         }
         let whole = Area { x: 0, y: 0, width: 640, height: 360 };
         let mut seen: Vec<Picture> = Vec::new();
-        // Two sheets take turns, as they do between painter and encoder.
+        // Two output frames take turns, as they do between compositor and encoder.
         let mut sheets = [(); 2].map(|()| Sheet::new(640, 360));
         for (turn, number) in [1, 1, 2, 2, 2].into_iter().enumerate() {
             let shown = |key: Option<TrackKey>| match key {

@@ -1,6 +1,7 @@
-//! `stoa-mixer pictures`: a stream's pictures once more as WebRTC takes them, H.264 in the order
-//! they are seen in. [`Unit`]s come on standard input, and [`FromMixer::Unit`] goes out, on the
-//! stream's own timeline.
+//! Video transcoder (`stoa-mixer pictures`): H.264 without frame reordering, for WebRTC.
+//!
+//! Reads [`Unit`]s from standard input and writes [`FromMixer::Unit`], on the stream's own
+//! timeline.
 
 use std::{
     io::{Read, Write},
@@ -30,7 +31,7 @@ use crate::{
 
 /// How much is read at once.
 const READ_BYTES: usize = 64 * 1024;
-/// Pictures are placed on such a grid: 25, 30, 50 and 60 a second all fit.
+/// Frames are placed on such a grid: 25, 30, 50 and 60 a second all fit.
 const FPS: u8 = 60;
 /// New viewers begin with a key frame.
 const KEYFRAME_EVERY: Duration = Duration::from_secs(2);
@@ -39,10 +40,10 @@ const SIDE_MAX: u32 = 1_920;
 /// Bits a second for each pixel: 2 Mbit/s at 720p.
 const BITS_EACH: u64 = 2;
 
-/// Recodes until the input ends.
+/// Transcodes until the input ends.
 ///
 /// # Errors
-/// The node speaks another language or is gone, or a codec cannot be opened.
+/// The node uses another protocol or is gone, or a codec cannot be opened.
 pub(crate) fn run(mut from: impl Read, out: &Outlet) -> anyhow::Result<()> {
     let (mut buffer, mut chunk) = (BytesMut::new(), vec![0; READ_BYTES]);
     let mut source: Option<Source> = None;
@@ -72,7 +73,7 @@ pub(crate) fn run(mut from: impl Read, out: &Outlet) -> anyhow::Result<()> {
 /// Makes a JPEG of a key frame: how it is coded comes first, then the frame, then the end.
 ///
 /// # Errors
-/// The node speaks another language or is gone, or the frame cannot be decoded.
+/// The node uses another protocol or is gone, or the frame cannot be decoded.
 pub(crate) fn still(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()> {
     let mut bytes = Vec::new();
     from.read_to_end(&mut bytes)?;
@@ -89,12 +90,12 @@ pub(crate) fn still(mut from: impl Read, mut to: impl Write) -> anyhow::Result<(
         source.finish(&mut show)?;
     }
     let mut out = Vec::new();
-    wire::write(&FromMixer::Shot(jpeg.context("there is no picture in it")?), &mut out)?;
+    wire::write(&FromMixer::Shot(jpeg.context("input has no video frame")?), &mut out)?;
     to.write_all(&out)?;
     Ok(to.flush()?)
 }
 
-/// Decodes, and puts pictures into the order they are seen in.
+/// Decodes, and puts frames into the order they are seen in.
 struct Source {
     decoder: decoder::Video,
     /// Parameter sets behind start codes, to be put before key frames.
@@ -158,7 +159,7 @@ impl Source {
         };
         packet.set_pts(i64::try_from(frame.pts.0).ok());
         if let Err(error) = self.decoder.send_packet(&packet) {
-            tracing::debug!(%error, "a picture is broken");
+            tracing::debug!(%error, "corrupt video frame");
             self.is_lost = true;
             return Ok(());
         }
@@ -206,14 +207,14 @@ fn hevc_sets(record: &[u8]) -> Option<Vec<Vec<u8>>> {
     Some(sets)
 }
 
-/// Where pictures are scaled to, and encoded.
+/// Where frames are scaled to, and encoded.
 struct Canvas {
     /// What it is for: format, width and height.
     from: (Pixel, u32, u32),
     scaler: Context,
     encoder: VideoEncoder,
     keyframe_at: Time,
-    /// The grid's place of the last picture.
+    /// The grid's place of the last frame.
     last: Option<u64>,
 }
 
@@ -247,8 +248,8 @@ impl Canvas {
         self.from == (picture.format(), picture.width(), picture.height())
     }
 
-    /// Has a picture encoded; one that comes too soon after the last, or while the processor is
-    /// late, is left out.
+    /// Has a frame encoded; one that comes too soon after the last, or while the processor is late,
+    /// is left out.
     fn paint(&mut self, picture: &Picture, at: Time) -> anyhow::Result<()> {
         let place = at.as_ticks(FPS.into());
         if self.last.is_some_and(|last| place <= last) {

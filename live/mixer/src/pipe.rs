@@ -14,11 +14,11 @@ const UNREAD_MAX: usize = 256;
 /// How much is read at once.
 const READ_BYTES: usize = 64 * 1024;
 
-/// The way to the node.
+/// The sending end of the channel to the node.
 #[derive(Clone)]
 pub(crate) struct Outlet(SyncSender<FromMixer>);
 
-/// A way to the node, and what has to be written.
+/// Creates the channel to the node; the receiver yields the messages to write.
 pub(crate) fn outlet() -> (Outlet, Receiver<FromMixer>) {
     let (to, from) = mpsc::sync_channel(UNREAD_MAX);
     (Outlet(to), from)
@@ -35,7 +35,7 @@ impl Outlet {
         }
     }
 
-    /// Sends a message, and waits for room. Returns whether there is still somebody who reads.
+    /// Sends a message, and waits for room. Returns whether the receiver still exists.
     pub(crate) fn send(&self, message: FromMixer) -> bool {
         self.0.send(message).is_ok()
     }
@@ -59,7 +59,7 @@ pub(crate) fn read(mut from: impl Read, to: &SyncSender<ToMixer>) -> anyhow::Res
     }
 }
 
-/// Writes messages until nobody sends any more, or the node is gone.
+/// Writes messages until all senders are dropped, or the node is gone.
 pub(crate) fn write(mut to: impl Write, messages: &Receiver<FromMixer>) -> io::Result<()> {
     let mut buffer = Vec::new();
     while let Ok(message) = messages.recv() {
@@ -67,7 +67,7 @@ pub(crate) fn write(mut to: impl Write, messages: &Receiver<FromMixer>) -> io::R
         let more = std::iter::from_fn(|| messages.try_recv().ok()).take(UNREAD_MAX);
         for message in std::iter::once(message).chain(more) {
             if let Err(error) = wire::write(&message, &mut buffer) {
-                tracing::error!(%error, "a message is left out");
+                tracing::error!(%error, "message dropped");
             }
         }
         match to.write_all(&buffer).and_then(|()| to.flush()) {

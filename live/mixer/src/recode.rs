@@ -1,5 +1,7 @@
-//! `stoa-mixer opus`: a stream's AAC once more as Opus, for viewers over WebRTC. [`Unit`]s come on
-//! standard input, and [`FromMixer::Opus`] goes out, on the stream's own timeline.
+//! Audio transcoder (`stoa-mixer opus`): AAC to Opus, for WebRTC viewers.
+//!
+//! Reads [`Unit`]s from standard input and writes [`FromMixer::Opus`], on the stream's own
+//! timeline.
 
 use std::{
     collections::VecDeque,
@@ -30,16 +32,16 @@ const OPUS_SAMPLES: usize = 960;
 const OPUS_BYTES_MAX: usize = 1_275;
 /// What AAC of a live stream usually has is not worth more.
 const OPUS_RATE: i32 = 96_000;
-/// Times of publishers are whole milliseconds and jump about: only beyond this does sound follow
+/// Times of publishers are whole milliseconds and jump about: only beyond this does audio follow
 /// them, in samples.
 const ASTRAY_MAX: u64 = 4_800;
 /// The resampler may hand out this many samples more than its rate says.
 const RESAMPLED_EXTRA: usize = 256;
 
-/// Recodes until the input ends.
+/// Transcodes until the input ends.
 ///
 /// # Errors
-/// The node speaks another language or is gone, or a codec cannot be opened.
+/// The node uses another protocol or is gone, or a codec cannot be opened.
 pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()> {
     let (mut buffer, mut chunk) = (BytesMut::new(), vec![0; READ_BYTES]);
     let mut out = Vec::new();
@@ -67,7 +69,7 @@ pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()>
     }
 }
 
-/// Recodes one stream's sound.
+/// Transcodes one stream's audio.
 struct Recoder {
     record: bytes::Bytes,
     decoder: decoder::Audio,
@@ -82,7 +84,7 @@ struct Recoder {
 impl Recoder {
     fn open(config: &AudioConfig) -> anyhow::Result<Self> {
         if config.codec != AudioCodec::Aac {
-            bail!("only AAC is recoded");
+            bail!("only AAC can be transcoded");
         }
         let decoder = codec::Context::new().decoder().open_as_with("aac", Dictionary::new())?;
         let mut encoder =
@@ -102,10 +104,10 @@ impl Recoder {
     /// Takes a frame, and appends what makes whole packets. One that cannot be decoded is left out.
     fn take(&mut self, frame: &Frame, out: &mut Vec<u8>) -> anyhow::Result<()> {
         // The decoder learns how the stream is coded from the header of each frame.
-        let head = aac::adts(&self.record, frame.data.len()).context("no such AAC")?;
+        let head = aac::adts(&self.record, frame.data.len()).context("unsupported AAC configuration")?;
         let packet = Packet::copy(&[&head[..], &frame.data].concat());
         if let Err(error) = self.decoder.send_packet(&packet) {
-            tracing::debug!(%error, "a frame of sound is broken");
+            tracing::debug!(%error, "corrupt audio frame");
             return Ok(());
         }
         self.place(frame.pts.as_ticks(RATE_HZ));
@@ -124,7 +126,7 @@ impl Recoder {
         Ok(())
     }
 
-    /// The next samples are heard at `at`: where the timeline jumps, sound does too.
+    /// The next samples are heard at `at`: where the timeline jumps, audio does too.
     fn place(&mut self, at: u64) {
         let expected = self.first + self.waiting.len() as u64;
         if expected.abs_diff(at) > ASTRAY_MAX {

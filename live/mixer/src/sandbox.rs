@@ -1,6 +1,7 @@
-//! What the worker may do once it has started: compute, and speak over the pipes it has. It decodes
-//! bytes that strangers made, with decoders in C; whoever takes one of them over finds a kernel
-//! that knows no files, no sockets and no programs.
+//! Seccomp sandbox: once started, the worker can only compute and use its existing pipes.
+//!
+//! It decodes untrusted input with decoders written in C. An attacker who compromises one cannot
+//! open files or sockets, or run programs.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use seccompiler::{
     SeccompRule,
 };
 
-/// Bytes of data that the process may have: twenty times what a mix of 25 people takes.
+/// Bytes of data that the process may have: twenty times what a mix of 25 participants takes.
 const DATA_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
 /// What may be called with any arguments.
@@ -47,18 +48,18 @@ const ALLOWED: &[i64] = &[
     libc::SYS_rt_sigprocmask,
     libc::SYS_rt_sigreturn,
     libc::SYS_sigaltstack,
-    // Time and chance.
+    // Time and randomness.
     libc::SYS_clock_gettime,
     libc::SYS_clock_nanosleep,
     libc::SYS_nanosleep,
     libc::SYS_getrandom,
 ];
 
-/// Bounds memory and shuts the process in, with all threads it will have. Must be called before
+/// Bounds memory and sandboxes the process, with all threads it will have. Must be called before
 /// there is another thread.
 ///
 /// # Errors
-/// The kernel refuses: it is too old, or built without filters.
+/// The kernel refuses: it is too old, or built without seccomp filters.
 pub(crate) fn enter() -> anyhow::Result<()> {
     let bound = |most| Rlimit { current: Some(most), maximum: Some(most) };
     setrlimit(Resource::Data, bound(DATA_BYTES_MAX)).context("cannot bound memory")?;
@@ -66,8 +67,7 @@ pub(crate) fn enter() -> anyhow::Result<()> {
     shut_in()
 }
 
-/// Shuts this thread in, and those it starts. The kernel takes away the right to gain any rights
-/// with it.
+/// Applies the seccomp filter to this thread and those it starts. This also sets `no_new_privs`.
 fn shut_in() -> anyhow::Result<()> {
     let only_if = |argument, mask: u64, value| {
         let is = SeccompCmpOp::MaskedEq(mask);
@@ -90,7 +90,7 @@ fn shut_in() -> anyhow::Result<()> {
     let here = std::env::consts::ARCH.try_into()?;
     let filter = SeccompFilter::new(rules, otherwise, SeccompAction::Allow, here)?;
     let filter: BpfProgram = filter.try_into()?;
-    seccompiler::apply_filter(&filter).context("the kernel takes no filter")
+    seccompiler::apply_filter(&filter).context("kernel rejected the seccomp filter")
 }
 
 #[cfg(test)]
@@ -109,7 +109,7 @@ mod tests {
             ([file, socket, program].map(|tried| tried.is_ok()), sum.join().unwrap())
         };
         assert_eq!(tries(), ([true; 3], 1_u64 << 24), "all of it works outside");
-        // Only the thread is shut in, and what it starts.
+        // Only the thread is sandboxed, and what it starts.
         let inside = thread::spawn(move || shut_in().map(|()| tries())).join().unwrap();
         assert_eq!(inside.unwrap(), ([false; 3], 1 << 24));
     }

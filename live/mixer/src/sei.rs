@@ -1,14 +1,15 @@
-//! Who is where, inside the H.264 stream: user data (ITU-T H.264 D.1.7) with the field's usual
-//! JSON, for players that draw frames around people or follow who speaks.
+//! Layout SEI: unregistered user data (ITU-T H.264 D.1.7) with the industry's usual JSON.
+//!
+//! Players use it to outline participants or follow the active speaker.
 
 use live_core::{h264, media::Time, mix::Scene};
 use serde_json::json;
 
-/// Tells our messages from others' (ISO/IEC 11578).
+/// The UUID that identifies our messages (ISO/IEC 11578).
 const KIND: [u8; 16] = *b"stoa-mix-layout1";
 /// user_data_unregistered.
 const UNREGISTERED: u8 = 5;
-/// Larger does not fit those who read it.
+/// Larger payloads exceed the limits of SEI readers.
 const TEXT_BYTES_MAX: usize = 16_384;
 
 /// The NAL unit for a scene; `volume` is how loud each box is, 0..=100. `None`: it would be too

@@ -1,5 +1,4 @@
-//! What lies under and over the people. It changes only when somebody changes it, and is made ready
-//! then.
+//! Background and overlays of the canvas, rendered only when their settings change.
 
 use ffmpeg_next::{Error, frame::Video as Decoded};
 use live_core::mix::{Area, Cut, Mask, Picture, Sticker, Surface as _, even, place_logo};
@@ -14,21 +13,21 @@ use crate::{
 /// Of all text.
 pub(crate) const WHITE: Colour = Colour { red: 255, green: 255, blue: 255 };
 
-/// What lies under and over the people.
+/// The background and the overlays.
 pub(crate) struct Surround {
-    /// The canvas without them.
+    /// The canvas without tiles.
     pub(crate) ground: Picture,
     over: Vec<(Over, Area)>,
 }
 
-/// Something that lies above everybody.
+/// An overlay above all tiles.
 enum Over {
     Text(Mask),
     Logo(Sticker),
 }
 
 impl Surround {
-    /// Makes what a canvas of this size is to have; pictures that are not there are left out.
+    /// Renders them for a canvas of this size; missing images are skipped.
     pub(crate) fn new(size: (u32, u32), canvas: &Canvas, images: &Images, fonts: &Fonts) -> Self {
         let (width, height) = size;
         let whole = Area { x: 0, y: 0, width, height };
@@ -54,7 +53,7 @@ impl Surround {
         Self { ground, over }
     }
 
-    /// Puts what lies above everybody on a sheet, which keeps what it covers.
+    /// Draws the overlays on a frame, which saves the pixels beneath.
     pub(crate) fn cover(&self, sheet: &mut Sheet) {
         for (over, area) in &self.over {
             sheet.keep(area);
@@ -66,7 +65,7 @@ impl Surround {
     }
 }
 
-/// Fills the canvas with a picture; what stands out is cut off, unless that would be most of it.
+/// Fills the canvas with an image; what stands out is cut off, unless that would be most of it.
 fn fill(ground: &mut Picture, whole: &Area, picture: &Decoded) -> Result<(), Error> {
     let cut = Cut::new((picture.width(), picture.height()), whole, Some(Fit::Cover));
     let scaled = sticker(picture, (even(cut.width), even(cut.height)))?;
@@ -83,5 +82,5 @@ fn logo(size: (u32, u32), logo: &Logo, picture: &Decoded) -> Result<(Over, Area)
 }
 
 fn log<T>(made: Result<T, Error>) -> Option<T> {
-    made.inspect_err(|error| tracing::warn!(%error, "a picture cannot be scaled")).ok()
+    made.inspect_err(|error| tracing::warn!(%error, "scaling failed")).ok()
 }

@@ -1,5 +1,6 @@
-//! Lines of text as masks to stamp into the picture. Letters are set one beside the other: scripts
-//! that join them, and emoji, are not drawn as they should be.
+//! Text rasterisation into alpha masks.
+//!
+//! There is no text shaping: cursive scripts and emoji are not drawn correctly.
 
 use std::{
     cell::OnceCell,

@@ -1,4 +1,4 @@
-//! The H.264 encoders there are.
+//! H.264 encoder backends: x264 and OpenH264.
 
 use anyhow::Context as _;
 use ffmpeg_next::{
@@ -7,7 +7,7 @@ use ffmpeg_next::{
 };
 use proto::live::{Encoder, VideoSpec};
 
-/// One that is open.
+/// An open encoder.
 pub(super) enum H264 {
     X264(encoder::Video),
     #[cfg(feature = "openh264")]
@@ -15,7 +15,7 @@ pub(super) enum H264 {
 }
 
 impl H264 {
-    /// Opens what the mix asks for.
+    /// Opens the encoder that the spec names.
     pub(super) fn open(spec: &VideoSpec) -> anyhow::Result<Self> {
         match spec.encoder {
             Encoder::X264 => x264(spec).map(Self::X264),
@@ -28,7 +28,7 @@ impl H264 {
         }
     }
 
-    /// Encodes a picture; the access unit has start codes. A key frame brings its parameter sets.
+    /// Encodes a frame; the access unit has start codes. A key frame brings its parameter sets.
     pub(super) fn encode(
         &mut self,
         picture: &mut Picture,
@@ -41,7 +41,7 @@ impl H264 {
                 picture.set_kind(if keyframe { Type::I } else { Type::None });
                 encoder.send_frame(picture).context("cannot encode")?;
                 let mut packet = Packet::empty();
-                encoder.receive_packet(&mut packet).context("a picture waits in the encoder")?;
+                encoder.receive_packet(&mut packet).context("encoder delayed a frame")?;
                 Ok(packet.data().unwrap_or_default().to_vec())
             }
             #[cfg(feature = "openh264")]
@@ -53,7 +53,7 @@ impl H264 {
 /// x264 for live: no frame waits for another, one slice (several stutter in browsers), a key frame
 /// only where it is asked for, and a buffer of one second that keeps the rate even.
 fn x264(spec: &VideoSpec) -> anyhow::Result<encoder::Video> {
-    let codec = encoder::find_by_name("libx264").context("FFmpeg here has no x264")?;
+    let codec = encoder::find_by_name("libx264").context("FFmpeg has no x264 encoder")?;
     let mut video = codec::Context::new_with_codec(codec).encoder().video()?;
     video.set_width(spec.width.into());
     video.set_height(spec.height.into());
@@ -61,7 +61,7 @@ fn x264(spec: &VideoSpec) -> anyhow::Result<encoder::Video> {
     video.set_time_base(Rational(1, spec.fps.max(1).into()));
     video.set_frame_rate(Some(Rational(spec.fps.max(1).into(), 1)));
     video.set_max_b_frames(0);
-    // What cameras send is passed on as it is: say so, or large pictures are taken for BT.709.
+    // What cameras send is passed on as it is: say so, or large frames are taken for BT.709.
     video.set_colorspace(color::Space::SMPTE170M);
     video.set_color_range(color::Range::MPEG);
     let rate = spec.bitrate.as_bps().to_string();

@@ -1,4 +1,4 @@
-//! The mixed sound as AAC for the stream and as Opus for viewers over WebRTC.
+//! Audio encoders: AAC for the stream, Opus for WebRTC viewers.
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -33,7 +33,7 @@ const OPUS_RATE: i32 = 96_000;
 /// Of 10: more costs half as much again and is not heard at this rate.
 const OPUS_COMPLEXITY: i32 = 5;
 
-/// Sound that is not yet enough for a frame.
+/// Audio that is not yet enough for a frame.
 #[derive(Default)]
 struct Waiting {
     /// Where the first sample lies on the timeline.
@@ -53,7 +53,7 @@ impl Waiting {
         self.samples.extend(sound);
     }
 
-    /// The next frame's place and sound.
+    /// The next frame's place and audio.
     fn take<const N: usize>(&mut self) -> Option<(u64, Vec<Sample>)> {
         let first = self.first;
         self.samples.get(N - 1)?;
@@ -74,12 +74,12 @@ pub(crate) struct SoundEncoders {
 }
 
 impl SoundEncoders {
-    /// Opens the encoders and tells how AAC is coded.
+    /// Opens the encoders and emits the AAC configuration.
     pub(crate) fn start(spec: &AudioSpec, out: Outlet) -> anyhow::Result<Self> {
         let channels = spec.channels.clamp(1, 2);
         let layout = if channels == 1 { ChannelLayout::MONO } else { ChannelLayout::STEREO };
         let format = Format::F32(Type::Planar);
-        let codec = encoder::find_by_name("aac").context("FFmpeg here has no AAC")?;
+        let codec = encoder::find_by_name("aac").context("FFmpeg has no AAC encoder")?;
         let mut audio = codec::Context::new_with_codec(codec).encoder().audio()?;
         audio.set_rate(RATE_HZ.cast_signed());
         audio.set_format(format);
@@ -93,7 +93,7 @@ impl SoundEncoders {
             opus::Encoder::new(RATE_HZ, opus::Channels::Stereo, opus::Application::Audio)?;
         opus.set_bitrate(opus::Bitrate::Bits(OPUS_RATE))?;
         opus.set_complexity(OPUS_COMPLEXITY)?;
-        let config = aac::config(RATE_HZ, channels).context("no such AAC")?;
+        let config = aac::config(RATE_HZ, channels).context("unsupported AAC configuration")?;
         out.send(FromMixer::Unit(Unit::Audio(Arc::new(config))));
         Ok(Self {
             aac: audio.open_with(Dictionary::from_iter([("aac_coder", coder)]))?,
@@ -106,12 +106,12 @@ impl SoundEncoders {
         })
     }
 
-    /// Whether anybody is to get Opus.
+    /// Enables or disables Opus output.
     pub(crate) const fn want_opus(&mut self, wanted: bool) {
         self.wants_opus = wanted;
     }
 
-    /// Takes the sound from `first` on, in samples of the timeline, and sends what makes whole
+    /// Takes the audio from `first` on, in samples of the timeline, and sends what makes whole
     /// frames. Returns how many were left out because the node does not read.
     pub(crate) fn encode(&mut self, first: u64, sound: &[Sample]) -> anyhow::Result<u32> {
         let mut unread = 0;
@@ -119,7 +119,7 @@ impl SoundEncoders {
         while let Some((first, samples)) = self.for_aac.take::<AAC_SAMPLES>() {
             fill(&mut self.block, &samples);
             self.block.set_pts(i64::try_from(first).ok());
-            self.aac.send_frame(&self.block).context("cannot encode sound")?;
+            self.aac.send_frame(&self.block).context("cannot encode audio")?;
             unread += self.emit_aac();
         }
         if !self.wants_opus {

@@ -1,4 +1,4 @@
-//! Single pictures as JPEG.
+//! JPEG encoder for screenshots.
 
 use std::thread;
 
@@ -14,23 +14,23 @@ use live_core::wire::FromMixer;
 
 use crate::pipe::Outlet;
 
-/// Encodes a picture and hands it over, on a thread of its own: the stream does not wait for it.
+/// Encodes a frame and hands it over, on a thread of its own: the stream does not wait for it.
 pub(crate) fn send(picture: Picture, out: Outlet) {
     thread::spawn(move || match jpeg(&picture) {
         Ok(jpeg) => drop(out.offer(FromMixer::Shot(jpeg))),
-        Err(error) => tracing::warn!(%error, "no screenshot was taken"),
+        Err(error) => tracing::warn!(%error, "screenshot failed"),
     });
 }
 
-/// A picture as JPEG.
+/// A frame as JPEG.
 pub(crate) fn jpeg(picture: &Picture) -> anyhow::Result<Bytes> {
     let (width, height) = (picture.width(), picture.height());
-    // Streams use a part of the range of brightness, JPEG all of it.
+    // Streams use limited range, JPEG full range.
     let mut full = Picture::empty();
     let (from, to) = (picture.format(), Pixel::YUVJ420P);
     Scaler::get(from, width, height, to, width, height, Flags::FAST_BILINEAR)?
         .run(picture, &mut full)?;
-    let codec = encoder::find(codec::Id::MJPEG).context("FFmpeg here has no JPEG")?;
+    let codec = encoder::find(codec::Id::MJPEG).context("FFmpeg has no JPEG encoder")?;
     let mut video = codec::Context::new_with_codec(codec).encoder().video()?;
     video.set_width(width);
     video.set_height(height);

@@ -1,4 +1,4 @@
-//! The thread that encodes pictures.
+//! Video encoder thread.
 
 use std::{
     sync::{
@@ -21,13 +21,13 @@ use proto::{live::VideoSpec, media::MediaKind};
 use super::h264::H264;
 use crate::{paint::Sheet, pipe::Outlet};
 
-/// Sheets there are: one is encoded while the next is painted. When both are in use, the processor
-/// is late and a frame is left out.
+/// Number of output buffers: one is encoded while the next is painted. When both are in use, the
+/// processor is late and a frame is left out.
 const SHEETS: usize = 2;
 
-/// A picture to be encoded.
+/// A frame to be encoded.
 pub(crate) struct Job {
-    /// What it was painted on.
+    /// The composited frame.
     pub(crate) sheet: Sheet,
     /// When it is seen.
     pub(crate) time: Time,
@@ -42,7 +42,7 @@ pub(crate) struct VideoEncoder {
     jobs: SyncSender<Job>,
     free: Receiver<Sheet>,
     thread: JoinHandle<anyhow::Result<()>>,
-    /// Whether the first picture has been sent.
+    /// Whether the first frame has been sent.
     has_begun: Arc<AtomicBool>,
 }
 
@@ -65,17 +65,18 @@ impl VideoEncoder {
         Ok(Self { jobs, free, thread, has_begun })
     }
 
-    /// A sheet to paint on, which may have been painted on before; `None`: all are being encoded.
+    /// An output frame to paint on, which may have been painted on before; `None`: all are being
+    /// encoded.
     pub(crate) fn free(&self) -> Option<Sheet> {
         self.free.try_recv().ok()
     }
 
-    /// Whether the first picture has been sent.
+    /// Whether the first frame has been sent.
     pub(crate) fn has_begun(&self) -> bool {
         self.has_begun.load(Ordering::Acquire)
     }
 
-    /// Encodes a picture. Fails when the encoder has.
+    /// Encodes a frame. Fails when the encoder has.
     pub(crate) fn encode(&self, job: Job) -> anyhow::Result<()> {
         self.jobs.send(job).map_err(|_| anyhow!("the encoder has ended"))
     }
@@ -103,14 +104,14 @@ impl Thread {
             if !self.emit(&coded, time, sei.as_deref()) {
                 return Ok(());
             }
-            // Nobody takes it when the worker has ended.
+            // The receiver is gone once the worker has ended.
             let _ = done.send(sheet);
         }
         Ok(())
     }
 
-    /// Sends a coded picture, its configuration first if that is new. Returns whether anybody
-    /// listens.
+    /// Sends a coded frame, its configuration first if that is new. Returns whether the output is
+    /// still open.
     fn emit(&mut self, coded: &[u8], time: Time, sei: Option<&[u8]>) -> bool {
         let (mut sps, mut pps, mut keyframe) = (None, None, false);
         let mut data = BytesMut::with_capacity(coded.len() + sei.map_or(0, <[u8]>::len) + 16);

@@ -1,4 +1,4 @@
-//! One track of pictures: from packets to the newest picture that is due.
+//! Video input: from one track's RTP packets to the latest decoded frame that is due.
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
@@ -14,7 +14,7 @@ use crate::{decode::VideoDecoder, paint::Shown};
 
 /// Frames that wait to be due; at 60 a second more than the jitter buffer's delay.
 const WAITING_MAX: usize = 60;
-/// Pictures that are later than this are not made up for: the processor cannot.
+/// Frames that are later than this are not made up for: the processor cannot.
 const LATE_MAX: Duration = Duration::from_millis(500);
 /// A key frame costs a sender as much as many others: no more than one a second is asked for.
 const ASK_EVERY: Duration = Duration::from_secs(1);
@@ -25,14 +25,14 @@ enum Step {
     Frame(Frame),
 }
 
-/// One track of pictures that is seen.
+/// One visible video track.
 #[derive(Default)]
 pub(crate) struct Camera {
     receiver: Receiver,
     waiting: VecDeque<(Instant, Step)>,
     decoder: Option<VideoDecoder>,
     picture: Option<Picture>,
-    /// Counts pictures.
+    /// Counts frames.
     number: u64,
     /// Nothing can be decoded before the next key frame.
     is_lost: bool,
@@ -55,7 +55,7 @@ impl Camera {
         self.receiver.push(now, clocks, packet);
     }
 
-    /// The newest picture.
+    /// The newest frame.
     pub(crate) fn shown(&self) -> Shown<'_> {
         self.picture.as_ref().map(|picture| (self.number, picture))
     }
@@ -127,7 +127,7 @@ impl Camera {
         if self.is_lost && !frame.keyframe {
             return;
         }
-        // The last good picture stays while nothing better comes.
+        // The last good frame stays while nothing better comes.
         let picture = self.picture.get_or_insert_with(Picture::empty);
         match decoder.decode(&frame, picture) {
             Ok(came) => {
@@ -135,7 +135,7 @@ impl Camera {
                 self.number += u64::from(came);
             }
             Err(error) => {
-                tracing::debug!(%error, "a picture cannot be decoded");
+                tracing::debug!(%error, "video decoding failed");
                 self.is_lost = true;
             }
         }

@@ -1,4 +1,4 @@
-//! All that is heard: microphones in, one mixed sound out.
+//! Audio mixer: decodes all audio inputs and encodes their mix.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
@@ -33,7 +33,7 @@ impl Listener {
         })
     }
 
-    /// Whether anybody is to get the sound as Opus.
+    /// Enables or disables Opus output.
     pub(super) const fn want_opus(&mut self, wanted: bool) {
         self.encoders.want_opus(wanted);
     }
@@ -56,7 +56,7 @@ impl Listener {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(free) => match Microphone::new() {
                 Ok(opened) => free.insert(opened),
-                Err(error) => return tracing::error!(%error, "no decoder for sound"),
+                Err(error) => return tracing::error!(%error, "cannot open audio decoder"),
             },
         };
         microphone.push(now, clocks, packet);
@@ -68,8 +68,8 @@ impl Listener {
         self.sound.end(track);
     }
 
-    /// Decodes sound as it comes, and mixes what is due; before the picture `is_early` and the mix
-    /// is not sent.
+    /// Decodes incoming audio and mixes the blocks that are due. While `is_early` (before the first
+    /// video frame), the mix is not sent.
     pub(super) fn mix(
         &mut self,
         now: Instant,
@@ -88,7 +88,7 @@ impl Listener {
             }
             let unread = self.encoders.encode(first, &block)?;
             if unread > 0 {
-                tracing::warn!(unread, "the node does not read: sound is left out");
+                tracing::warn!(unread, "node does not read output; dropping audio");
             }
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! One track of sound: from packets to samples on the mix's timeline.
+//! Audio input: from one track's RTP packets to samples on the mix's timeline.
 
 use live_core::{
     mix::{Sample, Samples},
@@ -9,7 +9,7 @@ use proto::time::Instant;
 
 use crate::decode::SoundDecoder;
 
-/// One track of sound that is heard.
+/// One audio track of the mix.
 pub(crate) struct Microphone {
     receiver: Receiver,
     decoder: SoundDecoder,

@@ -1,5 +1,6 @@
-//! Receives, decodes, paints, mixes and hands over, by the clock: the output goes on whatever comes
-//! or does not come in.
+//! Worker main loop: receives, decodes, composites, mixes and encodes.
+//!
+//! It is clock-driven, so output continues regardless of input.
 
 mod camera;
 mod listener;
@@ -33,9 +34,9 @@ use crate::{clock, image::Images, pipe::Outlet, text::Fonts};
 
 /// Messages that are taken before the clock is looked at again.
 const AT_ONCE_MAX: usize = 512;
-/// How often it is decided who speaks, and what the node is to send.
+/// Interval of active speaker detection and layer requests.
 const LISTEN_EVERY: Duration = Duration::from_millis(100);
-/// How often the node is told how things are.
+/// Interval of statistics reports to the node.
 const FIGURES_EVERY: Duration = Duration::from_secs(1);
 
 /// Mixes until the node says stop, or says no more.
@@ -48,7 +49,7 @@ pub(crate) fn run(messages: &Receiver<ToMixer>, out: &Outlet, fonts: Fonts) -> a
         match messages.recv() {
             Ok(ToMixer::Image { name, file }) => images.take(name, &file, out),
             Ok(ToMixer::Spec(spec)) => break *spec,
-            Ok(_) => bail!("the first message has to say how to mix"),
+            Ok(_) => bail!("the first message must be the egress spec"),
             Err(_) => return Ok(()),
         }
     };
@@ -64,7 +65,7 @@ struct Worker {
     out: Outlet,
     people: People,
     scene: Scene,
-    /// People or the specification changed since the scene was arranged.
+    /// Participants or the specification changed since the scene was arranged.
     is_stale: bool,
     clocks: BTreeMap<Identity, SenderClocks>,
     cameras: BTreeMap<TrackKey, Camera>,
@@ -168,7 +169,7 @@ impl Worker {
         let Some(info) = self.people.track(packet.track).filter(|info| !info.muted) else { return };
         let clocks = self.clocks.entry(info.identity.clone()).or_default();
         match info.kind {
-            // Without a camera the track is not seen.
+            // A track without a video input is not visible.
             MediaKind::Video => {
                 if let Some(camera) = self.cameras.get_mut(&packet.track) {
                     camera.push(now, clocks, packet);
@@ -180,7 +181,7 @@ impl Worker {
 
     /// Does everything that is due.
     fn run(&mut self, now: Instant) -> anyhow::Result<()> {
-        // Players and recorders take what comes first for all there is: sound alone.
+        // Players and recorders take what comes first for all there is: audio alone.
         let is_early = self.screen.as_ref().is_some_and(|screen| !screen.has_begun());
         self.listener.mix(now, is_early, &mut self.figures.packets_lost)?;
         if now >= self.next.listen {
@@ -202,9 +203,9 @@ impl Worker {
         Ok(())
     }
 
-    /// Gives everybody their box, and says what is needed for it.
+    /// Recomputes the layout and the layers that it needs.
     fn arrange(&mut self) -> anyhow::Result<()> {
-        // Whether there is a picture never changes.
+        // Whether there is video never changes.
         let (Some(screen), Some(video)) = (&mut self.screen, self.spec.video) else {
             return Ok(());
         };
@@ -221,7 +222,7 @@ impl Worker {
         Ok(())
     }
 
-    /// Decodes the pictures that are due at the next tick, and when it has come, shows them.
+    /// Decodes the frames that are due at the next tick, and when it has come, shows them.
     fn show(&mut self, now: Instant) -> anyhow::Result<()> {
         let Some(screen) = &mut self.screen else { return Ok(()) };
         let until = screen.due_at();

@@ -1,4 +1,4 @@
-//! The mixed picture: its clock, its canvas and its encoder.
+//! Composited video output: its clock, canvas and encoder.
 
 use std::rc::Rc;
 
@@ -17,16 +17,16 @@ use crate::{
     text::Fonts,
 };
 
-/// What makes the stream's pictures.
+/// Produces the stream's video.
 pub(crate) struct Screen {
     spec: VideoSpec,
     fonts: Rc<Fonts>,
     pictures: Pictures,
     painter: Painter,
     encoder: VideoEncoder,
-    /// Whether an encoder before this one has sent a picture.
+    /// Whether an encoder before this one has sent a frame.
     has_begun: bool,
-    /// The version of the scene that viewers were told of.
+    /// The scene version last signalled to viewers.
     told: Option<u32>,
     out: Outlet,
     /// How often a JPEG is taken, and when the next one is.
@@ -36,9 +36,9 @@ pub(crate) struct Screen {
 /// What became of a tick.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Outcome {
-    /// Pictures that are being encoded.
+    /// Frames that are being encoded.
     pub(crate) encoded: u32,
-    /// Pictures that were left out.
+    /// Frames that were left out.
     pub(crate) late: u32,
 }
 
@@ -63,8 +63,8 @@ impl Screen {
         })
     }
 
-    /// Goes on with another size, rate or encoder. Its first picture is a key frame, and tells
-    /// viewers.
+    /// Goes on with another size, rate or encoder. Its first frame is a key frame, and carries the
+    /// new configuration.
     pub(crate) fn change(&mut self, spec: VideoSpec) -> anyhow::Result<()> {
         if spec == self.spec {
             return Ok(());
@@ -84,17 +84,17 @@ impl Screen {
         size(&self.spec)
     }
 
-    /// Whether the first picture has been sent.
+    /// Whether the first frame has been sent.
     pub(crate) fn has_begun(&self) -> bool {
         self.has_begun || self.encoder.has_begun()
     }
 
-    /// When the timeline of the sound that goes with the pictures begins.
+    /// The origin of the matching audio timeline.
     pub(crate) fn sound_began(&self) -> Instant {
         self.pictures.sound_began()
     }
 
-    /// When the next picture is due.
+    /// When the next frame is due.
     pub(crate) fn due_at(&self) -> Instant {
         self.pictures.due_at()
     }
@@ -111,7 +111,7 @@ impl Screen {
         }
     }
 
-    /// Paints and encodes the picture that is due, if one is.
+    /// Paints and encodes the frame that is due, if one is.
     pub(crate) fn run<'a>(
         &mut self,
         now: Instant,

@@ -1,4 +1,4 @@
-//! What the node is asked to send of each track of pictures.
+//! Simulcast layer requests to the node, for each video track.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -12,7 +12,7 @@ use crate::pipe::Outlet;
 /// begin then.
 const LOWER_AFTER: Duration = Duration::from_secs(1);
 
-/// What is wanted, and what the node was told.
+/// The wanted layers, and those last requested from the node.
 #[derive(Default)]
 pub(crate) struct Views {
     wanted: BTreeMap<TrackKey, Quality>,
@@ -31,8 +31,8 @@ impl Views {
         self.wanted = wanted;
     }
 
-    /// Tells the node what changed. A smaller encoding is first waited for, so that no box stands
-    /// still.
+    /// Sends changed requests to the node. A smaller encoding is first waited for, so that no tile
+    /// freezes.
     pub(crate) fn tell(
         &mut self,
         now: Instant,

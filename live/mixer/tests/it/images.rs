@@ -1,4 +1,4 @@
-//! Pictures of files, below and above people.
+//! Tests of background and overlay images.
 
 use bytes::Bytes;
 use ffmpeg_next::{Packet, Rational, codec, encoder, frame::Video as Picture, util::format::Pixel};
@@ -37,7 +37,7 @@ fn a_background_and_a_logo_are_shown_and_what_is_no_picture_is_told() {
     let mut spec = small(Layout::Grid);
     spec.canvas.backdrop = Some("blue.jpg".into());
     let mut room = Room::open(spec.clone());
-    // JPEG uses the whole range of brightness: 29 is 41 in a stream.
+    // JPEG uses the whole range of luma: 29 is 41 in a stream.
     let blue = image("mjpeg", Pixel::YUVJ420P, [29, 255, 107]);
     room.mixer.tell([file("blue.jpg", blue)]);
     room.until("a blue background", |seen| is_near(seen.pixel(20, 20), BLUE));

@@ -1,5 +1,4 @@
-//! The mixer as a process: people with one colour and one tone each are looked for in what comes
-//! out.
+//! Mixer process tests: each participant's colour and tone must appear in the output.
 
 #[cfg(test)]
 mod harness;
@@ -23,7 +22,7 @@ use room::Room;
 const RED: [u8; 3] = [82, 90, 240];
 const BLUE: [u8; 3] = [41, 240, 110];
 const GREEN: [u8; 3] = [145, 54, 34];
-/// Behind a name without a picture.
+/// Background of a tile without video.
 const NOBODY: [u8; 3] = [57, 131, 126];
 const BLACK: [u8; 3] = [16, 128, 128];
 
@@ -83,7 +82,7 @@ fn everybody_is_seen_in_their_box_and_heard_until_they_mute_or_leave() {
         is_near(seen.pixel(20, 20), GREEN) && is_near(seen.pixel(620, 340), GREEN)
     });
 
-    // Whatever happened, the clock went on: pictures on whole multiples of their duration, sound
+    // Whatever happened, the clock went on: frames on whole multiples of their duration, audio
     // without a hole.
     let grid = |time: &u64| {
         time.div_ceil(1_000_000 / 30).abs_diff((*time * 30 + 500_000) / 1_000_000) <= 1
@@ -129,7 +128,7 @@ fn a_clap_is_seen_and_heard_together() {
             seen.push(*viewer.pictures.last().unwrap());
         }
         was_white = is_white;
-        // The first loud sample behind silence, in what was decoded of late.
+        // The first loud sample behind silence, in what was decoded recently.
         let recent = &viewer.sound[viewer.sound.len().saturating_sub(4_800)..];
         let first = recent.iter().position(|value| value.abs() > 0.1);
         if let Some(first) = first.filter(|_| !was_loud) {

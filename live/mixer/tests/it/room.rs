@@ -1,4 +1,4 @@
-//! A room, its mixer, and somebody who watches.
+//! Test fixture: a room, its mixer and a viewer.
 
 use live_core::{
     media::Unit,
@@ -15,16 +15,16 @@ use crate::harness::{Mixer, output::Viewer, person::Person};
 /// busy machine.
 const FRAMES_MAX: usize = 300;
 
-/// A room, its mixer, and somebody who watches.
+/// A room, its mixer and a viewer.
 pub(crate) struct Room {
     pub(crate) mixer: Mixer,
     pub(crate) people: Vec<Person>,
     pub(crate) viewer: Viewer,
     /// Frames of Opus that came.
     pub(crate) opus: usize,
-    /// Files that are no pictures.
+    /// Files that are not valid images.
     pub(crate) unfit: Vec<String>,
-    /// Every so many packets of pictures one is lost; 0: none.
+    /// Every so many video packets one is lost; 0: none.
     pub(crate) loses: usize,
     sent: usize,
 }
@@ -69,12 +69,12 @@ impl Room {
         panic!("never: {what}; seen {seen:?}, layout {:?}", self.viewer.layout);
     }
 
-    /// Lets people send until the next mixed picture.
+    /// Lets participants send until the next mixed frame.
     pub(crate) fn frame(&mut self) {
         while self.step() != Some(MediaKind::Video) {}
     }
 
-    /// Takes one thing the mixer says. Returns what viewers got by it: pictures pace cameras, Opus
+    /// Takes one thing the mixer says. Returns what viewers got by it: frames pace cameras, Opus
     /// paces microphones.
     pub(crate) fn step(&mut self) -> Option<MediaKind> {
         match self.mixer.next().expect("the mixer goes on") {

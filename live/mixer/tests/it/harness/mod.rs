@@ -1,6 +1,6 @@
-//! A node as the mixer knows it, with people whose pictures are one colour and whose voices are one
-//! tone. Time passes as the mixer's own output does: whoever sends is paced by the frames that come
-//! back.
+//! Test harness: a fake node whose participants each send one colour and one tone.
+//!
+//! The mixer's output drives time: senders are paced by the frames that come back.
 
 pub(crate) mod output;
 pub(crate) mod person;
@@ -16,7 +16,7 @@ use std::{
 use bytes::BytesMut;
 use live_core::wire::{self, FromMixer, ToMixer};
 
-/// Longer than this the mixer never says nothing: it sends figures every second.
+/// Longest wait for a message: the mixer sends statistics every second.
 const SILENT_MAX: Duration = Duration::from_secs(20);
 
 /// A running mixer.
@@ -52,7 +52,7 @@ impl Mixer {
         Self { child, input, output }
     }
 
-    /// Tells the mixer something, in one go as a node does.
+    /// Sends messages to the mixer, in one go as a node does.
     pub(crate) fn tell(&mut self, messages: impl IntoIterator<Item = ToMixer>) {
         let mut bytes = Vec::new();
         for message in messages {

@@ -1,4 +1,4 @@
-//! What viewers get: the stream decoded again.
+//! Test viewer that decodes the mixer's output.
 
 use ffmpeg_next::{
     Dictionary, Packet as Coded, codec, decoder,
@@ -16,22 +16,22 @@ pub(crate) struct Viewer {
     video: Option<decoder::Video>,
     audio: Option<decoder::Audio>,
     sets: Vec<u8>,
-    /// The latest picture.
+    /// The latest frame.
     pub(crate) picture: Option<Picture>,
-    /// The latest sound, left ear, at most a second.
+    /// The latest audio, left ear, at most a second.
     pub(crate) sound: Vec<f32>,
-    /// The same sound for viewers over WebRTC.
+    /// The same audio for viewers over WebRTC.
     pub(crate) opus_sound: Vec<f32>,
     opus: Option<opus::Decoder>,
-    /// When pictures and sound were, in microseconds.
+    /// Timestamps of the video and audio frames, in microseconds.
     pub(crate) pictures: Vec<u64>,
     pub(crate) sounds: Vec<u64>,
-    /// The latest "who is where".
+    /// The latest layout SEI.
     pub(crate) layout: Option<serde_json::Value>,
 }
 
 impl Viewer {
-    /// Takes a unit of the stream. Returns whether it was a picture or sound.
+    /// Takes a unit of the stream. Returns whether it was video or audio.
     pub(crate) fn take(&mut self, unit: &Unit) -> Option<MediaKind> {
         match unit {
             Unit::Video(config) => {
@@ -110,7 +110,7 @@ impl Viewer {
         self.opus_sound.drain(..over);
     }
 
-    /// Brightness, blue and red difference of a pixel of the latest picture.
+    /// Luma, blue and red difference of a pixel of the latest frame.
     pub(crate) fn pixel(&self, x: usize, y: usize) -> Option<[u8; 3]> {
         let picture = self.picture.as_ref()?;
         let at = |plane: usize, shift: usize| {

@@ -1,4 +1,4 @@
-//! Somebody in the room: a camera that sees one colour, a microphone that hears one tone.
+//! Synthetic participant: single-colour video and a single tone.
 
 use bytes::Bytes;
 use ffmpeg_next::{
@@ -61,12 +61,12 @@ impl Track {
     }
 }
 
-/// Somebody.
+/// A synthetic participant.
 pub(crate) struct Person {
     pub(crate) identity: Identity,
     camera: Track,
     microphone: Track,
-    /// Brightness, blue and red difference.
+    /// Y, Cb and Cr.
     pub(crate) colour: [u8; 3],
     /// Hertz.
     pub(crate) tone: f32,
@@ -82,7 +82,7 @@ pub(crate) struct Person {
 }
 
 impl Person {
-    /// Somebody whose tracks have the keys `10 * number` and the next.
+    /// A participant whose tracks have the keys `10 * number` and the next.
     pub(crate) fn new(name: &str, number: u64, colour: [u8; 3], tone: f32) -> Self {
         let codec = encoder::find_by_name("libvpx").expect("FFmpeg has VP8");
         let mut video = codec::Context::new_with_codec(codec).encoder().video().unwrap();
@@ -140,7 +140,7 @@ impl Person {
         [&self.camera, &self.microphone].iter().any(|own| own.info.track == track)
     }
 
-    /// One picture of the camera at `us`.
+    /// One frame of the camera at `us`.
     pub(crate) fn film(&mut self, us: u64) -> Vec<ToMixer> {
         if self.camera.info.muted {
             return Vec::new();
@@ -163,7 +163,7 @@ impl Person {
         self.send(us, coded.data().unwrap())
     }
 
-    /// A coded picture of the camera at `us`.
+    /// A coded frame of the camera at `us`.
     pub(crate) fn send(&mut self, us: u64, coded: &[u8]) -> Vec<ToMixer> {
         let chunks: Vec<_> = coded.chunks(PAYLOAD_BYTES).collect();
         let last = chunks.len() - 1;
