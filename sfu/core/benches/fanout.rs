@@ -23,7 +23,7 @@ use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 #[global_allocator]
 static ALLOCATOR: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
 
-/// Packets of a picture: 2.5 Mbit/s at 30 pictures a second and 1200 bytes.
+/// Packets of a frame: 2.5 Mbit/s at 30 frames per second and 1200 bytes.
 const PACKETS: u64 = 9;
 
 fn main() {
@@ -58,7 +58,7 @@ fn measure(subscribers: u32, tracks: u32, rounds: u32) {
     );
 }
 
-/// Everybody sees every track.
+/// A room in which every subscriber receives every track.
 fn room(subscribers: u32, tracks: u32) -> Core {
     let mut core = Core::new(Config::default());
     let mut put = |input| {
@@ -86,7 +86,7 @@ fn room(subscribers: u32, tracks: u32) -> Core {
     core
 }
 
-/// One picture of every track, in bursts; returns how many packets were forwarded.
+/// One frame of every track, in bursts; returns how many packets were forwarded.
 fn burst(core: &mut Core, now: Instant, round: u64, tracks: u32) -> u64 {
     let mut forwards = 0;
     let mut pending = 0;

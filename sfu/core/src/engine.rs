@@ -1,4 +1,4 @@
-//! The core itself: its tables, its inputs one by one, and the order of its outputs.
+//! The forwarding state machine: tables, input handlers and output order.
 //!
 //! Hot path: `handle_input` with a packet, and `poll_output`.
 
@@ -25,12 +25,12 @@ use crate::{
 /// A core without work asks to be called again after this long.
 const IDLE_AFTER: Duration = Duration::from_secs(10);
 
-/// What can be chosen about a core.
+/// Configuration of a core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// Sound at or below this level counts as speech, 0..=127 in -dBov. 35 is what the field uses.
+    /// Audio at or below this level counts as speech, 0..=127 in -dBov. 35 is what the field uses.
     pub speaking_level_max: u8,
-    /// A publisher that should send is silent when nothing came for so long.
+    /// A track that should be sending times out after this long without packets.
     pub silent_after: Duration,
 }
 
@@ -40,18 +40,18 @@ impl Default for Config {
     }
 }
 
-/// What went wrong since somebody asked.
+/// Error counts since the last [`Core::take_stats`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
     /// Packets beyond [`crate::BURST_MAX`], dropped.
     pub burst_overflows: u64,
-    /// Packets that came a second time or too late to tell, dropped.
+    /// Packets dropped as duplicates or as too old to check.
     pub repeated: u64,
     /// Inputs that named a track, slot or subscriber that does not exist or is out of range.
     pub unknown: u64,
 }
 
-/// Decides who gets which packet. See the crate's documentation for the loop.
+/// Decides which subscriber gets which packet. See the crate's documentation for the loop.
 #[derive(Debug)]
 pub struct Core {
     pub(crate) config: Config,
@@ -73,13 +73,13 @@ pub struct Core {
 /// What an input left to be done when the burst is served. Ids are dense.
 #[derive(Debug, Default)]
 pub(crate) struct Todo {
-    /// Tracks of which an encoding or a larger size appeared, or an encoding is left out.
+    /// Tracks on which an encoding or a higher spatial layer appeared, or an encoding stopped.
     pub(crate) appeared: Vec<u32>,
-    /// Encodings whose numbers started over in the middle of something.
+    /// Encodings whose sequence numbers restarted mid-stream.
     pub(crate) restarted: Vec<(u32, Quality)>,
-    /// Subscribers whose bandwidth is to be shared out.
+    /// Subscribers whose bandwidth is to be allocated.
     pub(crate) dirty: Vec<u32>,
-    /// Tracks of which a key frame is to be asked.
+    /// Tracks with a pending key frame request.
     pub(crate) asking: Vec<u32>,
     /// Empty; kept for its memory.
     pub(crate) wishes: Vec<Wish>,
@@ -93,7 +93,7 @@ pub(crate) struct Due {
     pub(crate) tick_at: Option<Instant>,
 }
 
-/// How far the drain has come.
+/// Progress of the output drain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Drain {
     /// The burst has not been looked at.
@@ -225,7 +225,7 @@ impl Core {
         }
     }
 
-    /// Returns what went wrong since the last call.
+    /// Returns the error counts since the last call.
     pub fn take_stats(&mut self) -> Stats {
         core::mem::take(&mut self.stats)
     }

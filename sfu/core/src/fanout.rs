@@ -1,4 +1,4 @@
-//! From a burst to the packets of each subscriber.
+//! Fan-out of a packet burst to subscribers.
 //!
 //! Hot path: packets x interested slots, dense indices, no allocation in steady state. Subscribers
 //! are filled one at a time, so that what is produced is consumed while it is in the cache.
@@ -24,12 +24,12 @@ use crate::{
     track::{Arrival, DEAD_AFTER, Entry, Flow, TrackState},
 };
 
-/// The packets since the last drain and who is to be served.
+/// The packets since the last drain, and the subscribers to serve.
 #[derive(Debug, Default)]
 pub(crate) struct Burst {
     pub(crate) packets: Vec<Packet>,
     pub(crate) tracks: Vec<u32>,
-    /// It is recalled for this slot, and concerns nobody else.
+    /// Set when the burst is a GOP replay for this slot only.
     pub(crate) only: Option<u32>,
     subscribers: Vec<u32>,
     /// How many of `subscribers` are served.
@@ -80,7 +80,8 @@ impl Core {
             since.add(packet);
         }
         if track.muted || (generation != before && !starts) {
-            // What was hidden is not shown later, and numbers that start over are another stream.
+            // Muted media must not be replayed later, and restarted sequence numbers are a new
+            // stream.
             flow.since_keyframe = None;
         }
         if track.kind == MediaKind::Audio
@@ -100,7 +101,7 @@ impl Core {
             self.todo.appeared.push(id);
         }
         if appears {
-            // Whoever waits for it may ask at once.
+            // Slots that wait for it may request a key frame at once.
             self.due.keyframe_at = Some(self.now);
         }
         if track.muted || (track.slots.is_empty() && track.links.is_empty()) {
@@ -112,7 +113,7 @@ impl Core {
         track.burst.push(Entry { index, quality, starts, generation });
     }
 
-    /// Finds whom the burst concerns. Runs once, before the first subscriber is served.
+    /// Finds the burst's recipients. Runs once, before the first subscriber is served.
     pub(crate) fn address_burst(&mut self) {
         for track in self.burst.tracks.iter().filter_map(|id| self.tracks.get(*id)) {
             let only = self.burst.only;

@@ -1,4 +1,4 @@
-//! What the shard tells the core.
+//! Inputs from the shard to the core.
 
 use proto::{
     id::TrackKey,
@@ -15,20 +15,20 @@ pub struct SubscriberId(pub u32);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SlotId(pub u32);
 
-/// A way to another shard or node that takes packets unrewritten, dense, chosen by the shard.
+/// A link to another shard or node that takes packets unrewritten, dense, chosen by the shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LinkId(pub u32);
 
-/// What the core is told. After any number of `Rtp` inputs (at most [`crate::BURST_MAX`]) or one
+/// An input to the core. After any number of `Rtp` inputs (at most [`crate::BURST_MAX`]) or one
 /// other input, the outputs must be drained.
 #[derive(Clone, Debug)]
 pub enum Input<'a> {
     /// A packet arrived on an encoding of a track. It gets the next index of the burst, from 0
     /// after each drain.
     Rtp {
-        /// Of which track.
+        /// The track.
         track: TrackKey,
-        /// Which encoding.
+        /// The encoding.
         quality: Quality,
         /// Everything but the payload.
         packet: &'a Packet,
@@ -37,113 +37,113 @@ pub enum Input<'a> {
     AddTrack {
         /// Its key.
         track: TrackKey,
-        /// What is known of it.
+        /// The track's properties.
         spec: Track,
     },
     /// A track ends, with its subscriptions and links.
     RemoveTrack {
-        /// Which.
+        /// The track.
         track: TrackKey,
     },
-    /// When anything last came from the publisher of a track, by whatever way. Told now and then,
-    /// so that its silence is noticed; tracks of which it is never told are not watched.
+    /// When any packet last arrived from a track's publisher. Reported periodically for timeout
+    /// detection; tracks for which it is never reported are not monitored.
     Heard {
-        /// Which.
+        /// The track.
         track: TrackKey,
-        /// When.
+        /// Time of the last activity.
         at: Instant,
     },
     /// A track is muted: nothing is forwarded, nothing is allocated.
     Mute {
-        /// Which.
+        /// The track.
         track: TrackKey,
         /// The new state.
         muted: bool,
     },
-    /// A subscriber comes.
+    /// Adds a subscriber.
     AddSubscriber {
-        /// Who.
+        /// The subscriber.
         subscriber: SubscriberId,
     },
-    /// A subscriber would rather have a picture late than none: its smallest encodings go on where
-    /// there is no bandwidth for them.
+    /// The subscriber prefers late video to none: its lowest encodings are forwarded even without
+    /// bandwidth for them.
     KeepPictures {
-        /// Who.
+        /// The subscriber.
         subscriber: SubscriberId,
     },
-    /// A subscriber goes, with its slots.
+    /// Removes a subscriber and its slots.
     RemoveSubscriber {
-        /// Who.
+        /// The subscriber.
         subscriber: SubscriberId,
     },
     /// A subscriber is to receive a track.
     Subscribe {
-        /// Who.
+        /// The subscriber.
         subscriber: SubscriberId,
         /// The slot's id.
         slot: SlotId,
-        /// What.
+        /// The track.
         track: TrackKey,
     },
     /// A slot ends.
     Unsubscribe {
-        /// Which.
+        /// The slot.
         slot: SlotId,
     },
     /// What a slot's viewer wants.
     View {
-        /// Which.
+        /// The slot.
         slot: SlotId,
-        /// How.
+        /// The viewer's settings.
         settings: ViewSettings,
     },
     /// A link is to receive a track's encodings up to a quality; `None`: no longer any.
     Link {
-        /// Which link.
+        /// The link.
         link: LinkId,
-        /// What.
+        /// The track.
         track: TrackKey,
         /// Up to which encoding.
         quality_max: Option<Quality>,
     },
     /// A subscriber's bandwidth estimate.
     Estimate {
-        /// Whose.
+        /// The subscriber.
         subscriber: SubscriberId,
         /// Estimate of everything that can be sent to it; `None`: unknown, send what is wanted.
         estimate: Option<Bitrate>,
     },
-    /// The answer to [`crate::Output::Recall`]: what was kept of an encoding since its newest key
-    /// frame began, by number, as if it all arrived now. None, or anything but a key frame and
-    /// what followed it: another one is asked for.
+    /// The response to [`crate::Output::ReplayGop`]: an encoding's cached packets since its last
+    /// key frame, in sequence order, as if they all arrived now. If empty, or not a key frame and
+    /// its successors, a new key frame is requested.
     Recalled {
-        /// For which slot.
+        /// The slot.
         slot: SlotId,
-        /// Of which encoding.
+        /// The encoding.
         quality: Quality,
-        /// At most [`crate::BURST_MAX`]; their places in here are their indices in forwards.
+        /// At most [`crate::BURST_MAX`]; their positions here are their indices in forwards.
         packets: &'a [Packet],
     },
     /// A subscriber asks for a key frame on a slot (PLI or FIR).
     KeyframeRequest {
-        /// Which.
+        /// The slot.
         slot: SlotId,
     },
     /// A link asks for a key frame of an encoding.
     LinkKeyframeRequest {
-        /// Of which track.
+        /// The track.
         track: TrackKey,
-        /// Which encoding.
+        /// The encoding.
         quality: Quality,
     },
     /// Time passed.
     Timeout,
 }
 
-/// What the core knows of a track.
+/// Announced properties of a track.
 #[derive(Clone, Debug)]
 pub struct Track {
-    /// What it carries.
+    /// Audio or video.
     pub kind: MediaKind,
     /// Where it comes from; decides default priority.
     pub source: Source,
@@ -170,7 +170,7 @@ pub struct Packet {
     pub codec: Codec,
     /// Payload length in bytes.
     pub payload_len: u16,
-    /// What the payload says of its picture.
+    /// Frame information from the payload descriptor.
     pub picture: Picture,
     /// Audio level (RFC 6464), 0..=127 in -dBov, 127 is silence.
     pub audio_level: Option<u8>,
@@ -179,7 +179,7 @@ pub struct Packet {
 }
 
 impl Packet {
-    /// Whether a key frame begins with it. Sound can begin anywhere.
+    /// Whether a key frame begins with it. Audio can begin anywhere.
     #[must_use]
     pub const fn starts_keyframe(&self) -> bool {
         if self.payload_len == 0 {
@@ -202,25 +202,26 @@ pub struct SenderClock {
     pub time: RtpTime,
 }
 
-/// What the payload descriptor says.
+/// Frame information from the payload descriptor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Picture {
-    /// Sound, or a codec whose descriptor is not rewritten.
+    /// Audio, or a codec whose descriptor is not rewritten.
     Opaque {
-        /// First packet of a key frame. Always true for sound.
+        /// First packet of a key frame. Always true for audio.
         keyframe: bool,
     },
     /// VP8 (RFC 7741 section 4.2).
     Vp8(Vp8),
     /// VP9 (RFC 9628 section 4.2), flexible or not.
     Vp9(Vp9),
-    /// AV1 with a dependency descriptor (AV1 RTP specification 1.0 appendix A), which goes on as it
-    /// is.
+    /// AV1 with a dependency descriptor (AV1 RTP specification 1.0 appendix A), which is forwarded
+    /// unchanged.
     Av1(Layer),
 }
 
 impl Picture {
-    /// Where the packet stands among several sizes; `None`: its codec has none, or it does not say.
+    /// The packet's SVC layer; `None`: the codec has no spatial layers, or the packet does not
+    /// signal one.
     #[must_use]
     pub const fn layer(&self) -> Option<&Layer> {
         match self {
@@ -249,17 +250,18 @@ pub struct Vp8 {
     pub key_index: Option<u8>,
 }
 
-/// Where a packet stands in a stream of several sizes and temporal layers. The sizes of a picture
-/// are packets with one time, the smallest first.
+/// A packet's position in an SVC stream. The spatial layers of a frame share one timestamp, lowest
+/// first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Layer {
-    /// First packet of a key frame, which is of the smallest size.
+    /// First packet of a key frame, which is in the lowest spatial layer.
     pub keyframe: bool,
-    /// First packet of a picture.
+    /// First packet of a frame.
     pub start: bool,
-    /// Last packet of one size of a picture.
+    /// Last packet of one spatial layer of a frame.
     pub end: bool,
-    /// Pictures of higher temporal layers after this one need none of theirs from before it.
+    /// Switching-up point: later frames of higher temporal layers do not depend on earlier frames
+    /// of those layers.
     pub switch_up: bool,
     /// Temporal layer.
     pub temporal: u8,
@@ -270,7 +272,7 @@ pub struct Layer {
 /// The fields of a VP9 payload descriptor that matter here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Vp9 {
-    /// Of which layer it is.
+    /// The packet's layer.
     pub layer: Layer,
     /// Picture id as carried, if there is one.
     pub picture_id: Option<PictureId>,

@@ -1,5 +1,5 @@
-//! When key frames are asked for. One publisher serves many viewers, so requests are merged and
-//! spaced.
+//! Key frame request (PLI) throttling. One publisher serves many viewers, so requests are merged
+//! and spaced.
 
 use core::time::Duration;
 
@@ -11,8 +11,8 @@ use crate::{engine::Core, output::Output};
 /// for every viewer's impatience, sparser ones are felt when a request or its key frame is lost.
 pub(crate) const ASK_EVERY: Duration = Duration::from_millis(500);
 
-/// The spacing while all who wait see something, only smaller: people come one after the other, and
-/// each key frame costs all others.
+/// The interval while all waiting slots already receive a lower layer: viewers join one after the
+/// other, and each key frame costs all the others bandwidth.
 const ASK_CLIMBING_EVERY: Duration = Duration::from_secs(1);
 
 /// The spacing for an encoding of which nothing has arrived for a while.
@@ -21,23 +21,23 @@ const ASK_SILENT_EVERY: Duration = Duration::from_secs(3);
 /// Nothing arrived for this long: the encoding is silent.
 const SILENT_AFTER: Duration = Duration::from_secs(5);
 
-/// What is to be asked of one encoding.
+/// Key frame request state of one encoding.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Asking {
     pub(crate) need: Need,
-    /// When it was last asked; `None`: never.
+    /// Time of the last request; `None`: never.
     asked_at: Option<Instant>,
 }
 
-/// Who needs a key frame.
+/// Why a key frame is needed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Need {
-    /// Nobody.
+    /// None is needed.
     #[default]
     Nobody,
-    /// A viewer whose picture broke: asked once.
+    /// A viewer cannot decode: requested once.
     Viewer,
-    /// A slot that waits to start or switch: asked until it comes.
+    /// A slot waits to start or switch: requested until it arrives.
     Slot,
 }
 
@@ -60,7 +60,7 @@ impl Core {
         }
     }
 
-    /// Asks for what is due and finds when to ask again.
+    /// Emits the requests that are due and schedules the next.
     pub(crate) fn ask_keyframes(&mut self) {
         self.due.keyframe_at = None;
         let mut asking = core::mem::take(&mut self.todo.asking);
@@ -68,7 +68,7 @@ impl Core {
         self.todo.asking = asking;
     }
 
-    /// Returns whether anything remains to be asked of the track.
+    /// Returns whether the track still has pending requests.
     fn ask_keyframes_of(&mut self, id: u32) -> bool {
         let now = self.now;
         let mut remains = false;

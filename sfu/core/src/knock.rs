@@ -1,9 +1,9 @@
-//! When to have the estimator look for more than it believes in.
+//! Bandwidth probe requests while the estimate is below the demand.
 //!
-//! An estimate grows with what is sent, so below the demand it can stand still for a minute
-//! although the way is wide. A rise of the demand makes the estimator probe: a subscriber that
-//! stays short has its demand lowered for a moment and raised again, ever more rarely while that
-//! finds nothing.
+//! An estimate grows with the send rate, so it can stall below the demand for a minute although the
+//! path has capacity. A rise in demand makes the estimator probe: a subscriber that stays short of
+//! bandwidth has its demand briefly lowered and raised again, with backoff while that finds
+//! nothing.
 
 use core::time::Duration;
 
@@ -20,7 +20,7 @@ const EVERY_MAX: Duration = Duration::from_secs(12);
 /// otherwise.
 const LOWERED_FOR: Duration = Duration::from_millis(200);
 
-/// How far one subscriber has come.
+/// Probe request state of one subscriber.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Knock {
     /// It gets what it wants.
@@ -33,7 +33,7 @@ pub(crate) enum Knock {
 }
 
 impl Knock {
-    /// Returns the state after its bandwidth was shared out, `short` of what it wants or not.
+    /// Returns the state after an allocation; `short`: the demand was not met.
     #[must_use]
     pub(crate) fn on_share(self, now: Instant, short: bool) -> Self {
         match self {
@@ -50,7 +50,7 @@ impl Knock {
         }
     }
 
-    /// Whether the demand is to be told as no more than what is used.
+    /// Whether the reported demand is capped at the rate in use.
     #[must_use]
     pub(crate) const fn is_lowered(self) -> bool {
         matches!(self, Self::Lowered { .. })

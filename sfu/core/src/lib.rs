@@ -1,5 +1,5 @@
-//! The forwarding core: decides who gets which packet, in which encoding, and under which numbers.
-//! It serves one shard and holds no payload.
+//! SFU forwarding core: fan-out, simulcast layer selection, RTP rewriting, bandwidth allocation. It
+//! serves one shard and holds no payload.
 //!
 //! It is not a transport: it knows no socket, no cipher, no clock and no retransmission. It has no
 //! std, so that time and randomness cannot leak in: the same inputs give the same outputs.
@@ -27,16 +27,16 @@
 //! ```
 //!
 //! Invariants: a subscriber never gets two packets with one sequence number on a slot; a gap in its
-//! sequence is a packet the network lost or reordered, never one that came in order and was left
-//! out by choice; what it gets starts with a key frame and changes encoding only at one;
-//! the rates granted to a subscriber never exceed its budget.
+//! sequence is a packet the network lost or reordered, never one that came in order and was dropped
+//! deliberately; what it gets starts with a key frame and changes encoding only at one; the rates
+//! granted to a subscriber never exceed its budget.
 //!
-//! Codemap: [`input`] and [`output`] the contract; `engine` the inputs one by one and the order of
-//! outputs; `fanout` from a burst to the packets of each subscriber; `switcher` the state of a
-//! slot; `rewrite` numbers towards a subscriber; `allocate` a subscriber's bandwidth; `settle` what
-//! follows from a change; `keyframe` asking for key frames, `recall` doing without them; `speaker`
-//! loudness; `silence` publishers that stopped; `rate` measuring; `sizes` several sizes in one
-//! stream; `track`, `slot` and `table` what is remembered.
+//! Codemap: [`input`] and [`output`] the contract; `engine` input handlers and output order;
+//! `fanout` from a burst to the packets of each subscriber; `switcher` simulcast layer selection;
+//! `rewrite` sequence numbers, timestamps and picture ids; `allocator` bandwidth allocation,
+//! `reallocate` running it after a change; `probe_request` probes; `keyframe` key frame requests;
+//! `gop_cache` starting without one; `speaker` active speakers; `track_timeout` publishers that
+//! stopped; `rate` rate meters; `svc` spatial layers; `track`, `slot` and `table` state.
 #![no_std]
 extern crate alloc;
 

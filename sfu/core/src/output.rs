@@ -1,4 +1,4 @@
-//! What the core tells the shard.
+//! Outputs from the core to the shard.
 
 use proto::{
     id::TrackKey,
@@ -17,63 +17,62 @@ pub enum Output {
     Forward(Forward),
     /// Hand a packet of the burst to a link, unchanged.
     Relay {
-        /// Which link.
+        /// The link.
         link: LinkId,
         /// Index in the burst.
         packet: u16,
     },
-    /// Hand in what was kept of an encoding since its newest key frame, as
-    /// [`crate::Input::Recalled`] and before anything else.
+    /// Pass in an encoding's cached GOP as [`crate::Input::CachedGop`], before any other input.
     Recall {
-        /// For which slot.
+        /// The slot.
         slot: SlotId,
-        /// Of which track.
+        /// The track.
         track: TrackKey,
-        /// Which encoding.
+        /// The encoding.
         quality: Quality,
     },
     /// Ask the publisher (or the home shard) for a key frame; already throttled.
     RequestKeyframe {
-        /// Of which track.
+        /// The track.
         track: TrackKey,
-        /// Which encoding.
+        /// The encoding.
         quality: Quality,
     },
     /// A slot was paused by congestion, or goes on.
     StreamState {
-        /// Which.
+        /// The slot.
         slot: SlotId,
         /// Whether it is paused.
         paused: bool,
     },
-    /// The encodings of a track that anybody here (slots and links) wants changed.
+    /// The encodings of a track wanted by this core's slots and links changed.
     Wanted {
-        /// Which track.
+        /// The track.
         track: TrackKey,
-        /// The largest wanted; `None`: nobody wants any.
+        /// The highest wanted; `None`: none is wanted.
         quality_max: Option<Quality>,
     },
-    /// What a subscriber's estimator should aim at.
+    /// Target rates for a subscriber's estimator.
     Bitrates {
-        /// Whose.
+        /// The subscriber.
         subscriber: SubscriberId,
         /// Rate to sustain with padding, so that the next layer can start.
         minimum: Bitrate,
         /// Rate that everything wanted would take.
         desired: Bitrate,
     },
-    /// A track's publisher has fallen silent though it should send, or is back.
+    /// A track that should be sending timed out, or resumed.
     Silence {
-        /// Which track.
+        /// The track.
         track: TrackKey,
-        /// Whether it is silent.
+        /// Whether it has timed out.
         is_silent: bool,
     },
-    /// Loudness of a speaking track changed.
+    /// Audio level of a speaking track changed.
     Speaker {
-        /// Which.
+        /// The track.
         track: TrackKey,
-        /// Loudness, 0..=8 eighths of full scale.
+        /// Audio level, 0..=8 eighths of full scale.
         eighths: u8,
         /// Whether it counts as speaking.
         active: bool,
@@ -91,16 +90,16 @@ pub enum Reason {
     Speakers,
     /// A key frame did not come and must be asked for again.
     Keyframe,
-    /// Bandwidth is shared out again.
+    /// Bandwidth is reallocated.
     Allocate,
 }
 
-/// One packet to one subscriber, in its own sequence, time and picture space.
+/// One packet to one subscriber, in its own sequence number, timestamp and picture id space.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Forward {
-    /// To whom.
+    /// The subscriber.
     pub subscriber: SubscriberId,
-    /// On which slot.
+    /// The slot.
     pub slot: SlotId,
     /// Index in the burst.
     pub packet: u16,
@@ -108,13 +107,13 @@ pub struct Forward {
     pub seq: SeqNo,
     /// RTP timestamp towards the subscriber.
     pub time: RtpTime,
-    /// Marker bit (set on the last packet of what the subscriber gets of a picture).
+    /// Marker bit (set on the last packet of what the subscriber gets of a frame).
     pub marker: bool,
-    /// New picture fields to write into the payload descriptor.
+    /// New values for the payload descriptor.
     pub rewrite: Rewrite,
 }
 
-/// Picture fields to write.
+/// Payload descriptor fields to rewrite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rewrite {
     /// The payload goes out as it came.

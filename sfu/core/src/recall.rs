@@ -1,9 +1,11 @@
-//! The instant picture. Who comes while a key frame is fresh gets it, and what followed it, from
-//! what the shard kept: at once, and without having the publisher send another one to everybody.
+//! GOP cache: a new subscription starts at the last key frame.
 //!
-//! Players take a packet that comes late for one that was long on its way, and show everything
-//! after it as late. So the times of what is sent late are pressed together: its pictures are
-//! decoded and hardly seen, and the newest is in time.
+//! While that key frame is fresh, the shard replays it and the packets after it at once, so the
+//! publisher need not send a new key frame to every subscriber.
+//!
+//! Players take a late packet for network delay, and delay all later playout by as much. The
+//! timestamps of replayed packets are therefore compressed: their frames are decoded but barely
+//! shown, and the newest is on time.
 
 use core::time::Duration;
 
@@ -19,21 +21,20 @@ use crate::{
     track::{DEAD_AFTER, Entry, Flow},
 };
 
-/// Packets are worth keeping for so long after their key frame. Longer takes more to decode than to
-/// ask for another one.
+/// How long a GOP is cached after its key frame. A longer one takes more time to decode than
+/// requesting a new key frame.
 pub const RECALL_FOR: Duration = Duration::from_secs(2);
 
-/// What takes longer than this to send is no sooner there than another key frame.
+/// A GOP that takes longer than this to send arrives no sooner than a new key frame.
 const ARRIVES_IN: Duration = Duration::from_millis(400);
 
-/// What may be sent of it while a path is not measured.
+/// Replay limit in bytes while the path has no estimate.
 const BYTES_UNMEASURED: u64 = 64_000;
 
-/// How many times closer together the times of what is sent late are. Pictures stay apart by half a
-/// millisecond at least.
+/// Compression factor for replayed timestamps. Frames stay at least half a millisecond apart.
 const PRESSED: u32 = 32;
 
-/// What came of an encoding since its newest key frame began.
+/// Summary of an encoding's packets since its last key frame began.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Since {
     first: u64,
@@ -49,7 +50,7 @@ impl Since {
         Self { first: packet.seq.0, began_at: packet.arrived_at, packets: 1, bytes }
     }
 
-    /// Takes notice of any other packet.
+    /// Records any other packet.
     pub(crate) fn add(&mut self, packet: &Packet) {
         if packet.seq.0 > self.first {
             self.packets += 1;
@@ -59,7 +60,7 @@ impl Since {
 }
 
 impl Flow {
-    /// Whether what was kept is whole, fresh, and soon sent, behind so many other bytes.
+    /// Whether the cached GOP is complete, fresh, and quick to send behind `ahead` other bytes.
     fn is_recallable(&self, now: Instant, estimate: Option<Bitrate>, ahead: u64) -> bool {
         let Some(since) = self.since_keyframe else { return false };
         let bytes = since.bytes + ahead;
@@ -67,24 +68,24 @@ impl Flow {
             Bitrate::from_bytes(bytes, ARRIVES_IN) <= rate
         });
         is_soon_sent
-            // Numbers that started over may lie before it.
+            // Restarted sequence numbers may precede it.
             && self.newest().checked_sub(since.first) == Some(since.packets - 1)
             && since.packets <= BURST_MAX as u64
             && self.last_at.since(since.began_at) <= RECALL_FOR
-            // A picture of a camera that was paused since may be an hour old.
+            // A frame of a camera that was paused since may be an hour old.
             && now.since(self.last_at) < DEAD_AFTER
     }
 }
 
 impl Core {
-    /// Has what was kept sent to a slot that waits for its first picture of `to`; returns of which
-    /// encoding, if there is any.
+    /// Requests a GOP replay for a slot that waits for its first frame of `to`; returns the
+    /// replayed encoding, if any.
     pub(crate) fn recall(&mut self, id: u32, to: Quality) -> Option<Quality> {
         let slot = self.slots.get(id)?;
         let track = self.tracks.get(slot.track)?;
         let subscriber = self.subscribers.get_mut(slot.subscriber)?;
         let (bytes, at) = subscriber.recalled;
-        // Who joins many cameras at once would get all their key frames at once.
+        // A viewer that subscribes to many cameras at once would get all their key frames at once.
         let ahead = if self.now.since(at) < ARRIVES_IN { bytes } else { 0 };
         let (now, estimate) = (self.now, subscriber.estimate);
         let mut fitting = track.encodings.iter().rev().filter(|(quality, _)| *quality <= to);
@@ -98,7 +99,7 @@ impl Core {
         Some(quality)
     }
 
-    /// Takes what was kept as a burst for one slot.
+    /// Takes the cached GOP as a burst for one slot.
     pub(crate) fn on_recalled(&mut self, slot: SlotId, quality: Quality, packets: &[Packet]) {
         let Some(Switch::Starting { to }) = self.slots.get(slot.0).map(|slot| slot.switch) else {
             return;

@@ -1,5 +1,4 @@
-//! What follows from a change: bandwidth is shared out again, slots get targets, the shard hears of
-//! it.
+//! Bandwidth allocation after a change: runs the allocator, sets slot targets, notifies the shard.
 
 use core::time::Duration;
 
@@ -23,7 +22,7 @@ use crate::{
     track::{EncodingState, TrackState},
 };
 
-/// Rates, deaths of encodings, time-outs and shares are looked at this often.
+/// Rates, dead encodings, timeouts and allocations are re-evaluated this often.
 pub(crate) const SETTLE_EVERY: Duration = Duration::from_millis(500);
 
 /// Estimates are acted on at most this often, unless they are below what is used.
@@ -32,11 +31,11 @@ pub(crate) const ESTIMATE_EVERY: Duration = Duration::from_millis(100);
 /// Part of an estimate that is kept back for retransmissions, reports and bursts, in percent.
 const RESERVE_PERCENT: u64 = 5;
 
-/// Bit rates are told again when they changed by more than this, in percent.
+/// Bit rates are reported again when they changed by more than this, in percent.
 const BITRATES_CHANGE_PERCENT: u64 = 10;
 
 impl Core {
-    /// Marks a subscriber whose bandwidth must be shared out again.
+    /// Marks a subscriber whose bandwidth must be reallocated.
     pub(crate) fn touch(&mut self, subscriber: u32) {
         if let Some(state) = self.subscribers.get_mut(subscriber)
             && !state.dirty
@@ -91,8 +90,8 @@ impl Core {
         self.due.tick_at = (!idle).then(|| now + SETTLE_EVERY);
     }
 
-    /// Shares out what was marked. Runs before the burst is served, so that the key frame with
-    /// which an encoding appears already completes a switch to it.
+    /// Reallocates for the marked subscribers. Runs before the burst is served, so that the key
+    /// frame with which an encoding appears already completes a switch to it.
     pub(crate) fn settle(&mut self) {
         while let Some(track) = self.todo.appeared.pop() {
             self.touch_track(track);
@@ -107,7 +106,7 @@ impl Core {
         self.todo.dirty = dirty;
     }
 
-    /// Tells what of a track is wanted, if that changed.
+    /// Reports a track's wanted layers, if they changed.
     pub(crate) fn say_wanted(&mut self, id: u32) {
         let Some(track) = self.tracks.get(id) else {
             return;
@@ -120,7 +119,7 @@ impl Core {
             .map(|slot| track.covering(slot.view.size, slot.view.quality_max))
             .max();
         let by_links = track.links.iter().map(|(_, quality)| *quality).max();
-        // Viewers hide what is said to be gone: without a wish nothing would show that it is back.
+        // Viewers hide a timed-out track: without demand, no packet would show that it has resumed.
         let to_know = track.silence.is_told().then_some(Quality::Low);
         let want = by_slots.max(by_links).max(to_know);
         let (wanted, say) = track.wanted.on_want(self.now, want);
@@ -276,7 +275,7 @@ impl Core {
         self.give(wish.slot, grant);
     }
 
-    /// Gives a slot its grant and sets its switch on the way.
+    /// Sets a slot's allocation and starts its layer switch.
     fn give(&mut self, id: u32, grant: Grant) {
         let Some(slot) = self.slots.get_mut(id) else {
             return;
@@ -301,7 +300,7 @@ impl Core {
         let (track, switch) = (slot.track, slot.switch);
         let larger = switch.current().filter(|_| slot.rewriter.waits());
         let Some(quality) = switch.waits_for().filter(|_| switch != before) else {
-            // Asked again each time until it comes, but no more often than others may ask.
+            // Requested again each time until it arrives, throttled like other requests.
             if let Some(quality) = larger {
                 self.need_keyframe(track, quality, Need::Viewer);
             }
@@ -351,7 +350,7 @@ fn top_layer(encoding: &EncodingState) -> u8 {
     u8::try_from(top).unwrap_or(0)
 }
 
-/// Highest temporal layer that stays within a number of pictures a second.
+/// Highest temporal layer that stays within a frame rate.
 fn fps_layer(encoding: &EncodingState, fps_max: Option<u32>) -> u8 {
     let (Some(fps_max), Some(flow)) = (fps_max, encoding.flow.as_ref()) else {
         return TEMPORAL_ALL;

@@ -1,5 +1,6 @@
-//! Several sizes of a picture in one stream: spatial layers of VP9 and AV1, from which viewers get
-//! as many as they want and can take. They are chosen among like encodings that come apart.
+//! SVC spatial layers of VP9 and AV1, chosen as in simulcast layer selection.
+//!
+//! One stream carries several resolutions; a viewer gets as many as it wants and has bandwidth for.
 //!
 //! Hot path: constant work per arriving packet of such a stream, none for others.
 
@@ -15,21 +16,21 @@ use crate::{
     track::{EncodingState, TrackState},
 };
 
-/// Spatial layers that are told apart, one for each quality. Browsers send no more.
+/// Spatial layers that are distinguished, one for each quality. Browsers send no more.
 const SIZES: usize = Quality::ALL.len();
 
-/// What comes of each size.
+/// Measured rates of each spatial layer.
 #[derive(Debug, Default)]
 pub(crate) struct Sizes {
     rates: [RateMeter; SIZES],
-    /// The largest of late.
+    /// The highest layer seen recently.
     top: usize,
-    /// As of the last tick: bytes of the last second up to each size.
+    /// As of the last tick: bytes of the last second up to each spatial layer.
     up_to: [u64; SIZES],
 }
 
 impl Sizes {
-    /// Takes notice of a packet; `true`: it is of a size that did not come of late.
+    /// Records a packet; `true`: its spatial layer was not seen recently.
     pub(crate) fn add(&mut self, now: Instant, spatial: u8, bytes: u32) -> bool {
         let size = usize::from(spatial).min(SIZES - 1);
         if let Some(rate) = self.rates.get_mut(size) {
@@ -54,7 +55,7 @@ impl Sizes {
         }
     }
 
-    /// The part of a rate that the sizes up to one take.
+    /// The share of a rate taken by the spatial layers up to `size`.
     fn part(&self, rate: Bitrate, size: Quality) -> Bitrate {
         let (Some(part), Some(all)) = (self.up_to.get(size.index()), self.up_to.last()) else {
             return rate;
@@ -64,7 +65,7 @@ impl Sizes {
 }
 
 impl TrackState {
-    /// The encoding that several sizes come in; `None` where each has one of its own.
+    /// The encoding that carries several spatial layers; `None` when each resolution has its own.
     fn carrier(&self) -> Option<(Quality, &EncodingState, &Sizes)> {
         self.encodings.iter().find_map(|(quality, encoding)| {
             let sizes = encoding.flow.as_ref()?.sizes.as_deref()?;
@@ -72,7 +73,7 @@ impl TrackState {
         })
     }
 
-    /// Whether a size can be forwarded.
+    /// Whether a resolution can be forwarded.
     pub(crate) fn has(&self, now: Instant, size: Quality) -> bool {
         match self.carrier() {
             Some((carrier, _, sizes)) => size.index() <= sizes.top && self.is_usable(now, carrier),
@@ -80,7 +81,7 @@ impl TrackState {
         }
     }
 
-    /// The encoding that a size comes in, and the rate it takes.
+    /// The encoding that carries a resolution, and that resolution's bitrate.
     pub(crate) fn supply(&self, now: Instant, size: Quality) -> (&EncodingState, Bitrate) {
         if let Some((carrier, encoding, sizes)) = self.carrier() {
             return (encoding, sizes.part(encoding.bitrate(now, carrier), size));
@@ -89,11 +90,11 @@ impl TrackState {
         (encoding, encoding.bitrate(now, size))
     }
 
-    /// The encoding to be forwarded to who gets a size, and the highest spatial layer of it.
+    /// The encoding to forward for a resolution, and its highest spatial layer to forward.
     pub(crate) fn source_of(&self, size: Quality, view: &ViewSettings) -> (Quality, u8) {
         let Some((carrier, _, sizes)) = self.carrier() else { return (size, SPATIAL_ALL) };
-        // Who gets the largest there is gets those that are larger still as soon as they come, if
-        // they are wanted.
+        // A viewer of the highest available layer gets higher ones as soon as they appear, if it
+        // wants them.
         let is_largest = size.index() >= sizes.top;
         let wanted = self.covering(view.size, view.quality_max);
         let largest = if is_largest { size.max(wanted) } else { size };

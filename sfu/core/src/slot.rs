@@ -1,4 +1,4 @@
-//! What is remembered of a subscriber and of each of its slots.
+//! Per-subscriber and per-subscription (slot) state.
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -18,9 +18,9 @@ pub(crate) struct Slot {
     pub(crate) view: ViewSettings,
     pub(crate) grant: Grant,
     pub(crate) climb: Climb,
-    /// Of the smallest encoding.
+    /// Bandwidth shortage for the lowest encoding.
     pub(crate) shortage: Shortage,
-    /// Of a little for what it had.
+    /// Small bandwidth deficit for the previous allocation.
     pub(crate) strain: Shortage,
 }
 
@@ -52,7 +52,7 @@ impl Shortage {
     }
 }
 
-/// Whether bandwidth for more than the grant has been there for a while.
+/// How long there has been headroom for an upgrade.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Climb {
     /// There is none.
@@ -69,15 +69,15 @@ pub(crate) struct SubscriberState {
     /// Its slots whose track has packets in the burst.
     pub(crate) burst: Vec<u32>,
     pub(crate) estimate: Option<Bitrate>,
-    /// Its pictures are never paused for want of bandwidth.
+    /// Its video is never paused for lack of bandwidth.
     pub(crate) keeps_pictures: bool,
     pub(crate) said: Option<(Bitrate, Bitrate)>,
     pub(crate) knock: Knock,
-    /// How many bytes were lately recalled for it, and when.
+    /// Bytes recently replayed to it from the GOP cache, and when.
     pub(crate) recalled: (u64, Instant),
-    /// When its bandwidth was last shared out.
+    /// When its bandwidth was last allocated.
     pub(crate) shared_at: Option<Instant>,
-    /// It is listed for sharing out.
+    /// It is queued for reallocation.
     pub(crate) dirty: bool,
 }
 

@@ -1,4 +1,4 @@
-//! What is remembered of a track and of each of its encodings.
+//! Per-track and per-encoding state.
 //!
 //! Hot path: constant work per arriving packet.
 
@@ -26,18 +26,18 @@ use crate::{
 /// An encoding that is silent this long while another one flows is dead.
 pub(crate) const DEAD_AFTER: Duration = Duration::from_secs(1);
 
-/// Browsers leave out the larger encodings when their way gets narrow, and tell nobody: when so
-/// many pictures of a smaller one came since anything did, for this long at least, it is dead.
+/// Browsers stop higher encodings without notice when their bandwidth drops. An encoding is dead
+/// once this many frames of a lower one arrived since its last packet, over at least this time.
 const OVERTAKEN_MAX: u8 = 8;
 const OVERTAKEN_AFTER: Duration = Duration::from_millis(300);
 
-/// How long nobody must want an encoding before its publisher hears of it: people scroll back.
+/// How long an encoding must be unwanted before its publisher is notified: viewers scroll back.
 pub(crate) const UNWANTED_AFTER: Duration = Duration::from_secs(3);
 
 /// A jump of the sequence number beyond this is a new stream under the old name.
 const RESTART_DISTANCE: u64 = 8_192;
 
-/// Packets that are further behind the newest are dropped: duplicates can no longer be told.
+/// Packets that are further behind the newest are dropped: duplicates can no longer be detected.
 const REORDER_MAX: u64 = 1_024;
 
 /// Temporal layers that are measured apart.
@@ -62,7 +62,7 @@ pub(crate) struct TrackState {
     pub(crate) asking: PerQuality<Asking>,
     pub(crate) wanted: Wanted,
     pub(crate) loudness: Loudness,
-    /// When anything last came from its publisher; `None`: nobody tells.
+    /// When anything last came from its publisher; `None`: not monitored.
     pub(crate) heard_at: Option<Instant>,
     pub(crate) silence: Silence,
 }
@@ -110,7 +110,7 @@ impl TrackState {
         }
     }
 
-    /// Looks whether its publisher has fallen silent or is back; returns which, if that is news.
+    /// Checks whether the track timed out or resumed; returns the new state if it changed.
     pub(crate) fn look(&mut self, now: Instant, silent_after: Duration) -> Option<bool> {
         let heard_at = self.heard_at?;
         let packets = self.encodings.iter().filter_map(|(_, e)| Some(e.flow.as_ref()?.last_at));
@@ -140,8 +140,8 @@ impl TrackState {
         encoding.flow.as_deref().is_some_and(lives)
     }
 
-    /// Takes notice of the end of a picture of an encoding. Returns whether a larger one turns out
-    /// to be dead.
+    /// Records the end of a frame of an encoding. Returns whether a larger one turns out to be
+    /// dead.
     pub(crate) fn overtake(&mut self, now: Instant, quality: Quality) -> bool {
         let mut is_news = false;
         for larger in Quality::ALL.into_iter().filter(|larger| *larger > quality) {
@@ -174,7 +174,7 @@ impl TrackState {
     }
 }
 
-/// What is known of one encoding.
+/// State of one encoding.
 #[derive(Debug, Default)]
 pub(crate) struct EncodingState {
     pub(crate) announced: Option<Encoding>,
@@ -203,7 +203,7 @@ impl EncodingState {
     }
 }
 
-/// What arrives on an encoding.
+/// Receive state and measured rates of an encoding.
 #[derive(Debug)]
 pub(crate) struct Flow {
     newest: u64,
@@ -211,22 +211,22 @@ pub(crate) struct Flow {
     pub(crate) generation: u32,
     pub(crate) first_at: Instant,
     pub(crate) last_at: Instant,
-    /// Pictures of smaller encodings since then.
+    /// Frames of smaller encodings since then.
     overtaken: u8,
     /// Its publisher sends smaller ones alone.
     pub(crate) is_left_out: bool,
     pub(crate) clock: Option<SenderClock>,
-    /// `None` before the first key frame, and of sound.
+    /// `None` before the first key frame, and for audio.
     pub(crate) since_keyframe: Option<Since>,
     pub(crate) rate: RateMeter,
-    /// `None` until more than one size came.
+    /// `None` until more than one spatial layer arrived.
     pub(crate) sizes: Option<Box<Sizes>>,
-    /// The last packet was of a larger size than came of late.
+    /// The last packet was of a higher spatial layer than seen recently.
     pub(crate) grows: bool,
-    /// Bytes and pictures by temporal layer.
+    /// Bytes and frames by temporal layer.
     pub(crate) layers: [(RateMeter, RateMeter); TEMPORAL_LAYERS],
     pub(crate) smoothed: Bitrate,
-    /// As of the last tick: bytes and pictures of the last second up to each temporal layer.
+    /// As of the last tick: bytes and frames of the last second up to each temporal layer.
     pub(crate) up_to: [(u64, u64); TEMPORAL_LAYERS],
 }
 
@@ -235,9 +235,9 @@ pub(crate) struct Flow {
 pub(crate) enum Arrival {
     /// Nothing newer came before it.
     Newest,
-    /// It was overtaken.
+    /// It arrived out of order.
     Late,
-    /// It was seen before, or is too old to tell.
+    /// It was seen before, or is too old to check.
     Repeated,
 }
 
@@ -267,7 +267,7 @@ impl Flow {
         self.newest
     }
 
-    /// Takes notice of a packet.
+    /// Records a packet.
     pub(crate) fn arrive(&mut self, packet: &Packet) -> Arrival {
         let arrival = self.place(packet.seq.0);
         if arrival == Arrival::Repeated {
@@ -292,7 +292,7 @@ impl Flow {
         arrival
     }
 
-    /// Counts a packet of a temporal layer, and the picture that it starts.
+    /// Counts a packet of a temporal layer, and the frame that it starts.
     fn measure(&mut self, packet: &Packet, temporal: u8, start: bool) {
         let layer = usize::from(temporal).min(TEMPORAL_LAYERS - 1);
         if let Some((rate, pictures)) = self.layers.get_mut(layer) {
@@ -361,19 +361,19 @@ impl Flow {
     }
 }
 
-/// What has been said about the encodings that somebody wants.
+/// Reporting state of a track's wanted encodings (dynacast).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Wanted {
     /// Nothing yet: the publisher sends all.
     Unsaid { since: Instant },
     /// This is wanted.
     Said { max: Option<Quality> },
-    /// Said, but less has been wanted since a while.
+    /// Reported, but less has been wanted for a while.
     Falling { max: Option<Quality>, since: Instant },
 }
 
 impl Wanted {
-    /// Whether the publisher has to send something, as far as it was told.
+    /// Whether the publisher has to send anything, according to the last report.
     const fn is_any(self) -> bool {
         match self {
             Self::Unsaid { .. } => true,
@@ -381,7 +381,7 @@ impl Wanted {
         }
     }
 
-    /// Returns the state after `want` was found, and whether `want` is to be said.
+    /// Returns the state after `want` was found, and whether `want` is to be reported.
     pub(crate) fn on_want(self, now: Instant, want: Option<Quality>) -> (Self, bool) {
         let said = (Self::Said { max: want }, true);
         match self {

@@ -1,8 +1,9 @@
-//! Shares one subscriber's bandwidth among its pictures. A pure function over wishes.
+//! Bandwidth allocation among one subscriber's video tracks: a pure function over demands.
 //!
-//! First everybody gets the smallest encoding, in order of class; then classes are raised one after
-//! the other, all of a class in turns. Going down is at once unless only a little is missing, going
-//! up needs headroom for a while: each change of encoding costs a key frame.
+//! First every slot gets the lowest encoding, in order of priority class; then the classes are
+//! upgraded one after the other, round-robin within a class. A downgrade is immediate unless the
+//! deficit is small; an upgrade needs sustained headroom, because each change of encoding costs a
+//! key frame.
 
 use core::time::Duration;
 
@@ -19,17 +20,18 @@ pub(crate) const CLIMB_AFTER: Duration = Duration::from_millis(1_500);
 /// again; a longer overload delays everything else.
 pub(crate) const PAUSE_AFTER: Duration = Duration::from_secs(5);
 
-/// How long what a slot had is kept although a little is missing for it: estimates swing where
-/// packets are lost, and a step down and up again costs two key frames.
+/// How long a slot keeps its allocation despite a small deficit: estimates fluctuate under loss,
+/// and a downgrade and upgrade cost two key frames.
 pub(crate) const HOLD_AFTER: Duration = Duration::from_millis(1_000);
 
-/// What may be missing then, in percent of what is used; the queue grows by that much for so long.
+/// The deficit tolerated meanwhile, in percent of the rate in use; the queue grows by that much for
+/// that long.
 const STRAIN_PERCENT: u64 = 15;
 
 /// Steps of one slot: four temporal layers of the smallest encoding and two more encodings.
 pub(crate) const RUNGS_MAX: usize = 6;
 
-/// What a slot may use.
+/// The layers allocated to a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Grant {
     /// Nothing is wanted.
@@ -80,18 +82,18 @@ impl Rungs {
     }
 }
 
-/// What a slot had until now.
+/// A slot's previous allocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Held {
     /// It is new: it need not wait to start.
     Fresh,
-    /// It was paused for want of bandwidth.
+    /// It was paused for lack of bandwidth.
     Starved,
-    /// It had this rung.
+    /// It had this step.
     At(usize),
 }
 
-/// One slot's part in the sharing.
+/// One slot's bandwidth demand, and the allocator's result for it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wish {
     pub(crate) slot: u32,
@@ -103,26 +105,26 @@ pub(crate) struct Wish {
     pub(crate) held: Held,
     /// Headroom has been there long enough.
     pub(crate) ready: bool,
-    /// A shortage has not lasted for [`PAUSE_AFTER`] yet: the first rung is kept although it does
+    /// A shortage has not lasted for [`PAUSE_AFTER`] yet: the first step is kept although it does
     /// not fit.
     pub(crate) patient: bool,
-    /// It has not lacked a little for [`HOLD_AFTER`] yet: it keeps what it had.
+    /// A small deficit has not lasted for [`HOLD_AFTER`] yet: the previous allocation is kept.
     pub(crate) holds: bool,
-    /// What everything wanted would take.
+    /// The bitrate of all wanted layers.
     pub(crate) desired: Bitrate,
-    /// Result: the rung; `None`: paused.
+    /// Result: the step; `None`: paused.
     pub(crate) rung: Option<usize>,
     /// Result: there is headroom for more, but not yet for long enough.
     pub(crate) climbing: bool,
-    /// Result: the first rung does not fit.
+    /// Result: the first step does not fit.
     pub(crate) short: bool,
-    /// Result: a little is missing for what it had.
+    /// Result: the previous allocation slightly exceeds the budget.
     pub(crate) strained: bool,
 }
 
 impl Wish {
-    /// The same for a viewer whose pictures are never paused: shortage does not count, however long
-    /// it lasts.
+    /// The same for a viewer whose video is never paused: shortage does not count, however long it
+    /// lasts.
     pub(crate) fn kept(self) -> Self {
         let held = if self.held == Held::Starved { Held::Fresh } else { self.held };
         Self { patient: true, held, ..self }
@@ -143,7 +145,7 @@ impl Wish {
     }
 }
 
-/// Shares `budget` (`None`: without end) among the wishes; sorts them and writes their results.
+/// Allocates `budget` (`None`: unlimited) among the demands; sorts them and writes their results.
 pub(crate) fn share(budget: Option<Bitrate>, wishes: &mut [Wish]) {
     wishes.sort_unstable_by_key(|wish| {
         (core::cmp::Reverse(wish.class), core::cmp::Reverse(wish.pixels), wish.slot)
@@ -187,7 +189,7 @@ impl Purse {
     }
 }
 
-/// Gives everybody the first rung. Where it does not fit, lower classes get nothing either.
+/// Gives every slot the first step. Where it does not fit, lower classes get nothing either.
 fn start(purse: &mut Purse, wishes: &mut [Wish]) {
     let mut blocked = None;
     for wish in wishes {
@@ -219,7 +221,7 @@ fn start(purse: &mut Purse, wishes: &mut [Wish]) {
     }
 }
 
-/// Raises each of a class by one rung where it fits; returns whether any was raised.
+/// Raises each of a class by one step where it fits; returns whether any was raised.
 fn raise(purse: &mut Purse, class: &mut [Wish]) -> bool {
     let mut raised = false;
     for wish in class {

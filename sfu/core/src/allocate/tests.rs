@@ -1,3 +1,5 @@
+//! Tests of bandwidth allocation.
+
 use alloc::vec::Vec;
 
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! Measures rates over a sliding second.
+//! Rate meter over a sliding window of one second.
 //!
 //! Hot path: constant work per packet.
 

@@ -1,3 +1,5 @@
+//! Tests of the rate meter.
+
 use super::*;
 
 #[test]

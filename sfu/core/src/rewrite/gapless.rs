@@ -1,16 +1,15 @@
-//! A map from numbers that come in to numbers that go out: left-out numbers leave no gap, lost ones
-//! do.
+//! Sequence number map: deliberately skipped numbers leave no gap, lost ones do.
 //!
-//! Hot path: allocates once, when the first number is left out.
+//! Hot path: allocates once, when the first number is skipped.
 
 use alloc::collections::VecDeque;
 
-/// How many runs of left-out numbers are remembered for late arrivals: two seconds of one in each
-/// of 30 pictures a second, where the larger sizes are left out. Later packets than that are of no
-/// use to a viewer.
+/// How many runs of skipped numbers are remembered for late arrivals: two seconds at one run per
+/// frame and 30 fps, as when higher spatial layers are dropped. Later packets are of no use to a
+/// viewer.
 const SKIPS_MAX: usize = 64;
 
-/// A run of numbers left out by choice.
+/// A run of deliberately skipped numbers.
 #[derive(Clone, Copy, Debug)]
 struct Skip {
     start: u64,

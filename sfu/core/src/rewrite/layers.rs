@@ -1,4 +1,4 @@
-//! Which layers of a stream go out, decided picture by picture.
+//! Temporal and spatial layer filter: the per-frame part of SVC and simulcast layer selection.
 //!
 //! Hot path: constant work per packet.
 
@@ -18,14 +18,14 @@ const SETTLED: i32 = 900_000;
 /// The highest layers of either kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Top {
-    /// By size.
+    /// Spatial layer.
     pub(crate) spatial: u8,
-    /// By pictures a second.
+    /// Temporal layer.
     pub(crate) temporal: u8,
 }
 
 impl Top {
-    /// Everything there is.
+    /// All layers.
     pub(crate) const ALL: Self = Self { spatial: SPATIAL_ALL, temporal: TEMPORAL_ALL };
 
     fn lower(self, other: Self) -> Self {
@@ -43,13 +43,13 @@ pub(super) struct Layers {
     target: Top,
     /// The highest that go out; rises only where the stream allows it.
     limit: Top,
-    /// The highest that went out in pictures before `since`.
+    /// The highest that went out in frames before `since`.
     before: Top,
     since: RtpTime,
     newest: Option<RtpTime>,
-    /// What was decided about the newest picture of VP8.
+    /// What was decided about the newest frame of VP8.
     is_kept: bool,
-    /// After the newest picture, higher temporal layers may begin.
+    /// After the newest frame, higher temporal layers may begin.
     may_rise: bool,
 }
 
@@ -66,7 +66,7 @@ impl Layers {
         }
     }
 
-    /// Chooses the highest layers to forward. It takes effect with a picture's start.
+    /// Chooses the highest layers to forward. It takes effect with a frame's start.
     pub(super) const fn aim(&mut self, top: Top) {
         self.target = top;
     }
@@ -77,12 +77,12 @@ impl Layers {
         (self.newest, self.may_rise) = (None, false);
     }
 
-    /// Whether a larger size is wanted, for which a key frame is needed.
+    /// Whether a higher spatial layer is wanted, for which a key frame is needed.
     pub(super) const fn waits(&self) -> bool {
         self.target.spatial > self.limit.spatial
     }
 
-    /// Whether a packet of a VP8 picture goes out.
+    /// Whether a packet of a VP8 frame goes out.
     pub(super) fn wants_vp8(&mut self, time: RtpTime, vp8: &Vp8) -> bool {
         let layer = vp8.temporal.unwrap_or(0);
         if self.begins(time) {
@@ -98,7 +98,7 @@ impl Layers {
         if self.newest == Some(time) { self.is_kept } else { layer <= self.at(time).temporal }
     }
 
-    /// Whether a packet of a picture in several sizes goes out.
+    /// Whether a packet of an SVC frame is forwarded.
     pub(super) fn wants(&mut self, time: RtpTime, layer: &Layer) -> bool {
         if self.begins(time) {
             let mut limit = self.limit.lower(self.target);
@@ -116,13 +116,13 @@ impl Layers {
         is_wanted
     }
 
-    /// Whether nothing of a picture follows on a packet that goes out, because the larger sizes do
-    /// not.
+    /// Whether a forwarded packet is the last of its frame because higher spatial layers are
+    /// dropped.
     pub(super) fn cuts_after(&self, time: RtpTime, layer: &Layer) -> bool {
         layer.end && layer.spatial == self.at(time).spatial
     }
 
-    /// Whether this is a picture after all others so far.
+    /// Whether this frame is newer than all before.
     fn begins(&mut self, time: RtpTime) -> bool {
         if self.newest.is_some_and(|newest| time.distance_from(newest) <= 0) {
             return false;
@@ -134,14 +134,14 @@ impl Layers {
         true
     }
 
-    /// From this picture on other layers go out.
+    /// From this frame on other layers go out.
     fn change(&mut self, time: RtpTime, limit: Top) {
         if self.limit != limit {
             (self.before, self.since, self.limit) = (self.limit, time, limit);
         }
     }
 
-    /// The highest layers that go out of a picture.
+    /// The highest layers that go out of a frame.
     fn at(&self, time: RtpTime) -> Top {
         let is_former = self.before != self.limit && time.distance_from(self.since) < 0;
         if is_former { self.before } else { self.limit }

@@ -1,4 +1,4 @@
-//! The numbers of a slot: sequence, time and picture fields that go on over changes of encoding.
+//! RTP rewriting: sequence numbers, timestamps and picture ids, continuous across layer switches.
 //!
 //! Hot path: constant work per packet, no allocation in steady state.
 
@@ -24,8 +24,8 @@ use crate::{
     },
 };
 
-/// Sender reports that would move a picture further than this from where its arrival puts it are
-/// not believed.
+/// Sender reports that would move a frame further than this from where its arrival puts it are not
+/// trusted.
 const ALIGN_ERROR_MAX: Duration = Duration::from_secs(3);
 
 /// Which stream of a track a slot's packets come from.
@@ -43,12 +43,12 @@ pub(crate) struct Clocks {
     pub(crate) new: Option<SenderClock>,
 }
 
-/// A packet's numbers towards the subscriber.
+/// A packet's rewritten fields for the subscriber.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Numbers {
     pub(crate) seq: SeqNo,
     pub(crate) time: RtpTime,
-    /// Nothing of the picture follows.
+    /// Last forwarded packet of the frame.
     pub(crate) marker: bool,
     pub(crate) rewrite: Rewrite,
 }
@@ -85,13 +85,13 @@ impl Rewriter {
         self.origin
     }
 
-    /// Chooses the highest layers to forward. It takes effect with a picture's start.
+    /// Chooses the highest layers to forward. It takes effect with a frame's start.
     pub(crate) const fn aim(&mut self, top: Top) {
         self.layers.aim(top);
     }
 
-    /// Whether a larger size is wanted of the stream that is forwarded, which begins with its next
-    /// key frame.
+    /// Whether a higher spatial layer is wanted of the stream that is forwarded, which begins with
+    /// its next key frame.
     pub(crate) const fn waits(&self) -> bool {
         self.origin.is_some() && self.layers.waits()
     }
@@ -115,14 +115,14 @@ impl Rewriter {
     /// Maps a packet of the current origin; `None` when it is not to be forwarded.
     pub(crate) fn map(&mut self, packet: &Packet) -> Option<Numbers> {
         if packet.payload_len == 0 {
-            // Padding: it probed the way to us, not to the viewer.
+            // Padding: it probed the publisher's path, not the viewer's.
             self.seq.skip(packet.seq.0);
             return None;
         }
         let mut marker = packet.marker;
         if let Some(layer) = packet.picture.layer() {
             if !self.layers.wants(packet.time, layer) {
-                // Numbers of pictures stay: they name those that they need by the distance (RFC
+                // Frame numbering is preserved: frames refer to their dependencies by distance (RFC
                 // 9628 section 4.2; AV1 RTP specification 1.0 A.3).
                 self.seq.skip(packet.seq.0);
                 return None;

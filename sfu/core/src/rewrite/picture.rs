@@ -1,4 +1,4 @@
-//! Picture numbers of VP8 and VP9 descriptors, continuous over changes of encoding.
+//! Picture ID rewriting for VP8 and VP9 payload descriptors, continuous across layer switches.
 //!
 //! Hot path: constant work per packet.
 
@@ -36,7 +36,7 @@ impl PictureIds {
         })
     }
 
-    /// Leaves a picture out.
+    /// Leaves a frame out.
     pub(crate) fn skip(&mut self, id: PictureId) {
         let extended = self.extend(id);
         self.map.skip(extended);

@@ -1,3 +1,5 @@
+//! Tests of RTP rewriting.
+
 use super::*;
 
 #[test]

@@ -1,44 +1,42 @@
-//! When a publisher has fallen silent, so that others are told that its pictures and sound are
-//! gone, and that they are back.
+//! Track timeout: detection of publishers that stop sending, and that resume.
 //!
-//! Silence is not the same for all. A camera that is on sends pictures without pause, so their
-//! absence tells; a shared screen on which nothing moves, sound with pauses left out, and pictures
-//! that nobody wants may stop while all is well: there, only a publisher of whom nothing at all
-//! comes is silent.
+//! The rule depends on the track. An enabled camera sends frames continuously, so their absence is
+//! a timeout. A static screen share, audio with DTX and video without viewers may stop while all is
+//! well: these time out only when nothing at all arrives from the publisher.
 
 use core::time::Duration;
 
 use proto::time::Instant;
 
-/// What came of a track, and what was to come.
+/// Observed and expected activity of a track.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Signs {
-    /// When anything last came from its publisher, by whatever way.
+    /// When any packet last arrived from its publisher.
     pub(crate) heard_at: Instant,
     /// When its last packet came; `None`: none ever did.
     pub(crate) packet_at: Option<Instant>,
     /// It is muted.
     pub(crate) muted: bool,
-    /// It has to send without pause: a camera, and somebody wants its pictures.
+    /// It must send continuously: a camera whose video is wanted.
     pub(crate) is_steady: bool,
 }
 
-/// Whether a track's publisher is silent.
+/// Timeout state of a track.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Silence {
-    /// It may be, but need not send.
+    /// It is not required to send.
     #[default]
     Resting,
     /// It has had to send since then.
     Due { since: Instant },
-    /// Nothing at all came from the publisher; whatever comes ends it.
+    /// Nothing at all arrives from the publisher; any packet ends the timeout.
     Gone { since: Instant },
-    /// Its pictures stopped, and nothing else; they alone end it.
+    /// Only its video stopped; only video ends the timeout.
     Stopped { since: Instant },
 }
 
 impl Silence {
-    /// Returns the state after a look at the signs. `after`: how long silence is taken for a pause.
+    /// Returns the state after checking the activity. `after`: the timeout.
     #[must_use]
     pub(crate) fn on_look(self, now: Instant, after: Duration, signs: &Signs) -> Self {
         let Some(packet_at) = signs.packet_at.filter(|_| !signs.muted) else {
@@ -58,7 +56,7 @@ impl Silence {
         }
     }
 
-    /// Whether others are to be told that the track is gone.
+    /// Whether the track is to be reported as timed out.
     pub(crate) const fn is_told(self) -> bool {
         matches!(self, Self::Gone { .. } | Self::Stopped { .. })
     }

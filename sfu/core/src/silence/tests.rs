@@ -1,3 +1,5 @@
+//! Tests of the track timeout state machine.
+
 use super::*;
 
 const AFTER: Duration = Duration::from_secs(15);
@@ -11,7 +13,7 @@ fn signs(heard_at: u64, packet_at: u64) -> Signs {
     Signs { heard_at: at(heard_at), packet_at, muted: false, is_steady: true }
 }
 
-/// Looks once a second, and returns the seconds in which something was told.
+/// Checks once a second, and returns the seconds in which a change was reported.
 fn tell(seconds: core::ops::Range<u64>, mut signs: impl FnMut(u64) -> Signs) -> [Option<u64>; 3] {
     let (mut silence, mut told, mut next) = (Silence::default(), [None; 3], 0);
     for second in seconds {
@@ -52,7 +54,7 @@ fn what_is_muted_or_never_began_is_not_gone() {
 
 #[test]
 fn a_camera_has_as_long_to_begin_again_as_to_stop() {
-    // Unmuted, or wanted again, or heard again, after a long time without pictures.
+    // Unmuted, or wanted again, or heard again, after a long time without frames.
     let muted = tell(0..60, |now| Signs { muted: now < 30, ..signs(now, 1) });
     assert_eq!(muted, [Some(45), None, None]);
     let unwanted = tell(0..60, |now| Signs { is_steady: now >= 30, ..signs(now, 1) });

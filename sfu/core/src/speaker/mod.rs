@@ -1,5 +1,4 @@
-//! Who speaks, and how loudly, from the audio levels that publishers write on their packets (RFC
-//! 6464).
+//! Active speaker detection from the audio level header extension (RFC 6464).
 //!
 //! Hot path: `add` is constant work per packet.
 
@@ -13,7 +12,7 @@ use crate::{
     track::TrackState,
 };
 
-/// Loudness is judged over windows of this length. Shorter flickers, longer lags.
+/// Audio level is judged over windows of this length. Shorter flickers, longer lags.
 pub(crate) const WINDOW: Duration = Duration::from_millis(400);
 
 /// Silence, -dBov.
@@ -32,7 +31,7 @@ const QUIET_WINDOWS_MAX: u8 = 2;
 /// rounded down.
 const EIGHTHS: [u32; 7] = [18, 12, 8, 6, 4, 2, 1];
 
-/// The loudness of one track.
+/// The average audio level of one track.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Loudness {
     packets: u32,
@@ -42,12 +41,12 @@ pub(crate) struct Loudness {
     voice: Voice,
 }
 
-/// Whether a track is heard.
+/// Voice activity of a track.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Voice {
     #[default]
     Silent,
-    /// Smoothed level in -dBov, what was last said of it, and how many windows were quiet since.
+    /// Smoothed level in -dBov, the last reported level, and how many windows were quiet since.
     Speaking { level: u32, eighths: u8, quiet: u8 },
 }
 
@@ -66,7 +65,7 @@ impl Loudness {
         self.packets > 0 || matches!(self.voice, Voice::Speaking { .. })
     }
 
-    /// Ends a window; returns the loudness in eighths and whether it counts as speaking, if that
+    /// Ends a window; returns the audio level in eighths and whether it counts as speaking, if that
     /// changed.
     pub(crate) fn end_window(&mut self) -> Option<(u8, bool)> {
         let heard = self.loud >= LOUD_PACKETS_MIN && self.loud * 100 >= self.packets * LOUD_PERCENT;

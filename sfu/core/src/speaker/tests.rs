@@ -1,3 +1,5 @@
+//! Tests of active speaker detection.
+
 use super::*;
 
 #[test]

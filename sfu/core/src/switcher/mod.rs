@@ -1,4 +1,4 @@
-//! What a slot forwards, as values and transitions between them.
+//! Simulcast layer selection: the switching state machine of one slot.
 //!
 //! Hot path: every transition is a value to a value.
 
@@ -6,12 +6,12 @@ use core::time::Duration;
 
 use proto::{media::Quality, time::Instant};
 
-/// Gives up waiting for a key frame of the other encoding after this long: a way up is abandoned, a
-/// way down stops the too large encoding. Longer keeps a congested viewer congested, shorter gives
-/// up on publishers that are merely far away.
+/// Gives up waiting for a key frame of the other encoding after this long: an upgrade is abandoned,
+/// a downgrade stops the too large encoding. Longer keeps a congested viewer congested, shorter
+/// gives up on publishers that are merely far away.
 pub const SWITCH_AFTER_MAX: Duration = Duration::from_millis(1_500);
 
-/// What one slot forwards.
+/// Layer switching state of one slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Switch {
     /// Nothing: muted, out of sight, or no bandwidth.
@@ -80,7 +80,7 @@ impl Switch {
         }
     }
 
-    /// Whether something smaller is seen until the wanted encoding comes.
+    /// Whether a lower encoding is forwarded until the wanted one arrives.
     pub(crate) fn is_climbing(self) -> bool {
         matches!(self, Self::Switching { from, to, .. } if to > from)
     }

@@ -1,3 +1,5 @@
+//! Tests of simulcast layer switching.
+
 use Quality::{High, Low, Medium};
 
 use super::*;

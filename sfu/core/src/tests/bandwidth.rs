@@ -1,3 +1,5 @@
+//! Tests of bandwidth allocation through the whole core.
+
 use alloc::vec;
 
 use Quality::{High, Low};
@@ -27,7 +29,7 @@ fn play(world: &mut World, senders: &mut [Sender], time: Duration) -> Vec<Output
     outputs
 }
 
-/// Packets of a frame tell the encoding: 1, 2 or 3.
+/// Packets of a frame identify the encoding: 1, 2 or 3.
 fn per_frame(outputs: &[Output], slot: u32, time: Duration) -> f64 {
     let sent = forwards(outputs).iter().filter(|f| f.slot.0 == slot).count();
     sent as f64 / (time.as_secs_f64() * 30.0)

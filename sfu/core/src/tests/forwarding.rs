@@ -1,3 +1,5 @@
+//! Tests of forwarding and layer switching through the whole core.
+
 use alloc::vec;
 
 use Quality::{High, Low, Medium};
@@ -251,7 +253,7 @@ fn a_dead_encoding_is_left_for_a_living_one() {
     assert_eq!(forwards(&world.burst(&packets)).len(), 1);
 }
 
-/// As browsers do on a way that gets narrow.
+/// As browsers do when their uplink bandwidth drops.
 #[test]
 fn a_larger_encoding_that_is_left_out_is_missed_after_a_few_pictures() {
     let mut world = World::with_camera();

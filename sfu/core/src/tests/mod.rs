@@ -29,7 +29,7 @@ pub(crate) const FRAME: Duration = Duration::from_micros(33_333);
 pub(crate) struct World {
     pub(crate) core: Core,
     pub(crate) now: Instant,
-    /// A test answers itself when something is to be recalled.
+    /// The test itself answers GOP replay requests.
     pub(crate) recalls: bool,
 }
 
@@ -52,15 +52,14 @@ impl World {
         self.drain()
     }
 
-    /// Takes out everything. Nothing was kept for those who come; see `recall` for a world where it
-    /// is.
+    /// Drains all outputs. The GOP cache is empty here; see `gop_cache` for tests that fill it.
     pub(crate) fn drain(&mut self) -> Vec<Output> {
         let mut outputs = Vec::new();
         loop {
             match self.core.poll_output() {
                 Output::Timeout(..) => return outputs,
                 Output::Recall { slot, quality, .. } if !self.recalls => {
-                    // The core has more to say before it can take it.
+                    // The core must be drained before it takes this input.
                     outputs.extend(self.drain());
                     self.core
                         .handle_input(self.now, Input::Recalled { slot, quality, packets: &[] });

@@ -1,4 +1,4 @@
-//! Random histories: what must hold whatever the network and the viewers do.
+//! Property tests: invariants under random network and viewer behaviour.
 
 use alloc::{collections::BTreeSet, vec};
 
@@ -108,7 +108,7 @@ fn starts(packet: &Packet) -> bool {
     matches!(packet.picture, Picture::Vp8(vp8) if vp8.keyframe && vp8.start)
 }
 
-/// Runs of forwards between changes of encoding (or restarts after a pause cannot be told apart:
+/// Runs of forwards between changes of encoding (or restarts after a pause cannot be distinguished:
 /// same encoding).
 fn runs(
     sent: &[(Forward, Quality, Packet)],

@@ -1,4 +1,4 @@
-//! The instant picture.
+//! Tests of the GOP cache.
 
 use alloc::{collections::BTreeMap, vec};
 
@@ -6,7 +6,7 @@ use Quality::{High, Low, Medium};
 
 use super::*;
 
-/// What a shard would keep of a camera, by encoding.
+/// A shard's GOP cache for a camera, by encoding.
 #[derive(Default)]
 struct Shelf(BTreeMap<Quality, Vec<Packet>>);
 

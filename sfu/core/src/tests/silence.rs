@@ -1,11 +1,11 @@
-//! Publishers that fall silent, as the whole core sees them.
+//! Tests of track timeouts through the whole core.
 
 use alloc::vec;
 
 use super::*;
 
-/// Lets time pass while the publisher is there and sends what `senders` have; returns what was told
-/// of its silence.
+/// Lets time pass while the publisher is there and sends what `senders` have; returns the reported
+/// timeout changes.
 fn live(world: &mut World, senders: &mut [Sender], seconds: u32) -> Vec<Output> {
     let mut told = vec![];
     for _ in 0..seconds {

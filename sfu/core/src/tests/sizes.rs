@@ -1,12 +1,12 @@
-//! Several sizes in one stream: who watches gets those that fit, and a stream that hangs together.
+//! Tests of SVC: a viewer gets the spatial layers that fit, as a decodable stream.
 
 use proptest::prelude::*;
 use proto::media::Quality::{High, Low, Medium};
 
 use super::*;
 
-/// A camera that sends three sizes in one stream, as browsers do by `L3T3_KEY`: 100, 200 and 300
-/// kbit/s.
+/// A camera that sends three spatial layers in one stream, as browsers do by `L3T3_KEY`: 100, 200
+/// and 300 kbit/s.
 struct Camera {
     codec: Codec,
     seq: u64,
@@ -22,7 +22,7 @@ fn layer(packet: &Packet) -> &Layer {
     packet.picture.layer().unwrap()
 }
 
-/// The largest size of all.
+/// The highest spatial layer.
 fn largest(sent: &[Sent]) -> Option<u8> {
     sent.iter().map(|(_, packet)| layer(packet).spatial).max()
 }
@@ -75,7 +75,7 @@ impl Camera {
             .collect()
     }
 
-    /// Sends 30 pictures a second for a while; what Ada gets.
+    /// Sends 30 frames per second for a while; what Ada gets.
     fn play(&mut self, world: &mut World, time: Duration) -> Vec<Sent> {
         let end = world.now + time;
         let mut sent = Vec::new();
@@ -136,7 +136,7 @@ fn who_gets_all_sizes_costs_the_publisher_no_key_frame() {
     assert!(sent.iter().all(|(_, packet)| !layer(packet).keyframe));
 }
 
-/// Pictures as they went out.
+/// Frames as they went out.
 fn pictures(sent: &[Sent]) -> impl Iterator<Item = &[Sent]> {
     sent.chunk_by(|(a, _), (b, _)| a.time == b.time)
 }
@@ -193,7 +193,7 @@ proptest! {
             prop_assert_eq!(layer(&first.1).spatial, 0);
             if let Some(before) = before.filter(|_| !is_key) {
                 prop_assert!(layer(&last.1).spatial <= layer(&before.1).spatial, "larger without a key frame");
-                // Pictures name those that they need by the distance.
+                // Frames refer to their dependencies by distance.
                 let apart = |a: u16, b: u16| b.wrapping_sub(a) & 0x7fff;
                 prop_assert_eq!(
                     apart(id_out(&before.0), id_out(&first.0)),
