@@ -1,4 +1,4 @@
-//! Cost of a packet on its way in and out: nanoseconds and allocations.
+//! Benchmark of the per-packet receive and send cost: nanoseconds and allocations.
 //!
 //! Run with `cargo bench -p sfu-rtp`.
 #![expect(

@@ -1,17 +1,16 @@
-//! The RTP engine of one peer connection: what happens between a datagram and a media packet, in
-//! both directions.
+//! The RTP engine of one peer connection: SRTP, RTCP, loss recovery and congestion control.
 //!
 //! It is pure: no socket, no clock, no thread. Time is handed in; what is to be sent is written
-//! into the caller's buffer. Who gets which packet is decided elsewhere (`sfu-core`); the way, the
-//! handshake and descriptions are not its concern.
+//! into the caller's buffer. Forwarding is decided in `sfu-core`; ICE, DTLS and SDP are out of
+//! scope.
 //!
-//! Invariants: nothing changes before a packet proved that the client sent it; no nonce seals two
-//! different packets; a media packet is handed out at most once, however often it came; every table
-//! has a named maximum; nothing is allocated per packet but what has to outlive it.
+//! Invariants: nothing changes before a packet is authenticated; no nonce seals two different
+//! packets; a media packet is handed out at most once, however often it came; every table has a
+//! named maximum; nothing is allocated per packet but what has to outlive it.
 //!
-//! Codemap: [`session`] both directions behind one door, start there; [`inbound`] what a client
-//! sends, [`outbound`] what it receives; [`congestion`] how much and when; [`srtp`], [`packet`],
-//! [`rtcp`], [`twcc`], [`red`], [`fec`] the formats.
+//! Codemap: [`session`] the entry point for both directions, start there; [`inbound`] the receive
+//! pipeline, [`outbound`] the send pipeline; [`congestion`] bandwidth estimation and pacing;
+//! [`srtp`], [`packet`], [`rtcp`], [`twcc`], [`red`], [`fec`] the formats.
 
 pub mod congestion;
 pub mod fec;

@@ -1,4 +1,4 @@
-//! What a probe shows: whether its packets came as fast as they were sent.
+//! Probe result: whether a probe cluster arrived as fast as it was sent.
 
 use core::time::Duration;
 
@@ -6,48 +6,48 @@ use proto::{time::Instant, unit::Bitrate};
 
 use super::{Probe, Sent};
 
-/// Packets that must have arrived to say anything.
+/// Minimum number of received packets for a result.
 const ARRIVED_MIN: i64 = 4;
 
-/// Bursts that take longer than this, in microseconds, measure a capacity even if they were held
+/// Probes that take longer than this, in microseconds, measure a capacity even if they were held
 /// up.
 const HELD_UP_MAX_US: u64 = 150_000;
 
-/// Bursts that left slower than this share of their rate, in hundredths, show nothing of it.
+/// Probes sent below this percentage of their target rate are inconclusive.
 const SLOW_PERCENT: u64 = 50;
 
-/// Thousandths that get lost anyway, from which on the losses of a burst say nothing.
+/// Baseline loss, in permille, from which a probe's own losses are ignored.
 const LOSSY: u32 = 50;
 
-/// No receiver's clock says that a burst took longer, in microseconds.
+/// Longest plausible arrival span of a probe, in microseconds.
 const ARRIVES_IN_MAX_US: i64 = 10_000_000;
 
-/// How a burst ended.
+/// The result of a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// The way carries this rate at least.
+    /// The path carries this rate at least.
     Carries(Bitrate),
-    /// Nothing can be said.
+    /// Inconclusive.
     Unclear,
 }
 
-/// A probe while it is sent and reported of.
+/// A probe cluster that is being sent or awaits feedback.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Burst {
     probe: Probe,
     pub(super) began: Instant,
     /// When the first and the last packet left.
     sent: Option<(Instant, Instant)>,
-    /// All bytes, and those that left last: they tell nothing of the rate before.
+    /// Total bytes, and the bytes sent last, which do not count towards the rate.
     bytes: u64,
     bytes_last: u64,
-    /// Packets that were told of.
+    /// Packets covered by feedback.
     told: i64,
     line: Line,
 }
 
-/// The straight line through times of sending and of arrival, as sums. Its slope is how much slower
-/// packets came than they were sent; some lost or late ones hardly move it.
+/// Linear regression of arrival times on send times, as sums. Its slope is how much slower packets
+/// came than they were sent; some lost or late ones hardly move it.
 #[derive(Clone, Copy, Debug, Default)]
 struct Line {
     points: i64,
@@ -73,7 +73,7 @@ impl Burst {
         self.sent.map(|(_, last)| last)
     }
 
-    /// Takes down one of its packets that left.
+    /// Records one of its packets that left.
     pub(super) fn on_sent(&mut self, sent: &Sent) {
         let bytes = u64::from(sent.bytes);
         let (first, last) = self.sent.unwrap_or((sent.at, sent.at));
@@ -82,7 +82,7 @@ impl Burst {
         self.sent = Some((first, last.max(sent.at)));
     }
 
-    /// Takes down what is told of one of its packets.
+    /// Records feedback on one of its packets.
     pub(super) fn on_told(&mut self, sent_at: Instant, is_first: bool, arrived_us: Option<i64>) {
         let Some((began, _)) = self.sent else { return };
         self.told += i64::from(is_first);
@@ -92,18 +92,18 @@ impl Burst {
         }
     }
 
-    /// What it showed. `usual`: thousandths that get lost anyway.
+    /// The probe's result. `usual`: baseline loss in permille.
     pub(super) fn outcome(&self, usual: u32) -> Outcome {
         let (Some((first, last)), Some((came, left))) = (self.sent, self.line.slope()) else {
             return Outcome::Unclear;
         };
         let took = last.since(first);
         if came < left / 2 && micros(took) < HELD_UP_MAX_US {
-            // Something held them up and let them go at once: that is not the way's capacity.
+            // Something held them up and let them go at once: that is not the path's capacity.
             return Outcome::Unclear;
         }
         let sent = Bitrate::from_bytes(self.bytes - self.bytes_last, took).min(self.probe.rate);
-        // Where many get lost anyway the losses of so few say nothing.
+        // With high baseline loss, losses among so few packets are not significant.
         let arrived = self.line.points.min(self.told);
         let (arrived, told) = if usual >= LOSSY { (1, 1) } else { (arrived, self.told.max(1)) };
         let carried = i128::from(sent.as_bps()) * i128::from(left) / i128::from(came.max(left));
@@ -111,7 +111,7 @@ impl Burst {
         let carried = Bitrate::from_bps(u64::try_from(carried).unwrap_or(0));
         let is_full = carried < sent.percent(90);
         if !is_full && sent < self.probe.rate.percent(SLOW_PERCENT) {
-            // There was too little to send: that it came through is no news.
+            // There was too little to send: its delivery proves nothing new.
             return Outcome::Unclear;
         }
         Outcome::Carries(if is_full { carried.percent(95) } else { carried })

@@ -1,8 +1,8 @@
-//! The rate that the way carries, told by the queue in front of its narrowest part.
+//! Delay-based rate control, driven by the queue at the path's bottleneck.
 //!
-//! The rate rises while there is no queue, and falls below what was delivered once there is one.
-//! Whether it was a queue shows afterwards: behind one everything leaves at the rate of the
-//! narrowest part. If less comes because less is sent, the way has become longer.
+//! The rate rises while there is no queue, and falls below the delivery rate once there is one.
+//! Whether it was a queue shows afterwards: a queue drains at the bottleneck rate. If less arrives
+//! because less is sent, the path's base delay has grown instead.
 
 use core::time::Duration;
 
@@ -10,47 +10,47 @@ use proto::{time::Instant, unit::Bitrate};
 
 use super::Config;
 
-/// A queue that stops the rate from rising. Shorter than what a frame makes of itself only gives
+/// Queuing delay that stops the rate from rising. Less than a frame causes by itself only gives
 /// false alarms.
 const SHORT: Duration = Duration::from_millis(25);
-/// A queue that is to be done away with. Nobody hears or sees it yet.
+/// Queuing delay that triggers draining. It is not yet perceptible.
 const LONG: Duration = Duration::from_millis(75);
-/// A key frame or a neighbour's page is through in this time. When clearly less is delivered than
-/// is sent in a second, there is nothing to wait for.
+/// A key frame or a competing page load passes in this time. When clearly less is delivered than is
+/// sent in a second, there is nothing to wait for.
 const PATIENCE: Duration = Duration::from_millis(250);
 
-/// What should have become shorter by this and did not change at all is no queue. Real ones never
-/// stand still, unless they are full and lose.
+/// A delay that should have shrunk by this much but did not change is not a queue. Real queues
+/// never stand still, unless they are full and drop packets.
 const NO_QUEUE_AFTER: Duration = Duration::from_millis(100);
 const LEVEL: Duration = Duration::from_millis(5);
 
-/// Thousandths of the link below which a queue is hardly of our making.
+/// Share of the link, in permille, below which a queue is unlikely to be ours.
 const SMALL: u32 = 300;
 
-/// Share of the capacity that is used after a queue, in thousandths: the rest empties it.
+/// Share of the capacity that is used after a queue, in permille: the rest empties it.
 const KEPT: u64 = 900;
-/// The same for who has most of a link that others use, too.
+/// The same for a flow that has most of a shared link.
 const KEPT_OF_MOST: u64 = 750;
 /// Share that is used at least while a long queue empties.
 const KEPT_MIN: u64 = 500;
 
-/// Growth in a second, in thousandths, where the capacity is not known.
+/// Growth in a second, in permille, where the capacity is not known.
 const GROWTH: u64 = 100;
-/// The estimate rises to so many hundredths at most by one burst that may deceive.
+/// One unreliable probe raises the estimate to at most this percentage.
 const STEP_PERCENT: u64 = 125;
-/// A queue within this time after a burst raised the estimate was its doing. The next are not
-/// believed for a while, longer each time.
+/// A queue within this time after a probe raised the estimate is blamed on the probe. Later probes
+/// are distrusted for a while, longer each time.
 const DECEIVED_WITHIN: Duration = Duration::from_secs(5);
 const DISTRUST_MIN: Duration = Duration::from_secs(8);
 const DISTRUST_MAX: Duration = Duration::from_secs(60);
 
-/// Packets that are sent more each second where the capacity is near. As many however far away a
-/// client is: who hears sooner of a queue would otherwise take the share of who hears later.
+/// Additive increase near the capacity, in packets each second. It is independent of the round
+/// trip: otherwise flows with faster feedback would take the share of slower ones.
 const NEAR_PACKETS: u64 = 6;
 /// Bits of a packet of usual size.
 const PACKET_BITS: u64 = 9_600;
 
-/// What the feedback shows.
+/// Delay, rates and loss derived from feedback.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct View {
     /// The queue that the newest packets met.
@@ -59,29 +59,28 @@ pub(super) struct View {
     pub(super) held: Duration,
     /// A delay vanished faster than a queue empties.
     pub(super) was_held: bool,
-    /// What was delivered over the last tenths of a second, and would have been without the usual
-    /// loss.
+    /// Delivery rate over the last few hundred milliseconds, corrected for baseline loss.
     pub(super) delivered: Bitrate,
-    /// What was sent, over the last second.
+    /// Send rate over the last second.
     pub(super) sent: Bitrate,
-    /// What all that is wanted would take.
+    /// The bitrate of all wanted layers.
     pub(super) wanted: Bitrate,
     /// More is lost than usual, clearly or at all.
     pub(super) is_lossy: bool,
     pub(super) loses: bool,
 }
 
-/// A queue that is being done away with.
+/// A queue that is being drained.
 #[derive(Clone, Copy, Debug)]
 struct Relief {
-    /// The estimate and what was sent before.
+    /// The estimate and the send rate before draining.
     before: Bitrate,
     sent: Bitrate,
-    /// What is delivered, and what was when the queue was longest: all that the way carries.
+    /// Delivery rate now and when the queue was longest: the path's capacity.
     capacity: Bitrate,
     full: Bitrate,
     longest: Duration,
-    /// What it was when it was seen first: real ones grow.
+    /// Queuing delay when first seen: real queues grow.
     first: Duration,
     /// Where the queue stays, and by how much it should have become shorter meanwhile, going by
     /// what left it.
@@ -95,27 +94,27 @@ enum Phase {
     Steady,
     /// There is a queue; it may go by itself.
     Pressed { since: Instant, queue: Duration },
-    /// Less is to be sent.
+    /// The rate is reduced to drain the queue.
     Relieving(Relief),
 }
 
-/// Whether bursts are believed. They find what a link carries, not what its other users leave.
+/// Whether probes are trusted. They measure link capacity, not what competing flows leave.
 #[derive(Clone, Copy, Debug)]
 struct Trust {
-    /// When the last burst raised the estimate, and what was sent before the first did.
+    /// When the last probe raised the estimate, and the send rate before the first did.
     raised: Option<(Instant, Bitrate)>,
     from: Instant,
-    /// What was sent when one deceived.
+    /// The send rate when a probe overestimated.
     too_much: Bitrate,
-    /// How long the last deception was remembered.
+    /// Length of the last period of distrust.
     lost_for: Duration,
 }
 
 impl Trust {
-    /// A queue came: the last burst deceived if it was lately.
+    /// A queue built up: a recent probe overestimated.
     fn on_queue(&mut self, now: Instant, sent: Bitrate, share: u32) {
         match self.raised.take() {
-            // Only who made use of it has done harm.
+            // The probe did harm only if the higher estimate was used.
             Some((_, before)) if sent < before.percent(120) => {}
             Some((at, _)) if now.since(at) < DECEIVED_WITHIN => {
                 self.lost_for = (self.lost_for * 2).clamp(DISTRUST_MIN, DISTRUST_MAX);
@@ -127,17 +126,17 @@ impl Trust {
     }
 }
 
-/// The controller.
+/// The delay-based controller.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Control {
     estimate: Bitrate,
     phase: Phase,
-    /// What the way carried when there was a queue.
+    /// What the path carried when there was a queue.
     ceiling: Option<Bitrate>,
     is_longer_way: bool,
     viewed_at: Instant,
     sent: Bitrate,
-    /// What bursts found, whoever else uses it.
+    /// Link capacity found by probes, regardless of competing flows.
     link: Bitrate,
     bounds: (Bitrate, Bitrate),
     trust: Trust,
@@ -167,8 +166,8 @@ impl Control {
         self.estimate
     }
 
-    /// What the way carried when there was a queue. While one is there less leaves than it
-    /// delivers: repairs of what it lost would keep it full.
+    /// The path's capacity as measured during a queue. While the queue lasts, less is sent than it
+    /// delivers: retransmissions of its drops would keep it full.
     pub(super) const fn capacity(&self) -> Option<Bitrate> {
         match self.phase {
             Phase::Relieving(relief) => Some(relief.capacity.percent(75)),
@@ -176,7 +175,7 @@ impl Control {
         }
     }
 
-    /// Whether the way turned out to have become longer since the last call.
+    /// Whether the base delay was found to have risen since the last call.
     pub(super) const fn take_is_longer_way(&mut self) -> bool {
         core::mem::replace(&mut self.is_longer_way, false)
     }
@@ -191,8 +190,8 @@ impl Control {
         matches!(self.phase, Phase::Relieving(_))
     }
 
-    /// A short burst came through at this rate. Believed without more, unless packets are `held` up
-    /// on this way or such a burst deceived before: then little above what was seen to be all.
+    /// A probe succeeded at this rate. It is trusted, unless the path has delay spikes (`held`) or
+    /// an earlier probe overestimated: then the estimate stays just above the observed capacity.
     pub(super) fn on_proof(&mut self, now: Instant, rate: Bitrate, held: Duration) {
         self.link = rate.max(self.link.percent(95));
         if self.is_pressed() || rate <= self.estimate {
@@ -216,7 +215,7 @@ impl Control {
         }
     }
 
-    /// Takes down what a feedback shows.
+    /// Records what a feedback shows.
     pub(super) fn on_view(&mut self, now: Instant, view: &View) {
         let passed = now.since(self.viewed_at).min(Duration::from_millis(250));
         self.viewed_at = now;
@@ -251,8 +250,8 @@ impl Control {
         };
     }
 
-    /// There is a queue: what is delivered is all that the way carries. It does not carry more, but
-    /// what is used does get through.
+    /// There is a queue, so the delivery rate is the path's capacity. It carries no more, but the
+    /// rate in use does get through.
     fn carried(&mut self, view: &View) {
         let carried = view.delivered.max(view.sent);
         self.ceiling = Some(carried);
@@ -329,8 +328,8 @@ impl Control {
         Phase::Relieving(relief)
     }
 
-    /// Thousandths of the link that are used: who has most of it makes room, who has little may try
-    /// again soon. So all come to have as much.
+    /// Share of the link in use, in permille. A flow with most of it backs off, one with little may
+    /// retry soon, so flows converge to equal shares.
     fn share(&self, sent: Bitrate) -> u32 {
         let share = (sent.as_bps() * 1000).checked_div(self.link.as_bps());
         u32::try_from(share.unwrap_or(500).min(1000)).unwrap_or(1000)

@@ -1,13 +1,12 @@
-//! How long packets stand in the narrowest queue on the way, and how much of that is no queue at
-//! all. Hot path.
+//! Queuing delay estimation, separating bottleneck queues from delay spikes. Hot path.
 //!
-//! The way of a packet takes its shortest time when no queue is there. What it takes longer is
-//! queue, once single late packets and the rear of each burst are left out: of all packets sent
-//! within a few hundredths of a second the fastest counts.
+//! The one-way delay is at its minimum when there is no queue. The excess is queuing delay, once
+//! single late packets and the tail of each burst are filtered out: of all packets sent within a
+//! few tens of milliseconds the fastest counts.
 //!
-//! A queue empties at the rate of what is behind it. Packets that were held up and then arrive all
-//! at once, or overtake each other, stood in none: a radio or a scheduler held them, and delays of
-//! that length are tolerated for a while.
+//! A queue drains at the bottleneck rate. Packets that are delayed and then arrive all at once, or
+//! reordered, were not queued: a radio or a scheduler held them, and delay spikes of that length
+//! are tolerated for a while.
 
 use core::time::Duration;
 
@@ -17,12 +16,12 @@ use proto::time::Instant;
 /// for its own front.
 const GROUP_US: u64 = 25_000;
 
-/// Time that one of the remembered shortest ways covers, and how many there are. Together they
-/// bound how long a way that became longer for good is taken for a queue.
+/// Duration and number of the windows of minimum one-way delay. Together they bound how long a
+/// permanently higher base delay is mistaken for a queue.
 const EPOCH_US: u64 = 2_000_000;
 const EPOCHS: usize = 6;
 
-/// A way that changes by more than this between two packets is a clock that was set.
+/// A larger change of one-way delay between two packets is a clock step.
 const CLOCK_STEP_MAX_US: i64 = 10_000_000;
 
 /// Delays that vanish at once are worth tolerating from this length on.
@@ -30,7 +29,7 @@ const HELD_MIN_US: i64 = 40_000;
 /// Half of what is tolerated is forgotten after this time without another.
 const HELD_HALVED_AFTER: Duration = Duration::from_secs(10);
 
-/// Packets sent together, and the shortest way among them.
+/// Packets sent together, and their minimum one-way delay.
 #[derive(Clone, Copy, Debug)]
 struct Group {
     number: u64,
@@ -38,12 +37,12 @@ struct Group {
     way_us: i64,
 }
 
-/// The delay that is not distance.
+/// Queuing delay: one-way delay above the base delay.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Delay {
     newest: Option<Group>,
     before: Option<Group>,
-    /// Since when the way only became shorter, faster than a queue empties.
+    /// Since when the delay has only fallen, faster than a queue drains.
     top: Option<Group>,
     epochs: [Option<i64>; EPOCHS],
     epoch: u64,
@@ -54,7 +53,7 @@ pub(super) struct Delay {
 }
 
 impl Delay {
-    /// Takes down an arrival; `arrived_us` is of the receiver's clock. `fastest`: packets sent in a
+    /// Records an arrival; `arrived_us` is of the receiver's clock. `fastest`: packets sent in a
     /// second cannot leave a queue in fewer thousandths of one.
     pub(super) fn on_arrival(&mut self, sent_at: Instant, arrived_us: i64, fastest: i64) {
         let sent_us = i64::try_from(sent_at.0).unwrap_or(i64::MAX);
@@ -93,7 +92,7 @@ impl Delay {
         Some(micros(way_us.saturating_sub(self.shortest()?)))
     }
 
-    /// The way has become longer: what it took before says nothing.
+    /// The base delay has risen: earlier minima no longer apply.
     pub(super) fn on_longer_way(&mut self) {
         let way_us = self.newest.map(|newest| newest.way_us);
         self.epochs = [None; EPOCHS];

@@ -1,4 +1,4 @@
-//! What was sent, and what became of it. Hot path.
+//! Send history matched against transport-wide feedback. Hot path.
 
 use core::time::Duration;
 use std::collections::VecDeque;
@@ -8,33 +8,32 @@ use proto::time::Instant;
 use super::Sent;
 use crate::twcc::Report;
 
-/// Packets remembered at most, 8 s of a thousand a second. Older ones are forgotten without a
-/// verdict.
+/// Packets remembered at most, 8 s of a thousand a second. Older ones are forgotten unclassified.
 pub(super) const IN_FLIGHT_MAX: usize = 8_192;
 
 /// A packet is remembered for this long after it was sent: a report about an older one says nothing
 /// of use.
 const KEPT_FOR: Duration = Duration::from_secs(3);
 
-/// A missing packet is waited for at most as long as later ones overtook it by. Longer only delays
-/// its repair.
+/// Longest wait for a missing packet; the wait follows the observed reordering. Longer only delays
+/// retransmission.
 const GRACE_MAX: Duration = Duration::from_secs(1);
 
-/// Nothing was overtaken for so long: half the grace will do.
+/// The grace period is halved after this long without reordering.
 const GRACE_HALVED_AFTER: Duration = Duration::from_secs(10);
 
-/// What became of a packet.
+/// Delivery status of a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fate {
-    /// No report told of it: it is on its way, or the report was lost.
+    /// No feedback yet: it is in flight, or the feedback was lost.
     Unknown,
-    /// Reported missing; it may have been overtaken.
+    /// Reported missing; it may have been reordered.
     Missing,
-    /// Taken for lost.
+    /// Declared lost.
     Lost,
     /// It arrived.
     Arrived,
-    /// It was lost, and came when it was sent again under its number.
+    /// It was lost, and came when it was retransmitted under its number.
     Repaired,
 }
 
@@ -44,9 +43,9 @@ pub(super) struct Packet {
     pub(super) at: Instant,
     pub(super) bytes: u16,
     pub(super) probe: Option<u16>,
-    /// It was sent again under its number: when it arrives tells nothing of the way.
+    /// It was retransmitted under the same number: its arrival time is not a delay sample.
     pub(super) is_resent: bool,
-    /// It was before anything was told of it: nobody can say whether the first got lost.
+    /// It was retransmitted before any feedback: whether the original was lost is unknown.
     is_unclear: bool,
     fate: Fate,
 }
@@ -57,19 +56,19 @@ impl Packet {
     }
 }
 
-/// What a report told of a packet.
+/// New feedback on a packet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct News {
     pub(super) packet: Packet,
-    /// Nothing was told of it before.
+    /// This is the first feedback on it.
     pub(super) is_first: bool,
 }
 
-/// Verdicts since they were last taken.
+/// Counts of received and lost packets since they were last taken.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tally {
     pub(crate) arrived: u32,
-    /// Taken for lost, and those of them that came after all.
+    /// Declared lost, and those of them that came after all.
     pub(crate) lost: u32,
     pub(crate) found: u32,
     /// Bytes of all packets that were decided about or left undecided, and when the last of them
@@ -84,18 +83,18 @@ pub(super) struct History {
     packets: VecDeque<Packet>,
     /// Number of the first that is remembered.
     first: u64,
-    /// Below it every packet has its verdict.
+    /// All packets below this number are classified.
     decided: u64,
     /// The newest that arrived, and when it was sent.
     newest: Option<(u64, Instant)>,
-    /// How long overtaken packets are waited for; learned from those that came.
+    /// How long reordered packets are waited for; learned from those that came.
     grace: Duration,
     graced_at: Instant,
     tally: Tally,
 }
 
 impl History {
-    /// Takes down what was sent. Numbers must rise; after a gap the history begins anew.
+    /// Records a sent packet. Numbers must increase; a gap restarts the history.
     pub(super) fn push(&mut self, sent: Sent) {
         let next = self.next();
         if self.packets.is_empty() || sent.seq > next {
@@ -115,7 +114,7 @@ impl History {
         }
     }
 
-    /// Takes down that a packet was sent again under the number it had.
+    /// Records that a packet was retransmitted under the number it had.
     pub(super) fn on_resent(&mut self, seq: u64) {
         if let Some(packet) = self.get_mut(seq) {
             packet.is_resent = true;
@@ -123,8 +122,8 @@ impl History {
         }
     }
 
-    /// Takes down a report. Returns the packet if this is news; adds its number to `lost` if
-    /// nothing needs to be waited for.
+    /// Records a report. Returns the packet if the report is new information; adds its number to
+    /// `lost` if nothing needs to be waited for.
     pub(super) fn on_report(&mut self, report: &Report, lost: &mut Vec<u64>) -> Option<News> {
         let is_decided = report.seq < self.decided;
         let newest = self.newest;
@@ -162,8 +161,8 @@ impl History {
         Some(News { packet, is_first: was == Fate::Unknown })
     }
 
-    /// Gives their verdict to all that were waited for long enough; adds the numbers of those that
-    /// are taken for lost.
+    /// Classifies the packets whose grace period is over; appends the numbers of those declared
+    /// lost.
     pub(super) fn decide(&mut self, lost: &mut Vec<u64>) {
         let Some((newest, newest_at)) = self.newest else { return };
         if newest_at.since(self.graced_at) > GRACE_HALVED_AFTER {
@@ -188,7 +187,7 @@ impl History {
                     lost.push(seq);
                 }
                 Fate::Arrived => self.tally.arrived += counts,
-                // Nobody has to send it again, but the way lost it.
+                // It needs no retransmission, but the path lost it.
                 Fate::Repaired => self.tally.lost += counts,
                 Fate::Unknown | Fate::Lost => {}
             }
@@ -201,7 +200,7 @@ impl History {
         }
     }
 
-    /// The verdicts since the last call.
+    /// Loss counts since the last call.
     pub(super) fn take_tally(&mut self) -> Tally {
         core::mem::take(&mut self.tally)
     }
@@ -211,7 +210,7 @@ impl History {
         self.grace
     }
 
-    /// Whether a packet is on its way of which nothing was heard.
+    /// Whether a packet is in flight without feedback.
     pub(super) fn is_waiting(&self) -> bool {
         self.packets.back().is_some_and(|packet| packet.fate == Fate::Unknown)
     }

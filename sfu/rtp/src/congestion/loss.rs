@@ -1,11 +1,11 @@
-//! Whether packets get lost because of how much is sent.
+//! Loss-based rate control, separating congestion loss from random loss.
 //!
-//! Radio loses packets whatever is sent; a policer or a short queue loses what is too much. When
-//! more than the usual share is lost, less is sent for a moment: if the loss stays, it is the way's
-//! nature and the rate is given back.
+//! Radio links lose packets at any rate; a policer or a shallow queue drops the excess. When loss
+//! exceeds the baseline, the rate is lowered briefly as a trial: if the loss persists, it is
+//! inherent to the path and the rate is restored.
 //!
-//! Losses are compared with the rate at which just these packets were sent, however late the
-//! verdict about them comes.
+//! Losses are compared with the rate at which those same packets were sent, however late their
+//! feedback arrives.
 
 use core::time::Duration;
 
@@ -21,10 +21,10 @@ const STEP_PACKETS_MIN: u32 = 20;
 /// rate's business.
 const STEPS_MIN: u32 = 3;
 
-/// Thousandths above the usual loss that are not worth a trial.
+/// Loss above the baseline, in permille, that is not worth a trial.
 const EXCESS_MIN: u32 = 30;
 
-/// Below this rate ways lose no packets for their number, but put them in a queue.
+/// Below this rate, paths queue excess packets instead of dropping them.
 const TRIED_MIN: Bitrate = Bitrate::from_kbps(500);
 
 /// A trial sends so much of what came through: little enough to empty a queue that may be there
@@ -37,12 +37,11 @@ const TRIAL_FOR: Duration = Duration::from_millis(750);
 /// It ends without one when nothing less was sent for this time.
 const TRIAL_MAX: Duration = Duration::from_secs(3);
 
-/// Thousandths of its packets of which a sender hears that they are lost, and twice as many when it
-/// did not send less after this time.
+/// Loss reported to a sender, in permille; doubled if it has not reduced its rate after this time.
 const SAID_MAX: u32 = 100;
 const HINTED_FOR: Duration = Duration::from_secs(1);
 
-/// Growth of a bound in a step, in hundredths.
+/// Growth of a bound in a step, in percent.
 const BOUND_GROWTH: u64 = 2;
 
 /// Packets sent in a row.
@@ -55,38 +54,38 @@ struct Step {
 
 #[derive(Clone, Copy, Debug)]
 struct Trial {
-    /// Thousandths that were lost, and what was sent, before.
+    /// Loss in permille and send rate before the trial.
     lost: u32,
     sent: Bitrate,
     bound: Bitrate,
-    /// What became of packets since less is sent, and how long that is.
+    /// Loss counts since the rate was reduced, and their duration.
     tally: Tally,
     less_for: Duration,
-    /// How long not less was sent.
+    /// Time spent waiting for the send rate to fall.
     waited: Duration,
 }
 
 #[derive(Clone, Copy, Debug)]
 enum Phase {
-    /// What gets lost has nothing to do with what is sent.
+    /// Loss is independent of the send rate.
     Free,
     /// Less is sent, to see whether less gets lost.
     Trying(Trial),
-    /// What is sent above this gets lost; so many thousandths did.
+    /// Traffic above this rate is lost; with the observed loss in permille.
     Bound(Bitrate, u32),
 }
 
-/// The judge of losses.
+/// The loss-based controller.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Judge {
     phase: Phase,
-    /// Thousandths that get lost whatever is sent.
+    /// Baseline loss in permille, independent of the send rate.
     usual: u32,
-    /// Nothing is known of the way.
+    /// Nothing is known of the path.
     is_new: bool,
     /// The last trial found a bound.
     is_narrow: bool,
-    /// Thousandths that were lost in the last step, and how much that changes.
+    /// Loss of the last step in permille, and its variation.
     last: u32,
     spread: u32,
     /// Steps in a row that clearly lost more.
@@ -110,7 +109,7 @@ impl Judge {
         }
     }
 
-    /// What may be sent at most because of losses.
+    /// The loss-based upper bound on the rate.
     pub(super) const fn bound(&self) -> Option<Bitrate> {
         match self.phase {
             Phase::Free => None,
@@ -118,15 +117,15 @@ impl Judge {
         }
     }
 
-    /// Thousandths that get lost whatever is sent.
+    /// Baseline loss in permille, independent of the send rate.
     pub(crate) const fn usual(&self) -> u32 {
         self.usual
     }
 
-    /// Thousandths of its packets that a sender hears to be lost at most. `None`: all that are.
+    /// Maximum loss reported to a sender, in permille. `None`: all loss is reported.
     ///
-    /// Browsers take each loss for a link that is too narrow, and are slow to find out that it is
-    /// not: while nobody knows, they hear of no more than has them send a little less.
+    /// Browsers treat any loss as congestion and are slow to recover. While the cause is unknown,
+    /// only enough loss is reported to make them send a little less.
     pub(crate) fn said_max(&self) -> Option<u32> {
         match self.phase {
             _ if self.is_narrow => None,
@@ -145,14 +144,14 @@ impl Judge {
         self.last > self.usual + EXCESS_MIN.max(self.spread * 2)
     }
 
-    /// A short burst came through at this rate without uncommon loss.
+    /// A probe succeeded at this rate without unusual loss.
     pub(super) fn on_proof(&mut self, rate: Bitrate) {
         if let Phase::Bound(bound, _) = &mut self.phase {
             *bound = (*bound).max(rate);
         }
     }
 
-    /// Takes down verdicts. `has_queue`: losses are those of a queue that is being dealt with.
+    /// Records loss counts. `has_queue`: losses are those of a queue that is being drained.
     pub(crate) fn on_tally(&mut self, tally: Tally, has_queue: bool) {
         self.step.add(tally);
         let took = self.step.up_to.since(self.step_from);
@@ -254,8 +253,8 @@ impl Judge {
             if lost > self.usual { self.usual + step } else { self.usual.saturating_sub(step) };
     }
 
-    /// Thousandths above the usual that cannot be chance: three deviations of so few packets, or
-    /// what is common here.
+    /// Loss above the baseline, in permille, that cannot be chance: three deviations of so few
+    /// packets, or what is common here.
     fn clear_excess(&self, step: &Step) -> u32 {
         let share = step.tally.permille().max(self.usual).min(1000);
         let deviation = (share * (1000 - share) / step.tally.packets().max(1)).isqrt();

@@ -1,4 +1,4 @@
-//! Rates and shares over the last moments: what was sent, what arrived, what was lost. Hot path.
+//! Sliding-window meters of send rate, delivery rate and loss rate. Hot path.
 
 use core::time::Duration;
 
@@ -6,7 +6,7 @@ use proto::{time::Instant, unit::Bitrate};
 
 use super::history::Tally;
 
-/// Buckets of a [`Sending`] meter.
+/// Buckets of a [`SendRate`] meter.
 const BUCKETS: usize = 8;
 /// Time that one of them covers; eight make the second over which a rate is smoothed.
 const BUCKET_US: u64 = 125_000;
@@ -63,7 +63,7 @@ fn slot(bucket: u64) -> usize {
 /// to see a capacity fall.
 const HALF_US: u64 = 100_000;
 
-/// A receiver's clock that steps back further than this was set anew.
+/// A receiver's clock that steps back further than this was reset.
 const CLOCK_BACK_MAX_US: i64 = 3_000_000;
 
 /// The rate at which packets arrive, by the receiver's clock. Time of which no report came is left
@@ -76,7 +76,7 @@ pub(super) struct Delivery {
 }
 
 impl Delivery {
-    /// Takes down the next packet. `follows`: its predecessor was told of, too.
+    /// Records the next packet. `follows`: its predecessor was reported, too.
     pub(super) fn on_packet(&mut self, arrived_us: Option<i64>, bytes: u16, follows: bool) {
         if !follows {
             self.latest = None;
@@ -109,12 +109,12 @@ impl Delivery {
     }
 }
 
-/// Steps of a [`Losses`] window.
+/// Steps of a [`LossRate`] window.
 const STEPS: usize = 4;
 /// Time that one of them covers.
 const STEP: Duration = Duration::from_millis(250);
 
-/// The share of packets that were lost, in thousandths, over about a second.
+/// The share of packets that were lost, in permille, over about a second.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Losses {
     steps: [Tally; STEPS],
@@ -147,12 +147,12 @@ impl Tally {
         self.up_to = self.up_to.max(other.up_to);
     }
 
-    /// Packets that have a verdict.
+    /// Packets classified as received or lost.
     pub(super) const fn packets(self) -> u32 {
         self.arrived + self.lost.saturating_sub(self.found)
     }
 
-    /// Thousandths that were lost.
+    /// Loss in permille.
     pub(super) fn permille(self) -> u32 {
         let lost = self.lost.saturating_sub(self.found);
         lost.saturating_mul(1000).checked_div(self.packets()).unwrap_or(0)

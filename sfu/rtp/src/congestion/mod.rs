@@ -1,17 +1,17 @@
-//! How much can be sent to a client: delay, loss, probes, and the pace at which packets leave.
+//! Congestion control: send-side bandwidth estimation (BWE) from delay, loss and probes; pacing.
 //!
-//! The aims are those of libwebrtc's controller, the means are simpler. One rule stands behind both
-//! limits: *what does not get better by sending less was not caused by sending*. So 40 % of random
-//! loss or a second of jitter cost a moment's trial and then nothing, while a queue or a policer of
-//! our own making is met at its capacity.
+//! The goals are those of libwebrtc's controller (GCC), the means are simpler. One rule underlies
+//! both limits: *what does not improve by sending less was not caused by sending*. So 40 % random
+//! loss or a second of jitter cost only a brief trial, while a queue or policer that we saturate is
+//! met at its capacity.
 //!
-//! Shape: packets are told to [`Estimator::on_sent`], the client's reports to
-//! [`Estimator::on_feedback`]; what may be sent is [`Estimator::estimate`], when it may leave says
-//! the [`Pacer`]. While more is wanted than the estimate, short probes look for it.
+//! Usage: pass sent packets to [`Estimator::on_sent`] and the client's feedback to
+//! [`Estimator::on_feedback`]; [`Estimator::estimate`] is the allowed rate, and the [`Pacer`]
+//! schedules packets. While the demand exceeds the estimate, short probes look for more.
 //!
-//! Codemap: `history` packets in flight and their fate; `delay` the queue on the way; `meter`
-//! rates; `control` the rate by the queue; `loss` the bound by losses; `probe` when to send bursts,
-//! `burst` what they show; `pacer`.
+//! Codemap: `history` packets in flight and their feedback; `delay` queuing delay; `meter` rates;
+//! `rate_control` the delay-based rate; `loss_based` the loss-based bound; `probe` probe
+//! scheduling, `probe_result` evaluation; `pacer`.
 
 mod burst;
 mod control;
@@ -50,7 +50,7 @@ const SILENCE: Duration = Duration::from_secs(1);
 /// Losses behind a queue of this length are those of the queue.
 const QUEUE_LOSES: Duration = Duration::from_millis(50);
 
-/// Something new is wanted when the aim rises above this share of the last one, in hundredths.
+/// Demand counts as new when the target rises above this percentage of the previous one.
 const AIM_JUMP_PERCENT: u64 = 125;
 
 /// Where an estimate begins and between which rates it stays.
@@ -90,20 +90,20 @@ pub struct Estimator {
     judge: Judge,
     prober: Prober,
     round_trip: Option<Duration>,
-    /// The newest packet of which a report told.
+    /// The newest packet covered by feedback.
     told: u64,
     aim: Aim,
     hearing: Hearing,
 }
 
-/// What is wanted.
+/// Target rates.
 #[derive(Clone, Copy, Debug, Default)]
 struct Aim {
     minimum: Bitrate,
     desired: Bitrate,
 }
 
-/// When the client was last heard, and what it said without transport-wide reports.
+/// When the client last sent feedback, and its reports other than TWCC.
 #[derive(Clone, Copy, Debug)]
 struct Hearing {
     at: Instant,
@@ -134,7 +134,7 @@ impl Estimator {
         }
     }
 
-    /// Takes down a packet that left. Hot path.
+    /// Records a packet that left. Hot path.
     pub fn on_sent(&mut self, sent: Sent) {
         if !self.history.is_waiting() {
             // Silence is counted from the first packet that could have been answered.
@@ -147,15 +147,15 @@ impl Estimator {
         self.history.push(sent);
     }
 
-    /// Takes down that the packet of a number was sent again under that number. Its arrival shows
-    /// neither that others overtook it nor how long the way is.
+    /// Records a retransmission under the same transport-wide number. Its arrival is a sample of
+    /// neither reordering nor delay.
     pub fn on_resent(&mut self, seq: u64) {
         self.history.on_resent(seq);
     }
 
-    /// Takes down reports of the client, in order of numbers. Adds to `lost` the numbers that are
-    /// taken for lost from here on, each once: packets that were only overtaken are waited for
-    /// as long as overtaking takes on this way.
+    /// Records the client's feedback, in sequence order. Appends to `lost` the numbers newly
+    /// declared lost, each once: missing packets are awaited for as long as reordering lasts on
+    /// this path.
     pub fn on_feedback(&mut self, now: Instant, reports: &[Report], lost: &mut Vec<u64>) {
         let fastest = self.fastest(now);
         let mut has_news = false;
@@ -193,22 +193,22 @@ impl Estimator {
         }
     }
 
-    /// Takes down a measured round trip.
+    /// Records a measured round trip.
     pub fn on_round_trip(&mut self, round_trip: Duration) {
         self.round_trip = Some(round_trip);
     }
 
-    /// Takes down an estimate that the client made itself. It counts for clients that send no
-    /// transport-wide reports.
+    /// Records the client's own estimate (REMB). It counts for clients that send no transport-wide
+    /// reports.
     pub fn on_remb(&mut self, rate: Bitrate) {
         self.hearing.remb = Some(rate);
     }
 
-    /// Says which rate would let the next layer begin, and what everything wanted would take. While
-    /// the estimate is below, probes look for more.
+    /// Sets the rate that would let the next layer start, and the rate of all wanted layers. While
+    /// the estimate is lower, probes look for more.
     pub fn aim(&mut self, minimum: Bitrate, desired: Bitrate) {
         let aim = Aim { minimum, desired: desired.max(minimum) };
-        // Another layer is a jump; what repairs take wavers, and is no reason to look again at
+        // A new layer is a jump; retransmission overhead fluctuates, and is no reason to probe at
         // once.
         let is_jump = |new: Bitrate, old: Bitrate| new > old.percent(AIM_JUMP_PERCENT);
         if is_jump(aim.desired, self.aim.desired) || is_jump(aim.minimum, self.aim.minimum) {
@@ -217,7 +217,7 @@ impl Estimator {
         self.aim = aim;
     }
 
-    /// What may be sent, repair and padding included.
+    /// The allowed send rate, including retransmissions and padding.
     #[must_use]
     pub fn estimate(&self) -> Bitrate {
         let Config { min, max, .. } = self.config;
@@ -232,15 +232,15 @@ impl Estimator {
         Bitrate::from_bps(halved).clamp(min, max.max(min))
     }
 
-    /// What the way carried when there was a queue on it, if that was seen and nothing spoke
-    /// against it since. To send faster than this only moves the queue to where nobody can
-    /// overtake in it: for [`Pacer::set_capacity`].
+    /// The path's capacity as measured during a queue, unless contradicted since. Sending faster
+    /// only moves the queue into the network, where nothing can be prioritised: for
+    /// [`Pacer::set_capacity`].
     #[must_use]
     pub fn capacity(&self) -> Option<Bitrate> {
         self.control.capacity()
     }
 
-    /// What is sent, over the last second.
+    /// Send rate over the last second.
     #[must_use]
     pub fn sending(&self, now: Instant) -> Bitrate {
         self.sending.rate(now)
@@ -266,7 +266,7 @@ impl Estimator {
         self.round_trip
     }
 
-    /// Does what is due: probes, and doubts when nothing is heard.
+    /// Runs due timers: probes, and backoff when feedback stops.
     pub fn handle_timeout(&mut self, now: Instant) {
         if self.history.is_waiting() && now >= self.silent_at() {
             self.hearing.halvings = (self.hearing.halvings + 1).min(8);

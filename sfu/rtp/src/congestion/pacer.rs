@@ -1,8 +1,7 @@
-//! When bytes may leave. Hot path.
+//! Packet pacer. Hot path.
 //!
-//! Packets leave in runs, not one by one: a run is one call to the system. A run is as long as a
-//! few milliseconds of the pace, which is faster than the estimate so that a frame does not wait
-//! for the next one.
+//! Packets are sent in runs, one system call each. A run covers a few milliseconds at the pacing
+//! rate, which exceeds the estimate so that a frame is out before the next one.
 
 use core::time::Duration;
 
@@ -10,19 +9,19 @@ use proto::{time::Instant, unit::Bitrate};
 
 use super::Probe;
 
-/// The pace, in hundredths of the estimate.
+/// The pace, in percent of the estimate.
 const PACE_PERCENT: u64 = 250;
 
-/// The pace at most, in hundredths of the capacity if that is known: a little more than can be
-/// right, so that a capacity that grew shows.
+/// The pace at most, in percent of the capacity if that is known: a little more than can be right,
+/// so that a capacity that grew shows.
 const CAPACITY_PERCENT: u64 = 120;
 
 /// Time of the pace that is saved up while nothing is sent. More makes longer bursts, less delays
 /// the first packets of a frame.
 const SAVED: Duration = Duration::from_millis(40);
 
-/// Time of the pace that is owed at most. Sound leaves without asking, also while the path takes
-/// less: pictures must not wait for all of it once the path is wide again.
+/// Maximum pacing debt. Audio bypasses the pacer even when the path is too slow for it: video must
+/// not wait for all that debt once the path recovers.
 const OWED_MAX: Duration = Duration::from_secs(1);
 
 /// A run is worth this time of the pace at least, or [`RUN_PACKETS`] if they take no longer than
@@ -35,7 +34,7 @@ const PACKET_BYTES: u64 = 1_200;
 
 /// A run within a probe: short, for the measurement.
 const PROBE_RUN: Duration = Duration::from_millis(2);
-/// A probe that cannot be sent in this time, for want of anything to send, is given up.
+/// A probe that cannot be sent in this time, for lack of anything to send, is given up.
 const PROBE_FOR_MAX: Duration = Duration::from_millis(500);
 
 /// A probe that is being sent.
@@ -47,7 +46,7 @@ struct Running {
     bytes: u32,
 }
 
-/// Says when bytes may leave.
+/// Schedules outgoing bytes.
 #[derive(Clone, Copy, Debug)]
 pub struct Pacer {
     pace: Bitrate,
@@ -94,7 +93,7 @@ impl Pacer {
         self.is_open
     }
 
-    /// Takes down what left, be it media, repair or padding.
+    /// Records what left, be it media, repair or padding.
     pub fn on_sent(&mut self, now: Instant, bytes: usize) {
         let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
         let paid_at = self.paid_at.max(now - self.saved()) + self.takes(bytes);

@@ -1,4 +1,4 @@
-//! Short bursts that show whether the way carries more than is sent.
+//! Bandwidth probe scheduling: short clusters that test for capacity above the send rate.
 
 use core::time::Duration;
 
@@ -6,21 +6,21 @@ use proto::{time::Instant, unit::Bitrate};
 
 use super::{Sent, burst::Burst, history::News};
 
-/// A burst lasts so long. Longer measures better and makes a longer queue where the way carries no
+/// A probe lasts so long. Longer measures better and makes a longer queue where the path carries no
 /// more.
 const LASTS: Duration = Duration::from_millis(20);
-/// Where packets are held up bursts last longer, up to this.
+/// Where packets are held up probes last longer, up to this.
 const LASTS_MAX: Duration = Duration::from_millis(300);
-/// Packets of a burst at least; fewer measure the spacing of single packets.
+/// Packets of a probe at least; fewer measure the spacing of single packets.
 const PACKETS_MIN: u64 = 5;
 /// Bytes of a packet of usual size.
 const PACKET_BYTES: u64 = 1_200;
 
-/// The first burst is so many times the estimate, later ones [`STEP`] times.
+/// The first probe is so many times the estimate, later ones [`STEP`] times.
 const FIRST: u64 = 3;
 const STEP: u64 = 2;
 
-/// No burst is faster than this share of what is wanted, in hundredths. Timers are as coarse as its
+/// No probe is faster than this share of what is wanted, in percent. Timers are as coarse as its
 /// packets are apart: it leaves up to a fifth slower, and must still show that all that is wanted
 /// fits.
 const MOST_PERCENT: u64 = 140;
@@ -28,23 +28,23 @@ const MOST_PERCENT: u64 = 140;
 /// Slower ones find nothing worth knowing.
 const RATE_MIN: Bitrate = Bitrate::from_kbps(300);
 
-/// Between bursts that find nothing. Shorter finds a capacity that came back sooner; one costs
-/// about 2 % of this time's bytes.
+/// Interval between unsuccessful probes. A shorter one finds recovered capacity sooner; a probe
+/// costs about 2 % of the interval's bytes.
 const EVERY: Duration = Duration::from_secs(2);
-/// Bursts cost at most one in so many of the bytes that may be sent, and twice that while not even
+/// Probes cost at most one in so many of the bytes that may be sent, and twice that while not even
 /// the next layer can begin.
 const COST: u64 = 8;
-/// After a demand rose the next burst may follow the last one so soon.
+/// After a demand rose the next probe may follow the last one so soon.
 const AGAIN_AFTER: Duration = Duration::from_millis(300);
-/// A burst was sent so long after it was asked for, or not at all.
+/// A probe was sent so long after it was asked for, or not at all.
 const SENT_IN: Duration = Duration::from_millis(500);
-/// A burst of which nothing was heard for so long is given up.
+/// A probe of which nothing was heard for so long is given up.
 const HEARD_AFTER_MAX: Duration = Duration::from_secs(4);
 
-/// A burst to be sent: media first, then padding, all packets marked with its id.
+/// A probe to be sent: media first, then padding, all packets marked with its id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Probe {
-    /// Marks its packets, in [`Sent::probe`](super::Sent::probe).
+    /// Marks its packets, in [`SentPacket::probe`](super::SentPacket::probe).
     pub id: u16,
     /// The rate to send at.
     pub rate: Bitrate,
@@ -54,19 +54,19 @@ pub struct Probe {
     pub bytes: u32,
 }
 
-/// What a burst is fitted to.
+/// Demand and path conditions that size a probe.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Way {
     /// What the next layer and all that is wanted would take.
     pub(super) minimum: Bitrate,
     pub(super) wanted: Bitrate,
-    /// Thousandths that get lost anyway.
+    /// Baseline loss in permille.
     pub(super) usual: u32,
     /// How long packets are held up without a queue.
     pub(super) held: Duration,
 }
 
-/// Decides when to send bursts, and measures them.
+/// Decides when to send probes, and measures them.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Prober {
     id: u16,
@@ -105,7 +105,7 @@ impl Prober {
         self.burst.map_or(self.next_at, |burst| burst.began + HEARD_AFTER_MAX)
     }
 
-    /// Begins a burst if it is time.
+    /// Begins a probe if it is time.
     pub(super) fn begin(&mut self, now: Instant, estimate: Bitrate, way: &Way) {
         if self.burst.is_some_and(|burst| now.since(burst.began) >= HEARD_AFTER_MAX) {
             self.burst = None;
@@ -143,15 +143,15 @@ impl Prober {
         self.pending.take()
     }
 
-    /// Takes down a packet that left.
+    /// Records a packet that left.
     pub(super) fn on_sent(&mut self, sent: &Sent) {
         if let Some(burst) = self.burst.as_mut().filter(|burst| sent.probe == Some(burst.id())) {
             burst.on_sent(sent);
         }
     }
 
-    /// Takes down what is told of a packet. Returns how the burst went, once all its packets had
-    /// `grace` to be told of.
+    /// Records feedback on a packet. Returns the probe's result once all its packets had `grace` to
+    /// be reported.
     pub(super) fn on_packet(
         &mut self,
         news: &News,
@@ -173,14 +173,14 @@ impl Prober {
         Some(burst)
     }
 
-    /// The last burst said nothing: the next follows as soon as this one is paid for.
+    /// The last probe was inconclusive: the next follows as soon as this one is paid for.
     pub(super) fn repeat(&mut self, now: Instant) {
         if let Some(began) = self.began {
             self.next_at = self.next_at.min(now.max(began + self.paid_after));
         }
     }
 
-    /// The last burst succeeded: the next follows at once.
+    /// The last probe succeeded: the next follows at once.
     pub(super) fn go_on(&mut self, now: Instant) {
         self.next_at = now;
     }

@@ -1,4 +1,4 @@
-//! Single rules. How it all behaves on links is tested in `chaos`, where the links are.
+//! Unit tests of congestion control. Behaviour over simulated links is tested in `chaos`.
 
 use core::time::Duration;
 
@@ -205,7 +205,7 @@ proptest! {
     }
 }
 
-/// Steps of a judge in which so many thousandths of 50 packets get lost.
+/// Runs controller steps of 50 packets each, with the given loss in permille.
 fn lose(judge: &mut Judge, now: &mut Instant, (kbps, permille): (u64, u32), steps: u64) {
     for _ in 0..steps {
         *now = *now + Duration::from_millis(250);
@@ -231,7 +231,7 @@ fn a_sender_hears_of_all_losses_where_fewer_get_lost_when_it_sends_less() {
     }
 }
 
-/// A quiet moment on a way that loses much made a bound of 319 kbit/s that stayed for the rest of
+/// A quiet moment on a path that loses much made a bound of 319 kbit/s that stayed for the rest of
 /// the call.
 #[test]
 fn a_bound_found_in_a_lucky_moment_goes_when_as_much_gets_lost_below_it() {

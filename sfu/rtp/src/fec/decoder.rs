@@ -1,25 +1,25 @@
-//! Bringing packets back.
+//! FEC decoder: recovery of lost packets.
 
 use std::collections::VecDeque;
 
 use super::{Cover, PACKET_MAX, Sum};
 use crate::packet::{ExtensionIds, Header, Malformed};
 
-/// Packets that are kept to be taken out of sums: twice what one parity can lie over.
+/// Media packets kept for recovery: twice the span of one FEC packet.
 const KEPT: usize = 256;
 
-/// Parity packets that wait for others at most; the oldest makes room.
+/// FEC packets that wait for others at most; the oldest makes room.
 const WAITING_MAX: usize = 48;
 
-/// The packets of one source, as far as parity may need them.
+/// Recovers packets of one SSRC from FEC and recent media packets.
 #[derive(Debug)]
 pub struct Decoder {
     /// By number; an empty one did not come.
     kept: Vec<(u16, Vec<u8>)>,
     pub(super) waiting: VecDeque<(Cover, Sum)>,
-    /// Sums that are used again.
+    /// Spare sums, for reuse.
     free: Vec<Sum>,
-    /// The packet that came back last.
+    /// The last recovered packet.
     back: Vec<u8>,
 }
 
@@ -35,7 +35,7 @@ impl Default for Decoder {
 }
 
 impl Decoder {
-    /// Keeps a packet of the source, decrypted.
+    /// Keeps a packet of the SSRC, decrypted.
     pub fn on_packet(&mut self, packet: &[u8], ids: &ExtensionIds) {
         let Ok(header) = Header::read(packet) else { return };
         if packet.len() > PACKET_MAX {
@@ -54,7 +54,7 @@ impl Decoder {
         }
     }
 
-    /// Takes the payload of a parity packet.
+    /// Takes the payload of an FEC packet.
     ///
     /// # Errors
     /// [`Malformed`] when it is cut off, or of a kind that browsers do not send.
@@ -74,8 +74,8 @@ impl Decoder {
         Ok(())
     }
 
-    /// The next packet that can be brought back, if there is one: whole, with zeros where the
-    /// sender writes last.
+    /// The next recoverable packet, if any: complete, with zeros in the extensions written at send
+    /// time.
     pub fn recover(&mut self) -> Option<&[u8]> {
         let mut at = 0;
         while let Some((cover, _)) = self.waiting.get(at) {

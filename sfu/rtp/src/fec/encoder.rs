@@ -1,11 +1,11 @@
-//! Making parity.
+//! FEC encoder.
 
 use proto::media::{RtpTime, Ssrc};
 
 use super::{Cover, FIXED_LEN, PACKET_MAX, SPAN_MAX, Sum, add};
 use crate::packet::{ExtensionIds, Header};
 
-/// Sums up packets of one source until somebody takes the parity.
+/// XORs packets of one SSRC until the FEC packet is written.
 #[derive(Debug, Default)]
 pub struct Encoder {
     sum: Sum,
@@ -53,14 +53,14 @@ impl Encoder {
         self.time
     }
 
-    /// The source that is covered.
+    /// The SSRC that is covered.
     #[must_use]
     pub fn ssrc(&self) -> Option<Ssrc> {
         self.cover.map(|cover| cover.ssrc)
     }
 
-    /// Appends the payload of the parity packet and begins anew; appends nothing when nothing is
-    /// covered.
+    /// Appends the payload of the FEC packet and starts a new group; appends nothing when nothing
+    /// is covered.
     pub fn write(&mut self, out: &mut Vec<u8>) {
         let Some(cover) = self.cover.take().filter(|_| self.packets > 0) else { return };
         let [first, rest @ ..] = self.sum.head;

@@ -1,10 +1,9 @@
-//! Parity over some packets of a source, as browsers take it: FlexFEC in its third draft
-//! (draft-ietf-payload-flexible-fec-scheme-03), not as RFC 8627 has it. One parity packet brings
-//! back one lost packet.
+//! Forward error correction (FEC) as browsers implement it: FlexFEC draft 03
+//! (draft-ietf-payload-flexible-fec-scheme-03), not RFC 8627. One FEC packet protects several
+//! packets of one SSRC and recovers one loss.
 //!
-//! It covers packets as they are before they leave: extensions that say when and as which that
-//! happens count as zeros, as in libwebrtc. Hot path: an [`Encoder`] and a [`Decoder`] use their
-//! memory again.
+//! Header extensions written at send time (send time, transport-wide sequence number) count as
+//! zeros, as in libwebrtc. Hot path: [`FecEncoder`] and [`FecDecoder`] reuse their buffers.
 
 mod decoder;
 mod encoder;
@@ -14,8 +13,7 @@ use proto::media::Ssrc;
 pub use self::{decoder::Decoder, encoder::Encoder};
 use crate::packet::{Malformed, be16, be32};
 
-/// Packets that one parity can lie over: from the first to the last, with what is left out between
-/// them.
+/// Maximum span of one FEC packet, from first to last protected packet, including gaps.
 pub const SPAN_MAX: u16 = 109;
 
 /// Bits of the three parts of a mask. Each is preceded by a bit that ends the mask there.
@@ -27,7 +25,7 @@ const PACKET_MAX: usize = 1_500;
 /// The fixed part of an RTP header.
 const FIXED_LEN: usize = 12;
 
-/// The sum of some packets: every bit says whether an odd number of them have it.
+/// The XOR of several packets.
 #[derive(Clone, Debug, Default)]
 struct Sum {
     /// Of the first two bytes, of the lengths without the fixed header, and of the times.
@@ -60,7 +58,7 @@ fn add(to: &mut [u8], bytes: &[u8]) {
     to.iter_mut().zip(bytes).for_each(|(to, byte)| *to ^= byte);
 }
 
-/// What a parity packet covers.
+/// The packets that an FEC packet protects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Cover {
     ssrc: Ssrc,
@@ -71,12 +69,12 @@ struct Cover {
 }
 
 impl Cover {
-    /// Reads the header of a parity packet; returns the head of its sum, what it covers, and the
-    /// rest of the sum.
+    /// Reads the header of an FEC packet; returns the head of its sum, what it covers, and the rest
+    /// of the sum.
     fn read(payload: &[u8]) -> Result<(&[u8; 8], Self, &[u8]), Malformed> {
         let head: &[u8; 8] = payload.first_chunk().ok_or(Malformed)?;
-        // The first two bits say that it is something else: a packet sent again, or a fixed
-        // pattern. Another count: several sources.
+        // The first two bits mark a retransmission or a fixed mask; another count means several
+        // SSRCs.
         if head.first().is_none_or(|first| first >> 6 != 0) || payload.get(8) != Some(&1) {
             return Err(Malformed);
         }

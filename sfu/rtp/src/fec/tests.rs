@@ -1,4 +1,4 @@
-//! What is lost comes back, and headers are those of libwebrtc.
+//! Tests of FEC recovery and of header compatibility with libwebrtc.
 
 use proptest::prelude::*;
 use proto::media::RtpTime;
@@ -19,7 +19,7 @@ const IDS: ExtensionIds = ExtensionIds {
     abs_send_time: 4,
 };
 
-/// A packet as it leaves, or with `transport_seq` zero as parity covers it.
+/// A packet as it leaves, or with `transport_seq` zero as FEC covers it.
 fn packet(seq: u16, payload: &[u8], transport_seq: u16) -> Vec<u8> {
     let fixed = Fixed {
         payload_type: 96,

@@ -1,4 +1,4 @@
-//! What the sender is told, and when.
+//! RTCP feedback scheduling: receiver reports, NACK, PLI and transport-wide feedback.
 
 use std::time::Duration;
 
@@ -15,30 +15,29 @@ use crate::{
 /// lost.
 const REPORT_EVERY: Duration = Duration::from_secs(1);
 
-/// The first report follows the first packet soon: browsers name a source in each packet until
-/// then.
+/// The first report follows the first packet soon: browsers name an SSRC in each packet until then.
 const FIRST_REPORT: Duration = Duration::from_millis(100);
 
 /// How often loss is measured, and of how many packets at least.
 const MEASURE_EVERY: Duration = Duration::from_millis(200);
 const SAMPLE_MIN: u64 = 10;
 
-/// The round trip that is believed in before one was measured.
+/// Round-trip time assumed until one is measured.
 const ROUND_TRIP: Duration = Duration::from_millis(100);
 
-/// Requests for one packet are not closer.
+/// Minimum interval between NACKs for one packet.
 const ASK_EVERY_MIN: Duration = Duration::from_millis(10);
 
-/// Answers of which the fastest tells the round trip.
+/// Number of NACK responses whose minimum delay gives the round-trip time.
 const ANSWERS: u8 = 16;
 
 /// Requests for one key frame at most: they are 25 ms apart, and the first that arrives is enough.
 const KEYFRAME_COPIES_MAX: u32 = 4;
 
-/// Reports for which a round trip that we were told counts more than what we measure.
+/// Number of reports for which an externally measured round trip overrides our own.
 const TOLD: u8 = 10;
 
-/// What is known of the way to the sender and back.
+/// Round-trip time and loss of the path to the sender.
 #[derive(Debug, Default)]
 pub(super) struct Link {
     round_trip: Option<Duration>,
@@ -91,9 +90,8 @@ impl Link {
         self.measured_at = now;
     }
 
-    /// How often a request goes out while one could be answered: many get lost as the packets do,
-    /// and a browser answers one in a round trip however many come. The wait for the one that
-    /// arrives is what can be saved.
+    /// NACKs sent per round trip. They are lost as often as packets, and a browser answers only one
+    /// per round trip however many arrive, so copies shorten the wait for one that gets through.
     pub(super) const fn copies(&self) -> u32 {
         match self.loss {
             _ if self.answers.are_needless() => 1,
@@ -104,7 +102,7 @@ impl Link {
         }
     }
 
-    /// Between two requests for one packet. A little more than a round trip, since a browser
+    /// Interval between NACKs for one packet. A little more than a round trip, since a browser
     /// ignores what comes sooner.
     pub(super) fn ask_every(&self) -> Duration {
         let rtt = self.round_trip.unwrap_or(ROUND_TRIP);
@@ -112,7 +110,7 @@ impl Link {
         (answered / self.copies()).max(ASK_EVERY_MIN)
     }
 
-    /// Notes what was sent again on request, and whether it had come already.
+    /// Records a retransmission, and whether the packet had already arrived.
     pub(super) const fn on_resent(&mut self, was_needless: bool) {
         self.answers.note(was_needless);
     }
@@ -174,9 +172,9 @@ impl Inbound {
         repairs.chain([self.reports.due, self.arrivals.due_at()]).flatten().min()
     }
 
-    /// Appends the RTCP packets that are due, in the name of `sender`: reports, requests for
-    /// packets and key frames, arrival times. Each is at most 1100 bytes long; together they
-    /// may be longer than a datagram.
+    /// Appends the RTCP packets that are due, in the name of `sender`: reports, NACKs, key frame
+    /// requests, TWCC feedback. Each is at most 1100 bytes long; together they may be longer than a
+    /// datagram.
     pub fn feedback(&mut self, now: Instant, sender: Ssrc, out: &mut Vec<u8>) {
         let is_due = |at: Option<Instant>| at.is_some_and(|at| at <= now);
         self.measure(now);
@@ -204,8 +202,8 @@ impl Inbound {
         }
     }
 
-    /// Judges losses. Browsers take each for a link that is too narrow: at a fifth they send a
-    /// tenth of what it carries. So they do not hear of those that stay when less is sent.
+    /// Classifies loss. Browsers treat any loss as congestion: at 20 % they send a tenth of the
+    /// link's capacity. So loss that persists at a lower rate is not reported to them.
     fn judge(&mut self, now: Instant) {
         let Fates { arrived, lost, found, bytes } = self.arrivals.take_fates();
         let sent = bytes * u64::from(arrived + lost) / u64::from(arrived.max(1));

@@ -1,8 +1,8 @@
-//! Packets that did not come, and when to ask for them.
+//! NACK generator (RFC 4585 section 6.2.1) for one SSRC.
 //!
-//! A stock browser answers a request at most once in a round trip, so requests are as far apart;
-//! where many get lost they go out more often, because the answer costs the wait for the request
-//! that arrives.
+//! A stock browser retransmits a packet at most once per round trip, so NACKs are spaced by as
+//! much. Under heavy loss they are sent more often, because recovery waits for the first NACK that
+//! gets through.
 
 use std::{collections::VecDeque, ops::Range, time::Duration};
 
@@ -11,34 +11,34 @@ use proto::time::Instant;
 use super::{Resends, Stats};
 use crate::packet::low16;
 
-/// How long a packet is asked for: nobody plays it later.
+/// How long a packet is NACKed: later it is too old to play.
 const USABLE: Duration = Duration::from_secs(3);
 
 /// Packets that are missed at once, at most: three seconds of 1000 a second at 60 % loss. Beyond
 /// them the oldest is given up.
 const GAPS_MAX: usize = 2_048;
 
-/// Numbers in the requests of one moment at most.
+/// Maximum sequence numbers in one batch of NACKs.
 const ASKED_MAX: usize = 1_024;
 
-/// Who did not say that it sends again, and lets so many packets go without one in between, is not
-/// asked any more. Where two of five packets are lost, and as many requests, one who does would
-/// have to have this luck with each of them for three seconds.
+/// A sender that did not signal NACK support is no longer NACKed after this many unanswered packets
+/// in a row. At 40 % loss both ways, one that does retransmit would have to fail on each of them
+/// for three seconds.
 const UNANSWERED_MAX: u16 = 32;
 
-/// Requests gather for this long after the last ones.
+/// NACKs are batched for this long after the previous ones.
 const ASK_EVERY: Duration = Duration::from_millis(5);
 
-/// How a packet came.
+/// How a packet was received or recovered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Via {
-    /// As it was sent first.
+    /// As the original transmission.
     Wire,
-    /// Sent again.
+    /// Retransmitted.
     Rtx,
-    /// Repeated by a later one.
+    /// As redundancy in a later packet.
     Red,
-    /// Computed from others.
+    /// Recovered by FEC.
     Fec,
 }
 
@@ -47,23 +47,23 @@ struct Gap {
     number: u64,
     since: Instant,
     next_at: Instant,
-    /// When it was asked for first.
+    /// Time of its first NACK.
     asked_at: Instant,
-    /// Requests so far; [`USABLE`] bounds them.
+    /// NACKs so far; [`NACK_AGE_MAX`] bounds them.
     tries: u16,
     is_closed: bool,
 }
 
-/// What closing a gap taught.
+/// How a missing packet arrived.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Closed {
-    /// It was not only late: somebody repaired it.
+    /// It was recovered, not merely late.
     pub(super) was_repaired: bool,
     /// From the first request to the answer.
     pub(super) round_trip: Option<Duration>,
 }
 
-/// The missing packets of one source, by number.
+/// The missing packets of one SSRC, by number.
 #[derive(Debug, Default)]
 pub(super) struct Missing {
     gaps: VecDeque<Gap>,
@@ -71,12 +71,11 @@ pub(super) struct Missing {
     due: Option<Instant>,
     asked_at: Instant,
     reorder: Reorder,
-    /// Whether the peer sends again what is asked for.
+    /// Whether the peer answers NACKs.
     pub(super) resends: Resends,
-    /// Packets that were asked for in vain since one came.
+    /// Packets NACKed in vain since the last answer.
     unanswered: u16,
-    /// Repairs come under numbers of their own, so that what comes as it was sent first was only
-    /// late.
+    /// Retransmissions use RTX, so a packet in its original form was merely late.
     pub(super) has_rtx: bool,
 }
 
@@ -109,7 +108,7 @@ impl Missing {
 
     /// Gives up everything.
     pub(super) fn clear(&mut self, stats: &mut Stats) {
-        // Nobody could have answered meanwhile.
+        // The sender could not have answered meanwhile.
         let unanswered = self.unanswered;
         while !self.gaps.is_empty() {
             self.give_up_first(stats);
@@ -117,7 +116,7 @@ impl Missing {
         (self.due, self.unanswered) = (None, unanswered);
     }
 
-    /// Gives up what nobody could use any more.
+    /// Gives up packets that are too old to use.
     pub(super) fn expire(&mut self, now: Instant, stats: &mut Stats) {
         while self.gaps.front().is_some_and(|gap| gap.is_closed || now.since(gap.since) > USABLE) {
             self.give_up_first(stats);
@@ -165,18 +164,18 @@ impl Missing {
         Closed { was_repaired: true, round_trip }
     }
 
-    /// Whether a packet was asked for, not long ago.
+    /// Whether a packet was NACKed recently.
     pub(super) fn was_asked(&self, number: u64) -> bool {
         let at = self.gaps.binary_search_by_key(&number, |gap| gap.number);
         at.ok().and_then(|at| self.gaps.get(at)).is_some_and(|gap| gap.tries > 0)
     }
 
-    /// A packet came as it was sent first, after it was repaired.
+    /// The original packet arrived after it had been recovered.
     pub(super) fn on_needless_repair(&mut self) {
         self.reorder.note_late(Duration::MAX);
     }
 
-    /// When to ask; `None` while nothing is missed or the peer sends nothing again.
+    /// When the next NACK is due; `None` while nothing is missing or the peer does not retransmit.
     pub(super) fn due_at(&self) -> Option<Instant> {
         self.due.filter(|_| self.can_ask()).map(|due| due.max(self.asked_at + ASK_EVERY))
     }
@@ -189,7 +188,7 @@ impl Missing {
         }
     }
 
-    /// Appends the numbers to ask for at `now`; each comes again `every` so often.
+    /// Appends the sequence numbers to NACK at `now`; each is repeated at intervals of `every`.
     pub(super) fn ask(&mut self, now: Instant, every: Duration, numbers: &mut Vec<u16>) {
         self.due = None;
         for gap in self.gaps.iter_mut().filter(|gap| !gap.is_closed) {
@@ -209,8 +208,7 @@ impl Missing {
     }
 }
 
-/// How long overtaken packets take: asking for them before is a waste, waiting for lost ones costs
-/// delay.
+/// Reordering delay: an earlier NACK is wasted, while waiting for lost packets adds latency.
 #[derive(Debug, Default)]
 struct Reorder {
     /// Packets that came late, by the first of [`STEPS`] that was enough; the last place has those
@@ -222,7 +220,7 @@ struct Reorder {
 /// Waits that can be chosen, in milliseconds.
 const STEPS: [u64; 6] = [2, 5, 10, 20, 40, 80];
 
-/// Old experience counts half after so many packets.
+/// Counts are halved after this many packets.
 const EXPERIENCE: u32 = 256;
 
 /// Late packets that make it worth while to wait.
@@ -263,7 +261,7 @@ impl Reorder {
                 return Duration::from_millis(*step);
             }
         }
-        // Most take longer than anybody should wait for what is lost.
+        // Most are later than a NACK should be delayed.
         if self.lost * 10 > all { Duration::ZERO } else { Duration::from_millis(80) }
     }
 }

@@ -1,8 +1,7 @@
-//! Everything a client sends on one connection: decrypted, put under its track, repaired, and
-//! reported back.
+//! RTP receive pipeline of one connection: decryption, demultiplexing, loss recovery, feedback.
 //!
-//! Hot path: [`Inbound::handle_rtp`] allocates nothing once a source is known. Nothing changes
-//! before a packet has proved that the client sent it.
+//! Hot path: [`Inbound::handle_rtp`] allocates nothing once an SSRC is known. No state changes
+//! before a packet is authenticated.
 
 mod feedback;
 mod missing;
@@ -43,14 +42,14 @@ use crate::{
     twcc::Arrivals,
 };
 
-/// Sources of one connection at most; the one that was silent longest makes room.
+/// SSRCs of one connection at most; the one that was silent longest makes room.
 pub const SOURCES_MAX: usize = 64;
 
-/// Sources that made room and are still known by where their numbers ended, so that nobody can send
-/// their packets again.
+/// Evicted SSRCs whose last sequence number is remembered, so that their packets cannot be
+/// replayed.
 const RETIRED_MAX: usize = 512;
 
-/// A source whose place was taken gets it back when the other was silent for so long.
+/// A superseded SSRC regains its encoding when the other has been silent this long.
 const SUPERSEDED_FOR: Duration = Duration::from_millis(500);
 
 /// Repairs of packets that were never seen may lie so far ahead.
@@ -61,21 +60,21 @@ const AHEAD_MAX: u64 = 1_000;
 pub struct Media<'p> {
     /// Its encoding.
     pub encoding: EncodingId,
-    /// Its source: another one than before counts in numbers and times of its own.
+    /// Its SSRC; a new one has its own sequence numbers and timestamps.
     pub ssrc: Ssrc,
-    /// Its number, extended.
+    /// Extended sequence number.
     pub seq: SeqNo,
-    /// When it was sampled.
+    /// RTP timestamp.
     pub time: RtpTime,
-    /// Last packet of a picture, or first after silence.
+    /// Last packet of a frame, or first after silence.
     pub marker: bool,
-    /// What its payload is; never a wrapper.
+    /// Payload type of the media; never RTX or RED.
     pub payload_type: u8,
     /// The payload without padding; empty when there was nothing else.
     pub payload: &'p [u8],
-    /// What its header carries; nothing when it was repaired from others.
+    /// Header extensions; empty when it was recovered from other packets.
     pub extensions: Extensions<'p>,
-    /// It did not come as it was sent first.
+    /// It was recovered by RTX, RED or FEC.
     pub repaired: bool,
     /// A moment on the sender's wall clock, in microseconds since 1900, and the same in the clock
     /// of its packets, as last reported.
@@ -86,28 +85,28 @@ pub struct Media<'p> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Refused {
     /// The handshake is not over.
-    #[error("there are no keys yet")]
+    #[error("SRTP keys are not established yet")]
     NoKeys,
     /// It breaks the rules of its format.
     #[error(transparent)]
     Malformed(#[from] Malformed),
-    /// It did not prove that the client sent it.
+    /// It failed SRTP authentication.
     #[error(transparent)]
     Sealed(#[from] srtp::Refused),
-    /// It came before.
-    #[error("the packet came before")]
+    /// It is a duplicate.
+    #[error("duplicate packet")]
     Repeated,
-    /// It is too old to tell whether it came before.
-    #[error("the packet is too late")]
+    /// It is older than the replay window.
+    #[error("packet is older than the replay window")]
     Late,
     /// Its number lies far ahead, and nothing near it came yet.
-    #[error("the packet's number lies far ahead")]
+    #[error("sequence number jumped too far ahead")]
     Jumped,
-    /// Nothing was negotiated that its source or payload type belongs to.
-    #[error("the packet belongs to nothing")]
+    /// Nothing was negotiated that its SSRC or payload type belongs to.
+    #[error("SSRC or payload type was not negotiated")]
     Unplaced,
-    /// Another source has taken its place.
-    #[error("another source has its place")]
+    /// Another SSRC is bound to its encoding.
+    #[error("another SSRC is bound to this encoding")]
     Superseded,
 }
 
@@ -117,9 +116,9 @@ pub struct Inbound {
     payloads: PayloadTypes,
     ids: ExtensionIds,
     sources: Vec<Source>,
-    /// Sources that made room, with the number each would go on at.
+    /// Evicted SSRCs, each with its next sequence number.
     retired: VecDeque<(Ssrc, u64)>,
-    /// The source of the last packet.
+    /// The SSRC of the last packet.
     heard: Option<Ssrc>,
     arrivals: Arrivals,
     /// `None` until something was reported.
@@ -127,7 +126,7 @@ pub struct Inbound {
     link: Link,
     reports: Reports,
     stats: Stats,
-    /// Memory that is used again.
+    /// Reused buffers.
     numbers: Vec<u16>,
     blocks: Vec<Block>,
 }
@@ -148,18 +147,18 @@ impl Inbound {
         Self::default()
     }
 
-    /// Takes what was negotiated. Places of sources are asked for again.
+    /// Applies the negotiated parameters. SSRC routes are resolved again.
     pub fn agree(&mut self, payloads: PayloadTypes, ids: ExtensionIds) {
         self.payloads = payloads;
         self.ids = ids;
         self.sources.iter_mut().for_each(|source| source.is_settled = false);
     }
 
-    /// Takes one SRTP datagram apart, in place, and calls `take` for each media packet that is new:
-    /// repeated ones first.
+    /// Decrypts and parses one SRTP datagram in place, and calls `take` for each media packet that
+    /// is new: RED blocks first.
     ///
     /// # Errors
-    /// See [`Refused`]. Unless the packet proved itself, nothing has changed.
+    /// See [`ReceiveError`]. Unless the packet was authenticated, nothing has changed.
     pub fn handle_rtp(
         &mut self,
         now: Instant,
@@ -224,19 +223,20 @@ impl Inbound {
         }
     }
 
-    /// Where the numbers of a source go on that made room for others.
+    /// The next sequence number of an evicted SSRC.
     fn retired_at(&self, ssrc: Ssrc) -> Option<u64> {
         let known = self.retired.iter().find(|(retired, _)| *retired == ssrc);
         known.map(|(_, next)| *next)
     }
 
-    /// The number of the first packet of a source: in the first round, unless it was known before.
+    /// The extended number of an SSRC's first packet: rollover count 0, unless the SSRC was known
+    /// before.
     fn first_number(&self, ssrc: Ssrc, seq: u16) -> Result<u64, Refused> {
         let Some(next) = self.retired_at(ssrc) else { return Ok(u64::from(seq)) };
         extend16(next, seq).filter(|number| *number >= next).ok_or(Refused::Late)
     }
 
-    /// Begins to know a source; returns where it is.
+    /// Adds an SSRC; returns its index.
     fn add(&mut self, now: Instant, ssrc: Ssrc, number: u64) -> usize {
         let floor = self.retired_at(ssrc).unwrap_or(0);
         if self.sources.len() >= SOURCES_MAX {
@@ -254,15 +254,14 @@ impl Inbound {
         self.sources.len() - 1
     }
 
-    /// Puts a source in its place. Senders name sections and encodings only until they know that
-    /// they are understood (RFC 8843 section 15): a source that is asked about again and says
-    /// nothing keeps its place.
+    /// Sets an SSRC's route. Senders include mid and rid only until they know that these arrived
+    /// (RFC 8843 section 15): an SSRC that is resolved again without them keeps its route.
     fn settle(&mut self, at: usize, place: Option<Place>) {
         let Some(source) = self.sources.get_mut(at) else { return };
         let place = place.or(source.place);
         source.is_settled = place.is_some();
         if source.place != place {
-            // What went to another place does not come here again.
+            // Packets delivered on the previous route are not delivered again.
             if source.place.is_some() {
                 source.floor = source.next().saturating_sub(1);
             }
@@ -272,7 +271,7 @@ impl Inbound {
         }
     }
 
-    /// Makes a source the one that counts in its place; another media source there has lost it.
+    /// Makes an SSRC the current one of its route, superseding any other media SSRC there.
     fn promote(&mut self, at: usize) {
         let place = self.sources.get(at).and_then(|source| source.place);
         let media = place.filter(|place| place.role == Role::Media);
@@ -288,7 +287,7 @@ impl Inbound {
         }
     }
 
-    /// The place of a source whose packet came.
+    /// The route of an SSRC whose packet arrived.
     fn place(&mut self, now: Instant, at: usize) -> Result<Place, Refused> {
         let source = self.sources.get(at).ok_or(Refused::Unplaced)?;
         let place = source.place.ok_or(Refused::Unplaced)?;
@@ -302,7 +301,7 @@ impl Inbound {
         Ok(place)
     }
 
-    /// The media source of an encoding.
+    /// The media SSRC of an encoding.
     fn current(&self, encoding: EncodingId) -> Option<&Source> {
         self.sources.get(self.position(encoding)?)
     }
@@ -395,18 +394,18 @@ impl Inbound {
         }
     }
 
-    /// Takes the round trip time that somebody else measured.
+    /// Sets an externally measured round-trip time.
     pub fn set_round_trip(&mut self, rtt: Duration) {
         self.link.set_round_trip(rtt);
     }
 
-    /// Has a key frame asked for; `false` when nothing of the encoding ever came.
+    /// Requests a key frame; `false` when nothing of the encoding ever came.
     pub fn request_keyframe(&mut self, encoding: EncodingId) -> bool {
         let track = self.position(encoding).and_then(|at| self.track(at));
         track.map(Track::want_keyframe).is_some()
     }
 
-    /// What happened since the last call.
+    /// Statistics since the last call.
     pub fn take_stats(&mut self) -> Stats {
         let jitter = self.sources.iter().map(|source| source.reception.jitter()).max();
         Stats { jitter: jitter.unwrap_or_default(), ..std::mem::take(&mut self.stats) }

@@ -1,20 +1,20 @@
-//! What payload types mean on one connection.
+//! Negotiated RTP payload types of one connection.
 
 use proto::media::MediaKind;
 
-/// What the payload of a packet is.
+/// The meaning of a payload type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Payload {
-    /// Sound or pictures.
+    /// Audio or video.
     Media {
-        /// Which of both.
+        /// The media kind.
         kind: MediaKind,
         /// Ticks of its clock in a second.
         clock_hz: u32,
-        /// Whether the peer sends packets again that are asked for.
+        /// Whether the peer answers NACKs.
         resends: Resends,
     },
-    /// A packet that is sent again under a number of its own (RFC 4588).
+    /// A retransmission with its own sequence number (RFC 4588).
     Rtx {
         /// The payload type it had.
         original: u8,
@@ -24,20 +24,20 @@ pub enum Payload {
         /// The payload type of the packets in it.
         primary: u8,
     },
-    /// Parity of other packets.
+    /// FEC for other packets.
     Fec,
 }
 
-/// Whether a peer sends packets again that are asked for by generic NACK (RFC 4585 section 6.2.1).
+/// Whether a peer answers generic NACK (RFC 4585 section 6.2.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Resends {
     /// It does not.
     #[default]
     Never,
-    /// Its description does not say so. Chromium sends sound again when the answer wants it and
-    /// never offers to: it is asked until nothing comes of it.
+    /// Not signalled in its SDP. Chromium retransmits audio when the answer asks for it, but never
+    /// offers to: NACKs are sent until they go unanswered.
     Unsaid,
-    /// Its description says so.
+    /// Signalled in its SDP.
     Said,
 }
 
@@ -65,7 +65,7 @@ impl PayloadTypes {
         self.0.get(usize::from(payload_type)).copied().flatten()
     }
 
-    /// Kind, clock, and whether packets are sent again, for media and not for what wraps it.
+    /// Kind, clock rate and NACK support of a media payload type; `None` for wrappers.
     pub(super) fn media(&self, payload_type: u8) -> Option<(MediaKind, u32, Resends)> {
         match self.get(payload_type)? {
             Payload::Media { kind, clock_hz, resends } => Some((kind, clock_hz, resends)),

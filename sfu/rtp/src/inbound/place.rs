@@ -1,4 +1,4 @@
-//! Which source belongs where.
+//! Mapping from SSRCs to encodings.
 
 use proto::media::Ssrc;
 
@@ -8,27 +8,27 @@ use crate::packet::Extensions;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EncodingId(pub u16);
 
-/// What a source carries.
+/// The role of an SSRC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// Packets as they are sent first.
+    /// Original transmissions.
     Media,
-    /// Packets that are sent again (RFC 4588), or parity.
+    /// RTX (RFC 4588) or FEC.
     Repair,
 }
 
-/// Where a source belongs.
+/// The encoding and role of an SSRC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
     /// The encoding.
     pub encoding: EncodingId,
-    /// Whether it is the encoding itself.
+    /// Media or repair stream.
     pub role: Role,
 }
 
-/// Knows which source belongs where, from what was negotiated.
+/// Resolves SSRCs to routes from the negotiated SDP.
 pub trait Directory {
-    /// The place of a source, by the header of one of its packets. Asked until there is one, and
+    /// The route of an SSRC, from the header of one of its packets. Called until there is one, and
     /// again after each negotiation.
     fn place(&mut self, ssrc: Ssrc, payload_type: u8, extensions: &Extensions<'_>)
     -> Option<Place>;

@@ -1,4 +1,4 @@
-//! What a receiver report says of a source (RFC 3550 section 6.4.1, appendix A).
+//! Reception statistics of one SSRC for receiver reports (RFC 3550 section 6.4.1, appendix A).
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use proto::{
 
 use crate::rtcp::{Block, SenderInfo};
 
-/// Counts of one source, as its packets came on the wire.
+/// Counts of one SSRC, as its packets came on the wire.
 #[derive(Debug, Default)]
 pub(super) struct Reception {
     /// The first number that is counted, and one after the highest.
@@ -40,7 +40,7 @@ impl Reception {
         Self { first: number, next: number, ..Self::default() }
     }
 
-    /// Counts anew from `number` on; the sender's clock goes on.
+    /// Restarts counting at `number`; the sender's clock is kept.
     pub(super) fn restart(&mut self, number: u64) {
         *self = Self { sender: self.sender, ..Self::starting_at(number) };
     }
@@ -96,7 +96,7 @@ impl Reception {
         Duration::from_micros(ticks.checked_div(u64::from(self.clock.hz)).unwrap_or(0))
     }
 
-    /// What to say of the source at `now`; losses count from one call to the next.
+    /// The SSRC's report block at `now`; losses count from one call to the next.
     pub(super) fn block(&mut self, now: Instant, ssrc: Ssrc) -> Block {
         let (expected, received) = (self.expected(), self.received);
         let (expected_before, received_before) = self.reported;

@@ -1,4 +1,4 @@
-//! Packets that come another way than they were sent first.
+//! Receive side of RTX (RFC 4588) and FEC recovery.
 
 use proto::time::Instant;
 
@@ -6,7 +6,7 @@ use super::{AHEAD_MAX, EncodingId, Inbound, Media, Received, Refused, missing::V
 use crate::packet::{ExtensionIds, Header, extend16};
 
 impl Inbound {
-    /// Takes a packet that was sent again out of its wrapper (RFC 4588 section 4).
+    /// Unwraps an RTX packet (RFC 4588 section 4).
     pub(super) fn on_resent(
         &mut self,
         now: Instant,
@@ -15,7 +15,7 @@ impl Inbound {
         packet: Received<'_>,
         take: &mut impl FnMut(Media<'_>),
     ) -> Result<(), Refused> {
-        // Without a number it only tries what the path takes.
+        // Without an original sequence number it is only probe padding.
         let Some((seq, payload)) = packet.payload.split_first_chunk() else { return Ok(()) };
         let at = self.position(encoding).ok_or(Refused::Unplaced)?;
         let track = self.track(at).ok_or(Refused::Unplaced)?;
@@ -32,7 +32,7 @@ impl Inbound {
         self.on_media(now, at, (number, Via::Rtx), &packet, take)
     }
 
-    /// Takes what parity brings back of a source.
+    /// Delivers the packets of an SSRC that FEC recovers.
     pub(super) fn recover(&mut self, now: Instant, at: usize, take: &mut impl FnMut(Media<'_>)) {
         let Some(mut decoder) = self.track(at).and_then(|track| track.fec.take()) else { return };
         let ssrc = self.sources.get(at).map(|source| source.ssrc);
@@ -41,7 +41,7 @@ impl Inbound {
             let Some(next) = self.track(at).map(|track| track.next()) else { break };
             let number = extend16(next, header.seq).filter(|number| *number <= next + AHEAD_MAX);
             let (Some(number), Ok(payload)) = (number, unpad(packet, &header)) else { continue };
-            // These were written after the parity was made.
+            // These were written after FEC encoding.
             let late = ExtensionIds { transport_seq: 0, abs_send_time: 0, ..self.ids };
             let received = Received {
                 payload_type: header.payload_type,
@@ -51,7 +51,7 @@ impl Inbound {
                 payload,
             };
             if Some(header.ssrc) == ssrc {
-                // What parity makes of nonsense is nobody's fault but the sender's.
+                // Garbage recovered from invalid FEC is the sender's own fault.
                 let _ = self.on_media(now, at, (number, Via::Fec), &received, take);
             }
         }

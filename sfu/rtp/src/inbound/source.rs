@@ -1,4 +1,4 @@
-//! One source of packets: what is known of it by its number alone.
+//! Per-SSRC receive state: sequence number extension and validation.
 
 use proto::{media::Ssrc, time::Instant};
 
@@ -21,9 +21,9 @@ const PROOF: u64 = 64;
 pub(super) struct Source {
     pub(super) ssrc: Ssrc,
     pub(super) place: Option<Place>,
-    /// The place was asked for since the last negotiation.
+    /// The route was resolved since the last negotiation.
     pub(super) is_settled: bool,
-    /// No other source has taken its place.
+    /// No other SSRC has superseded it.
     pub(super) is_current: bool,
     /// When its last packet came.
     pub(super) last_at: Instant,
@@ -38,7 +38,7 @@ pub(super) struct Source {
 }
 
 impl Source {
-    /// A source whose first packet has `number`; what lies below `floor` came already.
+    /// An SSRC whose first packet has `number`; what lies below `floor` came already.
     pub(super) fn new(now: Instant, ssrc: Ssrc, number: u64, floor: u64) -> Self {
         Self {
             ssrc,
@@ -69,7 +69,7 @@ impl Source {
         self.wire.next()
     }
 
-    /// Takes a packet that proved itself.
+    /// Takes a packet that was authenticated.
     pub(super) fn admit(
         &mut self,
         now: Instant,

@@ -1,4 +1,4 @@
-//! The packets of one media source, whichever way they come.
+//! Receive state of one media stream, across original, RTX, RED and FEC packets.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use super::{
 };
 use crate::fec::Decoder;
 
-/// After silence this long, with as many packets missing, nothing is asked for: a key frame is here
+/// After silence this long, with as many packets missing, nothing is NACKed: a key frame is here
 /// before them.
 const OUTAGE: Duration = Duration::from_millis(500);
 const OUTAGE_PACKETS: u64 = 30;
@@ -34,7 +34,7 @@ pub(super) struct Track {
     /// When the last packet came.
     pub(super) last_at: Instant,
     pub(super) keyframe: Keyframe,
-    /// Keeps packets once parity for them has come.
+    /// Keeps packets once FEC for them has come.
     pub(super) fec: Option<Box<Decoder>>,
     /// The newest packet, and the ticks from one to the next.
     newest: (u64, RtpTime),
@@ -118,8 +118,8 @@ impl Track {
         self.newest = (number, time);
     }
 
-    /// The number of a packet that `number` repeats: it lies `ticks_back`, and is the `position`th
-    /// before it among those repeated.
+    /// The sequence number of a RED block in packet `number`: it is `ticks_back` older, and the
+    /// `position`th redundant block before the primary.
     pub(super) fn older(&self, number: u64, ticks_back: u32, position: usize) -> Option<u64> {
         let by_time = self.ticks.filter(|ticks| ticks_back.is_multiple_of(*ticks));
         let back = by_time.map(|ticks| u64::from(ticks_back / ticks));

@@ -1,21 +1,21 @@
-//! Which of the latest numbers came.
+//! Replay window: a bitmap of recently received sequence numbers.
 
-/// Numbers that are remembered. At 1000 packets a second it is eight seconds, so that a repair
-/// counts as long as anybody can use it.
+/// Window size. At 1000 packets a second it is eight seconds, so a retransmission is accepted as
+/// long as it is useful.
 pub(super) const WINDOW: u64 = 8_192;
 
 const WORDS: usize = 128;
 
-/// What is known of a number.
+/// Status of a sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Seen {
-    /// After all that came.
+    /// Newer than all received.
     Ahead,
-    /// Between those that came; itself it did not.
+    /// Within the window, and not received.
     Not,
-    /// It came.
+    /// Already received.
     Before,
-    /// Too long ago to tell.
+    /// Older than the window.
     Old,
 }
 

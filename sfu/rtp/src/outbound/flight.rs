@@ -1,4 +1,4 @@
-//! Which packet travelled under which transport-wide number.
+//! In-flight packets by transport-wide sequence number.
 
 use proto::media::SeqNo;
 
@@ -7,10 +7,10 @@ use super::{
     shelf::{Shelf, Weigh},
 };
 
-/// Pieces of numbers remembered at most: three seconds of 2700 packets a second.
+/// Chunks of numbers remembered at most: three seconds of 2700 packets a second.
 const PIECES_MAX: usize = 128;
 
-/// A packet on its way.
+/// A packet in flight.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Flight {
     pub(super) stream: StreamId,
@@ -25,18 +25,18 @@ impl Weigh for Flight {
     }
 }
 
-/// What a packet on its way is good for.
+/// The purpose of a packet in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Freight {
     /// Media, sent for the first time.
     Media,
-    /// It was sent before.
+    /// A retransmission.
     Repair,
-    /// It covers others; nobody misses it.
+    /// FEC; never retransmitted.
     Parity,
 }
 
-/// Packets by transport-wide number, as many as may still be spoken of.
+/// Packets by transport-wide number, as many as may still get feedback.
 #[derive(Debug)]
 pub(super) struct Flights {
     sent: Shelf<Flight, PIECES_MAX>,

@@ -1,4 +1,4 @@
-//! Packets kept for repair: by sequence number, as long as they can still be used.
+//! Packet history for retransmission, by sequence number, kept while packets are still useful.
 
 use std::{num::NonZeroU8, sync::Arc, time::Duration};
 
@@ -13,18 +13,18 @@ use super::{
     shelf::{Shelf, Weigh},
 };
 
-/// Pieces of packets kept at most: three seconds of 2700 packets a second.
+/// Chunks of packets kept at most: three seconds of 2700 packets a second.
 const PIECES_MAX: usize = 128;
 
-/// Bytes of packets kept at most: three seconds of 8 Mbit/s. The payloads are shared with everybody
-/// else who got them.
+/// Bytes of packets kept at most: three seconds of 8 Mbit/s. The payloads are shared among
+/// subscribers.
 const BYTES_MAX: usize = 3_000_000;
 
-/// How long more than the newest packet is kept; later nobody can show them any more.
+/// How long packets other than the newest are kept; later they are too old to play.
 const KEPT_FOR: Duration = Duration::from_secs(3);
 
-/// What another writing of a packet needs. The content is shared with everybody who got the packet.
-/// Each subscriber keeps a thousand of these for each camera: every byte counts.
+/// The data needed to retransmit a packet. The content is shared among subscribers. Each subscriber
+/// keeps a thousand of these for each camera: every byte counts.
 #[derive(Clone, Debug)]
 pub(super) struct Kept {
     pub(super) time: RtpTime,
@@ -35,9 +35,9 @@ pub(super) struct Kept {
     pub(super) payload_type: u8,
     pub(super) repair_type: Option<NonZeroU8>,
     pub(super) marker: bool,
-    /// Others cannot be shown without it.
+    /// Other frames depend on it.
     pub(super) is_base: bool,
-    /// The client has it: its feedback said so after a repair.
+    /// The client has it: its feedback said so after a retransmission.
     pub(super) arrived: bool,
     /// How often it was missed.
     pub(super) missed: u8,
@@ -93,8 +93,8 @@ impl History {
         self.packets.take(seq.0)
     }
 
-    /// Keeps only the newest packet once nobody can use the others any more: where nothing follows,
-    /// nothing pushes them out.
+    /// Drops all but the newest packet once they have expired: on an idle stream nothing else
+    /// evicts them.
     pub(super) fn rest(&mut self, now: Instant) {
         let Some((at, seq)) = self.newest.filter(|(at, _)| now.since(*at) >= KEPT_FOR) else {
             return;

@@ -1,33 +1,33 @@
-//! How much later than most some pictures of a stream come to us: packets of them were repaired on
-//! their way from the publisher. The client sees a stream without losses that is late now and then,
-//! and does not wait for what it cannot know of.
+//! Upstream delay: how much later than usual some frames reach the SFU.
+//!
+//! Their packets were recovered on the path from the publisher. The subscriber sees a lossless
+//! stream that is occasionally late, and does not wait for packets it cannot know of.
 
 use std::time::Duration;
 
 use proto::media::RtpTime;
 
-/// Steps in which lateness is counted, and how many there are; what is later is of no use to
-/// anybody.
+/// Width and number of the delay histogram's buckets; later frames are useless.
 const STEP_US: i64 = 50_000;
 const STEPS: usize = 40;
 
-/// Old experience counts half after so many pictures: some twenty seconds.
+/// Counts are halved after this many frames: about twenty seconds.
 const EXPERIENCE: u16 = 512;
-/// Less says nothing.
+/// Minimum sample size.
 const EXPERIENCE_MIN: u16 = 50;
-/// One picture in so many may come later still.
+/// One frame in so many may come later still.
 const LATER_ONE_IN: u16 = 200;
 
-/// Browsers by themselves bear this much.
+/// Browsers tolerate this much by default.
 const BORNE: Duration = Duration::from_millis(100);
 
-/// The lateness of the pictures of a stream.
+/// Histogram of the upstream delay of a stream's frames.
 #[derive(Clone, Debug)]
 pub(super) struct Lateness {
-    /// Pictures by how late their last packet was.
+    /// Frames by how late their last packet was.
     counts: [u16; STEPS],
     all: u16,
-    /// The picture of the last packet, and how late it is up to now.
+    /// The frame of the last packet, and how late it is up to now.
     picture: Option<RtpTime>,
     late_us: i64,
 }
@@ -39,7 +39,7 @@ impl Default for Lateness {
 }
 
 impl Lateness {
-    /// Takes down a packet of a picture that came so many microseconds later than the fastest.
+    /// Records a packet of a frame that came so many microseconds later than the fastest.
     pub(super) fn note(&mut self, picture: RtpTime, late_us: i64) {
         if self.picture == Some(picture) {
             self.late_us = self.late_us.max(late_us);
@@ -62,8 +62,7 @@ impl Lateness {
         }
     }
 
-    /// By how much one picture in two hundred is later than one in two; nothing while that is
-    /// little.
+    /// The 99.5th percentile of frame delay minus the median; zero while that is small.
     pub(super) fn spread(&self) -> Duration {
         if self.all < EXPERIENCE_MIN {
             return Duration::ZERO;
@@ -91,7 +90,7 @@ mod tests {
     fn what_a_few_repairs_took_is_seen_and_forgotten() {
         let mut lateness = Lateness::default();
         let mut time = 0;
-        // Pictures of seven packets, of which the last is late.
+        // Frames of seven packets, of which the last is late.
         let mut come = |count: u32, late: fn(u32) -> i64| {
             for nth in 0..count {
                 time += 3_000;

@@ -1,9 +1,9 @@
-//! What a client receives: packets written, kept for repair, and sent again.
+//! RTP send pipeline of one connection: packet writing, history and retransmission.
 //!
-//! A packet is written once, straight into the buffer it is sent from. What is kept of it is what
-//! another writing needs; the payload is shared with everybody else who got it. A lost packet is
-//! sent again when the client asks (RFC 4585) or when its transport feedback shows the gap,
-//! whichever is first, and in copies when much is lost without congestion.
+//! A packet is written once, directly into the send buffer. The history stores only what is needed
+//! to write it again; the payload is shared among all subscribers. A lost packet is retransmitted
+//! on a NACK (RFC 4585) or when transport feedback shows the gap, whichever is first, and in
+//! several copies under heavy loss without congestion.
 //!
 //! Hot path: [`Outbound::send`].
 
@@ -50,23 +50,23 @@ pub const STREAMS_MAX: usize = 1024;
 /// Packets that wait for the pacer at most: two seconds of a large key frame and what follows it.
 const QUEUE_MAX: usize = 4096;
 
-/// Pictures that came within this time show what the path loses.
+/// Video within this time provides a measurement of the path's loss.
 const LIVELY: Duration = Duration::from_secs(1);
 
 /// A stream towards the client, dense, chosen by the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StreamId(pub u16);
 
-/// How a stream leaves.
+/// Send parameters of a stream.
 #[derive(Clone, Debug)]
 pub struct Spec {
-    /// Its source.
+    /// Its SSRC.
     pub ssrc: Ssrc,
-    /// The source of its repair (RFC 4588), where the client takes it.
+    /// Its RTX SSRC (RFC 4588), if negotiated.
     pub repair: Option<Ssrc>,
-    /// Parity over it, where the client takes it.
+    /// Its FEC parameters, if negotiated.
     pub parity: Option<ParitySpec>,
-    /// What it carries.
+    /// Audio or video.
     pub kind: MediaKind,
     /// Its media section.
     pub mid: Mid,
@@ -74,25 +74,25 @@ pub struct Spec {
     pub ids: ExtensionIds,
 }
 
-/// What a packet brings from its publisher to everybody: there is one for all who get it.
+/// The part of a packet that all its subscribers share.
 #[derive(Clone, Debug)]
 pub struct Content {
     /// The payload as it came.
     pub payload: Arc<[u8]>,
-    /// What else goes along.
+    /// Forwarded header extensions.
     pub carried: Carried,
 }
 
-/// Values of header extensions that go along with a packet from its publisher to everybody.
+/// Header extension values forwarded from the publisher to all subscribers.
 #[derive(Clone, Debug, Default)]
 pub struct Carried {
-    /// Loudness (RFC 6464).
+    /// Audio level (RFC 6464).
     pub audio_level: Option<AudioLevel>,
-    /// Rotation of the picture (3GPP TS 26.114 section 7.4.5).
+    /// Video orientation (3GPP TS 26.114 section 7.4.5).
     pub video_orientation: Option<u8>,
-    /// When it was captured, as it came; not repeated with repairs.
+    /// When it was captured, as it came; not repeated with retransmissions.
     pub abs_capture_time: Option<CaptureTime>,
-    /// Which frames of a layered picture depend on which, as it came.
+    /// The dependency descriptor, unchanged.
     pub dependency_descriptor: Option<Arc<[u8]>>,
 }
 
@@ -123,9 +123,9 @@ impl CaptureTime {
 pub struct Packet<'a> {
     /// Payload type of its codec on this stream.
     pub payload_type: u8,
-    /// Payload type of its repair.
+    /// RTX payload type.
     pub repair_type: Option<u8>,
-    /// Payload type of packets that repeat earlier ones (RFC 2198), for sound.
+    /// RED payload type (RFC 2198), for audio.
     pub red_type: Option<u8>,
     /// Extended sequence number; the first of a stream is below 65536.
     pub seq: SeqNo,
@@ -133,13 +133,13 @@ pub struct Packet<'a> {
     pub time: RtpTime,
     /// Marker bit.
     pub marker: bool,
-    /// Later pictures cannot be shown without it.
+    /// Later frames depend on it.
     pub is_base: bool,
     /// Ticks of RTP time in a second.
     pub clock_hz: u32,
     /// When this was live, by our clock.
     pub live_at: Instant,
-    /// What came of its publisher.
+    /// The publisher's payload and extensions.
     pub content: &'a Arc<Content>,
     /// What is written over the first bytes of its payload.
     pub patch: Patch,
@@ -153,25 +153,24 @@ pub trait Datagrams {
     fn cut(&mut self, start: usize);
 }
 
-/// What sending needs besides the streams: the moment, the keys, the way out, and what the path can
-/// take.
+/// Context for sending: current time, SRTP keys, output buffer and congestion control.
 pub struct Exit<'a, D> {
-    /// The moment.
+    /// The current time.
     pub now: Instant,
     /// The keys.
     pub sealer: &'a Sealer,
-    /// The path, when it is measured.
+    /// Congestion control, if enabled.
     pub control: Option<&'a mut Control>,
     /// Where datagrams go.
     pub out: &'a mut D,
 }
 
-/// What is known of the path.
+/// Congestion control of the path.
 #[derive(Debug)]
 pub struct Control {
-    /// How much it takes.
+    /// The bandwidth estimator.
     pub estimator: Estimator,
-    /// When bytes may leave.
+    /// The pacer.
     pub pacer: Pacer,
 }
 
@@ -187,11 +186,11 @@ pub enum Unsent {
     /// There is no such stream.
     #[error("there is no such stream")]
     NoStream,
-    /// Too many packets wait for the path.
-    #[error("too many packets wait")]
+    /// The pacer queue is full.
+    #[error("pacer queue is full")]
     QueueFull,
     /// The cipher refused it.
-    #[error("the packet cannot be sealed")]
+    #[error("SRTP encryption failed")]
     Sealing,
 }
 
@@ -205,12 +204,12 @@ pub struct Outbound {
     repairs: Repairs,
     /// What was last known of the path.
     path: Path,
-    /// How often sound is sent that cannot carry earlier sound in it, besides the first time.
+    /// Extra copies of each audio packet where RED is unavailable.
     sound_copies: u32,
-    /// How often a packet of pictures is sent again before anybody can miss it.
+    /// Proactive copies of each video packet, sent before any loss is reported.
     copies_ahead: u32,
     spent: Spent,
-    /// Packets the client asked for again, since somebody wanted to know.
+    /// Packets the client NACKed since the count was last taken.
     asked: u64,
 }
 
@@ -244,7 +243,7 @@ impl Outbound {
         }
     }
 
-    /// Which stream, or whose repair, has a source.
+    /// The stream with this media or RTX SSRC.
     #[must_use]
     pub fn find(&self, ssrc: Ssrc) -> Option<StreamId> {
         let is = |stream: &Stream| stream.spec.ssrc == ssrc || stream.spec.repair == Some(ssrc);
@@ -252,10 +251,10 @@ impl Outbound {
         u16::try_from(index).ok().map(StreamId)
     }
 
-    /// Has sound repeated, and pictures played later, as the path needs it.
+    /// Adapts audio redundancy and video playout delay to the path.
     pub fn adapt(&mut self, now: Instant, path: &Path) {
         self.path = *path;
-        // Copies hide what the path loses: pictures have to show it.
+        // Copies hide the path's loss: it has to be measured on video.
         let shows =
             |stream: &Stream| stream.history.newest().is_some_and(|(at, _)| now.since(at) < LIVELY);
         let is_shown = self.streams.iter().flatten().any(shows);
@@ -267,20 +266,20 @@ impl Outbound {
         }
     }
 
-    /// Lets go of packets that nobody can use any more, on streams where nothing follows them.
+    /// Drops expired packets of idle streams.
     pub fn forget(&mut self, now: Instant) {
         self.streams.iter_mut().flatten().for_each(|stream| stream.history.rest(now));
     }
 
-    /// How many packets the client asked for again since the last call.
+    /// How many packets the client NACKed since the last call.
     pub const fn take_asked(&mut self) -> u64 {
         std::mem::replace(&mut self.asked, 0)
     }
 
-    /// Sends a packet, now or when the path may take it. Sound does not wait.
+    /// Sends a packet, now or when the path may take it. Audio does not wait.
     ///
     /// # Errors
-    /// See [`Unsent`].
+    /// See [`SendError`].
     pub fn send<D: Datagrams>(
         &mut self,
         exit: &mut Exit<'_, D>,
@@ -313,7 +312,7 @@ impl Outbound {
         Ok(())
     }
 
-    /// Lets go what waits, as far as the path takes it: repairs first, they are the oldest.
+    /// Sends queued packets as the pacer allows: retransmissions first, as they are the oldest.
     pub fn flush<D: Datagrams>(&mut self, exit: &mut Exit<'_, D>) {
         while !self.is_idle(exit.now) && exit.may_send() {
             if let Some((id, seq, reason)) = self.repairs.pop(exit.now) {
@@ -345,8 +344,7 @@ impl Outbound {
         stream.history.keep(exit.now, seq, kept);
     }
 
-    /// Sends what a probe still lacks: packets sent lately, again, which may repair something
-    /// besides.
+    /// Pads a probe with retransmissions of recent packets, which may also recover losses.
     fn pad<D: Datagrams>(&mut self, exit: &mut Exit<'_, D>) {
         while self.is_idle(exit.now) {
             let now = exit.now;
@@ -365,7 +363,7 @@ impl Outbound {
         }
     }
 
-    /// The packet sent last of those that can be sent again as padding.
+    /// The packet sent last of those that can be retransmitted as padding.
     fn newest(&self) -> Option<(StreamId, SeqNo)> {
         let newest = self.streams.iter().enumerate().filter_map(|(index, stream)| {
             let stream = stream.as_ref().filter(|stream| stream.spec.repair.is_some())?;
@@ -403,7 +401,7 @@ impl Stream {
             playout_delay,
             ..self.extensions(kept, flights)
         };
-        // A repair says none of these.
+        // A retransmission carries none of these.
         let is_plain =
             extensions.mid.is_none() && capture_time.is_none() && playout_delay.is_none();
         let fixed = Fixed {

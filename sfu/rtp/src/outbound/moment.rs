@@ -1,14 +1,13 @@
-//! Moments in four bytes, for what is kept by the thousand.
+//! Four-byte timestamps for records that are stored by the thousand.
 
 use std::time::Duration;
 
 use proto::time::Instant;
 
-/// Microseconds that one step covers. A moment comes again after three days; what is kept for
-/// seconds is long gone by then.
+/// Resolution in microseconds. Values wrap after three days; records last only seconds.
 const STEP_US: u64 = 64;
 
-/// A moment of late, to 64 microseconds.
+/// A recent instant, with a resolution of 64 microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Moment(u32);
 

@@ -1,8 +1,9 @@
-//! Parity beside pictures: one lost packet of a few comes back without a word from the client, see
+//! FEC for outgoing video: the client recovers one loss per group without a NACK, see
 //! [`crate::fec`].
 //!
-//! A browser takes repairs into account as well, with the header that they have. So only packets
-//! are covered that say no more than their repair would: others would bring back garbage.
+//! Browsers also feed retransmissions, with the header they carry, to the FEC decoder. So a packet
+//! is protected only if its header holds no more than its retransmission would: otherwise recovery
+//! yields garbage.
 
 use proto::media::{SeqNo, Ssrc};
 
@@ -17,24 +18,24 @@ use crate::{
     packet::{ExtensionIds, Extensions, Fixed, write_header},
 };
 
-/// How parity leaves, where the client takes it.
+/// FEC send parameters, if negotiated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ParitySpec {
-    /// Its source.
+    /// Its SSRC.
     pub ssrc: Ssrc,
     /// Its payload type.
     pub payload_type: u8,
 }
 
-/// The parity of one stream, while it is of use.
+/// The FEC of one stream, while it is of use.
 #[derive(Debug)]
 pub(super) struct Parity {
     encoder: Encoder,
-    /// So many packets share one.
+    /// Media packets per FEC packet.
     every: u16,
-    /// What is covered counts so many packets: those that others need count twice.
+    /// Weighted count of the protected packets: those that others depend on count twice.
     weight: u16,
-    /// The last packet ended a picture.
+    /// The last packet ended a frame.
     is_whole: bool,
 }
 
@@ -47,7 +48,7 @@ impl Parity {
         self.is_whole = marker;
     }
 
-    /// A picture is not torn apart for a packet or two.
+    /// A frame is not split across groups for a packet or two.
     fn is_due(&self) -> bool {
         let enough = if self.is_whole { self.every } else { self.every * 2 };
         self.weight >= enough
@@ -55,7 +56,7 @@ impl Parity {
 }
 
 impl Stream {
-    /// Has one packet of parity follow on so many, or none at all.
+    /// Sets the number of media packets per FEC packet; `None` disables FEC.
     pub(super) fn protect(&mut self, every: Option<u16>) {
         match (every.filter(|_| self.spec.parity.is_some()), &mut self.parity) {
             (None, parity) => *parity = None,
@@ -67,7 +68,7 @@ impl Stream {
         }
     }
 
-    /// Sends the parity that is due, if any; returns its bytes.
+    /// Sends the FEC that is due, if any; returns its bytes.
     pub(super) fn send_parity<D: Datagrams>(
         &mut self,
         exit: &mut Exit<'_, D>,

@@ -1,4 +1,4 @@
-//! A few bytes of a payload that differ from one subscriber to the next.
+//! Payload patch: the few bytes that differ between subscribers.
 
 /// Bytes one patch writes at most: a picture id of two, TL0PICIDX and KEYIDX.
 const EDITS_MAX: usize = 4;

@@ -1,24 +1,23 @@
-//! What is known of the path, and what follows from it for repair. Copies and parity are for losses
-//! that more packets do not make worse.
+//! Loss recovery policy from path conditions. Copies and FEC are for loss that more packets do not
+//! make worse.
 
 use std::time::Duration;
 
 use super::{playout::DELAY_MAX, stream::REPEATED_MAX};
 
-/// Copies of one repair lie this far apart, as a share of the round trip and in bounds: losses come
-/// in bursts.
+/// Copies of one retransmission lie this far apart, as a share of the round trip and in bounds:
+/// losses come in bursts.
 const SPACING_PART: u32 = 8;
 const SPACING_MIN: Duration = Duration::from_millis(2);
 const SPACING_MAX: Duration = Duration::from_millis(20);
 
-/// Copies that are sent before anybody misses a packet have time: most spells of losses are
-/// shorter.
+/// Proactive copies can be spaced more widely: most loss bursts are shorter than this.
 pub(super) const AHEAD_SPACING: Duration = Duration::from_millis(40);
 
-/// Browsers say what came at least this often.
+/// Browsers send feedback at least this often.
 const FEEDBACK_EVERY: Duration = Duration::from_millis(100);
 
-/// What is known of the path when something is to be repaired.
+/// Path conditions for loss recovery.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Path {
     /// Round trip time.
@@ -30,10 +29,10 @@ pub struct Path {
 }
 
 impl Path {
-    /// How often a lost packet is sent again at once, if it was `missed` before. One repair in
-    /// three copies survives 40 % of loss in 94 % of cases, so that one round trip mostly
-    /// suffices; for the few others time runs out. A congested path loses more by copies than they
-    /// save.
+    /// How often a lost packet is retransmitted at once, if it was `missed` before. One
+    /// retransmission in three copies survives 40 % of loss in 94 % of cases, so that one round
+    /// trip mostly suffices; for the few others time runs out. A congested path loses more by
+    /// copies than they save.
     pub(super) fn copies(&self, missed: u8) -> u32 {
         let (first, more) = match self.loss {
             _ if self.is_congested => return 1,
@@ -45,8 +44,8 @@ impl Path {
         first + more * u32::from(missed.min(3))
     }
 
-    /// How often a packet of pictures is sent again before anybody can miss it: where asking takes
-    /// longer than people wait.
+    /// Proactive copies of each video packet, for paths where a NACK takes longer than viewers
+    /// wait.
     pub(super) fn copies_ahead(&self) -> u32 {
         match self.loss {
             _ if self.is_congested || self.repairs_take() <= DELAY_MAX => 0,
@@ -56,13 +55,13 @@ impl Path {
         }
     }
 
-    /// When it is known at the latest whether a packet came, unless what says so got lost.
+    /// The time by which feedback on a packet has arrived, unless it was lost.
     pub(super) fn answered_after(&self) -> Duration {
         self.round_trip + FEEDBACK_EVERY
     }
 
-    /// How many packets of pictures share one of parity, of those that others need half as many.
-    /// Where much gets lost two of them mostly do, and copies serve better.
+    /// Video packets per FEC packet; half as many for packets that others depend on. Under heavy
+    /// loss a group usually loses two, and copies work better.
     pub(super) const fn parity_every(&self) -> Option<u16> {
         match self.loss {
             _ if self.is_congested => None,
@@ -74,7 +73,7 @@ impl Path {
         }
     }
 
-    /// How many earlier packets each packet of sound repeats.
+    /// RED depth: earlier packets repeated in each audio packet.
     #[must_use]
     pub const fn repeated(&self) -> usize {
         match self.loss {
@@ -86,8 +85,7 @@ impl Path {
         }
     }
 
-    /// How often sound is sent besides the first time to who does not take earlier sound in later
-    /// packets (Firefox).
+    /// Extra copies of each audio packet for clients without RED (Firefox).
     pub(super) fn sound_copies(&self) -> u32 {
         if self.is_congested { 0 } else { u32::try_from(self.repeated()).unwrap_or(0) }
     }

@@ -1,5 +1,7 @@
-//! How late pictures are to be played: repairs need time to arrive, and a browser by itself shows
-//! what it has. Those on the way to the client count, and those on the way from the publisher.
+//! Playout delay for video (the `playout-delay` header extension).
+//!
+//! Retransmissions need time to arrive, and by default a browser renders what it has. Those on the
+//! path to the subscriber and those on the path from the publisher both count.
 
 use std::time::Duration;
 
@@ -7,21 +9,20 @@ use proto::{media::RtpTime, time::Instant};
 
 use super::Path;
 
-/// The most that is asked for: later, people talk at the same time.
+/// Maximum requested delay: beyond it, participants talk over each other.
 pub(super) const DELAY_MAX: Duration = Duration::from_secs(1);
 
-/// What browsers may wait besides, in units of 10 ms: what they would by themselves.
+/// The extension's maximum delay, in units of 10 ms: the browsers' default.
 const WAIT_MAX: u16 = 1_000;
 
 /// A shorter delay has to suffice for so long before it is asked for: each change is seen.
 const SHORTER_AFTER: Duration = Duration::from_secs(10);
 
-/// Browsers remember what they were told: it is said so often, until some of it arrives.
+/// Browsers keep the last value: it is repeated at this interval so that one copy arrives.
 const SAID_EVERY: Duration = Duration::from_millis(200);
 
 impl Path {
-    /// The time in which repairs arrive: rounds of asking, each of which gets through the more
-    /// seldom the more is lost.
+    /// Time that retransmission takes: rounds of NACKs, each less likely to succeed as loss grows.
     pub(super) fn repairs_take(&self) -> Duration {
         let rounds = match self.loss {
             loss if loss < 0.04 => return Duration::ZERO,
@@ -40,11 +41,11 @@ pub(super) struct Playout {
     delay: Duration,
     /// When it was last needed.
     needed_at: Instant,
-    /// It was longer than nothing once: the client has to be told when it is no more.
+    /// A non-zero delay was signalled once, so a return to zero must be signalled too.
     is_told: bool,
-    /// When it is to be said again.
+    /// When it is next signalled.
     say_at: Instant,
-    /// The picture that was sent last.
+    /// The frame that was sent last.
     picture: Option<RtpTime>,
 }
 
@@ -63,8 +64,9 @@ impl Playout {
         }
     }
 
-    /// What the next packet says of it, in units of 10 ms (<http://www.webrtc.org/experiments/rtp-hdrext/playout-delay>): browsers look
-    /// at the first of each picture. Nothing while no delay was ever needed.
+    /// The extension value for the next packet, in units of 10 ms
+    /// (<http://www.webrtc.org/experiments/rtp-hdrext/playout-delay>): browsers look at the first
+    /// of each frame. Nothing while no delay was ever needed.
     pub(super) fn say(&mut self, now: Instant, picture: RtpTime) -> Option<(u16, u16)> {
         let is_first = self.picture.replace(picture) != Some(picture);
         if !is_first || !self.is_told || now < self.say_at {

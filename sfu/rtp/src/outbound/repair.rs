@@ -1,4 +1,4 @@
-//! What is sent again, when, and how often.
+//! Retransmission (RTX, RFC 4588) in response to NACK and transport feedback.
 
 use std::{cmp::Reverse, collections::BinaryHeap, time::Duration};
 
@@ -18,26 +18,26 @@ use super::{
 };
 use crate::packet::{Fixed, write_header};
 
-/// Repairs that wait at most; a client that asks for more than this at once asks again.
+/// Retransmissions that wait at most; a client that asks for more than this at once asks again.
 const REPAIRS_MAX: usize = 4096;
 
-/// The rate of repairs is measured over this time.
+/// The rate of retransmissions is measured over this time.
 const SPENT_OVER: Duration = Duration::from_millis(500);
 
-/// Why something is sent again.
+/// The reason for a retransmission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Reason {
     /// It was missed.
     Missed,
-    /// It was repaired, and nobody said that it came.
+    /// An earlier retransmission was not acknowledged.
     Doubt,
 }
 
-/// Repairs by the time they are due.
+/// Retransmissions by the time they are due.
 #[derive(Debug, Default)]
 pub(super) struct Repairs {
     due: BinaryHeap<Reverse<(Instant, StreamId, SeqNo, Reason)>>,
-    /// Repairs that found no room.
+    /// Retransmissions that found no room.
     dropped: u64,
 }
 
@@ -71,7 +71,7 @@ impl Repairs {
     }
 }
 
-/// The rate of repairs over the last half seconds.
+/// The rate of retransmissions over the last half seconds.
 #[derive(Debug, Default)]
 pub(super) struct Spent {
     bytes: u64,
@@ -96,7 +96,7 @@ impl Spent {
 }
 
 impl Outbound {
-    /// The client asks for a packet of a stream again, by the low 16 bits of its number.
+    /// Handles a NACK for a stream's packet, given its 16-bit sequence number.
     pub fn on_nack(&mut self, now: Instant, id: StreamId, low: u16, path: &Path) {
         self.asked += 1;
         let stream = self.streams.get(usize::from(id.0)).and_then(Option::as_ref);
@@ -105,8 +105,8 @@ impl Outbound {
         }
     }
 
-    /// Transport feedback says whether the packet of a number arrived. A gap is repaired before the
-    /// client asks for it; what was repaired is not sent once more.
+    /// Handles transport feedback on a packet. A lost one is retransmitted before the client NACKs
+    /// it; a recovered one is not retransmitted.
     pub fn on_fate(&mut self, now: Instant, number: u64, arrived: bool, path: &Path) {
         let flight = self.flights.get(number).filter(|flight| flight.freight != Freight::Parity);
         let Some(flight) = flight else { return };
@@ -122,12 +122,12 @@ impl Outbound {
         }
     }
 
-    /// How many repairs found no room among those that wait, since the last call.
+    /// How many retransmissions found no room among those that wait, since the last call.
     pub const fn take_dropped(&mut self) -> u64 {
         std::mem::replace(&mut self.repairs.dropped, 0)
     }
 
-    /// What repairs take of the path.
+    /// The bitrate of retransmissions.
     pub fn repair_rate(&mut self, now: Instant) -> Bitrate {
         self.spent.rate(now)
     }
@@ -141,13 +141,13 @@ impl Outbound {
     fn miss(&mut self, now: Instant, id: StreamId, seq: SeqNo, path: &Path) {
         let place = self.streams.get_mut(usize::from(id.0));
         let Some(stream) = place.and_then(Option::as_mut) else { return };
-        // Whoever asks cannot know yet of what left within the last round trip; a tenth of it is
+        // The client cannot yet know of packets sent within the last round trip; a tenth of it is
         // left to jitter.
         let is_known = |at: Moment| at.age(now) * 10 >= path.round_trip * 9;
         if stream.spec.kind == MediaKind::Audio {
             if let Some(sent_at) = stream.sound_sent_at(seq).filter(|at| is_known(**at)) {
                 *sent_at = Moment::of(now);
-                // Later packets repeat it as well: copies would only take the way from pictures.
+                // RED repeats it as well: copies would only take bandwidth from video.
                 self.repairs.push(now, (id, seq), Reason::Missed);
             }
             return;
@@ -163,9 +163,8 @@ impl Outbound {
         kept.missed = kept.missed.saturating_add(1);
     }
 
-    /// Sends again what was repaired if nobody has said by now that it came: what says so gets lost
-    /// as well, and browsers cease to ask after ten times. Goes on until it is said, or the
-    /// packet is of no use any more.
+    /// Repeats a retransmission that is still unacknowledged: feedback is lost too, and browsers
+    /// stop after ten NACKs. Continues until the packet is acknowledged or expires.
     pub(super) fn doubt<D: Datagrams>(&mut self, exit: &mut Exit<'_, D>, id: StreamId, seq: SeqNo) {
         let place = self.streams.get_mut(usize::from(id.0)).and_then(Option::as_mut);
         let kept = place.and_then(|stream| stream.history.get_mut(seq));
@@ -179,8 +178,8 @@ impl Outbound {
         self.repairs.push(exit.now + answered_after, (id, seq), Reason::Doubt);
     }
 
-    /// Sends a packet again to fill a probe, also when the client has it; `false` when it cannot
-    /// be. It is no repair, and takes nothing from media.
+    /// Resends a packet as probe padding, even if the client has it; `false` if that is impossible.
+    /// It does not count as repair overhead against the media rate.
     pub(super) fn fill<D: Datagrams>(
         &mut self,
         exit: &mut Exit<'_, D>,
@@ -197,7 +196,7 @@ impl Outbound {
         is_sent
     }
 
-    /// Sends a packet again; `false` when it cannot be.
+    /// Retransmits a packet; `false` if that is impossible.
     pub(super) fn resend<D: Datagrams>(
         &mut self,
         exit: &mut Exit<'_, D>,
@@ -234,8 +233,8 @@ impl Outbound {
 }
 
 impl Stream {
-    /// Writes a packet as its repair (RFC 4588 section 4); returns the length of the header.
-    /// `None`: it is gone, it has arrived, or the client takes no repairs.
+    /// Writes a packet as RTX (RFC 4588 section 4); returns the length of the header. `None`: it is
+    /// gone, it has arrived, or the client has not negotiated RTX.
     fn write_repair<D: Datagrams>(
         &mut self,
         exit: &mut Exit<'_, D>,

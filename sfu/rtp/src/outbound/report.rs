@@ -1,5 +1,5 @@
-//! Sender reports (RFC 3550 section 6.4.1): how the times of a stream lie on our clock, so that
-//! players bring sound and pictures together.
+//! Sender reports (RFC 3550 section 6.4.1): the mapping of RTP timestamps to our clock, for
+//! audio/video synchronisation.
 
 use std::time::Duration;
 
@@ -17,12 +17,12 @@ const FIRST_AFTER: Duration = Duration::from_millis(20);
 /// The pace of further reports while packets are sent.
 const EVERY: Duration = Duration::from_secs(1);
 
-/// The packet that was least delayed within this time tells how the clocks lie.
+/// The packet that was least delayed within this time gives the clock offset.
 const WINDOW: Duration = Duration::from_secs(4);
 
 /// Times that differ by more than this are a new beginning, not a delay: at once when packets come
 /// too soon, and when they come late if nothing else does for [`LATE_FOR`]. Single ones were
-/// repaired on their way to us.
+/// recovered upstream.
 const JUMP_US: i64 = 1_000_000;
 const LATE_FOR: Duration = Duration::from_millis(500);
 
@@ -42,7 +42,7 @@ impl Anchor {
     }
 }
 
-/// What the reports of one stream say.
+/// Sender report state of one stream.
 #[derive(Debug, Default)]
 pub(super) struct Report {
     packets: u32,
@@ -60,7 +60,7 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// Takes down a packet; returns by how many microseconds it is later than the fastest.
+    /// Records a packet; returns by how many microseconds it is later than the fastest.
     pub(super) fn on_packet(&mut self, now: Instant, packet: &Packet<'_>) -> i64 {
         self.packets = self.packets.wrapping_add(1);
         let len = u32::try_from(packet.content.payload.len()).unwrap_or(0);
@@ -130,7 +130,7 @@ impl Outbound {
         self.streams.iter().flatten().filter_map(|stream| stream.report.due_at).min()
     }
 
-    /// The client has spoken of a stream.
+    /// Handles the client's report block for a stream.
     pub fn on_report_block(&mut self, ssrc: Ssrc) {
         let is = |stream: &&mut super::Stream| stream.spec.ssrc == ssrc;
         if let Some(stream) = self.streams.iter_mut().flatten().find(is) {

@@ -1,8 +1,9 @@
-//! Values by rising numbers, kept as long as they are of use. Memory comes in pieces that are used
-//! again: a stream holds what its rate needs, and thousands of streams that grow together leave no
-//! holes behind.
+//! Chunked ring buffer of expiring values, indexed by increasing numbers.
 //!
-//! Hot path: one division and two steps; a piece is allocated only while the rate rises.
+//! Chunks are reused: a stream holds what its rate needs, and thousands of streams that grow
+//! together do not fragment the heap.
+//!
+//! Hot path: one division and two look-ups; a chunk is allocated only while the rate rises.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -10,27 +11,26 @@ use proto::time::Instant;
 
 use super::moment::Moment;
 
-/// Values of one piece.
+/// Values of one chunk.
 const PIECE: usize = 64;
 
-/// Values are of use for so long: nobody plays, or speaks of, a packet that left earlier.
+/// Values expire after this time: older packets are neither played nor reported.
 const KEPT_FOR: Duration = Duration::from_secs(3);
 
-/// Numbers that jump ahead by so many pieces begin anew. Nobody can have pieces made by the hundred
-/// for one packet.
+/// A jump of this many chunks resets the ring, so one packet cannot allocate hundreds of chunks.
 const JUMP_PIECES: u64 = 32;
 
-/// What a value holds besides its place on the shelf.
+/// Memory that a value holds outside the ring.
 pub(super) trait Weigh {
     /// Bytes of it.
     fn bytes(&self) -> usize;
 }
 
-/// At most `PIECES` pieces of values that hold about `BYTES` together.
+/// At most `PIECES` chunks of values that hold about `BYTES` together.
 #[derive(Debug)]
 pub(super) struct Shelf<T, const PIECES: usize, const BYTES: usize = { usize::MAX }> {
     pieces: VecDeque<Piece<T>>,
-    /// How many pieces were before the first.
+    /// How many chunks were before the first.
     first: u64,
     /// What all values hold.
     bytes: usize,
@@ -71,12 +71,12 @@ impl<T: Weigh, const PIECES: usize, const BYTES: usize> Shelf<T, PIECES, BYTES> 
         self.bytes = self.bytes + more - less;
     }
 
-    /// One after the last piece.
+    /// One after the last chunk.
     fn end(&self) -> u64 {
         self.first + self.pieces.len() as u64
     }
 
-    /// Adds a piece, of those that are no longer of use if there is one.
+    /// Adds a chunk, of those that are no longer of use if there is one.
     fn extend(&mut self, now: Instant) {
         let is_old = |piece: Option<&Piece<T>>| {
             piece.is_some_and(|piece| piece.used_at.age(now) >= KEPT_FOR)
@@ -85,7 +85,7 @@ impl<T: Weigh, const PIECES: usize, const BYTES: usize> Shelf<T, PIECES, BYTES> 
         while self.pieces.len() >= PIECES || self.bytes > BYTES {
             spare = self.take_first();
         }
-        // One old piece may stay until the next is needed: rates waver.
+        // One old chunk may stay until the next is needed: rates waver.
         while is_old(self.pieces.get(1)) || spare.is_none() && is_old(self.pieces.front()) {
             spare = self.take_first();
         }
@@ -131,8 +131,8 @@ impl<T: Weigh, const PIECES: usize, const BYTES: usize> Shelf<T, PIECES, BYTES> 
     }
 }
 
-/// The piece of a number, and its place there.
-#[expect(clippy::cast_possible_truncation, reason = "the remainder is below a piece's length")]
+/// The chunk of a number, and its place there.
+#[expect(clippy::cast_possible_truncation, reason = "the remainder is below the chunk length")]
 const fn split(number: u64) -> (u64, usize) {
     (number / PIECE as u64, (number % PIECE as u64) as usize)
 }

@@ -1,5 +1,7 @@
-//! One stream towards a client. Sound and pictures are repaired differently: pictures under a
-//! source of their own, sound by the same bytes again and by what later packets repeat.
+//! One outgoing RTP stream, with RTX for video and RED for audio.
+//!
+//! Video is retransmitted on a separate SSRC; audio is recovered by resending the identical bytes
+//! and by redundancy in later packets.
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -25,17 +27,17 @@ use crate::{
     red,
 };
 
-/// Packets of sound kept for sending again: 1.3 s at 20 ms.
+/// Audio packets kept for retransmission: 1.3 s at 20 ms.
 const SOUNDS_MAX: usize = 64;
 
-/// Earlier packets that one packet of sound repeats at most.
+/// Earlier packets that one audio packet repeats at most.
 pub(super) const REPEATED_MAX: usize = 8;
 
-/// Payloads in one packet of sound together: with its headers it fits every path. What is longer
-/// than the path takes is not cut but lost.
+/// Total payload of one RED packet: with headers it fits every path's MTU. Larger packets are lost,
+/// not fragmented.
 const REPEATING_BYTES_MAX: usize = 1_100;
 
-/// A packet of sound as it was sent.
+/// An audio packet as it was sent.
 #[derive(Debug, Default)]
 struct Sound {
     seq: SeqNo,
@@ -51,18 +53,18 @@ pub(super) struct Stream {
     pub(super) spec: Spec,
     pub(super) history: History,
     pub(super) report: Report,
-    /// Number of the next repair.
+    /// Next RTX sequence number.
     pub(super) repair_seq: SeqNo,
-    /// Number of the next parity.
+    /// Next FEC sequence number.
     pub(super) parity_seq: SeqNo,
     pub(super) parity: Option<Box<Parity>>,
     pub(super) playout: Playout,
     pub(super) lateness: Lateness,
-    /// The client has spoken of the stream: it knows to which section it belongs.
+    /// The client has reported on the stream: it knows to which section it belongs.
     pub(super) is_known: bool,
     sounds: Vec<Sound>,
     sounds_newest: SeqNo,
-    /// The latest packets of sound, newest last, for repeating them.
+    /// The latest audio packets, newest last, for RED.
     latest: VecDeque<(RtpTime, Arc<[u8]>)>,
 }
 
@@ -107,7 +109,7 @@ impl Stream {
         }
     }
 
-    /// Sends a packet of sound at once, with as many earlier ones in it as the path calls for.
+    /// Sends an audio packet at once, with as many earlier ones in it as the path calls for.
     pub(super) fn send_sound<D: Datagrams>(
         &mut self,
         exit: &mut Exit<'_, D>,
@@ -164,8 +166,8 @@ impl Stream {
         red::write(out, packet.payload_type, payload, older);
     }
 
-    /// Keeps the packet as it was sealed: sealing it anew under another transport-wide number would
-    /// use a nonce twice (RFC 7714 section 8.2).
+    /// Keeps the packet as it was sealed: sealing it again under another transport-wide number
+    /// would use a nonce twice (RFC 7714 section 8.2).
     fn keep_sound<D: Datagrams>(
         &mut self,
         exit: &mut Exit<'_, D>,
@@ -198,19 +200,19 @@ impl Stream {
         self.sounds_newest.0.checked_sub(behind).map(SeqNo)
     }
 
-    /// When a packet of sound was last sent, if it is kept.
+    /// When an audio packet was last sent, if it is kept.
     pub(super) fn sound_sent_at(&mut self, seq: SeqNo) -> Option<&mut Moment> {
         let sound = self.sounds.get_mut(sound_index(seq))?;
         (sound.seq == seq && !sound.sealed.is_empty()).then_some(&mut sound.sent_at)
     }
 
-    /// A packet of sound as it was sent, and the transport-wide number in it.
+    /// An audio packet as it was sent, and the transport-wide number in it.
     pub(super) fn sealed_sound(&self, seq: SeqNo) -> Option<(&[u8], Option<u64>)> {
         let sound = self.sounds.get(sound_index(seq))?;
         (sound.seq == seq && !sound.sealed.is_empty()).then_some((&*sound.sealed, sound.number))
     }
 
-    /// The source of its repair.
+    /// Its RTX SSRC.
     pub(super) const fn repair(&self) -> Option<Ssrc> {
         self.spec.repair
     }

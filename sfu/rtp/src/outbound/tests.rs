@@ -1,3 +1,5 @@
+//! Tests of the RTP send pipeline.
+
 use std::time::Duration;
 
 use proto::unit::Bitrate;
@@ -201,7 +203,7 @@ fn a_shelf_holds_so_many_bytes_and_not_much_more() {
     let now = Instant(1_000_000);
     (0..1_000).for_each(|number| shelf.put(now, number, 100));
     let held = (0..1_000).filter(|number| shelf.get_mut(*number).is_some()).count();
-    // A piece is begun when there is room, and filled.
+    // A chunk is begun when there is room, and filled.
     assert!((100..=100 + 64).contains(&held), "{held} of 100 bytes each");
     // What is taken out weighs nothing, and neither does what is replaced.
     (0..1_000).for_each(|number| _ = shelf.take(number));
@@ -238,7 +240,7 @@ fn a_shelf_holds_what_came_lately_and_gives_memory_back() {
     // More than it may hold pushes out the oldest.
     (1_400..1_600).for_each(|number| put(&mut shelf, number, number));
     assert!(shelf.get_mut(1_000).is_none() && shelf.get_mut(1_100).is_some());
-    // What came later than so much is not taken any more, and a jump begins anew.
+    // Values that are too late are refused, and a jump resets the ring.
     put(&mut shelf, 1_600, 900);
     assert!(shelf.get_mut(900).is_none());
     put(&mut shelf, 6_000, 1_700);
@@ -303,7 +305,7 @@ fn a_probe_goes_on_with_padding_where_nothing_else_is_to_be_sent() {
     assert!(wire.1.len() >= 20 && took < Duration::from_millis(25), "{} in {took:?}", wire.1.len());
 }
 
-/// What says that it came gets lost as easily, and a browser asks ten times at most.
+/// Acknowledgements are lost just as easily, and a browser NACKs at most ten times.
 #[test]
 fn what_was_repaired_is_sent_again_until_somebody_says_that_it_came() {
     let content = content(1000);

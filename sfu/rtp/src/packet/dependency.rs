@@ -1,8 +1,7 @@
-//! Which layer a picture of AV1 is of, by its dependency descriptor (AV1 RTP specification 1.0
-//! appendix A.8).
+//! AV1 dependency descriptor parser (AV1 RTP specification 1.0 appendix A.8): a frame's layer.
 //!
-//! Descriptors name a template of a structure that comes with key frames. Of the structure only
-//! what tells layers apart is read: it stands first.
+//! Descriptors refer to a template in a structure sent with key frames. Only the leading part of
+//! the structure, which identifies layers, is parsed.
 
 use proto::bits::Bits;
 
@@ -13,15 +12,15 @@ const TARGETS_MAX: usize = 32;
 /// Where a packet stands among the layers of its stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// First packet of a frame, which is one size of a picture.
+    /// First packet of a frame, which is one spatial layer of a temporal unit.
     pub starts: bool,
     /// Last packet of a frame.
     pub ends: bool,
-    /// By size, 0..=3.
+    /// Spatial layer, 0..=3.
     pub spatial: u8,
-    /// By pictures a second, 0..=7.
+    /// Temporal layer, 0..=7.
     pub temporal: u8,
-    /// From this frame on, all temporal layers of its size can be decoded.
+    /// From this frame on, all temporal layers of its spatial layer can be decoded.
     pub switch_up: bool,
 }
 
@@ -101,7 +100,7 @@ impl Templates {
             *reach = of.map(|(template, _)| (template.spatial, template.temporal)).max();
         }
         for (template, taken) in all.iter_mut().zip(&taken) {
-            // The largest target of the frame's own size has every temporal layer of it.
+            // The largest target of the frame's own spatial layer has every temporal layer of it.
             let own = reach
                 .iter()
                 .zip(taken)
@@ -130,8 +129,8 @@ mod tests {
             .collect()
     }
 
-    /// The first packet of a key frame of two sizes with two temporal layers each, as browsers send
-    /// `L2T2`; templates from id 60 on.
+    /// The first packet of a key frame of two spatial layers with two temporal layers each, as
+    /// browsers send `L2T2`; templates from id 60 on.
     fn key() -> Vec<u8> {
         let head = [(1, 1), (0, 1), (60, 6), (7, 16), (0b10000, 5), (60, 6), (3, 5)];
         // S0T0, S0T0, S0T1, S1T0, S1T0, S1T1.

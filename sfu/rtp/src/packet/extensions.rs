@@ -1,4 +1,4 @@
-//! Header extensions by their meaning: which id stands for what is agreed on for each connection.
+//! RTP header extensions (RFC 8285), with ids negotiated per connection.
 
 /// The profile of extensions with one byte before each element (RFC 8285 section 4.2).
 pub(super) const ONE_BYTE: u16 = 0xbede;
@@ -14,10 +14,9 @@ const SHORT_LEN_MAX: usize = 16;
 /// Ids of header extensions on one connection, 1..=255; 0: not agreed on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ExtensionIds {
-    /// How loud a packet is (RFC 6464).
+    /// Audio level (RFC 6464).
     pub audio_level: u8,
-    /// Number of the packet on the connection
-    /// (draft-holmer-rmcat-transport-wide-cc-extensions-01).
+    /// Transport-wide sequence number (draft-holmer-rmcat-transport-wide-cc-extensions-01).
     pub transport_seq: u8,
     /// The media section (RFC 8843 section 15).
     pub mid: u8,
@@ -27,9 +26,9 @@ pub struct ExtensionIds {
     pub repaired_rid: u8,
     /// When the content was captured (RTP extension `abs-capture-time`).
     pub abs_capture_time: u8,
-    /// How pictures are turned (3GPP TS 26.114 section 7.4.5).
+    /// Video orientation (3GPP TS 26.114 section 7.4.5).
     pub video_orientation: u8,
-    /// Which pictures need which (AV1 RTP specification, appendix A).
+    /// Dependency descriptor (AV1 RTP specification, appendix A).
     pub dependency_descriptor: u8,
     /// How long to wait before playing (RTP extension `playout-delay`).
     pub playout_delay: u8,
@@ -37,22 +36,21 @@ pub struct ExtensionIds {
     pub abs_send_time: u8,
 }
 
-/// How loud an audio packet is.
+/// Audio level of a packet (RFC 6464).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AudioLevel {
     /// 0..=127, -dBov: 127 is silence.
     pub level: u8,
-    /// Somebody speaks.
+    /// Voice activity flag.
     pub voice: bool,
 }
 
-/// What a header carries beside its fixed fields, borrowed from the packet; also what is to be
-/// written.
+/// Header extension values, borrowed from a packet or to be written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Extensions<'p> {
     /// How loud the packet is.
     pub audio_level: Option<AudioLevel>,
-    /// Number of the packet on the connection.
+    /// Transport-wide sequence number.
     pub transport_seq: Option<u16>,
     /// The media section, 1..=255 bytes.
     pub mid: Option<&'p str>,
@@ -62,9 +60,9 @@ pub struct Extensions<'p> {
     pub repaired_rid: Option<&'p str>,
     /// When the content was captured: 8 bytes, or 16 with the offset between clocks, as they came.
     pub abs_capture_time: Option<&'p [u8]>,
-    /// How pictures are turned: camera, flip and rotation, as the byte that came.
+    /// Video orientation: camera, flip and rotation, as the byte that came.
     pub video_orientation: Option<u8>,
-    /// Which pictures need which, 1..=255 bytes as they came.
+    /// Dependency descriptor, 1..=255 bytes as they came.
     pub dependency_descriptor: Option<&'p [u8]>,
     /// Least and most time before playing, in units of 10 ms, 0..=4095.
     pub playout_delay: Option<(u16, u16)>,
@@ -106,7 +104,7 @@ impl<'p> Iterator for Elements<'p> {
             rest = after;
             (*first, usize::from(*len))
         };
-        // 15 ends the short form; 0 with a length is nothing anybody may write.
+        // Id 15 ends the one-byte form; id 0 with a length is invalid.
         if self.is_short && (id == 0 || id > SHORT_ID_MAX) {
             return None;
         }

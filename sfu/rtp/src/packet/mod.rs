@@ -49,17 +49,17 @@ pub(crate) const fn extend16(reference: u64, low: u16) -> Option<u64> {
 /// A header, borrowed from its packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header<'p> {
-    /// What the payload is, 0..=127.
+    /// Payload type, 0..=127.
     pub payload_type: u8,
-    /// Last packet of a picture, or first after silence.
+    /// Last packet of a frame, or first after silence.
     pub marker: bool,
     /// The last byte of the payload says how many at its end are padding.
     pub has_padding: bool,
     /// Sequence number as on the wire.
     pub seq: u16,
-    /// When the content was sampled.
+    /// RTP timestamp.
     pub time: RtpTime,
-    /// Who sends.
+    /// The sender's SSRC.
     pub ssrc: Ssrc,
     /// Bytes before the payload, with contributing sources and extensions.
     pub len: usize,
@@ -110,8 +110,8 @@ impl<'p> Header<'p> {
         Extensions::read(self.profile, self.elements, ids)
     }
 
-    /// Calls `found` with where in the packet each extension lies that is written as the packet
-    /// leaves: its number on the connection and when it was sent. Parity leaves them out.
+    /// Calls `found` with the byte range of each extension written at send time: transport-wide
+    /// sequence number and send time. FEC excludes them.
     pub(crate) fn each_late(&self, ids: &ExtensionIds, mut found: impl FnMut(Range<usize>)) {
         let mut elements = Elements::new(self.profile, self.elements);
         while let Some((id, element)) = elements.next() {
@@ -126,15 +126,15 @@ impl<'p> Header<'p> {
 /// The fixed fields of a header that is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fixed {
-    /// What the payload is, 0..=127.
+    /// Payload type, 0..=127.
     pub payload_type: u8,
-    /// Last packet of a picture, or first after silence.
+    /// Last packet of a frame, or first after silence.
     pub marker: bool,
     /// Sequence number as on the wire.
     pub seq: u16,
-    /// When the content was sampled.
+    /// RTP timestamp.
     pub time: RtpTime,
-    /// Who sends.
+    /// The sender's SSRC.
     pub ssrc: Ssrc,
 }
 

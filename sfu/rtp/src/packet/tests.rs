@@ -1,4 +1,4 @@
-//! What is written is read, and known packets are understood.
+//! Round-trip and known-packet tests of RTP headers.
 
 use proptest::prelude::*;
 

@@ -1,7 +1,7 @@
-//! Redundant audio (RFC 2198): a packet repeats earlier ones, so that a loss costs nothing but
+//! Redundant audio (RED, RFC 2198): a packet repeats earlier ones, so that a loss costs nothing but
 //! bytes.
 //!
-//! Hot path: blocks are borrowed, and written from where they lie.
+//! Hot path: blocks are borrowed, and written without an intermediate copy.
 
 use crate::packet::Malformed;
 
@@ -22,7 +22,7 @@ const MORE: u8 = 0x80;
 /// One packet within a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Block<'p> {
-    /// What the payload is, 0..=127.
+    /// Payload type, 0..=127.
     pub payload_type: u8,
     /// How much earlier it was sampled, in ticks of the packet's clock, 0..=16383; 0: it is the
     /// packet itself.

@@ -1,4 +1,4 @@
-//! What is written is read.
+//! Round-trip tests of RED.
 
 use proptest::prelude::*;
 

@@ -24,11 +24,11 @@ const GOODBYE: u8 = 203;
 pub(crate) const TRANSPORT_FEEDBACK: u8 = 205;
 const PAYLOAD_FEEDBACK: u8 = 206;
 
-/// What kind of transport feedback: requests for packets, and arrival times.
+/// Transport-layer feedback formats: generic NACK and TWCC.
 const NACK: u8 = 1;
 pub(crate) const ARRIVALS: u8 = 15;
 
-/// What kind of payload feedback: key frames, asked for in two ways, and what applications define.
+/// Payload-specific feedback formats: PLI, FIR and application-defined.
 const PLI: u8 = 1;
 const FIR: u8 = 4;
 const APPLICATION: u8 = 15;
@@ -37,7 +37,7 @@ const APPLICATION: u8 = 15;
 /// (draft-alvestrand-rmcat-remb-03).
 const REMB: &[u8; 4] = b"REMB";
 
-/// What a sender says of itself (RFC 3550 section 6.4.1).
+/// Sender information (RFC 3550 section 6.4.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SenderInfo {
     /// Its wall clock: seconds since 1900 in the upper half, their fractions in the lower.
@@ -50,10 +50,10 @@ pub struct SenderInfo {
     pub bytes: u32,
 }
 
-/// What a receiver says of one source (RFC 3550 section 6.4.1).
+/// A report block for one SSRC (RFC 3550 section 6.4.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Block {
-    /// The source it speaks of.
+    /// The SSRC it covers.
     pub ssrc: Ssrc,
     /// Packets lost since the last report, in 256ths.
     pub fraction_lost: u8,

@@ -1,4 +1,4 @@
-//! Reading.
+//! RTCP parser.
 
 use proto::{
     media::{RtpTime, Ssrc},
@@ -17,47 +17,47 @@ use crate::{
 /// One packet of a compound.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Packet<'p> {
-    /// A sender's clock, and what it received.
+    /// Sender report (SR).
     SenderReport {
-        /// Who sends.
+        /// The sender's SSRC.
         ssrc: Ssrc,
         /// Its clock and counts.
         info: SenderInfo,
-        /// What it received.
+        /// Report blocks.
         blocks: Blocks<'p>,
     },
-    /// What somebody received.
+    /// Receiver report (RR).
     ReceiverReport {
-        /// Who received.
+        /// The reporter's SSRC.
         ssrc: Ssrc,
-        /// What it received.
+        /// Report blocks.
         blocks: Blocks<'p>,
     },
-    /// Sources that have ended.
+    /// SSRCs that have ended.
     Goodbye {
-        /// Which.
+        /// Their SSRCs.
         ssrcs: Ssrcs<'p>,
     },
-    /// Packets that are asked for again.
+    /// Generic NACK.
     Nack {
-        /// The source they are of.
+        /// The SSRC they are of.
         media: Ssrc,
         /// Their numbers.
         lost: Lost<'p>,
     },
-    /// A decoder lost a picture and needs a key frame.
+    /// Picture loss indication: the decoder needs a key frame.
     Pli {
-        /// The source that should send it.
+        /// The SSRC that should send it.
         media: Ssrc,
     },
-    /// Somebody asks for key frames.
+    /// Full intra request: a request for key frames.
     Fir {
-        /// The sources that should send them.
+        /// The SSRCs that should send them.
         media: Targets<'p>,
     },
-    /// When packets arrived.
+    /// TWCC feedback.
     Transport(Feedback<'p>),
-    /// What the receiver thinks its path takes.
+    /// Receiver estimated maximum bitrate.
     Remb {
         /// The rate.
         bitrate: Bitrate,
@@ -203,7 +203,7 @@ impl Iterator for Blocks<'_> {
     }
 }
 
-/// A list of sources.
+/// A list of SSRCs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ssrcs<'p>(&'p [u8]);
 
@@ -217,8 +217,7 @@ impl Iterator for Ssrcs<'_> {
     }
 }
 
-/// The sources of a request for key frames; each has the number of the request beside it, which no
-/// sender we know needs.
+/// The SSRCs of a FIR; each entry also has a request number, which no known sender needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Targets<'p>(&'p [u8]);
 
@@ -232,8 +231,7 @@ impl Iterator for Targets<'_> {
     }
 }
 
-/// The numbers of packets that are asked for: at most 17 for each four bytes (RFC 4585 section
-/// 6.2.1).
+/// NACKed sequence numbers: at most 17 for each four bytes (RFC 4585 section 6.2.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lost<'p> {
     rest: &'p [u8],

@@ -1,4 +1,4 @@
-//! What is written is read; what comes from outside is read or refused.
+//! Tests of RTCP: round trips, and untrusted input.
 
 use proptest::prelude::*;
 use proto::unit::Bitrate;

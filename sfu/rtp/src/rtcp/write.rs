@@ -1,4 +1,4 @@
-//! Writing.
+//! RTCP writer.
 
 use proto::{media::Ssrc, unit::Bitrate};
 
@@ -53,7 +53,7 @@ impl<'b> Writer<'b> {
         });
     }
 
-    /// Writes our clock and what we received; blocks beyond [`BLOCKS_MAX`] are left out.
+    /// Writes a sender report; blocks beyond [`BLOCKS_MAX`] are left out.
     pub fn sender_report(&mut self, ssrc: Ssrc, info: &SenderInfo, blocks: &[Block]) {
         let blocks = blocks.get(..BLOCKS_MAX).unwrap_or(blocks);
         self.packet(blocks.len(), SENDER_REPORT, |out| {
@@ -66,7 +66,7 @@ impl<'b> Writer<'b> {
         });
     }
 
-    /// Writes what we received; blocks beyond [`BLOCKS_MAX`] are left out.
+    /// Writes a receiver report; blocks beyond [`BLOCKS_MAX`] are left out.
     pub fn receiver_report(&mut self, ssrc: Ssrc, blocks: &[Block]) {
         let blocks = blocks.get(..BLOCKS_MAX).unwrap_or(blocks);
         self.packet(blocks.len(), RECEIVER_REPORT, |out| {
@@ -75,8 +75,7 @@ impl<'b> Writer<'b> {
         });
     }
 
-    /// Writes the name that ties sources together; at most 255 bytes of it (RFC 3550 section
-    /// 6.5.1).
+    /// Writes the name that ties SSRCs together; at most 255 bytes of it (RFC 3550 section 6.5.1).
     pub fn sdes_cname(&mut self, ssrc: Ssrc, name: &str) {
         self.packet(1, DESCRIPTION, |out| {
             let name = name.as_bytes();
@@ -90,8 +89,7 @@ impl<'b> Writer<'b> {
         });
     }
 
-    /// Asks for packets again. Their numbers ascend, wrapping; as many requests are written as they
-    /// take.
+    /// Writes as many NACKs as needed for `lost`, whose sequence numbers ascend with wrap-around.
     pub fn nack(&mut self, sender: Ssrc, media: Ssrc, lost: impl IntoIterator<Item = u16>) {
         let mut pairs = Pairs { numbers: lost.into_iter().fuse(), pair: None }.peekable();
         while pairs.peek().is_some() {
@@ -104,12 +102,12 @@ impl<'b> Writer<'b> {
         }
     }
 
-    /// Asks a source for a key frame.
+    /// Asks an SSRC for a key frame.
     pub fn pli(&mut self, sender: Ssrc, media: Ssrc) {
         self.feedback((PLI, PAYLOAD_FEEDBACK), (sender, media), |_| ());
     }
 
-    /// Asks a source for a key frame; a request that is repeated has the same `number`.
+    /// Asks an SSRC for a key frame; a request that is repeated has the same `number`.
     pub fn fir(&mut self, sender: Ssrc, media: Ssrc, number: u8) {
         self.feedback((FIR, PAYLOAD_FEEDBACK), (sender, Ssrc(0)), |out| {
             out.extend_from_slice(&media.0.to_be_bytes());
@@ -117,7 +115,7 @@ impl<'b> Writer<'b> {
         });
     }
 
-    /// Says what may be sent to us by `sources` together, at most 255 of them.
+    /// Writes a REMB: the total rate allowed for `sources`, at most 255 of them.
     pub fn remb(&mut self, sender: Ssrc, rate: Bitrate, sources: &[Ssrc]) {
         let sources = sources.get(..255).unwrap_or(sources);
         let (mut mantissa, mut exponent) = (rate.as_bps(), 0_u8);
@@ -134,7 +132,7 @@ impl<'b> Writer<'b> {
         });
     }
 
-    /// Says that sources have ended, at most [`BLOCKS_MAX`] of them.
+    /// Says that SSRCs have ended, at most [`BLOCKS_MAX`] of them.
     pub fn goodbye(&mut self, sources: &[Ssrc]) {
         let sources = sources.get(..BLOCKS_MAX).unwrap_or(sources);
         self.packet(sources.len(), GOODBYE, |out| {

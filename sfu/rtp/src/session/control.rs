@@ -1,4 +1,4 @@
-//! What reports of the client say of the path, and when an estimate is news.
+//! Path statistics from receiver reports, and the threshold for reporting a new estimate.
 
 use std::time::Duration;
 
@@ -9,11 +9,11 @@ use crate::{congestion::Estimator, outbound::Path, rtcp::Block};
 /// Weight of the newest report in the running means, in percent.
 const NEWEST_PERCENT: f32 = 30.0;
 
-/// The round trip that is assumed before one was measured. On a longer way some packets are sent
-/// again once too often at first.
+/// The round trip that is assumed before one was measured. On a longer path some packets are
+/// retransmitted once too often at first.
 const ROUND_TRIP_FIRST: Duration = Duration::from_millis(20);
 
-/// An estimate that differs by less from the last one told is no news, in percent.
+/// Smallest change of the estimate that is reported, in percent.
 const NEWS_PERCENT: u64 = 3;
 
 /// All of what is sent, in the unit in which the share of media is kept.
@@ -22,7 +22,7 @@ const ALL: u64 = 1_000_000;
 /// lost is no reason for another layer.
 const SHARE_EVERY: Duration = Duration::from_millis(100);
 const SHARE_STEPS: u64 = 20;
-/// Repairs are never taken for more than all but this.
+/// Lower bound of the media share.
 const SHARE_MIN: u64 = ALL / 20;
 
 /// How much of what is sent is media. Repairs take the rest, and will take as much of more.
@@ -37,7 +37,7 @@ impl Share {
         Self { media: ALL, looked_at: now }
     }
 
-    /// Takes down all that is sent, and the repairs among it.
+    /// Records all that is sent, and the repairs among it.
     pub(super) fn follow(&mut self, now: Instant, sent: Bitrate, repairs: Bitrate) {
         if now.since(self.looked_at) < SHARE_EVERY || sent == Bitrate::ZERO {
             return;
@@ -52,7 +52,7 @@ impl Share {
         Bitrate::from_bps(all.as_bps().saturating_mul(self.media) / ALL)
     }
 
-    /// What is sent when so much of it is to be media.
+    /// The total rate needed for this media rate.
     pub(super) fn all_for(self, media: Bitrate) -> Bitrate {
         Bitrate::from_bps(media.as_bps().saturating_mul(ALL) / self.media.max(SHARE_MIN))
     }
@@ -98,7 +98,7 @@ impl Meter {
         }
     }
 
-    /// Whether a rate is worth telling; then it counts as told.
+    /// Whether a rate changed enough to be reported; if so, records it as reported.
     pub(super) fn is_news(&mut self, rate: Bitrate) -> bool {
         let near = |told: Bitrate| {
             let (low, high) = (told.percent(100 - NEWS_PERCENT), told.percent(100 + NEWS_PERCENT));

@@ -1,9 +1,8 @@
-//! Both directions of one connection behind one door: datagrams in, datagrams out, and what the
-//! caller has to know.
+//! RTP session of one connection, both directions: datagrams in, datagrams and events out.
 //!
-//! The loop: hand in each datagram ([`Session::handle_rtp`], [`Session::handle_rtcp`]) and each
-//! packet to send ([`Session::send`]); then, and when [`Session::due_at`] has come, call
-//! [`Session::handle_timeout`]; then take the events.
+//! The loop: hand in each datagram ([`RtpSession::handle_rtp`], [`RtpSession::handle_rtcp`]) and
+//! each packet to send ([`RtpSession::send`]); then, and when [`RtpSession::due_at`] has come, call
+//! [`RtpSession::handle_timeout`]; then take the events.
 
 mod control;
 
@@ -32,27 +31,27 @@ const EVENTS_MAX: usize = 256;
 const RATE_MIN: Bitrate = Bitrate::from_kbps(30);
 const RATE_MAX: Bitrate = Bitrate::from_kbps(100_000);
 
-/// What a session is started with.
+/// Configuration of a session.
 #[derive(Clone, Copy, Debug)]
 pub struct Config {
-    /// Our source in reports that speak of nothing we send.
+    /// Our SSRC in RTCP that concerns none of our streams.
     pub ssrc: Ssrc,
     /// The wall clock at moment 0, as an NTP timestamp (RFC 3550 section 4).
     pub ntp_at_zero: u64,
-    /// What is believed of the path at first; `None`: it is not measured, and takes everything.
+    /// Initial bandwidth estimate; `None`: no estimation and no rate limit.
     pub start: Option<Bitrate>,
 }
 
-/// What the caller has to know.
+/// An event for the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Event {
     /// The client cannot go on without a key frame of a stream.
     Keyframe(StreamId),
-    /// What the path takes of media, repairs not counted.
+    /// Bandwidth available for media, excluding repair overhead.
     Estimate(Bitrate),
 }
 
-/// How a connection does, since the last time it was asked.
+/// Connection statistics since they were last taken.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Health {
     /// Round trip time, if it was measured.
@@ -61,11 +60,11 @@ pub struct Health {
     pub loss: f32,
     /// Packets of the client that never came.
     pub lost: u64,
-    /// Packets we asked for again, and were asked for.
+    /// Packets we NACKed, and packets the client NACKed.
     pub nacks: (u64, u64),
-    /// Packets of the client that were lost and came back.
+    /// Packets of the client that were lost and recovered.
     pub repaired: Repaired,
-    /// Repairs for the client that too many others were before.
+    /// Retransmissions dropped because their queue was full.
     pub dropped: u64,
 }
 
@@ -88,7 +87,7 @@ pub struct Session {
     scratch: Scratch,
 }
 
-/// Memory that is used again.
+/// Reused buffers.
 #[derive(Debug, Default)]
 struct Scratch {
     reports: Vec<Report>,
@@ -134,7 +133,7 @@ impl Session {
     /// them.
     ///
     /// # Errors
-    /// See [`Refused`]; nothing has changed then.
+    /// See [`ReceiveError`]; nothing has changed then.
     pub fn handle_rtp(
         &mut self,
         now: Instant,
@@ -149,7 +148,7 @@ impl Session {
     /// Acts on an SRTCP datagram.
     ///
     /// # Errors
-    /// See [`Refused`]; nothing has changed then.
+    /// See [`ReceiveError`]; nothing has changed then.
     pub fn handle_rtcp(&mut self, now: Instant, datagram: &mut [u8]) -> Result<(), Refused> {
         let (opener, _) = self.keys.as_mut().ok_or(Refused::NoKeys)?;
         let end = opener.open_rtcp(datagram).map_err(Refused::Sealed)?;
@@ -247,7 +246,7 @@ impl Session {
     /// Sends a packet, now or when the path may take it.
     ///
     /// # Errors
-    /// See [`Unsent`].
+    /// See [`SendError`].
     pub fn send<D: Datagrams>(
         &mut self,
         now: Instant,
@@ -260,20 +259,19 @@ impl Session {
         self.outbound.send(&mut exit, stream, packet)
     }
 
-    /// Says what the estimator should aim at: a rate to sustain, and what everything wanted would
-    /// take.
+    /// Sets the estimator's targets: a rate to sustain, and the rate of all wanted layers.
     pub const fn aim(&mut self, minimum: Bitrate, desired: Bitrate) {
         self.aim = (minimum, desired);
     }
 
-    /// Lets go what may go, and writes the reports that are due.
+    /// Sends what the pacer allows, and writes the reports that are due.
     pub fn handle_timeout<D: Datagrams>(&mut self, now: Instant, out: &mut D) {
         if self.keys.is_none() {
             return;
         }
         if let Some(control) = &mut self.control {
             control.estimator.handle_timeout(now);
-            // What is sent again takes room beside what is wanted.
+            // Retransmissions need bandwidth on top of the demand.
             let [minimum, desired] = [self.aim.0, self.aim.1].map(|rate| self.share.all_for(rate));
             control.estimator.aim(minimum, desired);
             control.pacer.set_capacity(control.estimator.capacity());
@@ -373,7 +371,7 @@ impl Session {
 }
 
 /// Cuts as many whole packets off a compound as one datagram holds; a single longer one goes alone.
-/// Of arrival times libwebrtc reads one packet in each datagram.
+/// libwebrtc reads only one TWCC packet per datagram.
 fn split(compound: &[u8]) -> Option<(&[u8], &[u8])> {
     let (mut end, mut has_arrivals) = (0, false);
     while let Some([first, kind, high, low]) = compound.get(end..end + 4) {

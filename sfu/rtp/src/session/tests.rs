@@ -1,4 +1,4 @@
-//! Two sessions, ours and a client's, over a wire in virtual time.
+//! Tests of two sessions, ours and a client's, over a simulated link in virtual time.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -70,10 +70,10 @@ struct World {
     now: Instant,
     ours: Session,
     theirs: Session,
-    /// Datagrams on their way: to the client or to us.
+    /// Datagrams in flight: to the client or to us.
     flying: Vec<(Instant, bool, Vec<u8>)>,
     arrived: Arrived,
-    /// Every packet with its source and number, as it was sealed.
+    /// Every packet with its SSRC and number, as it was sealed.
     sealed: BTreeMap<(u32, u16), Vec<u8>>,
     dropped: u64,
 }
@@ -178,7 +178,7 @@ impl World {
                 assert_eq!(known, None, "a packet came twice");
             };
             match session.handle_rtp(now, &mut datagram, &mut Sources, &mut take) {
-                // Sound that was sent again in copies.
+                // Audio that was retransmitted in copies.
                 Ok(()) | Err(Refused::Repeated) => {}
                 Err(refused) => panic!("{refused}"),
             }
@@ -238,7 +238,7 @@ fn what_is_lost_is_repaired_though_two_of_five_packets_are_lost() {
     (0..2000).for_each(|_| world.step(&mut lose));
     assert!(world.dropped > 2000);
     assert!(world.count(0) >= 4995, "{}", world.count(0));
-    // Nobody misses the last ones: nothing came after them.
+    // Loss of the last ones is not detected: nothing follows them.
     let missing: Vec<u64> =
         (10..1000).filter(|seq| !world.arrived.contains_key(&(1, *seq))).collect();
     assert!(missing.len() <= 5, "{missing:?}");

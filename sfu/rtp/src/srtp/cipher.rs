@@ -1,8 +1,8 @@
-//! The two ways to protect a packet, and how their keys are made.
+//! SRTP ciphers (AES-GCM, AES-CM with HMAC-SHA1) and key derivation.
 //!
-//! Hot path. Both number a packet in the same way: its source and its index lie side by side under
-//! the salt (RFC 3711 section 4.1.1, RFC 7714 section 8.1); counter mode keeps two more bytes to
-//! count blocks.
+//! Hot path. Both build the nonce alike: SSRC and packet index, concatenated and XORed with the
+//! salt (RFC 3711 section 4.1.1, RFC 7714 section 8.1); counter mode keeps two more bytes to count
+//! blocks.
 
 use aws_lc_rs::{
     aead::{self, AES_128_GCM, AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey},
@@ -22,7 +22,7 @@ const AUTH_KEY_LEN: usize = 20;
 
 const GCM_TAG_LEN: usize = 16;
 
-/// The source and number of a packet, in the place they have in every nonce.
+/// The SSRC and number of a packet, in the place they have in every nonce.
 fn nonce_of(ssrc: u32, index: u64) -> u128 {
     (u128::from(ssrc) << 48) | u128::from(index)
 }

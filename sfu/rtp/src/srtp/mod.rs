@@ -1,4 +1,4 @@
-//! SRTP and SRTCP (RFC 3711, RFC 7714): packets are sealed and opened where they lie.
+//! SRTP and SRTCP (RFC 3711, RFC 7714): in-place encryption and decryption.
 //!
 //! Hot path: keys are scheduled once, nothing is allocated per packet.
 
@@ -23,7 +23,7 @@ const INDEX_MAX: u64 = (1 << 48) - 1;
 /// The same for SRTCP, whose index has 31 bits.
 const RTCP_INDEX_MAX: u32 = (1 << 31) - 1;
 
-/// The bytes of a compound RTCP packet that stay readable: header and source.
+/// The bytes of a compound RTCP packet that stay readable: header and SSRC.
 const RTCP_CLEAR_LEN: usize = 8;
 
 /// Set in the word after an SRTCP packet when it is encrypted.
@@ -74,17 +74,17 @@ pub enum Refused {
     /// It is shorter than what every packet of its kind has.
     #[error("the packet is too short")]
     Short,
-    /// It was changed on the way, or sealed with another key or number.
-    #[error("the packet is not authentic")]
+    /// It was changed in transit, or sealed with another key or number.
+    #[error("packet authentication failed")]
     Forged,
-    /// It came before, or is too old to tell.
-    #[error("the packet came before")]
+    /// It is a replay, or older than the replay window.
+    #[error("duplicate packet")]
     Repeated,
-    /// Its header does not carry the number it is sealed under: nobody could open it.
-    #[error("the header has another number")]
+    /// Its sequence number does not match the packet index: it could not be decrypted.
+    #[error("sequence number does not match the packet index")]
     Misnumbered,
     /// All numbers of this key are used up.
-    #[error("the key is used up")]
+    #[error("SRTP key is exhausted")]
     Exhausted,
 }
 
@@ -135,11 +135,11 @@ impl Sealer {
     /// Encrypts the packet that lies in `buffer[start..]` and appends its tag.
     ///
     /// `index` is the sequence number extended by its rollovers; it must never come twice for one
-    /// source.
+    /// SSRC.
     ///
     /// # Errors
-    /// [`Refused::Short`], [`Refused::Misnumbered`] and [`Refused::Exhausted`]; the packet is as it
-    /// was.
+    /// [`SrtpError::Short`], [`SrtpError::Misnumbered`] and [`SrtpError::Exhausted`]; the packet is
+    /// as it was.
     pub fn seal_rtp(
         &self,
         buffer: &mut Vec<u8>,
@@ -165,7 +165,7 @@ impl Sealer {
     /// connection.
     ///
     /// # Errors
-    /// [`Refused::Short`] without a header, [`Refused::Exhausted`] after 2^31 packets.
+    /// [`SrtpError::Short`] without a header, [`SrtpError::Exhausted`] after 2^31 packets.
     pub fn seal_rtcp(&mut self, buffer: &mut Vec<u8>, start: usize) -> Result<(), Refused> {
         let packet = buffer.get_mut(start..).ok_or(Refused::Short)?;
         let ssrc = be32(packet, 4).ok_or(Refused::Short)?;
@@ -197,13 +197,13 @@ pub struct Opener {
 }
 
 impl Opener {
-    /// Decrypts an RTP packet where it lies and returns where its payload ends.
+    /// Decrypts an RTP packet in place and returns where its payload ends.
     ///
     /// Whether the packet came before is not checked here: the caller knows the numbers of each
-    /// source.
+    /// SSRC.
     ///
     /// # Errors
-    /// [`Refused::Short`] and [`Refused::Forged`]; the payload may then be overwritten.
+    /// [`SrtpError::Short`] and [`SrtpError::Forged`]; the payload may then be overwritten.
     pub fn open_rtp(
         &self,
         packet: &mut [u8],
@@ -217,10 +217,11 @@ impl Opener {
         self.rtp.open_rtp(packet, header_len, ssrc, index.0)
     }
 
-    /// Decrypts a compound RTCP packet where it lies and returns its length.
+    /// Decrypts a compound RTCP packet in place and returns its length.
     ///
     /// # Errors
-    /// [`Refused::Short`], [`Refused::Forged`], and [`Refused::Repeated`] when it came before.
+    /// [`SrtpError::Short`], [`SrtpError::Forged`], and [`SrtpError::Replayed`] when it came
+    /// before.
     pub fn open_rtcp(&mut self, packet: &mut [u8]) -> Result<usize, Refused> {
         let ssrc = be32(packet, 4).ok_or(Refused::Short)?;
         let (end, word) = match &self.rtcp {

@@ -1,14 +1,14 @@
-//! Which SRTCP packets came before (RFC 3711 section 3.3.2).
+//! SRTCP replay protection (RFC 3711 section 3.3.2).
 
-/// Sources whose reports are told apart. Browsers number the reports of each of their sources for
-/// itself; the one heard of first is forgotten first.
+/// Maximum SSRCs tracked. Browsers keep a separate SRTCP index per SSRC; the oldest entry is
+/// evicted first.
 const SOURCES_MAX: usize = 64;
 
 /// Numbers behind the newest that are remembered: at 50 reports a second, more than two seconds of
 /// reordering.
 const WINDOW: u32 = 128;
 
-/// What came from each source.
+/// The replay window of each SSRC.
 #[derive(Default)]
 pub(super) struct Replays(Vec<Source>);
 
@@ -20,7 +20,7 @@ struct Source {
 }
 
 impl Replays {
-    /// Whether the packet may be new: it did not come, and is not too old to tell.
+    /// Whether the packet is unseen and not older than the window.
     pub(super) fn is_new(&self, ssrc: u32, index: u32) -> bool {
         self.0.iter().find(|source| source.ssrc == ssrc).is_none_or(|source| {
             index > source.newest || {
@@ -30,7 +30,7 @@ impl Replays {
         })
     }
 
-    /// Remembers a packet that proved itself.
+    /// Remembers a packet that was authenticated.
     pub(super) fn note(&mut self, ssrc: u32, index: u32) {
         if let Some(source) = self.0.iter_mut().find(|source| source.ssrc == ssrc) {
             if index > source.newest {

@@ -1,4 +1,4 @@
-//! Known answers of RFC 3711, RFC 7714 and libsrtp, and what must hold of any packet.
+//! Test vectors of RFC 3711, RFC 7714 and libsrtp, and property tests.
 
 use proptest::prelude::*;
 
@@ -158,8 +158,8 @@ fn a_report_is_taken_once_and_in_any_order() {
         reports.iter_mut().for_each(|report| sealer.seal_rtcp(report, 0).unwrap());
         reports.reverse();
         for (age, report) in reports.iter().enumerate() {
-            // Of each source the newest is one of the first two; the others are remembered within
-            // the window.
+            // Of each SSRC the newest is one of the first two; the others are remembered within the
+            // window.
             let is_known = age < 2 || age - age % 2 < 128;
             assert_eq!(opener.open_rtcp(&mut report.clone()).is_ok(), is_known, "{age}");
             assert_eq!(opener.open_rtcp(&mut report.clone()), Err(Refused::Repeated));

@@ -1,4 +1,4 @@
-//! What arrived here, and when to say so.
+//! Receive side of TWCC: arrival times and feedback scheduling.
 
 use std::time::Duration;
 
@@ -29,13 +29,12 @@ const SHARE: u64 = 20;
 /// Bytes that a datagram of feedback costs beside its content: UDP, IP and SRTCP.
 const OVERHEAD: usize = 48;
 
-/// What a place in the register holds when its packet did not come, and when nothing is said of
-/// that either.
+/// Markers for a packet that did not arrive, and for one whose loss is also masked.
 const ABSENT: Instant = Instant(u64::MAX);
 const EXCUSED: Instant = Instant(u64::MAX - 1);
 
-/// Losses are excused in the measure in which they are usual; so many more in a row, in
-/// thousandths.
+/// Loss is masked at the baseline rate; this much credit, in thousandths of a packet, may
+/// accumulate for bursts.
 const CREDIT_MAX: u32 = 8_000;
 
 /// The packets of a connection that arrived here, by their transport-wide number.
@@ -46,7 +45,7 @@ pub struct Arrivals {
     /// The highest number that came, extended; it starts at its second round, so that earlier ones
     /// may follow.
     newest: u64,
-    /// The first number that the next feedback speaks of.
+    /// The first number that the next feedback covers.
     next: u64,
     /// When the first packet came that was not reported.
     waiting_since: Option<Instant>,
@@ -57,12 +56,10 @@ pub struct Arrivals {
     /// Feedbacks so far, wrapping.
     number: u8,
     statuses: Vec<u8>,
-    /// Thousandths of all packets of which nothing is said when they are lost, and what is left of
-    /// that.
+    /// Loss that is left out of feedback, in permille of all packets, and the remaining credit.
     excused: u32,
     credit: u32,
-    /// Thousandths of all packets that are said to be lost at most, if there is a limit, and what
-    /// is left of that.
+    /// Limit on reported loss, if any, in permille of all packets, and the remaining credit.
     said_max: Option<u32>,
     sayable: u32,
     /// What became of packets below this is counted.
@@ -70,11 +67,11 @@ pub struct Arrivals {
     fates: Fates,
 }
 
-/// What became of packets.
+/// Counts of received and lost packets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Fates {
     pub(crate) arrived: u32,
-    /// Taken for lost, and those of them that came after all.
+    /// Declared lost, and those of them that came after all.
     pub(crate) lost: u32,
     pub(crate) found: u32,
     /// Bytes of those that arrived.
@@ -126,20 +123,20 @@ impl Arrivals {
         self.times.get(self.place(number)) == Some(&EXCUSED)
     }
 
-    /// Chooses how many thousandths of all packets may get lost without a word about it, and how
-    /// many are said to be lost at most. A packet of which nothing is said counts at the sender
-    /// neither as lost nor as delivered, and can still be asked for.
+    /// Sets how much loss is left out of feedback and how much is reported at most, both in
+    /// permille of all packets. The sender counts an omitted packet as neither lost nor delivered;
+    /// it can still be NACKed.
     pub(crate) const fn excuse(&mut self, permille: u32, said_max: Option<u32>) {
         (self.excused, self.said_max) = (permille, said_max);
     }
 
-    /// What became of packets since the last call.
+    /// Packet counts since the last call.
     pub(crate) fn take_fates(&mut self) -> Fates {
         std::mem::take(&mut self.fates)
     }
 
-    /// Counts what was lost, and excuses the first packets of each gap: then what is said next ends
-    /// with one that came.
+    /// Counts losses, and masks the first packets of each gap, so that the next feedback ends with
+    /// a received packet.
     fn count(&mut self) {
         let mut missing = 0;
         let oldest = (self.newest + 1).saturating_sub(self.len());

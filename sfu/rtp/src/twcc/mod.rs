@@ -1,8 +1,9 @@
-//! When packets arrived, for all sources of a connection together
-//! (draft-holmer-rmcat-transport-wide-cc-extensions-01): [`Reader`] understands what a receiver
-//! reports of our packets, [`Arrivals`] reports of those that came here.
+//! Transport-wide congestion control (TWCC) feedback
+//! (draft-holmer-rmcat-transport-wide-cc-extensions-01): arrival times for all SSRCs of a
+//! connection. [`Reader`] parses feedback on our packets, [`Arrivals`] generates it for received
+//! ones.
 //!
-//! Times of a receiver are on its own clock: only their differences mean something.
+//! Arrival times are on the receiver's clock: only their differences are meaningful.
 
 mod arrivals;
 mod write;
@@ -37,11 +38,11 @@ const LARGE: u8 = 2;
 /// One feedback, borrowed from its packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Feedback<'p> {
-    /// A source it speaks of; the numbers are of all together.
+    /// An SSRC it covers; the numbers are of all together.
     pub media: Ssrc,
-    /// The first packet it speaks of.
+    /// The first packet it covers.
     pub first: u16,
-    /// How many packets it speaks of.
+    /// How many packets it covers.
     pub count: u16,
     /// Counts feedbacks, wrapping: a gap is a lost one.
     pub number: u8,
@@ -83,7 +84,7 @@ impl<'p> Feedback<'p> {
 /// Statuses of some packets in a row.
 #[derive(Clone, Copy)]
 struct Chunk {
-    /// How many.
+    /// Number of statuses.
     len: u16,
     /// Bits of each status in `statuses`; 0: all are the same one.
     width: u16,
@@ -173,7 +174,7 @@ fn read_reports(
         return Err(Malformed);
     }
     let oldest = newest_sent.saturating_sub(REPORTS_MAX);
-    // Who lies long enough about its clock can make it wrap.
+    // A receiver that keeps falsifying its clock can make this wrap.
     let mut ticks = reference.wrapping_mul(REFERENCE_TICKS);
     for chunk in chunks {
         let chunk = Chunk::read(*chunk);

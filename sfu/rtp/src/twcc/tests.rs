@@ -1,4 +1,4 @@
-//! What arrived is reported, and reports are understood.
+//! Tests of TWCC feedback generation and parsing.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -136,8 +136,8 @@ fn feedback_is_as_frequent_as_its_share_allows() {
     assert!((240..=260).contains(&gaps(100, 20)));
 }
 
-/// What a sender of 400 packets hears when some are excused: how many came, and how many were lost.
-/// Checks that it hears of all that came.
+/// Received and lost counts reported to a sender of 400 packets when some loss is masked. Checks
+/// that every received packet is reported.
 fn heard(excused: u32, said_max: Option<u32>, is_lost: fn(u64) -> bool) -> (usize, usize) {
     let (mut arrivals, mut reader) = (Arrivals::default(), Reader::default());
     arrivals.excuse(excused, said_max);

@@ -1,4 +1,4 @@
-//! One feedback packet.
+//! TWCC feedback packet writer.
 
 use proto::{media::Ssrc, time::Instant};
 
@@ -8,16 +8,16 @@ use crate::rtcp::{ARRIVALS, TRANSPORT_FEEDBACK};
 /// A feedback packet stays below this: it shares a datagram with other reports.
 const BYTES_MAX: usize = 1_100;
 
-/// Bytes before the statuses: the header of RTCP, two sources, and ours.
+/// Bytes before the statuses: the header of RTCP, two SSRCs, and ours.
 const START_LEN: usize = 12 + HEADER_LEN;
 
-/// Packets one status chunk can speak of when all have the same fate.
+/// Packets one status chunk can cover when all have the same fate.
 const RUN_MAX: usize = 0x1fff;
 
 /// From so many on a run is shorter than a list of statuses.
 const RUN_MIN: usize = 14;
 
-/// The numbers that a feedback should speak of, both included, and its own.
+/// The numbers that a feedback should cover, both included, and its own.
 pub(super) struct Span {
     pub(super) from: u64,
     pub(super) to: u64,

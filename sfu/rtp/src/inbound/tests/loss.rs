@@ -1,4 +1,4 @@
-//! Loss, order and repetition of any kind; redundancy; and what a liar can cost.
+//! Tests of loss, reordering, duplication, redundancy, and the cost of a malicious sender.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -55,7 +55,7 @@ fn lost_video_is_repaired_by_parity() {
     }
     let mut numbers = call.numbers();
     numbers.sort_unstable();
-    // Of the first row nothing was kept: nobody knew that parity would come.
+    // Nothing of the first group was kept: no FEC had been seen yet.
     assert_eq!(numbers, (0..30).filter(|number| *number != 3).collect::<Vec<_>>());
     assert!(call.taken.iter().all(|taken| taken.payload == taken.seq.to_be_bytes()));
     assert_eq!(call.inbound.take_stats().repaired.fec, 5);
@@ -72,7 +72,7 @@ fn audio_is_asked_for_only_where_the_peer_may_send_it_again() {
             call.deliver(packet).unwrap();
         }
         assert_eq!(nacks(&call.feedback()).len(), usize::from(agreed));
-        // Without a source for repairs it is sent again as it was.
+        // Without an RTX SSRC it is retransmitted unchanged.
         call.now = call.now + 40 * MS;
         let packet = call.packet(MICROPHONE, AUDIO, 11, b"x");
         call.deliver(packet).unwrap();

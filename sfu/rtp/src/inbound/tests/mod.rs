@@ -1,4 +1,4 @@
-//! A client that sends, and what comes of it.
+//! Tests of the receive pipeline against a simulated client.
 
 mod loss;
 
@@ -36,7 +36,7 @@ const IDS: ExtensionIds = ExtensionIds {
     abs_send_time: 0,
 };
 
-/// Sources below 200 are of the camera, odd ones repair it.
+/// SSRCs below 200 are of the camera, odd ones repair it.
 struct Sections;
 
 impl Directory for Sections {
@@ -120,7 +120,7 @@ impl Call {
         self.packet(CAMERA, VIDEO, number, &number.to_be_bytes())
     }
 
-    /// A packet of the camera, sent again.
+    /// A packet of the camera, retransmitted.
     fn resent(&mut self, number: u64) -> Vec<u8> {
         self.rtx_seq += 1;
         let payload = [&low16(number).to_be_bytes()[..], &number.to_be_bytes()].concat();
