@@ -1,6 +1,6 @@
-//! What a subscriber costs besides its packets: memory that is really used, and the time that its
-//! join takes. The allocator is the product's alone: one that counts puts something before each
-//! piece of memory, which makes some a fifth larger.
+//! Benchmark of per-subscriber overhead: resident memory and join time. It uses the product's
+//! allocator unwrapped: a counting one adds a header to each allocation, which makes some a fifth
+//! larger.
 //!
 //! `cargo bench -p sfu-shard --bench costs`
 #![expect(

@@ -1,5 +1,5 @@
-//! What forwarding costs: processor time and allocations per forwarded packet, in memory and over
-//! UDP, beside a plain loop around the same library.
+//! Forwarding benchmark: CPU time and allocations per forwarded packet, in memory and over UDP,
+//! beside a plain loop around str0m.
 //!
 //! `cargo bench -p sfu-shard --bench forward -- --help` lists the options.
 #![expect(

@@ -1,4 +1,4 @@
-//! What the node says to a shard and what it hears back. Both directions are bounded queues.
+//! Commands from the node to a shard, and events back. Both directions are bounded queues.
 
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
@@ -35,7 +35,7 @@ pub enum PeerMode {
     Dual,
 }
 
-/// What is known of a peer when it comes.
+/// Configuration of a new peer.
 #[derive(Clone, Debug)]
 pub struct PeerConfig {
     /// One connection or two.
@@ -49,7 +49,7 @@ pub struct PeerConfig {
 /// What the media plane needs to know of a publication.
 #[derive(Clone, Debug)]
 pub struct TrackSpec {
-    /// What it carries.
+    /// Audio or video.
     pub kind: MediaKind,
     /// Where it comes from; decides default priority.
     pub source: Source,
@@ -61,7 +61,7 @@ pub struct TrackSpec {
     pub muted: bool,
     /// The publisher may not pause sending in silence (Opus DTX is left out of the answer).
     pub disable_dtx: bool,
-    /// Two channels of sound: both ends are told so, and the publisher gets a higher rate.
+    /// Stereo audio: signalled to both ends, and the publisher gets a higher rate.
     pub stereo: bool,
 }
 
@@ -78,43 +78,42 @@ pub struct Msid {
 /// A request of the node to the shard that owns the peer or track it names.
 #[derive(Debug)]
 pub enum Command {
-    /// A peer comes.
+    /// Adds a peer.
     Open {
         /// Its id, chosen by the node.
         peer: PeerId,
-        /// What is known of it.
+        /// The peer's configuration.
         config: PeerConfig,
     },
-    /// A peer goes; everything it published or received ends.
+    /// Removes a peer; everything it published or received ends.
     Close {
-        /// Which.
+        /// The peer.
         peer: PeerId,
     },
     /// The client's offer on its publisher connection. Answered by [`Event::Answer`] or
     /// [`Event::Refused`].
     Offer {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
         /// Echoed in the answer.
         request: u32,
         /// The description.
         sdp: String,
-        /// What the client wishes to send pictures by, for each section; by what it offers first
-        /// where nothing is said.
+        /// The client's preferred video codec per section; by default the first it offers.
         codecs: Vec<(Mid, Codec)>,
     },
     /// The client's answer to the shard's last offer.
     Answer {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
         /// The description.
         sdp: String,
     },
     /// A candidate of the client, in `candidate:` form; an empty one is ignored.
     Candidate {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
-        /// For which connection.
+        /// The connection.
         pc: Pc,
         /// The candidate.
         candidate: String,
@@ -122,92 +121,91 @@ pub enum Command {
     /// The client lost its network or signalling: in dual mode the shard offers again with new ICE
     /// credentials.
     Restart {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
     },
     /// What arrives on `mid` of the publisher connection is `track`. May come before the offer that
     /// makes the section.
     Publish {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
-        /// On which section.
+        /// The media section's id.
         mid: Mid,
         /// The track's key, chosen by the node.
         track: TrackKey,
-        /// What is known of it.
+        /// The track's properties.
         spec: TrackSpec,
     },
     /// A track ends; every subscription to it ends too.
     Unpublish {
-        /// Which.
+        /// The track.
         track: TrackKey,
     },
-    /// Media of a track stops or goes on by wish of its publisher or a moderator.
+    /// The publisher or a moderator mutes or unmutes a track.
     Mute {
-        /// Which.
+        /// The track.
         track: TrackKey,
         /// The new state.
         muted: bool,
     },
     /// A peer of this shard is to receive a track that may be published on another shard.
     Subscribe {
-        /// Who.
+        /// The peer.
         peer: PeerId,
-        /// What.
+        /// The track.
         track: TrackKey,
         /// Where it is published.
         home: ShardId,
-        /// What is known of it.
+        /// The track's properties.
         spec: TrackSpec,
         /// Its names in SDP.
         msid: Msid,
     },
     /// A peer no longer receives a track.
     Unsubscribe {
-        /// Who.
+        /// The peer.
         peer: PeerId,
-        /// What.
+        /// The track.
         track: TrackKey,
     },
-    /// What a track is sent by, for the peers of this shard that are to receive it. Those that
-    /// cannot are told of by [`Event::CodecMissing`]; they stay subscribed, and receive it when
-    /// its codec changes to one that they have.
+    /// A track's codec, for its subscribers on this shard. Those that lack it are reported by
+    /// [`Event::CodecMissing`]; they stay subscribed, and receive the track when its codec changes
+    /// to one they support.
     Codec {
-        /// Which track.
+        /// The track.
         track: TrackKey,
         /// Its codec.
         codec: Codec,
     },
     /// What a peer wants of a track.
     View {
-        /// Who.
+        /// The peer.
         peer: PeerId,
-        /// What.
+        /// The track.
         track: TrackKey,
-        /// How.
+        /// The viewer's settings.
         settings: ViewSettings,
     },
-    /// A peer would rather have pictures late than none: they are never paused for want of
-    /// bandwidth.
+    /// The peer prefers late video to none: it is never paused for lack of bandwidth.
     KeepPictures {
-        /// Who.
+        /// The peer.
         peer: PeerId,
     },
     /// A data message to several peers of this shard.
     Send {
-        /// To whom.
+        /// The recipients.
         peers: Vec<PeerId>,
-        /// How.
+        /// Reliable or lossy.
         delivery: Delivery,
-        /// What.
+        /// The message.
         payload: Bytes,
-        /// Clients that take less than [`Patience::waited_for`] may miss it. Otherwise a reliable
+        /// Clients slower than [`Timeouts::data_rate_min`] may miss it. Otherwise a reliable
         /// message waits for as long as it takes.
         may_miss: bool,
     },
-    /// Somebody outside the shards is to get packets as they came. One id may be opened on every
-    /// shard, with clones of one queue; a full queue loses packets, which are counted. It ends
-    /// when its receiver is dropped.
+    /// Opens a tap: a consumer outside the shards that receives unmodified packets. One id may be
+    /// opened on every shard, with clones of one queue; a full queue loses packets, which are
+    /// counted. It ends when its receiver is dropped.
     Tap {
         /// Its id, chosen by the node.
         tap: TapId,
@@ -217,43 +215,43 @@ pub enum Command {
     /// A tap is to get a track of this shard, published already or not. Nothing comes while it is
     /// muted, and nothing after it ended.
     TapTrack {
-        /// Which tap.
+        /// The tap.
         tap: TapId,
-        /// What.
+        /// The track.
         track: TrackKey,
         /// All encodings up to this; `None`: no longer any.
         quality_max: Option<Quality>,
     },
     /// A tap needs a key frame of a track of this shard.
     TapKeyframe {
-        /// Of which track.
+        /// The track.
         track: TrackKey,
-        /// Of which encoding.
+        /// The encoding.
         quality: Quality,
     },
     /// A tap ends.
     Untap {
-        /// Which.
+        /// The tap.
         tap: TapId,
     },
-    /// A track begins here that no peer publishes: its packets come by [`Command::FeedPackets`]. It
-    /// is subscribed to, muted and ended as any other.
+    /// A track begins here that no peer publishes: its packets come by [`Command::InjectPackets`].
+    /// It is subscribed to, muted and ended as any other.
     Feed {
         /// The track's key, chosen by the node.
         track: TrackKey,
-        /// What is known of it.
+        /// The track's properties.
         spec: TrackSpec,
     },
-    /// Packets of a fed track, in order.
+    /// Packets of an injected track, in order.
     FeedPackets {
-        /// Of which track.
+        /// The track.
         track: TrackKey,
-        /// The packets; best a whole picture at once, at most a few hundred.
+        /// The packets; best a whole frame at once, at most a few hundred.
         packets: Vec<FeedPacket>,
     },
     /// A fault for tests and demonstrations: caps what the peer is sent. `None` lifts the cap.
     LimitBandwidth {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
         /// The cap.
         limit: Option<Bitrate>,
@@ -265,9 +263,9 @@ pub enum Command {
 /// A media section as it is assigned after a negotiation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Section {
-    /// Which.
+    /// The media section's id.
     pub mid: Mid,
-    /// What it carries.
+    /// Audio or video.
     pub kind: MediaKind,
     /// Whether the client sends on it.
     pub inbound: bool,
@@ -280,9 +278,9 @@ pub struct Section {
 pub enum Event {
     /// The answer to [`Command::Offer`]. Names of outbound tracks are already in the text.
     Answer {
-        /// For whom.
+        /// The peer.
         peer: PeerId,
-        /// Of which request.
+        /// The request id.
         request: u32,
         /// The description.
         sdp: String,
@@ -291,16 +289,16 @@ pub enum Event {
     },
     /// A description could not be used.
     Refused {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
         /// Of which request; `None` for an answer or candidate.
         request: Option<u32>,
-        /// Why.
+        /// The cause.
         error: crate::Error,
     },
     /// The shard's offer on the subscriber connection. One is outstanding at a time.
     Offer {
-        /// For whom.
+        /// The peer.
         peer: PeerId,
         /// The description.
         sdp: String,
@@ -310,109 +308,108 @@ pub enum Event {
     /// In single mode the client must add this many receiving sections and offer again; 0 and 0:
     /// only offer again.
     SectionsNeeded {
-        /// Who.
+        /// The peer.
         peer: PeerId,
-        /// How many for sound.
+        /// Number of audio sections.
         audio: u32,
-        /// How many for pictures.
+        /// Number of video sections.
         video: u32,
     },
     /// A connection came up (ICE and DTLS).
     Connected {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
-        /// Which.
+        /// The connection.
         pc: Pc,
     },
     /// A connection was up and lost its path; it may come back.
     Disconnected {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
-        /// Which.
+        /// The connection.
         pc: Pc,
     },
     /// The peer's transport failed for good; the shard has dropped it.
     Failed {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
-        /// Why.
+        /// The cause.
         error: crate::Error,
     },
     /// A data message from a peer.
     Data {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
-        /// How it came.
+        /// Reliable or lossy.
         delivery: Delivery,
-        /// What.
+        /// The message.
         payload: Bytes,
-        /// Counts what the client has under way: it is held back as long as too much of what it
-        /// counted exists.
+        /// Accounts for the client's messages in flight: backpressure applies while too many
+        /// counted bytes are alive.
         flow: Flow,
     },
     /// The first packet of an encoding arrived.
     MediaStarted {
-        /// Of which track.
+        /// The track.
         track: TrackKey,
-        /// Which encoding.
+        /// The encoding.
         quality: Quality,
         /// Codec that arrives.
         codec: Codec,
     },
-    /// Loudness of speaking tracks changed. Only changes; active false ends one.
+    /// Audio level of speaking tracks changed. Only changes; active false ends one.
     Speakers {
         /// What changed.
         changes: Vec<SpeakerChange>,
     },
-    /// The encodings of a track that somebody wants changed (highest wanted; `None`: nobody wants
-    /// any).
+    /// A track's wanted encodings changed (dynacast).
     Wanted {
-        /// Which track.
+        /// The track.
         track: TrackKey,
-        /// The largest encoding wanted by anybody.
+        /// The highest wanted encoding; `None`: none is wanted.
         quality_max: Option<Quality>,
     },
-    /// A track's publisher fell silent though it should send, or is back. Mutes, shared screens on
-    /// which nothing moves and pauses in speech are no silence.
+    /// A track that should be sending timed out, or resumed. Muted tracks, static screen shares and
+    /// pauses in speech do not time out.
     Silence {
-        /// Which track.
+        /// The track.
         track: TrackKey,
-        /// Whether it is silent.
+        /// Whether it has timed out.
         is_silent: bool,
     },
     /// Congestion paused a subscription, or it goes on.
     StreamState {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
-        /// What.
+        /// The track.
         track: TrackKey,
         /// Whether it is paused.
         paused: bool,
     },
     /// A peer does not receive a track because it has not offered its codec.
     CodecMissing {
-        /// Who.
+        /// The peer.
         peer: PeerId,
-        /// What.
+        /// The track.
         track: TrackKey,
         /// The codec.
         codec: Codec,
     },
-    /// A viewer of a fed track waits for a key frame.
+    /// A viewer of an injected track waits for a key frame.
     FeedKeyframe {
-        /// Which track.
+        /// The track.
         track: TrackKey,
     },
     /// A subscription's first packet was sent.
     Subscribed {
-        /// Who.
+        /// The peer.
         peer: PeerId,
-        /// What.
+        /// The track.
         track: TrackKey,
     },
     /// Connection quality of a peer changed.
     Quality {
-        /// Whose.
+        /// The peer.
         peer: PeerId,
         /// How good it is.
         quality: ConnectionQuality,
@@ -421,26 +418,26 @@ pub enum Event {
     },
 }
 
-/// Loudness of one track.
+/// Audio level of one track.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct SpeakerChange {
-    /// Whose sound.
+    /// The audio track.
     pub track: TrackKey,
-    /// Loudness, 0.0..=1.0, in eighths.
+    /// Audio level, 0.0..=1.0, in eighths.
     pub level: f32,
     /// Whether it counts as speaking.
     pub active: bool,
 }
 
-/// How long a shard waits for clients that fall silent.
+/// Limits for inactive and slow clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Patience {
-    /// A publisher that should send and did not for so long is told of as silent.
+    /// A track that should be sending is reported as timed out after this long.
     pub silent_after: Duration,
-    /// A client of which nothing at all came for so long is given up.
+    /// A peer is dropped after this long without any packet.
     pub gone_after: Duration,
-    /// Data messages that a client may miss do not wait for it when it takes less than this for
-    /// some seconds.
+    /// Droppable data messages do not wait for a client that receives below this rate for several
+    /// seconds.
     pub waited_for: Bitrate,
 }
 
@@ -470,6 +467,6 @@ pub struct ShardConfig {
     pub announce_tcp: Vec<SocketAddr>,
     /// Rate that a peer's bandwidth estimation starts from; `None`: no estimation (benchmarks).
     pub bwe_start: Option<Bitrate>,
-    /// How long it waits for clients that fall silent.
+    /// Limits for inactive and slow clients.
     pub patience: Patience,
 }

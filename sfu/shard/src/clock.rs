@@ -1,5 +1,4 @@
-//! The only place that reads a clock. A moment is kept twice: as str0m wants it and as the core
-//! wants it.
+//! The shard's only clock. Each instant is held in two forms: str0m's and the core's.
 
 use std::time::{Duration, Instant as StdInstant, SystemTime, UNIX_EPOCH};
 
@@ -35,7 +34,7 @@ impl Clock {
     }
 
     /// The wall clock when this clock started, as an NTP timestamp. It is never read again: reports
-    /// of sound and pictures must speak of one clock that does not jump.
+    /// of audio and video must speak of one clock that does not jump.
     pub(crate) const fn ntp_at_start(&self) -> u64 {
         self.ntp_at_start
     }

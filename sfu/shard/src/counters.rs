@@ -1,4 +1,4 @@
-//! Figures of one shard. Written by its thread alone with relaxed stores, read by anybody.
+//! Per-shard metrics. Written only by the shard's thread, with relaxed stores; read by any thread.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
@@ -10,33 +10,33 @@ pub const LATENCY_BOUNDS_US: [u64; 24] = [
     8_000, 12_000, 20_000, 35_000, 60_000, 100_000, 200_000,
 ];
 
-/// A figure that only grows.
+/// A monotonic counter.
 #[derive(Debug, Default)]
 pub struct Counter(AtomicU64);
 
 impl Counter {
-    /// Adds to the figure. Only the owning thread may call this: it is not a read-modify-write.
+    /// Adds to the counter. Only the owning thread may call this: it is not a read-modify-write.
     pub(crate) fn add(&self, more: u64) {
         self.0.store(self.0.load(Relaxed).wrapping_add(more), Relaxed);
     }
 
-    /// Sets the figure.
+    /// Sets the value.
     pub(crate) fn set(&self, value: u64) {
         self.0.store(value, Relaxed);
     }
 
-    /// Reads the figure.
+    /// Reads the value.
     #[must_use]
     pub fn get(&self) -> u64 {
         self.0.load(Relaxed)
     }
 }
 
-/// Why something was thrown away.
+/// Why a packet, message or event was dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(usize)]
 pub enum Drop {
-    /// A datagram from an address that belongs to nobody, and not STUN.
+    /// A non-STUN datagram from an unknown address.
     UnknownSource,
     /// A STUN request for a user name fragment that is not ours or not alive.
     UnknownUfrag,
@@ -69,17 +69,17 @@ pub enum Drop {
     Rewrite,
     /// A tap did not take its packets in time.
     TapFull,
-    /// Too many packets waited for a subscriber's path.
+    /// A subscriber's pacer queue was full.
     PathFull,
     /// SRTP or SRTCP that was not sealed with the connection's keys, or could not be read.
     Unsealed,
-    /// RTP that came before, or so late that nobody can tell.
+    /// RTP that is a duplicate or older than the replay window.
     Repeated,
     /// RTP beyond what the core takes at once.
     BurstFull,
     /// Something that named a track, a subscriber or a subscription the core does not have.
     UnknownName,
-    /// Too many packets waited to be sent again to a subscriber.
+    /// A subscriber's retransmission queue was full.
     RepairFull,
     /// A data message that did not wait for a slow client.
     DataSlow,
@@ -173,11 +173,11 @@ pub struct Feedback {
     pub plis_out: Counter,
     /// Packets of publishers that never arrived, by receiver statistics.
     pub lost: Counter,
-    /// Packets of publishers that were lost and came when they were sent again.
+    /// Publishers' packets recovered by retransmission.
     pub resent: Counter,
-    /// Packets of publishers that were lost and stood in later ones.
+    /// Publishers' packets recovered by RED.
     pub repeated: Counter,
-    /// Packets of publishers that were lost and computed from parity.
+    /// Publishers' packets recovered by FEC.
     pub recovered: Counter,
     /// Sum of round trip times, in microseconds.
     pub rtt_us_sum: Counter,
@@ -200,7 +200,7 @@ impl Feedback {
     }
 }
 
-/// All figures of one shard.
+/// All metrics of one shard.
 #[derive(Debug, Default)]
 pub struct Counters {
     /// Received by sockets.
@@ -215,7 +215,7 @@ pub struct Counters {
     pub relayed: Flow,
     /// RTP feedback.
     pub feedback: Feedback,
-    /// Thrown away, by [`Drop`].
+    /// Drops, by [`DropReason`].
     pub dropped: [Counter; Drop::ALL.len()],
     /// Forwarding latency, from the return of the receiving call to the return of the sending
     /// call, in buckets of [`LATENCY_BOUNDS_US`].
@@ -224,7 +224,7 @@ pub struct Counters {
     pub latency_us_sum: Counter,
     /// Peers now.
     pub peers: Counter,
-    /// Peers lost to a panic of the connection library.
+    /// Peers lost to a panic of str0m.
     pub panics: Counter,
     /// CPU time of the thread in user mode, in microseconds.
     pub cpu_user_us: Counter,

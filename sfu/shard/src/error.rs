@@ -1,4 +1,4 @@
-//! What can go wrong in a shard.
+//! Shard errors.
 
 use std::io;
 
@@ -13,7 +13,7 @@ pub enum Error {
     Bind {
         /// The configured address.
         addr: std::net::SocketAddr,
-        /// What the system said.
+        /// The operating system's error.
         #[source]
         source: io::Error,
     },
@@ -21,7 +21,7 @@ pub enum Error {
     #[error("cannot start a media thread")]
     Start(#[source] io::Error),
     /// No DTLS key and certificate could be made. The operator looks at the system's randomness.
-    #[error("cannot make a certificate")]
+    #[error("cannot generate a DTLS certificate")]
     Certificate,
     /// The configuration names no shard, or shards whose ids are not 0, 1, 2, ...
     #[error("shards must be numbered from 0 without gaps")]
@@ -54,7 +54,7 @@ pub enum Error {
     /// A shard holds as many of something as it may.
     #[error("the shard is full: at most {max} {what}")]
     Full {
-        /// Of what.
+        /// The exhausted resource.
         what: &'static str,
         /// The limit.
         max: usize,

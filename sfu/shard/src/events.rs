@@ -1,4 +1,4 @@
-//! The way of events to the node: the media thread never waits for it.
+//! Event queue to the node; it never blocks the media thread.
 
 use std::collections::VecDeque;
 
@@ -13,7 +13,7 @@ use crate::{
 /// Events that wait for room in the node's queue at most.
 const BACKLOG_MAX: usize = 4096;
 
-/// Events on their way out.
+/// Sender of events to the node, with a backlog.
 #[derive(Debug)]
 pub(crate) struct Outlet {
     shard: ShardId,

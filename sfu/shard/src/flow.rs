@@ -10,7 +10,7 @@ use bytes::Bytes;
 use mio::Waker;
 
 /// Messages of one client between its shard and their receivers at most. Each is an event in a
-/// queue of its session, which also holds everything else that the session is to hear of.
+/// queue of its session, which also holds all its other events.
 pub(crate) const MESSAGES_MAX: usize = 64;
 
 /// Counts a client's messages for as long as their bytes exist anywhere in the process. Cheap to
@@ -59,12 +59,12 @@ impl Flow {
         Bytes::from_owner(Counted { message, is_final, flow: self.clone() })
     }
 
-    /// Bytes on their way.
+    /// Bytes in flight.
     pub(crate) fn bytes(&self) -> usize {
         self.0.bytes.load(SeqCst)
     }
 
-    /// Messages on their way.
+    /// Messages in flight.
     pub(crate) fn messages(&self) -> usize {
         self.0.messages.load(SeqCst)
     }
@@ -74,7 +74,7 @@ impl Flow {
         self.0.passed.load(SeqCst)
     }
 
-    /// Has the shard woken when at most `bytes` and half of [`MESSAGES_MAX`] are on their way. The
+    /// Has the shard woken when at most `bytes` and half of [`MESSAGES_MAX`] are in flight. The
     /// shard looks around by itself a few times a second: what is dropped at this very moment
     /// delays it no longer than that.
     pub(crate) fn wake_at(&self, bytes: usize) {
@@ -86,7 +86,7 @@ impl Flow {
 /// A message that is counted.
 struct Counted {
     message: Bytes,
-    /// Its end is that of the message's way.
+    /// Dropping it completes the message's delivery.
     is_final: bool,
     flow: Flow,
 }

@@ -1,4 +1,4 @@
-//! Starting the media threads, and talking to them.
+//! Start-up of the media threads, and handles to them.
 
 use std::{net::SocketAddr, sync::Arc, thread::JoinHandle};
 
@@ -29,10 +29,10 @@ pub const EVENTS_MAX: usize = 16_384;
 
 /// The shard's command queue is full, or its thread has ended; the command comes back.
 #[derive(Debug, thiserror::Error)]
-#[error("the media thread takes no more commands")]
+#[error("media thread queue is full or closed")]
 pub struct Overloaded(pub Box<Command>);
 
-/// What the shards tell the node, each event with its shard.
+/// Events for the node, each with its shard.
 pub type Events = mpsc::Receiver<(ShardId, Event)>;
 
 /// The running media threads of a node.
@@ -40,7 +40,7 @@ pub type Events = mpsc::Receiver<(ShardId, Event)>;
 pub struct Shards {
     /// One handle per shard, indexed by [`ShardId`].
     pub handles: Vec<ShardHandle>,
-    /// What the shards tell the node.
+    /// Events for the node.
     pub events: Events,
     /// Where the ICE-TCP listener is bound, if there is one.
     pub tcp: Option<SocketAddr>,
@@ -71,14 +71,14 @@ impl Shards {
     }
 }
 
-/// The way to one media thread. Cheap to clone.
+/// A handle to one media thread. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct ShardHandle {
-    /// Which shard.
+    /// The shard.
     pub shard: ShardId,
     /// Where its UDP socket is bound.
     pub udp: SocketAddr,
-    /// Its figures.
+    /// Its metrics.
     pub counters: Arc<Counters>,
     queue: queue::Sender,
     waker: Arc<Waker>,
@@ -96,7 +96,7 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Has the thread take a turn; needed after something was sent to it over a [`Wire`].
+    /// Has the thread take a turn; needed after something was sent to it over a [`MemorySocket`].
     pub fn wake(&self) {
         // A wake-up that fails leaves what waits to the thread's next turn, at most a poll interval
         // away.
@@ -120,7 +120,7 @@ pub fn start(configs: Vec<ShardConfig>, tcp: Option<SocketAddr>) -> Result<Shard
 /// Starts one shard whose datagrams pass through memory, for benchmarks and tests: no socket is
 /// opened, and [`ShardConfig::udp`] is only what the shard calls itself in candidates.
 ///
-/// Whoever sends over the other end of the wire calls [`ShardHandle::wake`] afterwards.
+/// The sender at the other end of the memory socket must call [`ShardHandle::wake`] afterwards.
 ///
 /// # Errors
 /// As [`start`].

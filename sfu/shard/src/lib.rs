@@ -2,16 +2,16 @@
 //! shards.
 //!
 //! A shard owns its peers and their connections alone; nothing is shared but the payloads of
-//! packets, which are immutable. It holds no decision about who gets which packet (`sfu-core`
-//! does), and knows no rooms.
+//! packets, which are immutable. It makes no forwarding decisions (`sfu-core` does), and knows no
+//! rooms.
 //!
-//! The loop of a thread, in `driver.rs`: receive what came -> hand it to its connection -> let the
+//! The loop of a thread, in `driver`: receive a datagram -> hand it to its connection -> let the
 //! core decide for the burst -> subscriber by subscriber: write, drain, seal, send as one run ->
 //! sleep until the next deadline.
 //!
 //! ```no_run
 //! # fn main() -> Result<(), sfu_shard::Error> {
-//! use sfu_shard::api::{Command, Patience, ShardConfig};
+//! use sfu_shard::api::{Command, ShardConfig, Timeouts};
 //! let config = ShardConfig {
 //!     shard: proto::id::ShardId(0),
 //!     shards: 1,
@@ -19,7 +19,7 @@
 //!     announce: Vec::new(),
 //!     announce_tcp: Vec::new(),
 //!     bwe_start: None,
-//!     patience: Patience::default(),
+//!     timeouts: Timeouts::default(),
 //! };
 //! let shards = sfu_shard::start(vec![config], None)?;
 //! shards.handles.iter().for_each(|shard| { let _ = shard.send(Command::Stop); });
@@ -30,14 +30,15 @@
 //! maximum and a counter; after every mutation of a connection it is drained; the only clock is
 //! read in `clock.rs`.
 //!
-//! Codemap: [`api`] what the node says and hears; `handle` starting threads; `driver` the loop, by
-//! what it does: `ingest` packets in, `forward` packets out, `commands`, `settle` descriptions and
-//! subscriptions, `happenings`, `sweep` by time, `messages` of clients to each other, `taps` and
-//! `feeds` for those who are no peers; `tap` their packets; `peer` one client and its connections,
-//! the only place that knows the connection library; `link` between shards; `udp`, `tcp`, `demux`,
-//! `timers`, `events`, `queue` the thread's surroundings; [`ufrag`], [`stun`], [`framing`],
-//! [`packet`], [`sdp`] readers of outside bytes, pure and bounded; [`counters`] figures; [`Flow`]
-//! backpressure for data messages; [`wire`] datagrams through memory, for benchmarks and tests.
+//! Codemap: [`api`] commands and events; `handle` starting threads; `driver` the loop, by what it
+//! does: `ingest` packets in, `forward` packets out, `commands`, `renegotiate` SDP and
+//! subscriptions, `peer_events`, `timers`, `gop_cache`, `messages` of data channels, `taps` and
+//! `injected_tracks` for consumers and producers other than peers; `tap` their packets; `peer` one
+//! client and its connections, the only place that knows str0m; `link` between shards; `udp`,
+//! `tcp`, `demux`, `timers`, `events`, `queue` the thread's I/O; [`ufrag`], [`stun`], [`framing`],
+//! [`payload_descriptor`], [`sdp`] parsers of untrusted input, pure and bounded; [`metrics`];
+//! [`Flow`] backpressure for data messages; [`memory_socket`] datagrams through memory, for
+//! benchmarks and tests.
 
 pub mod api;
 mod clock;

@@ -18,7 +18,7 @@ use crate::peer::Burst;
 /// Messages of one ring; packets go in batches, one message for each.
 const RING_MESSAGES: usize = 1024;
 
-/// What one shard tells another.
+/// A message between shards.
 #[derive(Debug)]
 pub(crate) enum Message {
     /// Packets of tracks whose home is the sender.

@@ -1,4 +1,4 @@
-//! What the node says to a shard, in order.
+//! Ordered command queue from the node to a shard.
 
 use std::{
     collections::VecDeque,
@@ -20,21 +20,22 @@ use crate::{
 /// after a few dozen.
 const LATE_MAX: usize = 65_536;
 
-/// The end of the node.
+/// The node's end.
 #[derive(Clone, Debug)]
 pub(crate) struct Sender {
     queue: SyncSender<Command>,
     late: Arc<Late>,
 }
 
-/// The end of the shard.
+/// The shard's end.
 #[derive(Debug)]
 pub(crate) struct Receiver {
     queue: mpsc::Receiver<Command>,
     late: Arc<Late>,
 }
 
-/// Reliable data messages that found the queue full: their sender was told that they have arrived.
+/// Reliable data messages that found the queue full: they were already acknowledged to their
+/// sender.
 #[derive(Debug, Default)]
 struct Late {
     messages: Mutex<VecDeque<Command>>,

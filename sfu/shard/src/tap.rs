@@ -1,5 +1,4 @@
-//! Packets as they came, for those outside the shards: mixers and recorders; and packets of those
-//! who are no peers.
+//! Packet types for taps (unmodified packets for mixers and recorders) and for injected tracks.
 
 use std::{sync::Arc, time::Instant as StdInstant};
 
@@ -10,7 +9,7 @@ use proto::{
 };
 pub use sfu_core::SenderClock;
 
-/// Somebody outside the shards who takes packets.
+/// Identifies a packet consumer outside the shards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TapId(pub u64);
 
@@ -24,7 +23,7 @@ pub struct TapBurst {
 /// A packet of a tapped track, with the numbers its publisher gave it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TapPacket {
-    /// Of which track.
+    /// The track.
     pub track: TrackKey,
     /// Which encoding; each has sequence numbers and RTP time of its own.
     pub quality: Quality,
@@ -40,7 +39,7 @@ pub struct TapPacket {
     pub arrived_at: Instant,
     /// The sender's clock, from its latest report on this encoding; `None` before the first.
     pub sender_clock: Option<SenderClock>,
-    /// The payload, shared with everybody who gets the packet; empty for padding.
+    /// The payload, shared among all recipients; empty for padding.
     pub payload: Arc<[u8]>,
 }
 
@@ -51,12 +50,12 @@ pub struct FeedPacket {
     pub seq: SeqNo,
     /// RTP time in the codec's clock.
     pub time: RtpTime,
-    /// Marker bit: the last packet of a picture.
+    /// Marker bit: the last packet of a frame.
     pub marker: bool,
     /// How the payload is coded.
     pub codec: Codec,
-    /// When this was live, by the machine's clock; not in the future. Sound and picture are played
-    /// together by it, so tracks of one source count it from one moment.
+    /// When this was live, by the machine's clock; not in the future. Audio and video are
+    /// synchronised by it, so tracks of one source count it from one moment.
     pub live_at: StdInstant,
     /// The payload, at most 1200 bytes so that it fits into a datagram everywhere.
     pub payload: Arc<[u8]>,

@@ -1,5 +1,5 @@
-//! The client: one publisher and many subscribers, each a full connection with a socket of its own,
-//! or all of them on one wire.
+//! Benchmark client: one publisher and many subscribers, each a full connection with a socket of
+//! its own, or all of them on one memory socket.
 
 use std::{
     io::IoSliceMut,
@@ -20,17 +20,17 @@ use str0m::{
 
 use super::{Content, Lines, now, own_cpu, pack, unpack};
 
-/// Ports of the connections on a wire begin here.
+/// Ports of the connections on a memory socket begin here.
 const WIRE_PORT_FIRST: u16 = 5000;
 
-/// Runs taken from a wire before the timers get their turn.
+/// Runs taken from a memory socket before the timers get their turn.
 const WIRE_RUNS_MAX: usize = 256;
 
-/// The client looks at its wire this often. Nobody wakes it, so that waking costs the server
-/// nothing.
+/// The client polls its memory socket this often. It is never woken, so that waking costs the
+/// server nothing.
 const WIRE_SLEEP_MAX: Duration = Duration::from_millis(1);
 
-/// Bytes of a payload of pictures, so that a datagram has about 1200, and of sound.
+/// Payload bytes for video, so that a datagram has about 1200, and for audio.
 const VIDEO_BYTES: usize = 1150;
 const AUDIO_BYTES: usize = 80;
 
@@ -38,7 +38,7 @@ const AUDIO_BYTES: usize = 80;
 pub(crate) enum Way {
     /// Each connection has a socket at this address.
     Sockets { ip: String, poll: Poll, ready: Events },
-    /// All share a wire; the server is told when something lies on it.
+    /// All share a memory socket; the server is woken when it has data.
     Wire { wire: Wire, wake: Box<dyn Fn() + Send>, sent: bool },
 }
 

@@ -1,5 +1,5 @@
-//! Allocations of the media thread, and what all threads hold. Counting is on for a window of its
-//! own, so that it costs the measured processor time nothing.
+//! Allocation counting for the media thread, and live bytes of all threads. Counting runs in a
+//! separate window, so that it does not affect the measured CPU time.
 
 use std::{
     cell::Cell,

@@ -1,5 +1,5 @@
-//! A row in memory: server and client are threads of one process of its own, with a wire between
-//! them.
+//! In-memory benchmark case: server and client are threads of a dedicated process, joined by a
+//! memory socket.
 
 use sfu_shard::wire;
 

@@ -1,6 +1,6 @@
-//! Three roles in one program: the one that runs the others and prints, the server, and the client
-//! with its many connections. They talk by lines, over pipes between processes, or over channels
-//! when datagrams pass through memory.
+//! Benchmark harness with three roles in one program: the coordinator, which prints, the server,
+//! and the client with its many connections. They talk by lines, over pipes between processes, or
+//! over channels when datagrams pass through memory.
 
 mod client;
 mod count;
@@ -93,7 +93,7 @@ pub(crate) fn main(options: &[&str]) {
     }
 }
 
-/// What a role hears and where it speaks.
+/// A role's input and output lines.
 pub(crate) struct Lines {
     pub(crate) heard: Receiver<String>,
     /// Standard output, if it is none of ours.

@@ -1,5 +1,5 @@
-//! A plain loop around the library, as its examples show it: one packet in, one call, one packet
-//! out.
+//! Baseline: a plain loop around str0m, as its examples show it: one packet in, one call, one
+//! packet out.
 
 use std::{
     net::{SocketAddr, UdpSocket},
@@ -68,7 +68,7 @@ impl Port {
     }
 }
 
-/// The loop and its figures.
+/// The loop and its metrics.
 pub(crate) struct Naive {
     port: Port,
     local: SocketAddr,

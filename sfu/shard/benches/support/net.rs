@@ -1,5 +1,4 @@
-//! A network of its own for the client: a namespace and a pair of virtual cards, removed at the
-//! end.
+//! Network namespace and veth pair for the client, removed at the end.
 
 use std::process::Command;
 

@@ -1,4 +1,4 @@
-//! The other roles, as the one that runs them sees them.
+//! The coordinator's handles to the server and client roles.
 
 use std::{
     io::{BufRead as _, BufReader, Write as _},

@@ -1,4 +1,5 @@
-//! Runs server and client against each other for each row, and prints the table.
+//! Benchmark coordinator: runs server and client against each other for each row, and prints the
+//! table.
 
 use std::{process::Command, time::Duration};
 
@@ -8,7 +9,7 @@ const HELP: &str =
     "options: --subscribers 1,10,100,250,500  --bwe on|off|both  --engine shard|naive|both
          --net memory|udp|both  --content video|audio|both  --seconds 6  --loopback  --only-costs";
 
-/// Sound costs by the packet: it is measured with so many.
+/// Audio costs by the packet: it is measured with so many.
 const LISTENERS: usize = 500;
 
 const HEAD: &str = "net     engine  bwe  what   subs   fwd/s    user  system  total us/fwd  allocs/fwd  fwd/send  p50 us   p99 us  delivered  dropped  paused  client";
@@ -20,7 +21,7 @@ const COSTS_AFTER: Duration = Duration::from_secs(10);
 /// Connections and caches settle for so long before anything is measured.
 const SETTLE: Duration = Duration::from_secs(2);
 
-/// Estimators take longer: until then pictures may wait in their pacers.
+/// Estimators take longer: until then frames may wait in their pacers.
 const SETTLE_ESTIMATE: Duration = Duration::from_secs(5);
 
 /// Allocations are counted for so long, after the processor time was measured.
@@ -185,7 +186,7 @@ fn machine(net: &Net) {
     say(&format!("udp:     {}", net.describe()));
     say("memory:  server and client in one process, one thread each, rings between them");
     say(
-        "media:   one publisher of 2.5 Mbit/s, datagrams of about 1200 bytes; or of sound, 50 small ones a second",
+        "media:   one publisher of 2.5 Mbit/s, datagrams of about 1200 bytes; or of audio, 50 small ones a second",
     );
     say("user and system: shares by the kernel's ticks, left out where these are too few");
     say(&format!(
@@ -288,7 +289,7 @@ impl Row {
         Some(self.text(&figures, &counted, &client))
     }
 
-    #[expect(clippy::cast_precision_loss, reason = "figures for people")]
+    #[expect(clippy::cast_precision_loss, reason = "values are only displayed")]
     fn text(&self, figures: &[u64], counted: &[u64], client: &Client) -> String {
         let forwarded = figures[0] as f64;
         let total = figures[1] as f64 / forwarded;

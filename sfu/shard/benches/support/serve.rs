@@ -1,4 +1,4 @@
-//! The server: the shard, or the plain loop, and the figures of either.
+//! Benchmark server: the shard or the baseline loop, and their metrics.
 
 use std::{
     net::IpAddr,
@@ -28,14 +28,14 @@ use super::{
     pack, resident_kib, say, unpack,
 };
 
-/// Figures at one moment, or of the time between two.
+/// Metrics at one moment, or of the time between two.
 #[derive(Clone, Default)]
 struct Figures {
     cpu: Cpu,
     forwarded: u64,
     sends: u64,
     dropped: u64,
-    /// Subscriptions paused for want of bandwidth.
+    /// Subscriptions paused for lack of bandwidth.
     paused: u64,
     /// Packets by latency bucket.
     latency: Vec<u64>,
@@ -142,7 +142,7 @@ impl Engine {
         if engine == "shard" { shard(bwe, content, door) } else { plain(bwe, door) }
     }
 
-    /// What tells the media thread that something lies on its wire.
+    /// Wakes the media thread when its memory socket has data.
     pub(crate) fn waker(&self) -> Box<dyn Fn() + Send> {
         match self {
             Self::Shard { handle, .. } => {
@@ -253,7 +253,7 @@ fn answer(events: &mut Events, peer: PeerId) -> String {
     }
 }
 
-/// The figures of the time between, as words: forwarded cpu_us user_ticks system_ticks sends
+/// The metrics of the time between, as words: forwarded cpu_us user_ticks system_ticks sends
 /// dropped p50_us p99_us paused.
 fn difference(before: &Figures, after: &Figures) -> String {
     let latency: Vec<u64> = after

@@ -1,7 +1,8 @@
-//! Which connection a datagram belongs to, by where it came from.
+//! Demultiplexing of datagrams to connections by remote address.
 //!
-//! An address is learned only from a STUN request that carried the connection's password, and is
-//! not taken from a connection that is still heard on it: nobody can divert a stranger's packets.
+//! An address is learned only from a STUN request authenticated with the connection's password, and
+//! is not taken from a connection that is still active on it, so an attacker cannot divert another
+//! client's packets.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -50,7 +51,7 @@ impl Demux {
         self.owners.get(&remote).map(|owner| owner.slot)
     }
 
-    /// Gives an address to a connection that proved itself on it; `false` when it stays with
+    /// Gives an address to a connection that was authenticated on it; `false` when it stays with
     /// another or no room is left.
     pub(crate) fn learn(&mut self, remote: Remote, slot: usize, now: Instant) -> bool {
         let full = self.owners.len() >= ADDRESSES_MAX;

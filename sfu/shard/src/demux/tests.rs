@@ -1,3 +1,5 @@
+//! Tests of demultiplexing by remote address.
+
 use super::*;
 
 fn at(port: u16) -> Remote {

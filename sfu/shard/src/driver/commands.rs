@@ -1,4 +1,4 @@
-//! What the node asks.
+//! Handlers of the node's commands.
 
 use proto::{
     id::{PeerId, TrackKey},
@@ -25,7 +25,7 @@ use crate::{
 const PEERS_MAX: usize = 20_000;
 
 impl Shard {
-    /// Does what the node asks.
+    /// Executes a command of the node.
     pub(super) fn on_command(&mut self, command: Command) {
         match command {
             Command::Open { peer, config } => self.open_peer(peer, config),
@@ -178,7 +178,7 @@ impl Shard {
         self.begin_track(track, spec, Origin::Connection(slot));
     }
 
-    /// Begins a track whose home is here, and gives it to those who wait for it.
+    /// Adds a track whose home is this shard, and connects the consumers that wait for it.
     fn begin_track(&mut self, track: TrackKey, spec: TrackSpec, origin: Origin) {
         self.tell(Input::AddTrack { track, spec: core_track(&spec, true) });
         let fresh = Track::new(spec.clone(), origin);
@@ -193,7 +193,7 @@ impl Shard {
         self.link_taps(track);
     }
 
-    /// Ends a track here and tells the shards that receive it.
+    /// Ends a track here and notifies the shards that receive it.
     pub(super) fn end_track(&mut self, track: TrackKey) {
         let Some(known) = self.media.tracks.remove(&track) else { return };
         self.media.recent.forget(track);
@@ -277,7 +277,7 @@ impl Shard {
         self.drop_slot(track, place);
     }
 
-    /// Takes a subscription out of its peer; returns where it had come to.
+    /// Removes a subscription from its peer; returns its state.
     fn forget_subscription(&mut self, index: usize, track: TrackKey) -> Option<Place> {
         let peer = self.peers.get_mut(index)?;
         let at = peer.subscriptions.iter().position(|s| s.track == track)?;
@@ -358,7 +358,7 @@ impl Shard {
             // An address this side cannot use (a local name, another component) is no fault: the
             // client's own checks show its address.
             if connection.add_candidate(candidate, sink).is_err() {
-                tracing::trace!("a candidate was passed over");
+                tracing::trace!("ignored an unusable ICE candidate");
             }
             Ok(())
         });

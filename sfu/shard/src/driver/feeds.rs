@@ -1,5 +1,5 @@
-//! Tracks that no peer publishes: live streams, mixes. Their packets come from the node and go the
-//! way of all others.
+//! Injected tracks, which no peer publishes: live streams and mixer output. Their packets come from
+//! the node and are forwarded like all others.
 
 use proto::{id::TrackKey, media::Quality};
 use sfu_core::BURST_MAX;
@@ -8,7 +8,7 @@ use super::state::{Origin, Shard};
 use crate::{counters::Drop, peer::BurstPacket, tap::FeedPacket};
 
 impl Shard {
-    /// Takes packets of a fed track.
+    /// Takes packets of an injected track.
     pub(super) fn feed(&mut self, track: TrackKey, packets: Vec<FeedPacket>) {
         let known = self.media.tracks.get(&track).filter(|known| known.origin == Origin::Feed);
         let Some(known) = known else {
@@ -17,7 +17,7 @@ impl Shard {
         let quality = known.spec.encodings.first().map_or(Quality::Low, |e| e.quality);
         for packet in packets {
             let now = self.now.us;
-            // A time in the future would make the library's sender reports useless.
+            // A time in the future would make str0m's sender reports useless.
             let live_at = self.clock.at(packet.live_at).us.min(now);
             self.counters.rtp_in.add(1, packet.payload.len() as u64);
             let packet = BurstPacket::fed(now, live_at, (track, quality), packet);

@@ -1,4 +1,4 @@
-//! From the burst to the subscribers, as the core decides. Hot path: per packet one write, per
+//! Forwarding of a burst to subscribers, as the core decides. Hot path: per packet one write, per
 //! subscriber and burst one drain and one send.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -45,7 +45,7 @@ impl Shard {
         self.on_happenings();
     }
 
-    /// Does what the core says until it has nothing more to say.
+    /// Executes the core's outputs until there are none.
     pub(super) fn obey(&mut self) {
         self.drain();
         while let Some((slot, track, quality)) = self.work.recalls.pop() {
@@ -53,7 +53,7 @@ impl Shard {
         }
     }
 
-    /// Takes out everything the core has to say about one input.
+    /// Drains the core's outputs for one input.
     pub(super) fn drain(&mut self) {
         let mut written: Option<Written> = None;
         loop {
@@ -112,7 +112,7 @@ impl Shard {
         }
     }
 
-    /// Lets go what was written to a subscriber.
+    /// Sends the packets written to a subscriber.
     fn flush_written(&mut self, written: &mut Option<Written>) {
         let Some(written) = written.take() else { return };
         self.with(written.connection, |connection, sink| {

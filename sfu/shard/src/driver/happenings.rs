@@ -1,4 +1,4 @@
-//! What connections tell: passed to the node, to the core, or answered at once.
+//! Connection events: passed to the node or the core, or handled at once.
 
 use std::time::Duration;
 
@@ -12,13 +12,13 @@ use crate::{
     peer::{Happening, Place},
 };
 
-/// The estimator is not believed below its start rate for this long: it dives on the first reports,
-/// before it has seen enough packets, and would pause pictures just when a viewer waits for the
-/// first.
+/// The estimator is not trusted below its start rate for this long: it dives on the first reports,
+/// before it has seen enough packets, and would pause video just when a viewer waits for the first
+/// frame.
 const START_TRUSTED: Duration = Duration::from_secs(4);
 
 impl Shard {
-    /// Deals with everything connections told, and ends the peers whose connections failed.
+    /// Handles all connection events, and ends the peers whose connections failed.
     pub(super) fn on_happenings(&mut self) {
         while !self.work.happenings.is_empty() || !self.work.failed.is_empty() {
             let mut happenings = std::mem::take(&mut self.work.happenings);
@@ -66,7 +66,7 @@ impl Shard {
         }
     }
 
-    /// Tells the core what can be sent to a peer: what was measured, under the cap if there is one.
+    /// Reports a peer's bandwidth to the core: the estimate, limited by the cap if there is one.
     pub(super) fn tell_estimate(&mut self, index: usize) {
         let Some(peer) = self.peers.get(index) else { return };
         let starting = peer.starts_until.is_some_and(|until| self.now.us < until);

@@ -1,4 +1,4 @@
-//! Packets in: from the socket, from TCP, from other shards. Hot path.
+//! Receive path: from the socket, from TCP, from other shards. Hot path.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -82,7 +82,7 @@ impl Shard {
         bytes: &[u8],
     ) -> Option<usize> {
         let Some(text) = stun::local_ufrag(bytes) else {
-            // A response or indication: only from where requests were believed.
+            // A response or indication: only from addresses that sent authenticated requests.
             return self.demux.hear((tcp, source), self.now.us);
         };
         let named = ufrag::parse(text).filter(|ufrag| ufrag.shard == self.seat.shard);

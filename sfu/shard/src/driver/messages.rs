@@ -1,10 +1,10 @@
-//! Clients' data messages on their way to the node, as fast as their receivers take them.
+//! Hand-over of data channel messages to the node, with backpressure from their receivers.
 
 use super::state::Shard;
 use crate::api::Event;
 
 impl Shard {
-    /// Has a connection looked after whose messages wait.
+    /// Lists a connection that has queued messages.
     pub(super) fn list_sender(&mut self, slot: usize) {
         let Some(connection) = self.connections.get_mut(slot) else { return };
         if !std::mem::replace(&mut connection.intake().is_listed, true) {
@@ -12,7 +12,8 @@ impl Shard {
         }
     }
 
-    /// Hands over what receivers have room for, and holds back senders who are ahead of them.
+    /// Hands over the messages that receivers have room for, and applies backpressure to faster
+    /// senders.
     pub(super) fn hand_over(&mut self) {
         if self.work.senders.is_empty() {
             return;

@@ -1,6 +1,6 @@
-//! The loop of a media thread: receive -> hand to the connection -> let the core decide for the
-//! burst -> subscriber by subscriber: write, drain, send -> sleep until the next deadline.
-//! Hot path: nothing here allocates, locks or logs per packet.
+//! Event loop of a media thread: receive -> hand to the connection -> let the core decide for the
+//! burst -> subscriber by subscriber: write, drain, send -> sleep until the next deadline. Hot
+//! path: nothing here allocates, locks or logs per packet.
 
 mod commands;
 mod feeds;
@@ -95,7 +95,7 @@ enum Turn {
     Stop,
 }
 
-/// Runs a media thread until it is told to stop.
+/// Runs a media thread until the stop command.
 pub(crate) fn run(mut seed: Seed) {
     let _alive = Arc::clone(&seed.alive);
     if let Err(error) = seed.udp.register(seed.poll.registry(), UDP) {

@@ -1,5 +1,5 @@
-//! The newest key frame of each encoding and what followed it, kept for those who come while it is
-//! fresh. The core says when it is of use.
+//! GOP cache: the RTP packets of each encoding since its last key frame, kept for new subscribers
+//! while it is fresh. The core decides when to replay them.
 
 use std::collections::HashMap;
 
@@ -16,7 +16,7 @@ use sfu_core::{
 use super::state::Shard;
 use crate::peer::{Burst, BurstPacket};
 
-/// What is kept. Payloads are shared with those who got them.
+/// The cached GOPs. Payloads are shared with subscribers.
 #[derive(Debug, Default)]
 pub(super) struct Recent {
     packets: HashMap<(TrackKey, Quality), Vec<BurstPacket>>,
@@ -45,8 +45,8 @@ impl Recent {
         }
     }
 
-    /// Lets go of what cannot be recalled any more: of cameras that stopped, and of tracks that
-    /// ended before their last packets came.
+    /// Drops GOPs too old to replay: of cameras that stopped, and of tracks that ended before their
+    /// last packets came.
     pub(super) fn rest(&mut self, now: Instant) {
         self.packets.retain(|_, kept| {
             kept.last().is_some_and(|last| now.since(last.packet.arrived_at) <= RECALL_FOR)
@@ -59,8 +59,8 @@ impl Recent {
         }
     }
 
-    /// What was kept of an encoding, by number and as if it arrived now; nothing if something is
-    /// missing.
+    /// An encoding's cached GOP, in sequence order and as if it arrived now; empty if it is
+    /// incomplete.
     fn take(&self, track: TrackKey, quality: Quality, now: Instant) -> Burst {
         let mut packets = self.packets.get(&(track, quality)).cloned().unwrap_or_default();
         packets.sort_by_key(|packet| packet.packet.seq);
@@ -78,7 +78,7 @@ impl Recent {
 }
 
 impl Shard {
-    /// Gives a slot what was kept of an encoding.
+    /// Replays an encoding's cached GOP to a slot.
     pub(super) fn recall(&mut self, slot: SlotId, track: TrackKey, quality: Quality) {
         let recalled = self.media.recent.take(track, quality, self.now.us);
         let packets: Vec<Packet> = recalled.packets.iter().map(|packet| packet.packet).collect();

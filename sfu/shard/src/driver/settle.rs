@@ -1,5 +1,5 @@
-//! Descriptions and subscriptions brought together: who gets which section, who has to be offered
-//! or asked for an offer, and which subscriptions can flow.
+//! SDP renegotiation: assigns subscriptions to media sections, sends or requests offers, and starts
+//! the subscriptions that are ready.
 
 use proto::{
     id::{PeerId, TrackKey},
@@ -30,8 +30,7 @@ impl Shard {
         self.on_happenings();
     }
 
-    /// Puts waiting subscriptions into free sections; returns how many found none, sound and
-    /// pictures.
+    /// Puts waiting subscriptions into free sections; returns how many found none, audio and video.
     fn assign(&mut self, index: usize, grow: bool) -> (u32, u32) {
         let mut missing = (0, 0);
         let Some(peer) = self.peers.get_mut(index) else { return missing };
@@ -79,7 +78,7 @@ impl Shard {
         let Some(peer) = self.peers.get_mut(index) else { return };
         let Some(connection) = self.connections.get(peer.publisher) else { return };
         if connection.path().is_none() {
-            // The first offer is on its way; its answer says it all.
+            // The first offer is still to come; its answer covers everything.
             return;
         }
         let audio = missing.0.saturating_sub(peer.asked.0);
@@ -123,7 +122,7 @@ impl Shard {
         self.look_for_codecs(index);
     }
 
-    /// Learns what a track is sent by.
+    /// Records a track's codec.
     pub(super) fn on_codec(&mut self, track: TrackKey, codec: Codec) {
         let Some(known) = self.media.tracks.get_mut(&track) else { return };
         known.codec = Some(codec);
@@ -132,8 +131,8 @@ impl Shard {
         peers.into_iter().for_each(|index| self.look_for_codecs(index));
     }
 
-    /// Tells the node once of each track that a peer is to receive and cannot, because it lacks the
-    /// codec.
+    /// Notifies the node once of each track that a peer is to receive and cannot, because it lacks
+    /// the codec.
     fn look_for_codecs(&mut self, index: usize) {
         let Some(peer) = self.peers.get_mut(index) else { return };
         let Some(connection) = self.connections.get(peer.downlink()) else { return };

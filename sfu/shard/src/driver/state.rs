@@ -1,4 +1,4 @@
-//! What a media thread owns.
+//! State of a media thread.
 
 use std::{
     collections::HashMap,
@@ -58,7 +58,7 @@ pub(super) struct Media {
     pub(super) due: Instant,
     /// The packets the core is deciding about.
     pub(super) burst: Burst,
-    /// What may be recalled for those who come.
+    /// The GOP cache for new subscribers.
     pub(super) recent: Recent,
     /// Packets for each link, by its index.
     pub(super) relays: Vec<Burst>,
@@ -85,7 +85,7 @@ pub(super) struct Slot {
 #[derive(Clone, Debug)]
 pub(super) struct Track {
     pub(super) spec: TrackSpec,
-    /// What it is sent by, once the node has said so.
+    /// Its codec, once the node has reported it.
     pub(super) codec: Option<Codec>,
     pub(super) origin: Origin,
     pub(super) slots: Vec<SlotId>,
@@ -118,11 +118,11 @@ pub(super) struct Work {
     pub(super) incoming: Burst,
     pub(super) happenings: Vec<(usize, Happening)>,
     pub(super) failed: Vec<(usize, Error)>,
-    /// Slots that wait for what was kept of an encoding.
+    /// Slots that wait for a GOP replay.
     pub(super) recalls: Vec<(SlotId, TrackKey, Quality)>,
     /// Peers whose descriptions may have to be renewed.
     pub(super) stale: Vec<usize>,
-    /// Connections whose data messages are on their way to others.
+    /// Connections with data messages in flight.
     pub(super) senders: Vec<usize>,
     pub(super) speakers: Vec<SpeakerChange>,
     pub(super) sweep_at: Instant,
@@ -133,7 +133,7 @@ pub(super) struct Work {
 }
 
 impl Shard {
-    /// Takes a seed apart.
+    /// Builds the thread's state from its start-up parameters.
     pub(super) fn open(seed: Seed) -> (Poll, Inbox, Self) {
         let shard = seed.config.shard;
         let seat = Seat {
@@ -207,7 +207,7 @@ impl Shard {
     }
 
     /// Does something with a connection, sends what it wants sent, and plans its next deadline. An
-    /// error or a panic of the library ends that peer, and no other.
+    /// error or a panic of str0m ends that peer, and no other.
     pub(super) fn with<R>(
         &mut self,
         slot: usize,
@@ -239,7 +239,7 @@ impl Shard {
         None
     }
 
-    /// Sends what lies in the outbox.
+    /// Sends what lies in the send buffer.
     fn send(&mut self) {
         let outbox = &mut self.work.outbox;
         if outbox.is_empty() {
@@ -250,7 +250,7 @@ impl Shard {
         outbox.clear();
     }
 
-    /// Tells the core something, and does what it says.
+    /// Passes an input to the core and executes its outputs.
     pub(super) fn tell(&mut self, input: Input<'_>) {
         self.media.core.handle_input(self.now.us, input);
         self.obey();

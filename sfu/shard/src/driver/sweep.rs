@@ -1,4 +1,4 @@
-//! What is done by time: due connections, the core's deadline, quality, figures.
+//! Timer handling: connection and core deadlines, connection quality, metrics.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use sfu_core::input::Input;
 use super::state::Shard;
 use crate::{api::Event, error::Error};
 
-/// How often peers are looked over and figures are written.
+/// How often peers are looked over and metrics are written.
 const SWEEP_EVERY: Duration = Duration::from_secs(1);
 
 /// Connections that are due are served in one turn at most, so that packets are not kept waiting.
@@ -85,7 +85,7 @@ impl Shard {
         self.counters.cpu_system_us.set(system);
     }
 
-    /// Tells the core when publishers were last heard.
+    /// Reports the publishers' last activity to the core.
     fn listen(&mut self) {
         let publishers = self.peers.iter().filter_map(|(_, p)| self.connections.get(p.publisher));
         let heard = publishers.flat_map(|connection| {

@@ -1,6 +1,5 @@
-//! Packets for those outside the shards who want them as they came. To the core a tap is one more
-//! link, beside those to other shards. Hot path: nothing is done where nobody taps, and nobody is
-//! waited for.
+//! Taps: unmodified packets for consumers outside the shards. To the core a tap is one more link,
+//! like those to other shards. Hot path: costs nothing without taps, and never blocks.
 
 use proto::{id::TrackKey, media::Quality};
 use sfu_core::input::{Input, LinkId};
@@ -51,7 +50,7 @@ impl Taps {
         }
     }
 
-    /// Sends what was taken; who does not keep up loses it.
+    /// Sends the collected packets; a tap that does not keep up loses them.
     pub(super) fn send(&mut self, counters: &Counters) {
         for (_, tap) in &mut self.open {
             if tap.burst.is_empty() {
@@ -107,7 +106,7 @@ impl Shard {
         }
         self.tell(Input::Link { link, track, quality_max });
         if let Some(quality) = quality_max.filter(|_| quality_max > before) {
-            // Nothing can be decoded before one.
+            // Nothing can be decoded before a key frame.
             self.tell(Input::LinkKeyframeRequest { track, quality });
         }
     }
@@ -143,7 +142,7 @@ impl Shard {
         }
     }
 
-    /// Whether a track is published, or fed, on this shard.
+    /// Whether a track is published, or injected, on this shard.
     fn is_home(&self, track: TrackKey) -> bool {
         matches!(self.origin(track), Some(Origin::Connection(_) | Origin::Feed))
     }

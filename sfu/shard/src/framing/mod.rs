@@ -1,4 +1,4 @@
-//! Datagrams in a byte stream: each behind its length in two bytes (RFC 4571 section 2).
+//! ICE-TCP framing: each datagram has a two-byte length prefix (RFC 4571 section 2).
 
 /// The largest datagram taken from a stream; larger ones end the connection.
 pub const FRAME_MAX: usize = 4096;

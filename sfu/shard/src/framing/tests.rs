@@ -1,3 +1,5 @@
+//! Tests of ICE-TCP framing.
+
 use super::*;
 
 #[test]

@@ -1,5 +1,4 @@
-//! What a payload says of its picture, read from the payload descriptors of the video codecs.
-//! Bounded and pure.
+//! Payload descriptor parsers of the video codecs: key frames and layers. Bounded and pure.
 
 use proto::media::Codec;
 use sfu_core::input::{Layer, Picture, PictureId, Vp8, Vp9};
@@ -21,8 +20,8 @@ pub fn picture(codec: Codec, payload: &[u8]) -> Picture {
     read(codec, payload).0
 }
 
-/// Reads what the core needs to know of a payload, and where the fields lie that are written anew
-/// for each subscriber.
+/// Reads what the core needs to know of a payload, and where the fields lie that are rewritten for
+/// each subscriber.
 #[must_use]
 pub fn read(codec: Codec, payload: &[u8]) -> (Picture, Places) {
     let opaque = |keyframe| (Picture::Opaque { keyframe }, Places::default());
@@ -205,7 +204,7 @@ fn vp9(payload: &[u8]) -> Option<(Vp9, Places)> {
 }
 
 /// Whether an H.264 payload (RFC 6184) begins a key frame: it carries a sequence parameter set,
-/// which comes before the picture that needs it.
+/// which comes before the frame that needs it.
 #[must_use]
 pub fn starts_h264_keyframe(payload: &[u8]) -> bool {
     let Some((first, mut rest)) = payload.split_first() else { return false };

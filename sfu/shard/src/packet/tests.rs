@@ -1,3 +1,5 @@
+//! Tests of the payload descriptor parsers.
+
 use super::*;
 
 fn parse_vp8(payload: &[u8]) -> Option<Vp8> {
@@ -63,7 +65,7 @@ fn a_vp9_layer_says_where_it_ends_and_what_may_follow() {
     let vp9 = parse_vp9(&[0xac, 5, 0x54, 77, 0]).unwrap();
     assert_eq!((vp9.layer.temporal, vp9.layer.spatial, vp9.layer.switch_up), (2, 2, true));
     assert!(vp9.layer.end && !vp9.layer.start && !vp9.layer.keyframe);
-    // I P L B of the base: a picture begins that needs others.
+    // I P L B of the base: a frame begins that needs others.
     let vp9 = parse_vp9(&[0xe8, 5, 0x00, 77, 0]).unwrap();
     assert!(vp9.layer.start && !vp9.layer.end && !vp9.layer.keyframe && !vp9.layer.switch_up);
 }

@@ -1,4 +1,4 @@
-//! Packets on their way from a publisher to everybody who gets them.
+//! Packet bursts in transit from a publisher to its subscribers.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -26,13 +26,13 @@ pub(crate) struct Burst {
     pub(crate) packets: Vec<BurstPacket>,
 }
 
-/// A packet on its way to subscribers.
+/// A packet to be forwarded to subscribers.
 #[derive(Clone, Debug)]
 pub(crate) struct BurstPacket {
     pub(crate) track: TrackKey,
     pub(crate) quality: Quality,
     pub(crate) packet: Packet,
-    /// When it was live: its arrival, but for tracks that are fed.
+    /// When it was live: its arrival, except for injected tracks.
     pub(crate) live_at: Instant,
     pub(super) content: Arc<Content>,
     pub(super) places: Places,
@@ -74,7 +74,7 @@ impl BurstPacket {
         Self { track, quality, packet, live_at: arrived_at, content, places }
     }
 
-    /// Makes a packet of a fed track, as if it had arrived at `now`.
+    /// Makes a packet of an injected track, as if it had arrived at `now`.
     pub(crate) fn fed(
         now: Instant,
         live_at: Instant,
@@ -97,7 +97,7 @@ impl BurstPacket {
         Self { track, quality, packet, live_at, content, places }
     }
 
-    /// The packet for somebody outside the shards.
+    /// The packet as a tap receives it.
     pub(crate) fn tapped(&self) -> TapPacket {
         TapPacket {
             track: self.track,

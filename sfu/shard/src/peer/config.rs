@@ -1,4 +1,4 @@
-//! How a connection is set up: codecs, extensions, credentials, candidates.
+//! Connection configuration: codecs, extensions, credentials, candidates.
 
 use std::{
     net::{IpAddr, SocketAddr},
@@ -20,16 +20,16 @@ use crate::{
     ufrag::{self, Ufrag},
 };
 
-/// Bytes of data messages that the library takes for one peer at most. How many it gets is decided
+/// Bytes of data messages that str0m takes for one peer at most. How many it gets is decided
 /// before, see `data`.
 const SCTP_BUFFERED_MAX: usize = 2 * 1024 * 1024;
 
-/// H.264 as browsers offer it, packetization mode 1: payload types of the stream and its repair,
+/// H.264 as browsers offer it, packetization mode 1: payload types of the stream and its RTX,
 /// profile and level.
 const H264: [(u8, u8, u32); 4] =
     [(127, 121, 0x42_001f), (108, 109, 0x42_e01f), (123, 119, 0x4d_001f), (114, 115, 0x64_001f)];
 
-/// What all connections of the process share.
+/// Crypto state shared by all connections of the process.
 #[derive(Clone, Debug)]
 pub(crate) struct Shared {
     crypto: Arc<CryptoProvider>,
@@ -46,7 +46,7 @@ impl Shared {
     }
 }
 
-/// What all connections of a shard share.
+/// Settings shared by all connections of a shard.
 #[derive(Clone, Debug)]
 pub(crate) struct Seat {
     pub(crate) shard: ShardId,
@@ -64,7 +64,7 @@ pub(crate) struct Seat {
 
 impl Seat {
     /// The candidate that a packet came in on: the one it was addressed to, else the first of its
-    /// family, because an announced address may be translated on the way.
+    /// family, because an announced address may be translated by NAT.
     pub(crate) fn local(
         &self,
         tcp: bool,
@@ -86,7 +86,7 @@ impl Seat {
         }
     }
 
-    /// Builds the library's object for a connection, and finds where its keys will be.
+    /// Builds str0m's object for a connection, and finds where its keys will be.
     pub(super) fn build(
         &self,
         codecs: &[Codec],
@@ -141,7 +141,7 @@ fn add(rtc: &mut Rtc, candidate: Option<Candidate>, addr: SocketAddr) {
     }
 }
 
-/// Credentials in the library's form.
+/// Credentials in str0m's form.
 pub(super) fn ice(credentials: &Credentials) -> IceCreds {
     IceCreds { ufrag: credentials.ufrag.clone(), pass: credentials.password.clone() }
 }

@@ -1,6 +1,5 @@
-//! One connection of a peer: the library's object for its path and handshake, our engine for its
-//! media, and everything the shard knows of both. Hot path: receiving and writing media, which the
-//! library never sees.
+//! One peer connection: str0m for ICE and DTLS, our RTP engine for media, and the shard's state for
+//! both. Hot path: receiving and writing media, which str0m never sees.
 
 use std::{
     net::SocketAddr,
@@ -40,10 +39,10 @@ use crate::{
     udp::{Outbox, Way},
 };
 
-/// Deadlines of the library served at once at most; it asks for the past when it has more to do.
+/// Deadlines of str0m served at once at most; it asks for the past when it has more to do.
 const SERVED_MAX: usize = 64;
 
-/// STUN requests kept while the client's answer is on its way.
+/// STUN requests kept while the client's answer is pending.
 const HELD_MAX: usize = 16;
 
 /// The longest STUN request that is kept; a browser's has about 100 bytes.
@@ -64,7 +63,7 @@ pub(crate) struct Sink<'a> {
     pub(crate) counters: &'a Counters,
 }
 
-/// What a connection tells its shard.
+/// An event from a connection to its shard.
 #[derive(Debug)]
 pub(crate) enum Happening {
     /// It came up.
@@ -75,7 +74,7 @@ pub(crate) enum Happening {
     Closed,
     /// The client needs a key frame of a track it receives.
     Keyframe(TrackKey),
-    /// What can be sent to the client.
+    /// The client's bandwidth estimate.
     Estimate(Bitrate),
     /// A data message came; it waits with the connection.
     Message,
@@ -113,7 +112,7 @@ pub(crate) struct Connection {
     pub(super) link: LinkState,
 }
 
-/// What is known of the path.
+/// State of the connection's network path.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LinkState {
     pub(super) up: bool,
@@ -121,7 +120,7 @@ pub(super) struct LinkState {
     is_known: bool,
     /// Since when it is up or down.
     pub(super) since: Instant,
-    /// Where media goes: where the client's own comes from, as soon as it proved to be its own.
+    /// Where media is sent: the source of the client's own authenticated packets.
     pub(super) way: Option<Way>,
     /// When anything last came from there.
     way_heard_at: Instant,
@@ -130,9 +129,9 @@ pub(super) struct LinkState {
     /// ICE was restarted, and no check was answered since.
     pub(super) is_restarted: bool,
     heard_at: Instant,
-    /// The latest time the library has seen; it must not go back.
+    /// The latest time str0m has seen; it must not go back.
     fed: StdInstant,
-    /// When the library, and when our engine want to be called.
+    /// When str0m, and when our engine want to be called.
     deadline: StdInstant,
     pub(super) media_at: Option<Instant>,
     errors: u32,
@@ -194,7 +193,7 @@ impl Connection {
         }
     }
 
-    /// Whether the library still works for it.
+    /// Whether str0m still works for it.
     pub(crate) fn is_alive(&self) -> bool {
         self.rtc.is_alive()
     }
@@ -263,7 +262,7 @@ impl Connection {
             .is_ok_and(|receive| self.rtc.accepts(&Input::Receive(now.std, receive)))
     }
 
-    /// Takes a datagram of the client: media is for our engine, the rest for the library.
+    /// Takes a datagram of the client: media is for our engine, the rest for str0m.
     pub(crate) fn receive(
         &mut self,
         tcp: bool,
@@ -295,10 +294,10 @@ impl Connection {
         Ok(())
     }
 
-    /// The client chose a path. Who only listens would show by its next report that it went there,
-    /// which can take seconds. Old ICE stacks choose every path that they try, one after the
-    /// other: a path is believed when it is chosen twice in a row. It must also have left the
-    /// old one: whoever overhears a request can send it again from elsewhere.
+    /// The client nominated a path. A receive-only client would otherwise reveal the move only by
+    /// its next report, which can take seconds. Old ICE stacks nominate every path they try
+    /// (aggressive nomination), so a path is accepted when nominated twice in a row. The client
+    /// must also have left the old path: an eavesdropper can replay a request from elsewhere.
     fn on_nomination(&mut self, way: Way, bytes: &[u8], now: Now) {
         let has_left = now.us.since(self.link.way_heard_at) >= PATH_LEFT_AFTER;
         let is_news = self.link.up && self.link.way != Some(way) && has_left;
@@ -331,21 +330,20 @@ impl Connection {
             if next > sink.now.std {
                 break;
             }
-            // A deadline that has passed still moves time on, or the library would ask for it for
-            // ever.
+            // A deadline that has passed still moves time on, or str0m would ask for it for ever.
             at = self.feed(next.max(self.link.fed + Duration::from_micros(1)));
         }
         self.flush_media(sink);
         Ok(())
     }
 
-    /// The time to hand to the library: it ignores calls that go back in time.
+    /// The time to hand to str0m: it ignores calls that go back in time.
     fn feed(&mut self, at: StdInstant) -> StdInstant {
         self.link.fed = self.link.fed.max(at);
         self.link.fed
     }
 
-    /// A packet the library stumbles over must not end the connection: anybody can send one.
+    /// A packet that str0m rejects must not end the connection: it is untrusted input.
     fn survive(
         &mut self,
         result: Result<(), str0m::RtcError>,
@@ -360,7 +358,7 @@ impl Connection {
                 Err(Error::Transport(error))
             }
             Err(error) => {
-                tracing::debug!(%error, "a packet was refused by the connection");
+                tracing::debug!(%error, "str0m rejected a packet");
                 counters.drop_one(Drop::Malformed);
                 self.link.errors += 1;
                 Ok(())
@@ -368,7 +366,7 @@ impl Connection {
         }
     }
 
-    /// Takes everything out of the library; returns when it wants to be called again.
+    /// Takes everything out of str0m; returns when it wants to be called again.
     fn drain(&mut self, sink: &mut Sink<'_>) -> Result<StdInstant, Error> {
         loop {
             match self.rtc.poll_output() {
@@ -383,9 +381,8 @@ impl Connection {
                     if matches!(transmit.contents.first(), Some(20..=63)) {
                         self.link.way.get_or_insert(way);
                     }
-                    // After a restart the former path may be gone, and who only listens says
-                    // little: the first answer to a check (RFC 8489 section 5)
-                    // shows the new one.
+                    // After a restart the former path may be gone, and a receive-only client sends
+                    // little: the first answer to a check (RFC 8489 section 5) shows the new one.
                     if self.link.is_restarted && transmit.contents.starts_with(&[1, 1]) {
                         (self.link.way, self.link.is_restarted) = (Some(way), false);
                     }
@@ -486,7 +483,7 @@ impl Connection {
         self.downlink.lacks(track, codec)
     }
 
-    /// Says goodbye to the client.
+    /// Closes the connection and notifies the client.
     pub(crate) fn close(&mut self, sink: &mut Sink<'_>) -> Result<(), Error> {
         self.rtc.close().map_err(Error::Transport)?;
         self.flush(sink)

@@ -1,5 +1,5 @@
-//! What a client receives: its sections, the tracks that occupy them, and writing packets to them.
-//! Hot path: [`Downlink::write`].
+//! Downlink of a client: media sections, their tracks, and packet writing. Hot path:
+//! [`Downlink::write`].
 
 use proto::{
     id::TrackKey,
@@ -37,19 +37,19 @@ pub(super) struct Section {
     pub(super) mid: str0m::media::Mid,
     pub(super) name: Mid,
     pub(super) kind: MediaKind,
-    /// Payload type of parity, where the client takes it.
+    /// FEC payload type, if negotiated.
     pub(super) parity: Option<u8>,
     pub(super) occupant: Option<Occupant>,
     /// The track that the last description named here.
     pub(super) told: Option<TrackKey>,
     /// The client has taken the description that named it.
     live: bool,
-    /// The client has closed it; its place is kept, because packets find sections by their places.
+    /// The client has closed it; the entry stays, because packets refer to sections by index.
     closed: bool,
     wire: Option<Wire>,
 }
 
-/// How packets leave on a section.
+/// Send parameters of a section.
 #[derive(Debug)]
 struct Wire {
     ssrc: Ssrc,
@@ -168,7 +168,7 @@ impl Downlink {
         });
     }
 
-    /// Learns from the client's description where it takes parity.
+    /// Reads from the client's SDP which sections accept FEC.
     pub(super) fn learn_parity(&mut self, sdp: &str) {
         let types = sdp::parity_types(sdp);
         for section in &mut self.sections {
@@ -176,7 +176,7 @@ impl Downlink {
         }
     }
 
-    /// The sections as they are named now have been told to the client.
+    /// Marks the current track assignment as signalled to the client.
     pub(super) fn mark_told(&mut self) {
         for section in &mut self.sections {
             let named = section.occupant.as_ref().map(|occupant| occupant.track);
@@ -195,8 +195,7 @@ impl Downlink {
             let mut direct = rtc.direct_api();
             let Some(stream) = direct.stream_tx_by_mid(section.mid, None) else { continue };
             let (old, resends) = (stream.ssrc(), stream.rtx().is_some());
-            // Resetting the stream in place would leave the library looking for it under the old
-            // SSRC.
+            // Resetting the stream in place would leave str0m looking for it under the old SSRC.
             direct.remove_stream_tx(old);
             let ssrc = direct.new_ssrc();
             let rtx = resends.then(|| direct.new_ssrc());
@@ -204,7 +203,7 @@ impl Downlink {
         }
     }
 
-    /// Learns how packets leave, after a negotiation.
+    /// Updates the send parameters after a negotiation.
     pub(super) fn wire(&mut self, rtc: &mut Rtc, session: &mut Session) {
         for (index, section) in self.sections.iter_mut().enumerate() {
             let Some(id) = stream_id(index) else { return };
@@ -282,7 +281,7 @@ impl Downlink {
     }
 }
 
-/// Whether pictures after this one cannot be shown without it; what does not say counts so.
+/// Whether later frames depend on this one; assumed when the descriptor does not say.
 const fn is_base(picture: &Picture) -> bool {
     match picture {
         Picture::Opaque { .. } => true,
@@ -296,7 +295,7 @@ fn stream_id(section: usize) -> Option<StreamId> {
     u16::try_from(section).ok().map(StreamId)
 }
 
-/// How a section's stream leaves, when it can.
+/// Send parameters of a section's stream, if it can send.
 fn spec(rtc: &mut Rtc, section: &Section) -> Option<Spec> {
     let ids = extension::agreed(rtc.media(section.mid)?.remote_extmap());
     let mut direct = rtc.direct_api();

@@ -1,5 +1,4 @@
-//! Header extensions: what is offered, what was agreed on, and what goes on from a publisher to its
-//! subscribers.
+//! RTP header extensions: offered, negotiated, and forwarded from publisher to subscribers.
 
 use std::sync::Arc;
 
@@ -18,7 +17,7 @@ const DEPENDENCY_DESCRIPTOR: &str =
 /// Ids of the one-byte form (RFC 8285 section 4.2).
 const ID_MAX: u8 = 14;
 
-/// The library writes and reads no packets; it only names the extension in descriptions.
+/// str0m writes and reads no packets; it only names the extension in descriptions.
 #[derive(Debug)]
 struct Named;
 
@@ -95,12 +94,12 @@ pub(super) const fn joined(a: ExtensionIds, b: ExtensionIds) -> ExtensionIds {
     }
 }
 
-/// What of a packet's extensions goes on to subscribers; the rest belongs to one hop.
+/// The extensions that are forwarded to subscribers; the rest belongs to one hop.
 ///
-/// A dependency descriptor numbers the frames of one encoding. It goes on where one encoding is the
-/// whole track (layers of AV1 within a stream); with simulcast the numbers would jump back when the
-/// encoding changes. VP9 says the same in its payload descriptor, which is still true when layers
-/// are left out.
+/// A dependency descriptor numbers the frames of one encoding. It is forwarded where one encoding
+/// is the whole track (layers of AV1 within a stream); with simulcast the numbers would jump back
+/// when the encoding changes. VP9 says the same in its payload descriptor, which is still true when
+/// layers are left out.
 pub(super) fn carried(codec: Codec, values: &Extensions<'_>) -> Carried {
     let dependency_descriptor = match codec {
         Codec::Av1 => values.dependency_descriptor.map(Arc::from),

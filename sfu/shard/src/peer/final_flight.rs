@@ -1,15 +1,14 @@
-//! The last words of a handshake, said again until the client is heard to know them.
+//! Retransmission of the final DTLS handshake flight until the client shows that it arrived.
 //!
-//! A server that has said them is done and has no timer; the client repeats itself ever more seldom
-//! until it gets them (RFC 6347, 4.2.4). Where two packets of five are lost that takes browsers ten
-//! seconds and more. Copies cost a hundred bytes each, and who knows them already drops
-//! them as replayed.
+//! A server that has sent its final flight has no timer; the client retransmits with backoff until
+//! it gets it (RFC 6347, 4.2.4). At 40 % loss that takes browsers ten seconds or more. Copies cost
+//! a hundred bytes each, and a client that already has the flight drops them as replays.
 
 use std::time::{Duration, Instant};
 
 /// Between copies.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
-/// Copies for clients that never say anything over DTLS.
+/// Copies for clients that never send data over DTLS.
 const COPIES_MAX: u32 = 20;
 /// `ChangeCipherSpec` and `Finished`, if each has a packet of its own. Clients that ask again make
 /// no more of them.
@@ -20,7 +19,7 @@ const CHANGE_CIPHER_SPEC: u8 = 20;
 const HANDSHAKE: u8 = 22;
 const APPLICATION_DATA: u8 = 23;
 
-/// What is still to be said.
+/// The final flight and its retransmission state.
 #[derive(Debug, Default)]
 pub(super) struct FinalFlight {
     packets: Vec<Vec<u8>>,
@@ -46,7 +45,7 @@ impl FinalFlight {
         }
     }
 
-    /// A record came. Data comes only from who knows that the handshake is over.
+    /// Handles a received record. Application data shows that the client completed the handshake.
     pub(super) fn on_received(&mut self, packet: &[u8]) {
         if packet.first() == Some(&APPLICATION_DATA) {
             *self = Self::default();

@@ -1,4 +1,4 @@
-//! Media of one connection, between our engine and the shard. Hot path.
+//! Media path of one connection, between the RTP engine and the shard. Hot path.
 
 use std::mem;
 
@@ -30,7 +30,7 @@ impl Connection {
         };
         match taken {
             Ok(()) => {}
-            // Packets that are sent again may come more than once. They are not opened, and so
+            // Packets that are retransmitted may come more than once. They are not opened, and so
             // prove nothing of where they come from.
             Err(Refused::Repeated | Refused::Late) => {
                 return sink.counters.drop_one(Drop::Repeated);
@@ -43,9 +43,9 @@ impl Connection {
             }
         }
         if !self.link.up {
-            // Old ICE stacks check their path with indications, which the library does not count. A
-            // packet that decrypts proves the path as well: the connection is given up
-            // only when these stop, too.
+            // Old ICE stacks check their path with indications, which str0m does not count. A
+            // packet that decrypts proves the path as well: the connection is given up only when
+            // these stop, too.
             self.link.since = now;
         }
         self.link.way = Some(way);
@@ -83,7 +83,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Tells what our engine has to tell, and finds when it wants to be called.
+    /// Emits the RTP engine's events and updates its deadline.
     fn on_session(&mut self, sink: &mut Sink<'_>) {
         while let Some(event) = self.session.poll_event() {
             match event {
@@ -101,7 +101,7 @@ impl Connection {
         self.link.media_at = self.session.due_at(sink.now.us);
     }
 
-    /// Lets go what media may go, if any is due.
+    /// Sends the media that is due.
     pub(crate) fn flush_media(&mut self, sink: &mut Sink<'_>) {
         let is_due = self.session.due_at(sink.now.us).is_some_and(|at| at <= sink.now.us);
         if let Some(way) = self.link.way.filter(|_| is_due) {
@@ -110,7 +110,8 @@ impl Connection {
         self.on_session(sink);
     }
 
-    /// Writes a packet to a section; it leaves with the outbox, or as soon as the path takes it.
+    /// Writes a packet to a section; it leaves with the send buffer, or as soon as the path takes
+    /// it.
     pub(crate) fn write(
         &mut self,
         now: Instant,
@@ -122,7 +123,7 @@ impl Connection {
         self.downlink.write(&mut self.session, now, to, source, &mut outbox.towards(way))
     }
 
-    /// How the connection did since the last call; lets go of what it need not remember.
+    /// Connection statistics since the last call; also drops expired packets.
     pub(crate) fn take_health(&mut self, now: Instant) -> session::Health {
         self.session.outbound.forget(now);
         self.session.take_health()
@@ -143,7 +144,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Tells the estimator what to aim at.
+    /// Sets the estimator's target rates.
     pub(crate) fn aim(&mut self, minimum: Bitrate, desired: Bitrate, sink: &mut Sink<'_>) {
         self.session.aim(minimum, desired);
         self.flush_media(sink);

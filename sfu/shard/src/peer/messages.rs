@@ -48,14 +48,14 @@ impl Connection {
         &mut self.channels.intake
     }
 
-    /// Holds the client back while its receivers are behind. Returns whether it waits to hear that
-    /// they no longer are.
+    /// Applies backpressure while the client's receivers are behind. Returns whether it waits for a
+    /// window update.
     pub(crate) fn hold_back(&mut self, now: Instant) -> bool {
         let is_full = self.channels.intake.is_full(now);
         self.keys.acks().shut(is_full)
     }
 
-    /// Looks whether the client takes less than others wait for.
+    /// Checks whether the client is below the minimum data rate.
     pub(crate) fn judge_receiver(
         &mut self,
         now: Instant,

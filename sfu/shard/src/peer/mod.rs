@@ -1,5 +1,5 @@
-//! A peer: one client with its connections, what it publishes and what it receives. The one seam to
-//! the connection library: its types stop in this folder.
+//! A peer: one client with its connections, publications and subscriptions. The only interface to
+//! str0m: its types do not leave this folder.
 
 mod burst;
 mod config;
@@ -49,7 +49,7 @@ pub(crate) struct Peer {
     /// Slot of the connection the shard offers on, in dual mode.
     pub(crate) subscriber: Option<usize>,
     pub(crate) subscriptions: Vec<Subscription>,
-    /// Sections asked for and not offered yet: sound, pictures.
+    /// Sections requested and not offered yet: audio, video.
     pub(crate) asked: (u32, u32),
     /// The client was asked to offer again and has not yet.
     pub(crate) reoffer_asked: bool,
@@ -58,14 +58,13 @@ pub(crate) struct Peer {
     /// The shard's next offer restarts ICE.
     pub(crate) restart: bool,
     pub(crate) meter: Meter,
-    /// What can be sent to it, as measured.
+    /// Its bandwidth estimate.
     pub(crate) estimate: Option<Bitrate>,
-    /// Until when the estimate is not believed below the start rate; `None` before it is
-    /// connected.
+    /// Until when the estimate is not trusted below the start rate; `None` before it is connected.
     pub(crate) starts_until: Option<Instant>,
     /// That time has passed.
     pub(crate) started: bool,
-    /// What may be sent to it, when that is capped.
+    /// Its bandwidth cap, if any.
     pub(crate) limit: Option<Bitrate>,
 }
 
@@ -82,7 +81,7 @@ pub(crate) struct Subscription {
     pub(crate) lacks: Option<Codec>,
 }
 
-/// Where a subscription has come to.
+/// Negotiation state of a subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
     /// No section for it yet.

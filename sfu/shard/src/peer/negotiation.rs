@@ -1,4 +1,4 @@
-//! Offers and answers of one connection.
+//! SDP offer/answer negotiation of one connection.
 
 use proto::{
     id::TrackKey,
@@ -22,7 +22,7 @@ use crate::{
     sdp::{self, Credentials, Edit, Outbound},
 };
 
-/// The payload type of parity in the shard's offers; none of [`super::config`] has it.
+/// The payload type of FEC in the shard's offers; none of [`super::config`] has it.
 const PARITY_TYPE: u8 = 118;
 
 /// A description of the shard and what its sections carry.
@@ -33,7 +33,7 @@ pub(crate) struct Described {
     pub(crate) displaced: Vec<TrackKey>,
 }
 
-/// What a connection waits for.
+/// Signalling state of a connection.
 pub(super) enum Negotiation {
     /// Nothing.
     Stable,
@@ -52,8 +52,8 @@ fn check_size(sdp: &str) -> Result<(), Error> {
 
 impl Connection {
     /// Answers the client's offer. Tracks that wait get what sections the offer leaves free; those
-    /// left over stay in `waiting`. Pictures are asked for in the order of the offer, but first
-    /// by the codec that `wished` has for their section.
+    /// left over stay in `waiting`. Video codecs keep the order of the offer, except that the
+    /// section's codec in `wished` comes first.
     pub(crate) fn accept_offer(
         &mut self,
         seat: &Seat,
@@ -87,8 +87,7 @@ impl Connection {
         Ok(Described { sections: self.sections(&lines), sdp, displaced })
     }
 
-    /// A restart by the client made the library choose credentials; ours name the owner. Returns
-    /// the library's.
+    /// A restart by the client made str0m choose credentials; ours name the owner. Returns str0m's.
     fn reroute(&mut self, seat: &Seat) -> Option<Credentials> {
         let chosen = self.rtc.direct_api().local_ice_credentials();
         if chosen.ufrag == self.credentials.ufrag {
@@ -126,7 +125,7 @@ impl Connection {
             if wanted == section.told {
                 continue;
             }
-            // Off and on again makes the library offer even when only the names change.
+            // Off and on again makes str0m offer even when only the names change.
             api.set_direction(section.mid, Direction::Inactive);
             if wanted.is_some() {
                 api.set_direction(section.mid, Direction::SendOnly);

@@ -1,5 +1,5 @@
-//! What a client sends: which section, rid and SSRC is which encoding of which track.
-//! Hot path: [`Uplink::target`].
+//! Uplink of a client: the mapping from mid, rid and SSRC to track and encoding. Hot path:
+//! [`Uplink::target`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +42,7 @@ struct Section {
     rids: Vec<String>,
 }
 
-/// Why a packet belongs nowhere.
+/// Why a packet cannot be routed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unplaced {
     /// Its section carries no published track.
@@ -58,11 +58,11 @@ pub(super) struct Uplink {
     pub(super) bindings: Vec<Binding>,
     /// Sources that the client's description names.
     sources: Vec<sdp::Source>,
-    /// What each encoding is, by its id.
+    /// The track and quality of each encoding, by its id.
     targets: Vec<Result<(TrackKey, Quality), Unplaced>>,
     started: Vec<(TrackKey, Quality)>,
     codecs: [Option<Codec>; 128],
-    /// Payload type of parity over the pictures of each section, where the client sends it.
+    /// FEC payload type of each video section in which the client sends FEC.
     parity: BTreeMap<Mid, u8>,
     /// What the layers of streams of AV1 are.
     pub(super) templates: BTreeMap<EncodingId, Templates>,
@@ -116,12 +116,12 @@ impl Uplink {
         (self.payload_types(rtc, &sdp::resent_types(offer)), ids)
     }
 
-    /// Payload type of parity over the pictures of a section, if the client sends it.
+    /// FEC payload type of a video section, if the client sends FEC.
     pub(super) fn parity(&self, mid: Mid) -> Option<u8> {
         self.parity.get(&mid).copied()
     }
 
-    /// What payload types mean; the client says that it sends those of `resent` again.
+    /// The payload type table; `resent` are the types with signalled NACK support.
     fn payload_types(&mut self, rtc: &Rtc, resent: &BTreeSet<u8>) -> PayloadTypes {
         let mut types = PayloadTypes::default();
         self.codecs = [None; 128];
@@ -167,7 +167,7 @@ impl Uplink {
         self.retarget();
     }
 
-    /// Finds anew what each encoding is.
+    /// Recomputes the track and quality of each encoding.
     fn retarget(&mut self) {
         let len = self.sections.iter().map(|section| section.index + 1).max().unwrap_or(0);
         self.targets = vec![Err(Unplaced::Unbound); len * ENCODINGS_EACH];
@@ -186,7 +186,7 @@ impl Uplink {
         }
     }
 
-    /// What an encoding is.
+    /// The track and quality of an encoding.
     pub(super) fn target(&self, encoding: EncodingId) -> Result<(TrackKey, Quality), Unplaced> {
         self.targets.get(usize::from(encoding.0)).copied().unwrap_or(Err(Unplaced::Unknown))
     }
@@ -247,7 +247,7 @@ impl Uplink {
     }
 }
 
-/// Lets the connection's engine ask while packets are taken.
+/// Resolves SSRCs for the RTP engine while it handles packets.
 pub(super) struct Sources<'a>(pub(super) &'a Uplink);
 
 impl Directory for Sources<'_> {
@@ -263,7 +263,7 @@ impl Directory for Sources<'_> {
     }
 }
 
-/// A codec of the library in our terms.
+/// A codec of str0m in our terms.
 pub(super) fn codec_of(codec: str0m::format::Codec) -> Option<Codec> {
     match codec {
         str0m::format::Codec::Opus => Some(Codec::Opus),

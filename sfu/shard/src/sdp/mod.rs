@@ -1,8 +1,7 @@
-//! Session descriptions as text: what the connection library cannot say itself is written into what
-//! it made.
+//! SDP parsing and munging: adds to str0m's descriptions what it cannot express itself.
 //!
-//! Text only: no state, no decision. The library does not read its own text again, so this is safe
-//! (names of received tracks, unused sections, Opus parameters).
+//! Text only: no state, no decisions. str0m does not parse its own output again, so the edits are
+//! safe (names of received tracks, unused sections, Opus parameters).
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -15,10 +14,10 @@ use proto::media::{Codec, MediaKind, Mid, Ssrc};
 /// The longest description that is read.
 pub const SDP_BYTES_MAX: usize = 256 * 1024;
 
-/// Which way media flows in a section, from its author's side.
+/// Direction of a media section, from its author's side.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
-    /// Both ways (also when nothing is said).
+    /// Both directions (the default).
     SendRecv,
     /// From the author.
     SendOnly,
@@ -52,18 +51,18 @@ impl Direction {
     }
 }
 
-/// One media section of sound or pictures.
+/// One audio or video media section (`m=` line).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// Which.
+    /// The media section's id.
     pub mid: Mid,
-    /// What it carries.
+    /// Audio or video.
     pub kind: MediaKind,
-    /// Which way, from the author's side.
+    /// Direction, from the author's side.
     pub direction: Direction,
 }
 
-/// Lists the sections of sound and pictures, in order. Sections without a usable mid are left out.
+/// Lists the sections of audio and video, in order. Sections without a usable mid are left out.
 #[must_use]
 pub fn lines(sdp: &str) -> Vec<Line> {
     sections(sdp).filter_map(line).collect()
@@ -120,18 +119,18 @@ fn sections(sdp: &str) -> impl Iterator<Item = &str> {
 /// A source that a description names (RFC 5576 section 4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Source {
-    /// In which section.
+    /// The media section's id.
     pub mid: Mid,
-    /// Which.
+    /// The SSRC.
     pub ssrc: Ssrc,
-    /// It repeats what another lost (`FID`, RFC 5576 section 4.2).
+    /// It is the repair stream of another SSRC (`FID`, RFC 5576 section 4.2).
     pub is_repair: bool,
 }
 
 /// Sources of one description that are read at most.
 const SOURCES_MAX: usize = 1024;
 
-/// Lists the sources of all sections of sound and pictures.
+/// Lists the sources of all sections of audio and video.
 #[must_use]
 pub fn sources(sdp: &str) -> Vec<Source> {
     let mut sources: Vec<Source> = Vec::new();
@@ -156,9 +155,8 @@ pub fn sources(sdp: &str) -> Vec<Source> {
     sources
 }
 
-/// What the author of a description would send pictures by, for each section: payload types, those
-/// of the codec that `wished` names for the section before all others. Browsers send by the one
-/// that the answer lists first.
+/// The video payload types of each section, with those of the section's codec in `wished` first.
+/// Browsers send with the one that the answer lists first.
 #[must_use]
 pub fn preferred<'a>(sdp: &'a str, wished: &[(Mid, Codec)]) -> BTreeMap<Mid, Vec<&'a str>> {
     let wished: BTreeMap<Mid, Codec> = wished.iter().copied().collect();
@@ -183,13 +181,12 @@ pub fn preferred<'a>(sdp: &'a str, wished: &[(Mid, Codec)]) -> BTreeMap<Mid, Vec
     preferred
 }
 
-/// Parity over pictures as browsers take it, of the third draft
-/// (draft-ietf-payload-flexible-fec-scheme-03), and its one parameter: microseconds over which
-/// packets are covered.
+/// FlexFEC as browsers implement it (draft-ietf-payload-flexible-fec-scheme-03), and its one
+/// parameter: the repair window in microseconds.
 const PARITY: &str = "flexfec-03/90000";
 const PARITY_WINDOW: &str = "repair-window=10000000";
 
-/// The payload type of parity in each section whose author takes it.
+/// The payload type of FEC in each section whose author takes it.
 #[must_use]
 pub fn parity_types(sdp: &str) -> BTreeMap<Mid, u8> {
     let of = |section: &str| {
@@ -199,8 +196,7 @@ pub fn parity_types(sdp: &str) -> BTreeMap<Mid, u8> {
     sections(sdp).filter_map(of).collect()
 }
 
-/// Payload types whose packets the author sends again when they are asked for (generic NACK, RFC
-/// 4585 section 4.2).
+/// Payload types for which the author supports generic NACK (RFC 4585 section 4.2).
 #[must_use]
 pub fn resent_types(sdp: &str) -> BTreeSet<u8> {
     let mut types = BTreeSet::new();
@@ -214,28 +210,27 @@ pub fn resent_types(sdp: &str) -> BTreeSet<u8> {
     types
 }
 
-/// The source of parity over another source. It follows from that: nobody has to remember it.
+/// The FEC SSRC for a media SSRC. It is derived, so it need not be stored.
 #[must_use]
 pub const fn parity_source(ssrc: Ssrc) -> Ssrc {
     Ssrc(!ssrc.0)
 }
 
-/// What is written into one section.
+/// Edits to one media section.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Edit<'a> {
     /// What the author sends here.
     pub outbound: Outbound,
     /// Parameters appended to Opus, such as `;usedtx=1`.
     pub opus: String,
-    /// Lost packets of sound are asked for again, which browsers do for pictures only unless it is
-    /// said.
+    /// Enables NACK for audio; by default browsers use it only for video.
     pub sound_nack: bool,
-    /// The other side is to send sound without earlier packets repeated in it (RFC 2198): what is
-    /// listed first is sent.
+    /// The remote side is to send audio without RED (RFC 2198): the payload type listed first is
+    /// used.
     pub plain_first: bool,
     /// Payload types that are listed first, in this order, as far as the section has them.
     pub first: Vec<&'a str>,
-    /// Payload type of parity over the pictures that are sent here.
+    /// FEC payload type for the video sent here.
     pub parity: Option<u8>,
 }
 
@@ -251,7 +246,7 @@ pub enum Outbound {
     Nothing,
 }
 
-/// Writes edits into a description; `edit` is asked for each section of sound or pictures.
+/// Writes edits into a description; `edit` is asked for each section of audio or video.
 #[must_use]
 pub fn rewrite<'a>(sdp: &str, mut edit: impl FnMut(&Line) -> Edit<'a>) -> String {
     let mut out = String::with_capacity(sdp.len() + 512);
@@ -315,13 +310,12 @@ fn rewrite_section(out: &mut String, section: &str, edit: &Edit<'_>) {
     }
 }
 
-/// The source that is sent in a section with repairs (RFC 5576 section 4.2).
+/// The media SSRC of a section with RTX (RFC 5576 section 4.2).
 fn sent_source(section: &str) -> Option<Ssrc> {
     attribute(section, "a=ssrc-group:FID ")?.split(' ').next()?.parse().ok().map(Ssrc)
 }
 
-/// What is said of the parity over a source, beside a line about the source itself (RFC 5956
-/// section 4.3).
+/// The FEC attribute that accompanies a line about a media SSRC (RFC 5956 section 4.3).
 fn of_parity(line: &str, source: Ssrc) -> Option<String> {
     let parity = parity_source(source).0;
     if line.starts_with("a=ssrc-group:FID ") {

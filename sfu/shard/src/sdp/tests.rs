@@ -1,3 +1,5 @@
+//! Tests of SDP parsing and munging.
+
 use super::*;
 
 const ANSWER: &str = "v=0\r\no=- 1 2 IN IP4 0.0.0.0\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0 1 2\r\na=msid-semantic: WMS xyz\r\n\

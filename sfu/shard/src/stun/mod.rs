@@ -1,5 +1,4 @@
-//! What is read from a STUN request without its library: whom it is for, and whether it chooses its
-//! path.
+//! Minimal STUN binding request parser: the local ufrag, and nomination (USE-CANDIDATE).
 
 use core::iter;
 

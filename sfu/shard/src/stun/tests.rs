@@ -1,3 +1,5 @@
+//! Tests of the STUN parser.
+
 use super::*;
 
 fn request(attributes: &[(u16, &[u8])]) -> Vec<u8> {

@@ -17,14 +17,14 @@ use slab::Slab;
 use super::{Door, Handed};
 use crate::{clock::Clock, error::Error, framing, stun, ufrag};
 
-/// Connections that have not said yet whom they are for, at most; more are closed at once.
+/// Maximum connections that have not identified their shard yet; more are closed at once.
 const HALF_OPEN_MAX: usize = 512;
 
 /// A connection must name its owner within this time. Slow paths need a second, port scanners never
 /// do.
 const FIRST_FRAME_WAIT: Duration = Duration::from_secs(5);
 
-/// How often the thread looks whether the shards still run and whom it waited for too long.
+/// How often the thread checks that the shards still run, and expires half-open connections.
 const SWEEP_EVERY: Duration = Duration::from_millis(500);
 
 const LISTENER: Token = Token(usize::MAX);
@@ -42,7 +42,7 @@ struct HalfOpen {
     deadline: Instant,
 }
 
-/// What the first bytes of a connection amount to.
+/// Result of parsing a connection's first bytes.
 enum First {
     Wait,
     For(usize),
@@ -122,7 +122,7 @@ fn advance(poll: &Poll, half_open: &mut Slab<HalfOpen>, key: usize, doors: &[Doo
         let _ = connection.stream.set_nodelay(true);
         let handed = Handed { stream: connection.stream.into(), bytes: connection.bytes };
         if door.hand(handed).is_err() {
-            tracing::debug!("a shard takes no more TCP connections");
+            tracing::debug!("shard queue full; ICE-TCP connection dropped");
         }
     }
 }

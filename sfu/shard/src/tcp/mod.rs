@@ -28,7 +28,7 @@ pub(crate) struct Handed {
     pub(crate) bytes: Vec<u8>,
 }
 
-/// The listener's way to one shard.
+/// The queue from the listener to one shard.
 #[derive(Debug)]
 pub(crate) struct Door {
     queue: SyncSender<Handed>,
@@ -49,7 +49,7 @@ impl Door {
     }
 }
 
-/// Makes the way from the listener to a shard.
+/// Creates the queue from the listener to a shard.
 pub(crate) fn door(waker: Arc<Waker>) -> (Door, Receiver<Handed>) {
     let (queue, receiver) = sync_channel(HANDED_MAX);
     (Door { queue, waker }, receiver)

@@ -34,7 +34,7 @@ struct Stream {
     backlog: Vec<u8>,
 }
 
-/// What reading a connection came to.
+/// Result of reading a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Read {
     /// Nothing waits.

@@ -1,8 +1,9 @@
-//! The deadlines of connections: only those that are due are touched.
+//! Timer heap of connection deadlines: only connections that are due are touched.
 
 use std::{cmp::Reverse, collections::BinaryHeap, time::Instant};
 
-/// A heap with at most one live entry for each connection; entries that were overtaken are skipped.
+/// A heap with at most one live entry for each connection; entries that were superseded are
+/// skipped.
 #[derive(Debug, Default)]
 pub(crate) struct Timers {
     heap: BinaryHeap<Reverse<(Instant, usize)>>,

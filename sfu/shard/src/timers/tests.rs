@@ -1,3 +1,5 @@
+//! Tests of the timer heap.
+
 use std::time::Duration;
 
 use super::*;

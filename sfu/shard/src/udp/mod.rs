@@ -1,6 +1,6 @@
-//! Where the shard's datagrams come from and go to: a socket, or a wire through memory for
-//! benchmarks and tests. Hot path: buffers are reused, nothing is allocated per packet; which of
-//! the two it is, is asked once per batch.
+//! Datagram I/O of a shard: a UDP socket, or a memory socket for benchmarks and tests. Hot path:
+//! buffers are reused, nothing is allocated per packet, and the backend is dispatched once per
+//! batch.
 
 mod socket;
 
@@ -32,7 +32,7 @@ const RUN_BYTES_MAX: usize = 60_000;
 /// Datagrams in one run at most (the kernel's `UDP_MAX_SEGMENTS`).
 const RUN_SEGMENTS_MAX: usize = 64;
 
-/// How a datagram travels.
+/// Protocol, source and destination of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Way {
     pub(crate) tcp: bool,
@@ -40,7 +40,7 @@ pub(crate) struct Way {
     pub(crate) destination: SocketAddr,
 }
 
-/// One datagram waiting to be sent; its bytes lie in [`Outbox::bytes`].
+/// One datagram waiting to be sent; its bytes lie in [`SendBuffer::bytes`].
 #[derive(Clone, Copy, Debug)]
 struct Segment {
     way: Way,
@@ -61,7 +61,7 @@ impl Outbox {
         self.segments.push(Segment { way, len: datagram.len() });
     }
 
-    /// The outbox for datagrams that all go one way, written into it in place.
+    /// A writer that appends datagrams of one 5-tuple in place.
     pub(crate) const fn towards(&mut self, way: Way) -> Towards<'_> {
         Towards { outbox: self, way }
     }
@@ -70,7 +70,7 @@ impl Outbox {
         self.segments.is_empty()
     }
 
-    /// Empties the outbox, keeping its memory.
+    /// Empties the send buffer, keeping its memory.
     pub(crate) fn clear(&mut self) {
         self.bytes.clear();
         self.segments.clear();
@@ -100,8 +100,8 @@ impl Outbox {
         }
     }
 
-    /// The longest run from a segment on: its end, its bytes, and the size of its datagrams. All go
-    /// the same way and are of equal size, but the last may be shorter.
+    /// The longest run from a segment on: its end, its bytes, and the size of its datagrams. All
+    /// have the same 5-tuple and are of equal size, but the last may be shorter.
     fn run(&self, first: usize, segments_max: usize) -> Option<Run> {
         let head = *self.segments.get(first)?;
         let mut run = Run { first, end: first + 1, bytes: head.len, head };
@@ -125,7 +125,7 @@ impl Outbox {
     }
 }
 
-/// See [`Outbox::towards`].
+/// See [`SendBuffer::towards`].
 pub(crate) struct Towards<'a> {
     outbox: &'a mut Outbox,
     way: Way,
@@ -204,14 +204,14 @@ fn cut(
     }
 }
 
-/// The way of the shard's datagrams.
+/// The shard's datagram transport.
 pub(crate) enum Udp {
     Socket(Socket),
     Wire(Wire),
 }
 
 impl Udp {
-    /// Has the poller tell when datagrams wait, if it can.
+    /// Registers for readiness events, if supported.
     pub(crate) fn register(&mut self, registry: &Registry, token: Token) -> io::Result<()> {
         match self {
             Self::Socket(socket) => registry.register(socket.source(), token, Interest::READABLE),
@@ -232,7 +232,7 @@ impl Udp {
         }
     }
 
-    /// Sends everything in the outbox that goes over UDP, in runs.
+    /// Sends everything in the send buffer that goes over UDP, in runs.
     pub(crate) fn send(&mut self, outbox: &Outbox, counters: &Counters) {
         match self {
             Self::Socket(socket) => socket.send(outbox, counters),

@@ -1,4 +1,4 @@
-//! A socket of the kernel: batches in by GRO and `recvmmsg`, runs out by GSO. Hot path.
+//! Kernel UDP socket: batches in by GRO and `recvmmsg`, runs out by GSO. Hot path.
 
 use std::{
     array,
@@ -88,7 +88,7 @@ impl Socket {
         }
     }
 
-    /// Sends everything in the outbox that goes over UDP, in runs.
+    /// Sends everything in the send buffer that goes over UDP, in runs.
     pub(super) fn send(&self, outbox: &Outbox, counters: &Counters) {
         let segments_max = self.state.max_gso_segments().min(RUN_SEGMENTS_MAX);
         outbox.each_run(segments_max, |run, contents| self.send_run(&run, contents, counters));

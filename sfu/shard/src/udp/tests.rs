@@ -1,3 +1,5 @@
+//! Tests of datagram I/O.
+
 use std::time::Duration;
 
 use super::*;

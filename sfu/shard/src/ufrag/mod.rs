@@ -1,5 +1,5 @@
-//! ICE user name fragments that name their owner, so that a packet finds its connection without a
-//! search.
+//! ICE username fragments (ufrags) that encode their owner, so that a packet finds its connection
+//! without a search.
 //!
 //! Ten bytes in sixteen base32 characters: shard, slot (24 bits), generation, and 40 random bits
 //! that make a fragment of a former owner of the slot worthless. The password, not the fragment, is
@@ -19,7 +19,7 @@ const PASSWORD_LEN: usize = 32;
 
 const ALPHABET: &[u8; 32] = b"abcdefghijklmnopqrstuvwxyz234567";
 
-/// What a fragment says.
+/// A decoded username fragment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ufrag {
     /// Which media thread.

@@ -1,3 +1,5 @@
+//! Tests of ICE username fragments.
+
 use super::*;
 
 #[test]

@@ -1,7 +1,6 @@
-//! Datagrams through memory instead of a socket, for benchmarks and tests: what a shard costs and
-//! does without a kernel. Two bounded rings for each direction, one of envelopes and one of the
-//! bytes they are about; a datagram is copied in and copied out, as a socket does, and nothing is
-//! allocated after [`pair`].
+//! In-memory datagram socket, to benchmark and test a shard without the kernel. Two bounded rings
+//! for each direction, one of envelopes and one of their bytes; a datagram is copied in and copied
+//! out, as a socket does, and nothing is allocated after [`pair`].
 
 use std::{io::Write as _, net::SocketAddr};
 
@@ -13,12 +12,12 @@ pub const BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Runs that wait in one direction at most.
 pub const RUNS_MAX: usize = 16_384;
 
-/// Where datagrams lie that go the same way, back to back.
+/// Addresses and stride of consecutive datagrams with the same source and destination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Run {
-    /// Who sent them.
+    /// Source address.
     pub source: SocketAddr,
-    /// Who is to get them.
+    /// Destination address.
     pub destination: SocketAddr,
     /// Bytes of each; the last may be shorter.
     pub stride: usize,
@@ -26,10 +25,11 @@ pub struct Run {
 
 /// The other end does not keep up: a ring is full, and the run is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the wire is full")]
+#[error("memory socket buffer is full")]
 pub struct Full;
 
-/// One end of a wire. It tells nobody that something was sent: whoever sends wakes the other side.
+/// One end of a memory socket pair. It has no readiness events: the sender must wake the other
+/// side.
 #[derive(Debug)]
 pub struct Wire {
     out: Producer<Envelope>,
@@ -44,7 +44,7 @@ struct Envelope {
     len: usize,
 }
 
-/// Makes a wire: what is sent at one end is received at the other, in order.
+/// Creates a connected pair: what is sent at one end is received at the other, in order.
 #[must_use]
 pub fn pair() -> (Wire, Wire) {
     let (a_out, b_into) = RingBuffer::new(RUNS_MAX);
@@ -65,7 +65,7 @@ impl Wire {
         if self.out.is_full() || self.out_bytes.slots() < datagrams.len() {
             return Err(Full);
         }
-        // The bytes go first: whoever sees the envelope sees them too.
+        // The bytes go first: a reader that sees the envelope sees them too.
         self.out_bytes.write_all(datagrams).map_err(|_| Full)?;
         self.out.push(Envelope { run, len: datagrams.len() }).map_err(|_| Full)
     }

@@ -1,3 +1,5 @@
+//! Tests of the memory socket.
+
 use super::*;
 
 fn run(stride: usize) -> Run {

@@ -1,4 +1,5 @@
-//! A client: connections, sections, made-up pictures and sound, and a record of what arrives.
+//! Test client: connections, media sections, synthetic video and audio, and a log of received
+//! packets.
 
 use std::{
     collections::HashMap,
@@ -211,7 +212,7 @@ impl Pc {
         written
     }
 
-    /// Reads what waits, and lets the library work.
+    /// Reads what waits, and lets str0m work.
     pub(crate) fn step(&mut self) {
         let mut buffer = [0; 4096];
         while let Some((source, len)) = self.read(&mut buffer) {
@@ -301,7 +302,7 @@ impl Pc {
     }
 }
 
-/// Sends pictures or sound at a steady pace.
+/// Sends video or audio at a steady pace.
 pub(crate) struct Source {
     pub(crate) mid: Mid,
     pub(crate) rids: Vec<&'static str>,
@@ -324,7 +325,7 @@ impl Source {
         Self { video: false, ..Self::video(mid, &[]) }
     }
 
-    /// Sends what is due. Payload lengths tell encodings apart: 300, 600 and 900 bytes.
+    /// Sends what is due. Payload lengths distinguish encodings: 300, 600 and 900 bytes.
     pub(crate) fn step(&mut self, pc: &mut Pc) {
         for (_, rid) in pc.keyframes.extract_if(.., |(mid, _)| *mid == self.mid) {
             let place = self.rids.iter().position(|name| rid.is_some_and(|rid| &*rid == *name));

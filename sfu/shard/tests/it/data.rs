@@ -1,4 +1,4 @@
-//! Data messages both ways.
+//! Tests of data messages in both directions.
 
 use bytes::Bytes;
 use proto::{

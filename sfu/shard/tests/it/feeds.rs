@@ -1,4 +1,4 @@
-//! Tracks that no client publishes.
+//! Tests of injected tracks.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use str0m::media::{Direction::RecvOnly, MediaKind::Video};
 
 use crate::{client::now, world::World};
 
-/// Pictures of two packets, and a key frame when one is asked for.
+/// Frames of two packets, and a key frame when one is asked for.
 struct Feeder {
     track: TrackKey,
     shard: usize,

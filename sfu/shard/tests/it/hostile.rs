@@ -1,4 +1,4 @@
-//! Strangers on the socket.
+//! Tests of untrusted input on the media socket.
 
 use std::net::UdpSocket;
 

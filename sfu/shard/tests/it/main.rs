@@ -1,4 +1,4 @@
-//! A real shard, real clients of the connection library over loopback.
+//! Integration tests: a real shard and str0m clients over loopback.
 
 #[cfg(test)]
 mod client;

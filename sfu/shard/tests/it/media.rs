@@ -1,4 +1,4 @@
-//! Pictures and sound from one client to others.
+//! Tests of video and audio forwarding between clients.
 
 use proto::media::Quality;
 use sfu_shard::api::{Event, PeerMode};

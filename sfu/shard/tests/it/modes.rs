@@ -1,4 +1,4 @@
-//! How clients connect: one connection or two, restarts, TCP.
+//! Tests of connection modes: single and dual, ICE restarts, ICE-TCP.
 
 use sfu_shard::api::{Command, Event, Pc as Which, PeerMode};
 use str0m::media::{
@@ -59,7 +59,7 @@ fn packets_that_come_before_the_answer_are_not_lost() {
     assert!(late.elapsed().as_millis() < 2000);
 }
 
-/// Somebody with a camera, and somebody who sees its pictures.
+/// A camera publisher and its viewer.
 fn call(world: &mut World) -> (usize, usize) {
     let publisher = world.join(0, PeerMode::Single, &[(Video, SendOnly, &[])]);
     let track = world.publish(publisher, 0, &[]);

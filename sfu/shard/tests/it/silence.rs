@@ -1,4 +1,4 @@
-//! Clients that stop sending, and that stop altogether.
+//! Tests of track and peer timeouts.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use str0m::media::{
 
 use crate::world::World;
 
-/// Paths are checked every three seconds by those who send nothing.
+/// Clients that send no media check their path every three seconds.
 const PATIENCE: Patience = Patience {
     silent_after: Duration::from_secs(4),
     gone_after: Duration::from_secs(8),

@@ -1,4 +1,4 @@
-//! Packets for those outside the shards.
+//! Tests of taps.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -114,7 +114,7 @@ fn a_muted_track_is_silent_at_the_tap_and_an_ended_one_is_gone() {
         [Command::Mute { track: tracks[0], muted: true }, Command::Unpublish { track: tracks[0] }]
     {
         world.send(0, stop);
-        // What was on its way when the command came arrives with what comes of the other.
+        // What was in flight when the command came arrives with what comes of the other.
         let before = more_of(&mut world, tracks[1]);
         let after = more_of(&mut world, tracks[1]);
         assert_eq!(before[0], after[0], "nothing comes of a track that is muted or ended");

@@ -1,4 +1,4 @@
-//! A shard without a socket.
+//! Tests of a shard on a memory socket.
 
 use proto::id::ShardId;
 use sfu_shard::{

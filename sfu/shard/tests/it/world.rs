@@ -1,4 +1,4 @@
-//! Shards, clients and the signalling between them, driven until a condition holds.
+//! Test harness: shards, clients and the signalling between them, driven until a condition holds.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -46,7 +46,7 @@ impl Client {
     }
 }
 
-/// Everything.
+/// The shards and clients of a test.
 pub(crate) struct World {
     pub(crate) shards: Shards,
     pub(crate) clients: Vec<Client>,

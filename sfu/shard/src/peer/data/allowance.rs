@@ -1,4 +1,4 @@
-//! How many bytes may lie in front of a path whose speed shows only while it is used.
+//! Adaptive buffer limit for a path whose throughput can be measured only while it is in use.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use proto::time::Instant;
 
 /// The smallest allowance: less than one message of a file would do nothing but stutter.
 const BYTES_MIN: usize = 16 * 1024;
-/// The largest: as much as the connection library lets a client have under way.
+/// The largest: as much as str0m lets a client have in flight.
 const BYTES_MAX: usize = 1024 * 1024;
 /// What it begins with.
 const BYTES_START: usize = 32 * 1024;

@@ -1,4 +1,4 @@
-//! What a client has sent and the node has not taken yet.
+//! Receive queue of a client's data messages that the node has not taken yet.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -15,8 +15,8 @@ use crate::{
 /// procedures give up after seven seconds without an acknowledgement, which waits behind a file.
 const AHEAD_MAX: Duration = Duration::from_secs(2);
 
-/// Bytes of a client that minds no window at most: several times what one may have under way that
-/// does.
+/// Byte limit for a client that ignores the receive window: several times what a compliant one may
+/// have in flight.
 const BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// Lossy messages that wait at most.
@@ -25,7 +25,7 @@ const LOSSY_MAX: usize = 1024;
 /// What a message costs beside its bytes.
 const MESSAGE_BYTES: usize = 64;
 
-/// A client's messages on their way in.
+/// A client's incoming messages.
 #[derive(Debug)]
 pub(crate) struct Intake {
     reliable: Lane,
@@ -92,7 +92,7 @@ impl Intake {
         Some((Delivery::Reliable, message, flow))
     }
 
-    /// Whether the client has to wait with what more it has. Once too much is under way, half of it
+    /// Whether the client has to wait with what more it has. Once too much is in flight, half of it
     /// has to arrive first.
     pub(crate) fn is_full(&mut self, now: Instant) -> bool {
         let passed = self.reliable.flow.passed();
@@ -113,7 +113,7 @@ impl Intake {
         self.is_shut
     }
 
-    /// Whether nothing of the client is on its way.
+    /// Whether the client has no messages in flight.
     pub(crate) fn is_idle(&self) -> bool {
         let is_empty = self.reliable.queue.is_empty() && self.lossy.queue.is_empty();
         is_empty && self.reliable.flow.bytes() == 0
@@ -125,7 +125,7 @@ impl Lane {
         Self { queue: VecDeque::new(), queued_bytes: 0, flow }
     }
 
-    /// The next message, unless `bytes_max` are on their way already.
+    /// The next message, unless `bytes_max` are in flight already.
     fn next(&mut self, bytes_max: usize) -> Option<(Bytes, Flow)> {
         if self.flow.messages() >= MESSAGES_MAX || self.flow.bytes() >= bytes_max {
             return None;

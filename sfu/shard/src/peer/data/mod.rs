@@ -1,5 +1,5 @@
-//! Data channels of a connection, by their labels. Reliable messages wait for those who receive
-//! them, and hold back those who send them; lossy ones are dropped.
+//! Data channels of a connection, by label. Reliable messages are queued for their receivers, with
+//! backpressure on their senders; lossy ones are dropped.
 
 mod acks;
 mod allowance;
@@ -102,7 +102,7 @@ impl Channels {
         }
     }
 
-    /// Queues a reliable message and whether the client may miss it, see [`Self::go_on`].
+    /// Queues a reliable message and whether the client may miss it, see [`Self::flush`].
     pub(super) fn queue(&mut self, now: Instant, message: (&Payload, bool), counters: &Counters) {
         self.outgoing.push(now, message, counters);
     }
@@ -126,8 +126,8 @@ impl Channels {
         }
     }
 
-    /// Looks whether the client takes less than `waited_for`; then messages that it may miss no
-    /// longer wait for it.
+    /// Checks whether the client is slower than `waited_for`; if so, droppable messages no longer
+    /// wait for it.
     pub(super) fn judge(
         &mut self,
         rtc: &mut Rtc,

@@ -1,4 +1,4 @@
-//! Reliable messages that wait for a client to take them.
+//! Send queue of reliable data messages to one client.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -8,8 +8,8 @@ use str0m::channel::Channel;
 use super::{Payload, allowance::Allowance};
 use crate::counters::{Counters, Drop};
 
-/// The library holds what a client takes in this time: more than any round trip, and no more than
-/// that, because what it has cannot be taken back.
+/// str0m holds what a client takes in this time: more than any round trip, and no more than that,
+/// because what it has cannot be taken back.
 const BUFFERED_MAX: Duration = Duration::from_millis(500);
 
 /// Bytes that wait for one client at most. What clients send is limited where it comes from; this
@@ -19,7 +19,7 @@ const BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Messages that wait for one client at most.
 const MESSAGES_MAX: usize = 65_536;
 
-/// What nobody waits for any longer and a client gets all the same.
+/// Limits on messages kept for a client after their senders have stopped waiting.
 #[derive(Clone, Copy, Debug)]
 struct Keep {
     /// Bytes of one message.
@@ -36,7 +36,7 @@ const UNOPENED: Keep = Keep { each_max: usize::MAX, bytes_max: 64 * 1024 };
 /// for ever.
 const SLOW: Keep = Keep { each_max: 1024, bytes_max: 16 * 1024 };
 
-/// How long a client is watched before it counts as slow. Others wait meanwhile: someone who
+/// How long a client is watched before it counts as slow. Senders wait meanwhile: a client that
 /// changes networks loses nothing.
 const JUDGED_AFTER: Duration = Duration::from_secs(5);
 
@@ -45,7 +45,7 @@ const JUDGED_AFTER: Duration = Duration::from_secs(5);
 pub(super) struct Outgoing {
     queue: VecDeque<Waiting>,
     queued_bytes: usize,
-    /// What the library held when it was asked last.
+    /// What str0m held when it was asked last.
     buffered: usize,
     may_buffer: Allowance,
     /// Since when something waits or the client is judged slow, and how much it took since.
@@ -59,7 +59,7 @@ struct Waiting {
     claim: Claim,
 }
 
-/// Whether others wait until the client has a message.
+/// Whether the sender waits until the client has a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Claim {
     /// As long as it takes.
@@ -101,14 +101,14 @@ impl Outgoing {
         self.watched.get_or_insert((now, 0));
     }
 
-    /// Hands to the library what it may hold.
+    /// Hands to str0m what it may hold.
     pub(super) fn write(&mut self, channel: &mut Channel<'_>, now: Instant, counters: &Counters) {
         self.look(channel, now);
         let most = self.may_buffer.bytes();
         while let Some(next) = self.queue.front() {
             let len = next.payload.len();
-            // The library tells when it has less than half: a message that is larger than the rest
-            // must not wait for more.
+            // str0m signals when it has less than half: a message that is larger than the rest must
+            // not wait for more.
             if self.buffered > most / 2 && self.buffered + len > most {
                 break;
             }
@@ -151,7 +151,7 @@ impl Outgoing {
         self.watched.is_some()
     }
 
-    /// Judges from time to time whether the client takes less than others wait for.
+    /// Periodically checks whether the client is below the minimum data rate.
     pub(super) fn judge(
         &mut self,
         channel: &mut Channel<'_>,
@@ -175,14 +175,14 @@ impl Outgoing {
         }
     }
 
-    /// The channel is not open: nobody waits for it longer than for a slow client.
+    /// The channel is not open: senders wait no longer for it than for a slow client.
     pub(super) fn judge_unopened(&mut self, now: Instant, counters: &Counters) {
         if self.watched.is_some_and(|(since, _)| now.since(since) >= JUDGED_AFTER) {
             self.release(UNOPENED, counters);
         }
     }
 
-    /// Has nobody wait any longer for what the client may miss, and drops most of it.
+    /// Releases backpressure for the droppable messages, and drops most of them.
     fn release(&mut self, keep: Keep, counters: &Counters) {
         let (before, mut kept) = (self.queue.len(), 0);
         self.queue.retain_mut(|waiting| {

@@ -1,3 +1,5 @@
+//! Tests of the adaptive data channel window.
+
 use std::time::Duration;
 
 use proto::time::Instant;

@@ -1,5 +1,4 @@
-//! How good a peer's connection is, from loss, round trip time and silence; and when it is given
-//! up.
+//! Connection quality from loss, round-trip time and inactivity; and connection timeouts.
 
 use std::time::Duration;
 
@@ -20,12 +19,12 @@ const CONNECT_MAX: Duration = Duration::from_secs(30);
 /// Weight of the newest report in the running means, in percent.
 const NEWEST_PERCENT: f32 = 40.0;
 
-/// How the path of a connection is, and was.
+/// Connectivity history of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Trace {
     /// It was described then, and has not come up so far.
     Connecting { since: Instant },
-    /// It came up once. It may be lost, but clients come back.
+    /// It came up once. It may be lost, but clients reconnect.
     Known { heard_at: Instant },
 }
 
@@ -61,7 +60,7 @@ impl Meter {
         }
     }
 
-    /// When [`Self::judge`] is due.
+    /// When [`Self::evaluate`] is due.
     pub(crate) fn due_at(&self) -> Instant {
         self.judge_at
     }

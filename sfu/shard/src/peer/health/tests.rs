@@ -1,3 +1,5 @@
+//! Tests of connection quality.
+
 use super::*;
 
 fn judged(loss: f32, rtt_ms: u64, silent: Duration) -> Option<ConnectionQuality> {

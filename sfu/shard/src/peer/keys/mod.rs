@@ -1,14 +1,13 @@
-//! The keys of a connection, taken where the handshake hands them over.
+//! DTLS-SRTP key export through a wrapped DTLS provider.
 //!
-//! The library does the handshake; media is ours. Its DTLS provider is wrapped: keying material is
-//! kept here for the connection's own engine, and never reaches the library, which therefore
-//! neither seals nor opens a packet. Two that sealed with the same keys would use nonces twice.
+//! str0m drives the handshake; our RTP engine handles media. The keying material is intercepted
+//! here and never reaches str0m, which therefore neither encrypts nor decrypts media. Two senders
+//! with the same keys would reuse nonces.
 //!
-//! Acknowledgements of data messages pass here between SCTP and DTLS, and are changed on the way,
-//! see `data::acks`.
+//! SCTP acknowledgements pass through here to DTLS and are rewritten, see `data::acks`.
 //!
-//! Handshakes are made here, too, because the library's own leave a lost packet a second before it
-//! is sent again: where much gets lost nobody would come in.
+//! DTLS instances are also created here, because str0m's own wait a second before retransmitting:
+//! under heavy loss no client could connect.
 
 use std::{
     cell::{Cell, RefCell},
@@ -28,18 +27,18 @@ use str0m::crypto::{
 
 use super::{data::Acks, final_flight::FinalFlight};
 
-/// A flight of the handshake that is not answered is sent again after this time, then after twice
-/// as long, and so on.
+/// A flight of the handshake that is not answered is retransmitted after this time, then after
+/// twice as long, and so on.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
-/// So often: the last time after half a minute.
+/// Maximum retransmissions: the last is after half a minute.
 const AGAIN_MAX: usize = 8;
 
-/// What a connection shares with the handshake inside the library. Both are used by one thread.
+/// What a connection shares with the handshake inside str0m. Both are used by one thread.
 #[derive(Debug, Default)]
 pub(super) struct Keys {
     /// Keying material, from the handshake until it is taken.
     material: Mutex<Option<Material>>,
-    /// What the client is told of its data messages.
+    /// SCTP acknowledgement state.
     acks: Mutex<Acks>,
 }
 
@@ -72,14 +71,15 @@ impl Keys {
         srtp::derive(profile, &material.bytes, material.is_client).ok()
     }
 
-    /// What the client is told of its data messages.
+    /// SCTP acknowledgement state.
     pub(super) fn acks(&self) -> MutexGuard<'_, Acks> {
         self.acks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 thread_local! {
-    /// Keys of the connection that was built last on this thread: the library makes its DTLS object while it builds.
+    /// Keys of the connection that was built last on this thread: str0m makes its DTLS object while
+    /// it builds.
     static LAST: RefCell<Option<Arc<Keys>>> = const { RefCell::new(None) };
     /// Room for one record of any connection.
     static RECORD: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
@@ -112,7 +112,7 @@ impl DtlsProvider for Provider {
         version: DtlsVersion,
         mtu: Option<usize>,
     ) -> Result<Box<dyn DtlsInstance>, CryptoError> {
-        // The way was checked by ICE: a cookie would cost a round trip for nothing.
+        // The path was checked by ICE: a cookie would cost a round trip for nothing.
         let mut config = Config::builder()
             .use_server_cookie(false)
             .flight_start_rto(AGAIN_AFTER)
@@ -127,7 +127,7 @@ impl DtlsProvider for Provider {
         };
         let dtls = match version {
             DtlsVersion::Dtls12 => Dtls::new_12(Arc::new(config), certificate, now),
-            _ => return Err(CryptoError::Other(format!("{version} is not spoken here"))),
+            _ => return Err(CryptoError::Other(format!("{version} is not supported"))),
         };
         let keys = Arc::<Keys>::default();
         LAST.set(Some(Arc::clone(&keys)));
@@ -138,7 +138,7 @@ impl DtlsProvider for Provider {
 struct Handshake {
     dtls: Dtls,
     keys: Arc<Keys>,
-    /// As of the last time that the library told it.
+    /// The last time passed in by str0m.
     now: Instant,
     last: FinalFlight,
 }
@@ -249,8 +249,8 @@ fn copied<'a>(output: &DtlsOutput<'_>, buf: &'a mut [u8]) -> DtlsOutput<'a> {
         DtlsOutput::Timeout(at) => DtlsOutput::Timeout(*at),
         DtlsOutput::Connected => DtlsOutput::Connected,
         DtlsOutput::CloseNotify => DtlsOutput::CloseNotify,
-        // Keys were taken before; the pinned version has nothing else. The library refuses this as
-        // what it does not expect.
+        // Keys were taken before; the pinned version has nothing else. str0m refuses this as what
+        // it does not expect.
         _ => DtlsOutput::BufferTooSmall { needed: 0 },
     }
 }

@@ -1,7 +1,9 @@
+//! Tests of DTLS handshake retransmission.
+
 use super::*;
 use crate::clock::Clock;
 
-/// What an end says until it waits, and until when.
+/// The packets an endpoint sends until it waits, and its deadline.
 fn say(end: &mut dyn DtlsInstance, connected: &mut bool) -> (Vec<Vec<u8>>, Instant) {
     let (mut said, mut buf) = (Vec::new(), vec![0; 2_048]);
     loop {

@@ -1,4 +1,4 @@
-//! One SSRC carries one track after another: sequence numbers and times go on without a break.
+//! Sequence number and timestamp continuity when one SSRC carries successive tracks.
 
 use std::time::Duration;
 

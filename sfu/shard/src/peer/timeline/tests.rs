@@ -1,3 +1,5 @@
+//! Tests of sequence number and timestamp continuity.
+
 use super::*;
 
 fn ms(ms: u64) -> Instant {

@@ -1,12 +1,10 @@
-//! Flow control of what a client sends as data messages, by the acknowledgements of SCTP (RFC 9260,
-//! sections 3.3.4 and 6.2).
+//! Data channel flow control by rewriting SCTP SACKs (RFC 9260, sections 3.3.4 and 6.2).
 //!
-//! The connection library hands out every message at once, so that its receive window never closes.
-//! What was read and waits for slow receivers has to count as unread: once too much does,
-//! acknowledgements are changed on their way out, between the library's SCTP and DTLS. They say
-//! that nothing more arrived and that the window is closed. A closed window alone would not do: a
-//! sender may always have one packet under way (section 6.1), and goes on packet by packet as long
-//! as each is acknowledged.
+//! str0m delivers every message at once, so its receive window never closes. Messages queued for
+//! slow receivers must count as unread: once there are too many, outgoing SACKs are rewritten
+//! between str0m's SCTP and DTLS to acknowledge nothing new and advertise a zero window. A zero
+//! window alone is not enough: a sender may always have one packet in flight (section 6.1), and
+//! continues packet by packet as long as each is acknowledged.
 
 #[cfg(test)]
 mod tests;
@@ -25,25 +23,25 @@ const SACK: u8 = 3;
 /// Type, flags and length of a chunk that lists no gaps.
 const CHUNK: u32 = (SACK as u32) << 24 | 16;
 
-/// What a client is told of the messages that arrived.
+/// The SCTP acknowledgement state as the client sees it.
 #[derive(Debug, Default)]
 pub(crate) struct Acks {
     is_shut: bool,
     /// The last TSN that the client knows to have arrived.
     told: Option<u32>,
-    /// The library's latest acknowledgement, when the client has not heard it.
+    /// str0m's latest acknowledgement, when the client has not heard it.
     held: Option<Vec<u8>>,
 }
 
 impl Acks {
-    /// Closes the window or opens it. Returns whether the client waits to hear of it, see
+    /// Closes the window or opens it. Returns whether the client waits for a window update, see
     /// [`Self::released`].
     pub(crate) const fn shut(&mut self, is_shut: bool) -> bool {
         self.is_shut = is_shut;
         !is_shut && self.held.is_some()
     }
 
-    /// What is to be sent in place of a packet of the library; `None`: the packet itself.
+    /// What is to be sent in place of a packet of str0m; `None`: the packet itself.
     pub(crate) fn on_sent(&mut self, packet: &[u8]) -> Option<Vec<u8>> {
         if packet.get(CHUNK_AT) != Some(&SACK) || packet.len() < SHORTEST {
             return None;

@@ -1,7 +1,8 @@
+//! Tests of SCTP SACK rewriting.
+
 use super::*;
 
-/// An acknowledgement as the library makes it: up to `acked`, with a megabyte of window and one
-/// gap.
+/// An acknowledgement as str0m makes it: up to `acked`, with a megabyte of window and one gap.
 fn ack(acked: u32) -> Vec<u8> {
     let mut packet = vec![0x13, 0x88, 0x13, 0x88, 1, 2, 3, 4, 9, 9, 9, 9, SACK, 0, 0, 20];
     packet.extend([acked.to_be_bytes(), (1_u32 << 20).to_be_bytes()].concat());
