@@ -1,7 +1,7 @@
-//! Durable writes: one and three nodes over QUIC on loopback, commands of 256 bytes into a machine
-//! that writes three rows each.
+//! Benchmark of durable writes: one and three nodes over QUIC on loopback, 256-byte commands into a
+//! state machine that writes three rows each.
 //!
-//! Prints writes a second, the time from proposal to outcome, and entries and commands per sync.
+//! Prints writes per second, latency from proposal to outcome, and entries and commands per fsync.
 
 #![expect(clippy::indexing_slicing, reason = "a benchmark that panics has failed")]
 

@@ -1,4 +1,4 @@
-//! The only place of this crate that reads clocks.
+//! System clock access. No other module of this crate reads clocks.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -25,7 +25,7 @@ pub(crate) fn unix_ms() -> u64 {
     u64::try_from(since_epoch().as_millis()).unwrap_or(u64::MAX)
 }
 
-/// A number that no other life of this node has: nanoseconds since the Unix epoch.
+/// The incarnation number, unique to this run of the node: nanoseconds since the Unix epoch.
 pub(crate) fn life() -> u64 {
     u64::try_from(since_epoch().as_nanos()).unwrap_or(u64::MAX)
 }

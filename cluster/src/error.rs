@@ -1,4 +1,4 @@
-//! Why a node does not start, and why a command is refused.
+//! Startup and proposal errors.
 
 use std::{io, path::PathBuf};
 
@@ -10,9 +10,9 @@ pub enum Refusal {
     /// It is larger than a command may be. Never send it again.
     #[error("the command has {bytes} bytes, more than {limit}")]
     TooLarge {
-        /// What it has.
+        /// The command's size.
         bytes: usize,
-        /// What it may have.
+        /// The maximum size.
         limit: usize,
     },
     /// Too much has been proposed and has no outcome yet. It is in no log: send it again after a
@@ -24,7 +24,7 @@ pub enum Refusal {
     NoLeader,
     /// A leader took it and no outcome came in time. It may yet be applied: send it again only if
     /// that does no harm.
-    #[error("the outcome is not known")]
+    #[error("outcome unknown: the command may or may not be committed")]
     Unknown,
     /// This node is stopping. It is in no log: send it to another node.
     #[error("the node is stopping")]
@@ -55,13 +55,13 @@ pub enum StartError {
     #[error("node data")]
     Io(#[from] io::Error),
     /// The timing makes no sense.
-    #[error("timing of elections")]
+    #[error("invalid election timing")]
     Timing(#[from] openraft::ConfigError),
     /// Log and state do not fit together, or the disk failed while they were read.
-    #[error("consensus does not start: {0}")]
+    #[error("raft failed to start: {0}")]
     Consensus(String),
     /// A cluster cannot be made.
-    #[error("the cluster cannot be made: {0}")]
+    #[error("cluster bootstrap failed: {0}")]
     Bootstrap(String),
     /// The only voter did not become leader.
     #[error("the node did not become leader of its cluster")]
@@ -73,9 +73,9 @@ pub enum StartError {
     OtherNode {
         /// The folder.
         dir: PathBuf,
-        /// Whose it is.
+        /// The node that owns the data.
         owner: u16,
-        /// Who wants it.
+        /// The node being started.
         node: u16,
     },
     /// A backup is restored into a new folder only.
@@ -83,7 +83,7 @@ pub enum StartError {
     NotEmpty(PathBuf),
 }
 
-/// An error with everything that caused it: what a disk said stands at the end.
+/// Formats an error with its chain of causes, the root cause last.
 pub(crate) fn whole(error: &dyn std::error::Error) -> String {
     let causes = std::iter::successors(error.source(), |cause| cause.source());
     causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))

@@ -1,4 +1,4 @@
-//! Files that must be there after a power cut.
+//! Crash-safe file operations: fsync and atomic rename.
 
 use std::{
     fs::{self, File},

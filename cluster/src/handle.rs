@@ -1,4 +1,4 @@
-//! What the rest of the node holds of its cluster.
+//! Cluster handle: the API for proposals, reads, membership and node messaging.
 
 use std::{
     io::{self, Write},
@@ -38,13 +38,13 @@ use crate::{
 
 /// The largest command.
 pub const COMMAND_BYTES_MAX: usize = 1 << 20;
-/// How long a leader is looked for by those who ask it something.
+/// How long a request waits for a leader.
 const LEADER_WAIT: Duration = Duration::from_secs(5);
 /// One call to the leader; a membership change waits for a node to catch up.
 const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(1);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Everything that must be ended.
+/// Tasks and threads to stop at shutdown.
 pub(crate) struct Running {
     pub(crate) tasks: JoinSet<()>,
     pub(crate) applier: JoinHandle<()>,
@@ -99,7 +99,7 @@ impl Handle {
     /// as an event with the same tag.
     ///
     /// # Errors
-    /// [`Refusal::TooLarge`] or [`Refusal::Stopping`]; no event follows.
+    /// [`ProposeError::TooLarge`] or [`ProposeError::Stopping`]; no event follows.
     pub async fn propose(&self, tag: u64, command: Bytes) -> Result<(), Refusal> {
         let (proposed, weight) = self.proposed(tag, command)?;
         let room = self.shared.pending.room.acquire_many(weight).await;
@@ -110,7 +110,7 @@ impl Handle {
     /// Proposes a command if there is room for it.
     ///
     /// # Errors
-    /// As [`Handle::propose`], and [`Refusal::Overloaded`]; no event follows.
+    /// As [`ClusterHandle::propose`], and [`ProposeError::Overloaded`]; no event follows.
     pub fn try_propose(&self, tag: u64, command: Bytes) -> Result<(), Refusal> {
         let (proposed, weight) = self.proposed(tag, command)?;
         let room = self.shared.pending.room.try_acquire_many(weight);
@@ -120,10 +120,10 @@ impl Handle {
         Ok(())
     }
 
-    /// Shows the state to `look`: consistent, and as new as this node has applied.
+    /// Runs `look` on the local state: a consistent but possibly stale read.
     ///
     /// # Errors
-    /// The stored rows do not read; the node must stop.
+    /// The stored rows are unreadable; the node must stop.
     pub fn read<T>(&self, look: impl FnOnce(&dyn View) -> T) -> Result<T, StoreError> {
         self.shared.store.read(look)
     }
@@ -132,7 +132,7 @@ impl Handle {
     /// call.
     ///
     /// # Errors
-    /// [`Refusal::NoLeader`]: no quorum confirmed a leader in time.
+    /// [`ProposeError::NoLeader`]: no quorum confirmed a leader in time.
     pub async fn linearizable(&self) -> Result<(), Refusal> {
         let until = clock::instant() + LEADER_WAIT;
         let index = timeout_at(until, self.read_index()).await.map_err(|_| Refusal::NoLeader)??;
@@ -164,7 +164,7 @@ impl Handle {
     /// Returns when this node has applied an index.
     ///
     /// # Errors
-    /// [`Refusal::NoLeader`] when it has not by then.
+    /// [`ProposeError::NoLeader`] when it has not by then.
     pub async fn applied(&self, index: u64, until: Instant) -> Result<(), Refusal> {
         let mut applied = self.shared.seen.applied.clone();
         let reached = applied.wait_for(|applied| applied.is_some_and(|applied| applied >= index));
@@ -181,7 +181,7 @@ impl Handle {
         self.shared.node
     }
 
-    /// Who leads, as far as this node knows.
+    /// The leader, as far as this node knows.
     #[must_use]
     pub fn leader(&self) -> Option<NodeId> {
         self.shared.seen.leader.borrow().map(|leader| node_id(leader.node))
@@ -244,8 +244,8 @@ impl Handle {
         }
     }
 
-    /// Makes a change while this node leads. It goes on when the one who asked is gone: half a
-    /// change costs a majority.
+    /// Makes a membership change as leader. It continues if the caller is cancelled: a
+    /// half-finished change can cost the quorum.
     async fn change_here(&self, change: Change) -> Result<(), ChangeError> {
         let administrator = self.shared.administrator.clone();
         let changed = tokio::spawn(async move { administrator.change(change).await });
@@ -277,8 +277,8 @@ impl Handle {
         }
     }
 
-    /// The nodes a link is up to. A node whose number changed may have started anew. What there is
-    /// already counts as a change: links may be up before anybody looks.
+    /// The connected nodes. A node whose number changed may have restarted. The initial value
+    /// counts as a change, since links may be up before the caller subscribes.
     #[must_use]
     pub fn peers(&self) -> watch::Receiver<Peers> {
         let mut peers = self.shared.links.transport.peers();
@@ -308,8 +308,8 @@ impl Handle {
         self.shared.channels.listen(channel)
     }
 
-    /// Begins a talk with a node, where [`Self::lines`] of the same channel takes it. For what is
-    /// long or must be whole.
+    /// Opens a stream to a node, which accepts it from [`Self::incoming_streams`] of the same
+    /// channel. For long or lossless transfers.
     ///
     /// # Errors
     /// The node cannot be reached.
@@ -317,7 +317,7 @@ impl Handle {
         self.shared.channels.call(node, channel).await
     }
 
-    /// Talks that other nodes begin; a later taker replaces an earlier one.
+    /// Streams opened by other nodes; a later receiver replaces an earlier one.
     #[must_use]
     pub fn lines(&self, channel: Channel) -> mpsc::Receiver<(NodeId, Line)> {
         self.shared.channels.lines(channel)
@@ -338,8 +338,8 @@ impl Handle {
         let _failed = self.shared.raft.trigger().snapshot().await;
     }
 
-    /// Lets the log go up to the snapshot, also what is usually kept for followers that are a
-    /// little late.
+    /// Purges the log up to the snapshot, including the entries normally kept for lagging
+    /// followers.
     pub async fn forget_log(&self) {
         let kept = *self.shared.snapshots.subscribe().borrow();
         let Some(index) = kept else { return };
@@ -421,7 +421,7 @@ async fn pause(leader: &mut watch::Receiver<Option<Leadership>>) -> Result<(), R
     }
 }
 
-/// Tells who leads.
+/// A watch on the current leader.
 pub struct LeaderChanges {
     leader: watch::Receiver<Option<Leadership>>,
 }

@@ -1,28 +1,29 @@
-//! The replicated log of the house: hosts one state machine on every node, keeps its rows, and
-//! links the nodes.
+//! Raft replicated log: hosts one state machine on every node, stores its rows, and connects the
+//! nodes.
 //!
 //! It is not a database and knows neither rooms nor messages: commands are bytes, state is ordered
-//! rows, and the machine that makes one of the other comes from outside. A command is proposed on
-//! any node, travels to the leader in a batch, is made durable by a quorum in segment files of
-//! checksummed records with one sync for many, is applied by every node in the same order, and
-//! comes out on each of them as an [`Event`]; on the node that proposed it, with its tag.
+//! rows, and the caller supplies the [`StateMachine`]. A command is proposed on any node, forwarded
+//! to the leader in a batch, made durable by a quorum in a checksummed write-ahead log with group
+//! commit, and applied by every node in the same order. Each node emits it as an [`Event`]; on the
+//! proposing node the event carries its tag, the caller's command id.
 //!
-//! What holds, and what the tests prove:
-//! - An event with a tag was durable on a quorum before. A command comes out once on every node, in
-//!   one order.
-//! - A refusal that [`Refusal::is_definite`] means that the command is in no log and never will be.
-//! - Rows change between rounds of entries only; [`Handle::read`] sees all of a round or nothing of
-//!   it.
-//! - Rows can be deleted at any time: they are made again from snapshot and log. The log cannot:
-//!   damage in it refuses to open.
-//! - A failed write or sync ends the node ([`Handle::failed`]); nothing is tried a second time.
+//! Guarantees, covered by the tests:
+//! - An event with a tag is already durable on a quorum. A command is emitted once on every node,
+//!   in the same order.
+//! - An error for which [`ProposeError::is_definite`] holds means that the command is in no log and
+//!   never will be.
+//! - Rows change only between rounds of entries; [`ClusterHandle::read`] sees all of a round or
+//!   none of it.
+//! - Rows can be deleted at any time: they are rebuilt from snapshot and log. The log cannot: a
+//!   corrupt log fails to open.
+//! - A failed write or fsync stops the node ([`ClusterHandle::failed`]) and is never retried.
 //!
-//! Codemap: `log` segment files and the thread that writes them; `store` rows in memory over sled;
-//! `raft` consensus behind our types, the applying thread, snapshots; `proposer` and `pending` the
-//! way of commands to the leader; `link` QUIC with mutual TLS, its twin in memory, certificates,
-//! and channels and lines for other planes; `membership` who belongs; `seen` and `status` what is
-//! known of the cluster, and `report` what of it is logged; `owner` whose data it is; `start` and
-//! `handle` what the program holds.
+//! Codemap: `log` write-ahead log and its writer thread; `store` memtables over sled; `raft`
+//! openraft adapter, apply thread, snapshots; `proposer` and `pending_proposals` forwarding of
+//! commands to the leader; `link` QUIC with mutual TLS, in-memory transport, certificates, and
+//! channels and streams for other planes; `membership` membership changes; `watches` and `status`
+//! cluster status, and `report` its logging; `owner` ownership of the data folder; `start` and
+//! `handle` the public API.
 
 mod clock;
 mod error;
@@ -94,7 +95,7 @@ pub struct Applied<O> {
     pub at: LogTime,
     /// The tag it was proposed under, on the node that did, unless it was called unknown before.
     pub tag: Option<u64>,
-    /// What the machine said.
+    /// The state machine's output.
     pub outcome: O,
 }
 
@@ -118,7 +119,7 @@ pub enum Event<O> {
     },
 }
 
-/// The stream of events. Applying waits for whoever receives them.
+/// The stream of events. A slow receiver applies backpressure to the apply thread.
 pub struct Events<O> {
     rounds: mpsc::Receiver<Vec<Event<O>>>,
     round: IntoIter<Event<O>>,

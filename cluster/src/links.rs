@@ -1,4 +1,4 @@
-//! Calls to other nodes.
+//! RPC client for calls to other nodes.
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,7 +16,7 @@ pub(crate) struct Links {
     pub(crate) transport: Arc<dyn Transport>,
 }
 
-/// A node id as consensus has it, as the house has it.
+/// Converts a raft node id to a [`NodeId`].
 pub(crate) fn node_id(id: u64) -> NodeId {
     NodeId(u16::try_from(id).unwrap_or(u16::MAX))
 }
@@ -32,7 +32,7 @@ impl Links {
         wire::begin(self.transport.open(node_id(node), lane).await?, service).await
     }
 
-    /// Asks one question.
+    /// Sends one request and awaits its response.
     pub(crate) async fn call<A: DeserializeOwned>(
         &self,
         node: u64,

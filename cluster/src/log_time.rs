@@ -1,9 +1,9 @@
-//! The time that a leader gives entries: that of its clock, unless the clock jumped or most other
-//! nodes say otherwise.
+//! Cluster clock for entry timestamps: the leader's system clock, unless it jumped or most other
+//! nodes disagree.
 //!
-//! Log time never goes back. A leader whose clock runs ahead would end log-ins, mutes and histories
-//! before their time, on every node and for good. So a clock that jumps is not believed before the
-//! other nodes were asked for theirs.
+//! Log time is monotonic. A leader whose clock runs ahead would expire logins, mutes and histories
+//! early, on every node and irreversibly. So a clock jump is not trusted until the other nodes have
+//! been polled.
 
 use std::{
     sync::{
@@ -28,7 +28,7 @@ const ASK_AGAIN_AFTER: Duration = Duration::from_secs(1);
 /// A node that does not answer by then is not heard.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
-/// What time it is, as far as it can be told. Times are milliseconds.
+/// The best estimate of the current time, in milliseconds.
 #[derive(Debug)]
 pub(crate) struct LogClock {
     start: Instant,
@@ -75,14 +75,14 @@ impl LogClock {
             let told: Vec<i64> = told.into_iter().flatten().collect();
             if told.is_empty() && !others.is_empty() {
                 // Cut off, and no leader for long: what was believed will do.
-                tracing::debug!("no other node tells the time");
+                tracing::debug!("no other node answered the clock poll");
             } else {
                 self.settle(told);
             }
             tokio::select! {
                 () = sleep(ASK_EVERY) => {}
                 () = self.doubted.notified() => sleep(ASK_AGAIN_AFTER).await,
-                // Who comes up may lead soon.
+                // A node that has just come up may soon be leader.
                 Ok(()) = peers.changed() => {}
             }
         }
@@ -104,7 +104,7 @@ impl LogClock {
         match (self.is_wrong.swap(ahead_ms != 0, Ordering::Relaxed), ahead_ms != 0) {
             (false, true) => tracing::warn!(
                 ahead_ms,
-                "this machine's clock is wrong; the node goes by those of the others"
+                "this machine's clock is wrong; using the other nodes' time"
             ),
             (true, false) => tracing::info!("this machine's clock is right again"),
             (false, false) | (true, true) => {}
@@ -112,8 +112,8 @@ impl LogClock {
     }
 }
 
-/// What most clocks say; of two in the middle the one that agrees with what was believed `before`.
-/// The own clock, if it agrees with that.
+/// The median of the clocks; of two middle values, the one that agrees with the estimate `before`.
+/// Returns the local clock if it agrees with that median.
 fn most_say(own: i64, before: i64, mut all: Vec<i64>) -> i64 {
     all.push(own);
     all.sort_unstable();

@@ -1,4 +1,4 @@
-//! Who belongs to the cluster.
+//! Cluster members and their raft roles.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct Member {
     /// Node links, `host:port` (UDP).
     pub address: String,
-    /// The node's doors, as a URL; shown to operators and to clients that are sent elsewhere.
+    /// The URL of the node's HTTP endpoint; shown to operators and to redirected clients.
     pub http: String,
 }
 

@@ -1,9 +1,10 @@
-//! Adding, removing and replacing nodes; only the leader does it, any node may ask it to.
+//! Membership changes: adding, removing and replacing nodes. The leader makes them; any node may
+//! request one.
 //!
-//! A change of voters takes two entries of the log, and between them a majority of the old and one
-//! of the new voters decide together (raft 6, joint consensus). So a change that would leave no
-//! majority is refused before the first entry, and one whose leader died in between is finished by
-//! the next leader.
+//! A change of voters takes two log entries, and between them decisions need a majority of both the
+//! old and the new voters (raft 6, joint consensus). So a change that would leave no quorum is
+//! refused before the first entry, and one whose leader died in between is finished by the next
+//! leader.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,20 +35,19 @@ use crate::{
 
 /// A voter that did not answer the leader for this long is not counted on.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(2);
-/// A new leader has heard of nobody yet; it waits this long before it refuses a change.
+/// A new leader has had no responses yet; it waits this long before it refuses a change.
 const HEARD_WITHIN: Duration = Duration::from_secs(3);
 /// Longer than raft needs for a change that works.
 const TURN_WITHIN: Duration = Duration::from_secs(10);
 /// A new node must answer within this time..
 const REACHED_WITHIN: Duration = Duration::from_secs(15);
-/// ..and have caught up within this, or the one who asks has to ask again. HTTP requests end after
-/// 30 s.
+/// ..and have caught up within this, or the caller has to ask again. HTTP requests end after 30 s.
 const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// A leader looks this often whether there is a change to finish.
 const FINISH_EVERY: Duration = Duration::from_millis(500);
 
-/// A change to who belongs.
+/// A membership change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Change {
     Add { id: u64, member: Member, role: Role },
@@ -58,7 +58,7 @@ pub(crate) enum Change {
 /// Why a change was not made. Travels between nodes: new reasons come last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum ChangeError {
-    /// Nobody leads now; ask again.
+    /// There is no leader now; retry.
     #[error("no leader with a majority is known; try again")]
     NoLeader,
     /// The id was given out before; a node that lost its data needs a new one.
@@ -71,7 +71,7 @@ pub enum ChangeError {
     #[error("the last voter cannot be removed")]
     LastVoter,
     /// No other voter can take over.
-    #[error("no other voter is reached that could lead")]
+    #[error("no other voter is reachable to take over leadership")]
     NobodyElse,
     /// Another change is under way, or consensus refused it.
     #[error("the change was refused: {0}")]
@@ -83,7 +83,7 @@ pub enum ChangeError {
         listed(.missing)
     )]
     NoMajority {
-        /// Who would vote.
+        /// The resulting voters.
         voters: Vec<u16>,
         /// Those of them that are not reached.
         missing: Vec<u16>,
@@ -95,13 +95,13 @@ pub enum ChangeError {
         "node {node} is not reached at {address}: does it run, with its certificate and cluster.join, and is that UDP port open? It stays listed without a vote: add it again, with another address if that was wrong, or remove it"
     )]
     NotReached {
-        /// Which.
+        /// The node.
         node: u16,
         /// Where it was looked for.
         address: String,
     },
     /// A new node has not caught up yet; ask again to go on waiting.
-    #[error("node {0} is reached and still catches up; add it again to go on")]
+    #[error("node {0} is reachable and still catching up; add it again to keep waiting")]
     CatchesUp(u16),
 }
 
@@ -131,7 +131,7 @@ pub(crate) fn nodes(membership: &StoredMembership) -> Nodes {
         .collect()
 }
 
-/// Whom a half-made change of voters leads from and to; `None` when none is under way.
+/// The old and new voters during joint consensus; `None` otherwise.
 pub(crate) fn joint(membership: &StoredMembership) -> Option<(Vec<NodeId>, Vec<NodeId>)> {
     let named = |voters: &BTreeSet<u64>| voters.iter().copied().map(node_id).collect();
     match &membership.membership().get_joint_config()[..] {
@@ -242,8 +242,8 @@ impl Administrator {
         Ok(())
     }
 
-    /// A node is found elsewhere from now on. What is not said stays. Links check certificates: a
-    /// wrong address reaches nobody.
+    /// Changes a node's addresses; omitted ones stay. Links verify certificates, so a wrong address
+    /// cannot reach another node.
     async fn move_to(&self, id: u64, before: &Member, to: Member) -> Result<(), ChangeError> {
         let http = if to.http.is_empty() { before.http.clone() } else { to.http };
         let member = Member { http, ..to };
@@ -327,12 +327,12 @@ impl Administrator {
             if !is_half_made() {
                 continue;
             }
-            // No voter more or less: what is left is the second entry. Who lost the vote by it was
-            // to be removed.
+            // No voter is added or removed: only the second entry remains. A node that loses its
+            // vote by it was being removed.
             let rest = ChangeMembers::AddVoterIds(BTreeSet::new());
             match self.raft.change_membership(rest, false).await {
-                Ok(_) => tracing::info!("a change of members that was interrupted is finished"),
-                Err(error) => tracing::debug!(%error, "a change of members is not finished yet"),
+                Ok(_) => tracing::info!("interrupted membership change completed"),
+                Err(error) => tracing::debug!(%error, "membership change not yet complete"),
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Which node a data folder belongs to. Under another id a node could vote twice in one election.
+//! Data folder ownership by node id. Under another id a node could vote twice in one election.
 
 use std::{fs, io, path::Path};
 

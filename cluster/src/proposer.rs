@@ -1,4 +1,4 @@
-//! Gathers commands into batches and sees them to the leader, in order.
+//! Proposal batching and in-order forwarding to the leader.
 
 use std::{sync::Arc, time::Duration};
 
@@ -39,7 +39,7 @@ const ROUTE_AGAIN_AFTER: Duration = Duration::from_millis(20);
 /// A leader that takes no bytes for this long is given up.
 const SEND_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A command on its way into a batch.
+/// A command waiting to be batched.
 pub(crate) struct Proposed {
     pub(crate) tag: u64,
     pub(crate) command: Bytes,
@@ -48,7 +48,7 @@ pub(crate) struct Proposed {
     pub(crate) until: Instant,
 }
 
-/// What the reading end of a route tells.
+/// An event from the receiving half of a route.
 enum Notice {
     Refused { number: u64, route: u64 },
     Ended { route: u64 },
@@ -85,7 +85,7 @@ struct State {
     pace: Pace,
 }
 
-/// When the next batch may be made. Who proposes one command after the other never waits.
+/// Pacing of batches. A caller that proposes one command at a time never waits.
 struct Pace {
     /// When the last batch was made, and how many commands it had.
     made_at: Instant,
@@ -118,7 +118,7 @@ impl Pace {
 }
 
 impl<O: Send + 'static> Proposer<O> {
-    /// Runs until nobody can propose any more.
+    /// Runs until every sender is dropped.
     pub(crate) async fn run(mut self) {
         let (notices, mut noticed) = mpsc::channel(64);
         let now = clock::instant();
@@ -181,7 +181,7 @@ impl<O: Send + 'static> Proposer<O> {
         state.pace.made(clock::instant(), gathered);
     }
 
-    /// Opens the way to the leader when there is one and it is not open.
+    /// Opens the route to the leader, if there is a leader and no route yet.
     async fn route(&mut self, state: &mut State) {
         let leadership = *self.leader.borrow_and_update();
         let Some(leadership) = leadership else { return };
@@ -253,7 +253,7 @@ impl<O: Send + 'static> Proposer<O> {
             })
             .collect();
         if !refused.is_empty() {
-            // Nobody listens any more: the node is stopping.
+            // The receiver is gone: the node is stopping.
             let _gone = self.events.send(refused).await;
         }
     }

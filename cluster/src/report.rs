@@ -1,5 +1,5 @@
-//! What the log says of the cluster: who leads, which nodes are lost and back, and who belongs.
-//! Each change is one line, however many attempts fail meanwhile.
+//! Logging of cluster changes: leadership, node reachability and membership. Each change logs one
+//! line, however many attempts fail meanwhile.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -40,7 +40,7 @@ pub const FREE_BYTES_MIN: u64 = 1 << 30;
 /// The cluster as a node sees it at one moment.
 #[derive(Clone, Debug, Default)]
 struct View {
-    /// Who leads, if a majority follows.
+    /// The leader, if it has a quorum.
     leader: Option<Leadership>,
     nodes: Nodes,
     /// The other nodes that this one has a link to.
@@ -86,7 +86,7 @@ enum Note {
     },
 }
 
-/// Something that is there or not, and what was said of it.
+/// A condition that is up or down, and its last logged state.
 #[derive(Debug)]
 struct Presence {
     is_there: bool,
@@ -221,15 +221,15 @@ impl Reporter {
 /// Writes a line. `why` is what keeps a node from being reached.
 fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
     match note {
-        Note::Leads { node, term } if node == me => tracing::info!(term, "this node leads now"),
+        Note::Leads { node, term } if node == me => tracing::info!(term, "this node became leader"),
         Note::Leads { node, term } => {
-            tracing::info!(node = node.0, term, "another node leads now");
+            tracing::info!(node = node.0, term, "another node became leader");
         }
         Note::NoMajority => tracing::error!(
             "no leader with a majority: nothing can be written until most voters reach each other"
         ),
         Note::MajorityBack { after } => {
-            tracing::info!(after_s = after.as_secs(), "a majority is back: writes go on");
+            tracing::info!(after_s = after.as_secs(), "quorum restored; writes resume");
         }
         Note::Waits => {
             tracing::info!("this node belongs to no cluster yet; it waits for `stoa cluster add`")
@@ -239,10 +239,10 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
         ),
         Note::Lost(node) => {
             let reason = why(node);
-            tracing::warn!(node = node.0, reason, "a node is not reached");
+            tracing::warn!(node = node.0, reason, "node unreachable");
         }
         Note::Back { node, after } => {
-            tracing::info!(node = node.0, after_s = after.as_secs(), "a node is reached again");
+            tracing::info!(node = node.0, after_s = after.as_secs(), "node reachable again");
         }
         Note::Added { node, address, role } => {
             tracing::info!(node = node.0, address, %role, "a node was added to the cluster");
@@ -250,9 +250,9 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
         Note::Removed(node) => tracing::info!(node = node.0, "a node was removed from the cluster"),
         Note::DiskFills { free_bytes } => tracing::warn!(
             free_mb = free_bytes / 1_000_000,
-            "the disk of the data folder fills; the node stops when it is full"
+            "data disk is low on space; the node stops when it is full"
         ),
-        Note::DiskHasRoom => tracing::info!("the disk of the data folder has room again"),
+        Note::DiskHasRoom => tracing::info!("data disk has enough space again"),
         Note::Changed { node, address, role } => {
             tracing::info!(node = node.0, address, %role, "a node of the cluster was changed");
         }
@@ -360,7 +360,7 @@ mod tests {
         let mut reporter = Reporter::new(NodeId(1), began);
         let seen = watch(&mut reporter, began, 0..60, |second| match second {
             0..10 => view(&[2, 3], Some((2, 4))),
-            // An election, and then nobody to elect anyone.
+            // An election, and then no quorum for another.
             10 | 30..50 => view(&[2, 3], None),
             _ => view(&[2, 3], Some((3, 5))),
         });

@@ -1,4 +1,4 @@
-//! What a node knows of itself and of who leads, for all who wait for a change of it.
+//! Watch channels for the node's applied index, leader and failure state.
 
 use std::{
     sync::{
@@ -27,8 +27,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 pub(crate) struct Seen {
     /// The index that was applied last.
     pub(crate) applied: watch::Receiver<Option<u64>>,
-    /// Who won the last election that this node knows of. A leader that died keeps its title until
-    /// another wins.
+    /// The winner of the last known election. A dead leader stays here until another wins.
     pub(crate) leader: watch::Receiver<Option<Leadership>>,
     /// When the leader last said that a majority follows it.
     pub(crate) confirmed: watch::Receiver<Option<Instant>>,

@@ -1,4 +1,4 @@
-//! Putting a node together.
+//! Node startup, and restore from a backup.
 
 use std::{
     collections::BTreeMap,
@@ -51,7 +51,7 @@ use crate::{
     store::{self, Flusher, Store},
 };
 
-/// Rounds of events that wait for whoever receives them; applying waits beyond.
+/// Maximum number of queued event batches; beyond it the apply thread blocks.
 const EVENTS_MAX: usize = 256;
 /// How often the log's size is looked at.
 const KEEP_EVERY: Duration = Duration::from_secs(1);
@@ -76,7 +76,7 @@ pub enum Link {
     Quic {
         /// Where to listen.
         listen: SocketAddr,
-        /// What to show and whom to trust.
+        /// The node's TLS identity.
         identity: Box<Identity>,
     },
     /// In memory, for tests.
@@ -85,7 +85,7 @@ pub enum Link {
     Through(Arc<dyn Connect>),
 }
 
-/// Everything a node must be told.
+/// A node's configuration.
 #[derive(Clone)]
 pub struct Config {
     /// This node's id. Never given out twice in a cluster.
@@ -134,7 +134,7 @@ struct Opened {
     log: Log,
     store: Store,
     snapshots: Snapshots,
-    /// The rows are made again.
+    /// The rows are rebuilt.
     is_remade: bool,
 }
 
@@ -143,7 +143,7 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     let log = Log::open(&config.dir.join("log"), config.log)?;
     let (store, damage) = Store::open(&config.dir.join("store"), config.store)?;
     if let Some(damage) = damage {
-        tracing::warn!(%damage, "the stored rows were put aside");
+        tracing::warn!(%damage, "row store quarantined");
     }
     let header = store.read(machine::header)?;
     owner::claim(&config.dir, config.node, only_member(&header))?;
@@ -159,7 +159,7 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     if is_remade {
         tracing::info!(
             entries = known,
-            "there are no rows: they are made again from snapshot and log before the node answers"
+            "row store is empty; rebuilding it from snapshot and log before serving"
         );
     }
     Ok(Opened { log, store, snapshots, is_remade })
@@ -195,7 +195,7 @@ async fn open_off_the_reactor(config: Config) -> Result<Opened, StartError> {
 fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flusher> {
     store.start_flusher(move |error| {
         let error = whole(&error);
-        tracing::error!(error, "the store cannot be written; the node must stop");
+        tracing::error!(error, "row store write failed; stopping the node");
         failed.send_replace(true);
     })
 }
@@ -244,7 +244,7 @@ pub async fn start<M: Machine>(
     let flusher = start_flusher(&store, failed.clone())?;
     let raft = build_raft(&config, &links, &log, host).await?;
     if is_remade {
-        tracing::info!("the rows are there again");
+        tracing::info!("row store rebuilt");
     }
     live.store(true, Ordering::Release);
     raft.run();
@@ -293,7 +293,7 @@ pub async fn start<M: Machine>(
     Ok((handle, Events::new(received)))
 }
 
-/// Starts what finds out who leads, and says so in the log.
+/// Starts the tasks that track and log leadership.
 fn observe(
     tasks: &mut JoinSet<()>,
     (raft, links): (&Raft, &Arc<Links>),
@@ -353,7 +353,7 @@ async fn tell_address(handle: &Handle, config: &Config) {
     }
 }
 
-/// Tells the links who belongs, and everybody who leads.
+/// Passes membership changes to the transport, and publishes leader changes.
 async fn follow(
     raft: Raft,
     links: Arc<Links>,
@@ -387,8 +387,8 @@ async fn follow(
     }
 }
 
-/// Notices that consensus has stopped. Looks now and then: consensus tells its figures with every
-/// step it makes, and each time would wake a thread.
+/// Detects that raft has stopped. Polls, because raft publishes its metrics at every step and each
+/// would wake a thread.
 async fn watch_for_failure(raft: Raft, failed: watch::Sender<bool>) {
     let metrics = raft.metrics();
     let mut ticks = interval(LOOK_EVERY);

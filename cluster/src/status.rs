@@ -1,4 +1,4 @@
-//! How a node and its cluster are.
+//! Node and cluster status.
 
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
@@ -7,12 +7,12 @@ use crate::{
     Handle, links::node_id, log::LogFigures, member::Nodes, membership, pending::WriteTimes,
 };
 
-/// How this node and its cluster are.
+/// The status of this node and its cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
     /// This node.
     pub node: NodeId,
-    /// Who leads, if a majority follows, as far as this node knows.
+    /// The leader, if it has a quorum, as far as this node knows.
     pub leader: Option<NodeId>,
     /// The current term.
     pub term: u64,
@@ -58,7 +58,7 @@ impl Handle {
         self.shared.links.transport.trouble(node)
     }
 
-    /// How things are.
+    /// The current status.
     #[must_use]
     pub fn status(&self) -> Status {
         let shared = &self.shared;

@@ -1,4 +1,5 @@
-//! Messages of other planes between nodes: ordered, soft, and dropped rather than kept waiting.
+//! Best-effort message channels between nodes for other planes: ordered, and dropping rather than
+//! blocking.
 
 use std::{
     collections::BTreeMap,
@@ -21,7 +22,7 @@ use crate::links::Links;
 
 /// Messages that wait for one node, or for one listener here.
 const WAITING_MAX: usize = 4096;
-/// Lines that other nodes began and nobody has taken yet.
+/// Maximum number of incoming streams not yet accepted.
 const LINES_MAX: usize = 64;
 /// The largest message.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
@@ -34,7 +35,7 @@ pub struct Channel(pub u8);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChannelError {
     /// The node does not drain its messages.
-    #[error("too many messages wait for the node")]
+    #[error("the node's send queue is full")]
     Full,
     /// The message is larger than [`MESSAGE_BYTES_MAX`].
     #[error("the message is too large")]
@@ -64,8 +65,7 @@ impl Channels {
         self.ends.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Messages that were lost here: nobody listened, or did not drain, or the node could not be
-    /// reached.
+    /// Messages dropped here: no subscriber, a full queue, or an unreachable node.
     pub(crate) fn dropped(&self) -> u64 {
         self.dropped.load(Ordering::Relaxed)
     }
@@ -103,8 +103,7 @@ impl Channels {
         })
     }
 
-    /// Sends what waits for one node over one stream; ends when the stream does, and begins anew
-    /// with the next message.
+    /// Sends one node's queue over one stream. Ends with the stream; the next message restarts it.
     async fn deliver(self: Arc<Self>, node: NodeId, mut waiting: mpsc::Receiver<(Channel, Bytes)>) {
         let begun = self.links.begin(u64::from(node.0), Lane::Main, Service::Channel).await;
         let Ok((mut sender, _receiver)) = begun else {
@@ -122,14 +121,14 @@ impl Channels {
         }
     }
 
-    /// Begins anew with each node whose link is another one: what was given to the old one goes
-    /// there, or nowhere.
+    /// Resets the queue of each node whose link was replaced: messages already queued go to the old
+    /// link or are lost.
     pub(crate) async fn follow(self: Arc<Self>, mut peers: watch::Receiver<Peers>) {
         let mut known = Peers::new();
         loop {
             let seen = peers.borrow_and_update().clone();
             let same = |node: &NodeId| seen.get(node) == known.get(node);
-            // Who was not linked before has streams that the first message began: they are good.
+            // A newly connected node keeps the streams that its first message opened.
             self.ends().outgoing.retain(|node, _| same(node) || !known.contains_key(node));
             known = seen;
             if peers.changed().await.is_err() {
@@ -138,7 +137,7 @@ impl Channels {
         }
     }
 
-    /// Hands messages of another node to who listens.
+    /// Delivers another node's messages to the subscriber.
     pub(crate) async fn serve(
         &self,
         from: NodeId,
@@ -159,14 +158,14 @@ impl Channels {
         Ok(())
     }
 
-    /// Lines that other nodes begin from now on.
+    /// Streams that other nodes open from now on.
     pub(crate) fn lines(&self, channel: Channel) -> mpsc::Receiver<(NodeId, Line)> {
         let (sender, receiver) = mpsc::channel(LINES_MAX);
         self.ends().takers.insert(channel, sender);
         receiver
     }
 
-    /// Begins a line to whoever takes those of a channel there.
+    /// Opens a stream to a channel's receiver on another node.
     pub(crate) async fn call(&self, node: NodeId, channel: Channel) -> Result<Line, LinkError> {
         let begun = self.links.begin(u64::from(node.0), Lane::Bulk, Service::Line).await?;
         let mut line = Line::new(begun);
@@ -174,7 +173,7 @@ impl Channels {
         Ok(line)
     }
 
-    /// Hands a line that another node began to who takes it. If nobody does, it ends.
+    /// Passes an incoming stream to its channel's receiver, or closes it if there is none.
     pub(crate) async fn put_through(&self, from: NodeId, mut line: Line) -> Result<(), LinkError> {
         let Some(channel) = line.receive().await?.map(Channel) else { return Ok(()) };
         let taker = self.ends().takers.get(&channel).cloned();

@@ -1,5 +1,5 @@
-//! Long talks of other planes: messages both ways between two nodes, on a stream of their own.
-//! Unlike on a channel none is left out: who sends waits for who is slow.
+//! Bidirectional message streams between two nodes, for other planes. Unlike a channel, a stream is
+//! lossless: a slow receiver applies backpressure.
 
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -8,7 +8,7 @@ use super::{
     wire::{FrameReceiver, FrameSender},
 };
 
-/// One end of a talk. When it is dropped, the other end hears no more and cannot send.
+/// One end of a stream. Dropping it closes both directions.
 pub struct Line {
     sender: FrameSender,
     receiver: FrameReceiver,
@@ -19,7 +19,7 @@ impl Line {
         Self { sender, receiver }
     }
 
-    /// Sends a message. When this is given up half-way, the line is of no use any more.
+    /// Sends a message. Not cancel-safe: cancelling leaves the stream unusable.
     ///
     /// # Errors
     /// The other end is gone, or the message cannot be written.
@@ -27,8 +27,8 @@ impl Line {
         self.sender.send_value(message).await
     }
 
-    /// The next message; `None`: the other end was dropped. When this is given up half-way, the
-    /// line is of no use any more.
+    /// The next message; `None`: the other end was dropped. Not cancel-safe: cancelling leaves the
+    /// stream unusable.
     ///
     /// # Errors
     /// The node is gone, or what it sent is no such message.

@@ -1,4 +1,5 @@
-//! Links in memory, for tests: nodes that share a [`Hub`] reach each other unless they are cut off.
+//! In-memory transport for tests: nodes that share a [`MemoryNetwork`] reach each other unless
+//! partitioned.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -43,7 +44,7 @@ impl Nodes {
     }
 }
 
-/// Where nodes in one process meet.
+/// A network of nodes in one process.
 #[derive(Clone, Default)]
 pub struct Hub {
     nodes: Arc<Mutex<Nodes>>,
@@ -80,7 +81,7 @@ impl Hub {
     }
 }
 
-/// One node's end of a [`Hub`].
+/// One node's end of a [`MemoryNetwork`].
 pub struct MemoryTransport {
     hub: Hub,
     node: NodeId,

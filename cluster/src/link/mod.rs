@@ -1,4 +1,5 @@
-//! Streams between nodes: ordered bytes both ways, opened by either side, over QUIC or in memory.
+//! Node transport: ordered bidirectional byte streams, opened by either side, over QUIC or in
+//! memory.
 
 pub mod channel;
 pub mod line;
@@ -17,7 +18,7 @@ use tokio::{
     sync::{mpsc, watch},
 };
 
-/// Streams that other nodes opened and nobody has taken yet.
+/// Maximum number of incoming streams not yet accepted.
 pub(crate) const INCOMING_MAX: usize = 1024;
 
 /// Which connection a stream goes over.
@@ -58,12 +59,12 @@ pub enum LinkError {
     #[error("a message cannot be read")]
     Malformed(#[from] postcard::Error),
     /// No answer came in time.
-    #[error("no answer came in time")]
+    #[error("request timed out")]
     Timeout,
 }
 
-/// The nodes a link is up to. The number is another one whenever a new connection took over: the
-/// node may have started anew in between.
+/// The connected nodes. A node's number changes whenever a new connection takes over: it may have
+/// restarted in between.
 pub type Peers = BTreeMap<NodeId, u64>;
 
 /// Opens streams to nodes, by whatever means.

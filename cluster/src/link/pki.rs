@@ -1,5 +1,4 @@
-//! The cluster's own certificates: one authority, one certificate for each node, named after its
-//! id.
+//! Cluster PKI: one certificate authority, and one certificate per node, named after its id.
 
 use std::{fs, io, os::unix::fs::OpenOptionsExt, path::Path};
 
@@ -32,7 +31,7 @@ pub struct Authority {
     pub key: String,
 }
 
-/// What a node shows, and whom it trusts.
+/// A node's certificate and key, and the authority it trusts.
 pub struct Identity {
     pub(crate) authority: CertificateDer<'static>,
     pub(crate) certificate: CertificateDer<'static>,

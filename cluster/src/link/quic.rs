@@ -1,9 +1,8 @@
-//! Links over QUIC with mutual TLS: one connection for each pair of nodes, and one more for
+//! QUIC transport (RFC 9000) with mutual TLS: one connection per pair of nodes, and a second for
 //! snapshots and media.
 //!
-//! Both sides prove by certificate which node they are, and the node table says whether it belongs.
-//! Congestion control is BBR: with two lost packets in a hundred the default delivers a tenth of
-//! what is sent (research/cluster.md 3).
+//! Both sides authenticate their node id by certificate, and the node table decides membership.
+//! Congestion control is BBR: at 2 % packet loss the default delivers a tenth of what is sent.
 
 use std::{
     collections::BTreeMap,
@@ -39,8 +38,8 @@ use super::{
 use crate::clock;
 
 const ALPN: &[u8] = b"stoa/1";
-/// A connection from which nothing comes for this long is dead. Shorter takes a busy node for a
-/// dead one, longer keeps dead people online.
+/// Idle timeout. A shorter one mistakes a busy node for a dead one; a longer one keeps a dead
+/// node's users online.
 const IDLE_MAX: Duration = Duration::from_millis(2_500);
 const KEEP_ALIVE: Duration = Duration::from_millis(500);
 /// Nodes without a link are dialled this often.
@@ -53,7 +52,7 @@ const CONNECTION_WINDOW: u32 = 32 << 20;
 const STREAMS_MAX: u32 = 1024;
 /// A node that was removed is disconnected after this long.
 const REMOVED_STAYS: Duration = Duration::from_secs(1);
-/// A connection that the other node ended sooner was none: it found out who dialled and refused.
+/// A connection that the peer closes within this time counts as refused.
 const REFUSED_WITHIN: Duration = Duration::from_secs(1);
 
 /// Why links cannot be set up.
@@ -62,9 +61,9 @@ pub enum QuicError {
     /// The port cannot be had.
     #[error("node links on {address}")]
     Bind {
-        /// Which.
+        /// The address.
         address: SocketAddr,
-        /// Why.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
@@ -77,7 +76,7 @@ fn certificates<E: std::error::Error + Send + Sync + 'static>(error: E) -> QuicE
     QuicError::Certificates(Box::new(error))
 }
 
-/// Held by whoever dials.
+/// Held while dialling.
 type Turn = Arc<tokio::sync::Mutex<()>>;
 
 struct Links {
@@ -251,7 +250,7 @@ impl Links {
                         return links.serve(node, lane, connection).await;
                     }
                     Ok(Err(refused)) => refused,
-                    Err(_) => ("it said nothing".to_owned(), true),
+                    Err(_) => ("node connection timed out".to_owned(), true),
                 };
                 let now = clock::instant();
                 let tries = lock(&links.refusals).count(now, remote.ip(), &reason, may_pass);
@@ -262,8 +261,8 @@ impl Links {
         }
     }
 
-    /// Finds out who dials: what it says, what its certificate says and what the node table says
-    /// must agree. An error says why it is refused, and whether a restart may be the cause.
+    /// Authenticates the dialler: its hello, its certificate and the node table must agree. An
+    /// error says why it is refused, and whether a restart may be the cause.
     async fn greet(
         &self,
         dialled: quinn::Incoming,
@@ -273,11 +272,11 @@ impl Links {
             connection.close(VarInt::from_u32(1), reason.as_bytes());
             (reason.to_owned(), false)
         };
-        let hung_up = |_| ("it hung up".to_owned(), true);
+        let hung_up = |_| ("peer closed the connection".to_owned(), true);
         let mut stream = connection.accept_uni().await.map_err(hung_up)?;
         let mut said = [0; 3];
         let is_said = stream.read_exact(&mut said).await;
-        is_said.map_err(|_| ("it did not say who it is".to_owned(), true))?;
+        is_said.map_err(|_| ("peer sent no node id".to_owned(), true))?;
         let [low, high, bulk] = said;
         let node = NodeId(u16::from_le_bytes([low, high]));
         let lane = if bulk == 1 { Lane::Bulk } else { Lane::Main };
@@ -286,7 +285,7 @@ impl Links {
         }
         let is_known = {
             let nodes = lock(&self.nodes);
-            // A node that joins knows nobody yet; the certificate must do.
+            // A joining node has no node table yet; the certificate suffices.
             nodes.is_empty() || nodes.contains_key(&node)
         };
         if is_known { Ok((node, lane, connection)) } else { Err(refuse("it is not a member")) }
@@ -383,7 +382,7 @@ impl Links {
 
     async fn dial(&self, node: NodeId, lane: Lane, address: &str) -> Result<Connection, String> {
         let resolved = tokio::net::lookup_host(address).await.map_err(|error| error.to_string())?;
-        let mut reason = "the address names nothing".to_owned();
+        let mut reason = "the address does not resolve".to_owned();
         for address in resolved {
             match self.dial_address(node, lane, address).await {
                 Ok(connection) => return Ok(connection),
@@ -412,9 +411,8 @@ impl Links {
     }
 }
 
-/// Says who dials, and waits until that was received: a node that dials has its handshake behind it
-/// before the other node has looked at its certificate, and only then does that node take anything
-/// in.
+/// Sends the hello and waits for its acknowledgement: the dialler's handshake completes before the
+/// peer has verified its certificate, and the peer accepts data only after that.
 async fn greet(connection: &Connection, hello: [u8; 3]) -> io::Result<()> {
     let mut stream = connection.open_uni().await?;
     stream.write_all(&hello).await?;
@@ -450,7 +448,7 @@ impl Transport for QuicTransport {
     }
 
     fn set_nodes(&self, nodes: BTreeMap<NodeId, String>) {
-        // Who was removed may not stay connected, but hears the answers to what it asked.
+        // A removed node is disconnected, but first receives the responses to its requests.
         lock(&self.links.connections).retain(|(node, _), connection| {
             let stays = nodes.is_empty() || nodes.contains_key(node);
             if !stays {

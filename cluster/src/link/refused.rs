@@ -1,5 +1,5 @@
-//! Links that failed: what the log says of them, and when they are tried again. A node with a wrong
-//! certificate tries for days.
+//! Connection failures: rate-limited logging and redial backoff. A node with a wrong certificate
+//! may retry for days.
 
 use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 /// The same refusal has a line this often.
 const LINE_EVERY: Duration = Duration::from_secs(60);
-/// Addresses and reasons that are told apart.
+/// Maximum number of distinct addresses and reasons counted.
 const COUNTED_MAX: usize = 256;
 /// A node that did not answer is dialled again after this long..
 const AGAIN_AFTER: Duration = Duration::from_millis(250);

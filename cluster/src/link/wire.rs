@@ -1,4 +1,4 @@
-//! Frames on a stream: a length, then bytes.
+//! Length-prefixed framing on a stream.
 
 use bytes::{Bytes, BytesMut};
 use serde::{Serialize, de::DeserializeOwned};
@@ -54,7 +54,7 @@ impl Service {
 /// The writing half.
 pub(crate) struct FrameSender {
     into: Box<dyn AsyncWrite + Send + Unpin>,
-    /// Where frames are put together. Kept: one that grows anew each time is copied a dozen times.
+    /// Reused frame buffer: growing a new one each time would copy it a dozen times.
     frame: Vec<u8>,
 }
 

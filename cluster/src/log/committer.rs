@@ -1,4 +1,5 @@
-//! The thread that writes: gather, write once, sync once, call back in order.
+//! Write-ahead log writer thread with group commit: one write and one fsync per group, then
+//! callbacks in order.
 
 use std::{
     fs::{self, File},
@@ -97,14 +98,14 @@ impl Committer {
                 }
                 Ok(()) => callbacks.into_iter().for_each(|done| done(Ok(()))),
                 Err(error) => {
-                    tracing::error!(%error, "the log cannot be written; the node must stop");
+                    tracing::error!(%error, "write-ahead log write failed; stopping the node");
                     return self.fail(callbacks, &error);
                 }
             }
         }
     }
 
-    /// Answers what was asked and whatever comes with the failure, until nobody asks any more.
+    /// Fails the pending requests and all later ones, until the queue closes.
     fn fail(mut self, callbacks: Vec<Done>, error: &io::Error) {
         let failed = || Err(io::Error::new(error.kind(), error.to_string()));
         callbacks.into_iter().for_each(|done| done(failed()));
@@ -185,7 +186,7 @@ impl Committer {
         Ok(())
     }
 
-    /// Lets the index follow the disk, and unlinks what nobody needs.
+    /// Updates the index to match the disk, and unlinks obsolete segments.
     fn finish(&self, group: &Group, offsets: &[u32]) {
         let mut gone = Vec::new();
         let mut offsets = offsets.iter();
@@ -215,7 +216,7 @@ impl Committer {
         for segment in gone {
             // A file that stays is found and removed when the log is next opened.
             if let Err(error) = fs::remove_file(&segment.path) {
-                tracing::warn!(%error, path = %segment.path.display(), "an old log segment stays");
+                tracing::warn!(%error, path = %segment.path.display(), "could not remove an old log segment");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Where each entry is: in memory, or at an offset of a segment.
+//! Log index: the location of each entry, in memory or at an offset of a segment.
 
 use std::{collections::VecDeque, fs::File, io, path::PathBuf, sync::Arc};
 

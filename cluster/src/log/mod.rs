@@ -1,10 +1,10 @@
-//! The log on disk: segment files of checksummed records, written by one thread with one sync for
-//! whatever has gathered while the last sync ran.
+//! Write-ahead log (WAL): segment files of checksummed records, written by one thread with one
+//! fsync for all requests that arrived during the previous one.
 //!
-//! The order of requests is the order on disk and the order of callbacks. A record that was torn at
-//! the end of the log is cut off when it is opened; damage before a place that was once durable
-//! refuses to open, because acknowledged entries would be lost silently. After any failed write or
-//! sync the log takes nothing more: what the disk holds is unknown.
+//! Requests are written and called back in order. A torn record at the tail is truncated on open.
+//! Corruption before a position that was once durable fails the open, because acknowledged entries
+//! would be lost silently. After a failed write or fsync the log accepts nothing more: the disk's
+//! contents are unknown.
 
 mod committer;
 mod index;
@@ -28,21 +28,21 @@ use tokio::sync::mpsc;
 
 use self::{committer::Committer, index::Index};
 
-/// Requests that wait for the committer before `append` waits too.
+/// Requests that wait for the writer before `append` waits too.
 const REQUESTS_MAX: usize = 4096;
 
-/// The name of an entry: who led when it was written, and its place.
+/// An entry's id: the leader that wrote it, and its index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct EntryId {
     /// The leader's term.
     pub term: u64,
     /// The leader.
     pub node: u64,
-    /// Dense place in the log, from 0.
+    /// Position in the log, contiguous from 0.
     pub index: u64,
 }
 
-/// Whom this node follows or leads for.
+/// This node's persisted raft vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Vote {
     /// The term voted in.
@@ -60,7 +60,7 @@ pub enum EntryKind {
     Blank,
     /// Commands.
     Normal,
-    /// Who belongs to the cluster.
+    /// A cluster membership.
     Membership,
 }
 
@@ -98,7 +98,7 @@ pub enum LogError {
     Io {
         /// Which file or folder.
         path: PathBuf,
-        /// How.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
@@ -111,12 +111,12 @@ pub enum LogError {
     /// Something that was durable once does not read back. Replace this node: its peers hold the
     /// entries.
     #[error(
-        "{path} is damaged at byte {offset} before a place that was durable; replace this node"
+        "{path} is damaged at byte {offset} before a durable position; replace this node"
     )]
     Damaged {
         /// Which segment.
         path: PathBuf,
-        /// Where.
+        /// The byte offset.
         offset: usize,
     },
     /// Records read well but do not fit together. Replace this node: its peers hold the entries.
@@ -124,7 +124,7 @@ pub enum LogError {
     Gap {
         /// Which segment.
         path: PathBuf,
-        /// Where.
+        /// The byte offset.
         offset: usize,
     },
 }
@@ -141,7 +141,7 @@ pub(crate) enum Request {
     Close { done: Done },
 }
 
-/// How much was written, for figures.
+/// Write counters, for metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LogFigures {
     /// Entries made durable.
@@ -171,7 +171,7 @@ pub struct Log {
 }
 
 impl Log {
-    /// Opens the log in `dir`, which is created when missing, and starts its committer.
+    /// Opens the log in `dir`, which is created when missing, and starts its writer.
     ///
     /// # Errors
     /// [`LogError`], see its variants.
@@ -191,7 +191,7 @@ impl Log {
     /// they are durable.
     ///
     /// # Errors
-    /// The committer has stopped, or the entries do not follow the last one.
+    /// The writer has stopped, or the entries do not follow the last one.
     pub async fn append(&self, entries: Vec<Entry>, done: Done) -> io::Result<()> {
         let place = self.requests.reserve().await.map_err(stopped)?;
         self.shared.index().append(&entries)?;
@@ -202,7 +202,7 @@ impl Log {
     /// Saves the vote; `done` is called when it is durable.
     ///
     /// # Errors
-    /// The committer has stopped.
+    /// The writer has stopped.
     pub async fn save_vote(&self, vote: Vote, done: Done) -> io::Result<()> {
         let place = self.requests.reserve().await.map_err(stopped)?;
         self.shared.index().vote = Some(vote);
@@ -211,8 +211,8 @@ impl Log {
     }
 
     /// Notes what is known to be committed. Written with the next group, or when
-    /// [`Log::write_committed`] asks for it: each note by itself would wake the committer for
-    /// nothing that anybody waits for.
+    /// [`Log::write_committed`] asks for it: writing each by itself would wake the writer though no
+    /// caller waits for it.
     pub fn save_committed(&self, id: EntryId) {
         self.shared.index().committed = Some(id);
     }
@@ -226,7 +226,7 @@ impl Log {
     /// Removes entries from `since` on; `last` is the entry before them.
     ///
     /// # Errors
-    /// The committer has stopped.
+    /// The writer has stopped.
     pub async fn truncate(&self, since: u64, last: Option<EntryId>, done: Done) -> io::Result<()> {
         let place = self.requests.reserve().await.map_err(stopped)?;
         let last = self.shared.index().truncate(since, last);
@@ -238,7 +238,7 @@ impl Log {
     /// forgotten.
     ///
     /// # Errors
-    /// The committer has stopped.
+    /// The writer has stopped.
     pub async fn purge(&self, upto: EntryId, done: Done) -> io::Result<()> {
         let place = self.requests.reserve().await.map_err(stopped)?;
         self.shared.index().purge(upto);
@@ -246,10 +246,10 @@ impl Log {
         Ok(())
     }
 
-    /// Writes what is pending and stops the committer; `done` is called when the files are closed.
+    /// Writes what is pending and stops the writer; `done` is called when the files are closed.
     ///
     /// # Errors
-    /// The committer has stopped before.
+    /// The writer has stopped before.
     pub async fn close(&self, done: Done) -> io::Result<()> {
         self.requests.send(Request::Close { done }).await.map_err(stopped)
     }
@@ -257,7 +257,7 @@ impl Log {
     /// [`Log::save_vote`] where there is no reactor.
     ///
     /// # Errors
-    /// The committer has stopped.
+    /// The writer has stopped.
     pub fn blocking_save_vote(&self, vote: Vote, done: Done) -> io::Result<()> {
         self.shared.index().vote = Some(vote);
         self.requests.blocking_send(Request::Vote { vote, done }).map_err(stopped)
@@ -266,7 +266,7 @@ impl Log {
     /// [`Log::close`] where there is no reactor.
     ///
     /// # Errors
-    /// The committer has stopped before.
+    /// The writer has stopped before.
     pub fn blocking_close(&self, done: Done) -> io::Result<()> {
         self.requests.blocking_send(Request::Close { done }).map_err(stopped)
     }

@@ -1,9 +1,9 @@
-//! One record of a segment: 40 bytes of header, then the payload.
+//! Write-ahead log record format: a 40-byte header, then the payload.
 //!
 //! `crc32 | length u32 | kind u8, "stL" | synced u32 | index u64 | term u64 | node u64 | payload`,
-//! little endian; the checksum covers everything behind itself. `synced` is how much of the segment
-//! was durable when the record was written: a record that reads well proves that everything before
-//! its `synced` was on disk once, so damage there is no torn tail.
+//! little endian; the checksum covers everything after it. `synced` is how much of the segment was
+//! durable when the record was written: a valid record proves that everything before its `synced`
+//! was on disk once, so corruption there is not a torn tail.
 
 use super::{EntryId, Vote};
 

@@ -1,4 +1,4 @@
-//! Reads the segments back when a log is opened.
+//! Write-ahead log recovery: replays the segments on open.
 
 use std::{collections::VecDeque, fs, path::Path};
 

@@ -1,4 +1,4 @@
-//! One segment file.
+//! Write-ahead log segment files.
 
 use std::{
     fs::{self, File, OpenOptions, TryLockError},
@@ -123,7 +123,7 @@ pub(super) fn read_whole(path: &Path) -> io::Result<(Arc<File>, Vec<u8>)> {
 
 /// Reads one entry back and checks that it is the one asked for.
 pub(super) fn read_entry(file: &File, offset: u32, index: u64) -> io::Result<Entry> {
-    let damaged = || io::Error::new(io::ErrorKind::InvalidData, "a log entry does not read back");
+    let damaged = || io::Error::new(io::ErrorKind::InvalidData, "log entry is corrupt");
     let mut bytes = vec![0; HEADER_BYTES];
     file.read_exact_at(&mut bytes, u64::from(offset))?;
     let length = bytes.get(4..8).and_then(|length| length.first_chunk());

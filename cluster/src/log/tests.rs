@@ -1,3 +1,5 @@
+//! Tests of the write-ahead log.
+
 use std::{
     env, fs, io,
     path::Path,

@@ -1,8 +1,8 @@
-//! Proposals that have no outcome yet. Each ends exactly once: applied here, refused, or unknown.
+//! Pending proposals. Each completes exactly once: applied here, refused, or unknown.
 //!
-//! A batch is sent for one leadership and a leader takes it only in that leadership. So when an
-//! entry of a later leadership is applied here, a batch of an earlier one that has not been applied
-//! never will be, and may be sent again.
+//! A batch is sent for one leadership and accepted only in that leadership. So once an entry of a
+//! later leadership is applied here, an unapplied batch of an earlier one never will be, and can
+//! safely be resent.
 
 #[cfg(test)]
 mod tests;
@@ -37,7 +37,7 @@ pub(crate) struct Leadership {
 /// Commands proposed together.
 pub(crate) struct Proposal {
     pub(crate) tags: Vec<u64>,
-    /// As [`crate::raft::Commands::encode`] writes it.
+    /// As [`crate::raft::CommandBatch::encode`] writes it.
     pub(crate) batch: Bytes,
     pub(crate) weight: usize,
     /// When its first command was proposed.
@@ -47,14 +47,14 @@ pub(crate) struct Proposal {
     pub(crate) sent: Option<Leadership>,
 }
 
-/// Every proposal of this life of the node, by its number.
+/// The pending proposals of this incarnation, by number.
 pub(crate) struct Pending {
     node: u16,
     life: u64,
     proposals: Mutex<BTreeMap<u64, Proposal>>,
     pub(crate) room: Semaphore,
     pub(crate) times: Times,
-    /// Something was settled, or may be sent again.
+    /// Signals that a proposal completed or may be resent.
     pub(crate) changed: Notify,
 }
 
@@ -82,8 +82,8 @@ impl Pending {
         self.get().insert(number, proposal);
     }
 
-    /// Ends a proposal; returns its tags unless it has ended before or is another node's or another
-    /// life's.
+    /// Completes a proposal; returns its tags unless it is already complete or belongs to another
+    /// node or incarnation.
     pub(crate) fn settle(&self, origin: Origin) -> Option<Vec<u64>> {
         if origin.node != self.node || origin.life != self.life {
             return None;

@@ -1,3 +1,5 @@
+//! Tests of pending proposals.
+
 use std::time::Duration;
 
 use bytes::Bytes;

@@ -1,5 +1,5 @@
-//! How long it takes until a command of this node is applied here, and thereby durable on a
-//! majority.
+//! Write latency histogram: the time until a local command is applied here, and thus durable on a
+//! quorum.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},

@@ -1,4 +1,4 @@
-//! openraft's log over ours.
+//! openraft log storage on top of the write-ahead log.
 
 use std::{fmt::Debug, io, ops::RangeBounds};
 
@@ -46,7 +46,7 @@ impl LogStore {
 fn waited() -> (Done, impl Future<Output = io::Result<()>>) {
     let (sender, receiver) = oneshot::channel();
     let done: Done = Box::new(move |outcome| {
-        // Nobody waits any more: the node is stopping.
+        // The receiver is gone: the node is stopping.
         let _gone = sender.send(outcome);
     });
     (done, async { receiver.await.map_err(io::Error::other)? })

@@ -1,5 +1,4 @@
-//! Where entries become state: one thread that runs the hosted machine, and openraft's handle on
-//! it.
+//! Apply thread: runs the hosted state machine, and provides openraft's handle on it.
 
 use std::{
     fs::File,
@@ -123,7 +122,7 @@ pub(crate) struct Surroundings<O> {
     pub(crate) events: mpsc::Sender<Vec<Event<O>>>,
     /// The index that was applied last.
     pub(crate) applied: watch::Sender<Option<u64>>,
-    /// False while the log is replayed at the start: nobody hears of that.
+    /// False during log replay at startup, which emits no events.
     pub(crate) live: Arc<AtomicBool>,
 }
 
@@ -211,7 +210,7 @@ impl<M: Machine> Applier<M> {
             around.pending.led_by(Leadership { term, node });
         }
         if live && !events.is_empty() {
-            // Nobody listens any more: the node is stopping.
+            // The receiver is gone: the node is stopping.
             let _gone = around.events.blocking_send(events);
         }
         Ok(())
@@ -244,7 +243,7 @@ fn run_commands<M: Machine>(
 ) {
     let Some((origin, commands)) = Commands::decode(&commands.batch) else {
         // Only a program error makes such an entry, and every node skips it alike.
-        tracing::error!(index, "an entry's commands cannot be read");
+        tracing::error!(index, "log entry is unreadable");
         return;
     };
     let tags = pending.and_then(|pending| pending.settle(origin)).unwrap_or_default();

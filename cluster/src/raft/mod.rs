@@ -1,4 +1,4 @@
-//! openraft behind our own types: everything that names it is in this folder.
+//! Raft adapter: wraps openraft in this crate's types.
 
 pub(crate) mod log_store;
 pub(crate) mod machine;
@@ -16,13 +16,12 @@ pub(crate) use self::types::{Commands, Origin, Types};
 /// The consensus of this node.
 pub(crate) type Raft = openraft::Raft<Types, machine::MachineHost>;
 
-/// How often the leader is heard, and how long its silence is borne. A dead leader is replaced in
-/// about twice the last.
+/// Heartbeat interval and election timeout. A dead leader is replaced in about twice the latter.
 #[derive(Clone, Copy, Debug)]
 pub struct Timing {
-    /// The leader says that it lives this often.
+    /// The leader's heartbeat interval.
     pub heartbeat: Duration,
-    /// Shortest and longest wait before somebody stands for election.
+    /// Minimum and maximum election timeout.
     pub election: (Duration, Duration),
 }
 
@@ -50,10 +49,10 @@ pub(crate) fn config(timing: Timing) -> Result<Arc<openraft::Config>, openraft::
         // on in the same term: it would give the names of entries that followers hold to
         // others.
         enable_leader_restore: Some(false),
-        // Snapshots are asked for by size of the log, see `keeper`.
+        // Snapshots are triggered by log size, see `start::run_compaction`.
         snapshot_policy: openraft::SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: ENTRIES_KEPT,
-        // A snapshot of any size gets through; its stream has its own, shorter patience.
+        // A snapshot of any size gets through; its stream has its own, shorter timeout.
         install_snapshot_timeout: 3_600_000,
         max_payload_entries: 64,
         replication_lag_threshold: 2 * ENTRIES_KEPT,

@@ -1,4 +1,4 @@
-//! openraft's calls to other nodes.
+//! Raft RPC client: openraft's network layer.
 
 use std::{future::Future, sync::Arc, time::Duration};
 

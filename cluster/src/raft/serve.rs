@@ -1,4 +1,4 @@
-//! What other nodes ask of this one.
+//! RPC server for requests from other nodes.
 
 use std::{
     fs::File,
@@ -168,8 +168,8 @@ impl Server {
     }
 
     /// Takes batches for one leadership of this node. Answers only with the numbers of batches that
-    /// were not taken; after the first of them no later one is taken, so that they can be sent
-    /// again in order.
+    /// were not taken; after the first of them no later one is taken, so that they can be resent in
+    /// order.
     async fn propose(
         &self,
         mut sender: FrameSender,
@@ -246,7 +246,7 @@ async fn taken(answer: oneshot::Receiver<ClientWriteResult<Types>>) -> bool {
     }
 }
 
-/// The number in a batch's origin, see [`Commands::encode`].
+/// The number in a batch's origin, see [`CommandBatch::encode`].
 fn batch_number(batch: &Bytes) -> u64 {
     let number = batch.get(10..18).and_then(|number| number.first_chunk());
     number.map_or(u64::MAX, |number| u64::from_le_bytes(*number))

@@ -1,5 +1,5 @@
-//! Snapshots as files: built beside the running machine, sent as they are, and the source from
-//! which rows are made again.
+//! Raft snapshot files: built while the state machine runs, transferred verbatim, and used to
+//! rebuild the rows.
 
 use std::{
     fs::{self, File},
@@ -143,7 +143,7 @@ impl RaftSnapshotBuilder<Types> for Builder {
                 Ok((meta, snapshot)) => return Ok(Snapshot { meta, snapshot }),
                 // openraft takes any error for a failed disk and ends the node.
                 Err(StoreError::SnapshotTooSlow) => {
-                    tracing::warn!("too much was written during a snapshot; it is tried again");
+                    tracing::warn!("snapshot aborted by write load; retrying");
                     sleep(AGAIN_AFTER).await;
                 }
                 Err(error) => return Err(io::Error::other(error)),

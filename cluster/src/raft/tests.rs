@@ -1,3 +1,5 @@
+//! Tests of the raft adapter.
+
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -91,8 +93,8 @@ async fn a_change_of_voters_that_was_left_half_made_is_finished() {
             nodes[0].add(NodeId(id), Member::default(), Role::Voter).await.unwrap();
         }
     }
-    // As if the one who made the change had died: it is begun, and then nobody waits for the first
-    // entry to write the second.
+    // Simulates the caller dying: the change starts, but no task awaits the first entry to write
+    // the second.
     let raft = &nodes[0].shared.raft;
     let third = std::collections::BTreeSet::from([3]);
     let mut change =

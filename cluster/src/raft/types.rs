@@ -1,4 +1,4 @@
-//! What openraft carries for us.
+//! openraft type configuration and the encoding of command batches.
 
 use std::fmt;
 
@@ -31,7 +31,7 @@ type LeaderId = leader_id_adv::LeaderId<u64, u64>;
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Applied;
 
-/// Which node proposed a batch, in which life of it, and which of its batches this is.
+/// A batch's proposing node, that node's incarnation, and the batch number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Origin {
     pub(crate) node: u16,
@@ -44,7 +44,7 @@ pub(crate) struct Origin {
 pub(crate) struct Commands {
     /// Milliseconds since the Unix epoch by the leader's clock; clamped when applied.
     pub(crate) at: u64,
-    /// As [`Commands::encode`] writes it: read only by who applies it.
+    /// As [`CommandBatch::encode`] writes it: read only by who applies it.
     pub(crate) batch: Bytes,
 }
 

@@ -1,5 +1,5 @@
-//! Clean copies of rows that were read or written lately. A read of sled costs about ten
-//! microseconds, a hit here a fraction of one.
+//! Row cache: clean copies of recently read or written rows. A sled read costs about ten
+//! microseconds, a cache hit a fraction of one.
 
 use std::{
     collections::HashMap,
@@ -31,7 +31,7 @@ impl<'a> Key<'a> {
     }
 }
 
-/// What is a hash already.
+/// A hasher for keys that are hashes already.
 #[derive(Default)]
 pub(super) struct Same(u64);
 
@@ -50,8 +50,7 @@ impl Hasher for Same {
 /// Rows by the hash of their key: of two with one hash, the later is kept.
 type Generation = HashMap<u64, Row, BuildHasherDefault<Same>>;
 
-/// Key and value lie behind each other, so that both come with one look at memory that is not at
-/// hand.
+/// Key and value are contiguous, so that one CPU cache miss fetches both.
 struct Row {
     bytes: Vec<u8>,
     key: usize,
@@ -153,8 +152,8 @@ impl Cache {
         }
     }
 
-    /// Follows a row that changed, and says whether there was one as far as is known here; one that
-    /// nobody has read is not taken in.
+    /// Updates a cached row and returns whether it was known to exist; an uncached row is not
+    /// inserted.
     pub(super) fn refresh(&self, key: Key<'_>, value: Option<&[u8]>) -> bool {
         let Some(mut shard) = self.shard(key) else { return false };
         let Shard { young, young_bytes, old } = &mut *shard;

@@ -1,4 +1,4 @@
-//! Writing every row out, and replacing every row: snapshots and backups.
+//! Export and import of all rows, for snapshots and backups.
 
 use std::{
     fs,
@@ -44,7 +44,7 @@ impl Store {
         let written = self.write_rows(into, header);
         drop(disk);
         if matches!(written, Err(StoreError::Sled(_) | StoreError::Panicked)) {
-            // No later snapshot would get past these rows either: they are made again at the next
+            // No later snapshot would get past these rows either: they are rebuilt at the next
             // start.
             self.suspect();
         }

@@ -1,8 +1,8 @@
-//! Rows as checksummed frames: the form of snapshots, of backups, and of what is being flushed.
+//! Row file format: checksummed frames, used for snapshots, backups and redo files.
 //!
 //! A file is `magic, frame*`; a frame is `length u32 | crc32 u32 | tag u8, bytes`. The first frame
 //! is the header, row frames follow, the last is the end with the number of rows: a file without it
-//! was cut.
+//! is truncated.
 
 use std::io::{self, Read, Write};
 
@@ -118,7 +118,7 @@ impl<R: Read> FrameReader<R> {
         }
         let mut rows = Vec::new();
         while !rest.is_empty() {
-            rows.push(row(&mut rest).ok_or_else(|| damaged("a row is cut"))?);
+            rows.push(row(&mut rest).ok_or_else(|| damaged("a row is truncated"))?);
         }
         self.rows = self.rows.saturating_add(rows.len() as u64);
         Ok(Some(rows))
@@ -137,7 +137,7 @@ impl<R: Read> FrameReader<R> {
         if crc32fast::hash(&frame) == u32::from_le_bytes([e, f, g, h]) {
             Ok(frame)
         } else {
-            Err(damaged("a frame's checksum differs"))
+            Err(damaged("frame checksum mismatch"))
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Generations of rows on disk: which one is current, making and opening them, and the redo file of
+//! Store generations on disk: creating, opening and selecting the current one, and the redo file of
 //! a flush.
 
 use std::{
@@ -86,7 +86,7 @@ pub(super) fn open_generation(dir: &Path, number: u64, cache: u64) -> Result<Sle
     Ok(rows)
 }
 
-/// Keeps one damaged generation for whoever wants to look at it.
+/// Keeps one corrupt generation for inspection.
 pub(super) fn put_aside(dir: &Path, number: u64) -> io::Result<()> {
     let aside = dir.join("damaged");
     if aside.exists() {

@@ -1,10 +1,10 @@
-//! The replicated state: ordered rows, consistent between batches.
+//! Row store for the replicated state: ordered rows, consistent between batches.
 //!
-//! Applied batches go into a table in memory and are visible at once. In the background the table
-//! is frozen, written to a redo file, moved into sled in small batches, and made durable by flush
-//! and fdatasync. A node that dies in between writes the redo file again when it starts, so sled
-//! always continues from one applied index; whatever was only in memory comes again from the log.
-//! The rows are a view: they can be deleted at any time and are made again from snapshot and log.
+//! Applied batches go into a memtable and are visible at once. In the background the memtable is
+//! frozen, written to a redo file, moved into sled in small batches, and made durable by flush and
+//! fdatasync. A node that crashes in between replays the redo file at startup, so sled always
+//! resumes from one applied index; changes that were only in memory are replayed from the log. The
+//! rows are derived data: they can be deleted at any time and are rebuilt from snapshot and log.
 
 mod block;
 mod cache;
@@ -58,18 +58,16 @@ const FLUSH_SHARE: f64 = 0.8;
 /// Sizes of the store.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
-    /// The table in memory is flushed when it is this large.
+    /// The memtable is flushed when it is this large.
     pub table_bytes: usize,
-    /// Commands wait when the tables in memory are this large; a snapshot is given up at half of
-    /// it.
+    /// Commands wait when the memtables are this large; a snapshot is given up at half of it.
     pub table_bytes_max: usize,
     /// Clean rows kept for reading.
     pub cache_bytes: usize,
     /// sled's own cache.
     pub sled_bytes: u64,
-    /// The table is flushed when it is this old, and flushing in the background takes most of this
-    /// time: done at once it would keep a processor and the disk from everybody else for a
-    /// second.
+    /// The memtable is flushed at this age. The background flush is spread over most of this time:
+    /// in one burst it would monopolise a core and the disk for a second.
     pub flush_after: Duration,
 }
 
@@ -98,13 +96,13 @@ pub enum StoreError {
     #[error("stored rows are damaged")]
     Panicked,
     /// The rows are not of this program's form.
-    #[error("stored rows have an unknown form")]
+    #[error("stored rows have an unknown format")]
     Format,
     /// The store failed before.
     #[error("the store has stopped after a failure")]
     Stopped,
     /// Too much was written while a snapshot was taken; it is tried again later.
-    #[error("a snapshot was given up because too much was written meanwhile")]
+    #[error("snapshot aborted by write load")]
     SnapshotTooSlow,
 }
 
@@ -115,7 +113,7 @@ impl StoreError {
     }
 }
 
-/// Thrown by a view whose rows do not read, caught in [`Store::read`].
+/// Thrown by a view whose rows are unreadable, caught in [`Store::read`].
 struct Unreadable(StoreError);
 
 struct Inner {
@@ -124,7 +122,7 @@ struct Inner {
     /// Memory of the round before.
     spare: Mutex<Changes>,
     options: Options,
-    /// Held by whoever moves rows from memory to disk, or reads only the disk.
+    /// Held while flushing, or while reading only the disk.
     disk: Mutex<Disk>,
     pace: Mutex<Pace>,
     paced: Condvar,
@@ -159,7 +157,7 @@ impl Store {
         Self::new(Arc::new(MemoryRows::default()), Disk { dir: None, generation: 0 }, options)
     }
 
-    /// Opens the rows in `dir`. Damaged rows are put aside and the store begins empty; the second
+    /// Opens the rows in `dir`. Damaged rows are quarantined and the store begins empty; the second
     /// value says why.
     ///
     /// # Errors
@@ -222,7 +220,7 @@ impl Store {
     /// Shows one state to `look`, which sees no later change.
     ///
     /// # Errors
-    /// Rows do not read; the store is marked and made again at the next start.
+    /// Rows are unreadable; the store is marked and rebuilt at the next start.
     pub fn read<T>(&self, look: impl FnOnce(&dyn View) -> T) -> Result<T, StoreError> {
         self.look(|view| look(&view))
     }
@@ -335,8 +333,7 @@ impl Store {
         outcome
     }
 
-    /// Nothing here may take long at once: with all nodes of a cluster at it, who writes would
-    /// notice.
+    /// No single step may take long: with all nodes flushing at once, write latency would suffer.
     fn flush_held(&self, disk: &Disk, time: Duration) -> Result<(), StoreError> {
         self.check()?;
         let (frozen, rows) = {
@@ -414,7 +411,7 @@ impl Store {
         *self.inner.tables.write().unwrap_or_else(PoisonError::into_inner) = Tables::new(nothing);
     }
 
-    /// Notes that the rows must be made again at the next start.
+    /// Notes that the rows must be rebuilt at the next start.
     fn suspect(&self) {
         self.inner.failed.store(true, Ordering::Release);
         if let Some(dir) = &lock(&self.inner.disk).dir
@@ -442,7 +439,7 @@ impl Flusher {
     }
 }
 
-/// Runs what looks at rows; rows that do not read are an error here.
+/// Runs what looks at rows; rows that are unreadable are an error here.
 fn caught<T>(look: impl FnOnce() -> T) -> Result<T, StoreError> {
     catch_unwind(AssertUnwindSafe(look)).map_err(|thrown| match thrown.downcast::<Unreadable>() {
         Ok(unreadable) => unreadable.0,

@@ -1,4 +1,4 @@
-//! When the store flushes, and how the work of a flush is spread over time.
+//! Flush scheduling: triggers, and pacing of a flush over time.
 
 use std::{
     sync::{Condvar, Mutex, PoisonError},
@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use crate::clock;
 
-/// What the thread that flushes and those who wait for it tell each other.
+/// State shared by the flush thread and its waiters.
 #[derive(Default)]
 pub(super) struct Pace {
     /// A flush is wanted now.

@@ -1,4 +1,4 @@
-//! Rows on disk and their twin in memory.
+//! Row storage backends: sled and in-memory.
 
 use std::{
     collections::BTreeMap,
@@ -102,8 +102,7 @@ impl SledRows {
         loop {
             match guarded(|| config.open()) {
                 Ok(db) => return Self::with(db, dir),
-                // sled's own threads may hold the file a moment longer than whoever closed it just
-                // now.
+                // sled's own threads may hold the file for a moment after it is closed.
                 Err(error) if error.is_lock() && tries < LOCK_TRIES => {
                     tries += 1;
                     thread::park_timeout(LOCK_TRY_AFTER);
@@ -190,7 +189,7 @@ impl FilterReader {
         };
         let thread = thread::Builder::new().name("filter".into()).spawn(move || {
             if let Err(error) = read() {
-                // Whoever needs such a row finds the same.
+                // A later read of such a row hits the same error.
                 tracing::warn!(%error, "the stored rows could not all be read");
             }
         })?;

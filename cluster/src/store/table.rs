@@ -1,5 +1,4 @@
-//! Tables in memory over rows on disk, the view of both, and a round of changes on its way into
-//! them.
+//! Memtables over the rows on disk, the view that merges them, and the write batch of one round.
 
 use std::{cell::RefCell, panic::resume_unwind, sync::Arc};
 
@@ -24,10 +23,10 @@ impl Tables {
         Self { rows, active: Changes::default(), frozen: None }
     }
 
-    /// Takes changes in; returns how large the tables are.
+    /// Merges changes; returns the memtables' size.
     ///
-    /// Filter and cache follow at once: nobody reads meanwhile, so that they always tell what the
-    /// tables would.
+    /// Bloom filter and cache are updated while readers are excluded, so they always agree with the
+    /// memtables.
     pub(super) fn merge(&mut self, changes: &Changes, cache: &Cache) -> usize {
         for (key, value) in changes.as_they_came() {
             // A row that was there was expected before.
@@ -68,12 +67,12 @@ pub(super) struct TablesView<'a> {
     pub(super) cache: &'a Cache,
 }
 
-/// A view cannot fail: whoever opened it catches this.
+/// A view cannot return errors: the code that opened it catches this.
 fn readable<T>(outcome: Result<T, StoreError>) -> T {
     match outcome {
         Ok(value) => value,
         Err(error) => {
-            tracing::error!(%error, "stored rows do not read; the node must stop");
+            tracing::error!(%error, "row store is unreadable; stopping the node");
             resume_unwind(Box::new(Unreadable(error)))
         }
     }
@@ -101,8 +100,7 @@ impl View for RowsView<'_> {
 impl TablesView<'_> {
     fn find(&self, key: Key<'_>) -> Option<Vec<u8>> {
         let Tables { active, frozen, rows } = self.tables;
-        // Every step looks at memory that is not at hand, so the one comes first that is likely to
-        // be the last.
+        // Each step is a CPU cache miss, so the one most likely to decide comes first.
         let is_likely_absent = self.cache.is_likely_absent(key);
         if is_likely_absent && rows.is_absent(key) {
             return None;
@@ -180,7 +178,7 @@ impl<V: View> View for Changed<'_, V> {
 /// A round of changes that is being made: shows what there will be when it is committed.
 pub(crate) struct Draft<'a> {
     below: TablesView<'a>,
-    /// Put in order when somebody scans, which few commands do.
+    /// Sorted lazily on a scan, which few commands do.
     changes: RefCell<Changes>,
 }
 
@@ -216,7 +214,7 @@ impl View for Draft<'_> {
         direction: Direction,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
     ) {
-        // Whoever visits may scan as well; nothing is missing then.
+        // The visitor may scan too; all keys are sorted by then.
         let is_in_order = self.changes.borrow().is_in_order();
         if !is_in_order {
             self.changes.borrow_mut().put_in_order();

@@ -1,3 +1,5 @@
+//! Tests of the row store.
+
 use std::{fs, io::Cursor, path::Path};
 
 use proptest::prelude::*;

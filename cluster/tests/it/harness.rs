@@ -1,4 +1,4 @@
-//! Nodes that host a list, and what must be true of their lists.
+//! Test harness: nodes that replicate a list, and consistency checks on their lists.
 
 use std::{
     collections::BTreeMap,
@@ -71,7 +71,7 @@ impl Machine for List {
 
 type Waiting = Arc<Mutex<BTreeMap<u64, oneshot::Sender<Result<u64, Refusal>>>>>;
 
-/// A running node and whoever waits for its outcomes.
+/// A running node and the callers waiting for its outcomes.
 #[derive(Clone)]
 pub(crate) struct Node {
     pub(crate) handle: Handle,

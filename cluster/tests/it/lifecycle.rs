@@ -1,3 +1,5 @@
+//! Tests of node startup, shutdown and restart.
+
 use std::time::{Duration, Instant};
 
 use cluster::{COMMAND_BYTES_MAX, Config, Refusal};

@@ -1,4 +1,4 @@
-//! Whole nodes in one process: real files, QUIC on loopback.
+//! Integration tests with whole nodes in one process: real files, QUIC on loopback.
 
 #[cfg(test)]
 mod harness;

@@ -1,3 +1,5 @@
+//! Tests of membership changes.
+
 use bytes::Bytes;
 use cluster::{ChangeError, Config, Link, Role, Start, link::channel::Channel};
 use proto::id::NodeId;

@@ -1,4 +1,4 @@
-//! What keeps an operator from stopping a cluster, and tells whether it works.
+//! Tests of the guards against operator mistakes, and of health reporting.
 
 use std::time::Duration;
 

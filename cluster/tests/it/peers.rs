@@ -1,3 +1,5 @@
+//! Tests of links, channels and streams between nodes.
+
 use cluster::{Start, link::channel::Channel};
 use proto::id::NodeId;
 use tokio::time::timeout;
@@ -18,7 +20,7 @@ async fn every_node_is_linked_to_every_other_and_notices_when_one_goes_and_comes
     for node in &nodes {
         linked(node, 2).await;
     }
-    // Not the leader: nobody but the links would notice.
+    // Not the leader, so only the links can notice.
     nodes.pop().unwrap().kill().await;
     for node in &nodes {
         linked(node, 1).await;
@@ -42,7 +44,7 @@ async fn a_node_that_came_back_hears_what_is_sent_once_its_link_is_up() {
     loop {
         let up = timeout(PATIENCE, peers.wait_for(|peers| !peers.is_empty())).await;
         drop(up.unwrap().unwrap());
-        // A link that is replaced while it is used may lose it: who sends is told of the next link.
+        // A link replaced while in use may lose it: the sender is notified of the next link.
         nodes[0].handle.send(NodeId(2), Channel(9), "welcome".into()).unwrap();
         tokio::select! {
             heard = heard.recv() => {

@@ -1,3 +1,5 @@
+//! Tests of a node's storage and its recovery.
+
 use std::{fs, io::Write};
 
 use cluster::{Role, Start, StartError, log::LogError, restore, verify};

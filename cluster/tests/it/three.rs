@@ -1,3 +1,5 @@
+//! Tests of replication in a three-node cluster.
+
 use std::time::Duration;
 
 use cluster::{Config, Refusal, Start};

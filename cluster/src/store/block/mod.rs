@@ -1,9 +1,9 @@
-//! Rows packed into blocks.
+//! Block format: several rows packed into one sled item.
 //!
-//! sled pays for each item: a leaf holds at most sixteen, and every few inserts split one. Many
+//! sled has a cost per item: a leaf holds at most sixteen, and every few inserts split one. Many
 //! small rows in one item cost a fraction. A block holds the rows from its key up to the next
 //! block's key, in key order, each as `key length u32 | value length u32 | key | value`, little
-//! endian. It is cut in pieces when it grows too large.
+//! endian. It is split when it grows too large.
 
 #[cfg(test)]
 mod tests;

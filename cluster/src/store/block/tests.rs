@@ -1,3 +1,5 @@
+//! Tests of the block format.
+
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;

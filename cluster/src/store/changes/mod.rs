@@ -1,8 +1,8 @@
-//! Rows that changed: each found by its hash, and all in key order for those who ask.
+//! Memtable rows: a hash index for point reads, and key order for scans.
 //!
-//! Most rows that change have changed before, and are replaced where they are. Only new keys are
-//! put in order, a round of them at once: searching a large table for the place of each took two
-//! fifths of the time of applying.
+//! Most writes hit a row that has changed before and replace it in place. Only new keys are sorted,
+//! a round at a time: searching a large table for each key's position took two fifths of the apply
+//! time.
 
 mod order;
 #[cfg(test)]
@@ -94,7 +94,7 @@ impl Changes {
         }
     }
 
-    /// Every change as it came.
+    /// Every change in insertion order.
     pub(super) fn as_they_came(&self) -> impl Iterator<Item = (Key<'_>, Option<&[u8]>)> {
         self.pieces.iter().flatten().map(|row| {
             let key = Key { bytes: self.texts.bytes_of(row.key), hash: row.hash };

@@ -1,17 +1,17 @@
-//! Keys in order, as a few sorted runs that are merged when they have like lengths. The keys of a
-//! run lie behind each other, so that merging reads and writes memory from one end to the other.
+//! Sorted runs of keys, merged when they have similar lengths. A run's keys are contiguous, so
+//! merging accesses memory sequentially.
 
 use std::ops::Range;
 
 use proto::store::Direction;
 
-/// Places of rows, 0, 1, 2 and so on, in the order of their keys.
+/// Row indexes (0, 1, 2 and so on) sorted by key.
 #[derive(Default)]
 pub(super) struct Order {
     runs: Vec<Run>,
-    /// So many places are in order.
+    /// The number of sorted rows.
     inserted: usize,
-    /// So many places there are.
+    /// The total number of rows.
     expected: usize,
 }
 
@@ -106,27 +106,27 @@ fn first<'a>(sources: &mut [Cursor<'a>]) -> Option<(&'a [u8], usize)> {
 }
 
 impl Order {
-    /// There is one more place.
+    /// Counts one more row.
     pub(super) const fn expect(&mut self) {
         self.expected = self.expected.saturating_add(1);
     }
 
-    /// How many places there are.
+    /// The total number of rows.
     pub(super) const fn expected(&self) -> usize {
         self.expected
     }
 
-    /// Whether all places are in order.
+    /// Whether all rows are sorted.
     pub(super) const fn is_complete(&self) -> bool {
         self.inserted == self.expected
     }
 
-    /// Places that are not in order.
+    /// Indexes of the unsorted rows.
     pub(super) const fn missing(&self) -> Range<usize> {
         self.inserted..self.expected
     }
 
-    /// Puts the missing places in order, by their keys, of which none was here before.
+    /// Sorts in the missing rows, whose keys must all be new.
     pub(super) fn insert(&mut self, mut keys: Vec<(&[u8], usize)>) {
         if keys.is_empty() {
             return;
@@ -143,7 +143,7 @@ impl Order {
         self.runs.push(run);
     }
 
-    /// The places with `from <= key < to`, in order.
+    /// The row indexes with `from <= key < to`, in order.
     pub(super) fn range(
         &self,
         from: &[u8],

@@ -1,3 +1,5 @@
+//! Tests of the memtable.
+
 use proptest::prelude::*;
 use proto::store::{Batch, Direction};
 

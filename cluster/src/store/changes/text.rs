@@ -1,22 +1,20 @@
-//! Keys and values behind each other in large pieces of memory, which are never moved and are
-//! forgotten piece by piece.
+//! Arena allocator for keys and values: large chunks that never move and are freed one at a time.
 //!
-//! Rows of a table live for seconds and are forgotten by another thread than the one that made
-//! them. With memory of its own for each, a table costs its owner more in looking for free memory
-//! than in copying it.
+//! Memtable rows live for seconds and are freed by another thread than the one that allocated them.
+//! With one allocation per row, allocating would cost more than copying.
 
-/// A piece, unless one text alone is longer.
+/// The chunk size, unless a single slice is longer.
 const PIECE_BYTES: usize = 256 << 10;
 /// The first piece: a round is small, a table is not.
 const FIRST_BYTES: usize = 16 << 10;
 
-/// Where a text is.
+/// The location of a byte string in the arena.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Text {
     piece: u32,
     begin: u32,
     length: u32,
-    /// So long a text can take its place.
+    /// Capacity for replacement in place.
     room: u32,
 }
 
@@ -27,7 +25,7 @@ impl Text {
     }
 }
 
-/// Many texts.
+/// An arena of byte strings.
 #[derive(Default)]
 pub(super) struct Texts {
     pieces: Vec<Vec<u8>>,
@@ -38,18 +36,18 @@ pub(super) struct Texts {
 /// Commands are bounded far below this.
 fn small(number: usize) -> u32 {
     let Ok(number) = u32::try_from(number) else {
-        unreachable!("a text of {number} bytes: no command is so long");
+        unreachable!("a slice of {number} bytes: no command is so long");
     };
     number
 }
 
 impl Texts {
-    /// Adds a text.
+    /// Copies bytes into the arena.
     pub(super) fn add(&mut self, bytes: &[u8]) -> Text {
         self.add_with_room(bytes, bytes.len())
     }
 
-    /// Puts another text in the place of one.
+    /// Replaces a slice's bytes.
     pub(super) fn replace(&mut self, text: Text, bytes: &[u8]) -> Text {
         if bytes.len() > text.room as usize {
             // What grows once grows again, and what it leaves behind stays until all is forgotten.
@@ -64,7 +62,7 @@ impl Texts {
         Text { length: small(bytes.len()), ..text }
     }
 
-    /// The bytes of a text of these.
+    /// The bytes of a slice of this arena.
     pub(super) fn bytes_of(&self, text: Text) -> &[u8] {
         let begin = text.begin as usize;
         let piece = self.pieces.get(text.piece as usize);
@@ -78,7 +76,7 @@ impl Texts {
         self.bytes
     }
 
-    /// Forgets all texts, and keeps memory for others.
+    /// Discards all slices, and keeps memory for reuse.
     pub(super) fn clear(&mut self) {
         let last = self.pieces.pop().filter(|piece| piece.capacity() <= PIECE_BYTES);
         self.pieces.clear();

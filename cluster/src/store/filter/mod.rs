@@ -1,9 +1,8 @@
-//! Tells cheaply that a key was never written to disk: most keys that are looked for and absent are
-//! client keys of new messages.
+//! Bloom filter over the keys on disk. Most lookups of absent keys are for the idempotency keys of
+//! new messages.
 //!
-//! A Bloom filter of fixed size: what it says is absent is absent, what it does not may be. It
-//! learns what is written; what was on disk before is read in the background, and until that is
-//! done it knows nothing.
+//! It has a fixed size and no false negatives. Keys are added as they are written; existing keys
+//! are loaded in the background, and until then it rules out nothing.
 
 #[cfg(test)]
 mod tests;

@@ -1,3 +1,5 @@
+//! Tests of the Bloom filter.
+
 use super::{Filter, Key};
 
 #[test]
