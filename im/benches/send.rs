@@ -1,5 +1,5 @@
-//! Sends a second on rows in memory, one command a batch of 64 as a log hands them over: `cargo
-//! bench -p im`.
+//! Benchmark of message sends per second on in-memory rows, in batches of 64 commands as the log
+//! applies them: `cargo bench -p im`.
 #![expect(clippy::expect_used, reason = "a benchmark that cannot begin must stop")]
 
 use std::{

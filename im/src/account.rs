@@ -1,4 +1,4 @@
-//! Accounts: making, switching off, deleting.
+//! Account lifecycle: creation, disabling and deletion.
 
 use alloc::vec::Vec;
 
@@ -19,7 +19,7 @@ use crate::{
     wheel::{self, Task},
 };
 
-/// Does what is asked of an account.
+/// Applies an action to an account.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
     asker: &Asker,
@@ -178,7 +178,7 @@ fn set_rules(tx: &mut Tx<'_>, user: &UserId, rules: ContactRules) -> Result<Repl
     Ok(Reply::Done)
 }
 
-/// Voids all tokens and ends log-ins. The caller writes the account.
+/// Voids all tokens and ends logins. The caller writes the account.
 fn revoke(tx: &mut Tx<'_>, user: &UserId, account: &mut Account, keep: Keep, why: SessionEnd) {
     account.epoch = account.epoch.wrapping_add(1);
     tell_state(tx, user, account);

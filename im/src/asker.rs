@@ -1,10 +1,10 @@
-//! Who asks, and whether its token still holds.
+//! Actor verification: the caller of a command and the validity of its token.
 
 use proto::im::{Account, AccountState, Actor, Reject, UserId, id::SessionId};
 
 use crate::tx::Tx;
 
-/// Who asks.
+/// The verified caller of a command.
 #[derive(Clone, Debug)]
 pub(crate) struct Asker {
     user: Option<UserId>,
@@ -13,7 +13,7 @@ pub(crate) struct Asker {
 }
 
 impl Asker {
-    /// Finds out who asks.
+    /// Verifies the actor.
     pub(crate) fn new(tx: &Tx<'_>, actor: &Actor) -> Result<Self, Reject> {
         match actor {
             Actor::User { user, session, epoch } => {
@@ -65,7 +65,7 @@ impl Asker {
     }
 }
 
-/// Whether a token of this log-in and epoch is good for the account.
+/// Whether a token of this login and epoch is good for the account.
 pub(crate) fn check_access(
     account: &Account,
     session: Option<SessionId>,

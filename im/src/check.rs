@@ -1,4 +1,4 @@
-//! Lengths of what people write.
+//! Length and count validation of user input.
 
 use alloc::collections::BTreeMap;
 

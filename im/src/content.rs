@@ -1,4 +1,4 @@
-//! What people may send.
+//! Message content validation.
 
 use proto::im::{
     Content, MessageOptions, Reject,
@@ -12,7 +12,7 @@ use proto::im::{
 
 use crate::check;
 
-/// Refuses content that is empty, too large, or not for people to send.
+/// Refuses content that is empty, too large, or reserved for the system.
 pub(crate) fn check(content: &Content) -> Result<(), Reject> {
     let limit = match content {
         Content::Merged { .. } => MERGED_BYTES_MAX,
@@ -58,7 +58,7 @@ fn bytes(content: &Content) -> usize {
             of_file(file) + of_picture(picture)
         }
         Content::Voice { file, .. } | Content::File { file } => of_file(file),
-        // A place without a title is one nevertheless.
+        // A location without a title is not empty.
         Content::Location { title, .. } => title.len() + 1,
         Content::Custom { kind, data, summary } => kind.len() + data.len() + summary.len(),
         Content::Merged { title, items } => {

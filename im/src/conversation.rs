@@ -1,4 +1,4 @@
-//! What a user keeps of a conversation: cursors, settings, what it cleared.
+//! Per-user conversation state: cursors, settings and cleared history.
 
 use alloc::{collections::BTreeSet, string::String};
 

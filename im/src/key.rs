@@ -1,4 +1,4 @@
-//! Where every row lies. A key is the space, a table, then ids (closed by a zero byte, which no id
+//! Row key layout. A key is the space, a table, then ids (terminated by a zero byte, which no id
 //! has) and big-endian numbers. Rows belong to one owner, an account or a conversation, whose id
 //! comes first.
 
@@ -206,12 +206,12 @@ pub(crate) fn change(user: &UserId, at: UserSeq) -> Row<Entity> {
     Key::of(table::CHANGE).user(user).number(at.0).row()
 }
 
-/// Who orders a live room.
+/// The lease of a live chat.
 pub(crate) fn live(room: &LiveRoom) -> Row<LiveLease> {
     Key::of(table::LIVE).text(room.as_str()).row()
 }
 
-/// What is known of all live rooms together.
+/// What is known of all live chats together.
 pub(crate) fn live_tally() -> Row<LiveTally> {
     Key::of(table::LIVE_TALLY).row()
 }
@@ -301,7 +301,7 @@ pub(crate) fn revision(conversation: &ConversationId, revision: u64) -> Row<Sequ
     Key::of(table::REVISION).conversation(conversation).number(revision).row()
 }
 
-/// A message that mentions a user, or everybody (`None`).
+/// A message that mentions a user, or all members (`None`).
 pub(crate) fn mention(
     conversation: &ConversationId,
     user: Option<&UserId>,
@@ -315,9 +315,9 @@ pub(crate) fn gone(conversation: &ConversationId, seq: Sequence) -> Row<()> {
     Key::of(table::GONE).conversation(conversation).number(seq.0).row()
 }
 
-/// The prefix of messages that mention a user, or everybody (`None`).
+/// The prefix of messages that mention a user, or all members (`None`).
 pub(crate) fn mentions(conversation: &ConversationId, user: Option<&UserId>) -> Key {
-    // No id is empty, so the empty text is everybody.
+    // No id is empty, so the empty string means all members.
     Key::of(table::MENTION).conversation(conversation).text(user.map_or("", UserId::as_str))
 }
 

@@ -1,6 +1,6 @@
-//! Client keys: what was done for one is known for a while, so that doing it again does nothing
-//! twice. Keys lie in buckets of time; the present one and the one before are looked into, older
-//! ones are thrown away whole.
+//! Idempotency keys: the result for a client key is retained for a while, so that a retry has no
+//! second effect. Keys are stored in time buckets; the current and previous ones are searched,
+//! older ones are dropped whole.
 
 use alloc::vec::Vec;
 

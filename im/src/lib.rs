@@ -1,19 +1,20 @@
-//! The replicated state of chat: accounts and their log-ins, relations, groups, conversations with
-//! their messages, cursors, and a change log for every user. Commands go in with the log's time, a
-//! reply and events or a refusal come out, and every replica ends with the same rows.
+//! Chat state machine: accounts and their logins, relations, groups, conversations with their
+//! messages, cursors, and a change log for every user. Commands go in with the log's time, a reply
+//! and events or a refusal come out, and every replica ends with the same rows.
 //!
 //! It is *not* a server: it opens no sockets, reads no clock, draws no random numbers, hashes no
 //! passwords, logs nothing and does not know that it is replicated. It has no std, so it could not
-//! if it wanted to. Typing, presence and live rooms do not pass through here.
+//! if it wanted to. Typing, presence and live chats do not pass through here.
 //!
 //! # The loop
-//! 1. A door turns a wish into a [`Command`], minting and hashing whatever is in it, and proposes
-//!    it to the log.
+//! 1. The gateway turns a request into a [`Command`], minting and hashing whatever is in it, and
+//!    proposes it to the log.
 //! 2. Each replica passes the committed command, with the leader's time stamp, to [`apply`], and
 //!    writes the batch.
-//! 3. Nodes hand the events to the sockets they hold; doors answer with the reply, and read with
+//! 3. Nodes hand the events to the sockets they hold; endpoints return the reply, and read with
 //!    [`query()`].
-//! 4. When [`Ask::NextDue`](proto::im::Ask::NextDue) is due, the leader proposes `Action::Expire`.
+//! 4. When [`QueryKind::NextDue`](proto::im::QueryKind::NextDue) is due, the leader proposes
+//!    `Action::Expire`.
 //!
 //! ```
 //! use proto::im::{account::Profile, command::*, *};
@@ -47,7 +48,7 @@
 //! # Ok::<(), Reject>(())
 //! ```
 //!
-//! # What holds
+//! # Invariants
 //! - `apply` is total and deterministic, and bounded in time and memory: what could be long is left
 //!   to `Expire`. A refusal changed nothing.
 //! - Sequences are dense from 1; a client's key is known for at least a week, so that a repeated
@@ -65,10 +66,11 @@
 //! lists them. A send reads the account, two buckets of keys, the head and the member (in private
 //! also the other's account and block), and writes message, head, member and key.
 //!
-//! Codemap: `account`, `session`, `profile` who one is; `relation` whom one knows; `group` and its
-//! modules; `message` sending, and what was sent elsewhere; `content` what is sent; `revise` what
-//! becomes of it; `conversation` cursors and settings; `keyed` client keys; `wheel` what is due and
-//! housekeeping; `query` reading; `asker` who asks; `key`, `tx` rows; `invariant` what must hold.
+//! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
+//! `group` and its modules; `message` sending and import; `content` content validation;
+//! `message_edit` edits, recalls, reactions and pins; `conversation` cursors and settings;
+//! `idempotency` client keys; `expiry` scheduled tasks and housekeeping; `query` reading; `actor`
+//! caller verification; `key`, `tx` rows; `invariant` consistency checks.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]

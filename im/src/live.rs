@@ -1,5 +1,5 @@
-//! Who orders a live room: a lease that is taken by comparing epochs, renewed, and forgotten when
-//! it is not.
+//! Live chat lease: names the sequencer node. Acquired by compare-and-set on its epoch, and expires
+//! unless renewed.
 
 use proto::{
     im::{

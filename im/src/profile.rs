@@ -1,4 +1,4 @@
-//! What accounts say of themselves, and who may see it.
+//! User profiles and their visibility.
 
 use proto::im::{
     Entity, Profile, Reject, Reply, UserId,

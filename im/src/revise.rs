@@ -1,4 +1,4 @@
-//! What becomes of a message that stands: recalled, deleted, edited, reacted to, pinned.
+//! Changes to sent messages: recall, deletion, edits, reactions and pins.
 
 use alloc::{boxed::Box, string::String};
 
@@ -34,7 +34,7 @@ struct Case<'a> {
     message: Message,
 }
 
-/// Does what is asked about a message.
+/// Applies an action to a message.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
     asker: &Asker,
@@ -59,7 +59,7 @@ pub(crate) fn act(
     Ok(Reply::Revised { revision: case.head.revision })
 }
 
-/// The message, if who asks can see it.
+/// The message, if the caller can see it.
 fn case<'a>(
     tx: &Tx<'_>,
     asker: &'a Asker,
@@ -80,13 +80,13 @@ fn case<'a>(
 }
 
 impl Case<'_> {
-    /// Whether who asks moderates the conversation.
+    /// Whether the caller moderates the conversation.
     fn moderates(&self) -> bool {
         let is_admin = self.member.as_ref().is_some_and(|member| member.role >= Role::Admin);
         self.asker.backend || is_admin
     }
 
-    /// Whether who asks sent the message.
+    /// Whether the caller sent the message.
     fn is_sender(&self) -> bool {
         self.message.sender.is_some() && self.message.sender.as_ref() == self.asker.by()
     }
@@ -121,7 +121,7 @@ impl Case<'_> {
     }
 }
 
-/// Gives a changed message the next revision, and says so. The caller writes the head.
+/// Gives a changed message the next revision, and emits an event. The caller writes the head.
 pub(crate) fn revise(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,

@@ -1,4 +1,4 @@
-//! Log-ins: which may live side by side, and how refresh tokens follow each other.
+//! Logins: multi-device policy and refresh token rotation.
 
 use alloc::vec::Vec;
 
@@ -38,7 +38,7 @@ pub(crate) fn devices(
     tx::rows(view, &prefix, SESSIONS_MAX, |rest| DeviceId::try_from(rest.text()?).ok())
 }
 
-/// Logs a device in and ends the log-ins that cannot live beside it.
+/// Logs a device in and ends the logins that cannot live beside it.
 pub(crate) fn login(tx: &mut Tx<'_>, user: &UserId, login: &Login) -> Result<Reply, Reject> {
     let mut account = active(tx, user)?;
     check::within(Part::Name, login.name.len(), NAME_BYTES_MAX)?;
@@ -79,7 +79,7 @@ pub(crate) fn login(tx: &mut Tx<'_>, user: &UserId, login: &Login) -> Result<Rep
     Ok(reply)
 }
 
-/// Whether a log-in on the one platform ends one on the other.
+/// Whether a login on the one platform ends one on the other.
 fn excludes(policy: DevicePolicy, one: Platform, other: Platform) -> bool {
     let is_web = |platform| platform == Platform::Web;
     match policy {
@@ -99,8 +99,8 @@ const fn class(platform: Platform) -> u8 {
     }
 }
 
-/// Changes the refresh token. One that was used before ends the log-in: somebody copied it. Only
-/// the last one may come again for a moment, because its answer may have been lost.
+/// Rotates the refresh token. Reuse of an old token implies theft and ends the login. Only the
+/// previous token has a short grace period, because its response may have been lost.
 pub(crate) fn refresh(
     tx: &mut Tx<'_>,
     user: &UserId,
@@ -137,7 +137,7 @@ pub(crate) fn refresh(
     Ok(reply)
 }
 
-/// Ends one log-in.
+/// Ends one login.
 pub(crate) fn logout(tx: &mut Tx<'_>, user: &UserId, session: SessionId) -> Result<Reply, Reject> {
     let mut account = existing(tx, user)?;
     let found = devices(tx, user).into_iter().find(|(_, device)| device.session == session);
@@ -148,7 +148,7 @@ pub(crate) fn logout(tx: &mut Tx<'_>, user: &UserId, session: SessionId) -> Resu
     Ok(Reply::Done)
 }
 
-/// Ends all log-ins but the one to keep. The caller writes the account.
+/// Ends all logins but the one to keep. The caller writes the account.
 pub(crate) fn end_all(
     tx: &mut Tx<'_>,
     user: &UserId,

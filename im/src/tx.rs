@@ -1,5 +1,4 @@
-//! One command's view of the rows: it sees what it wrote, and what it wrote is kept only if it is
-//! not refused.
+//! Transaction of one command: reads see its own writes, which are discarded if it is refused.
 
 use alloc::vec::Vec;
 
@@ -162,7 +161,7 @@ impl<'a> Tx<'a> {
         removed
     }
 
-    /// Says that something happened.
+    /// Emits an event.
     pub(crate) fn tell(&mut self, event: Event) {
         self.events.push(event);
     }
@@ -185,7 +184,7 @@ impl<'a> Tx<'a> {
         self.read(&key::tally(user)).unwrap_or_default()
     }
 
-    /// Writes into a user's change log that a thing of its has changed, and says so.
+    /// Writes into a user's change log that a thing of its has changed, and emits an event.
     pub(crate) fn changed(&mut self, user: &UserId, entity: Entity) {
         let head_row = key::change_head(user);
         let mut log: ChangeHead = self.read(&head_row).unwrap_or_default();
@@ -204,8 +203,7 @@ impl<'a> Tx<'a> {
         self.tell(Event::Changed { user: user.clone(), user_seq: log.head, entity });
     }
 
-    /// Makes room in a user's change log. Devices that stand before what is forgotten read
-    /// everything anew.
+    /// Makes room in a user's change log. Devices behind the dropped entry need a full resync.
     fn forget_oldest_change(&mut self, user: &UserId, log: &mut ChangeHead) {
         let prefix = key::of_user(table::CHANGE, user);
         let oldest: Option<(u64, Entity)> =

@@ -1,5 +1,5 @@
-//! What is due when, and housekeeping. Whatever could be long is a task here, done a bounded number
-//! of rows at a time by `Action::Expire`; a task that is not finished stays due.
+//! Expiry schedule and housekeeping. Potentially long work is a task here, which `Action::Expire`
+//! runs a bounded number of rows at a time; an unfinished task stays due.
 
 use alloc::vec::Vec;
 
@@ -38,18 +38,18 @@ pub(crate) enum Task {
     ForgetAccount(UserId),
     /// What is left of a dismissed group.
     ForgetGroup(GroupId),
-    /// The installation's retention changed: conversations after this one are to be told.
+    /// The installation's retention changed: conversations after this one still need updating.
     Retention { after: Option<ConversationId> },
-    /// Who orders a live room, unless it was renewed.
+    /// A live chat lease expires, unless it was renewed.
     LiveLease(LiveRoom),
 }
 
-/// Files work that is due at a time.
+/// Schedules a task.
 pub(crate) fn file(tx: &mut Tx<'_>, due: LogTime, task: &Task) {
     tx.put(key::wheel(due, task), &());
 }
 
-/// Takes filed work back.
+/// Cancels a scheduled task.
 pub(crate) fn unfile(tx: &mut Tx<'_>, due: LogTime, task: &Task) {
     tx.remove(key::wheel(due, task));
 }
@@ -158,7 +158,7 @@ fn remove_reactions(
     tx.remove_prefix(&prefix, budget)
 }
 
-/// Files the next look at a conversation that keeps messages for a time only, if none is filed. The
+/// Schedules the next trim of a conversation with limited retention, unless one is scheduled. The
 /// caller writes the head.
 pub(crate) fn begin_trim(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head) {
     if let (Some(keep), None) = (head.retention.keep, head.retention.due) {
@@ -168,7 +168,7 @@ pub(crate) fn begin_trim(tx: &mut Tx<'_>, conversation: &ConversationId, head: &
     }
 }
 
-/// Files the look at a conversation anew after its retention changed. The caller writes the head.
+/// Reschedules a conversation's trim after its retention changed. The caller writes the head.
 pub(crate) fn refile_trim(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head) {
     let task = Task::Trim { conversation: conversation.clone() };
     if let Some(due) = head.retention.due.take() {
@@ -254,12 +254,12 @@ fn remove_message(
     used + usize::from(message.edits) + message.options.mentions.users.len()
 }
 
-/// Begins to tell all conversations of a new retention.
+/// Starts applying a new retention to all conversations.
 pub(crate) fn begin_retention_change(tx: &mut Tx<'_>) {
     file(tx, tx.at, &Task::Retention { after: None });
 }
 
-/// Tells some conversations of the installation's retention, and files the rest.
+/// Applies the installation's retention to some conversations, and schedules the rest.
 fn change_retention(
     tx: &mut Tx<'_>,
     after: Option<&ConversationId>,

@@ -1,4 +1,4 @@
-//! Attributes, changed only if nobody else did, and counters.
+//! Group attributes with compare-and-set, and group counters.
 
 use alloc::{borrow::ToOwned, string::String};
 

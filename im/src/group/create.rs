@@ -1,4 +1,4 @@
-//! Making a group.
+//! Group creation.
 
 use proto::{
     im::{

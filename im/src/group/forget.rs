@@ -1,4 +1,4 @@
-//! Removing what is left of dismissed groups and deleted accounts, some rows at a time.
+//! Incremental purge of dismissed groups and deleted accounts.
 
 use alloc::{vec, vec::Vec};
 
@@ -161,7 +161,7 @@ fn retire(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, mut member: Membe
     info::end(tx, open);
 }
 
-/// Who owns the group next: an administrator, or else a member, of the first there are.
+/// The next owner: an administrator, or else a member, among the first members listed.
 fn heir(tx: &Tx<'_>, open: &Open<'_>, owner: &UserId) -> Option<UserId> {
     let prefix = key::of_conversation(table::MEMBER, &open.conversation);
     let mut members: Vec<(UserId, Member)> = tx::rows(tx, &prefix, HEIRS_MAX, |rest| rest.user());

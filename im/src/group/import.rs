@@ -1,5 +1,4 @@
-//! Groups that were elsewhere, and who was in them. Nothing is said in the conversation: it is not
-//! news.
+//! Import of groups and their members. It is history, so no system messages are posted.
 
 use alloc::vec::Vec;
 

@@ -1,4 +1,4 @@
-//! What people see of a group, its rules, and its end.
+//! Group profile, rules and dismissal.
 
 use proto::{
     im::{
@@ -32,7 +32,7 @@ pub(crate) fn check(info: &GroupInfo) -> Result<(), Reject> {
     info.custom.iter().try_for_each(|(key, value)| check::field(key, value))
 }
 
-/// Changes what people see.
+/// Updates the group profile.
 pub(crate) fn update(
     tx: &mut Tx<'_>,
     open: &mut Open<'_>,
@@ -90,7 +90,7 @@ pub(crate) fn apply_retention(tx: &mut Tx<'_>, open: &mut Open<'_>) {
     wheel::refile_trim(tx, &open.conversation, &mut open.head);
 }
 
-/// Lets nobody but administrators write, or everybody again.
+/// Mutes or unmutes all members except administrators.
 pub(crate) fn mute_all(tx: &mut Tx<'_>, open: &mut Open<'_>, on: bool) -> Result<Reply, Reject> {
     open.at_least(Role::Admin)?;
     if open.head.muted != on {
@@ -104,7 +104,7 @@ pub(crate) fn mute_all(tx: &mut Tx<'_>, open: &mut Open<'_>, on: bool) -> Result
     Ok(Reply::Done)
 }
 
-/// Ends the group for everybody at once; what is left of it is removed by housekeeping.
+/// Dismisses the group at once; housekeeping purges its remaining rows.
 pub(crate) fn dismiss(tx: &mut Tx<'_>, open: &mut Open<'_>) -> Result<Reply, Reject> {
     open.at_least(Role::Owner)?;
     if !open.policy.owner_dismisses {

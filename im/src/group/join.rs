@@ -1,4 +1,4 @@
-//! Coming into a group: by oneself, by approval, by invitation.
+//! Group joins: direct, by approval and by invitation.
 
 use alloc::{collections::BTreeSet, string::String, vec, vec::Vec};
 
@@ -82,7 +82,7 @@ fn ask(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, words: &str) -> Resu
     Ok(Reply::Request(RequestOutcome::Waits))
 }
 
-/// Removes a request to join, if there is one, and says so; returns whether there was.
+/// Removes a request to join, if there is one, and emits an event; returns whether there was.
 pub(super) fn remove_request(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId) -> bool {
     let row = key::join_request(open.id, user);
     let Some(request) = tx.read(&row) else {
@@ -112,7 +112,7 @@ pub(crate) fn cancel(tx: &mut Tx<'_>, open: &mut Open<'_>) -> Result<Reply, Reje
     if remove_request(tx, open, user) { Ok(Reply::Done) } else { Err(Reject::RequestNotFound) }
 }
 
-/// An administrator lets somebody in, or not.
+/// An administrator accepts or rejects a join request.
 pub(crate) fn answer(
     tx: &mut Tx<'_>,
     open: &mut Open<'_>,
@@ -214,7 +214,7 @@ pub(crate) fn admit_owner(
     Ok(())
 }
 
-/// Writes members, and says that they came. Everybody was checked.
+/// Writes members and announces their joining. All were validated before.
 fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, users: Vec<UserId>, inviter: Option<&UserId>) {
     if users.is_empty() {
         return;
@@ -245,7 +245,7 @@ fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, users: Vec<UserId>, inviter: Opti
     }
 }
 
-/// Writes both indexes of a membership. Who left while muted still is.
+/// Writes both indexes of a membership. A user who left while muted is still muted.
 pub(super) fn write_member(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, member: &Member) {
     let mut muted_until = member.muted_until;
     let mute = key::mute(open.id, user);
@@ -254,7 +254,7 @@ pub(super) fn write_member(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, 
         tx.remove(mute);
     }
     tx.put(key::member(&open.conversation, user), &Member { muted_until, ..member.clone() });
-    // Its place in the user's list, until something is said.
+    // Its position in the user's list, until the next message.
     let own = UserConversation { since: member.joined_at, ..UserConversation::default() };
     tx.put(key::own(user, &open.conversation), &own);
     tx.count(user, |tally| {

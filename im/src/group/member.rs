@@ -1,4 +1,4 @@
-//! Members: leaving, being removed, kept out, muted, given a role.
+//! Member management: leaving, removal, bans, mutes and roles.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -25,7 +25,7 @@ use crate::{check, conversation, key, message, tx::Tx};
 /// How many of those who were removed are named in the conversation.
 const NAMED_MAX: usize = 20;
 
-/// Until when somebody is kept out: `None` if it is not, `Some(None)` for ever.
+/// When a user's ban ends: `None` if not banned, `Some(None)` if permanent.
 pub(crate) fn is_banned(tx: &Tx<'_>, group: &GroupId, user: &UserId) -> Option<Option<LogTime>> {
     let ban: Ban = tx.read(&key::ban(group, user))?;
     ban.until.is_none_or(|until| until > tx.at).then_some(ban.until)
@@ -47,7 +47,7 @@ pub(crate) fn leave(tx: &mut Tx<'_>, open: &mut Open<'_>) -> Result<Reply, Rejec
     Ok(Reply::Done)
 }
 
-/// Says who is gone; a group that nobody is left in ends.
+/// Announces departed members; a group left empty is dismissed.
 pub(crate) fn tell_left(
     tx: &mut Tx<'_>,
     open: &mut Open<'_>,
@@ -92,7 +92,7 @@ pub(crate) fn remove_rows(tx: &mut Tx<'_>, group: &GroupId, user: &UserId) {
     tx.changed(user, Entity::Conversation(conversation));
 }
 
-/// Removes members, and keeps them out if asked to.
+/// Removes members, and bans them if asked to.
 pub(crate) fn remove(
     tx: &mut Tx<'_>,
     open: &mut Open<'_>,
@@ -138,7 +138,7 @@ fn is_only_owner(open: &Open<'_>, member: &Member) -> bool {
     member.role == Role::Owner && !open.policy.owner_may_leave
 }
 
-/// Keeps somebody out.
+/// Bans a user.
 pub(crate) fn ban(
     tx: &mut Tx<'_>,
     open: &mut Open<'_>,
@@ -160,7 +160,7 @@ pub(crate) fn ban(
     Ok(Reply::Done)
 }
 
-/// Lets somebody come in again.
+/// Lifts a ban.
 pub(crate) fn unban(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId) -> Result<Reply, Reject> {
     open.at_least(Role::Admin)?;
     let row = key::ban(open.id, user);
@@ -239,7 +239,7 @@ pub(crate) fn crown(tx: &mut Tx<'_>, open: &mut Open<'_>, to: &UserId) {
     }
 }
 
-/// Lets a member not write until then. Of who left while muted, too, the mute can be changed.
+/// Mutes a member until a time. Also changes the mute of a user who left while muted.
 pub(crate) fn mute(
     tx: &mut Tx<'_>,
     open: &mut Open<'_>,

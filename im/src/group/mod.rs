@@ -1,4 +1,4 @@
-//! Groups: one module for each thing that is done with them.
+//! Group commands: one module per kind of operation.
 
 mod attribute;
 mod create;
@@ -25,19 +25,19 @@ pub(crate) type Attributes = BTreeMap<String, Attribute>;
 /// All counters of a group.
 pub(crate) type Counters = BTreeMap<String, i64>;
 
-/// A group that was not dismissed, and who asks about it.
+/// A group that was not dismissed, and the caller acting on it.
 pub(crate) struct Open<'a> {
     pub(crate) asker: &'a Asker,
     pub(crate) id: &'a GroupId,
     pub(crate) conversation: ConversationId,
     pub(crate) group: Group,
     pub(crate) head: Head,
-    /// The part in it of who asks, if it is a member.
+    /// The caller's membership, if any.
     pub(crate) member: Option<Member>,
     pub(crate) policy: Policy,
 }
 
-/// Does what is asked of a group.
+/// Applies an action to a group.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
     asker: &Asker,
@@ -129,7 +129,7 @@ impl<'a> Open<'a> {
         });
     }
 
-    /// The standing of who asks: the back end stands above all, strangers have none.
+    /// The caller's rank: the back end outranks all, non-members have none.
     pub(crate) fn rank(&self) -> Option<Rank> {
         if self.asker.backend {
             return Some(Rank::Backend);
@@ -164,7 +164,7 @@ impl<'a> Open<'a> {
         member.ok_or_else(|| Reject::NotMember { user: user.clone() })
     }
 
-    /// The row of a member that stands lower than who asks, who is at least an administrator.
+    /// The row of a member that stands lower than the caller, who is at least an administrator.
     pub(crate) fn subordinate(&self, tx: &Tx<'_>, user: &UserId) -> Result<Member, Reject> {
         self.at_least(Role::Admin)?;
         let member = self.member_of(tx, user)?;
@@ -173,7 +173,7 @@ impl<'a> Open<'a> {
     }
 }
 
-/// Who stands how high.
+/// A caller's rank in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
     Of(Role),

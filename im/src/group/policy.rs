@@ -1,4 +1,4 @@
-//! What each kind of group is: a bundle of policies.
+//! Policies of each group kind.
 
 use proto::im::{
     GroupKind, Reject,
@@ -20,11 +20,11 @@ pub(crate) struct Policy {
     pub(crate) owner_may_leave: bool,
     /// Its owner may dismiss it.
     pub(crate) owner_dismisses: bool,
-    /// Every member may change what people see of it, its attributes and its pins.
+    /// Every member may change its profile, attributes and pins.
     pub(crate) members_edit: bool,
     /// Its messages count as unread.
     pub(crate) counts: bool,
-    /// Who comes and goes is said in the conversation.
+    /// Joins and departures are posted as system messages.
     pub(crate) tips: bool,
 }
 

@@ -1,4 +1,4 @@
-//! What holds of accounts and between them.
+//! Invariants of accounts and relations.
 
 use alloc::{collections::BTreeMap, vec::Vec};
 

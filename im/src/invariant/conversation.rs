@@ -1,4 +1,4 @@
-//! What holds of messages and cursors.
+//! Invariants of messages and cursors.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! What holds of memberships and groups.
+//! Invariants of memberships and groups.
 
 use alloc::collections::BTreeMap;
 
@@ -120,7 +120,7 @@ fn check_waiting(
     for (user, ban) in bans {
         let ban: Ban = ban;
         let is_member = members.contains_key(&(conversation.clone(), user.clone()));
-        // A ban that ended stays until somebody lifts it.
+        // An expired ban stays until it is lifted.
         let lapsed = ban.until.is_some();
         hold(Rule::Membership, !is_member || lapsed, || key::ban(id, &user).into_bytes())?;
     }

@@ -1,4 +1,4 @@
-//! What holds of the leases of live rooms.
+//! Invariants of live chat leases.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,5 @@
-//! What holds after every command. Found broken, a replica must stop rather than spread it.
+//! Invariants that hold after every command. On a violation a replica must stop rather than spread
+//! it.
 
 mod account;
 mod conversation;
@@ -22,7 +23,7 @@ use crate::{
 pub enum Rule {
     /// Every key can be read, and belongs to a row that belongs to something.
     Filed,
-    /// An account's live log-ins are those of its devices.
+    /// An account's live logins are those of its devices.
     Sessions,
     /// Both sides of a friendship agree.
     Friends,
@@ -53,7 +54,7 @@ pub enum Rule {
     Keys,
     /// Reactions, pins and earlier forms agree with their message.
     Extras,
-    /// Leases of live rooms are counted right, differ in their epochs, and their ends are filed.
+    /// Leases of live chats are counted right, differ in their epochs, and their ends are filed.
     Live,
 }
 

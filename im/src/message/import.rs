@@ -1,6 +1,5 @@
-//! What is brought in from elsewhere: friends, groups, messages. Every row is done or refused by
-//! itself; a refused one has written nothing. Nobody is told of what was said or who came, because
-//! it is not news.
+//! Import of friends, groups and messages. Each row succeeds or is refused independently; a refused
+//! row writes nothing. Imported messages and joins are history, so users are not notified of them.
 
 use alloc::collections::BTreeSet;
 
@@ -26,7 +25,7 @@ use crate::{
     wheel,
 };
 
-/// When something was elsewhere: not ahead of the log, and now where nobody knows.
+/// An imported timestamp: capped at log time, and the current time if unknown.
 pub(crate) fn past(tx: &Tx<'_>, at: LogTime) -> LogTime {
     if at == LogTime(0) { tx.at } else { at.min(tx.at) }
 }
@@ -121,7 +120,7 @@ pub(crate) fn messages(
     Ok(Reply::Imported(outcomes))
 }
 
-/// Who had read everything has read what was brought as well: it was read where it was.
+/// A user who had read everything has also read the imported messages, in the source system.
 fn read_by_both(tx: &mut Tx<'_>, conversation: &ConversationId, head: &Head, before: Sequence) {
     let Some(pair) = conversation.pair() else { return };
     for user in [pair.low(), pair.high()] {
@@ -147,7 +146,7 @@ fn message(
         None => {}
     }
     let sender = || Reject::AccountNotFound { user: old.sender.clone() };
-    // Who sent it may be gone from the group, or for ever.
+    // The sender may have left the group or been deleted.
     tx.account(&old.sender).ok_or_else(sender)?;
     if conversation.pair().is_some_and(|pair| pair.other(&old.sender).is_none()) {
         return Err(Reject::NotMember { user: old.sender.clone() });
@@ -171,7 +170,7 @@ fn message(
     options.no_unread = true;
     options.no_push = true;
     options.ttl = None;
-    // Who was meant has read it where it was.
+    // Mentioned users have read it in the source system.
     options.mentions = Mentions { all: false, users: BTreeSet::new() };
     let send = Send {
         conversation: conversation.clone(),

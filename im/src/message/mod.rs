@@ -1,4 +1,4 @@
-//! Sending: who may, and the place a message gets.
+//! Message sending: permission checks and sequence assignment.
 
 pub(crate) mod import;
 
@@ -28,7 +28,7 @@ use crate::{
     wheel::{self, Task},
 };
 
-/// Gives a user's message its place in the conversation.
+/// Appends a user's message to the conversation.
 pub(crate) fn send(tx: &mut Tx<'_>, asker: &Asker, send: &Send) -> Result<Reply, Reject> {
     let user = asker.user()?;
     let conversation = &send.conversation;
@@ -56,7 +56,7 @@ pub(crate) fn send(tx: &mut Tx<'_>, asker: &Asker, send: &Send) -> Result<Reply,
     append(tx, conversation, &mut head, letter, send.content.clone());
     tx.put(key::head(conversation), &head);
     if let Some(member) = &mut member {
-        // Who writes has read.
+        // Sending counts as reading.
         member.read = seq;
         member.read_counted = head.counted;
         member.delivered = seq;
@@ -186,7 +186,7 @@ pub(crate) fn is_private_group(tx: &Tx<'_>, conversation: &ConversationId) -> bo
     group.is_some_and(|group| group.kind == GroupKind::Private)
 }
 
-/// Files who is meant, so that each finds it. Nobody is meant in private.
+/// Indexes mentions by user. Private conversations have none.
 fn file_mentions(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
@@ -211,7 +211,7 @@ pub(crate) struct Letter {
     pub(crate) options: MessageOptions,
 }
 
-/// Gives a message the next place, and tells it. The caller writes the head.
+/// Assigns the next sequence number and emits the message. The caller writes the head.
 pub(crate) fn append(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
@@ -230,8 +230,8 @@ pub(crate) fn append(
     tx.tell(Event::Message { conversation: conversation.clone(), message: Box::new(message) });
 }
 
-/// Gives a message that was sent elsewhere the next place, and tells nobody. The caller writes the
-/// head and looks to its retention.
+/// Assigns an imported message the next sequence number, without an event. The caller writes the
+/// head and handles retention.
 pub(crate) fn bring(
     tx: &mut Tx<'_>,
     head: &mut Head,
@@ -276,7 +276,7 @@ fn place(
     message
 }
 
-/// Says in the conversation what happened in the group.
+/// Posts a system message about a group event.
 pub(crate) fn tip(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head, tip: Tip) {
     let letter =
         Letter { sender: None, key: ClientKey::default(), options: MessageOptions::default() };

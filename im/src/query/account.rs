@@ -1,4 +1,4 @@
-//! Questions about accounts.
+//! Account queries.
 
 use alloc::vec::Vec;
 
@@ -72,7 +72,7 @@ fn account(reader: &Reader<'_>, user: &UserId) -> Result<Account, Reject> {
     reader.read(&key::account(user)).ok_or_else(|| not_found(user))
 }
 
-/// Log-ins without their secrets.
+/// Logins without their secrets.
 pub(super) fn devices(reader: &Reader<'_>, user: &UserId) -> Vec<DeviceInfo> {
     let info = |(device, row): (_, proto::im::Device)| DeviceInfo {
         device,

@@ -1,4 +1,4 @@
-//! Questions about a user's conversations: the list, unread messages, mentions.
+//! Conversation queries: a user's list, unread counts and mentions.
 
 use alloc::{boxed::Box, collections::BTreeSet, vec::Vec};
 
@@ -139,7 +139,7 @@ pub(super) fn view(
     })
 }
 
-/// One page of the list. It is ordered anew each time: a user's conversations are few compared with
+/// One page of the list. It is sorted on each query: a user's conversations are few compared with
 /// what ordering them at every message would write. What moved up since the page before comes with
 /// the next one, or it would be missed.
 fn list(
@@ -198,7 +198,7 @@ fn is_quiet(reader: &Reader<'_>, settings: &ConversationSettings) -> bool {
     settings.muted_until > reader.at
 }
 
-/// Messages after the read cursor that mean the user, or everybody.
+/// Messages after the read cursor that mention the user or all members.
 fn mentions(
     reader: &Reader<'_>,
     user: &UserId,

@@ -1,4 +1,4 @@
-//! Questions about groups.
+//! Group queries.
 
 use alloc::boxed::Box;
 
@@ -57,7 +57,7 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
     }
 }
 
-/// The group, if it was not dismissed. Strangers do not see what is said to members.
+/// The group, if it was not dismissed. Members-only content is hidden from non-members.
 fn group(reader: &Reader<'_>, id: &GroupId) -> Result<GroupView, Reject> {
     let conversation = ConversationId::Group(id.clone());
     let value: Option<Group> = reader.read(&key::group(id));

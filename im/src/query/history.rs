@@ -1,4 +1,4 @@
-//! Questions about messages. Users see from where they came in, or cleared, and not what they
+//! Message history queries. Users see messages from where they joined or cleared, except those they
 //! deleted for themselves.
 
 use alloc::{boxed::Box, collections::BTreeSet, vec::Vec};
@@ -88,7 +88,7 @@ impl<'a> Sight<'a> {
         Ok(Self { reader, conversation, head, first })
     }
 
-    /// What the viewer deleted for itself between two places, both included.
+    /// What the viewer deleted for itself between two sequence numbers, both included.
     fn hidden(&self, from: Sequence, to: Sequence) -> BTreeSet<Sequence> {
         let mut hidden = BTreeSet::new();
         if let Some(viewer) = self.reader.viewer {
@@ -125,7 +125,7 @@ impl<'a> Sight<'a> {
         HistoryPage { messages, first: self.first, head, revision: self.head.revision, next }
     }
 
-    /// Messages between two places, both included.
+    /// Messages between two sequence numbers, both included.
     fn range(
         &self,
         (from, to): (Sequence, Sequence),
@@ -199,7 +199,7 @@ impl<'a> Sight<'a> {
         self.reader.users(&of_message.text(reaction).bytes(), page)
     }
 
-    /// Computed from cursors: nobody writes a row for each message it reads.
+    /// Computed from cursors: no row is written per message read.
     fn receipts(&self, seq: Sequence) -> Result<Receipts, Reject> {
         let message = self.message(seq)?;
         if self.head.members > RECEIPT_MEMBERS_MAX {

@@ -1,4 +1,4 @@
-//! Reading. Answers are computed from the rows as they are; nothing is written.
+//! Read-only queries, computed from the current rows.
 
 mod account;
 mod conversation;
@@ -26,8 +26,8 @@ use crate::{
     tx, wheel,
 };
 
-/// Answers a question. `at` is the time now, as far as it is known; only what ends by itself
-/// depends on it.
+/// Answers a query. `at` is the time now, as far as it is known; only what ends by itself depends
+/// on it.
 ///
 /// # Errors
 /// A [`Reject`] says why the viewer may not know, or what is not there.
@@ -87,7 +87,7 @@ pub fn query(view: &dyn View, at: LogTime, query: &Query) -> Result<Answer, Reje
     }
 }
 
-/// Who reads what, when.
+/// A query's context: rows, viewer and time.
 struct Reader<'a> {
     view: &'a dyn View,
     at: LogTime,

@@ -1,5 +1,4 @@
-//! Questions about friends, requests, blocks and follows. Requests whose time is over are not
-//! shown.
+//! Relation queries: friends, requests, blocks and follows. Expired requests are omitted.
 
 use proto::im::{
     Answer, Ask, Friend, FriendRequest, Reject, UserId,

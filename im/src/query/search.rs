@@ -1,6 +1,6 @@
-//! Searching by words. There is no index: messages are read from the newest on, a bounded number at
-//! a time, and the answer says where to go on. Words are compared as people see them, see
-//! [`folded`]; each may be part of a longer one.
+//! Message text search. There is no index: messages are scanned newest first, a bounded number per
+//! query, and the result has a cursor to continue from. Words are normalised, see [`folded`], and
+//! match as substrings.
 
 use alloc::{boxed::Box, string::String, vec::Vec};
 use core::ops::RangeInclusive;
@@ -40,7 +40,7 @@ pub(super) fn answer(reader: &Reader<'_>, search: &Search) -> Result<Answer, Rej
         Some(conversation) => hunt.through(&Sight::new(reader, conversation)?),
         None => {
             for conversation in conversations(reader, search) {
-                // Whoever is in it may have been sent away since: that conversation is left out.
+                // The user may have been removed since: that conversation is skipped.
                 if let Ok(sight) = Sight::new(reader, &conversation) {
                     hunt.through(&sight);
                 }
@@ -108,7 +108,7 @@ impl Hunt<'_> {
         }
         let text = folded(&text(content));
         let plain = if text.is_ascii() { String::new() } else { without_marks(&text) };
-        // Who types no accents means letters with and without.
+        // A query without accents matches letters with and without them.
         let is_in = |word: &&str| text.contains(word) || plain.contains(word);
         self.words.iter().all(is_in)
     }
@@ -147,7 +147,7 @@ fn without_marks(folded: &str) -> String {
     folded.chars().filter(|letter| !ACCENTS.contains(letter)).collect()
 }
 
-/// What of a content people read.
+/// The searchable text of a content.
 fn text(content: &Content) -> String {
     let mut text = String::new();
     let mut add = |part: &str| {

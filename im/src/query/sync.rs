@@ -1,4 +1,4 @@
-//! Catching a device up: what changed of its user's things, and which conversations moved.
+//! Incremental device sync: the user's changed entities and updated conversations.
 
 use alloc::{boxed::Box, vec::Vec};
 
@@ -81,8 +81,8 @@ fn heads(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut SyncAn
     answer.more |= more;
     answer.next_heads = match moved.last() {
         None => HeadCursor { at: from.heads.at, after: None },
-        // All are known; others that move within the same millisecond are told then, these perhaps
-        // once more.
+        // All are known; others that move within the same millisecond are returned next time, these
+        // perhaps once more.
         Some((at, _)) if !more => HeadCursor { at: *at, after: None },
         Some((at, conversation)) => HeadCursor { at: *at, after: Some(conversation.clone()) },
     };

@@ -1,5 +1,4 @@
-//! A user's groups of friends. Friends keep the numbers of their groups; a number that is gone
-//! means nothing.
+//! Friend groups of a user. Friend rows store group numbers; numbers of removed groups are ignored.
 
 use proto::im::{
     Entity, Reject, Reply, UserId,
@@ -11,7 +10,7 @@ use proto::im::{
 
 use crate::{asker::Asker, check, key, tx::Tx};
 
-/// Does what is asked about friend groups.
+/// Applies an action to friend groups.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
     asker: &Asker,

@@ -1,5 +1,4 @@
-//! Friends, requests, blocks and follows. Whatever two accounts hold of each other is written by
-//! one command.
+//! Relations: friends, requests, blocks and follows. One command writes both sides.
 
 pub(crate) mod friend_group;
 

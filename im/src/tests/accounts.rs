@@ -1,4 +1,4 @@
-//! Accounts, log-ins and tokens.
+//! Tests of accounts, logins and tokens.
 
 use alloc::{boxed::Box, string::String, vec, vec::Vec};
 use core::time::Duration;

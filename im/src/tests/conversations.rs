@@ -1,4 +1,4 @@
-//! Cursors, unread messages, receipts, settings and the list.
+//! Tests of cursors, unread counts, receipts, settings and the conversation list.
 
 use alloc::{boxed::Box, vec::Vec};
 
@@ -167,7 +167,7 @@ fn what_can_no_longer_be_read_is_not_unread() {
         world.on_message("ada", &talk, seq, MessageAction::Withdraw { how }).unwrap();
     }
     assert_eq!(world.unread("bob", &talk), 4);
-    // One of them is gone for everybody already.
+    // One of them is gone for all members already.
     let hide = ConversationAction::HideMessages { seqs: [Sequence(2), Sequence(3)].into() };
     world.on_conversation("bob", &talk, hide).unwrap();
     assert_eq!(world.unread("bob", &talk), 3);

@@ -1,4 +1,4 @@
-//! Groups: who comes in, who may do what, and how they end.
+//! Tests of group joins, permissions and dismissal.
 
 use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
@@ -161,7 +161,7 @@ fn invitations_name_those_who_cannot_come() {
     assert_eq!(why[&user("bob")], Reject::AlreadyMember { user: user("bob") });
     assert_eq!(why[&user("dan")], Reject::ContactRefused { user: user("dan") });
     assert_eq!(why[&user("nobody")], Reject::AccountNotFound { user: user("nobody") });
-    // The back end asks nobody.
+    // The back end needs no consent.
     let action = GroupAction::Invite { users: users(["dan"]) };
     let action = Action::Group { group: group("club"), action };
     let actor = Actor::Backend { user: None };

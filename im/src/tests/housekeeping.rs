@@ -1,4 +1,4 @@
-//! What ends by itself.
+//! Tests of expiry and housekeeping.
 
 use alloc::boxed::Box;
 use core::time::Duration;

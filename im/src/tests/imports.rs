@@ -1,4 +1,4 @@
-//! What is brought in from elsewhere.
+//! Tests of imports.
 
 use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
 
@@ -33,7 +33,7 @@ fn bring(world: &mut World, action: Action) -> Vec<Imported> {
     }
 }
 
-/// A message that got, or had, this place.
+/// A message that got, or had, this sequence number.
 const fn placed(seq: u64, known: bool) -> Imported {
     Imported::Placed { seq: Sequence(seq), known }
 }
@@ -416,7 +416,7 @@ fn words_are_compared_as_people_see_them() {
         let found = search(&world, "bob", words, Some(&talk));
         assert!(found.iter().any(|(_, found)| *found == seq), "{words}: {found:?}");
     }
-    // Who types an accent means it.
+    // An accent in the query must match.
     assert_eq!(search(&world, "bob", "stra\u{df}\u{e9}", Some(&talk)), []);
 }
 

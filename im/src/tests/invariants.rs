@@ -1,4 +1,4 @@
-//! The checker finds what is broken on purpose.
+//! Tests of the invariant checker on deliberately corrupted rows.
 
 use alloc::{boxed::Box, vec::Vec};
 

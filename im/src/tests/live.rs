@@ -1,4 +1,4 @@
-//! Who orders a live room.
+//! Tests of live chat leases.
 
 use alloc::{format, vec};
 
@@ -52,7 +52,7 @@ fn it_is_taken_over_once_by_whoever_knows_the_epoch_that_ended() {
     let second = take(&mut world, TWO, Some(first.epoch));
     assert!(second.holder == TWO && second.epoch > first.epoch);
     assert_eq!(take(&mut world, ONE, Some(first.epoch)), second);
-    // The same node anew: what it had is lost.
+    // The same node takes it again: its earlier state is lost.
     let third = take(&mut world, TWO, Some(second.epoch));
     assert!(third.epoch > second.epoch);
 }

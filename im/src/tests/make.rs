@@ -1,4 +1,4 @@
-//! A small world to ask, and short ways to say things.
+//! Test fixture and command builders.
 
 use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
 
@@ -168,7 +168,7 @@ impl World {
         self.act(by(id), Action::Send(Box::new(send)))
     }
 
-    /// Sends words; returns their place.
+    /// Sends words; returns their sequence number.
     pub(super) fn say(
         &mut self,
         id: &str,
@@ -234,7 +234,7 @@ impl World {
         self.view(id, conversation).unread
     }
 
-    /// All messages somebody sees, upwards.
+    /// All messages visible to a viewer, ascending.
     pub(super) fn history(&self, id: Option<&str>, conversation: &ConversationId) -> Vec<Message> {
         let (mut all, mut from) = (Vec::new(), Some(Sequence(1)));
         while let Some(start) = from {

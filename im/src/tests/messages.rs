@@ -1,4 +1,4 @@
-//! Sending, and what becomes of messages.
+//! Tests of sending and changing messages.
 
 use alloc::{boxed::Box, string::String, vec, vec::Vec};
 use core::time::Duration;
@@ -162,7 +162,7 @@ fn an_edit_keeps_what_was_said_before() {
     let before: Vec<Content> = edits.into_iter().map(|edit| edit.content).collect();
     assert_eq!(before, [text("one"), text("two")]);
     assert_eq!(world.message(&conversation, 1).body, Body::Content(text("three")));
-    // A device that knows revision 1 is told of the message once, as it is.
+    // A device that knows revision 1 receives the message once, as it is.
     let revisions = Ask::Revisions { conversation: conversation.clone(), after: 1, limit: 9 };
     let Ok(Answer::Revisions(page)) = world.ask(Some("bob"), revisions) else {
         panic!("no revisions");

@@ -1,4 +1,4 @@
-//! Tests of the state machine, through commands and questions only.
+//! Tests of the state machine, through commands and queries only.
 
 mod accounts;
 mod conversations;

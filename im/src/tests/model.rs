@@ -1,5 +1,5 @@
-//! Random histories: the state machine against the reference, its replicas against each other, and
-//! its promises.
+//! Property tests on random histories: agreement with the reference model, agreement between
+//! replicas, and invariants.
 
 use alloc::{collections::BTreeMap, vec::Vec};
 

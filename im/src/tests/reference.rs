@@ -1,4 +1,4 @@
-//! What the main commands should come to, written as plainly as possible and in another way.
+//! Reference model: a simple, independent implementation of the main commands.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -57,7 +57,7 @@ pub(super) fn commands() -> impl Strategy<Value = Command> {
 
 #[derive(Clone, Debug)]
 struct Said {
-    /// `None`: a tip.
+    /// `None`: a system message.
     sender: Option<UserId>,
     words: String,
     counts: bool,

@@ -1,4 +1,4 @@
-//! Friends, requests, blocks and follows.
+//! Tests of friends, requests, blocks and follows.
 
 use alloc::{boxed::Box, string::String, vec::Vec};
 

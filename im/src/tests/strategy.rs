@@ -1,4 +1,4 @@
-//! Random commands over a few users and groups.
+//! Proptest strategies: random commands over a few users and groups.
 
 use alloc::{
     boxed::Box,

@@ -1,4 +1,4 @@
-//! Catching up by one cursor.
+//! Tests of incremental sync with a single cursor.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -181,7 +181,7 @@ proptest! {
         prop_assert_eq!(old.friends(), new.friends());
         let known = |device: &Device| -> Vec<_> {
             let views = device.conversations.iter();
-            // When housekeeping looks at it next is nothing that devices are told.
+            // The next housekeeping time is not synced to devices.
             let head = |view: &ConversationView| Head {
                 retention: Retention::default(),
                 ..view.head.clone()
