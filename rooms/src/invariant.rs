@@ -1,4 +1,5 @@
-//! What holds after every command. Found broken, a replica must stop rather than spread it.
+//! Invariants that hold after every command. On a violation a replica must stop rather than spread
+//! it.
 
 use proto::{
     id::{Identity, RoomName, TrackSid},

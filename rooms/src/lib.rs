@@ -1,13 +1,13 @@
-//! The replicated state of rooms: who is in which room, what they publish, and who may receive it.
-//! Commands go in with the log's time, events or a refusal come out, and every replica ends in the
-//! same state.
+//! Room state machine: participants, publications and subscriptions. Commands go in with the log's
+//! time, events or a refusal come out, and every replica ends in the same state.
 //!
 //! It is *not* a server: it opens no sockets, moves no media, reads no clock, draws no random
 //! numbers, logs nothing and does not know that it is replicated. It has no std, so it could not if
 //! it wanted to.
 //!
 //! # The loop
-//! 1. A node turns a wish into a [`Command`], minting every id in it, and proposes it to the log.
+//! 1. A node turns a request into a [`Command`], minting every id in it, and proposes it to the
+//!    log.
 //! 2. Each replica passes the committed command, with the leader's time stamp, to [`Rooms::apply`].
 //! 3. Nodes act on the returned [`Event`]s, and read the state to reconcile (subscriptions above
 //!    all).
@@ -15,7 +15,7 @@
 //!
 //! ```
 //! use proto::room::command::Action;
-//! use proto::room::event::What;
+//! use proto::room::event::EventKind;
 //! use proto::room::{Command, Reject, RoomSettings};
 //! use proto::time::LogTime;
 //! use rooms::Rooms;
@@ -23,17 +23,17 @@
 //! let mut rooms = Rooms::new();
 //! let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
 //! let events = rooms.apply(LogTime(1_000), &Command { room: "standup".into(), action })?;
-//! assert!(matches!(events[0].what, What::RoomOpened(_)));
+//! assert!(matches!(events[0].kind, EventKind::RoomOpened(_)));
 //!
 //! let (due, room) = rooms.next_expiry().unwrap();
 //! assert_eq!(due, LogTime(301_000));
 //! let events = rooms.apply(due, &Command { room, action: Action::Expire })?;
-//! assert!(matches!(events[0].what, What::RoomClosed(..)));
+//! assert!(matches!(events[0].kind, EventKind::RoomClosed(..)));
 //! assert_eq!(Rooms::restore(&rooms.snapshot()).unwrap(), rooms);
 //! # Ok::<(), Reject>(())
 //! ```
 //!
-//! # What holds
+//! # Invariants
 //! - `apply` is total and deterministic: a bad command is a [`Reject`] that changed nothing but the
 //!   time.
 //! - A command applied twice in a row has the effect of one. The second time it returns no events
@@ -43,23 +43,23 @@
 //!   left is a new join: proposers do not retry so late.
 //! - An identity has at most one session in a room; a message of an older session is refused.
 //! - A published track has one owner, who is allowed to publish it, and ends with that permission.
-//! - A room stays open for people, streams and telephones; agents and recorders alone do not keep
-//!   it open.
+//! - A room stays open for standard, ingress and SIP participants; agents and recorders alone do
+//!   not keep it open.
 //! - Every map has a limit ([`ROOMS_MAX`], [`MEMBERS_MAX`], [`EXCEPTIONS_MAX`],
 //!   [`REVOCATIONS_MAX`], ..).
 //! - Equal histories give byte-identical snapshots.
 //!
 //! # Order of events
-//! What causes comes before what follows: `RoomOpened`, then `ParticipantJoined`; `TrackPublished`,
-//! then its publisher's `ParticipantChanged`; `TrackUnpublished` for each track, then
-//! `ParticipantLeft`; `RoomChanged` after whatever changed the figures. A new track or participant
-//! implies the subscriptions that follow from it: `SubscriptionsChanged` is said only when
-//! something else moves them.
+//! Causes precede effects: `RoomOpened`, then `ParticipantJoined`; `TrackPublished`, then its
+//! publisher's `ParticipantChanged`; `TrackUnpublished` for each track, then `ParticipantLeft`;
+//! `RoomChanged` after whatever changed the counts. A new track or participant implies the
+//! subscriptions that follow from it: `SubscriptionsChanged` is emitted only when something else
+//! changes them.
 //!
-//! Codemap: `room` one open room; `roster` its members; `publication` tracks; `subscription` who
-//! receives what; `permission` who may; `revocation` tokens that are refused; `limit` bounds;
-//! `snapshot` bytes; `invariant` what must hold; [`live`] mixes and [`ingress`] streams that come
-//! in, beside the rooms.
+//! Codemap: `room` one open room; `roster` its members; `publication` tracks; `subscription`
+//! derived subscriptions; `permission` permission checks; `revocation` tokens that are refused;
+//! `limit` bounds; `snapshot` bytes; `invariant` consistency checks; [`egress`] outgoing and
+//! [`ingress`] incoming streams, beside the rooms.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
@@ -151,12 +151,12 @@ impl Rooms {
         self.rooms.values().map(OpenRoom::view)
     }
 
-    /// Everybody in a room, by identity; nobody if it is not open.
+    /// A room's participants, by identity; empty if it is not open.
     pub fn participants(&self, room: &RoomName) -> impl Iterator<Item = &Participant> {
         self.rooms.get(room).into_iter().flat_map(|room| room.roster.participants())
     }
 
-    /// The nodes that carry somebody.
+    /// The nodes that host at least one participant.
     #[must_use]
     pub fn carriers(&self) -> BTreeSet<NodeId> {
         let rooms = self.rooms.values();
@@ -191,7 +191,7 @@ impl Rooms {
         self.tracks(room).any(|(owner, _)| owner.node == node)
     }
 
-    /// The command for each room that sends out those whom a node carries now.
+    /// One command per room that removes the participants a node currently hosts.
     pub fn losses(&self, node: NodeId) -> impl Iterator<Item = Command> {
         self.rooms.iter().filter_map(move |(name, room)| {
             let carried = room.roster.participants().filter(|who| who.node == node);
@@ -242,8 +242,8 @@ impl Rooms {
             .collect()
     }
 
-    /// Whether somebody may join a room, which is opened for them if it must be and `may_create`
-    /// says so.
+    /// Whether a participant may join a room, which is opened for them if it must be and
+    /// `may_create` says so.
     ///
     /// # Errors
     /// What a join would be refused for now.

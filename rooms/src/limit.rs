@@ -1,4 +1,4 @@
-//! The bounds of the replicated state, and the checks that keep commands within them.
+//! Limits of the replicated state, and validation of commands against them.
 
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
@@ -17,8 +17,8 @@ use proto::{
 pub const ROOMS_MAX: usize = 100_000;
 /// Most sessions in a room, those that do not count towards its size included.
 pub const MEMBERS_MAX: usize = 2 * PARTICIPANTS_MAX as usize;
-/// Most tracks whose subscription a participant holds against its `auto_subscribe`. Nobody decodes
-/// as many.
+/// Most tracks whose subscription a participant holds against its `auto_subscribe`. No client
+/// decodes as many.
 pub const EXCEPTIONS_MAX: usize = 4_096;
 /// Most identities and tracks, together, that an audience names. More than a full room of
 /// participants.

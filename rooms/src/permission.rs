@@ -1,4 +1,4 @@
-//! What participants may do, and what ends when they may no longer.
+//! Participant permissions: checks, and the effects of revoking them.
 
 use alloc::vec::Vec;
 

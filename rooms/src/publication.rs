@@ -1,4 +1,4 @@
-//! Tracks: how they come, change and end.
+//! Track publications: publish, update and unpublish.
 
 use alloc::{vec, vec::Vec};
 
@@ -55,7 +55,7 @@ impl OpenRoom {
         ])
     }
 
-    /// Notes what is known about a track; nothing happens when it is no news.
+    /// Updates a track's details; does nothing if they are unchanged.
     pub(crate) fn update_track(
         &mut self,
         identity: &Identity,

@@ -1,5 +1,5 @@
-//! Tokens that no longer let their bearers in. They are kept apart from open rooms: who was removed
-//! from a room that closed meanwhile must not open it again.
+//! Token revocation. Stored apart from open rooms: a participant removed from a room that has since
+//! closed must not reopen it.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},

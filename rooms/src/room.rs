@@ -1,4 +1,4 @@
-//! One open room: how it fills, empties, changes and closes.
+//! Room lifecycle: joins, departures, updates and closing.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -72,7 +72,7 @@ impl OpenRoom {
         }
     }
 
-    /// When the room closes if nobody comes; `None` while somebody is there for whom it stays open.
+    /// When the room closes unless a participant joins; `None` while a participant keeps it open.
     pub(crate) fn expires_at(&self) -> Option<LogTime> {
         if self.roster.tally().keepers > 0 {
             return None;
@@ -93,7 +93,7 @@ impl OpenRoom {
         Ok(vec![What::RoomChanged(self.view())])
     }
 
-    /// Brings a participant in; an older session of the same identity is sent out first.
+    /// Brings a participant in; an older session of the same identity is removed first.
     pub(crate) fn join(
         &mut self,
         at: LogTime,
@@ -120,7 +120,7 @@ impl OpenRoom {
         Ok(whats)
     }
 
-    /// Does what is asked of one participant.
+    /// Applies an action to one participant.
     pub(crate) fn act(
         &mut self,
         at: LogTime,
@@ -163,7 +163,7 @@ impl OpenRoom {
         Ok(whats)
     }
 
-    /// Sends out everybody that `node` carries and that joined until then.
+    /// Removes the participants hosted by `node` that joined no later than `until`.
     pub(crate) fn lose(&mut self, at: LogTime, node: NodeId, until: LogTime) -> Vec<What> {
         let (before, kept) = (self.figures(), self.roster.tally().keepers);
         let lost = |who: &&Participant| who.node == node && who.joined_at <= until;
@@ -178,7 +178,7 @@ impl OpenRoom {
         whats
     }
 
-    /// Sends everybody out and ends the room.
+    /// Removes all participants and closes the room.
     pub(crate) fn close(mut self, reason: LeaveReason) -> Vec<What> {
         let last = self.view();
         let identities: Vec<Identity> =
@@ -189,7 +189,7 @@ impl OpenRoom {
         whats
     }
 
-    /// Refuses somebody who may not join now.
+    /// Refuses a participant that may not join now.
     pub(crate) fn check_newcomer(&self, newcomer: &Participant) -> Result<(), Reject> {
         limit::check_participant(newcomer)?;
         self.check_space(newcomer, self.roster.participant(&newcomer.identity))
@@ -280,7 +280,7 @@ impl OpenRoom {
         }
     }
 
-    /// Says that the room changed if its figures are no longer `before`.
+    /// Emits `RoomChanged` if the counts differ from `before`.
     fn note_figures(&self, before: Figures, whats: &mut Vec<What>) {
         if self.figures() != before {
             whats.push(What::RoomChanged(self.view()));

@@ -1,4 +1,4 @@
-//! Who is in a room: its members by identity, with what is derived from them kept beside.
+//! Room roster: members by identity, with derived indexes and counts.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize, Serializer};
 /// One session with what the room remembers about it alone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Member {
-    /// What everybody sees.
+    /// The state visible to other participants.
     pub(crate) participant: Participant,
     /// Tracks whose subscription is the opposite of `auto_subscribe`, published or not.
     /// At most [`crate::EXCEPTIONS_MAX`]; a track is forgotten when it ends.
@@ -32,8 +32,8 @@ pub(crate) struct Tally {
     pub(crate) keepers: u32,
 }
 
-/// The members of a room. What is derived (owners of tracks, tally) follows every change and is not
-/// serialised.
+/// The members of a room. What is derived (owners of tracks, counts) follows every change and is
+/// not serialised.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "BTreeMap<Identity, Member>")]
 pub(crate) struct Roster {
@@ -80,7 +80,7 @@ impl Roster {
             .ok_or_else(|| not_found(identity))
     }
 
-    /// Who publishes `track`.
+    /// The publisher of `track`.
     pub(crate) fn owner(&self, track: &TrackSid) -> Option<&Identity> {
         self.owners.get(track)
     }
@@ -106,7 +106,7 @@ impl Roster {
         self.members.insert(identity.clone(), member);
     }
 
-    /// Takes a member out; everybody forgets its tracks.
+    /// Removes a member, and all subscription exceptions for its tracks.
     pub(crate) fn remove(&mut self, identity: &Identity) -> Option<Participant> {
         let Member { participant, .. } = self.members.remove(identity)?;
         self.tally.subtract(&participant);
@@ -147,8 +147,8 @@ impl Roster {
         Ok(())
     }
 
-    /// Takes a track from a participant, if it has it; its version stays. Everybody forgets the
-    /// track.
+    /// Takes a track from a participant, if it has it; its version stays. All subscription
+    /// exceptions for it are removed.
     pub(crate) fn remove_track(
         &mut self,
         identity: &Identity,

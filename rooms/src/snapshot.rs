@@ -1,5 +1,5 @@
-//! The replicated state as bytes: canonical, so that replicas at one log index can be compared byte
-//! by byte.
+//! Snapshot encoding of the room state: canonical, so that replicas at one log index can be
+//! compared byte by byte.
 
 use alloc::vec::Vec;
 

@@ -1,4 +1,4 @@
-//! Who receives what. A subscription is not stored: it follows from permission, audience,
+//! Track subscriptions. A subscription is not stored: it follows from permission, audience,
 //! `auto_subscribe` and the exceptions a participant asked for.
 
 use alloc::{collections::BTreeSet, vec, vec::Vec};
@@ -84,7 +84,8 @@ impl OpenRoom {
         Ok(vec![What::SubscriptionsChanged { subscriber: identity.clone(), tracks: changed }])
     }
 
-    /// Says who may subscribe to a participant's tracks, and tells those whose access changes.
+    /// Sets who may subscribe to a participant's tracks, and notifies subscribers whose access
+    /// changes.
     pub(crate) fn set_audience(
         &mut self,
         identity: &Identity,
@@ -107,7 +108,7 @@ impl OpenRoom {
         Ok(whats)
     }
 
-    /// Tells which tracks of `publisher` the new `audience` opens or closes for `subscriber`.
+    /// Reports which tracks of `publisher` the new `audience` opens or closes for `subscriber`.
     fn note_access(
         &self,
         publisher: &Participant,

@@ -1,8 +1,8 @@
-//! The replicated state of ingresses: which stream is who in which room, and how it does.
+//! Ingress state machine: the stream, room, participant and status of each ingress.
 //!
-//! Beside [`Rooms`](crate::Rooms), under the same log and by the same rules. That a stream is in
-//! its room is not reported: [`Ingresses::follow`] sees it come and go there, whoever brought it
-//! and however its node ended.
+//! It runs beside [`Rooms`](crate::Rooms), on the same log and by the same rules. Presence in the
+//! room is not reported: [`Ingresses::follow`] derives it from room events, regardless of which
+//! node published the stream or how that node stopped.
 
 #[cfg(test)]
 mod tests;
@@ -140,7 +140,7 @@ impl Ingresses {
         if ingress.guest == *guest {
             return Ok(Vec::new());
         }
-        // Another label is nobody's business in the room.
+        // A label change does not affect the room.
         let before = Guest { label: guest.label.clone(), ..ingress.guest.clone() };
         let dismissed = session_of(ingress).filter(|_| before != *guest);
         ingress.guest = guest.clone();
@@ -165,7 +165,8 @@ impl Ingresses {
     fn report(&mut self, at: LogTime, id: &IngressId, fault: Option<Fault>) -> Vec<Event> {
         let Some(ingress) = self.0.get_mut(id) else { return Vec::new() };
         let state = match (&ingress.state, fault) {
-            // Who is in the room is fine, whatever another node thinks of another stream.
+            // An ingress that is in the room is healthy, whatever another node reports about
+            // another stream.
             (State::Live { .. }, _) => return Vec::new(),
             (State::Waiting | State::Failed(_), Some(fault)) => State::Failed(fault),
             (State::Waiting | State::Failed(_), None) => State::Waiting,
@@ -176,7 +177,7 @@ impl Ingresses {
         vec![Event { what: What::Changed, ingress: ingress.clone(), dismissed: None }]
     }
 
-    /// Somebody came into a room: the stream of an ingress, if it says so.
+    /// Handles a joined participant, which may be the stream of an ingress.
     fn enter(&mut self, at: LogTime, room: &RoomName, who: &Participant) -> Option<Event> {
         let is_it = |ingress: &&mut Ingress| {
             let Guest { identity, enabled, .. } = &ingress.guest;

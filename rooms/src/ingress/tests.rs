@@ -1,3 +1,5 @@
+//! Tests of the ingress state machine.
+
 use alloc::{boxed::Box, string::ToString as _, vec, vec::Vec};
 
 use proto::{

@@ -1,4 +1,4 @@
-//! What a spec may hold.
+//! Egress spec validation.
 
 use core::{ops::RangeInclusive, time::Duration};
 
@@ -43,7 +43,7 @@ pub(super) fn stream(name: &StreamName) -> Result<(), Reject> {
     hold(is_plain_name(name.as_str()), Fault::StreamName)
 }
 
-/// Checks how a mix is to be made.
+/// Validates an egress spec.
 pub(super) fn spec(spec: &MixSpec) -> Result<(), Reject> {
     let MixSpec { layout: arrangement, video: picture, audio: sound, canvas, targets, .. } = spec;
     layout(arrangement)?;

@@ -1,4 +1,4 @@
-//! Who makes a mix.
+//! Egress lease: assignment of each egress to a node.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 use core::time::Duration;
@@ -12,14 +12,14 @@ use proto::{
 use super::{Mixes, interrupted, set_state};
 use crate::Rooms;
 
-/// A mix stays at least this long where it is, even if everybody publishes elsewhere: each move
-/// interrupts it.
+/// An egress stays on its node at least this long, even if all publishers are on other nodes: each
+/// move interrupts it.
 const SETTLED_AFTER: Duration = Duration::from_secs(10);
 
 impl Mixes {
-    /// Who should run what, as far as it differs from who does: a mix goes to the node that carries
-    /// most of the room's tracks, or to the leader while there are none. `reachable` are the
-    /// nodes that live, the leader among them.
+    /// The assignments that differ from the current leases: an egress goes to the node that carries
+    /// most of the room's tracks, or to the leader while there are none. `reachable` are the nodes
+    /// that live, the leader among them.
     #[must_use]
     pub fn assignments(
         &self,
@@ -32,7 +32,7 @@ impl Mixes {
             let home = rooms.home(&mix.room, reachable);
             let node = match mix.holder {
                 Some(holder) if reachable.contains(&holder.node) => {
-                    // It has nobody to mix, another has.
+                    // The holder hosts no tracks, and another node does.
                     let is_settled = now.since(holder.since) >= SETTLED_AFTER;
                     let is_idle = is_settled && !rooms.carries_tracks(&mix.room, holder.node);
                     home.filter(|home| is_idle && *home != holder.node)?

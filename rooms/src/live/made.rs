@@ -1,4 +1,4 @@
-//! Files that were made of a mix. They are finished, and stored, some time after it has ended.
+//! Egress output files. They are finished and uploaded some time after the egress ends.
 
 use alloc::vec::Vec;
 
@@ -9,7 +9,7 @@ use proto::{
 
 use super::Mixes;
 
-/// What a mix that ends waits for.
+/// What an egress that ends waits for.
 pub(super) fn waits(mix: &Mix) -> Option<Waits> {
     let holder = mix.holder.filter(|_| mix.spec.recording.is_some());
     let is_moving = mix.made.files.iter().any(|file| file.is_moving);
@@ -17,8 +17,8 @@ pub(super) fn waits(mix: &Mix) -> Option<Waits> {
 }
 
 impl Mixes {
-    /// Takes note of a file, whoever made it: also what an earlier holder finishes late is of this
-    /// mix.
+    /// Records a file from any node: one that an earlier holder finishes late also belongs to this
+    /// egress.
     pub(super) fn file(&mut self, id: &MixId, was: &str, file: &File) -> Vec<Event> {
         let events = self.change(id, |mix| {
             let files = &mut mix.made.files;
@@ -42,14 +42,14 @@ impl Mixes {
         self.settled(id, events)
     }
 
-    /// An ended mix waits no longer.
+    /// An ended egress waits no longer.
     pub(super) fn settle(&mut self, id: &MixId) -> Vec<Event> {
         let mut events = self.change(id, |mix| mix.made.waits = None);
         events.iter_mut().for_each(|event| event.what = What::Settled);
         events
     }
 
-    /// `events` if the mix still waits for something; otherwise that it does not.
+    /// `events` if the egress still waits for something; otherwise that it does not.
     fn settled(&mut self, id: &MixId, events: Vec<Event>) -> Vec<Event> {
         let is_settled = self.mixes.get(id).is_some_and(|mix| {
             let is_moving = mix.made.files.iter().any(|file| file.is_moving);

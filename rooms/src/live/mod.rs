@@ -1,13 +1,12 @@
-//! The replicated state of mixes: which room is made into which stream, who makes it, and how it
-//! is.
+//! Egress state machine: the room, output stream, lease and status of each egress.
 //!
-//! Beside [`Rooms`], under the same log and by the same rules. A mix follows its room:
-//! [`Mixes::follow`] is told what happened to rooms. One node at a time holds a mix. It is taken
-//! over by comparing epochs, and what an earlier holder says is not heard; who should hold it is
-//! said by [`Mixes::assignments`], which the leader asks.
+//! It runs beside [`Rooms`], on the same log and by the same rules. An egress follows its room:
+//! [`Egresses::follow`] consumes room events. One node at a time holds the lease. Takeover is a
+//! compare-and-set on the epoch, and reports from an earlier holder are ignored. The leader calls
+//! [`Egresses::assignments`] to choose holders.
 //!
-//! Codemap: `check` what a spec may hold; `lease` who makes a mix; `made` files that were made of
-//! it; `usage` minutes of accounts; `snapshot` rows.
+//! Codemap: `check` spec validation; `lease` node assignment; `outputs` output files; `usage`
+//! account quotas; `snapshot` rows.
 
 mod check;
 mod lease;
@@ -40,7 +39,7 @@ use proto::{
 use self::usage::Usage;
 use crate::Rooms;
 
-/// Every mix that runs, and those that ended of late.
+/// Every egress that runs, and those that ended recently.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Mixes {
     /// The latest time something came with.
@@ -53,14 +52,14 @@ pub struct Mixes {
     index: Index,
 }
 
-/// What is derived from the mixes.
+/// What is derived from the egresses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Index {
     /// When something is to be done about each.
     due: BTreeSet<(LogTime, MixId)>,
-    /// Who has which name.
+    /// The egress that owns each stream name.
     streams: BTreeMap<StreamName, MixId>,
-    /// Mixes by room, with the time they were asked for.
+    /// Egresses by room, with the time they were asked for.
     rooms: BTreeSet<(RoomName, LogTime, MixId)>,
 }
 
@@ -93,7 +92,7 @@ impl Mixes {
         }
     }
 
-    /// Takes note of what happened to rooms: their mixes wait for them for a while.
+    /// Takes note of what happened to rooms: their egresses wait for them for a while.
     pub fn follow(&mut self, at: LogTime, events: &[room::Event]) -> Vec<Event> {
         self.at = self.at.max(at);
         let mut all = Vec::new();
@@ -115,25 +114,25 @@ impl Mixes {
         all
     }
 
-    /// A mix, running or ended of late.
+    /// An egress, running or ended recently.
     #[must_use]
     pub fn mix(&self, id: &MixId) -> Option<&Mix> {
         self.mixes.get(id)
     }
 
-    /// Every mix, by id.
+    /// Every egress, by id.
     pub fn mixes(&self) -> impl Iterator<Item = &Mix> {
         self.mixes.values()
     }
 
-    /// The mixes of a room, the oldest first.
+    /// The egresses of a room, the oldest first.
     pub fn of_room(&self, room: &RoomName) -> impl DoubleEndedIterator<Item = &Mix> {
         let from = (room.clone(), LogTime(0), MixId::from(""));
         let to = (room.clone(), LogTime(u64::MAX), MixId::from(""));
         self.index.rooms.range(from..to).filter_map(|(_, _, id)| self.mixes.get(id))
     }
 
-    /// The mixes about which [`Action::Expire`] does something at a time, the first to be due
+    /// The egresses about which [`Action::Expire`] does something at a time, the first to be due
     /// first.
     pub fn due(&self, at: LogTime) -> impl Iterator<Item = &MixId> {
         self.index.due.iter().take_while(move |(due, _)| *due <= at).map(|(_, id)| id)
@@ -181,7 +180,7 @@ impl Mixes {
         Ok(forgotten.into_iter().chain([Event { what: What::Started, mix }]).collect())
     }
 
-    /// The name of a new mix's stream, and the ended mix that had it.
+    /// The name of a new egress's stream, and the ended egress that had it.
     fn name(&self, start: &Start) -> Result<(StreamName, Option<MixId>), Reject> {
         let name = match &start.stream {
             Naming::Exactly(name) => name,
@@ -267,7 +266,7 @@ impl Mixes {
     fn miss(&mut self, id: &MixId, epoch: u64, images: &[String]) -> Vec<Event> {
         self.change(id, |mix| {
             if mix.runs() && mix.holder.is_some_and(|holder| holder.epoch == epoch) {
-                // What nobody wants any more was told too late.
+                // Images no longer in the spec come from a stale report.
                 let is_missing = |name: &&str| images.iter().any(|image| image == name);
                 let missing = mix.spec.canvas.images().filter(is_missing);
                 mix.missing = missing.map(Into::into).collect();
@@ -308,7 +307,7 @@ impl Mixes {
         events
     }
 
-    /// Changes a mix and files it anew; says so if it is another one then.
+    /// Changes an egress and reindexes it; emits an event if it differs.
     fn change(&mut self, id: &MixId, change: impl FnOnce(&mut Mix)) -> Vec<Event> {
         let Some(mix) = self.mixes.get_mut(id) else { return Vec::new() };
         let before = mix.clone();
@@ -344,7 +343,7 @@ impl Index {
     }
 }
 
-/// When something is to be done about a mix.
+/// When something is to be done about an egress.
 fn due_at(mix: &Mix) -> Option<LogTime> {
     let silent = match mix.state {
         MixState::Ended(_) => {

@@ -1,4 +1,4 @@
-//! Mixes as rows: one for each, and one for what belongs to none.
+//! Egress row encoding: one row per egress, and one for shared state.
 
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
@@ -14,14 +14,14 @@ use crate::RestoreError;
 
 /// The layout of rows. Raised when rows of the last layout can no longer be read.
 const LAYOUT: u16 = 1;
-/// That of a mix's row. Rows of the first layout end where [`Made`] begins.
+/// That of an egress's row. Rows of the first layout end where [`EgressOutputs`] begins.
 const MIX_LAYOUT: u16 = 3;
 /// Rows of this layout end after it.
 const MADE_LAYOUT: u16 = 2;
-/// What they lack: no pictures are missing.
+/// The field they lack: an empty list of missing images.
 const NONE_MISSING: [u8; 1] = [0];
 
-/// What belongs to no single mix.
+/// What belongs to no single egress.
 #[derive(Serialize, Deserialize)]
 struct Head<U> {
     epoch: u64,
@@ -29,20 +29,20 @@ struct Head<U> {
 }
 
 impl Mixes {
-    /// Writes what belongs to no single mix, as [`Mixes::from_rows`] reads it.
+    /// Writes what belongs to no single egress, as [`Egresses::from_rows`] reads it.
     #[must_use]
     pub fn head(&self) -> Vec<u8> {
         write(LAYOUT, &Head { epoch: self.epoch, used: &self.used })
     }
 
-    /// Writes one mix, as [`Mixes::from_rows`] reads it; `None` when there is none.
+    /// Writes one egress, as [`Egresses::from_rows`] reads it; `None` when there is none.
     #[must_use]
     pub fn row(&self, mix: &MixId) -> Option<Vec<u8>> {
         self.mixes.get(mix).map(|mix| write(MIX_LAYOUT, mix))
     }
 
     /// Reads a state out of its rows and the latest time something came with. Without a head there
-    /// has never been a mix.
+    /// has never been an egress.
     ///
     /// # Errors
     /// [`RestoreError`] says in which way the rows are not a state. Nothing in them is trusted.
@@ -79,7 +79,7 @@ fn write(layout: u16, value: &impl Serialize) -> Vec<u8> {
 #[expect(clippy::expect_used, reason = "a replica that cannot write its state must stop")]
 fn bytes(value: &impl Serialize) -> Vec<u8> {
     // Every type in a row has a known length and memory grows: there is nothing to fail.
-    postcard::to_allocvec(value).expect("mixes are serialisable")
+    postcard::to_allocvec(value).expect("egresses are serialisable")
 }
 
 fn read_mix(row: &[u8]) -> Result<Mix, RestoreError> {

@@ -1,4 +1,4 @@
-//! What accounts may use: mixes at once, and minutes.
+//! Egress quotas per account: concurrent egresses and minutes.
 
 use core::time::Duration;
 
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Mixes;
 
-/// Minutes are counted anew after this long, for everybody at the same time.
+/// The quota period; minutes reset for all accounts at the same time.
 const PERIOD: Duration = Duration::from_hours(24 * 30);
 
 /// What an account used of its minutes.
@@ -18,7 +18,7 @@ const PERIOD: Duration = Duration::from_hours(24 * 30);
 pub(super) struct Usage {
     /// In which [`PERIOD`] since 1970.
     pub(super) period: u64,
-    /// Time of mixes that ended in it.
+    /// Time of egresses that ended in it.
     pub(super) spent: Duration,
 }
 
@@ -27,7 +27,7 @@ pub(super) fn period(at: LogTime) -> u64 {
 }
 
 impl Mixes {
-    /// Refuses an account that has as many mixes as it may, or no minutes left. What runs counts
+    /// Refuses an account that has as many egresses as it may, or no minutes left. What runs counts
     /// from its beginning.
     pub(super) fn check_allowance(&self, start: &Start) -> Result<(), Reject> {
         let allowance = start.allowance;
@@ -46,7 +46,7 @@ impl Mixes {
         Ok(())
     }
 
-    /// Puts an ended mix on its account's bill.
+    /// Puts an ended egress on its account's bill.
     pub(super) fn charge(&mut self, mix: &Mix) {
         let now = period(self.at);
         self.used.retain(|_, usage| usage.period == now);

@@ -1,3 +1,5 @@
+//! Tests of room limits.
+
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     string::String,

@@ -1,4 +1,4 @@
-//! Short ways to write down commands.
+//! Command builders for tests.
 
 use alloc::boxed::Box;
 

@@ -1,4 +1,5 @@
-//! Stories ([`story`]) read as sentences; [`model`] checks random histories against a reference.
+//! Room tests: scripted scenarios ([`story`]), and random histories against a reference
+//! ([`model`]).
 
 mod limits;
 pub(crate) mod make;

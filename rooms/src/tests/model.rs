@@ -1,5 +1,5 @@
-//! Random histories: the state machine against the reference, its events against its state, and its
-//! promises.
+//! Property tests on random histories: agreement with the reference model, events against state,
+//! and invariants.
 
 use alloc::{
     boxed::Box,
@@ -229,7 +229,7 @@ fn assert_like_reference(rooms: &Rooms, reference: &Reference) {
     assert_eq!(rooms.next_expiry(), due.min(), "next expiry");
 }
 
-/// What somebody knows who sees only the events.
+/// The state reconstructed from events alone.
 #[derive(Default)]
 struct Mirror(BTreeMap<RoomName, (Room, BTreeMap<Identity, Participant>)>);
 

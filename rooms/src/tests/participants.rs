@@ -1,3 +1,5 @@
+//! Tests of the participant lifecycle.
+
 use proto::room::{Participant, model::METADATA_BYTES_MAX};
 
 use super::story::check;

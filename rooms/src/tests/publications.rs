@@ -1,3 +1,5 @@
+//! Tests of track publications.
+
 use alloc::vec;
 
 use proto::{

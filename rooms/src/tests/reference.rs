@@ -1,5 +1,4 @@
-//! What rooms should do, said in the simplest way: flat lists, no indexes, no events, everything
-//! computed on demand.
+//! Room reference model: flat lists, no indexes, no events, everything computed on demand.
 
 use alloc::{collections::BTreeMap, vec::Vec};
 
@@ -41,7 +40,7 @@ pub(super) struct Person {
     keeps_open: bool,
     permission: Permission,
     auto: bool,
-    /// Every wish since joining, for tracks that have not ended since.
+    /// Every subscription request since joining, for tracks that have not ended since.
     wishes: Vec<(TrackSid, bool)>,
     audience: Audience,
     pub(super) tracks: Vec<(TrackSid, Source, bool)>,

@@ -1,3 +1,5 @@
+//! Tests of token revocation.
+
 use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{

@@ -1,3 +1,5 @@
+//! Tests of the room lifecycle.
+
 use proto::{
     id::NodeId,
     room::{RoomSettings, command::Action},

@@ -1,3 +1,5 @@
+//! Tests of room snapshots.
+
 use alloc::{vec, vec::Vec};
 
 use proto::{media::Source, time::LogTime};

@@ -1,4 +1,4 @@
-//! A story: lines that say what is asked, each followed by `>` lines that say what happens.
+//! Scenario scripts: command lines, each followed by `>` lines with the expected events.
 
 use alloc::{
     boxed::Box,
@@ -25,7 +25,8 @@ use proto::{
 use super::make;
 use crate::Rooms;
 
-/// Tells the story in room `hall` and compares what happened with what it says. Returns the end.
+/// Runs the script in room `hall` and compares actual with expected events. Returns the final
+/// state.
 pub(super) fn check(story: &str) -> Rooms {
     let mut rooms = Rooms::new();
     let mut at = LogTime(0);

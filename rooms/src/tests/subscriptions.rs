@@ -1,3 +1,5 @@
+//! Tests of track subscriptions.
+
 use alloc::vec::Vec;
 use std::string::{String, ToString};
 

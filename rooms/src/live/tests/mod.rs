@@ -1,4 +1,4 @@
-//! Stories of single mixes; [`model`] checks random histories against a reference.
+//! Egress scenario tests; [`model`] checks random histories against a reference model.
 
 mod model;
 mod reference;
@@ -21,7 +21,7 @@ use proto::{
 use super::Mixes;
 use crate::{Rooms, tests::make};
 
-/// A start of a mix of `room` on behalf of the account `shop`.
+/// A start of an egress of `room` on behalf of the account `shop`.
 fn start(room: &str, stream: &str) -> Start {
     Start {
         room: room.into(),
@@ -36,7 +36,7 @@ fn of(mix: &str, action: Action) -> Command {
     Command { mix: mix.into(), action }
 }
 
-/// Rooms and their mixes, as a node has them.
+/// Rooms and their egresses, as a node has them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct House {
     rooms: Rooms,
@@ -64,7 +64,7 @@ impl House {
         self.mixes.follow(LogTime(at), &events)
     }
 
-    /// Somebody comes to a node and publishes a camera.
+    /// A participant joins on a node and publishes a camera.
     fn publish(&mut self, who: &str, node: u16) {
         let sid = ["PA_", who].concat();
         let person = Participant { node: NodeId(node), ..make::participant(who, &sid) };

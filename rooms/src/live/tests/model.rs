@@ -1,5 +1,5 @@
-//! Random histories: the state machine against the reference, its events against its state, and its
-//! promises.
+//! Property tests on random histories: agreement with the reference model, events against state,
+//! and invariants.
 
 use alloc::{boxed::Box, collections::BTreeMap, string::String, vec::Vec};
 use std::format;
@@ -130,7 +130,7 @@ impl House {
         Ok(self.mixes.follow(at, &events))
     }
 
-    /// The step with the epoch of the mix's holder where it says 0.
+    /// The step with the epoch of the egress's holder where it says 0.
     fn meant(&self, (at, entry): &Step) -> Step {
         let mut entry = entry.clone();
         if let Entry::Mix(Command { mix, action }) = &mut entry
@@ -226,7 +226,7 @@ proptest! {
             let (step, before) = (&house.meant(step), house.mixes.clone());
             let first = house.apply(step);
             let after = house.mixes.clone();
-            // A forgotten mix may be started again, an ended one forgotten.
+            // A forgotten egress may be started again, an ended one forgotten.
             let second = house.apply(step);
             if first.is_err() || first == Ok(Vec::new()) {
                 prop_assert_eq!(&first, &second);

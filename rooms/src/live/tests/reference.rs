@@ -1,4 +1,4 @@
-//! What mixes should do, said in the simplest way: one flat list, everything computed on demand.
+//! Egress reference model: one flat list, everything computed on demand.
 
 use alloc::vec::Vec;
 
@@ -13,7 +13,7 @@ use proto::{
 const HOUR: u64 = 3_600_000;
 const MINUTE: u64 = 60_000;
 
-/// What the reference knows of a mix.
+/// What the reference knows of an egress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Known {
     pub(super) id: MixId,
@@ -112,7 +112,7 @@ impl Reference {
                     state = MixState::Ended(EndReason::Failed);
                 }
             }
-            // Files and pictures change nothing of this.
+            // Files and images change nothing of this.
             Action::Release { .. }
             | Action::Report { .. }
             | Action::Start(_)

@@ -1,3 +1,5 @@
+//! Tests of egress specs and their versioned encoding.
+
 use alloc::{string::String, vec, vec::Vec};
 use core::time::Duration;
 
@@ -133,7 +135,7 @@ fn specs_from_before_there_were_recordings_are_read() {
     }
 }
 
-/// Programs from before there were pictures on the canvas share a log with this one while nodes are
+/// Programs from before there were images on the canvas share a log with this one while nodes are
 /// replaced.
 #[test]
 fn a_spec_is_written_as_before_unless_its_canvas_has_pictures() {

@@ -1,3 +1,5 @@
+//! Tests of the egress lifecycle.
+
 use alloc::{collections::BTreeSet, vec, vec::Vec};
 use core::time::Duration;
 
@@ -216,7 +218,7 @@ fn file(name: &str, is_moving: bool) -> File {
     File { name: name.into(), is_moving, ..File::default() }
 }
 
-/// What is told when a file is told of, and how many there are then.
+/// Reports a file; returns the resulting events and the file count.
 fn tell(house: &mut House, at: u64, was: &str, file: File) -> (Vec<What>, usize) {
     let file = alloc::boxed::Box::new(file);
     let events = house.ask(at, "MX_1", Action::File { was: was.into(), file }).unwrap();
@@ -272,8 +274,8 @@ fn a_mix_of_an_earlier_program_is_read() {
     let mut house = House::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     let (row, head) = (house.mixes.row(&"MX_1".into()).unwrap(), house.mixes.head());
-    // In layout 2 nothing was said of missing pictures: there are none. In layout 1 nothing of
-    // files either: no files, no pictures (three numbers), nothing to wait for.
+    // In layout 2 nothing was said of missing images: there are none. In layout 1 nothing of files
+    // either: no files, no thumbnails (three numbers), nothing to wait for.
     for (layout, lacks) in [(2, 1), (1, 6)] {
         let before = &row[1..row.len() - lacks];
         let row = [&[layout][..], before].concat();
