@@ -1,5 +1,4 @@
-//! Reads fields that are not whole bytes: headers of H.264, HEVC, AV1 and AAC, and what RTP packets
-//! say of their pictures.
+//! Bit reader for H.264, HEVC, AV1 and AAC headers and RTP video descriptors.
 
 /// A place in bytes, counted in bits from the highest of the first byte.
 #[derive(Clone, Debug)]

@@ -35,7 +35,7 @@ macro_rules! codes {
                 match self { $(Self::$name => stringify!($name),)* }
             }
 
-            /// What happened, for people.
+            /// A human-readable description.
             #[must_use]
             pub const fn text(self) -> &'static str {
                 match self { $(Self::$name => $text,)* }
@@ -68,24 +68,24 @@ codes! {
     1016 TooSlow "the client reads too slowly" "Connect again and resume; read faster, or ask for less.";
     1017 MethodUnknown "the path has no such method" "Use one of the methods that the Allow header names; /v1/openapi.json lists them.";
     2001 RoomNotFound "the room does not exist" "Create the room, or check its name.";
-    2002 RoomFull "the room has as many participants as it may have" "Wait for somebody to leave, or raise max_participants.";
+    2002 RoomFull "the room is full" "Wait for a participant to leave, or raise max_participants.";
     2003 ParticipantNotFound "there is no such participant in the room" "List the participants and use one of their identities.";
     2004 TrackNotFound "there is no such track in the room" "List the participant's tracks and use one of their ids.";
     2005 NotPermitted "the participant's permissions do not allow this" "Ask a moderator to change the permission.";
     2006 NameTooLong "a name or identity is longer than 256 bytes" "Use a shorter one.";
     2007 MetadataTooLarge "metadata or attributes are larger than their limit" "Keep metadata below 512 KiB and attributes below 64 KiB.";
-    2008 TooManyTracks "the participant publishes as many tracks as it may" "Unpublish a track first.";
-    2009 RemoteUnmuteDisabled "a moderator may not unmute somebody else's track" "Ask the participant to unmute, or enable remote unmute in the configuration.";
+    2008 TooManyTracks "the participant has reached its track limit" "Unpublish a track first.";
+    2009 RemoteUnmuteDisabled "a moderator may not unmute another participant's track" "Ask the participant to unmute, or enable remote unmute in the configuration.";
     2010 StaleSession "the session is no longer known" "Join again.";
     2011 RoomExists "the room exists with other settings" "Use the existing room or delete it first.";
-    2012 NothingPublished "the room has nothing to watch" "Wait until somebody publishes.";
+    2012 NothingPublished "the room has nothing to watch" "Wait until a track is published.";
     3001 AccountNotFound "the account does not exist" "Check the id; a deleted account does not come back.";
     3002 AccountExists "the account id is taken" "Use another id, or log in.";
     3003 AccountDisabled "the account is disabled" "Ask an administrator.";
     3004 SessionEnded "the session has ended" "Log in again.";
     3005 RefreshInvalid "the refresh token is not valid" "Log in again.";
-    3006 ActorMissing "the action needs a user in whose name it is done" "Name the acting user in the request.";
-    3007 ChatNotPermitted "the role or the account does not allow this" "Ask somebody who may; roles are in docs/.";
+    3006 ActorMissing "the action needs an acting user" "Name the acting user in the request.";
+    3007 ChatNotPermitted "the role or the account does not allow this" "Ask a user with the required role; roles are in docs/.";
     3008 Oneself "this cannot be done with oneself" "Name another account.";
     3009 NotFriends "the account is not a friend" "Become friends first.";
     3010 RequestNotFound "there is no such request, or it has been answered" "Fetch the requests again.";
@@ -96,12 +96,12 @@ codes! {
     3015 GroupExists "the group id is taken" "Use another id.";
     3016 NotMember "the account is not a member" "Join first, or ask for members again.";
     3017 AlreadyMember "the account is a member already" "Nothing needs to be done.";
-    3018 JoinClosed "the group does not admit this way" "Ask an administrator of the group.";
-    3019 Banned "the account is kept out of the group" "Ask an administrator of the group.";
+    3018 JoinClosed "the group does not allow this join method" "Ask an administrator of the group.";
+    3019 Banned "the account is banned from the group" "Ask an administrator of the group.";
     3020 Muted "the member or the whole group is muted" "Wait until the time in the message.";
     3021 OwnerStays "the owner cannot leave the group" "Transfer or dismiss the group.";
     3022 KindForbids "groups of this kind do not have this" "See docs/ for what each kind of group has.";
-    3023 AttributeChanged "the attribute was changed by somebody else" "Fetch it and repeat with its version.";
+    3023 AttributeChanged "the attribute was changed concurrently" "Fetch it and repeat with its version.";
     3024 CounterOverflow "the counter would overflow" "Remove the counter and begin again.";
     3025 ConversationNotFound "there is no such conversation for the account" "A private conversation opens with its first message.";
     3026 MessageNotFound "there is no such message, or no longer" "Fetch the history again.";
@@ -109,39 +109,39 @@ codes! {
     3028 ContentInvalid "this content cannot be sent" "Correct the content; the message says why.";
     3029 GroupTooLarge "the group is too large for this" "See docs/ for limits by size.";
     3030 FieldLength "a field is empty, too long or too large" "Correct the field; the message names it and its limit.";
-    3031 TooMany "there are too many of something" "Remove some first; the message names what.";
+    3031 TooMany "a count limit is reached" "Remove some first; the message names what.";
     3032 KeyUsed "the client key was used for something else" "Make another key for another request.";
     3033 OutOfOrder "an imported message is older than the last one of its conversation" "Import in order of time, before the conversation is used.";
     3040 PasswordWrong "the user or the password is wrong" "Check both. After several tries one has to wait a minute.";
-    3041 SignUpClosed "accounts cannot be made here by oneself" "Ask an administrator for an account.";
+    3041 SignUpClosed "sign-up is disabled" "Ask an administrator for an account.";
     3042 PasswordWeak "the password is shorter than 8 or longer than 256 bytes" "Use another password.";
-    3050 LiveThrottled "the live room takes no more messages of this priority now" "Wait as long as the retry field says; the message was not sent.";
-    3051 LiveNotJoined "the client is not in the live room" "Join it first.";
-    3052 LiveUnavailable "nobody orders the live room at the moment" "Try again after the retry field says; another node takes it over.";
+    3050 LiveThrottled "live chat is throttling messages of this priority" "Wait as long as the retry field says; the message was not sent.";
+    3051 LiveNotJoined "the client is not in the live chat" "Join it first.";
+    3052 LiveUnavailable "live chat has no leader now" "Try again after the retry field says; another node takes it over.";
     4001 SdpMalformed "the session description could not be read" "Correct the SDP; the message says where it fails.";
     4002 SdpUnacceptable "the session description offers nothing that can be used" "Offer VP8, H.264, VP9, AV1 or Opus with ICE and DTLS.";
     4003 CandidateMalformed "the ICE candidate could not be read" "Send the candidate as the browser gave it.";
-    4004 MediaTimeout "no media connection came up in time" "Check that the UDP or TCP media ports are reachable.";
-    4005 PreconditionFailed "the session was changed by somebody else" "Fetch the current entity tag and repeat.";
-    4010 StreamNotFound "there is no such live stream" "Check the name; start the push or the bypass first.";
-    4011 StreamEnded "the live has ended" "Nothing more comes; a recording may be there.";
-    4012 StreamBusy "the stream is being published by somebody else" "Stop the other publisher, or use another name.";
+    4004 MediaTimeout "media connection timed out" "Check that the UDP or TCP media ports are reachable.";
+    4005 PreconditionFailed "the session was changed concurrently" "Fetch the current entity tag and repeat.";
+    4010 StreamNotFound "there is no such live stream" "Check the name; start the push or the egress first.";
+    4011 StreamEnded "the stream has ended" "Check for a recording.";
+    4012 StreamBusy "another publisher holds this stream" "Stop the other publisher, or use another name.";
     4013 StreamDenied "the URL may not be used: its signature, page or address is not accepted" "Ask for a freshly signed URL; the message says what is wrong.";
-    4014 StreamNotReady "the stream is live, but has only begun or stands still" "Ask again in some seconds.";
-    4101 AlreadyLive "the stream is live already" "Stop the mix that sends it, change that one, or name another stream.";
-    4102 TooManyMixes "the account runs as many mixes as it may" "Stop one first, or have the limit raised.";
+    4014 StreamNotReady "the stream is live, but is starting or stalled" "Ask again in some seconds.";
+    4101 AlreadyLive "the stream is live already" "Stop the egress that sends it, change that one, or name another stream.";
+    4102 TooManyMixes "account has reached its egress limit" "Stop one first, or have the limit raised.";
     4103 LiveDisabled "mixing is not enabled here" "Install stoa-mixer beside stoa, or set live.mixer.";
-    4104 LiveMinutesUsedUp "the account has used up its minutes of mixes" "Wait, or have the limit raised.";
-    4105 PushTimedOut "the place a stream is pushed to does not answer" "Check its URL; the push is tried again by itself.";
-    4106 MixNotFound "there is no such mix" "List the mixes and use one of their ids.";
-    4107 MixEnded "the mix has ended" "Start another; within an hour it gets the same URLs.";
-    4108 MixChanged "the mix was changed by somebody else" "Fetch it and repeat with its version.";
-    4109 StreamKept "the stream's name is kept for another room" "Use another name, or wait an hour.";
-    4110 MixSpecInvalid "a mix cannot be made like this" "Correct the request; the message says which part.";
+    4104 LiveMinutesUsedUp "the account has used up its egress minutes" "Wait, or have the limit raised.";
+    4105 PushTimedOut "the push target does not respond" "Check its URL; the push is tried again by itself.";
+    4106 MixNotFound "there is no such egress" "List the egresses and use one of their ids.";
+    4107 MixEnded "the egress has ended" "Start another; within an hour it gets the same URLs.";
+    4108 MixChanged "the egress was changed concurrently" "Fetch it and repeat with its version.";
+    4109 StreamKept "stream name is reserved for another room" "Use another name, or wait an hour.";
+    4110 MixSpecInvalid "egress request is invalid" "Correct the request; the message says which part.";
     4301 IngressNotFound "there is no such ingress" "List the ingresses and use one of their ids.";
-    4302 TooManyIngresses "there are as many ingresses as there may be" "Delete one first.";
+    4302 TooManyIngresses "the ingress limit is reached" "Delete one first.";
     4303 IngressIdentityTaken "another ingress is this participant of the room" "Use another identity, or disable or delete the other ingress.";
-    5001 NodeOverloaded "the node takes no more work now" "Try another node, or wait as long as the retry field says.";
+    5001 NodeOverloaded "the node is overloaded" "Try another node, or wait as long as the retry field says.";
     5002 NodeDraining "the node is shutting down" "Join through another node.";
     5003 OutcomeUnknown "it is not known whether the request had its effect" "Repeat it with the same key: it is done once.";
     5004 NoLeader "the cluster has no leader now" "Try again after the retry field says, here or at another node.";

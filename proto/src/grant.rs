@@ -1,4 +1,4 @@
-//! What a token allows, after defaults were filled in.
+//! Access token grants and permissions, with defaults applied.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -56,7 +56,7 @@ impl Permission {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub enum ParticipantKind {
-    /// A person's client.
+    /// An end user's client.
     #[default]
     Standard,
     /// A stream brought in by WHIP or RTMP.

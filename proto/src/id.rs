@@ -1,4 +1,4 @@
-//! Names of things. Text ids are shared, immutable and ordered, so they are cheap to copy into
+//! Identifier types. Text ids are shared, immutable and ordered, so they are cheap to copy into
 //! events.
 //!
 //! Sids are minted by the proposer of a command and travel in it; no state machine invents one.
@@ -78,11 +78,11 @@ text_id!(
     ParticipantSid
 );
 text_id!(
-    /// One mix of a room: `MX_` and 12 characters.
+    /// One egress of a room: `MX_` and 12 characters.
     MixId
 );
 text_id!(
-    /// One way of a stream into a room: `IN_` and 12 characters.
+    /// One ingress: `IN_` and 12 characters.
     IngressId
 );
 text_id!(
@@ -100,7 +100,7 @@ impl StreamName {
     pub fn is_valid(&self) -> bool {
         let allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.');
         let text = self.as_str();
-        // With a dot in front it would be a hidden file, or a way through folders.
+        // A leading dot would allow a hidden file or path traversal.
         (1..=128).contains(&text.len()) && text.bytes().all(allowed) && !text.starts_with('.')
     }
 }

@@ -1,7 +1,7 @@
-//! Streams that are brought into rooms: an encoder is a participant there for as long as it sends.
+//! Ingress types: an external stream that is a room participant for as long as its encoder sends.
 //!
-//! An [`Ingress`] is the replicated promise of it. Where the stream comes to, the node makes it
-//! true; every node can answer for it.
+//! An [`Ingress`] is the replicated desired state. The node that receives the stream runs it; every
+//! node can answer queries about it.
 
 use alloc::{boxed::Box, string::String};
 use core::fmt;
@@ -23,16 +23,16 @@ pub const INGRESSES_OF_ROOM_MAX: usize = 100;
 /// Longest key, in bytes.
 pub const KEY_BYTES_MAX: usize = 128;
 
-/// A way into a room for something that is no client of it.
+/// An input into a room for a source that is not a room client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ingress {
     /// This ingress.
     pub id: IngressId,
     /// What comes in.
     pub input: Input,
-    /// As whom, and where.
+    /// The room and participant it publishes as.
     pub guest: Guest,
-    /// How it is.
+    /// The state.
     pub state: State,
     /// Since when it is so.
     pub since: LogTime,
@@ -45,7 +45,7 @@ impl Ingress {
     #[must_use]
     pub fn stream(&self) -> Option<StreamName> {
         match &self.input {
-            // Its own: nobody else knows the id as a stream.
+            // Its own stream: nothing else uses the id as a stream name.
             Input::Encoder { .. } => Some(self.id.as_str().into()),
             Input::Stream { name } => Some(name.clone()),
             Input::Whip { .. } => None,
@@ -65,7 +65,7 @@ impl Ingress {
 /// What comes in. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Input {
-    /// What an encoder sends to the door of live streams with a key of its own.
+    /// A stream that an encoder sends to the ingest endpoint with its own stream key.
     Encoder {
         /// The key.
         key: StreamKey,
@@ -93,12 +93,12 @@ impl fmt::Debug for StreamKey {
     }
 }
 
-/// Who a stream is in a room.
+/// The participant that represents a stream in a room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Guest {
     /// Which room. It is opened if need be.
     pub room: RoomName,
-    /// Who it is there.
+    /// Its identity in the room.
     pub identity: Identity,
     /// Display name.
     pub name: String,
@@ -110,7 +110,7 @@ pub struct Guest {
     pub enabled: bool,
 }
 
-/// How an ingress is.
+/// The state of an ingress.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
     /// Nothing comes.
@@ -130,17 +130,17 @@ pub enum State {
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Error, Serialize, Deserialize,
 )]
 pub enum Fault {
-    /// Pictures in a codec that browsers do not take.
-    #[error("the pictures are neither H.264 nor VP8: choose H.264 in the encoder")]
+    /// A video codec that browsers do not support.
+    #[error("video codec must be H.264 or VP8: choose H.264 in the encoder")]
     Codec,
-    /// Pictures that are not shown in the order they are sent in.
+    /// B-frames: presentation order differs from decoding order.
     #[error("the stream has B-frames, which WebRTC does not: set them to 0 in the encoder")]
     Reordered,
-    /// Sound that needs the program that recodes it.
-    #[error("the sound is AAC, and there is no stoa-mixer that could recode it: choose Opus")]
+    /// Audio that needs the transcoder program.
+    #[error("the audio is AAC, and there is no stoa-mixer to transcode it: choose Opus")]
     Sound,
     /// The room is full, or cannot be opened.
-    #[error("the room does not let it in: it is full, or there are too many rooms")]
+    #[error("room is full, or the room limit is reached")]
     Room,
 }
 
@@ -149,31 +149,30 @@ pub enum Fault {
 pub struct Command {
     /// The ingress it is about.
     pub ingress: IngressId,
-    /// What is asked.
+    /// The request.
     pub action: Action,
 }
 
-/// What is asked of an ingress. Variants are append-only.
+/// An action on an ingress. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
     /// Makes it. One of this id that is there already is left as it is.
     Create {
         /// What comes in.
         input: Input,
-        /// As whom.
+        /// The participant it publishes as.
         guest: Box<Guest>,
     },
-    /// Has it come in as somebody else, or elsewhere. Who is in the room as it leaves, and comes
-    /// again.
+    /// Changes its participant or room. Its current session leaves and rejoins.
     Update {
-        /// As whom.
+        /// The participant it publishes as.
         guest: Box<Guest>,
     },
-    /// Forgets it. Who is in the room as it leaves.
+    /// Deletes it. Its current session leaves the room.
     Delete,
     /// The node that the stream comes to says whether it can be brought in.
     Report {
-        /// Why not.
+        /// The fault, if any.
         fault: Option<Fault>,
     },
 }
@@ -181,7 +180,7 @@ pub enum Action {
 /// Something that happened to an ingress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
-    /// What.
+    /// The kind of event.
     pub what: What,
     /// The ingress as it is then; of one that is forgotten, as it was last.
     pub ingress: Ingress,
@@ -219,7 +218,7 @@ pub enum Reject {
         /// How many there may be.
         limit: usize,
     },
-    /// No room lets anybody in like this.
+    /// The participant is invalid for any room.
     #[error(transparent)]
     Guest(#[from] room::Reject),
     /// No stream has this name.

@@ -1,5 +1,4 @@
-//! The words of the house: ids, units, time, media types, error codes, and the commands and events
-//! of rooms.
+//! Shared types: ids, units, time, media types, error codes, and the commands and events of rooms.
 //!
 //! This crate is not a protocol implementation: wire dialects live in `gateway`, state machines in
 //! `rooms`, packet decisions in `sfu-core`. It has no IO, clock, randomness or threads, and no std.
@@ -11,10 +10,10 @@
 //! assert_eq!(format!("{room}/{who}"), "standup/ada");
 //! ```
 //!
-//! Codemap: [`id`] names of things; [`time`] log time and media time; [`mod@unit`] bit rates;
-//! [`media`] RTP newtypes, kinds, codecs, layers; [`grant`] what a token allows; [`room`] the
-//! replicated model, its commands, events and refusals; [`im`] the same of chat; [`live`] mixes;
-//! [`ingress`] streams that come into rooms; [`store`] ordered rows and their changes;
+//! Codemap: [`id`] identifiers; [`time`] log time and media time; [`mod@unit`] bit rates; [`media`]
+//! RTP newtypes, kinds, codecs, layers; [`grant`] what a token allows; [`room`] the replicated
+//! model, its commands, events and refusals; [`im`] the same of chat; [`egress`] rooms sent out as
+//! streams; [`ingress`] streams that come into rooms; [`store`] ordered rows and their changes;
 //! [`error`] stable codes.
 #![no_std]
 extern crate alloc;

@@ -33,12 +33,12 @@ impl RtpTime {
     }
 }
 
-/// What is heard or seen.
+/// Audio or video.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum MediaKind {
-    /// Sound.
+    /// Audio.
     Audio,
-    /// Pictures.
+    /// Video.
     Video,
 }
 
@@ -56,7 +56,7 @@ pub enum Source {
     Microphone,
     /// A shared screen or window.
     ScreenShare,
-    /// The sound of a shared screen.
+    /// The audio of a shared screen.
     ScreenShareAudio,
 }
 

@@ -1,9 +1,8 @@
-//! The replicated state as ordered keys: what a state machine may read, and the changes it asks
-//! for.
+//! Ordered key-value interface of the replicated state: read views and write batches.
 //!
-//! A machine reads through a [`View`] and collects its changes in a [`Batch`]; an [`Overlay`] lets
-//! it read what it has just written. Whoever replicates it writes the batch and the applied index
-//! in one step.
+//! A state machine reads through a [`View`] and collects its changes in a [`Batch`]; an [`Overlay`]
+//! lets it read what it has just written. The replication layer writes the batch and the applied
+//! index atomically.
 
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::ops::Bound;
@@ -23,7 +22,7 @@ pub mod space {
 pub enum Scan {
     /// Show the next row.
     More,
-    /// Enough.
+    /// Stop the scan.
     Enough,
 }
 

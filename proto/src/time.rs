@@ -1,4 +1,5 @@
-//! Two clocks that never mix: the log's wall time and the media plane's monotonic time.
+//! Time types: the log's wall-clock time and the media plane's monotonic time, which are never
+//! combined.
 
 use core::{
     ops::{Add, Sub},

@@ -33,16 +33,16 @@ pub struct Account {
     pub created_at: LogTime,
     /// The key it was made with: the same request again is not refused.
     pub key: ClientKey,
-    /// Its live log-ins, oldest first.
+    /// Its live logins, oldest first.
     pub sessions: Vec<SessionId>,
-    /// Who may reach it.
+    /// Its contact rules.
     pub rules: ContactRules,
 }
 
 /// Who may reach an account, and how.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContactRules {
-    /// Who becomes its friend.
+    /// How friend requests are handled.
     pub friends: FriendRule,
     /// Who may write to it.
     pub messages: Allowed,
@@ -69,16 +69,16 @@ pub enum FriendRule {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub enum Allowed {
-    /// Everybody who is not blocked.
+    /// Any user who is not blocked.
     #[default]
     Anyone,
     /// Friends.
     Friends,
-    /// Nobody.
+    /// No user.
     Nobody,
 }
 
-/// How an account proves who it is.
+/// An account's credential.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Credential {
     /// By a password; the hash in PHC string form.
@@ -129,7 +129,7 @@ pub enum Platform {
     Other,
 }
 
-/// Which log-ins of an account may live side by side. A new one ends those it cannot live with.
+/// Which logins of an account may live side by side. A new one ends those it cannot live with.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -145,10 +145,10 @@ pub enum DevicePolicy {
     Multi,
 }
 
-/// One device with a live log-in.
+/// One device with a live login.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Device {
-    /// The log-in.
+    /// The login.
     pub session: SessionId,
     /// What it runs on.
     pub platform: Platform,
@@ -171,7 +171,7 @@ pub struct Device {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub enum Visibility {
-    /// Everybody.
+    /// All users.
     #[default]
     Public,
     /// Friends and the account itself.
@@ -189,14 +189,14 @@ pub struct CustomField {
     pub visibility: Visibility,
 }
 
-/// What an account says of itself.
+/// A user profile.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Profile {
     /// Display name; empty for none.
     pub name: String,
-    /// Address of its picture; empty for none.
+    /// Avatar URL; empty for none.
     pub avatar: String,
-    /// Some words about itself.
+    /// A description.
     pub about: String,
     /// Gender, as the application numbers it.
     pub gender: u8,
@@ -213,24 +213,24 @@ pub struct Profile {
 pub struct NewAccount {
     /// Its id.
     pub user: super::id::UserId,
-    /// How it proves who it is.
+    /// Its credential.
     pub credential: Credential,
     /// Its first profile.
     pub profile: Profile,
-    /// Who may reach it.
+    /// Its contact rules.
     pub rules: ContactRules,
 }
 
 /// Settings of the whole installation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
-    /// Which log-ins of an account may live side by side.
+    /// Which logins of an account may live side by side.
     pub devices: DevicePolicy,
     /// How long a sender may recall a message.
     pub recall_within: Duration,
     /// How long a sender may edit a message.
     pub edit_within: Duration,
-    /// How long a sender may delete a message for everybody.
+    /// How long a sender may delete a message for all members.
     pub delete_within: Duration,
     /// How long messages are kept where the group does not say; `None`: for ever.
     pub retention: Option<Duration>,
@@ -274,12 +274,12 @@ pub struct Tally {
     pub pinned: u32,
 }
 
-/// A log-in as shown in lists: nothing secret.
+/// A login as shown in lists: nothing secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceInfo {
     /// The device.
     pub device: DeviceId,
-    /// The log-in.
+    /// The login.
     pub session: SessionId,
     /// What it runs on.
     pub platform: Platform,

@@ -1,4 +1,4 @@
-//! Conversations: the row that every message moves, and what a user keeps about them.
+//! Conversation types: the head row that every message updates, and per-user state.
 
 use alloc::{collections::BTreeSet, string::String};
 use core::time::Duration;
@@ -19,7 +19,7 @@ pub struct Head {
     pub counted: u64,
     /// How many messages before `first` counted as unread.
     pub counted_before: u64,
-    /// Rises whenever a message that stands is changed (edit, recall, reaction, pin).
+    /// Rises whenever an existing message is changed (edit, recall, reaction, pin).
     pub revision: u64,
     /// Rises whenever the group itself changes (info, rules, members, attributes, pins).
     pub version: u64,
@@ -88,7 +88,7 @@ pub enum Entity {
     Account,
     /// Its profile.
     Profile,
-    /// A log-in.
+    /// A login.
     Device(DeviceId),
     /// A friend.
     Friend(UserId),
@@ -115,7 +115,7 @@ pub enum Entity {
 pub struct ChangeHead {
     /// The last change.
     pub head: UserSeq,
-    /// Changes up to here may have been forgotten: who stands before it must read everything anew.
+    /// Changes up to here may have been dropped: a device behind it needs a full resync.
     pub floor: UserSeq,
     /// How many rows the log has.
     pub rows: u64,

@@ -1,9 +1,9 @@
-//! What came of a command: the reply to who asked, and events for everybody's sockets.
+//! Chat command output: the reply to the caller, and events for connected clients.
 //!
 //! Every node sees the events of every command, in log order. A node delivers `Message`,
 //! `MessageChanged` and `Receipt` of a private conversation to the sockets of its two users, and of
 //! a group to its members who are connected there: it learns a user's groups when the user connects
-//! (`Ask::Memberships`) and keeps up with `Joined`, `Left` and `Dismissed`. `Changed` and
+//! (`QueryKind::Memberships`) and keeps up with `Joined`, `Left` and `Dismissed`. `Changed` and
 //! `SessionEnded` go to the sockets of the user they name.
 
 use alloc::{boxed::Box, string::String, vec::Vec};
@@ -23,20 +23,20 @@ use crate::time::LogTime;
 /// What came of a command that was not refused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// For who asked.
+    /// For the caller.
     pub reply: Reply,
-    /// For everybody whom it concerns, in order.
+    /// Events for the affected users, in order.
     pub events: Vec<Event>,
 }
 
-/// The answer to who asked.
+/// The answer to the caller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Reply {
     /// It is so.
     Done,
-    /// The message has its place.
+    /// The message was assigned a sequence number.
     Sent {
-        /// Which.
+        /// The sequence number.
         seq: Sequence,
         /// When it was committed.
         at: LogTime,
@@ -47,7 +47,7 @@ pub enum Reply {
     Imported(Vec<Imported>),
     /// The device is logged in.
     LoggedIn {
-        /// The log-in.
+        /// The login.
         session: SessionId,
         /// The epoch for its tokens.
         epoch: u32,
@@ -57,40 +57,40 @@ pub enum Reply {
         /// The epoch for new tokens.
         epoch: u32,
     },
-    /// The refresh token had been used before: somebody copied it, and the log-in was ended.
+    /// The refresh token had been used before: it is presumed stolen, and the login was ended.
     Reused,
     /// What became of a request, to a friend or to a group.
     Request(RequestOutcome),
     /// The friend group's number.
     FriendGroup(u16),
-    /// Who could not be brought in, or removed, and why.
+    /// The result of adding or removing members.
     Members {
         /// How many could.
         done: u32,
-        /// Who could not.
+        /// The users that failed, with reasons.
         failed: Vec<(UserId, Reject)>,
     },
     /// The attribute's new version; 0 when it was removed.
     Attribute {
-        /// Which.
+        /// The version.
         version: u64,
     },
     /// The counter's new value.
     Counter {
-        /// Which.
+        /// The value.
         value: i64,
     },
     /// The conversation's new revision.
     Revised {
-        /// Which.
+        /// The revision.
         revision: u64,
     },
     /// Housekeeping: how many rows were touched.
     Expired {
-        /// How many.
+        /// The row count.
         rows: u32,
     },
-    /// Who orders the live room now, if anybody.
+    /// The live chat's current lease, if any.
     Live(Option<LiveLease>),
 }
 
@@ -103,16 +103,16 @@ pub enum Imported {
     Exists,
     /// It was refused.
     Refused(Reject),
-    /// The message has its place.
+    /// The message was assigned a sequence number.
     Placed {
-        /// Which.
+        /// The sequence number.
         seq: Sequence,
         /// It had it before.
         known: bool,
     },
-    /// The group was made, but not everybody could come in.
+    /// The group was created, but some members could not be added.
     Without {
-        /// Who could not, and why.
+        /// The users that failed, with reasons.
         failed: Vec<(UserId, Reject)>,
     },
 }
@@ -126,16 +126,16 @@ pub enum RequestOutcome {
     Accepted,
 }
 
-/// Why a log-in ended.
+/// Why a login ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum SessionEnd {
     /// It logged out, or was logged out by its owner or an administrator.
     LoggedOut,
-    /// Another log-in took its place.
+    /// Another login took its place.
     Replaced,
     /// All were ended.
     Revoked,
-    /// An old refresh token of it was used: somebody copied it.
+    /// An old refresh token of it was used: it is presumed stolen.
     Reused,
     /// The account was disabled.
     Disabled,
@@ -146,13 +146,13 @@ pub enum SessionEnd {
 /// Which part of a group changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum GroupPart {
-    /// What people see, its rules, its owner, or whether all are muted.
+    /// Its profile, its rules, its owner, or whether all are muted.
     Info,
-    /// Somebody's role, card, fields or mute. Coming and going is said by `Joined` and `Left`.
+    /// A user's role, card, fields or mute. Coming and going is said by `Joined` and `Left`.
     Members,
-    /// Who is kept out.
+    /// Bans.
     Bans,
-    /// Who waits to be let in.
+    /// Pending join requests.
     Requests,
     /// Attributes.
     Attributes,
@@ -169,21 +169,21 @@ pub enum Event {
     Message {
         /// In which conversation.
         conversation: ConversationId,
-        /// Which.
+        /// The message.
         message: Box<Message>,
     },
-    /// A message that stands was changed.
+    /// An existing message was changed.
     MessageChanged {
         /// In which conversation.
         conversation: ConversationId,
         /// Its new whole.
         message: Box<Message>,
     },
-    /// Somebody has read, or received, up to somewhere.
+    /// A user has read, or received, up to somewhere.
     Receipt {
         /// In which conversation.
         conversation: ConversationId,
-        /// Who.
+        /// The user.
         user: UserId,
         /// Has read up to here.
         read: Sequence,
@@ -192,53 +192,54 @@ pub enum Event {
     },
     /// A thing of a user has changed.
     Changed {
-        /// Whose.
+        /// The user.
         user: UserId,
-        /// The place in its change log.
+        /// The sequence number in its change log.
         user_seq: UserSeq,
-        /// What.
+        /// The entity.
         entity: Entity,
     },
-    /// A log-in has ended: its sockets close.
+    /// A login has ended: its sockets close.
     SessionEnded {
-        /// Whose.
+        /// The user.
         user: UserId,
         /// On which device.
         device: DeviceId,
-        /// Which.
+        /// The login.
         session: SessionId,
-        /// Why.
+        /// The reason.
         reason: SessionEnd,
     },
     /// Tokens of earlier epochs are void, or the account's state changed: sockets of older tokens
     /// close.
     AccountChanged {
-        /// Whose.
+        /// The user.
         user: UserId,
         /// The new state.
         state: AccountState,
         /// The new epoch.
         epoch: u32,
     },
-    /// Members came into a group. Precedes any tip about it.
+    /// Members came into a group. Precedes any system message about it.
     Joined {
         /// Which group.
         group: GroupId,
-        /// Who.
+        /// The users.
         users: Vec<UserId>,
     },
-    /// Members are gone from a group. Follows any tip about it, so that they see it, too.
+    /// Members are gone from a group. Follows any system message about it, so that they see it,
+    /// too.
     Left {
         /// Which group.
         group: GroupId,
-        /// Who.
+        /// The users.
         users: Vec<UserId>,
         /// By whom they were removed; `None`: left, or the back end.
         by: Option<UserId>,
     },
     /// A group changed.
     GroupChanged {
-        /// Which.
+        /// The group.
         group: GroupId,
         /// Which part of it.
         part: GroupPart,
@@ -249,9 +250,9 @@ pub enum Event {
         /// Which attribute or counter, if it is about one.
         key: Option<String>,
     },
-    /// A group is gone: nobody is a member any more.
+    /// A group was dismissed and has no members any more.
     Dismissed {
-        /// Which.
+        /// The group.
         group: GroupId,
     },
     /// Messages before this one are gone.
@@ -263,21 +264,21 @@ pub enum Event {
     },
     /// The settings of the installation changed.
     Configured,
-    /// Another node orders a live room, or the same one anew: whatever an earlier epoch had is
-    /// void. With the same epoch: others are restrained there.
+    /// A live chat's lease was acquired, by another node or the same one again: state of earlier
+    /// epochs is void. With an unchanged epoch: its restrictions changed.
     LiveHeld {
         /// Which room.
         room: LiveRoom,
-        /// Who, and by which epoch.
+        /// The holder and its epoch.
         lease: LiveLease,
     },
-    /// A live room is over.
+    /// A live chat is over.
     LiveEnded {
-        /// Which.
+        /// The live chat.
         room: LiveRoom,
         /// What was its epoch.
         epoch: u64,
-        /// It was ended for everybody; otherwise nobody was in it, or its lease was forgotten.
+        /// It was closed explicitly; otherwise it was empty, or its lease expired.
         closed: bool,
     },
 }

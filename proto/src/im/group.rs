@@ -1,4 +1,4 @@
-//! Groups: kinds, rules, members and what else they hold.
+//! Group types: kinds, rules, members, bans, attributes and pins.
 
 use alloc::{collections::BTreeMap, string::String};
 use core::time::Duration;
@@ -13,13 +13,13 @@ use crate::time::LogTime;
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub enum GroupKind {
-    /// Colleagues or friends: members bring others in, everybody edits, no administrators, the
+    /// Colleagues or friends: members bring others in, all members edit, no administrators, the
     /// owner may leave.
     #[default]
     Private,
-    /// An interest group: people apply and are approved.
+    /// An interest group: users apply and are approved.
     Public,
-    /// A meeting: anybody joins, nothing is counted as unread, newcomers see what was said.
+    /// A meeting: any user joins, nothing is counted as unread, newcomers see what was said.
     Meeting,
     /// A community: as a meeting, but large, and counted.
     Community,
@@ -39,7 +39,7 @@ pub enum Role {
     Owner,
 }
 
-/// What happens to somebody who wants to join.
+/// What happens to a user who wants to join.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -63,18 +63,18 @@ pub enum InviteRule {
     Members,
     /// Administrators and the owner.
     Admins,
-    /// Nobody.
+    /// No member.
     Nobody,
 }
 
-/// Words pinned above a group.
+/// A group's pinned announcement.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notice {
     /// The words; empty for none.
     pub text: String,
     /// Who wrote them; `None`: the back end.
     pub by: Option<UserId>,
-    /// When.
+    /// The time.
     pub at: LogTime,
 }
 
@@ -91,22 +91,22 @@ pub struct Group {
     pub created_at: LogTime,
     /// When it was dismissed, if it was. Its id is not given to another.
     pub dismissed_at: Option<LogTime>,
-    /// What people see of it.
+    /// Its profile.
     pub info: GroupInfo,
     /// What its owner decided.
     pub rules: GroupRules,
 }
 
-/// What people see of a group.
+/// A group's profile.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupInfo {
     /// Name; empty for none.
     pub name: String,
-    /// Address of its picture; empty for none.
+    /// Avatar URL; empty for none.
     pub avatar: String,
-    /// Some words about it.
+    /// A description.
     pub about: String,
-    /// Words pinned above it.
+    /// Its pinned announcement.
     pub notice: Notice,
     /// The application's fields.
     pub custom: BTreeMap<String, String>,
@@ -115,7 +115,7 @@ pub struct GroupInfo {
 /// What a group's owner decided.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupRules {
-    /// What happens to somebody who wants to join.
+    /// What happens to a user who wants to join.
     pub join: JoinRule,
     /// Who may bring others in.
     pub invite: InviteRule,
@@ -148,11 +148,11 @@ pub struct Member {
     pub card: String,
     /// The application's fields.
     pub custom: BTreeMap<String, String>,
-    /// Who brought it in, if somebody did.
+    /// The inviter, if any.
     pub inviter: Option<UserId>,
 }
 
-/// Somebody waits to be let in.
+/// A pending request to join.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinRequest {
     /// Words of the asker.
@@ -163,7 +163,7 @@ pub struct JoinRequest {
     pub expires_at: LogTime,
 }
 
-/// Somebody may not come in.
+/// A user's ban from a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ban {
     /// Who decided it; `None`: the back end.
@@ -179,8 +179,7 @@ pub struct Ban {
 pub struct Attribute {
     /// Its value.
     pub value: String,
-    /// The group's version that it was last changed with, never 0; used to change it only if
-    /// nobody else did.
+    /// The group's version that it was last changed with, never 0; used for compare-and-set.
     pub version: u64,
 }
 
@@ -189,6 +188,6 @@ pub struct Attribute {
 pub struct Pin {
     /// Who pinned it; `None`: the back end.
     pub by: Option<UserId>,
-    /// When.
+    /// The time.
     pub at: LogTime,
 }

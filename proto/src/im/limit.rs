@@ -1,4 +1,4 @@
-//! How much of anything there may be. The state machine enforces these; doors may refuse earlier.
+//! Chat limits. The state machine enforces them; endpoints may refuse earlier.
 
 use core::time::Duration;
 
@@ -53,7 +53,7 @@ pub const LABEL_BYTES_MAX: usize = 96;
 /// Longest words that come with a request, in bytes.
 pub const REQUEST_BYTES_MAX: usize = 300;
 
-/// Most log-ins of an account at once; the oldest ends for a new one.
+/// Most logins of an account at once; the oldest ends for a new one.
 pub const SESSIONS_MAX: usize = 32;
 /// Earlier refresh hashes of a session that are still recognised as reused.
 pub const REFRESH_KEPT: usize = 8;
@@ -61,7 +61,7 @@ pub const REFRESH_KEPT: usize = 8;
 pub const REFRESH_GRACE: Duration = Duration::from_secs(30);
 /// Longest display name, in bytes.
 pub const NAME_BYTES_MAX: usize = 128;
-/// Longest address of a picture or file, in bytes.
+/// Longest address of an image or file, in bytes.
 pub const URL_BYTES_MAX: usize = 1_024;
 /// Longest text about an account or group, in bytes.
 pub const ABOUT_BYTES_MAX: usize = 1_024;
@@ -113,9 +113,9 @@ pub const RECEIPT_MEMBERS_MAX: u32 = 500;
 /// Most rows a command for housekeeping touches.
 pub const EXPIRE_ROWS_MAX: usize = 1_000;
 
-/// Most live rooms at once.
+/// Most live chats at once.
 pub const LIVE_LEASES_MAX: u32 = 100_000;
-/// A live room's lease that was not renewed is forgotten after this long.
+/// A live chat's lease that was not renewed is forgotten after this long.
 pub const LIVE_LEASE_KEPT: Duration = Duration::from_hours(1);
-/// Most people who are restrained in one live room.
+/// Most users who are restricted in one live chat.
 pub const LIVE_RESTRAINED_MAX: usize = 200;

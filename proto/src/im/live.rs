@@ -1,4 +1,5 @@
-//! Who orders a live room. What is said in it never passes through the log: only this does.
+//! Live chat lease: names the sequencer node. Only the lease is replicated; messages never pass
+//! through the log.
 
 use alloc::{string::String, sync::Arc, vec::Vec};
 use core::fmt;
@@ -8,13 +9,13 @@ use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 use super::id::IdError;
 use crate::{id::NodeId, time::LogTime};
 
-/// The name of a live room: that of a room of calls, or any other. 1..=256 bytes without control
+/// The name of a live chat: that of a room of calls, or any other. 1..=256 bytes without control
 /// characters.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
 pub struct LiveRoom(Arc<str>);
 
-/// The longest name of a live room, in bytes.
+/// The longest name of a live chat, in bytes.
 pub const LIVE_ROOM_BYTES_MAX: usize = 256;
 
 impl LiveRoom {
@@ -58,7 +59,7 @@ impl fmt::Debug for LiveRoom {
     }
 }
 
-/// Somebody who may not write in a live room, or not be in it, for a while.
+/// A temporary mute or ban in a live chat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Restraint {
     /// The account, or the identity in the call. 1..=256 bytes.
@@ -71,7 +72,7 @@ pub struct Restraint {
     pub until: LogTime,
 }
 
-/// Who orders a live room.
+/// The lease of a live chat's sequencer node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveLease {
     /// The node.
@@ -80,24 +81,24 @@ pub struct LiveLease {
     pub epoch: u64,
     /// When it ends, unless it is renewed.
     pub until: LogTime,
-    /// Who is restrained there; whoever orders the room next knows it as well.
+    /// Mutes and bans; the next holder inherits them.
     pub restrained: Vec<Restraint>,
 }
 
-/// What is asked about a live room's lease. Back end only.
+/// An action on a live chat's lease. Back end only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LiveAction {
-    /// Takes it, with a new epoch, if nobody has it or who has it has it by this epoch. Answered
-    /// with the lease as it is then.
+    /// Acquires the lease with a new epoch, if it is free or held under `instead_of`. Returns the
+    /// resulting lease.
     Take {
-        /// Who takes it.
+        /// The new holder.
         holder: NodeId,
         /// The epoch that is known to have ended.
         instead_of: Option<u64>,
     },
     /// Keeps it. Answered with the lease as it is then.
     Renew {
-        /// Who has it.
+        /// The holder.
         holder: NodeId,
         /// By which epoch.
         epoch: u64,
@@ -107,6 +108,6 @@ pub enum LiveAction {
         /// Only if it is held by this epoch; `None`: in any case.
         epoch: Option<u64>,
     },
-    /// Restrains somebody, or, with a time that has passed, no longer. The room must be held.
+    /// Restricts a user; a past time lifts the restriction. The lease must be held.
     Restrain(Restraint),
 }

@@ -1,4 +1,4 @@
-//! Messages: what they hold, how they travel, and what becomes of them.
+//! Message types: content, delivery options, edits and removal.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -18,11 +18,11 @@ use crate::time::LogTime;
 /// A message in its place.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
-    /// Its place in the conversation.
+    /// Its sequence number in the conversation.
     pub seq: Sequence,
     /// When it was committed.
     pub at: LogTime,
-    /// Who sent it; `None` for tips of the system.
+    /// The sender; `None` for system messages.
     pub sender: Option<UserId>,
     /// The sender's key.
     pub key: ClientKey,
@@ -48,15 +48,15 @@ pub struct Message {
 /// What a message holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Body {
-    /// This.
+    /// Its content.
     Content(Content),
     /// Nothing any more.
     Gone {
-        /// Why.
+        /// The reason.
         how: Gone,
         /// Who did it; `None`: the back end or time.
         by: Option<UserId>,
-        /// When.
+        /// The time.
         at: LogTime,
     },
 }
@@ -64,15 +64,15 @@ pub enum Body {
 /// Why a message holds nothing any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Gone {
-    /// Recalled: people see that something was.
+    /// Recalled: users see that something was.
     Recalled,
-    /// Deleted for everybody: people see nothing.
+    /// Deleted for all members: users see nothing.
     Deleted,
     /// Its time was over.
     Expired,
 }
 
-/// What people send each other.
+/// The content of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Content {
     /// Words.
@@ -80,7 +80,7 @@ pub enum Content {
         /// The words.
         text: String,
     },
-    /// A picture.
+    /// An image.
     Image {
         /// Where it is.
         file: File,
@@ -94,7 +94,7 @@ pub enum Content {
         /// How long it is.
         duration_ms: u32,
     },
-    /// A film.
+    /// A video.
     Video {
         /// Where it is.
         file: File,
@@ -108,7 +108,7 @@ pub enum Content {
         /// Where it is.
         file: File,
     },
-    /// A place.
+    /// A location.
     Location {
         /// Degrees north, in millionths.
         latitude_e6: i32,
@@ -152,7 +152,7 @@ pub struct File {
     pub digest: String,
 }
 
-/// What a picture or film looks like before it is loaded.
+/// The preview of an image or video.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Picture {
     /// Width in pixels.
@@ -168,7 +168,7 @@ pub struct Picture {
 pub struct MergedItem {
     /// Who sent it, as shown.
     pub sender: String,
-    /// When.
+    /// The time.
     pub at: LogTime,
     /// Its content as words.
     pub text: String,
@@ -184,21 +184,21 @@ pub enum Tip {
     },
     /// Members came.
     Joined {
-        /// Who, the first of them.
+        /// The first few of the users.
         users: Vec<UserId>,
         /// How many in all.
         count: u32,
-        /// Who brought them in, if somebody did.
+        /// The inviter, if any.
         by: Option<UserId>,
     },
     /// A member left.
     Left {
-        /// Who.
+        /// The user.
         user: UserId,
     },
     /// Members were removed.
     Removed {
-        /// Who, the first of them.
+        /// The first few of the users.
         users: Vec<UserId>,
         /// How many in all.
         count: u32,
@@ -207,19 +207,19 @@ pub enum Tip {
     },
     /// It has another owner.
     OwnerChanged {
-        /// Who.
+        /// The new owner.
         to: UserId,
     },
-    /// Somebody's standing changed.
+    /// A member's role changed.
     RoleChanged {
-        /// Whose.
+        /// The user.
         user: UserId,
-        /// To what.
+        /// The new role.
         role: Role,
     },
     /// It has another name.
     Renamed {
-        /// Which.
+        /// The new name.
         name: String,
         /// By whom; `None`: the back end.
         by: Option<UserId>,
@@ -229,9 +229,9 @@ pub enum Tip {
         /// By whom; `None`: the back end.
         by: Option<UserId>,
     },
-    /// Everybody was muted, or no longer is.
+    /// All members were muted or unmuted.
     MutedAll {
-        /// Which of the two.
+        /// Whether it is on.
         on: bool,
         /// By whom; `None`: the back end.
         by: Option<UserId>,
@@ -252,12 +252,12 @@ pub enum Priority {
     High,
 }
 
-/// Who is meant.
+/// The users a message mentions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mentions {
-    /// Everybody in the group; needs the right to.
+    /// All group members; needs permission.
     pub all: bool,
-    /// These.
+    /// The users.
     pub users: BTreeSet<UserId>,
 }
 
@@ -272,7 +272,7 @@ pub struct MessageOptions {
     pub wants_receipt: bool,
     /// It expires this long after it was committed.
     pub ttl: Option<Duration>,
-    /// Who is meant.
+    /// The mentioned users.
     pub mentions: Mentions,
     /// How urgent it is.
     pub priority: Priority,
@@ -292,8 +292,8 @@ pub struct Edit {
 }
 
 impl Message {
-    /// Whether somebody who has not read it counts it as unread: people's messages that do not say
-    /// otherwise, where the conversation counts at all.
+    /// Whether it can count as unread: true for user messages that do not opt out, provided the
+    /// conversation counts unread messages.
     #[must_use]
     pub const fn may_count(&self) -> bool {
         self.sender.is_some() && !self.options.no_unread

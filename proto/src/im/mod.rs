@@ -1,10 +1,9 @@
-//! The words of chat: ids ([`id`]), nouns ([`account`], [`relation`], [`group`], [`message`],
-//! [`conversation`]), what may be asked of the replicated state ([`command`]), what it answers and
-//! tells ([`event`]), what may be read from it ([`query`]), why it refuses ([`reject`]) and how
-//! much of anything there may be ([`limit`]).
+//! Chat types: ids ([`id`]), entities ([`account`], [`relation`], [`group`], [`message`],
+//! [`conversation`]), commands ([`command`]), replies and events ([`event`]), queries ([`query`]),
+//! refusals ([`reject`]) and limits ([`limit`]).
 //!
-//! Ids that are text are checked when they are made or decoded, so whoever holds one holds a good
-//! one. Commands carry everything that is random or hashed; the log stamps the time.
+//! Text ids are validated on construction and decoding, so every value is valid. Commands carry all
+//! random and hashed values; the log supplies the time.
 
 pub mod account;
 pub mod command;

@@ -1,4 +1,4 @@
-//! What may be read from chat, and the answers.
+//! Chat queries and their results.
 
 use alloc::{
     boxed::Box,
@@ -20,12 +20,12 @@ use super::{
 };
 use crate::{store::Direction, time::LogTime};
 
-/// A question to the replicated state.
+/// A query to the replicated state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Query {
-    /// Who asks, and so sees what this account may see; `None`: the back end sees everything.
+    /// The caller, whose visibility applies; `None`: the back end, which sees everything.
     pub viewer: Option<UserId>,
-    /// What is asked.
+    /// The request.
     pub ask: Ask,
 }
 
@@ -38,26 +38,26 @@ pub struct PageOf<K> {
     pub limit: usize,
 }
 
-/// What is asked. "Own" are questions about an account that only it and the back end may ask.
+/// The request. "Own" are questions about an account that only it and the back end may ask.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ask {
     /// The settings of the installation.
     Settings,
     /// An own account.
     Account(UserId),
-    /// How an account proves who it is. Back end only.
+    /// An account's credential. Back end only.
     Credential(UserId),
-    /// Whether a token is good: its log-in lives, its epoch holds, its account is active. Back end
+    /// Whether a token is good: its login lives, its epoch holds, its account is active. Back end
     /// only.
     Access {
-        /// Whose.
+        /// The user.
         user: UserId,
-        /// Which log-in.
+        /// Which login.
         session: Option<SessionId>,
         /// Which epoch.
         epoch: Option<u32>,
     },
-    /// Own log-ins.
+    /// Own logins.
     Devices(UserId),
     /// Accounts by id. Back end only.
     Accounts(PageOf<UserId>),
@@ -126,7 +126,7 @@ pub enum Ask {
     Receipts(ConversationId, Sequence),
     /// Where the participants of a conversation stand, by id.
     Cursors(ConversationId, PageOf<UserId>),
-    /// Pinned messages, by place.
+    /// Pinned messages, by sequence number.
     Pins(ConversationId),
     /// Messages of a conversation that mention an own account, unread ones, at most `PAGE_MAX`.
     Mentions(UserId, ConversationId),
@@ -138,9 +138,9 @@ pub enum Ask {
     Members(GroupId, PageOf<UserId>),
     /// One member. Members only.
     Member(GroupId, UserId),
-    /// Who waits to be let in. Administrators only.
+    /// Pending join requests. Administrators only.
     JoinRequests(GroupId, PageOf<UserId>),
-    /// Who is kept out. Administrators only.
+    /// Who is banned. Administrators only.
     Bans(GroupId, PageOf<UserId>),
     /// Attributes. Members only.
     Attributes(GroupId),
@@ -148,7 +148,7 @@ pub enum Ask {
     Counters(GroupId),
     /// When housekeeping has something to do next. Back end only.
     NextDue,
-    /// Who orders a live room, if there is one. Back end only.
+    /// A live chat's lease, if any. Back end only.
     LiveRoom(LiveRoom),
     /// Messages of own conversations by words.
     Search(Box<Search>),
@@ -203,11 +203,10 @@ pub struct ListPlace {
     pub latest: LogTime,
 }
 
-/// From where a device wants to be told what changed. Ask again with what the answer says until
-/// `more` is false.
+/// A device's sync position. Repeat with the returned cursors until `more` is false.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SyncFrom {
-    /// Whose.
+    /// The user.
     pub user: UserId,
     /// The last change it knows; 0 for none.
     pub after: UserSeq,
@@ -226,10 +225,10 @@ pub struct HeadCursor {
     pub after: Option<ConversationId>,
 }
 
-/// The answer to a [`Ask::Sync`].
+/// The answer to a [`QueryKind::Sync`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SyncAnswer {
-    /// Changes were forgotten: the device must read everything anew and go on from `next`.
+    /// Changes were dropped: the device needs a full resync, then continues from `next`.
     pub reset: bool,
     /// Things that changed, each once, with their present value.
     pub changes: Vec<(UserSeq, Entity, Value)>,
@@ -255,7 +254,7 @@ pub enum Value {
     Account(Box<Account>),
     /// The profile.
     Profile(Box<Profile>),
-    /// A log-in.
+    /// A login.
     Device(Box<DeviceInfo>),
     /// A friend.
     Friend(Box<Friend>),
@@ -276,7 +275,7 @@ pub enum Value {
 /// A conversation as one user sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConversationView {
-    /// Which.
+    /// The conversation.
     pub conversation: ConversationId,
     /// Where it stands.
     pub head: Head,
@@ -294,10 +293,10 @@ pub struct ConversationView {
     pub last: Option<Box<Message>>,
 }
 
-/// A profile as somebody else may see it, with what the viewer needs beside it.
+/// A profile as another user may see it, with what the viewer needs beside it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProfileView {
-    /// Whose.
+    /// The user.
     pub user: UserId,
     /// Whether the account may be used.
     pub state: AccountState,
@@ -308,7 +307,7 @@ pub struct ProfileView {
 /// A group as the viewer may see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupView {
-    /// Which.
+    /// The group.
     pub group: GroupId,
     /// What it is.
     pub value: Group,
@@ -380,11 +379,11 @@ pub struct Access {
     pub state: Option<AccountState>,
     /// The account's epoch.
     pub epoch: u32,
-    /// The log-in lives and the epoch holds and the account is active.
+    /// The login lives and the epoch holds and the account is active.
     pub good: bool,
 }
 
-/// The answer to an [`Ask`], of the like name.
+/// The answer to a [`QueryKind`], of the like name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// To `Settings`.
@@ -399,7 +398,7 @@ pub enum Answer {
     Devices(Vec<DeviceInfo>),
     /// To `Accounts`.
     Accounts(Page<UserId, Account>),
-    /// To `Tally`.
+    /// To `Counts`.
     Tally(Tally),
     /// To `Profiles`: those that exist.
     Profiles(Vec<ProfileView>),
@@ -461,7 +460,7 @@ pub enum Answer {
     Counters(BTreeMap<String, i64>),
     /// To `NextDue`.
     NextDue(Option<LogTime>),
-    /// To `LiveRoom`.
+    /// To `LiveChat`.
     LiveRoom(Option<LiveLease>),
     /// To `Search`.
     Found(Box<Found>),

@@ -1,5 +1,5 @@
-//! Why a command or query was refused. A refusal is a value in the log's result; nothing was
-//! changed.
+//! Refusals of chat commands and queries. A refusal is a value in the log's result and changes
+//! nothing.
 
 use core::fmt;
 
@@ -14,7 +14,7 @@ use crate::{error::ErrorCode, time::LogTime};
 pub enum Part {
     /// A name, remark, label or key.
     Name,
-    /// An address of a file or picture.
+    /// An address of a file or image.
     Url,
     /// Words about something.
     About,
@@ -43,15 +43,15 @@ pub enum Part {
 }
 
 impl Part {
-    /// What it is, for people.
+    /// A human-readable name.
     const fn words(self) -> &'static str {
         match self {
             Self::Name => "a name, remark or label",
             Self::Url => "an address",
-            Self::About => "a text about something",
+            Self::About => "a description",
             Self::Custom => "a custom field",
             Self::Credential => "a credential",
-            Self::Request => "the words of the request",
+            Self::Request => "the request message",
             Self::Draft => "the draft",
             Self::Content => "the content",
             Self::Data => "the data beside the content",
@@ -59,12 +59,12 @@ impl Part {
             Self::Attribute => "an attribute or counter",
             Self::List => "a list",
             Self::Page => "the page",
-            Self::Ttl => "the life of a message",
+            Self::Ttl => "a message's TTL",
         }
     }
 }
 
-/// A length that is refused, for people.
+/// The message for a refused length.
 struct Refused(Part, usize, usize);
 
 impl fmt::Display for Refused {
@@ -82,7 +82,7 @@ impl fmt::Display for Refused {
     }
 }
 
-/// Of what there are too many.
+/// The kind of item whose limit was reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Many {
     /// Friends of an account.
@@ -119,9 +119,9 @@ pub enum Many {
     Edits,
     /// Mentioned users.
     Mentions,
-    /// Live rooms.
+    /// Live chats.
     LiveRooms,
-    /// People who are restrained in a live room.
+    /// Users who are restricted in a live chat.
     LiveRestrained,
 }
 
@@ -143,17 +143,17 @@ pub enum Reject {
     /// The account is switched off.
     #[error("account is disabled: {user}")]
     AccountDisabled {
-        /// Whose.
+        /// The user.
         user: UserId,
     },
-    /// The log-in has ended, or its tokens are void.
+    /// The login has ended, or its tokens are void.
     #[error("the session has ended")]
     SessionEnded,
     /// The refresh token is not the device's.
     #[error("the refresh token is not valid")]
     RefreshInvalid,
-    /// Nobody acts: the back end must say in whose name.
-    #[error("the action needs a user in whose name it is done")]
+    /// No acting user: the back end must name one.
+    #[error("the action needs an acting user")]
     ActorMissing,
     /// The role, or being who one is, does not allow this.
     #[error("not permitted: the role or the account does not allow this")]
@@ -164,7 +164,7 @@ pub enum Reject {
     /// They are not friends.
     #[error("not a friend: {user}")]
     NotFriends {
-        /// Who is not.
+        /// The user.
         user: UserId,
     },
     /// No such request waits, or no longer.
@@ -173,7 +173,7 @@ pub enum Reject {
     /// The account takes no requests, messages or invitations from this one.
     #[error("{user} does not accept this")]
     ContactRefused {
-        /// Who.
+        /// The user.
         user: UserId,
     },
     /// One of them blocked the other.
@@ -197,27 +197,27 @@ pub enum Reject {
     /// The account is not a member.
     #[error("{user} is not a member")]
     NotMember {
-        /// Who is not.
+        /// The user.
         user: UserId,
     },
     /// The account is a member already.
     #[error("{user} is a member")]
     AlreadyMember {
-        /// Who is.
+        /// The user.
         user: UserId,
     },
-    /// The group does not let people in that way.
-    #[error("the group does not admit this way")]
+    /// The group does not allow this method of joining.
+    #[error("the group does not allow this join method")]
     JoinClosed,
-    /// The account is kept out of the group.
+    /// The account is banned from the group.
     #[error("{user} is banned")]
     Banned {
-        /// Who.
+        /// The user.
         user: UserId,
         /// Until when; `None`: for ever.
         until: Option<LogTime>,
     },
-    /// The member, or everybody, may not write.
+    /// The member or the whole group is muted.
     #[error("muted until {}", until.0)]
     Muted {
         /// Until when; `LogTime(u64::MAX)`: until it is lifted.
@@ -229,7 +229,7 @@ pub enum Reject {
     /// Groups of this kind do not have that.
     #[error("groups of this kind do not have this")]
     KindForbids,
-    /// The attribute was changed by somebody else.
+    /// The attribute was changed concurrently.
     #[error("the attribute has version {version}")]
     AttributeChanged {
         /// The version it has; 0: it does not exist.
@@ -247,7 +247,7 @@ pub enum Reject {
     /// There is no such message, or no longer, or not for the account.
     #[error("there is no message {seq}")]
     MessageNotFound {
-        /// The place asked for.
+        /// The sequence number asked for.
         seq: Sequence,
     },
     /// The message may no longer be changed by its sender.
@@ -265,7 +265,7 @@ pub enum Reject {
     /// Something has the wrong length.
     #[error("{}", Refused(*.part, *.bytes, *.limit))]
     Length {
-        /// What.
+        /// The field.
         part: Part,
         /// Its length in bytes or items.
         bytes: usize,
@@ -275,7 +275,7 @@ pub enum Reject {
     /// There are too many of something.
     #[error("{what:?}: {limit} is the limit")]
     TooMany {
-        /// Of what.
+        /// The kind of item.
         what: Many,
         /// How many there may be.
         limit: u32,

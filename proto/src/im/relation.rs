@@ -1,4 +1,4 @@
-//! Friends, requests, blocks and follows: one row with each side that it concerns.
+//! Relation types: friends, requests, blocks and follows, with one row for each side concerned.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},

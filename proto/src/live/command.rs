@@ -1,5 +1,4 @@
-//! What may be asked of mixes. As with rooms, every id in a command was minted by its proposer, and
-//! every command is answered.
+//! Egress commands. As with rooms, the proposer mints every id, and every command gets a result.
 
 use alloc::{boxed::Box, string::String, vec::Vec};
 
@@ -12,19 +11,19 @@ use super::{
 };
 use crate::id::{MixId, NodeId, RoomName, StreamName};
 
-/// A request to the replicated state of one mix.
+/// A request to the replicated state of one egress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
-    /// The mix it is about.
+    /// The egress it is about.
     pub mix: MixId,
-    /// What is asked.
+    /// The request.
     pub action: Action,
 }
 
-/// What is asked of a mix. Variants are append-only.
+/// An action on an egress. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
-    /// Begins it. A mix of this id that is there already is left as it is.
+    /// Begins it. An egress of this id that is there already is left as it is.
     Start(Box<Start>),
     /// Gives it another spec.
     Update {
@@ -35,7 +34,7 @@ pub enum Action {
     },
     /// Ends it.
     Stop,
-    /// Has a node run it. Nothing happens when somebody else was quicker.
+    /// Acquires the lease for a node. Does nothing if another claim came first.
     Claim {
         /// Which node.
         node: NodeId,
@@ -51,7 +50,7 @@ pub enum Action {
     Report {
         /// The holder's epoch.
         epoch: u64,
-        /// How the mix is.
+        /// How the egress is.
         health: Health,
         /// The version of the spec that `pushes` is about.
         version: u32,
@@ -62,19 +61,19 @@ pub enum Action {
     Expire,
     /// A file was made of it, or is another or somewhere else by now.
     File {
-        /// What the file was called when it was told of before.
+        /// The file's name in the previous report.
         was: String,
         /// The file as it is.
         file: Box<File>,
     },
     /// A node will make no more files of it.
     Filed {
-        /// Which.
+        /// The node.
         node: NodeId,
-        /// Pictures that it took.
+        /// Thumbnails that it took.
         shots: Shots,
     },
-    /// Its holder says which pictures of the canvas it does not show, and all of them.
+    /// Its holder reports the full list of canvas images it cannot show.
     Missing {
         /// The holder's epoch.
         epoch: u64,
@@ -83,7 +82,7 @@ pub enum Action {
     },
 }
 
-/// What a mix begins with.
+/// What an egress begins with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Start {
     /// What is mixed. Must be open.
@@ -92,7 +91,7 @@ pub struct Start {
     pub stream: Naming,
     /// The API key on whose behalf it runs.
     pub account: String,
-    /// How it is made.
+    /// Its spec.
     pub spec: MixSpec,
     /// What the account may use.
     pub allowance: Allowance,
@@ -103,7 +102,7 @@ pub struct Start {
 pub enum Naming {
     /// This name.
     Exactly(StreamName),
-    /// The name that the room's last mix had, so that its URLs go on.
+    /// The name that the room's last egress had, so that its URLs go on.
     Again {
         /// The name if there was none.
         or: StreamName,
@@ -113,13 +112,13 @@ pub enum Naming {
 /// What an account may use, as the proposing node is configured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Allowance {
-    /// Mixes at once.
+    /// Egresses at once.
     pub mixes: u32,
-    /// Minutes of mixes in 30 days; 0: any number.
+    /// Minutes of egresses in 30 days; 0: any number.
     pub minutes: u32,
 }
 
-/// How a mix is, as its holder sees it.
+/// How an egress is, as its holder sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Health {
     /// It comes out.

@@ -1,15 +1,15 @@
-//! What happened to mixes.
+//! Egress events.
 
 use serde::{Deserialize, Serialize};
 
 use super::mix::Mix;
 
-/// Something that happened to a mix.
+/// Something that happened to an egress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
-    /// What.
+    /// The kind of event.
     pub what: What,
-    /// The mix as it is then; of one that is forgotten, as it was last.
+    /// The egress as it is then; of one that is forgotten, as it was last.
     pub mix: Mix,
 }
 
@@ -24,6 +24,6 @@ pub enum What {
     Ended,
     /// Its name is free again.
     Forgotten,
-    /// It had ended before, and everything that was made of it is where it stays.
+    /// It had ended before, and all its outputs are now in their final location.
     Settled,
 }

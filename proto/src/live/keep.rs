@@ -1,4 +1,4 @@
-//! What is kept of a mix, and what is not mixed at all.
+//! Egress recording, thumbnail and passthrough settings.
 
 use alloc::string::String;
 use core::time::Duration;
@@ -26,7 +26,7 @@ pub const NAME_VARIABLES: [&str; 10] = [
 /// How a stream is recorded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recording {
-    /// Whether only the sound is kept.
+    /// Whether only the audio is kept.
     pub sound_only: bool,
     /// A new file begins after this long; 1 minute to 24 hours.
     pub file_for: Duration,
@@ -48,20 +48,19 @@ impl Default for Recording {
     }
 }
 
-/// Pictures that are taken of a stream from time to time.
+/// Periodic thumbnails of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Screenshots {
     /// Time between them; 1 s to 1 hour.
     pub every: Duration,
 }
 
-/// The tracks of one person go out as they are sent: nothing is decoded, and nothing encoded.
+/// Passthrough of one participant's tracks, without decoding or encoding.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unmixed {
-    /// Which picture, or which sound if only that is wanted; `Unknown`: the camera.
+    /// The video source, or the audio source if audio only; `Unknown`: the camera.
     pub source: Source,
-    /// Whether it is this track alone; otherwise a picture comes with the sound that belongs to
-    /// it.
+    /// Whether only this track is sent; otherwise video comes with its matching audio.
     pub alone: bool,
 }
 

@@ -1,4 +1,4 @@
-//! How a mixed picture is divided.
+//! Layouts of composited video.
 
 use alloc::vec::Vec;
 
@@ -6,22 +6,22 @@ use serde::{Deserialize, Serialize};
 
 use crate::{id::Identity, media::Source};
 
-/// Most pictures in one mix.
+/// Maximum number of video tiles in a layout.
 pub const REGIONS_MAX: usize = 25;
 
-/// How the canvas is divided among the people of a room.
+/// How the canvas is divided among the participants of a room.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Layout {
-    /// Equal tiles, as many as there are pictures, at most [`REGIONS_MAX`].
+    /// Equal tiles, as many as there are videos, at most [`REGIONS_MAX`].
     #[default]
     Grid,
-    /// Whoever speaks is large, the others are in a strip.
+    /// The active speaker is large, the others are in a strip.
     Speaker,
-    /// A shared screen is large, people are in a strip; like `Grid` while nobody shares.
+    /// A shared screen is large, participants are in a strip; like `Grid` without a screen share.
     Screen,
-    /// One person fills the canvas: the named one, or whoever speaks.
+    /// One participant fills the canvas: the named one, or the active speaker.
     Single {
-        /// Who.
+        /// The participant.
         identity: Option<Identity>,
     },
     /// Boxes as given, at most [`REGIONS_MAX`].
@@ -42,15 +42,15 @@ pub struct Region {
     pub height: u16,
     /// Larger lies on top.
     pub z: u8,
-    /// How the picture fills the box.
+    /// How the video fills the box.
     pub fit: Fit,
-    /// Whose picture; `None`: the next one who has no box of its own, in order of joining.
+    /// The participant shown; `None`: the next one without a box of its own, in order of joining.
     pub identity: Option<Identity>,
-    /// Which of its pictures; `Unknown`: the camera, or whatever there is.
+    /// Which of its video sources; `Unknown`: the camera, or whatever there is.
     pub source: Source,
 }
 
-/// How a picture fills a box of another shape.
+/// How a video fills a box of another shape.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

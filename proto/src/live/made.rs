@@ -1,4 +1,4 @@
-//! What was made of a mix and stays: files, and pictures.
+//! Egress outputs: recording files and thumbnails.
 
 use alloc::{string::String, vec::Vec};
 use core::time::Duration;
@@ -7,20 +7,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::{id::NodeId, time::LogTime};
 
-/// Most files that are remembered of one mix: six days at 90 minutes each. The oldest are forgotten
-/// first.
+/// Most files that are remembered of one egress: six days at 90 minutes each. The oldest are
+/// forgotten first.
 pub const FILES_MAX: usize = 100;
-/// An ended mix is waited for this long until all its files are where they stay.
+/// An ended egress is waited for this long until all its files are where they stay.
 pub const SETTLED_WITHIN: Duration = Duration::from_mins(5);
 
-/// What was made of a mix so far.
+/// The outputs of an egress so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Made {
-    /// Finished files, in the order in which they were told of; at most [`FILES_MAX`].
+    /// Finished files, in the order in which they were reported; at most [`FILES_MAX`].
     pub files: Vec<File>,
-    /// Pictures that were taken, as far as nodes that ended with the mix have counted them.
+    /// Thumbnails that were taken, as far as nodes that ended with the egress have counted them.
     pub shots: Shots,
-    /// What an ended mix waits for before it is told that it has ended.
+    /// What an ended egress waits for before its end is announced.
     pub waits: Option<Waits>,
 }
 
@@ -35,17 +35,17 @@ pub struct File {
     pub began_at: LogTime,
     /// Its length in milliseconds.
     pub lasts_ms: u32,
-    /// Where it is: at the node that has it (only a path, where nobody said how clients reach that
-    /// node), or an address in the store for files.
+    /// Its URL on the node that has it (only a path if that node has no public address), or in
+    /// object storage.
     pub location: String,
-    /// Whether it is still to be brought to the store.
+    /// Whether its upload is still pending.
     pub is_moving: bool,
 }
 
-/// Pictures that were taken.
+/// A summary of the thumbnails taken.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shots {
-    /// How many.
+    /// The count.
     pub count: u32,
     /// When the first was taken.
     pub first_at: LogTime,
@@ -53,12 +53,12 @@ pub struct Shots {
     pub last_at: LogTime,
 }
 
-/// What an ended mix waits for.
+/// What an ended egress waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Waits {
     /// This node, which made it last, finishes its files.
     Files(NodeId),
-    /// Files are on their way to the store.
+    /// Files are being uploaded.
     Store,
 }
 

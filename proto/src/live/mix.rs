@@ -1,4 +1,4 @@
-//! A mix as replicas hold it and events carry it.
+//! Egress model, as stored by replicas and carried by events.
 
 use alloc::{string::String, vec::Vec};
 use core::time::Duration;
@@ -11,14 +11,14 @@ use crate::{
     time::LogTime,
 };
 
-/// A mix goes on for this long without its room: whoever reopens the room finds it running.
+/// An egress outlives its room by this long, so that it continues if the room reopens.
 pub const ROOM_GRACE: Duration = Duration::from_mins(1);
-/// An ended mix is kept for this long, and its stream's name is nobody else's: a push that broke
-/// may go on under the same URLs.
+/// An ended egress is kept for this long, and its stream's name is reserved: a push that broke may
+/// go on under the same URLs.
 pub const NAME_KEPT: Duration = Duration::from_hours(1);
-/// A mix that nothing comes out of ends after this long.
+/// An egress that nothing comes out of ends after this long.
 pub const SILENT_MAX: Duration = Duration::from_hours(1);
-/// Most mixes at once, those that have ended and are kept among them.
+/// Most egresses at once, those that have ended and are kept among them.
 pub const MIXES_MAX: usize = 10_000;
 /// Longest name of a stream, in bytes.
 pub const STREAM_BYTES_MAX: usize = 128;
@@ -26,48 +26,49 @@ pub const STREAM_BYTES_MAX: usize = 128;
 /// One room made into one stream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mix {
-    /// This mix.
+    /// This egress.
     pub id: MixId,
     /// What is mixed.
     pub room: RoomName,
-    /// What comes out of it; no two mixes have one name.
+    /// What comes out of it; no two egresses have one name.
     pub stream: StreamName,
     /// The API key on whose behalf it runs.
     pub account: String,
-    /// How it is made.
+    /// Its spec.
     pub spec: MixSpec,
     /// Rises with every change of `spec`; 1 at first.
     pub version: u32,
-    /// How it is.
+    /// The state.
     pub state: MixState,
     /// Since when it is so.
     pub since: LogTime,
     /// When it was asked for. The stream's own time begins here.
     pub created_at: LogTime,
-    /// Who makes it.
+    /// The lease of the node that runs it.
     pub holder: Option<Holder>,
     /// When its room closed, if it is closed.
     pub room_closed_at: Option<LogTime>,
     /// How each of the spec's targets is, in their order.
     pub pushes: Vec<Push>,
-    /// What was made of it and stays.
+    /// Its files and thumbnails.
     pub made: Made,
-    /// Pictures of its canvas that its holder does not have or cannot read.
+    /// Images of its canvas that its holder does not have or cannot read.
     pub missing: Vec<String>,
 }
 
-/// The node that runs a mix.
+/// The node that runs an egress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Holder {
-    /// Which.
+    /// The node.
     pub node: NodeId,
-    /// Larger than every one before, of any mix: what is said under an older one is not heard.
+    /// Fencing token, greater than all earlier epochs of any egress: reports under an older one are
+    /// ignored.
     pub epoch: u64,
     /// Since when.
     pub since: LogTime,
 }
 
-/// How a mix is.
+/// The state of an egress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MixState {
     /// Nothing has come out yet.
@@ -80,10 +81,10 @@ pub enum MixState {
     Ended(EndReason),
 }
 
-/// Why a mix ended.
+/// Why an egress ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EndReason {
-    /// Somebody ended it.
+    /// It was stopped on request.
     Stopped,
     /// Its room closed and did not come back.
     RoomClosed,
@@ -94,13 +95,13 @@ pub enum EndReason {
 /// How the push to one target is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Push {
-    /// How it is.
+    /// The state.
     pub state: PushState,
     /// Since when.
     pub since: LogTime,
 }
 
-/// How a push is.
+/// The state of a push.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -112,7 +113,7 @@ pub enum PushState {
     Live,
     /// It broke or was refused, and is tried again and again.
     Broken,
-    /// Nobody answers there; it is tried again and again.
+    /// The target does not respond; the push keeps retrying.
     TimedOut,
 }
 

@@ -1,9 +1,8 @@
-//! What goes out live: mixes of rooms, what they look like, where they are sent, and who makes
-//! them.
+//! Egress types: layouts, push targets and leases.
 //!
-//! A *mix* turns one room into one stream. Its [`MixSpec`] is replicated; the node that holds its
-//! lease runs it. [`mix`] is what is known of one, [`keep`] what is to be recorded of it, [`made`]
-//! what came of that, [`command`] what may be asked, [`event`] what happened, [`reject`] why not.
+//! An *egress* turns one room into one stream. Its [`EgressSpec`] is replicated; the node that
+//! holds its lease runs it. [`model`] has its state, [`recording`] its recording settings,
+//! [`outputs`] its files, [`command`] commands, [`event`] events, [`reject`] refusals.
 
 pub mod command;
 pub mod event;

@@ -1,4 +1,4 @@
-//! Why a command about a mix was refused. Nothing was changed by it.
+//! Refusals of egress commands. A refused command changes nothing.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -17,32 +17,32 @@ pub enum Reject {
         /// The name asked for.
         room: RoomName,
     },
-    /// There is no such mix, or no longer.
-    #[error("there is no mix {mix}")]
+    /// There is no such egress, or no longer.
+    #[error("there is no egress {mix}")]
     MixNotFound {
         /// The id asked for.
         mix: MixId,
     },
-    /// The mix is over.
-    #[error("mix {mix} has ended")]
+    /// The egress is over.
+    #[error("egress {mix} has ended")]
     MixEnded {
-        /// Which.
+        /// The egress.
         mix: MixId,
     },
-    /// Another mix is being sent under this name.
+    /// Another egress is being sent under this name.
     #[error("the stream {stream} is live already")]
     AlreadyLive {
         /// The name.
         stream: StreamName,
     },
     /// The name is kept for another room.
-    #[error("the stream {stream} is kept for another room")]
+    #[error("the stream {stream} is reserved for another room")]
     StreamKept {
         /// The name.
         stream: StreamName,
     },
-    /// The account, or everybody together, has as many mixes as may be.
-    #[error("{limit} mixes are there, which is the limit")]
+    /// The account or the cluster has reached its egress limit.
+    #[error("{limit} egresses exist, which is the limit")]
     TooManyMixes {
         /// How many there may be.
         limit: u32,
@@ -53,8 +53,8 @@ pub enum Reject {
         /// How many it had.
         minutes: u32,
     },
-    /// The mix was changed since.
-    #[error("the mix was changed by somebody else, its version is {version}")]
+    /// The egress was changed since.
+    #[error("the egress was changed concurrently, its version is {version}")]
     VersionChanged {
         /// The version it has.
         version: u32,
@@ -62,9 +62,9 @@ pub enum Reject {
     /// A part of the spec is out of range.
     #[error("{0}")]
     SpecInvalid(Fault),
-    /// Some of it stays as it is while a mix runs.
+    /// Some of it stays as it is while an egress runs.
     #[error(
-        "whether a running mix has a picture, its audio and whether it is transcoded cannot change; end it and start another"
+        "whether a running egress has video, its audio and whether it is transcoded cannot change; end it and start another"
     )]
     SpecFixed,
 }
@@ -72,20 +72,20 @@ pub enum Reject {
 /// What is wrong with a spec.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum Fault {
-    /// A side of the picture.
+    /// The video's width or height.
     #[error("width and height must be even and from 64 to 1920")]
     Size,
     /// Frames a second.
     #[error("fps must be from 1 to 60")]
     FrameRate,
-    /// The picture's rate.
+    /// The video bitrate.
     #[error("the video's bitrate must be from 100 kbit/s to 10 Mbit/s")]
     VideoRate,
     /// Key frames.
     #[error("key frames must be 1 to 5 s apart")]
     Keyframes,
-    /// The sound.
-    #[error("sound must have 1 or 2 channels and from 32 to 320 kbit/s")]
+    /// The audio.
+    #[error("audio needs 1 or 2 channels and 32 to 320 kbit/s")]
     Audio,
     /// Boxes of a custom layout.
     #[error("a custom layout has 1 to 25 boxes, each within the canvas and not empty")]
@@ -109,15 +109,15 @@ pub enum Fault {
         "files last 1 to 1440 minutes, inputName has up to 128 bytes, and names are of letters, digits, _, -, . and variables like {{streamId}}"
     )]
     Recording,
-    /// Which pictures are taken.
-    #[error("screenshots are 1 to 3600 s apart, and need a picture that is mixed")]
+    /// The thumbnail settings.
+    #[error("screenshots are 1 to 3600 s apart, and need composited video")]
     Screenshots,
-    /// What is not mixed.
+    /// The passthrough settings.
     #[error("without transcoding the layout is single, with an identity")]
     Unmixed,
-    /// A picture on the canvas.
+    /// An image on the canvas.
     #[error(
-        "pictures are named by 1 to 128 letters, digits, _, - and ., and a logo's size and opacity are from 1 to 100 percent"
+        "image names have 1 to 128 letters, digits, _, - and ., and a logo's size and opacity are from 1 to 100 percent"
     )]
     Image,
 }

@@ -1,4 +1,4 @@
-//! What a mix is made with.
+//! Egress spec: layout, encoding, canvas and push targets.
 
 use alloc::{format, string::String, vec::Vec};
 use core::time::Duration;
@@ -13,46 +13,46 @@ use super::{
 };
 use crate::unit::Bitrate;
 
-/// Most places one mix is pushed to.
+/// Most places one egress is pushed to.
 pub const TARGETS_MAX: usize = 10;
-/// Largest file of a picture on a canvas, in bytes.
+/// Largest file of an image on a canvas, in bytes.
 pub const IMAGE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
-/// Whether a stream or a picture can be named like this: 1 to 128 letters, digits, `_`, `-` and
-/// `.`, which is fit for addresses and files.
+/// Whether a stream or an image can be named like this: 1 to 128 letters, digits, `_`, `-` and `.`,
+/// which is fit for addresses and files.
 #[must_use]
 pub fn is_plain_name(name: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.');
     let fits = (1..=STREAM_BYTES_MAX).contains(&name.len());
-    // Such a name would be a hidden file, or a way through folders.
+    // Such a name would allow a hidden file or path traversal.
     let is_hidden = name.starts_with('.');
     fits && !is_hidden && name.bytes().all(is_plain)
 }
 
-/// Everything that can be said of a mix. What may not change while it runs: whether it has a
-/// picture, `audio` and `unmixed`.
+/// The full configuration of an egress. Fixed while it runs: whether it has video, `audio` and
+/// `passthrough`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "Stored", into = "Stored")]
 pub struct MixSpec {
-    /// How people are arranged.
+    /// How participants are arranged.
     pub layout: Layout,
-    /// The picture; `None`: sound only.
+    /// The video; `None`: audio only.
     pub video: Option<VideoSpec>,
-    /// The sound.
+    /// The audio.
     pub audio: AudioSpec,
-    /// What lies under and over the people.
+    /// What lies under and over the participants.
     pub canvas: Canvas,
     /// Where the stream is pushed to besides the origin, at most [`TARGETS_MAX`].
     pub targets: Vec<Target>,
     /// How it is recorded; `None`: it is not.
     pub recording: Option<Recording>,
-    /// Which pictures are taken of it.
+    /// The thumbnail settings.
     pub screenshots: Option<Screenshots>,
-    /// What goes out instead of a mix. The person is that of [`Layout::Single`].
+    /// Tracks sent without compositing. The participant is that of [`Layout::Single`].
     pub unmixed: Option<Unmixed>,
 }
 
-/// The mixed picture.
+/// The composited video.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VideoSpec {
     /// Pixels, even, 64..=1920.
@@ -88,14 +88,14 @@ impl Default for VideoSpec {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub enum Encoder {
-    /// x264 at `superfast`: the best picture for what it costs here. GPL.
+    /// x264 at `superfast`: the best quality for what it costs here. GPL.
     #[default]
     X264,
     /// OpenH264. BSD.
     OpenH264,
 }
 
-/// The mixed sound: AAC-LC at 48 kHz.
+/// The mixed audio: AAC-LC at 48 kHz.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AudioSpec {
     /// Rate; 32 to 320 kbit/s.
@@ -110,22 +110,22 @@ impl Default for AudioSpec {
     }
 }
 
-/// What lies under and over the people. Pictures are named as the files that nodes have.
+/// What lies under and over the participants. Images are named as the files that nodes have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Canvas {
-    /// Shown where nobody is.
+    /// Shown where there is no tile.
     pub background: Colour,
-    /// A picture that fills the canvas below everybody; `None`: only the colour is there.
+    /// An image that fills the canvas below all tiles; `None`: only the colour is there.
     pub backdrop: Option<String>,
     /// Whether names are written into the tiles.
     pub names: bool,
     /// A line of text in the upper right corner; empty: none. At most 128 bytes.
     pub watermark: String,
-    /// A picture in a corner, above everybody.
+    /// An image in a corner, above all tiles.
     pub logo: Option<Logo>,
 }
 
-/// A picture in a corner of the canvas.
+/// An image in a corner of the canvas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Logo {
     /// The name of its file.
@@ -155,7 +155,7 @@ pub enum Corner {
 }
 
 impl Canvas {
-    /// The names of the pictures that it shows.
+    /// The names of the images that it shows.
     pub fn images(&self) -> impl Iterator<Item = &str> {
         let logo = self.logo.as_ref().map(|logo| logo.image.as_str());
         self.backdrop.as_deref().into_iter().chain(logo)
@@ -183,8 +183,8 @@ pub struct Target {
 }
 
 impl Target {
-    /// The address without the stream's key, for everybody to see: what follows the last `/` of its
-    /// path is left out.
+    /// The address without the stream's key, safe to display: what follows the last `/` of its path
+    /// is left out.
     #[must_use]
     pub fn masked(&self) -> String {
         let path = self.url.split(['?', '#']).next().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! How a spec is written, so that those of earlier programs are read.
+//! Versioned encoding of egress specs, so that those of earlier releases stay readable.
 
 use alloc::{boxed::Box, string::String, vec::Vec};
 
@@ -24,12 +24,12 @@ pub(super) enum Stored {
     Single(Option<Identity>, Rest),
     Custom(Vec<Region>, Rest),
     Kept(Box<Kept>),
-    /// One whose canvas has pictures. Others are written as before, so that earlier programs read
+    /// One whose canvas has images. Others are written as before, so that earlier programs read
     /// them.
     Pictured(Box<Kept>, Pictures),
 }
 
-/// A spec since mixes are recorded.
+/// A spec since egresses are recorded.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Kept {
     layout: Layout,
@@ -42,7 +42,7 @@ pub(super) struct Kept {
     unmixed: Option<Unmixed>,
 }
 
-/// A canvas without pictures.
+/// A canvas without images.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Plain {
     background: Colour,
@@ -50,7 +50,7 @@ pub(super) struct Plain {
     watermark: String,
 }
 
-/// What pictures a canvas has.
+/// What images a canvas has.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Pictures {
     backdrop: Option<String>,

@@ -1,5 +1,4 @@
-//! What may be asked of a room. Commands are total: whatever they hold, a replica answers with
-//! events or a refusal.
+//! Room commands. They are total: for any input, a replica answers with events or a refusal.
 //!
 //! Every id in a command was minted by its proposer. Every command names one room.
 
@@ -27,11 +26,11 @@ use crate::{
 pub struct Command {
     /// The room it is about.
     pub room: RoomName,
-    /// What is asked.
+    /// The request.
     pub action: Action,
 }
 
-/// What is asked of a room.
+/// An action on a room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
     /// Opens the room, or answers with the room that is open (idempotent, settings of an open room
@@ -42,7 +41,7 @@ pub enum Action {
         /// What it is created with.
         settings: RoomSettings,
     },
-    /// Closes the room and sends everybody out.
+    /// Closes the room and removes all participants.
     Close,
     /// Closes the room if one of its timeouts has passed; otherwise nothing happens.
     Expire,
@@ -51,7 +50,7 @@ pub enum Action {
         /// New application data.
         metadata: String,
     },
-    /// Brings a participant in; an older session of the same identity is sent out.
+    /// Brings a participant in; an older session of the same identity is removed.
     Join {
         /// Sid for the room if it is opened by this command.
         room_sid: RoomSid,
@@ -67,19 +66,19 @@ pub enum Action {
         identity: Identity,
         /// Only this session, when given: a message of an older session changes nothing.
         sid: Option<ParticipantSid>,
-        /// What is asked of it.
+        /// The action.
         action: ParticipantAction,
     },
-    /// Sends out everybody that a node carries: it is gone. Who joined later stays: the node was
-    /// back by then.
+    /// Removes the participants of a lost node. Those who joined later stay: the node was back by
+    /// then.
     Lose {
         /// Which node.
         node: NodeId,
         /// When the last of those who go joined.
         until: LogTime,
     },
-    /// Refuses tokens that an identity has for the room, whether the room is open or not. Who is in
-    /// the room stays.
+    /// Refuses tokens that an identity has for the room, whether the room is open or not. A
+    /// connected participant stays.
     Revoke {
         /// Whose tokens.
         identity: Identity,
@@ -117,14 +116,14 @@ impl RevokedTokens {
     }
 }
 
-/// What is asked of one participant.
+/// An action on one participant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ParticipantAction {
     /// Media is up.
     Activate,
     /// Goes away, or is sent away.
     Leave {
-        /// Why.
+        /// The reason.
         reason: LeaveReason,
     },
     /// Changes what others see of it.
@@ -150,30 +149,31 @@ pub enum ParticipantAction {
     },
     /// Ends a track.
     Unpublish {
-        /// Which.
+        /// The track.
         track: TrackSid,
     },
     /// Mutes or unmutes a track.
     SetMuted {
-        /// Which.
+        /// The track.
         track: TrackSid,
         /// The new state.
         muted: bool,
     },
     /// Changes what is known of a track.
     UpdateTrack {
-        /// Which.
+        /// The track.
         track: TrackSid,
-        /// The codec that arrives, if it is news.
+        /// The received codec, if changed.
         codec: Option<Codec>,
-        /// The encodings that arrive, if they are news.
+        /// The received encodings, if changed.
         encodings: Option<Vec<Encoding>>,
-        /// Audio features, if they are news.
+        /// Audio features, if changed.
         audio_features: Option<Vec<i32>>,
     },
     /// Subscribes to tracks or unsubscribes from them, whatever `auto_subscribe` says.
     SetSubscribed {
-        /// Which tracks, of anybody in the room. Unknown ones are remembered for when they appear.
+        /// Which tracks, of any participant in the room. Unknown ones are remembered for when they
+        /// appear.
         tracks: BTreeSet<TrackSid>,
         /// The new state.
         subscribed: bool,

@@ -1,4 +1,4 @@
-//! What happened in a room. Nodes turn events into media work, signalling and webhooks.
+//! Room events. Nodes turn events into media work, signalling and webhooks.
 
 use alloc::vec::Vec;
 
@@ -37,7 +37,7 @@ pub enum LeaveReason {
 pub struct Event {
     /// In which room.
     pub room: RoomName,
-    /// What.
+    /// The kind of event.
     pub what: What,
 }
 
@@ -48,13 +48,13 @@ pub enum What {
     RoomOpened(Room),
     /// Settings, size or recording changed.
     RoomChanged(Room),
-    /// The room closed; everybody's `ParticipantLeft` came before. Carries its last state.
+    /// The room closed; every `ParticipantLeft` came before. Carries its last state.
     RoomClosed(Room, LeaveReason),
-    /// Somebody came in.
+    /// A participant joined.
     ParticipantJoined(Participant),
     /// State, names, data, permission or audience changed; the new whole.
     ParticipantChanged(Participant),
-    /// Somebody left; `state` is `Disconnected`, publications are those it had.
+    /// A participant left; `state` is `Disconnected`, publications are those it had.
     ParticipantLeft(Participant, LeaveReason),
     /// A track came; its participant's new version is in the `ParticipantChanged` that follows.
     TrackPublished(Identity, Publication),
@@ -64,7 +64,7 @@ pub enum What {
     TrackUnpublished(Identity, Publication),
     /// What `subscriber` receives may have changed for these tracks; empty means for all.
     SubscriptionsChanged {
-        /// Whose.
+        /// The subscriber.
         subscriber: Identity,
         /// Which tracks.
         tracks: Vec<TrackSid>,
@@ -73,9 +73,9 @@ pub enum What {
     AccessChanged {
         /// Whose track.
         publisher: ParticipantSid,
-        /// Who.
+        /// The subscriber.
         subscriber: Identity,
-        /// Which.
+        /// The track.
         track: TrackSid,
         /// Whether it is allowed now.
         allowed: bool,

@@ -1,5 +1,5 @@
-//! The replicated room model: what is in it ([`model`]), what may be asked of it ([`command`]),
-//! what it answers ([`event`]) and why it refuses ([`reject`]).
+//! Replicated room types: state ([`model`]), commands ([`command`]), events ([`event`]) and
+//! refusals ([`reject`]).
 
 pub mod command;
 pub mod event;

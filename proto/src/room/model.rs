@@ -1,4 +1,4 @@
-//! The nouns of a room as replicas hold them and events carry them.
+//! Room model: rooms, participants and publications, as stored by replicas and carried by events.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -30,10 +30,10 @@ pub const PARTICIPANTS_MAX: u32 = 10_000;
 /// What a room is created with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomSettings {
-    /// An opened room closes when nobody came for this long.
+    /// A new room closes if no participant joins within this time.
     pub empty_timeout: Duration,
-    /// A room closes when everybody for whom it stays open ([`Participant::keeps_open`]) has been
-    /// gone for this long.
+    /// A room closes when every participant for whom it stays open ([`Participant::keeps_open`])
+    /// has been gone for this long.
     pub departure_timeout: Duration,
     /// Most participants, recorders and agents not counted; 0 means [`PARTICIPANTS_MAX`].
     pub participants_max: u32,
@@ -107,7 +107,7 @@ pub struct Participant {
     pub permission: Permission,
     /// When it joined.
     pub joined_at: LogTime,
-    /// Rises with every change, so that late updates can be told from new ones.
+    /// Rises with every change, so that late updates can be distinguished from new ones.
     pub version: u32,
     /// The node that carries it.
     pub node: NodeId,
@@ -122,7 +122,7 @@ pub struct Participant {
 }
 
 impl Participant {
-    /// Somebody who has just come, with every right and nothing else to say.
+    /// A newly joined participant with all permissions and default values.
     #[must_use]
     pub fn new(sid: ParticipantSid, identity: Identity) -> Self {
         Self {
@@ -160,11 +160,11 @@ pub struct Publication {
     pub muted: bool,
     /// Codec that is sent, once known.
     pub codec: Option<Codec>,
-    /// Announced encodings, smallest first; one for a track without simulcast, none for sound.
+    /// Announced encodings, smallest first; one for a track without simulcast, none for audio.
     pub encodings: Vec<Encoding>,
     /// Group of tracks that are played in step; empty for the default.
     pub stream: String,
-    /// Sound has two channels.
+    /// Audio has two channels.
     pub stereo: bool,
     /// Discontinuous transmission is off.
     pub disable_dtx: bool,
@@ -204,14 +204,14 @@ impl Publication {
 /// Who may subscribe to a participant's publications.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Audience {
-    /// Everybody.
+    /// All participants.
     #[default]
     All,
     /// Only those named.
     Only(BTreeMap<Identity, TrackAccess>),
 }
 
-/// Which of a participant's tracks somebody may subscribe to.
+/// Which of a participant's tracks a participant may subscribe to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TrackAccess {
     /// Every track.

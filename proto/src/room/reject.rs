@@ -1,4 +1,4 @@
-//! Why a command was refused. A refusal is a value in the log's result; nothing was changed.
+//! Refusals of room commands. A refusal is a value in the log's result and changes nothing.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -24,7 +24,7 @@ pub enum Reject {
         /// How many it may have.
         limit: u32,
     },
-    /// Nobody of that identity, or no longer that session, is in the room.
+    /// The identity, or that session of it, is not in the room.
     #[error("participant does not exist: {identity}")]
     ParticipantNotFound {
         /// The identity asked for.

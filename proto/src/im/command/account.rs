@@ -1,4 +1,4 @@
-//! What is asked of accounts.
+//! Account commands.
 
 use alloc::{boxed::Box, collections::BTreeMap, string::String};
 
@@ -14,22 +14,22 @@ use crate::{
     time::LogTime,
 };
 
-/// What is asked of an account.
+/// An action on an account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccountAction {
-    /// Makes it. With an equal key again: nothing more happens. Back end only (the door decides
+    /// Makes it. With an equal key again: nothing more happens. Back end only (the endpoint decides
     /// about sign-up).
     Create {
         /// The request's key.
         key: ClientKey,
-        /// How it proves who it is.
+        /// Its credential.
         credential: Credential,
         /// Its first profile.
         profile: Box<Profile>,
-        /// Who may reach it.
+        /// Its contact rules.
         rules: ContactRules,
     },
-    /// Switches it on or off; off ends all its log-ins. Back end only; `Deleted` is not a state to
+    /// Switches it on or off; off ends all its logins. Back end only; `Deleted` is not a state to
     /// set.
     SetState {
         /// The new state.
@@ -37,11 +37,11 @@ pub enum AccountAction {
     },
     /// Deletes it. Its relations and memberships are removed by housekeeping, its messages stay.
     Delete,
-    /// Changes how it proves who it is. Back end only (the door has checked the old one).
+    /// Changes its credential. Back end only (the endpoint has checked the old one).
     SetCredential {
         /// The new one.
         credential: Credential,
-        /// Ends all log-ins but this one, and voids tokens; `None` leaves them.
+        /// Ends all logins but this one, and voids tokens; `None` leaves them.
         keep_only: Option<Keep>,
     },
     /// Changes who may reach it.
@@ -51,14 +51,14 @@ pub enum AccountAction {
     },
     /// Changes its profile. Fields that are `None` stay.
     UpdateProfile(Box<ProfileChange>),
-    /// Logs a device in, once the door has checked the credential. Back end only.
+    /// Logs a device in, once the endpoint has checked the credential. Back end only.
     Login(Box<Login>),
-    /// Gives a device a new refresh token for the present one. Back end only (the door has hashed
-    /// both).
+    /// Gives a device a new refresh token for the present one. Back end only (the endpoint has
+    /// hashed both).
     Refresh {
         /// The device.
         device: DeviceId,
-        /// The log-in.
+        /// The login.
         session: SessionId,
         /// The hash of the token that was presented.
         presented: RefreshHash,
@@ -67,21 +67,21 @@ pub enum AccountAction {
         /// When the new one ends.
         expires_at: LogTime,
     },
-    /// Ends one log-in.
+    /// Ends one login.
     Logout {
-        /// Which.
+        /// The login.
         session: SessionId,
     },
-    /// Ends all log-ins and voids all tokens.
+    /// Ends all logins and voids all tokens.
     RevokeAll,
 }
 
-/// What lives on when all other log-ins end.
+/// What lives on when all other logins end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Keep {
     /// Nothing.
     Nothing,
-    /// This log-in. Tokens are void nevertheless: it refreshes.
+    /// This login. Tokens are void nevertheless: it refreshes.
     Session(SessionId),
 }
 
@@ -90,7 +90,7 @@ pub enum Keep {
 pub struct Login {
     /// The device.
     pub device: DeviceId,
-    /// The new log-in.
+    /// The new login.
     pub session: SessionId,
     /// What it runs on.
     pub platform: Platform,
@@ -107,9 +107,9 @@ pub struct Login {
 pub struct ProfileChange {
     /// Display name.
     pub name: Option<String>,
-    /// Address of its picture.
+    /// Avatar URL.
     pub avatar: Option<String>,
-    /// Some words about itself.
+    /// A description.
     pub about: Option<String>,
     /// Gender, as the application numbers it.
     pub gender: Option<u8>,

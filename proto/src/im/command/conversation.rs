@@ -1,4 +1,4 @@
-//! What is asked of conversations and messages.
+//! Conversation and message commands.
 
 use alloc::{boxed::Box, collections::BTreeSet, string::String};
 
@@ -25,13 +25,13 @@ pub struct Send {
     pub options: MessageOptions,
 }
 
-/// What is asked about a message that stands.
+/// An action on an existing message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MessageAction {
-    /// Takes its content away for everybody: `Recalled` or `Deleted`. The sender for a while,
+    /// Takes its content away for all members: `Recalled` or `Deleted`. The sender for a while,
     /// administrators always.
     Withdraw {
-        /// How.
+        /// The reason.
         how: Gone,
     },
     /// Gives it another content. The sender, for a while. The content it has: nothing more happens.
@@ -41,29 +41,29 @@ pub enum MessageAction {
     },
     /// Adds or removes the acting user's reaction.
     React {
-        /// Which.
+        /// The reaction.
         reaction: String,
         /// Adds it, or removes it.
         on: bool,
     },
-    /// Pins it, or no longer. Administrators; in private conversations and groups everybody.
+    /// Pins it, or no longer. Administrators; in private conversations and groups all members.
     Pin {
-        /// Which of the two.
+        /// Whether it is on.
         on: bool,
     },
 }
 
-/// What is asked about what the acting user keeps of a conversation.
+/// An action on what the acting user keeps of a conversation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ConversationAction {
     /// Has read up to here.
     Read {
-        /// Where.
+        /// The sequence number.
         seq: Sequence,
     },
     /// Has received up to here.
     Delivered {
-        /// Where.
+        /// The sequence number.
         seq: Sequence,
     },
     /// Changes settings.
@@ -77,7 +77,7 @@ pub enum ConversationAction {
     },
     /// Deletes messages for this user, at most `PAGE_MAX`.
     HideMessages {
-        /// Which.
+        /// The sequence numbers.
         seqs: BTreeSet<Sequence>,
     },
 }

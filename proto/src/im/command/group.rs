@@ -1,4 +1,4 @@
-//! What is asked of groups.
+//! Group commands.
 
 use alloc::{
     boxed::Box,
@@ -18,12 +18,12 @@ use crate::{
     time::LogTime,
 };
 
-/// What is asked of a group.
+/// An action on a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GroupAction {
     /// Makes it. With an equal key again: nothing more happens.
     Create(Box<NewGroup>),
-    /// Changes what people see of it.
+    /// Updates its profile.
     Update(Box<GroupChange>),
     /// Changes its rules. Owner.
     SetRules(Box<GroupRules>),
@@ -38,7 +38,7 @@ pub enum GroupAction {
     CancelJoin,
     /// Answers a request to join. Administrators.
     AnswerJoin {
-        /// Whose.
+        /// The user.
         user: UserId,
         /// Whether it is let in.
         accept: bool,
@@ -46,57 +46,57 @@ pub enum GroupAction {
     /// Brings users in, at most `PAGE_MAX`, of the back end `IMPORT_MAX`. Those who cannot be are
     /// named in the reply.
     Invite {
-        /// Those.
+        /// The users.
         users: BTreeSet<UserId>,
     },
     /// Leaves.
     Leave,
-    /// Removes members, at most `PAGE_MAX`. Who stands higher.
+    /// Removes members, at most `PAGE_MAX`. Needs a higher role.
     Remove {
-        /// Those.
+        /// The users.
         users: BTreeSet<UserId>,
-        /// Keeps them out until then, too; `LogTime(u64::MAX)`: for ever.
+        /// Bans them until then, too; `LogTime(u64::MAX)`: for ever.
         ban_until: Option<LogTime>,
     },
-    /// Keeps somebody out who is not a member. Administrators.
+    /// Bans a user who is not a member. Administrators.
     Ban {
-        /// Who.
+        /// The user.
         user: UserId,
         /// Until when; `None`: for ever.
         until: Option<LogTime>,
     },
     /// Ends that. Administrators.
     Unban {
-        /// Who.
+        /// The user.
         user: UserId,
     },
     /// Makes a member an administrator, or no longer. Owner.
     SetRole {
-        /// Whose.
+        /// The user.
         user: UserId,
         /// `Admin` or `Member`.
         role: Role,
     },
     /// Gives the group to a member. Owner.
     Transfer {
-        /// To whom.
+        /// The new owner.
         to: UserId,
     },
-    /// Lets a member not write until then. Who stands higher. A time that has passed ends it.
+    /// Mutes a member until a time; a past time unmutes. Needs a higher role.
     Mute {
-        /// Whom.
+        /// The user.
         user: UserId,
         /// Until when.
         until: LogTime,
     },
-    /// Lets nobody but administrators write. Administrators.
+    /// Mutes all members except administrators. Administrators.
     MuteAll {
-        /// Whether.
+        /// Whether it is on.
         on: bool,
     },
     /// Changes a member's card and fields: its own, or who stands higher.
     UpdateMember {
-        /// Whose.
+        /// The user.
         user: UserId,
         /// The card; `None` stays.
         card: Option<String>,
@@ -116,7 +116,7 @@ pub enum GroupAction {
     Count {
         /// Its key.
         name: String,
-        /// How much.
+        /// The increment.
         add: i64,
         /// The request's key.
         key: ClientKey,
@@ -129,7 +129,7 @@ pub enum GroupAction {
     /// Brings members in as they were elsewhere, at most `IMPORT_MAX`. Nothing is said in the
     /// conversation. Back end only.
     Import {
-        /// Those; who is a member stays as it is.
+        /// The records; an existing member stays as it is.
         members: Vec<NewMember>,
     },
 }
@@ -141,7 +141,7 @@ pub struct NewGroup {
     pub key: ClientKey,
     /// What kind.
     pub kind: GroupKind,
-    /// What people see of it.
+    /// Its profile.
     pub info: GroupInfo,
     /// Its rules; `None`: those of its kind.
     pub rules: Option<GroupRules>,
@@ -149,16 +149,16 @@ pub struct NewGroup {
     pub members: BTreeSet<UserId>,
 }
 
-/// A change of what people see of a group. Fields that are `None` stay.
+/// A change of a group's profile. Fields that are `None` stay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupChange {
     /// Name.
     pub name: Option<String>,
-    /// Address of its picture.
+    /// Avatar URL.
     pub avatar: Option<String>,
-    /// Some words about it.
+    /// A description.
     pub about: Option<String>,
-    /// Words pinned above it.
+    /// Its pinned announcement.
     pub notice: Option<String>,
     /// Fields to set, or to remove (`None`).
     pub custom: BTreeMap<String, Option<String>>,

@@ -1,5 +1,5 @@
-//! What is brought in from elsewhere, with the times it had there. A time that lies ahead becomes
-//! that of the log.
+//! Import records from another system, with their original timestamps. Future timestamps are capped
+//! at log time.
 
 use alloc::string::String;
 
@@ -49,7 +49,7 @@ pub struct OldGroup {
 /// A member of a group that was elsewhere.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewMember {
-    /// Who.
+    /// The user.
     pub user: UserId,
     /// `Admin` or `Member`; the owner is one already.
     pub role: Role,
@@ -64,7 +64,7 @@ pub struct NewMember {
 /// A message that was sent elsewhere.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportedMessage {
-    /// Who sent it.
+    /// The sender.
     pub sender: UserId,
     /// Its key: known, the message is left as it is.
     pub key: ClientKey,

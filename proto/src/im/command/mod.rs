@@ -1,8 +1,7 @@
-//! What may be asked of chat. Commands are total: whatever they hold, a replica answers with a
-//! reply or a refusal.
+//! Chat commands. They are total: for any input, a replica returns a reply or a refusal.
 //!
-//! Everything random or hashed in a command was made by its proposer. Repeating a command is
-//! harmless: where it would do something twice it carries a key.
+//! The proposer generates all random and hashed values. Commands are safe to retry: those that
+//! would otherwise take effect twice carry an idempotency key.
 
 mod account;
 mod conversation;
@@ -30,20 +29,20 @@ use super::{
 /// A request to the replicated state. Variants below are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
-    /// Who asks.
+    /// The caller.
     pub actor: Actor,
-    /// What is asked.
+    /// The request.
     pub action: Action,
 }
 
-/// Who asks.
+/// The caller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Actor {
     /// A user, by a token.
     User {
         /// The account.
         user: UserId,
-        /// The log-in of the token; refused once it has ended. `None` for tokens without one.
+        /// The login of the token; refused once it has ended. `None` for tokens without one.
         session: Option<SessionId>,
         /// The epoch of the token; refused once the account has a later one. `None` for tokens
         /// without one.
@@ -56,53 +55,53 @@ pub enum Actor {
     },
 }
 
-/// What is asked.
+/// The request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
     /// About an account.
     Account {
-        /// Which.
+        /// The user.
         user: UserId,
-        /// What.
+        /// The action.
         action: AccountAction,
     },
     /// Makes several accounts, at most `IMPORT_MAX`. Back end only.
     ImportAccounts {
-        /// Those; one that exists is left as it is.
+        /// The records; one that exists is left as it is.
         accounts: Vec<NewAccount>,
     },
     /// About the acting user and another.
     Relation {
         /// The other.
         peer: UserId,
-        /// What.
+        /// The action.
         action: RelationAction,
     },
     /// About the acting user's friend groups.
     FriendGroup(FriendGroupAction),
     /// About a group.
     Group {
-        /// Which.
+        /// The group.
         group: GroupId,
-        /// What.
+        /// The action.
         action: GroupAction,
     },
     /// A message of the acting user.
     Send(Box<Send>),
-    /// About a message that stands.
+    /// About an existing message.
     Message {
         /// In which conversation.
         conversation: ConversationId,
         /// Which message.
         seq: Sequence,
-        /// What.
+        /// The action.
         action: MessageAction,
     },
     /// About what the acting user keeps of a conversation.
     Conversation {
-        /// Which.
+        /// The conversation.
         conversation: ConversationId,
-        /// What.
+        /// The action.
         action: ConversationAction,
     },
     /// Replaces the settings of the installation. Back end only.
@@ -110,32 +109,32 @@ pub enum Action {
     /// Housekeeping: does what is due, about `rows` rows of it, at most `EXPIRE_ROWS_MAX`. Back end
     /// only.
     Expire {
-        /// How many.
+        /// The row count.
         rows: u32,
     },
     /// Makes friends of several pairs, at most `IMPORT_MAX`, whatever their rules. Back end only.
     ImportFriends {
-        /// Those; who are friends stay as they are.
+        /// The records; existing friends stay as they are.
         friends: Vec<NewFriendship>,
     },
     /// Makes several groups as they were elsewhere, at most `IMPORT_MAX`. Back end only.
     ImportGroups {
-        /// Those; one that exists is left as it is.
+        /// The records; one that exists is left as it is.
         groups: Vec<OldGroup>,
     },
-    /// Appends messages as they were sent elsewhere, at most `IMPORT_MAX`. Nobody is told, nothing
-    /// counts as unread. Back end only.
+    /// Appends messages as they were sent elsewhere, at most `IMPORT_MAX`. No user is notified,
+    /// nothing counts as unread. Back end only.
     ImportMessages {
         /// To which conversation; a private one opens with it.
         conversation: ConversationId,
         /// Those, the oldest first; one whose key is known is left as it is.
         messages: Vec<ImportedMessage>,
     },
-    /// About who orders a live room. Back end only.
+    /// About a live chat's lease. Back end only.
     Live {
         /// Which room.
         room: LiveRoom,
-        /// What.
+        /// The action.
         action: LiveAction,
     },
 }

@@ -1,4 +1,4 @@
-//! What is asked about another account.
+//! Relation commands: friends, blocks and follows.
 
 use alloc::{collections::BTreeSet, string::String};
 
@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 /// What a user asks about another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RelationAction {
-    /// Asks to be friends. If the peer asked too, or lets anybody, they are friends at once.
+    /// Asks to be friends. If the peer asked too, or accepts all requests, they are friends at
+    /// once.
     Request {
         /// Words for the peer.
         message: String,
@@ -50,7 +51,7 @@ pub enum RelationAction {
     Unfollow,
 }
 
-/// What is asked about the acting user's friend groups.
+/// An action on the acting user's friend groups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FriendGroupAction {
     /// Makes one; if there is one of that name, answers with it.
