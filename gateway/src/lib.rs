@@ -50,6 +50,7 @@ pub mod mixes;
 pub mod node;
 mod peer;
 mod rest;
+mod route_aliases;
 mod server;
 mod shared;
 #[cfg(test)]

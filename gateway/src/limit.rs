@@ -152,7 +152,7 @@ impl<K: Ord> Buckets<K> {
             let refill = Duration::from_secs_f64(f64::from(burst) / rate);
             self.buckets.retain(|_, bucket| now.saturating_duration_since(bucket.at) < refill);
             if self.buckets.len() >= self.kept_max {
-                metrics::counter!("stoa_gateway_limits_forgotten_total").increment(1);
+                metrics::counter!("stoa_gateway_rate_limit_evictions_total").increment(1);
                 self.buckets.clear();
             }
         }

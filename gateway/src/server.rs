@@ -15,7 +15,7 @@ use axum::{
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
-use crate::{
+use crate::{route_aliases,
     Config, Shared,
     clock::Clock,
     error::{Error, Problem},
@@ -70,6 +70,7 @@ impl Gateway {
             .fallback_service(routes)
             .layer(DefaultBodyLimit::max(body_bytes_max))
             .layer(middleware::from_fn_with_state(request_after_max, hurry))
+            .layer(middleware::map_request(resolve_alias))
             .layer(middleware::from_fn(identify))
             .layer(middleware::map_request(mend_path))
             .layer(cors())
@@ -151,9 +152,8 @@ fn is_for_media(path: &str) -> bool {
 
 /// Collapses doubled slashes in front of the path: clients append `/rtc` to URLs that end in one.
 /// Encoders are given URLs of WHIP and WHEP that end in one.
-async fn mend_path(mut request: Request) -> Request {
-    let uri = request.uri();
-    let (path, query) = (uri.path(), uri.query());
+async fn mend_path(request: Request) -> Request {
+    let path = request.uri().path();
     let mut mended = path.trim_start_matches('/');
     if is_for_media(path) {
         mended = mended.trim_end_matches('/');
@@ -161,9 +161,21 @@ async fn mend_path(mut request: Request) -> Request {
     if mended.len() + 1 >= path.len() {
         return request;
     }
-    let query = query.map(|query| format!("?{query}")).unwrap_or_default();
-    let mended = format!("/{mended}{query}");
-    if let Ok(uri) = Uri::try_from(mended) {
+    let mended = format!("/{mended}");
+    with_path(request, &mended)
+}
+
+/// Routes a released path as its current name.
+async fn resolve_alias(request: Request) -> Request {
+    match route_aliases::current_path(request.uri().path()) {
+        Some(path) => with_path(request, &path),
+        None => request,
+    }
+}
+
+fn with_path(mut request: Request, path: &str) -> Request {
+    let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
+    if let Ok(uri) = Uri::try_from(format!("{path}{query}")) {
         *request.uri_mut() = uri;
     }
     request

@@ -1,4 +1,4 @@
-//! A load generator that knows only the public wire: docs/im.md, the chat schema, `/v1/` and
+//! A load generator that knows only the public wire: docs/chat.md, the chat schema, `/v1/` and
 //! `/metrics`.
 //!
 //! - [`chat`]: `stoa-loadgen chat`, writers, idle connections and audiences against nodes that run

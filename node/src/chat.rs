@@ -102,7 +102,7 @@ async fn ask(log: Handle, mut requests: mpsc::Receiver<Request>, waiting: Waitin
             Request::Query { query, back } => match Arc::clone(&reads).try_acquire_owned() {
                 Ok(permit) => read(log.clone(), *query, back, permit),
                 Err(_) => {
-                    metrics::counter!("stoa_chat_reads_refused_total").increment(1);
+                    metrics::counter!("stoa_im_reads_refused_total").increment(1);
                     let _ = back.send(Err(refused(&cluster::Refusal::Overloaded)));
                 }
             },
@@ -151,7 +151,7 @@ fn send(log: &Handle, relay: Relay) {
     for node in to {
         // Soft state: anything a slow link drops is announced again.
         if log.send(node, SOFT, relay.frame.clone()).is_err() {
-            metrics::counter!("stoa_chat_relays_lost_total").increment(1);
+            metrics::counter!("stoa_im_node_messages_lost_total").increment(1);
         }
     }
 }

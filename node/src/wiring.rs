@@ -71,7 +71,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let clock = clock(journal.log.clone());
     let origin = Origin::start(&config, &journal.log).await?;
     let (hub, recordings) = (origin.hub.clone(), origin.recordings.clone());
-    let worker = mixes::worker(&config.live.mixer);
+    let worker = mixes::worker(&config.egress.worker);
     let recoders = Recoders::new(worker.clone());
     let (whep, shard_events) =
         Whep::start(hub.clone(), recoders.clone(), &shards.handles, shards.events);
@@ -257,12 +257,12 @@ fn door_config(config: &Config, streams: Streams) -> gateway::Config {
         live: gateway::mixes::Live {
             rtmp_port: config.rtmp().port(),
             allowance: Allowance {
-                mixes: config.live.mixes_per_key,
-                minutes: config.live.minutes_per_key,
+                mixes: config.egress.active_per_key,
+                minutes: config.egress.minutes_per_key,
             },
             origin: Some(Arc::new(streams)),
             images: config.images(),
-            is_mixing_disabled: mixes::worker(&config.live.mixer).is_none(),
+            is_mixing_disabled: mixes::worker(&config.egress.worker).is_none(),
         },
         limits,
         ..gateway::Config::default()

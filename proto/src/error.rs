@@ -130,7 +130,7 @@ codes! {
     4014 StreamNotReady "the stream is live, but is starting or stalled" "Ask again in some seconds.";
     4101 AlreadyLive "the stream is live already" "Stop the egress that sends it, change that one, or name another stream.";
     4102 TooManyMixes "account has reached its egress limit" "Stop one first, or have the limit raised.";
-    4103 LiveDisabled "mixing is not enabled here" "Install stoa-mixer beside stoa, or set live.mixer.";
+    4103 LiveDisabled "mixing is not enabled here" "Install stoa-mixer beside stoa, or set egress.worker.";
     4104 LiveMinutesUsedUp "the account has used up its egress minutes" "Wait, or have the limit raised.";
     4105 PushTimedOut "the push target does not respond" "Check its URL; the push is tried again by itself.";
     4106 MixNotFound "there is no such egress" "List the egresses and use one of their ids.";

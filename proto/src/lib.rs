@@ -26,6 +26,7 @@ pub mod im;
 pub mod ingress;
 pub mod live;
 pub mod media;
+pub mod metric;
 pub mod room;
 pub mod store;
 pub mod time;

@@ -1,4 +1,4 @@
-//! Benchmarks, with machine and commit beside the figures.
+//! Benchmarks, with machine and commit beside the results.
 
 use std::{fs, path::Path};
 
@@ -24,7 +24,7 @@ pub(crate) enum What {
     Join,
     /// Chat on one node and three: throughput, latencies, memory, fail-over, catching up, restart.
     Im,
-    /// What people see and hear of calls over bad links, in virtual time.
+    /// Video and audio quality of calls over bad links, in virtual time.
     Media,
     /// The same of real browsers over such links.
     Links,
@@ -36,15 +36,15 @@ pub(crate) enum What {
 /// A part of what is measured of live streams.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum LivePart {
-    /// CPU time of mixing four people into 720p30, beside the ffmpeg command that does the same.
+    /// CPU time of mixing four cameras into 720p30, beside the ffmpeg command that does the same.
     Mixer,
     /// What viewers by RTMP, HTTP-FLV and HLS cost, beside nginx with its RTMP module.
     Viewers,
-    /// How far viewers are behind a room, by the time in the picture.
+    /// How far viewers are behind a room, by the time in the video.
     Delay,
     /// What viewers see when a mixer, its node or the server that is pushed to is killed.
     Deaths,
-    /// Whether sound and picture part within half an hour. Only when asked for.
+    /// Whether audio and video drift apart within half an hour. Only when asked for.
     Drift,
 }
 
@@ -105,7 +105,7 @@ fn links(args: &[String]) -> Result<()> {
 }
 
 /// Builds every program for production, and returns where the node's is. Always all of them: cargo
-/// would build what they share anew for each choice.
+/// would build what they share again for each choice.
 fn production() -> Result<String> {
     let packages = ["node", "live-mixer", "loadgen", "chaos"];
     let packages = packages.iter().flat_map(|package| ["--package", package]);

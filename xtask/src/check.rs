@@ -16,7 +16,7 @@ use crate::{
 
 /// How many tests of a runner passed and failed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Tally {
+struct TestCounts {
     passed: u32,
     failed: u32,
 }
@@ -24,7 +24,7 @@ struct Tally {
 /// What a step counted, and how long its tests took.
 #[derive(Debug, Default)]
 struct Results {
-    tally: Tally,
+    counts: TestCounts,
     durations: Durations,
 }
 
@@ -149,18 +149,18 @@ fn start_beside(steps: &[&'static Step]) -> Beside {
 
 /// Says what became of every step and what took the longest, and fails if a step did.
 fn summarise(finished: Vec<Finished>) -> Result<()> {
-    let (mut total, mut summary) = (Tally::default(), Vec::new());
-    for Finished { name, seconds, results: Results { mut tally, durations }, done } in finished {
+    let (mut total, mut summary) = (TestCounts::default(), Vec::new());
+    for Finished { name, seconds, results: Results { mut counts, durations }, done } in finished {
         let longest = durations.longest();
         if !longest.is_empty() {
             say(&format!("== longest of {name}\n{}", longest.join("\n")));
         }
-        tally.count_step(done.is_ok());
+        counts.count_step(done.is_ok());
         let word = if done.is_ok() { "ok" } else { "FAILED" };
-        let counts = format!("{} passed, {} failed", tally.passed, tally.failed);
-        summary.push(format!("{name:<8} {word:<7} {seconds:>5} s   {counts}"));
-        total.passed += tally.passed;
-        total.failed += tally.failed;
+        let tests = format!("{} passed, {} failed", counts.passed, counts.failed);
+        summary.push(format!("{name:<8} {word:<7} {seconds:>5} s   {tests}"));
+        total.passed += counts.passed;
+        total.failed += counts.failed;
         if let Err(error) = done {
             say(&format!("{name} failed: {error:#}"));
         }
@@ -171,7 +171,7 @@ fn summarise(finished: Vec<Finished>) -> Result<()> {
     if total.failed > 0 { bail!("something failed; see the summary") } else { Ok(()) }
 }
 
-impl Tally {
+impl TestCounts {
     /// A step counts as one check of its own where it counted nothing, or failed without a failed
     /// test.
     fn count_step(&mut self, ok: bool) {
@@ -205,7 +205,7 @@ impl Tally {
 impl Results {
     fn run(&mut self, command: &mut Command) -> Result<()> {
         run_watched(command, |line| {
-            self.tally.read(line);
+            self.counts.read(line);
             self.durations.read(line);
         })
     }
@@ -263,32 +263,32 @@ fn thorough(results: &mut Results) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::Tally;
+    use super::TestCounts;
 
-    fn tally(lines: &[&str]) -> Tally {
-        let mut tally = Tally::default();
-        lines.iter().for_each(|line| tally.read(line));
-        tally
+    fn counts(lines: &[&str]) -> TestCounts {
+        let mut counts = TestCounts::default();
+        lines.iter().for_each(|line| counts.read(line));
+        counts
     }
 
     #[test]
     fn closing_lines_of_cargo_and_node_are_added_up() {
         let cargo = "test result: FAILED. 3 passed; 1 failed; 0 ignored; 0 measured; 2 filtered out; finished in 0.00s";
-        let both = tally(&[cargo, "running 4 tests", "ℹ pass 5", "ℹ fail 2"]);
-        assert_eq!(both, Tally { passed: 8, failed: 3 });
+        let both = counts(&[cargo, "running 4 tests", "ℹ pass 5", "ℹ fail 2"]);
+        assert_eq!(both, TestCounts { passed: 8, failed: 3 });
     }
 
     #[test]
     fn a_step_that_fails_without_a_failed_test_counts_as_failed() {
-        let mut silent = tally(&["test result: ok. 3 passed; 0 failed; 0 ignored"]);
+        let mut silent = counts(&["test result: ok. 3 passed; 0 failed; 0 ignored"]);
         silent.count_step(false);
-        assert_eq!(silent, Tally { passed: 3, failed: 1 });
+        assert_eq!(silent, TestCounts { passed: 3, failed: 1 });
     }
 
     #[test]
     fn a_step_without_tests_counts_as_one_check() {
-        let mut none = Tally::default();
+        let mut none = TestCounts::default();
         none.count_step(true);
-        assert_eq!(none, Tally { passed: 1, failed: 0 });
+        assert_eq!(none, TestCounts { passed: 1, failed: 0 });
     }
 }

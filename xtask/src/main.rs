@@ -1,13 +1,13 @@
-//! All automation of the house. `cargo xtask --help` lists the commands; CI runs `cargo xtask test`
+//! Build and test automation. `cargo xtask --help` lists the commands; CI runs `cargo xtask test`
 //! and nothing else.
 //!
 //! - [`needs`]: what must be installed, why, and installing what is missing
 //! - [`up`]: builds and runs one node with the demo page
 //! - [`check`]: the steps that must pass before a change lands
 //! - [`slowest`]: which tests and crates took the longest
-//! - [`tidy`]: the rules of the house as tests
+//! - [`tidy`]: the rules of the workspace as tests
 //! - [`release`]: the programs as they are given out
-//! - [`errors`]: docs/errors.md from the error table
+//! - [`reference`](mod@reference): the generated pages of errors and metrics
 //! - [`mod@bench`]: benchmarks, with machine and commit beside the figures
 //! - [`fuzz`]: searches for inputs that break a reader of bytes
 //! - [`sweep`]: simulations from many seeds
@@ -15,9 +15,9 @@
 
 mod bench;
 mod check;
-mod errors;
 mod fuzz;
 mod needs;
+mod reference;
 mod release;
 mod run;
 mod slowest;
@@ -29,7 +29,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-/// All automation of the house.
+/// Build and test automation.
 #[derive(Parser)]
 #[command(name = "cargo xtask", disable_help_subcommand = true)]
 struct Args {
@@ -63,11 +63,12 @@ enum Task {
     },
     /// The same as `test`.
     Ci,
-    /// Proves the rules of the house: dependency edges, purity, budgets, dead files, generated
+    /// Proves the rules of the workspace: dependency edges, purity, budgets, dead files, generated
     /// documents.
     Tidy,
-    /// Writes docs/errors.md from the error table.
-    Errors,
+    /// Writes docs/errors.md and docs/metrics.md from the tables in proto.
+    #[command(alias = "errors")]
+    Reference,
     /// Formats everything, imports included.
     Fmt {
         /// Only tells whether something would change.
@@ -105,7 +106,7 @@ fn main() -> ExitCode {
         Task::Test { only, all } => check::check(&only, all),
         Task::Ci => check::check(&[], false),
         Task::Tidy => tidy::tidy(),
-        Task::Errors => errors::write(),
+        Task::Reference => reference::write(),
         Task::Fmt { check } => run::run(&mut run::fmt(check)),
         Task::Doc => run::run(&mut run::doc()),
         Task::Fuzz { target, seconds } => fuzz::fuzz(&target, seconds),

@@ -1,4 +1,4 @@
-//! What must be installed beside Rust and Node, why, and installing what is missing.
+//! System, npm and Python dependencies: the list with its reasons, and their installation.
 
 use std::{
     fs,
@@ -35,9 +35,9 @@ const PACKAGES: &[Package] = &[
     Package("pkg-config", For::Up, "finds the libraries below"),
     Package("libavcodec-dev", For::Up, "codecs of the mixer"),
     Package("libavformat-dev", For::Up, "headers that those of the codecs name"),
-    Package("libswscale-dev", For::Up, "scales pictures in the mixer"),
-    Package("libswresample-dev", For::Up, "brings sound to another rate there"),
-    Package("libopus-dev", For::Up, "sound of the mixer"),
+    Package("libswscale-dev", For::Up, "scales video in the mixer"),
+    Package("libswresample-dev", For::Up, "resamples audio there"),
+    Package("libopus-dev", For::Up, "audio of the mixer"),
     Package("g++", For::Up, "compiles OpenH264 for the mixer, and libFuzzer's runtime"),
     Package(
         "nasm",
@@ -54,7 +54,7 @@ const PACKAGES: &[Package] = &[
     Package("python3-gi", For::Test, "lets Python drive GStreamer"),
     Package("python3-gst-1.0", For::Test, "the same"),
     Package("gir1.2-gst-plugins-bad-1.0", For::Test, "describes webrtcbin to Python"),
-    Package("gstreamer1.0-plugins-base", For::Test, "test pictures and tones, Opus"),
+    Package("gstreamer1.0-plugins-base", For::Test, "test patterns and tones, Opus"),
     Package("gstreamer1.0-plugins-good", For::Test, "VP8 and RTP payloading"),
     Package(
         "gstreamer1.0-plugins-bad",
@@ -67,7 +67,7 @@ const PACKAGES: &[Package] = &[
         For::Release,
         "an encoder and a player not made by us: pushes, plays and checks live streams",
     ),
-    Package("mpv", For::Test, "a player for people, which complains of what ffmpeg forgives"),
+    Package("mpv", For::Test, "a desktop player, which complains of what ffmpeg forgives"),
     Package("nginx-light", For::Test, "an RTMP server not made by us, to push to"),
     Package("libnginx-mod-rtmp", For::Test, "the same"),
     Package(
@@ -78,6 +78,7 @@ const PACKAGES: &[Package] = &[
     Package("iproute2", For::Test, "gives nodes networks of their own, to part them"),
     Package("iptables", For::Test, "loses packets between them, one way or both"),
     Package("libfaketime", For::Test, "shifts the clock of one node"),
+    Package("prometheus", For::Test, "promtool, which checks metrics and the manual's alerts"),
     Package("xz-utils", For::Test, "unpacks the data that a released version stored"),
 ];
 

@@ -1,4 +1,4 @@
-//! The programs as they are given out: compiled, watched at work, and compiled again for that work
+//! Release builds: compiled, profiled under load, and compiled again for that work
 //! (profile-guided optimisation).
 
 use std::{

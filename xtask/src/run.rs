@@ -58,7 +58,7 @@ pub(crate) fn npm(folder: &str, args: &[&str]) -> Command {
     npm
 }
 
-/// The format command of the house: import grouping needs options that rustfmt still calls
+/// The format command of the workspace: import grouping needs options that rustfmt still calls
 /// unstable.
 pub(crate) fn fmt(check: bool) -> Command {
     let config = "imports_granularity=Crate,group_imports=StdExternalCrate,wrap_comments=true,comment_width=100";

@@ -1,4 +1,4 @@
-//! What takes the longest: tests, as their runners print them, and crates, as cargo notes them.
+//! The slowest tests and compilation units, from the test runners' output and cargo's timings.
 //!
 //! A run of all tests has to stay short for everybody who waits for it, so its end says where the
 //! time went.

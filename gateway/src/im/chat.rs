@@ -245,7 +245,7 @@ impl Chat {
     fn send_relays(&self, relays: Vec<Relay>) {
         for relay in relays {
             if self.requests.try_send(Request::Relay(relay)).is_err() {
-                metrics::counter!("stoa_im_relays_dropped_total").increment(1);
+                metrics::counter!("stoa_im_node_messages_dropped_total").increment(1);
             }
         }
     }

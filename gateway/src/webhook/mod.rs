@@ -225,7 +225,7 @@ impl Webhooks {
             && let Some(closed) = inner.closed.get()
             && closed.try_send(room.name.clone()).is_err()
         {
-            metrics::counter!("stoa_rooms_closed_unheard_total").increment(1);
+            metrics::counter!("stoa_room_close_events_dropped_total").increment(1);
         }
         self.send(&room.name, || deliver::event(kind, room, participant, track));
     }

@@ -1,4 +1,4 @@
-//! Which `STOA_*` variables are configuration.
+//! Configuration from `STOA_*` environment variables.
 //!
 //! Kubernetes puts the addresses of every Service into every container, so that a Service named
 //! `stoa` or `stoa-web` makes variables that look like ours. Those are left alone; a misspelt key
@@ -58,7 +58,7 @@ fn find(known: &Dict, key: &str) -> Option<Value> {
     if key.starts_with("keys.") {
         return Some(Value::from(""));
     }
-    Value::from(known.clone()).find(key)
+    Value::from(known.clone()).find(super::aliases::current(key))
 }
 
 /// Gives a value the type that its key has: the library takes it from the look of the text, so that
@@ -230,6 +230,6 @@ mod tests {
 
     #[test]
     fn a_key_has_one_variable() {
-        assert_eq!(variable("rtc.silent_after_s"), "STOA_RTC__SILENT_AFTER_S");
+        assert_eq!(variable("rtc.track_timeout_s"), "STOA_RTC__TRACK_TIMEOUT_S");
     }
 }

@@ -1,4 +1,4 @@
-//! `log.level`: which messages are logged.
+//! The log filter, `log.level`.
 //!
 //! The library behind it takes every word that is no level for the name of a module, so that
 //! `verbose` would silence the whole node.

@@ -4,6 +4,7 @@
 //! An unknown key is an error that names the nearest known one: a typo must not silently run with a
 //! default.
 
+mod aliases;
 mod environment;
 mod filter;
 mod secrets;
@@ -23,6 +24,7 @@ use figment::{
     value::{Dict, Value},
 };
 
+use self::aliases::CurrentKeys;
 pub(crate) use self::{
     filter::Filter,
     settings::{Config, Live, Log},
@@ -61,9 +63,9 @@ impl Config {
             if !file.is_file() {
                 bail!("configuration file {} does not exist", file.display());
             }
-            figment = figment.merge(Toml::file_exact(file));
+            figment = figment.merge(CurrentKeys(Toml::file_exact(file)));
         }
-        figment = figment.merge(environment::Variables { known: &known });
+        figment = figment.merge(CurrentKeys(environment::Variables { known: &known }));
         reject_unknown(&figment, &known)?;
         let mut config: Self = figment.extract().context("reading the configuration")?;
         if let Ok(level) = std::env::var("STOA_LOG")
@@ -117,8 +119,8 @@ impl Config {
                 self.rtc.shards
             );
         }
-        if self.rtc.silent_after_s == 0 || self.rtc.gone_after_s <= self.rtc.silent_after_s {
-            bail!("rtc.silent_after_s must be at least 1, and rtc.gone_after_s must be larger");
+        if self.rtc.track_timeout_s == 0 || self.rtc.participant_timeout_s <= self.rtc.track_timeout_s {
+            bail!("rtc.track_timeout_s must be at least 1, and rtc.participant_timeout_s must be larger");
         }
         if !self.webhook.urls.is_empty() && !self.keys.contains_key(&self.webhook.api_key) {
             bail!("webhook.api_key {:?} is none of the configured keys", self.webhook.api_key);
@@ -177,12 +179,12 @@ impl Config {
         SocketAddr::new(self.bind, port)
     }
 
-    /// Where pictures are that mixes show.
+    /// The folder of backgrounds and logos for egress.
     #[must_use]
     pub(crate) fn images(&self) -> PathBuf {
-        match self.live.images.as_os_str() {
+        match self.egress.images.as_os_str() {
             none if none.is_empty() => self.data.join("images"),
-            _ => self.live.images.clone(),
+            _ => self.egress.images.clone(),
         }
     }
 

@@ -1,4 +1,4 @@
-//! Whether secrets are secret. An empty one lets everyone sign, so a node does not start with it;
+//! Checks of secrets. An empty one lets anyone sign tokens, so a node does not start with it;
 //! one that can be guessed gets a warning.
 
 use anyhow::bail;

@@ -1,4 +1,4 @@
-//! What an operator can set, and what holds where nothing is set.
+//! Configuration keys and their defaults.
 
 use std::{
     collections::BTreeMap,
@@ -38,15 +38,17 @@ pub(crate) struct Config {
     pub(crate) room: Room,
     /// Chat.
     pub(crate) chat: Chat,
-    /// What goes out live.
+    /// Live streams.
     pub(crate) live: Live,
-    /// Who is told of events.
+    /// Rooms sent out as streams.
+    pub(crate) egress: EgressConfig,
+    /// Webhook receivers.
     pub(crate) webhook: Webhook,
     /// The nodes that keep the state together.
     pub(crate) cluster: Cluster,
-    /// Limits of the doors.
+    /// Limits of the HTTP endpoints.
     pub(crate) limit: Limit,
-    /// What is logged.
+    /// Logging.
     pub(crate) log: Log,
     /// How long a stopping node waits for its rooms to empty, in seconds.
     pub(crate) drain_s: u64,
@@ -62,20 +64,20 @@ pub(crate) struct Rtc {
     /// every address, because a browser with a network does not pair its addresses with
     /// loopback alone.
     pub(crate) bind: Option<IpAddr>,
-    /// Addresses that clients are told to reach the node at; empty: the bound address, or the
+    /// Addresses announced to clients as ICE candidates; empty: the bound address, or the
     /// machine's own.
     pub(crate) node_ips: Vec<IpAddr>,
-    /// Whether media over TCP is offered.
+    /// Whether media over TCP is turned off.
     pub(crate) tcp_disabled: bool,
-    /// Servers told to clients for traversal, such as `turn:turn.example.org`.
+    /// STUN and TURN servers for clients, such as `turn:turn.example.org`.
     pub(crate) ice_servers: Vec<IceServer>,
     /// Codecs offered, by media type; empty: all that are forwarded.
     pub(crate) codecs: Vec<String>,
-    /// Seconds after which others are told that a publisher fell silent.
-    pub(crate) silent_after_s: u64,
-    /// Seconds after which a client of which nothing came has left.
-    pub(crate) gone_after_s: u64,
-    /// Bits a second; reliable data messages to everybody do not wait for a client that takes
+    /// Seconds without media after which a track counts as interrupted.
+    pub(crate) track_timeout_s: u64,
+    /// Seconds without any packet after which a participant is removed.
+    pub(crate) participant_timeout_s: u64,
+    /// Bits a second; reliable data broadcasts do not wait for a client that takes
     /// less. 0: they wait for each.
     pub(crate) slow_data_bps: u32,
 }
@@ -98,13 +100,13 @@ pub(crate) struct IceServer {
 pub(crate) struct Room {
     /// Whether a join opens a room that does not exist.
     pub(crate) auto_create: bool,
-    /// Seconds after which a room that nobody came to closes.
+    /// Seconds after which a room closes that was never joined.
     pub(crate) empty_timeout_s: u64,
-    /// Seconds after which a room that everybody left closes.
+    /// Seconds after which a room closes that its last participant left.
     pub(crate) departure_timeout_s: u64,
     /// Most participants; 0: no limit of its own.
     pub(crate) max_participants: u32,
-    /// Whether moderators may unmute somebody else's track.
+    /// Whether moderators may unmute another participant's track.
     pub(crate) enable_remote_unmute: bool,
 }
 
@@ -112,45 +114,37 @@ pub(crate) struct Room {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Chat {
-    /// Whether people may make accounts by themselves. Always in development mode.
+    /// Whether users may make accounts by themselves. Always in development mode.
     pub(crate) sign_up: bool,
     /// Signs access tokens of chat, the same on every node; empty: derived from the API keys, so
     /// that changing those ends every access token (log-ins go on with their refresh tokens).
     pub(crate) secret: String,
-    /// Whether calls have no live room of their name.
+    /// Whether calls have no live chat of their name.
     pub(crate) live_in_calls_disabled: bool,
-    /// Whether whoever has an account may join a call's live room without the call's token.
+    /// Whether any account may join a call's live chat without the call's token.
     pub(crate) live_in_calls_open: bool,
     /// Bounds of what clients may use.
     pub(crate) limits: ChatLimits,
 }
 
-/// What goes out live.
+/// Live streams.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Live {
-    /// The program that mixes rooms; empty: `stoa-mixer` beside this one, if it is there.
-    pub(crate) mixer: PathBuf,
-    /// Mixes that each API key may have at once.
-    pub(crate) mixes_per_key: u32,
-    /// Minutes of mixes that each API key may use in 30 days; 0: any number.
-    pub(crate) minutes_per_key: u32,
-    /// Who may push streams.
+    /// Access rules for publishers.
     pub(crate) push: Access,
-    /// Who may watch them.
+    /// Access rules for viewers.
     pub(crate) play: Access,
     /// RTMP connections that one address may have at once; 0: any number.
     pub(crate) rtmp_per_address: usize,
     /// Seconds that viewers of HLS can go back; 10 to 3600. Held in memory for each stream that is
     /// watched so.
     pub(crate) hls_window_s: u64,
-    /// The same of streams that nobody watches by HLS; 0: three segments.
+    /// The same of streams without HLS viewers; 0: three segments.
     pub(crate) hls_unwatched_s: u64,
-    /// Whether streams may be fetched from this machine and private networks. Always in
+    /// Whether streams may be pulled from this machine and private networks. Always in
     /// development mode.
-    pub(crate) pull_inside: bool,
-    /// Where pictures are that mixes show; empty: `images` in the data folder.
-    pub(crate) images: PathBuf,
+    pub(crate) pull_private_networks: bool,
     /// Where recordings are; empty: `recordings` in the data folder.
     pub(crate) recordings: PathBuf,
     /// The pattern for their names; empty: `{streamId}_{startTime}_{endTime}`.
@@ -163,7 +157,21 @@ pub(crate) struct Live {
     pub(crate) store: S3,
 }
 
-/// Who is told of events.
+/// Rooms sent out as streams.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct EgressConfig {
+    /// The program that mixes rooms; empty: `stoa-mixer` beside this one, if it is there.
+    pub(crate) worker: PathBuf,
+    /// Egresses that each API key may run at once.
+    pub(crate) active_per_key: u32,
+    /// Minutes of egress that each API key may use in 30 days; 0: any number.
+    pub(crate) minutes_per_key: u32,
+    /// The folder of backgrounds and logos; empty: `images` in the data folder.
+    pub(crate) images: PathBuf,
+}
+
+/// Webhook receivers.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Webhook {
@@ -191,7 +199,7 @@ pub(crate) struct Cluster {
     pub(crate) join: bool,
 }
 
-/// Limits of the doors.
+/// Limits of the HTTP endpoints.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Limit {
@@ -201,7 +209,7 @@ pub(crate) struct Limit {
     pub(crate) joins_per_second: u32,
 }
 
-/// What is logged.
+/// Logging.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Log {
@@ -224,6 +232,7 @@ impl Default for Config {
             room: Room::default(),
             chat: Chat::default(),
             live: Live::default(),
+            egress: EgressConfig::default(),
             webhook: Webhook::default(),
             cluster: Cluster::default(),
             limit: Limit::default(),
@@ -243,20 +252,20 @@ impl Default for Rtc {
             tcp_disabled: false,
             ice_servers: Vec::new(),
             codecs: Vec::new(),
-            silent_after_s: silent_after.as_secs(),
-            gone_after_s: gone_after.as_secs(),
+            track_timeout_s: silent_after.as_secs(),
+            participant_timeout_s: gone_after.as_secs(),
             slow_data_bps: u32::try_from(waited_for.as_bps()).unwrap_or(u32::MAX),
         }
     }
 }
 
 impl Rtc {
-    /// How long media threads wait for those who fall silent.
+    /// The timeouts of the media threads.
     #[must_use]
     pub(crate) const fn patience(&self) -> Patience {
         Patience {
-            silent_after: Duration::from_secs(self.silent_after_s),
-            gone_after: Duration::from_secs(self.gone_after_s),
+            silent_after: Duration::from_secs(self.track_timeout_s),
+            gone_after: Duration::from_secs(self.participant_timeout_s),
             waited_for: Bitrate::from_bps(self.slow_data_bps as u64),
         }
     }
@@ -277,21 +286,28 @@ impl Default for Room {
 impl Default for Live {
     fn default() -> Self {
         Self {
-            mixer: PathBuf::new(),
-            mixes_per_key: 100,
-            minutes_per_key: 0,
             push: Access::default(),
             play: Access::default(),
             rtmp_per_address: 1_000,
             hls_window_s: 60,
             hls_unwatched_s: 0,
-            pull_inside: false,
-            images: PathBuf::new(),
+            pull_private_networks: false,
             recordings: PathBuf::new(),
             recording_names: String::new(),
             recordings_days: 0,
             screenshots_days: 0,
             store: S3::default(),
+        }
+    }
+}
+
+impl Default for EgressConfig {
+    fn default() -> Self {
+        Self {
+            worker: PathBuf::new(),
+            active_per_key: 100,
+            minutes_per_key: 0,
+            images: PathBuf::new(),
         }
     }
 }

@@ -1,3 +1,5 @@
+//! Tests of loading and checking configuration files.
+
 use super::*;
 
 fn load(text: &str) -> anyhow::Result<Config> {
@@ -79,10 +81,10 @@ fn no_key_at_all_is_refused_with_what_to_do() {
 
 #[test]
 fn patience_with_the_silent_ends_after_they_were_told_of() {
-    let patience = load("[rtc]\nsilent_after_s = 4\n").unwrap().rtc.patience();
+    let patience = load("[rtc]\ntrack_timeout_s = 4\n").unwrap().rtc.patience();
     assert_eq!((patience.silent_after.as_secs(), patience.gone_after.as_secs()), (4, 90));
-    let error = load("[rtc]\ngone_after_s = 10\n").unwrap_err().to_string();
-    assert!(error.contains("rtc.gone_after_s"), "{error}");
+    let error = load("[rtc]\nparticipant_timeout_s = 10\n").unwrap_err().to_string();
+    assert!(error.contains("rtc.participant_timeout_s"), "{error}");
 }
 
 #[test]
@@ -142,4 +144,43 @@ fn a_variable_with_too_few_underscores_is_named_as_it_was_to_be() {
 fn a_key_that_goes_on_where_the_given_one_ends_is_the_nearest() {
     let error = load("port = 7880\n").unwrap_err().to_string();
     assert!(error.contains("did you mean port_base?"), "{error}");
+}
+
+#[test]
+fn a_released_key_sets_what_its_current_name_sets() {
+    let released = "[rtc]\nsilent_after_s = 2\ngone_after_s = 3\n[live]\npull_inside = true\n\
+        mixer = 'a'\nmixes_per_key = 4\nminutes_per_key = 5\nimages = 'b'";
+    let current = "[rtc]\ntrack_timeout_s = 2\nparticipant_timeout_s = 3\n\
+        [live]\npull_private_networks = true\n\
+        [egress]\nworker = 'a'\nactive_per_key = 4\nminutes_per_key = 5\nimages = 'b'";
+    let [released, current] = [released, current].map(|text| load(text).unwrap());
+    assert_eq!(format!("{released:?}"), format!("{current:?}"));
+    assert_eq!((released.rtc.track_timeout_s, released.egress.active_per_key), (2, 4));
+}
+
+#[test]
+fn both_names_of_a_key_must_agree() {
+    let both = |value| load(&format!("live.mixes_per_key = 4\negress.active_per_key = {value}"));
+    assert_eq!(both(4).unwrap().egress.active_per_key, 4);
+    let error = format!("{:#}", both(5).unwrap_err());
+    assert!(error.contains("live.mixes_per_key and egress.active_per_key"), "{error}");
+}
+
+fn key_paths(section: &Dict, prefix: &str) -> Vec<String> {
+    let paths = section.iter().flat_map(|(key, value)| match value.as_dict() {
+        Some(inner) if !inner.is_empty() => key_paths(inner, &format!("{prefix}{key}.")),
+        _ => vec![format!("{prefix}{key}")],
+    });
+    paths.collect()
+}
+
+#[test]
+fn the_manual_lists_every_key() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/configuration.md");
+    let manual = std::fs::read_to_string(path).unwrap();
+    let known = Figment::from(Serialized::defaults(Config::default())).extract().unwrap();
+    let mut keys = key_paths(&known, "");
+    assert!(keys.contains(&"live.store.bucket".to_owned()), "{keys:?}");
+    keys.retain(|key| !manual.contains(&format!("`{key}`")));
+    assert_eq!(keys, [""; 0]);
 }

@@ -134,7 +134,7 @@ impl Origin {
         let recordings = Recordings::open(hub.clone(), kept, events_out)
             .await
             .with_context(|| format!("opening the recordings in {}", folder.display()))?;
-        let inside = config.live.pull_inside || config.dev;
+        let inside = config.live.pull_private_networks || config.dev;
         let pulls = Pulls::open(&hub, &config.data, inside).context("reading pulls.json")?;
         let place = Place::new(&config.cluster.http, log);
         Ok(Self { hub, recordings, pulls, place, events })
@@ -155,7 +155,7 @@ impl Origin {
         tokio::spawn(live_origin::rtmp::serve(listener, hub.clone(), per_address));
         tokio::spawn(recording::report(events, told, place, recordings.has_store()));
         let file = config.data.join(RUNNING);
-        let worker = mixes::worker(&config.live.mixer);
+        let worker = mixes::worker(&config.egress.worker);
         let studio = Studio::new(hub.clone(), recordings.clone(), worker);
         let desk = Desk::open(recordings.clone(), studio, file);
         let desk = desk.context("reading recording.json")?;

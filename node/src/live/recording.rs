@@ -45,7 +45,7 @@ struct Running {
 pub(super) fn router(recordings: &Recordings, desk: Arc<Desk>, keys: Keys) -> Router {
     Router::new()
         .route("/v1/recordings/running", get(running))
-        .route("/v1/recordings/running/{stream}", axum::routing::put(start).delete(stop))
+        .route("/v1/streams/{stream}/recording", axum::routing::put(start).delete(stop))
         .with_state(desk)
         .merge(recordings.router())
         .route_layer(middleware::from_fn_with_state(keys, check))
@@ -132,7 +132,7 @@ pub(super) async fn report(
             }
             Event::Over { .. } => continue,
             Event::FileClosed { subject, file } => {
-                metrics::counter!("stoa_recorded_bytes_total").increment(file.bytes);
+                metrics::counter!("stoa_recording_finished_bytes_total").increment(file.bytes);
                 let location = location(&place, &file);
                 (WebhookKind::RecordingFinished, recorded(subject, file, location))
             }

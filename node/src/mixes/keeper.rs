@@ -99,7 +99,7 @@ impl Keeper {
                 }
                 End::Died { was_live } => deaths = if was_live { 1 } else { deaths + 1 },
             }
-            metrics::counter!("stoa_mixer_deaths_total").increment(1);
+            metrics::counter!("stoa_egress_worker_exits_total").increment(1);
             tracing::warn!(mix = %self.id, deaths, "egress worker exited");
             if deaths >= DEATHS_MAX {
                 self.report(Health::Failed).await;
@@ -238,8 +238,8 @@ impl Keeper {
                     self.ask(Ask::View { tap, track, quality_max }).await;
                 }
                 Some(FromMixer::Figures(figures)) => {
-                    metrics::counter!("stoa_mixer_frames_total").increment(figures.frames.into());
-                    metrics::counter!("stoa_mixer_frames_late_total")
+                    metrics::counter!("stoa_egress_worker_frames_total").increment(figures.frames.into());
+                    metrics::counter!("stoa_egress_worker_frames_late_total")
                         .increment(figures.frames_late.into());
                 }
                 Some(FromMixer::Opus(frame)) => publisher.push_opus(frame),

@@ -127,7 +127,7 @@ impl Line {
         for packet in burst.packets {
             let kind = packet.codec.kind();
             if matches!(&self.maker, Maker::Worker(worker) if worker.is_behind(kind)) {
-                metrics::counter!("stoa_mixer_packets_dropped_total").increment(1);
+                metrics::counter!("stoa_egress_worker_packets_dropped_total").increment(1);
                 continue;
             }
             self.say(&ToMixer::Rtp(packet_of(packet)));

@@ -72,7 +72,7 @@ impl Recoders {
             Work::Pictures => &self.pictures,
         };
         let Ok(permit) = Arc::clone(permits).try_acquire_owned() else {
-            metrics::counter!("stoa_live_recoders_refused_total").increment(1);
+            metrics::counter!("stoa_live_transcoders_refused_total").increment(1);
             return None;
         };
         let started = Recoder::start(worker, work, permit);

@@ -65,7 +65,7 @@ impl Recoder {
     /// Hands a piece of the stream over. What the worker does not keep up with is left out.
     pub(super) fn push(&self, unit: &Unit) {
         if self.units.try_send(unit.clone()).is_err() {
-            metrics::counter!("stoa_live_recoder_frames_dropped_total").increment(1);
+            metrics::counter!("stoa_live_transcoder_frames_dropped_total").increment(1);
         }
     }
 

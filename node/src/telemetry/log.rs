@@ -1,4 +1,4 @@
-//! The log on standard error.
+//! Logging to standard error, with a rate limit on repeated warnings.
 
 use std::{
     collections::BTreeMap,
@@ -17,7 +17,7 @@ use tracing_subscriber::{
 
 use crate::{clock, config::Log};
 
-/// Warnings and errors of one place in the code within [`WINDOW`]. What fails again and again, such
+/// Warnings and errors of one callsite within [`WINDOW`]. What fails again and again, such
 /// as a webhook whose server is gone, must not fill the disk.
 const LINES_MAX: u32 = 60;
 /// The same of the consensus library, which has a line for every attempt to reach a node.
@@ -53,25 +53,25 @@ fn filter(level: &str) -> anyhow::Result<EnvFilter> {
     Ok(filter.add_directive("is::agent=info".parse()?))
 }
 
-/// A place in the code.
-type Place = (Option<&'static str>, Option<u32>);
+/// File and line of a log statement.
+type Callsite = (Option<&'static str>, Option<u32>);
 
-/// Leaves out warnings and errors of places that have said enough.
+/// Suppresses warnings and errors of callsites that are over their limit.
 #[derive(Default)]
 struct Throttle {
-    /// When the window of each place began, and how many lines it had since.
-    places: Mutex<BTreeMap<Place, (Instant, u32)>>,
+    /// When the window of each callsite began, and how many lines it had since.
+    callsites: Mutex<BTreeMap<Callsite, (Instant, u32)>>,
 }
 
 impl Throttle {
-    fn lets_pass(&self, metadata: &Metadata<'_>, place: Place, now: Instant) -> bool {
+    fn lets_pass(&self, metadata: &Metadata<'_>, callsite: Callsite, now: Instant) -> bool {
         if *metadata.level() > Level::WARN {
             return true;
         }
         let is_consensus = metadata.target().starts_with(CONSENSUS);
         let most = if is_consensus { CONSENSUS_LINES_MAX } else { LINES_MAX };
-        let mut places = self.places.lock().unwrap_or_else(PoisonError::into_inner);
-        let (began, lines) = places.entry(place).or_insert((now, 0));
+        let mut callsites = self.callsites.lock().unwrap_or_else(PoisonError::into_inner);
+        let (began, lines) = callsites.entry(callsite).or_insert((now, 0));
         if now.saturating_duration_since(*began) >= WINDOW {
             (*began, *lines) = (now, 0);
         }
@@ -85,7 +85,7 @@ impl<S: Subscriber> Layer<S> for Throttle {
         let metadata = event.metadata();
         let passes = self.lets_pass(metadata, (metadata.file(), metadata.line()), clock::instant());
         if !passes {
-            counter!("stoa_log_lines_left_out_total").increment(1);
+            counter!("stoa_log_lines_suppressed_total").increment(1);
         }
         passes
     }

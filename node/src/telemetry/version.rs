@@ -1,6 +1,6 @@
-//! Which program this is.
+//! Program version and build id.
 //!
-//! Two builds of one version differ, and whoever upgrades node by node needs to see which node has
+//! Two builds of one version differ, and a rolling upgrade needs to see which node has
 //! which. Linkers write a number into each program that only an equal one has (`file stoa` shows it
 //! as BuildID).
 

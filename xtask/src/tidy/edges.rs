@@ -1,4 +1,4 @@
-//! Who may depend on whom, from `cargo metadata`: DESIGN.md section 2 as a table.
+//! Dependency lints: the codemap of ARCHITECTURE.md as a table, held against `cargo metadata`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -7,7 +7,7 @@ use std::{
 
 use serde::Deserialize;
 
-/// Which packages of the house each of them may depend on. A package that is not listed breaks the
+/// Which packages of the workspace each of them may depend on. A package that is not listed breaks the
 /// rule.
 pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
     ("proto", &[]),
@@ -56,7 +56,7 @@ pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
             "live-origin",
         ],
     ),
-    // Only the error table, to write it down.
+    // Only the tables of errors and metrics, to write them down.
     ("xtask", &["proto"]),
 ];
 
@@ -128,13 +128,13 @@ struct Kind {
 pub(crate) struct Graph {
     /// Name and licence of every package by id.
     pub(crate) packages: BTreeMap<String, (String, String)>,
-    /// Ids of the packages of the house.
+    /// Ids of the packages of the workspace.
     pub(crate) members: BTreeSet<String>,
     /// Normal dependencies by id.
     pub(crate) normal: BTreeMap<String, BTreeSet<String>>,
     /// Dependencies of every kind by id.
     pub(crate) all: BTreeMap<String, BTreeSet<String>>,
-    /// Paths, from the root of the clone, of the first file of every target of the house.
+    /// Paths, from the root of the clone, of the first file of every target of the workspace.
     pub(crate) roots: BTreeSet<String>,
 }
 
@@ -171,7 +171,7 @@ impl Graph {
     }
 }
 
-/// Edges between packages of the house, of any kind, that the table does not allow.
+/// Edges between packages of the workspace, of any kind, that the table does not allow.
 pub(crate) fn unlisted(graph: &Graph, allowed: &[(&str, &[&str])]) -> Vec<String> {
     let mut broken = Vec::new();
     for id in &graph.members {

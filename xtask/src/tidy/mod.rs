@@ -1,14 +1,16 @@
-//! The rules of the house as tests. Each rule takes data and returns what breaks it, so that each
+//! Repository lints. Each rule takes data and returns what breaks it, so that each
 //! can be shown to fail.
 //!
 //! - [`edges`]: who may depend on whom, what no pure crate may reach, which licences are accepted
 //! - [`budget`]: sizes of files (clippy counts lines of functions and arguments)
-//! - [`text`]: trailing spaces, left-over work, sleeps in tests, addresses in lock files
+//! - [`text`]: trailing spaces, long lines, left-over work, sleeps in tests, addresses in lock files
+//! - [`names`]: metrics and standard terms
 //! - [`dead`]: Rust files that no module names
 
 mod budget;
 mod dead;
 mod edges;
+mod names;
 mod text;
 
 #[cfg(test)]
@@ -17,9 +19,10 @@ mod tests;
 use std::{fs, path::Path};
 
 use anyhow::{Context, Result, bail};
+use proto::metric::Metric;
 
 use crate::{
-    errors,
+    reference,
     run::{at, cargo, command, output, root, say},
 };
 
@@ -45,7 +48,11 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(budget::files(&files));
     broken.extend(text::check(&files));
     broken.extend(dead::unreachable(&files, &graph.roots));
-    broken.extend(stale_errors(&files, &errors::document()));
+    broken.extend(names::missing_terms(&files, names::TERMS));
+    broken.extend(names::unmatched_metrics(&files, &Metric::all().map(|one| one.name).collect()));
+    for (path, text) in reference::pages() {
+        broken.extend(stale_page(&files, path, &text));
+    }
     for advice in budget::long_files(&files) {
         say(&format!("advice: {advice}"));
     }
@@ -59,14 +66,10 @@ pub(crate) fn tidy() -> Result<()> {
     Ok(())
 }
 
-/// The generated table of errors must be what the code says.
-fn stale_errors(files: &[File], document: &str) -> Vec<String> {
-    let written =
-        files.iter().find(|file| file.path == errors::PATH).and_then(|f| f.text.as_deref());
-    if written == Some(document) {
-        return Vec::new();
-    }
-    vec![format!("{} is not what proto says: run `cargo xtask errors`", errors::PATH)]
+/// A generated page must be what the code says.
+fn stale_page(files: &[File], path: &str, text: &str) -> Option<String> {
+    let written = files.iter().find(|file| file.path == path).and_then(|file| file.text.as_deref());
+    (written != Some(text)).then(|| format!("{path} is out of date: run `cargo xtask reference`"))
 }
 
 /// Every file that is or could be committed.

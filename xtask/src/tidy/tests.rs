@@ -1,11 +1,11 @@
-//! Each rule is shown a house that keeps it and one that breaks it.
+//! Tests of the lints: each gets input that passes and input that fails.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     File, budget, dead,
     edges::{self, Graph},
-    stale_errors, text,
+    names, stale_page, text,
 };
 
 fn file(path: &str, text: &str) -> File {
@@ -15,12 +15,12 @@ fn file(path: &str, text: &str) -> File {
 /// `a -> b c` per line; members are `proto`, `rooms`, `gateway` and `mystery`.
 fn graph(edges: &[(&str, &[&str])]) -> Graph {
     let mut graph = Graph::default();
-    let house = ["proto", "rooms", "gateway", "mystery"];
+    let members = ["proto", "rooms", "gateway", "mystery"];
     for (from, to) in edges {
         let to: BTreeSet<String> = to.iter().map(|name| (*name).to_owned()).collect();
         for name in to.iter().map(String::as_str).chain([*from]) {
             graph.packages.insert(name.into(), (name.into(), String::from("MIT OR Apache-2.0")));
-            if house.contains(&name) {
+            if members.contains(&name) {
                 graph.members.insert(name.into());
             }
         }
@@ -33,7 +33,7 @@ fn graph(edges: &[(&str, &[&str])]) -> Graph {
 const TABLE: &[(&str, &[&str])] = &[("proto", &[]), ("rooms", &["proto"]), ("gateway", &["proto"])];
 
 #[test]
-fn an_edge_outside_the_table_is_told() {
+fn an_edge_outside_the_table_is_reported() {
     let kept = graph(&[("rooms", &["proto"]), ("gateway", &["proto", "axum"])]);
     assert_eq!(edges::unlisted(&kept, TABLE), Vec::<String>::new());
     let broken = graph(&[("gateway", &["proto", "rooms"])]);
@@ -41,26 +41,26 @@ fn an_edge_outside_the_table_is_told() {
 }
 
 #[test]
-fn a_package_outside_the_table_is_told() {
+fn a_package_outside_the_table_is_reported() {
     let broken = edges::unlisted(&graph(&[("mystery", &["proto"])]), TABLE);
     assert_eq!(broken, ["package mystery is not in the table of allowed dependencies"]);
 }
 
 #[test]
-fn a_pure_package_that_reaches_a_runtime_is_told_with_the_way_there() {
+fn a_pure_package_that_reaches_a_runtime_is_reported_with_the_way_there() {
     let kept = graph(&[("rooms", &["proto", "serde"]), ("gateway", &["tokio"])]);
     assert_eq!(edges::impure(&kept, &["rooms"], &["tokio"]), Vec::<String>::new());
     let broken =
         graph(&[("rooms", &["proto"]), ("proto", &["bytes-util"]), ("bytes-util", &["tokio"])]);
-    let told = edges::impure(&broken, &["rooms"], &["tokio"]);
+    let reported = edges::impure(&broken, &["rooms"], &["tokio"]);
     assert_eq!(
-        told,
+        reported,
         ["pure package reaches what it may not: rooms -> proto -> bytes-util -> tokio"]
     );
 }
 
 #[test]
-fn a_licence_that_is_not_accepted_is_told() {
+fn a_licence_that_is_not_accepted_is_reported() {
     let mut graph = graph(&[("rooms", &["serde"])]);
     let accepted = [String::from("MIT"), String::from("Apache-2.0"), String::from("Unicode-3.0")];
     let mut check = |licence: &str| {
@@ -76,11 +76,11 @@ fn a_licence_that_is_not_accepted_is_told() {
 }
 
 #[test]
-fn a_refused_package_is_told() {
+fn a_refused_package_is_reported() {
     let graph = graph(&[("gateway", &["openssl"])]);
     assert_eq!(edges::banned(&graph, &[String::from("ring")]), Vec::<String>::new());
-    let told = edges::banned(&graph, &[String::from("openssl")]);
-    assert_eq!(told, ["package openssl is refused in deny.toml"]);
+    let reported = edges::banned(&graph, &[String::from("openssl")]);
+    assert_eq!(reported, ["package openssl is refused in deny.toml"]);
 }
 
 #[test]
@@ -93,19 +93,19 @@ fn arrays_are_read_from_toml_that_spreads_them_over_lines() {
 #[test]
 fn metadata_is_read_with_the_kinds_of_its_edges() {
     let json = r#"{"packages":[
-        {"id":"a","name":"rooms","license":"MIT","targets":[{"src_path":"/house/rooms/src/lib.rs"}]},
+        {"id":"a","name":"rooms","license":"MIT","targets":[{"src_path":"/members/rooms/src/lib.rs"}]},
         {"id":"b","name":"tokio","license":null,"targets":[{"src_path":"/elsewhere/lib.rs"}]}],
         "resolve":{"nodes":[{"id":"a","deps":[{"pkg":"b","dep_kinds":[{"kind":"dev"}]}]},{"id":"b","deps":[]}]},
         "workspace_members":["a"]}"#;
     let metadata = serde_json::from_str(json).expect("metadata");
-    let graph = Graph::new(&metadata, std::path::Path::new("/house"));
+    let graph = Graph::new(&metadata, std::path::Path::new("/members"));
     assert_eq!(graph.roots, BTreeSet::from([String::from("rooms/src/lib.rs")]));
     assert_eq!(graph.all["a"].len(), 1);
     assert_eq!(graph.normal["a"].len(), 0);
 }
 
 #[test]
-fn a_long_file_is_told_and_its_tests_do_not_count() {
+fn a_long_file_is_reported_and_its_tests_do_not_count() {
     let long = "x\n".repeat(budget::FILE_LINES_MAX + 1);
     let half = "x\n".repeat(budget::FILE_LINES_SOFT + 1);
     let tested = format!("x\n#[cfg(test)]\n{long}");
@@ -121,21 +121,21 @@ fn a_long_file_is_told_and_its_tests_do_not_count() {
 }
 
 #[test]
-fn texts_that_break_a_rule_are_told_with_their_line() {
-    let told = |path: &str, line: &str| text::check(&[file(path, line)]).len();
-    assert_eq!(told("a.rs", "fn main() {}\n"), 0);
+fn texts_that_break_a_rule_are_reported_with_their_line() {
+    let reported = |path: &str, line: &str| text::check(&[file(path, line)]).len();
+    assert_eq!(reported("a.rs", "fn main() {}\n"), 0);
     assert_eq!(text::check(&[file("a.md", "x\ny \n")]), ["a.md:2: trailing space"]);
-    assert_eq!(told("a.md", "x"), 1);
-    assert_eq!(told("a.rs", "// TODO: later\n"), 1);
-    assert_eq!(told("a.rs", "let METHODOLOGY_TODOS = 1;\n"), 0);
-    assert_eq!(told("a/tests/b.rs", "thread::sleep(second);\n"), 1);
-    assert_eq!(told("tests/e2e/a.mjs", "setTimeout(done, 100)\n"), 1);
-    assert_eq!(told("tests/harness/wait.mjs", "setTimeout(done, 100)\n"), 0);
-    assert_eq!(told("web/package-lock.json", "\"resolved\": \"an address\"\n"), 1);
+    assert_eq!(reported("a.md", "x"), 1);
+    assert_eq!(reported("a.rs", "// TODO: later\n"), 1);
+    assert_eq!(reported("a.rs", "let METHODOLOGY_TODOS = 1;\n"), 0);
+    assert_eq!(reported("a/tests/b.rs", "thread::sleep(second);\n"), 1);
+    assert_eq!(reported("tests/e2e/a.mjs", "setTimeout(done, 100)\n"), 1);
+    assert_eq!(reported("tests/harness/wait.mjs", "setTimeout(done, 100)\n"), 0);
+    assert_eq!(reported("web/package-lock.json", "\"resolved\": \"an address\"\n"), 1);
 }
 
 #[test]
-fn a_file_that_no_module_names_is_told() {
+fn a_file_that_no_module_names_is_reported() {
     let roots = BTreeSet::from([String::from("a/src/lib.rs"), String::from("a/tests/it/main.rs")]);
     let mut files = vec![
         file("a/src/lib.rs", "pub mod one;\nmod two;\n"),
@@ -154,11 +154,36 @@ fn a_file_that_no_module_names_is_told() {
 }
 
 #[test]
-fn a_stale_table_of_errors_is_told() {
+fn a_stale_table_of_errors_is_reported() {
     let files = [file("docs/errors.md", "old\n")];
-    assert_eq!(stale_errors(&files, "old\n"), Vec::<String>::new());
-    assert_eq!(stale_errors(&files, "new\n").len(), 1);
-    assert_eq!(stale_errors(&[], "new\n").len(), 1);
+    assert_eq!(stale_page(&files, "docs/errors.md", "old\n"), None);
+    assert!(stale_page(&files, "docs/errors.md", "new\n").is_some());
+    assert!(stale_page(&files, "docs/metrics.md", "old\n").is_some());
+}
+
+#[test]
+fn prose_has_a_width_and_code_has_its_formatter() {
+    for (path, start, max) in [("a.rs", "//", 100), ("a.md", "", 120), ("a.md", "|", 160)] {
+        let faults = |width: usize| text::check(&[file(path, &format!("{start:x<width$}\n"))]).len();
+        assert_eq!((faults(max), faults(max + 1)), (0, 1), "{path} {start}");
+    }
+    assert!(text::check(&[file("a.rs", &format!("{:x<200}\n", "let"))]).is_empty());
+}
+
+#[test]
+fn a_standard_term_counts_in_a_first_line_only() {
+    let files = [file("a.rs", "//! Jitter buffer: releases frames.\n//! It sends a NACK.\n")];
+    assert!(names::missing_terms(&files, &["jitter buffer"]).is_empty());
+    assert_eq!(names::missing_terms(&files, &["NACK", "lease"]).len(), 2);
+}
+
+#[test]
+fn recorded_metrics_are_those_of_the_table() {
+    let files = [file("node/src/a.rs", r#"gauge!("stoa_a"); gauge!("stoa_b");"#)];
+    assert_eq!(
+        names::unmatched_metrics(&files, &["stoa_b", "stoa_c"].into()),
+        ["stoa_a is not in proto::metric", "stoa_c is recorded nowhere"]
+    );
 }
 
 #[test]

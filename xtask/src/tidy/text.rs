@@ -1,4 +1,4 @@
-//! What no text of the house may hold.
+//! Line lints: white space, width, left-over work, sleeps in tests.
 
 use super::{File, budget::is_test};
 
@@ -7,14 +7,21 @@ const WAITS: &[&str] = &["tests/harness/wait.mjs", "tests/python/wait.py"];
 /// This rule names what it looks for.
 const SELF: &str = "xtask/src/tidy/";
 
+/// Columns of a comment in Rust, as of its code.
+const RUST_COMMENT_COLUMNS_MAX: usize = 100;
+/// Columns of other comments and of Markdown.
+const PROSE_COLUMNS_MAX: usize = 120;
+/// Columns of a Markdown table's row or of an example, which cannot be wrapped.
+const ROW_COLUMNS_MAX: usize = 160;
+
 /// Lines that break a rule of text.
 pub(crate) fn check(files: &[File]) -> Vec<String> {
     let mut broken = Vec::new();
     for file in files.iter().filter(|file| !file.path.starts_with(SELF) && !is_corpus(&file.path)) {
         let Some(text) = &file.text else { continue };
         for (number, line) in text.lines().enumerate() {
-            let told = line_rules(&file.path, line);
-            broken.extend(told.iter().map(|told| format!("{}:{}: {told}", file.path, number + 1)));
+            let faults = line_rules(&file.path, line);
+            broken.extend(faults.iter().map(|faults| format!("{}:{}: {faults}", file.path, number + 1)));
         }
         if !text.is_empty() && !text.ends_with('\n') {
             broken.push(format!("{}: the last line has no end", file.path));
@@ -24,21 +31,38 @@ pub(crate) fn check(files: &[File]) -> Vec<String> {
 }
 
 fn line_rules(path: &str, line: &str) -> Vec<&'static str> {
-    let mut told = Vec::new();
+    let mut faults = Vec::new();
     if line.ends_with([' ', '\t', '\r']) {
-        told.push("trailing space");
+        faults.push("trailing space");
+    }
+    if columns_max(path, line).is_some_and(|max| line.chars().count() > max) {
+        faults.push("too wide for an editor: wrap it");
     }
     if is_code(path) && ["TODO", "FIXME", "XXX"].iter().any(|mark| has_word(line, mark)) {
-        told.push("left-over work: do it or file an issue");
+        faults.push("left-over work: do it or file an issue");
     }
     let tests = is_test(path) || path.starts_with("tests/");
     if tests && is_code(path) && !WAITS.contains(&path) && sleeps(line) {
-        told.push("a test waits for a condition, never for a time");
+        faults.push("a test waits for a condition, never for a time");
     }
     if path.ends_with("package-lock.json") && line.contains("\"resolved\":") {
-        told.push("lock files name no addresses: install with omit-lockfile-registry-resolved");
+        faults.push("lock files name no addresses: install with omit-lockfile-registry-resolved");
     }
-    told
+    faults
+}
+
+/// The limit for a line of prose; `None`: it is code, or a released program that stays as it was.
+fn columns_max(path: &str, line: &str) -> Option<usize> {
+    let starts = |marks: &[&str]| marks.iter().any(|mark| line.trim_start().starts_with(mark));
+    match path.rsplit_once('.')?.1 {
+        _ if path.starts_with("tests/released/") => None,
+        "md" if starts(&["|"]) || line.starts_with("    ") => Some(ROW_COLUMNS_MAX),
+        "md" => Some(PROSE_COLUMNS_MAX),
+        "rs" | "proto" if starts(&["//"]) => Some(RUST_COMMENT_COLUMNS_MAX),
+        "ts" | "mjs" if starts(&["//", "/*", "* "]) => Some(PROSE_COLUMNS_MAX),
+        "toml" | "py" | "sh" if starts(&["#"]) => Some(PROSE_COLUMNS_MAX),
+        _ => None,
+    }
 }
 
 fn sleeps(line: &str) -> bool {

@@ -220,7 +220,7 @@ impl Hub {
         frame: &Bytes,
     ) -> Option<pb::LiveFrames> {
         let Ok(pb::Relay { what: Some(what) }) = pb::Relay::decode(frame.as_ref()) else {
-            metrics::counter!("stoa_im_relays_unreadable_total").increment(1);
+            metrics::counter!("stoa_im_node_messages_malformed_total").increment(1);
             return None;
         };
         match what {

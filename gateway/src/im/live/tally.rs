@@ -66,7 +66,7 @@ impl Onlookers {
         if self.0.len() < ONLOOKERS_MAX {
             self.0.push((back, now + ANSWER_AFTER_MAX));
         } else {
-            metrics::counter!("stoa_im_live_onlookers_refused_total").increment(1);
+            metrics::counter!("stoa_im_live_readers_refused_total").increment(1);
         }
     }
 

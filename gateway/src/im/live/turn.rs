@@ -191,7 +191,7 @@ impl Live {
         for frame in frames.frames.into_iter().take(FRAMES_MAX) {
             let (Ok(room), Some(what)) = (LiveRoom::try_from(frame.room.as_str()), frame.what)
             else {
-                metrics::counter!("stoa_im_relays_unreadable_total").increment(1);
+                metrics::counter!("stoa_im_node_messages_malformed_total").increment(1);
                 continue;
             };
             match what {

@@ -39,7 +39,7 @@ use crate::{
     node::Refusal,
 };
 
-const PASS: &str = "/v1/lives/{stream}/pass";
+const PASS: &str = "/v1/streams/{stream}/pass";
 const INVITATIONS: &str = "/v1/rooms/{room}/invitations";
 const INVITATION: &str = "/v1/rooms/{room}/invitations/{identity}";
 const ACCEPT: &str = "/v1/rooms/{room}/invitations/accept";

@@ -88,7 +88,7 @@ impl Api {
 
     async fn go_live(&self) {
         let token = testing::recorder(Some("hall"));
-        let begun = self.ask(Method::POST, "/rooms/hall/bypass", &token, json!({"stream": "show"}));
+        let begun = self.ask(Method::POST, "/rooms/hall/egress", &token, json!({"stream": "show"}));
         assert_eq!(begun.await.0, 201);
     }
 }
@@ -102,7 +102,7 @@ async fn whoever_may_watch_gets_a_pass_for_the_rooms_chat_and_nothing_else() {
     let api = Api::new().await;
     api.go_live().await;
     let ask = |query: &'static str, token: String| {
-        let path = format!("/lives/show/pass{query}");
+        let path = format!("/streams/show/pass{query}");
         let api = &api;
         async move { api.ask(Method::POST, &path, &token, json!({"name": "Eve"})).await }
     };
@@ -121,7 +121,7 @@ async fn whoever_may_watch_gets_a_pass_for_the_rooms_chat_and_nothing_else() {
     assert_eq!(again["identity"], pass["identity"], "who comes back is known");
     let (_, another) = ask("?word=friend", String::new()).await;
     assert_ne!(another["identity"], pass["identity"]);
-    let nothing = api.ask(Method::POST, "/lives/other/pass?word=friend", "", json!({})).await;
+    let nothing = api.ask(Method::POST, "/streams/other/pass?word=friend", "", json!({})).await;
     assert_eq!(nothing.0, 404);
 }
 

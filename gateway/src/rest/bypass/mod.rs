@@ -1,4 +1,4 @@
-//! Egress endpoints: `/v1/rooms/{room}/bypass` and `/v1/lives`. They take room tokens, not chat
+//! Egress endpoints: `/v1/rooms/{room}/egress` and `/v1/streams`. They take room tokens, not chat
 //! tokens.
 //!
 //! The path without an id addresses the room's newest egress. `spec` converts the egress spec,
@@ -43,8 +43,8 @@ use crate::{
     mixes::{check_rights, mix_id, stream_name},
 };
 
-const ONE: &str = "/v1/rooms/{room}/bypass";
-const NAMED: &str = "/v1/rooms/{room}/bypass/{id}";
+const ONE: &str = "/v1/rooms/{room}/egress";
+const NAMED: &str = "/v1/rooms/{room}/egress/{id}";
 
 const fn extra(
     method: &'static str,
@@ -91,7 +91,7 @@ pub(super) const EXTRAS: &[Extra] = &[
     extra("DELETE", NAMED, "Bypass", "Stops an egress. Its URLs stay reserved for an hour."),
     Extra {
         query: &["room"],
-        ..extra("GET", "/v1/lives", "Lives", "Lists streams: egresses, and streams published to any node.")
+        ..extra("GET", "/v1/streams", "Lives", "Lists streams: egresses, and streams published to any node.")
     },
 ];
 
@@ -99,7 +99,7 @@ pub(super) fn router() -> Router<Chat> {
     Router::new()
         .route(ONE, get(show).post(start).patch(change).delete(stop))
         .route(NAMED, get(show_named).patch(change_named).delete(stop_named))
-        .route("/v1/lives", get(lives))
+        .route("/v1/streams", get(lives))
 }
 
 /// A request whose token allows egresses of its room.

@@ -54,7 +54,7 @@ impl Api {
     }
 
     async fn post(&self, room: &str, token: &str, body: Value) -> (u16, Value) {
-        let path = format!("/rooms/{room}/bypass");
+        let path = format!("/rooms/{room}/egress");
         let (status, _, answer) = self.ask((Method::POST, &path), token, &[], body).await;
         (status, answer)
     }
@@ -78,7 +78,7 @@ async fn a_mix_begins_is_changed_and_ends() {
     assert_eq!(begun["targets"][0]["fault"]["knownAs"], 6012);
     assert!(!begun.to_string().contains("secret"), "{begun}");
 
-    let path = format!("/rooms/hall/bypass/{}", begun["id"].as_str().unwrap());
+    let path = format!("/rooms/hall/egress/{}", begun["id"].as_str().unwrap());
     let change = json!({"layout": "single", "identity": "ada", "names": true});
     let (status, headers, changed) =
         api.ask((Method::PATCH, &path), &token, &[("if-match", "\"1\"")], change.clone()).await;
@@ -89,7 +89,7 @@ async fn a_mix_begins_is_changed_and_ends() {
         api.ask((Method::PATCH, &path), &token, &[("if-match", "\"1\"")], change).await;
     assert_eq!((status, &refused["name"]), (412, &json!("MixChanged")));
 
-    let newest = (Method::DELETE, "/rooms/hall/bypass");
+    let newest = (Method::DELETE, "/rooms/hall/egress");
     let (status, _, ended) = api.ask(newest, &token, &[], Value::Null).await;
     assert_eq!(
         (status, &ended["state"], &ended["reason"]),
@@ -104,7 +104,7 @@ async fn a_recording_begins_and_ends_with_a_change_and_stays_with_others() {
     let (_, begun) = api.post("hall", &token, json!({"recording": {}})).await;
     assert_eq!(begun["spec"]["recording"]["fileMinutes"], 90, "{begun}");
     let change = async |body: Value| {
-        let path = (Method::PATCH, "/rooms/hall/bypass");
+        let path = (Method::PATCH, "/rooms/hall/egress");
         let (status, _, changed) = api.ask(path, &token, &[], body).await;
         assert_eq!(status, 200, "{changed}");
         changed["spec"].clone()
@@ -138,7 +138,7 @@ async fn pictures_of_the_nodes_folder_are_shown_and_others_refused() {
     assert_eq!(status, 201, "{begun}");
     assert_eq!(begun["spec"]["logo"]["opacity"], 100);
     let change = async |body: Value| {
-        let path = (Method::PATCH, "/rooms/hall/bypass");
+        let path = (Method::PATCH, "/rooms/hall/egress");
         let (status, _, changed) = api.ask(path, &token, &[], body).await;
         (status, changed)
     };
@@ -202,13 +202,13 @@ async fn the_same_key_makes_one_mix() {
     let token = testing::recorder(None);
     let key = [("idempotency-key", "one")];
     let post =
-        |room| (Method::POST, if room == 1 { "/rooms/hall/bypass" } else { "/rooms/yard/bypass" });
+        |room| (Method::POST, if room == 1 { "/rooms/hall/egress" } else { "/rooms/yard/egress" });
     let (_, _, first) = api.ask(post(1), &token, &key, json!({})).await;
     let (status, _, second) = api.ask(post(1), &token, &key, json!({})).await;
     assert_eq!((status, &second), (201, &first));
     let (status, _, other) = api.ask(post(2), &token, &key, json!({})).await;
     assert_eq!((status, &other["name"]), (409, &json!("KeyReused")));
-    let (_, _, lives) = api.ask((Method::GET, "/lives"), &token, &[], Value::Null).await;
+    let (_, _, lives) = api.ask((Method::GET, "/streams"), &token, &[], Value::Null).await;
     assert_eq!(lives["lives"].as_array().unwrap().len(), 1, "{lives}");
     assert_eq!(lives["lives"][0]["bypass"], first["id"]);
 }

@@ -15,7 +15,7 @@ use super::{
     routes::{Acting, ROUTES, Route},
     sessions, settings,
 };
-use crate::{
+use crate::{route_aliases::ROUTE_ALIASES,
     error::Error,
     im::{Chat, wire::pb::JSON_SCHEMAS},
 };
@@ -149,6 +149,9 @@ fn document() -> Value {
     ];
     for extra in extras.into_iter().flatten() {
         add(extra.method, extra.path, extra_operation(extra));
+        for (path, _) in ROUTE_ALIASES.into_iter().filter(|(_, current)| *current == extra.path) {
+            add(extra.method, path, deprecated(extra_operation(&Extra { path, ..*extra })));
+        }
     }
     let schemas: Value = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
     json!({
@@ -190,6 +193,13 @@ fn extra_operation(extra: &Extra) -> Value {
         if !extra.secured {
             operation.insert("security".to_owned(), json!([{}, { "bearer": [] }]));
         }
+    }
+    operation
+}
+
+fn deprecated(mut operation: Value) -> Value {
+    if let Value::Object(operation) = &mut operation {
+        operation.insert("deprecated".to_owned(), true.into());
     }
     operation
 }

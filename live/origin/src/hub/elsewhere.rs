@@ -44,14 +44,14 @@ impl Elsewhere {
 
     fn place(&self) -> Option<Place> {
         let permit = Arc::clone(&self.places).try_acquire_owned().ok()?;
-        metrics::gauge!("stoa_live_copies").increment(1.0);
+        metrics::gauge!("stoa_live_remote_streams").increment(1.0);
         Some(Place { _permit: permit })
     }
 }
 
 impl Drop for Place {
     fn drop(&mut self) {
-        metrics::gauge!("stoa_live_copies").decrement(1.0);
+        metrics::gauge!("stoa_live_remote_streams").decrement(1.0);
     }
 }
 
@@ -114,7 +114,7 @@ impl Hub {
         let place = elsewhere.place();
         drop(elsewhere);
         let full = || {
-            metrics::counter!("stoa_live_copies_refused_total").increment(1);
+            metrics::counter!("stoa_live_remote_streams_refused_total").increment(1);
             Refused::Full
         };
         let into = self.take(name, Some(place.ok_or_else(full)?))?;

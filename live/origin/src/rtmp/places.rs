@@ -45,7 +45,7 @@ impl Places {
         let mut taken = lock(&self.taken);
         let holder = taken.entry(of).or_default();
         if self.each_max > 0 && holder.count >= self.each_max {
-            metrics::counter!("stoa_rtmp_crowded_total").increment(1);
+            metrics::counter!("stoa_rtmp_address_limited_total").increment(1);
             if !mem::replace(&mut holder.is_told, true) {
                 let most = self.each_max;
                 tracing::warn!(%of, most, "an address has as many RTMP connections as live.rtmp_per_address allows; more are closed");

@@ -104,7 +104,7 @@ async fn send(
             None => log.send(node, channel, frame).is_ok(),
         };
         if !is_sent {
-            metrics::counter!("stoa_data_relays_lost_total").increment(1);
+            metrics::counter!("stoa_data_node_messages_lost_total").increment(1);
         }
     }
 }

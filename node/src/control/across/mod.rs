@@ -184,7 +184,7 @@ impl<R: Replica> Control<R> {
         };
         for node in nodes {
             if self.others.out.try_send((node, frame.clone())).is_err() {
-                metrics::counter!("stoa_data_relays_lost_total").increment(1);
+                metrics::counter!("stoa_data_node_messages_lost_total").increment(1);
             }
         }
     }

@@ -81,7 +81,7 @@ async fn tell(log: Handle, hub: Hub) {
 fn told_of(hub: &Hub) -> Vec<StreamName> {
     let mut streams = hub.published();
     if let Some(more) = streams.len().checked_sub(TOLD_MAX).filter(|more| *more > 0) {
-        metrics::counter!("stoa_live_streams_untold_total").increment(more as u64);
+        metrics::counter!("stoa_live_streams_unannounced_total").increment(more as u64);
         streams.truncate(TOLD_MAX);
     }
     streams

@@ -26,11 +26,11 @@ struct Wish {
     source: String,
 }
 
-/// `POST /v1/lives` and `DELETE /v1/lives/{stream}`; the gateway serves the listing.
+/// `POST /v1/streams` and `DELETE /v1/streams/{stream}`; the gateway serves the listing.
 pub(in crate::live) fn router(pulls: Pulls, keys: Keys) -> Router {
     Router::new()
-        .route("/v1/lives", post(begin))
-        .route("/v1/lives/{stream}", delete(end))
+        .route("/v1/streams", post(begin))
+        .route("/v1/streams/{stream}", delete(end))
         .with_state(pulls)
         .route_layer(middleware::from_fn_with_state(keys, check))
 }

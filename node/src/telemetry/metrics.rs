@@ -1,0 +1,184 @@
+//! Metrics: collects a scrape from the recorder, the control loop, the shards, the cluster and the
+//! kernel. [`proto::metric`] names and describes them.
+
+use std::{net::SocketAddr, path::PathBuf};
+
+use cluster::{Status, WRITE_BOUNDS_US, link::Peers};
+use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
+use sfu_shard::{
+    ShardHandle,
+    counters::{Counters, Drop, LATENCY_BOUNDS_US},
+};
+use tokio::sync::watch;
+
+use super::{
+    exposition::{Exposition, Histogram},
+    process::ProcessStats,
+    version,
+};
+use crate::{clock::log_time, control::Census};
+
+/// The sources of the node's metrics.
+#[derive(Clone)]
+pub(crate) struct Figures {
+    recorder: PrometheusHandle,
+    shards: Vec<ShardHandle>,
+    gauges: watch::Receiver<Census>,
+    log: cluster::Handle,
+    /// The data folder.
+    data: PathBuf,
+    /// Seconds since the Unix epoch.
+    started_at: u64,
+}
+
+impl Figures {
+    /// Starts recording.
+    ///
+    /// # Errors
+    /// A recorder is already installed.
+    pub(crate) fn start(
+        shards: Vec<ShardHandle>,
+        gauges: watch::Receiver<Census>,
+        log: cluster::Handle,
+        data: PathBuf,
+    ) -> anyhow::Result<Self> {
+        let recorder = PrometheusBuilder::new().install_recorder()?;
+        register_series();
+        Ok(Self { recorder, shards, gauges, log, data, started_at: log_time().as_secs() })
+    }
+
+    /// Renders a scrape in Prometheus' text format.
+    #[must_use]
+    pub(crate) fn render(&self) -> String {
+        let mut scrape = Exposition::from_recorder(&self.recorder.render());
+        self.collect_process(&mut scrape);
+        collect_rooms(&mut scrape, *self.gauges.borrow());
+        let status = self.log.status();
+        collect_raft(&mut scrape, &status);
+        collect_links(&mut scrape, &status, &self.log.peers().borrow());
+        for shard in &self.shards {
+            let number = shard.shard.0.to_string();
+            collect_packets(&mut scrape, &number, &shard.counters);
+            collect_times(&mut scrape, &number, &shard.counters);
+        }
+        scrape.zero_missing_counters();
+        scrape.to_string()
+    }
+
+    /// Where the shards listen, for the start-up log.
+    #[must_use]
+    pub(crate) fn media_addresses(&self) -> Vec<SocketAddr> {
+        self.shards.iter().map(|shard| shard.udp).collect()
+    }
+
+    fn collect_process(&self, scrape: &mut Exposition) {
+        let ProcessStats { cpu_us, memory_bytes, files, files_max } = ProcessStats::read();
+        scrape.count("stoa_build_info", &[("version", version())], 1);
+        scrape.count("process_start_time_seconds", &[], self.started_at);
+        scrape.seconds("process_cpu_seconds_total", &[], cpu_us);
+        scrape.count("process_resident_memory_bytes", &[], memory_bytes);
+        scrape.count("process_open_fds", &[], files);
+        scrape.count("process_max_fds", &[], files_max);
+        if let Ok(free) = cluster::free_bytes(&self.data) {
+            scrape.count("stoa_data_free_bytes", &[], free);
+        }
+    }
+}
+
+/// Starts the recorder's gauges and labelled counters at zero.
+fn register_series() {
+    for name in
+        ["stoa_gateway_sessions", "stoa_im_sockets", "stoa_live_remote_streams", "stoa_egress_active"]
+    {
+        metrics::gauge!(name).increment(0.0);
+    }
+    for why in ["content", "permission", "size"] {
+        metrics::counter!("stoa_gateway_data_refused_total", "why" => why).increment(0);
+    }
+}
+
+fn collect_rooms(scrape: &mut Exposition, gauges: Census) {
+    scrape.count("stoa_rooms", &[], gauges.rooms as u64);
+    scrape.count("stoa_participants", &[], gauges.participants as u64);
+    scrape.count("stoa_tracks", &[], gauges.tracks as u64);
+    scrape.count("stoa_subscriptions", &[], gauges.subscriptions as u64);
+}
+
+fn collect_raft(scrape: &mut Exposition, status: &Status) {
+    let applied = status.applied.unwrap_or(0);
+    let committed = status.committed_by_leader.max(status.committed).unwrap_or(0);
+    for (name, value) in [
+        ("stoa_cluster_has_leader", status.leader.is_some().into()),
+        ("stoa_cluster_is_leader", (status.leader == Some(status.node)).into()),
+        ("stoa_cluster_term", status.term),
+        ("stoa_cluster_leader_changes_total", status.leader_changes),
+        ("stoa_cluster_apply_lag_entries", committed.saturating_sub(applied)),
+        ("stoa_raft_applied_index", applied),
+        ("stoa_wal_entries_total", status.log.entries),
+        ("stoa_wal_fsyncs_total", status.log.syncs),
+        ("stoa_wal_written_bytes_total", status.log.bytes),
+    ] {
+        scrape.count(name, &[], value);
+    }
+    let (counts, sum_us) = (&status.writes.buckets, status.writes.sum_us);
+    let writes = Histogram { bounds_us: &WRITE_BOUNDS_US, counts, sum_us };
+    scrape.histogram("stoa_raft_write_seconds", &[], &writes);
+}
+
+fn collect_links(scrape: &mut Exposition, status: &Status, linked: &Peers) {
+    let (mut peers, mut reached) = (0, 0);
+    for node in status.nodes.keys().filter(|node| **node != status.node) {
+        let is_reached = u64::from(linked.contains_key(node));
+        scrape.count("stoa_cluster_peer_reached", &[("node", &node.0.to_string())], is_reached);
+        peers += 1;
+        reached += is_reached;
+    }
+    scrape.count("stoa_cluster_peers", &[], peers);
+    scrape.count("stoa_cluster_peers_reached", &[], reached);
+}
+
+fn collect_packets(scrape: &mut Exposition, shard: &str, counters: &Counters) {
+    let (shard, feedback) = (("shard", shard), &counters.feedback);
+    for (name, incoming, outgoing) in [
+        ("stoa_media_packets_total", &counters.received.packets, &counters.sent.packets),
+        ("stoa_media_bytes_total", &counters.received.bytes, &counters.sent.bytes),
+        ("stoa_rtcp_nacks_total", &feedback.nacks_in, &feedback.nacks_out),
+        ("stoa_rtcp_plis_total", &feedback.plis_in, &feedback.plis_out),
+    ] {
+        scrape.count(name, &[shard, ("direction", "incoming")], incoming.get());
+        scrape.count(name, &[shard, ("direction", "outgoing")], outgoing.get());
+    }
+    for (name, value) in [
+        ("stoa_rtp_received_total", counters.rtp_in.packets.get()),
+        ("stoa_rtp_forwarded_total", counters.forwarded.packets.get()),
+        ("stoa_rtp_cross_shard_total", counters.relayed.packets.get()),
+        ("stoa_rtp_lost_total", feedback.lost.get()),
+        ("stoa_peer_panics_total", counters.panics.get()),
+        ("stoa_peers", counters.peers.get()),
+    ] {
+        scrape.count(name, &[shard], value);
+    }
+    for (by, packets) in
+        [("rtx", &feedback.resent), ("red", &feedback.repeated), ("fec", &feedback.recovered)]
+    {
+        scrape.count("stoa_rtp_recovered_total", &[shard, ("by", by)], packets.get());
+    }
+    for (reason, dropped) in Drop::ALL.iter().zip(&counters.dropped) {
+        let labels = [shard, ("reason", reason.label())];
+        scrape.count("stoa_media_dropped_total", &labels, dropped.get());
+    }
+}
+
+/// Shards count latencies in buckets of their own: a recorder call for each packet costs too much.
+fn collect_times(scrape: &mut Exposition, shard: &str, counters: &Counters) {
+    let (shard, feedback) = (("shard", shard), &counters.feedback);
+    for (mode, us) in [("user", &counters.cpu_user_us), ("system", &counters.cpu_system_us)] {
+        scrape.seconds("stoa_media_thread_cpu_seconds_total", &[shard, ("mode", mode)], us.get());
+    }
+    let (sum_us, count) = (feedback.rtt_us_sum.get(), feedback.rtt_count.get());
+    scrape.summary("stoa_rtt_seconds", &[shard], sum_us, count);
+    let counts: Vec<u64> = counters.latency.iter().map(|bucket| bucket.get()).collect();
+    let sum_us = counters.latency_us_sum.get();
+    let latency = Histogram { bounds_us: &LATENCY_BOUNDS_US, counts: &counts, sum_us };
+    scrape.histogram("stoa_forward_latency_seconds", &[shard], &latency);
+}

@@ -1,0 +1,198 @@
+//! The table of Prometheus metrics. `/metrics` shows these, and docs/metrics.md is generated from
+//! them.
+//!
+//! Names follow Prometheus' conventions: base units, and `_total` on counters only. A released
+//! name that is replaced here stays as an alias in the node's telemetry.
+
+/// The type of a metric.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MetricKind {
+    /// Only rises, from zero at the start of the node.
+    Counter,
+    /// Rises and falls.
+    Gauge,
+    /// Cumulative buckets, with `_sum` and `_count`.
+    Histogram,
+    /// `_sum` and `_count`, without quantiles.
+    Summary,
+}
+
+impl MetricKind {
+    /// Its name in a `# TYPE` line.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Counter => "counter",
+            Self::Gauge => "gauge",
+            Self::Histogram => "histogram",
+            Self::Summary => "summary",
+        }
+    }
+}
+
+/// A metric family.
+#[derive(Clone, Copy, Debug)]
+pub struct Metric {
+    /// Its name.
+    pub name: &'static str,
+    /// Its type.
+    pub kind: MetricKind,
+    /// The names of its labels.
+    pub labels: &'static [&'static str],
+    /// The text of its `# HELP` line.
+    pub help: &'static str,
+}
+
+impl Metric {
+    /// Every metric, in the order of the table.
+    pub fn all() -> impl Iterator<Item = &'static Self> {
+        SECTIONS.iter().flat_map(|(_, metrics)| *metrics)
+    }
+}
+
+macro_rules! metrics {
+    ($($title:literal { $($kind:ident $name:ident($($label:ident),*) $help:literal)* })*) => {
+        /// Every metric, under the heading that it has in the manual.
+        pub const SECTIONS: &[(&str, &[Metric])] = &[$(($title, &[$(Metric {
+            name: stringify!($name),
+            kind: MetricKind::$kind,
+            labels: &[$(stringify!($label)),*],
+            help: $help,
+        }),*])),*];
+    };
+}
+
+metrics! {
+    "Process" {
+        Gauge stoa_build_info(version) "Always 1."
+        Gauge process_start_time_seconds() "Start, as Unix time."
+        Counter process_cpu_seconds_total() "User and system CPU time."
+        Gauge process_resident_memory_bytes() "Resident memory."
+        Gauge process_open_fds() "Open files and sockets."
+        Gauge process_max_fds() "Limit of open files."
+        Gauge stoa_data_free_bytes() "Free disk space under the data folder; at 0 the node stops."
+        Counter stoa_log_lines_suppressed_total() "Repeated warnings that were not logged."
+    }
+    "Cluster" {
+        Gauge stoa_cluster_has_leader() "1 while a known leader has a majority; at 0 writes fail."
+        Gauge stoa_cluster_is_leader() "1 while this node leads."
+        Gauge stoa_cluster_term() "Raft term."
+        Counter stoa_cluster_leader_changes_total() "Leader changes seen."
+        Gauge stoa_cluster_peers() "Other nodes."
+        Gauge stoa_cluster_peers_reached() "Other nodes with a link."
+        Gauge stoa_cluster_peer_reached(node) "1 while linked."
+        Gauge stoa_cluster_apply_lag_entries() "Entries committed but not applied here."
+        Gauge stoa_raft_applied_index() "Last entry applied here."
+        Histogram stoa_raft_write_seconds() "From proposing a command to applying it here."
+        Counter stoa_wal_entries_total() "Entries written to the write-ahead log."
+        Counter stoa_wal_fsyncs_total() "Syncs of the write-ahead log."
+        Counter stoa_wal_written_bytes_total() "Bytes written to the write-ahead log."
+    }
+    "Rooms" {
+        Gauge stoa_rooms() "Open rooms."
+        Gauge stoa_participants() "Participants on this node."
+        Gauge stoa_tracks() "Tracks published here."
+        Gauge stoa_subscriptions() "Subscriptions served here."
+        Counter stoa_rooms_split_total() "Rooms split over nodes, without media between them."
+        Counter stoa_room_close_events_dropped_total() "Room closures that live chat missed."
+        Counter stoa_sessions_too_slow_total() "Sessions ended by a full event queue."
+        Counter stoa_data_node_messages_lost_total() "Data messages lost between nodes."
+    }
+    "Media" {
+        Gauge stoa_peers(shard) "WebRTC peers."
+        Counter stoa_peer_panics_total(shard) "Peers closed by a panic."
+        Counter stoa_media_packets_total(shard, direction) "Datagrams."
+        Counter stoa_media_bytes_total(shard, direction) "Bytes of datagrams."
+        Counter stoa_media_dropped_total(shard, reason) "Packets and messages dropped."
+        Counter stoa_media_thread_cpu_seconds_total(shard, mode) "CPU time."
+        Counter stoa_rtp_received_total(shard) "Packets from publishers."
+        Counter stoa_rtp_forwarded_total(shard) "Packets to subscribers."
+        Counter stoa_rtp_cross_shard_total(shard) "Packets to other shards."
+        Counter stoa_rtp_lost_total(shard) "Publishers' packets never received."
+        Counter stoa_rtp_recovered_total(shard, by) "Packets recovered by rtx, red or fec."
+        Counter stoa_rtcp_nacks_total(shard, direction) "NACKs."
+        Counter stoa_rtcp_plis_total(shard, direction) "Key frame requests."
+        Summary stoa_rtt_seconds(shard) "Round-trip times."
+        Histogram stoa_forward_latency_seconds(shard)
+            "From the receiving to the sending system call."
+        Counter stoa_shard_commands_refused_total() "Commands beyond a shard's queue."
+    }
+    "HTTP and signalling" {
+        Gauge stoa_gateway_sessions() "Signalling sessions."
+        Counter stoa_gateway_connections_refused_total()
+            "TCP connections beyond 8192 not yet upgraded."
+        Counter stoa_gateway_sockets_refused_total() "Signalling sockets refused."
+        Counter stoa_gateway_sockets_slow_total() "Signalling sockets that did not drain."
+        Counter stoa_gateway_joins_limited_total() "Joins over the rate limit."
+        Counter stoa_gateway_joins_refused_total() "Joins refused for token or state."
+        Counter stoa_gateway_whip_refused_total() "WHIP and WHEP sessions refused."
+        Counter stoa_gateway_requests_refused_total() "Requests beyond the node's queue."
+        Counter stoa_gateway_requests_slow_total() "HTTP requests that timed out."
+        Counter stoa_gateway_frames_delayed_total() "Frames delayed by the rate limit."
+        Counter stoa_gateway_frames_malformed_total() "Unreadable signalling frames."
+        Counter stoa_gateway_candidates_malformed_total() "Unreadable ICE candidates."
+        Counter stoa_gateway_missed_dropped_total() "Events not kept for a resume."
+        Counter stoa_gateway_data_refused_total(why) "Data messages refused."
+        Counter stoa_gateway_rate_limit_evictions_total() "Evictions from a full rate limiter."
+        Counter stoa_rest_requests_limited_total() "REST requests over the rate limit."
+    }
+    "Chat" {
+        Counter stoa_im_messages_total()
+            "Messages stored. Every node counts all: take the maximum."
+        Gauge stoa_im_sockets() "Chat sockets."
+        Counter stoa_im_guests_total() "Sockets opened without an account."
+        Counter stoa_im_sockets_refused_total() "Sockets refused for token, limit or draining."
+        Counter stoa_im_sessions_resumed_total() "Sessions resumed."
+        Counter stoa_im_sessions_slow_total() "Sockets that did not drain."
+        Counter stoa_im_frames_limited_total() "Frames over the rate limit."
+        Counter stoa_im_frames_malformed_total() "Unreadable chat frames."
+        Counter stoa_im_requests_refused_total() "Requests beyond the node's queue."
+        Counter stoa_im_reads_refused_total() "Queries beyond 1024 at once."
+        Counter stoa_im_hashes_refused_total() "Passwords beyond the hashing queue."
+        Counter stoa_im_typing_not_kept_total() "Typing indicators over the limit."
+        Counter stoa_im_node_messages_dropped_total() "Soft state not queued for other nodes."
+        Counter stoa_im_node_messages_lost_total() "Soft state lost between nodes."
+        Counter stoa_im_node_messages_malformed_total() "Unreadable soft state of other versions."
+        Counter stoa_im_live_refused_total() "Live chat joins refused."
+        Counter stoa_im_live_throttled_total() "Live chat messages over the rate limit."
+        Counter stoa_im_live_frames_dropped_total() "Live chat frames lost between nodes."
+        Counter stoa_im_live_readers_refused_total() "Back-end reads of live chat refused."
+    }
+    "Streams" {
+        Counter stoa_live_denied_total() "Publishers and viewers denied access."
+        Counter stoa_live_streams_refused_total() "Streams over the node's limit."
+        Counter stoa_live_streams_unannounced_total()
+            "Streams beyond the 8000 announced to other nodes."
+        Gauge stoa_live_remote_streams() "Streams pulled from other nodes."
+        Counter stoa_live_remote_streams_refused_total() "Pulls from other nodes beyond 500."
+        Counter stoa_live_viewers_refused_total() "Viewers over the node's limit."
+        Counter stoa_live_viewer_skips_total() "Slow viewers' skips to the newest key frame."
+        Counter stoa_live_viewer_events_dropped_total() "Events that no WHEP viewer took."
+        Counter stoa_live_webrtc_viewers_total() "WHEP viewers of streams."
+        Counter stoa_live_whip_packets_lost_total() "WHIP packets never received."
+        Counter stoa_live_pull_failures_total() "Failed pulls from other servers."
+        Counter stoa_live_push_failures_total() "Failed pushes to other servers."
+        Counter stoa_live_transcoders_refused_total() "Transcoders beyond 64."
+        Counter stoa_live_transcoder_frames_dropped_total() "Frames not transcoded in time."
+        Counter stoa_rtmp_connections_total() "RTMP connections accepted."
+        Counter stoa_rtmp_refused_total() "Connections beyond 25000."
+        Counter stoa_rtmp_address_limited_total() "Connections beyond live.rtmp_per_address."
+        Counter stoa_rtmp_faults_total() "Protocol errors and timeouts."
+        Counter stoa_hls_playlists_total() "Playlists served."
+        Counter stoa_hls_files_total() "Segments and parts served."
+        Counter stoa_hls_waiting_refused_total() "Blocking reloads over the limit."
+    }
+    "Egress and recording" {
+        Gauge stoa_egress_active() "Egresses running here."
+        Counter stoa_egress_worker_exits_total() "Unexpected worker exits."
+        Counter stoa_egress_worker_frames_total() "Frames composited."
+        Counter stoa_egress_worker_frames_late_total() "Frames composited late."
+        Counter stoa_egress_worker_packets_dropped_total() "Packets beyond a worker's queue."
+        Counter stoa_recording_written_bytes_total() "Bytes recorded."
+        Counter stoa_recording_finished_bytes_total() "Bytes of finished recordings."
+        Counter stoa_recording_failures_total() "Failed recordings."
+        Counter stoa_recording_upload_failures_total() "Failed S3 uploads."
+        Counter stoa_recording_events_lost_total() "Recording events dropped."
+        Counter stoa_live_screenshot_failures_total() "Failed screenshots."
+    }
+}
