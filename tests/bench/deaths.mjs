@@ -1,5 +1,6 @@
-// What viewers of a live see when something dies by kill -9: how long the picture stands still, and when they see the room of after the
-// kill. Viewers are ffmpeg, by RTMP and HTTP-FLV; they come back 0.1 s after their connection ends, to the next node's address if there are several.
+// Benchmark of egress failover by kill -9: how long video freezes, and when they see the room of after the
+// kill. Viewers are ffmpeg, by RTMP and HTTP-FLV; they come back 0.1 s after their connection ends, to the next node's
+// address if there are several.
 // Arguments: any of mixer, node, target; all of them if there is none.
 
 import { execFile, spawn, spawnSync } from "node:child_process";
@@ -15,10 +16,10 @@ import { StoaNode } from "../harness/node.mjs";
 import { token } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 import { Eye, publishClock } from "../e2e/live/kit/clock.mjs";
-import { goLive, mixOf } from "../e2e/live/kit/mix.mjs";
+import { goLive, mixOf } from "../e2e/live/kit/egress.mjs";
 
 const ROOM = "bench";
-/** So many pictures are seen before the kill, and after it. */
+/** So many frames are seen before the kill, and after it. */
 const PICTURES = 150;
 /** An older picture is what was kept of before, or none with a clock. */
 const AGE_MAX_MS = 5_000;
@@ -27,7 +28,9 @@ const run = promisify(execFile);
 const parts = { mixer: killMixer, node: killNode, target: killTarget };
 const seconds = (ms) => `${(ms / 1_000).toFixed(1)} s`;
 
-/** Waits until everybody sees the clock, has `kill` done, and tells what they saw until they saw it again for a while. */
+/**
+ * Waits until everybody sees the clock, has `kill` done, and tells what they saw until they saw it again for a while.
+ */
 async function witness(what, eyes, kill) {
   const sees = (eye, since) => eye.seen.filter(({ at, age }) => age < AGE_MAX_MS && at - age > since);
   const all = Object.entries(eyes);

@@ -1,12 +1,13 @@
-// How far viewers of a live are behind the room, by the time in the picture: a browser publishes a clock, and whoever watches compares it with their own.
-// Arguments: [pictures that are looked at, default 300]
+// Benchmark of latency from a room to stream viewers, by a timestamp in the video: a browser publishes a clock, and
+// viewers compare it with their own.
+// Arguments: [frames that are looked at, default 300]
 
 import { Browser } from "../harness/browser.mjs";
 import { StoaNode } from "../harness/node.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { grows, until } from "../harness/wait.mjs";
 import { ages, Eye, publishClock, quantile } from "../e2e/live/kit/clock.mjs";
-import { goLive } from "../e2e/live/kit/mix.mjs";
+import { goLive } from "../e2e/live/kit/egress.mjs";
 import { Viewer } from "../e2e/live/kit/viewer.mjs";
 
 const ROOM = "bench";

@@ -1,7 +1,8 @@
-// Whether sound and picture of a mix part over time: a browser claps once a second, a white picture and a tone at the same moment, and once
-// a minute ffmpeg tells when each is in the stream. What matters is the change: the browser itself is some way off from the beginning on.
-// After the first minute pictures come 200 ms late to the browser's encoder for some seconds, as they do on a machine that is overloaded for a
-// moment. Chromium dates them back from then on, and the mixer has to see through that.
+// Benchmark of audio and video drift in an egress: a browser claps once a second, a white frame and a tone at the same
+// moment, and once a minute ffmpeg tells when each is in the stream. What matters is the change: the browser itself is
+// some way off from the beginning on.
+// After the first minute frames come 200 ms late to the browser's encoder for some seconds, as they do on a machine
+// that is overloaded for a moment. Chromium dates them back from then on, and the mixer has to see through that.
 // Arguments: [minutes, default 30]
 
 import { execFile } from "node:child_process";
@@ -10,7 +11,7 @@ import { promisify } from "node:util";
 import { Browser } from "../harness/browser.mjs";
 import { StoaNode } from "../harness/node.mjs";
 import { protocolTimer } from "../harness/wait.mjs";
-import { goLive } from "../e2e/live/kit/mix.mjs";
+import { goLive } from "../e2e/live/kit/egress.mjs";
 
 const ROOM = "bench";
 const MINUTES = Number(process.argv[2] ?? 30);
@@ -70,12 +71,12 @@ async function clap() {
   await window.room.localParticipant.publishTrack(sound, { source: "microphone", dtx: false, red: false });
 }
 
-/** Has pictures say for a while that they were on their way for long. Runs in the page. */
+/** Has frames say for a while that they were on their way for long. Runs in the page. */
 function comeLate(lateMs, forMs) {
   window.late = { ms: lateMs, until: performance.now() + forMs };
 }
 
-/** How much later than the picture the sound of each clap is in some seconds of a stream, in milliseconds, sorted. */
+/** How much later than the video the audio of each clap is in some seconds of a stream, in milliseconds, sorted. */
 async function offsets(url) {
   const [light, loud] = ["lavfi.signalstats.YAVG", "lavfi.astats.Overall.RMS_level"];
   const picture = `[0:v]scale=16:16,signalstats,metadata=mode=print:key=${light}:file=pipe\\\\:1[v]`;

@@ -1,4 +1,5 @@
-// A community is brought in by REST while others chat: how long it takes, what it holds, and whether the others notice.
+// Benchmark of importing a community by REST while others chat: how long it takes, what it holds, and whether the
+// others notice.
 // `node bench/import.mjs [MEMBERS] [ONLINE]`; the program is found as the tests find it.
 
 import { Chatter, backendToken, enroll, ok, text } from "../harness/chat.mjs";

@@ -1,4 +1,5 @@
-// What real browsers see and hear of each other over bad links, by their own statistics. `--help` tells the options.
+// Benchmark of call quality between real browsers over impaired links, by their own statistics. `--help` tells the
+// options.
 // What is measured is kept beside what was measured before, so that a long table can be made in several runs.
 
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -11,7 +12,7 @@ import { detour, relayed } from "../harness/links/shaper.mjs";
 import { StoaNode } from "../harness/node.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { measuredTime, until } from "../harness/wait.mjs";
-import { figures, since } from "./links/figures.mjs";
+import { figures, since } from "./links/stats.mjs";
 import { plot } from "./links/plot.mjs";
 
 /** What happens between one browser and the node, in both directions; the other one's link is clean. */

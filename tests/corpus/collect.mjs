@@ -85,7 +85,7 @@ async function tokens() {
   write("token", "odd-types", sign({ ...claims, video: { ...video, canPublish: "yes" }, exp: "soon" }));
 }
 
-/** The query with which a browser's SDK really joins, taken from a door that answers nothing. */
+/** The query with which a browser's SDK really joins, taken from a endpoint that answers nothing. */
 async function joins() {
   const door = createServer((_, response) => response.writeHead(404).end());
   const queries = [];

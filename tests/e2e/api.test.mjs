@@ -144,7 +144,7 @@ scenario("a room that ends tells back ends whose tracks end, who leaves, and how
   assert.equal(webhooks.of("room_finished", room)[0].room.numParticipants, 0);
 });
 
-scenario("who was removed comes in with a newer token alone, by every way", shared, async ({ room, later }) => {
+scenario("who was removed comes in with a newer token alone, by every protocol", shared, async ({ room, later }) => {
   const rooms = service();
   assert.deepEqual(await rooms.listParticipants(room), [], "nobody is in a room that is not open");
   const old = await joinToken(room, "ada");
@@ -163,7 +163,7 @@ scenario("who was removed comes in with a newer token alone, by every way", shar
   await until("a newer token to be good", async () => (await validate(await joinToken(room, "ada"))) === 200);
 });
 
-scenario("health, readiness and figures are told", shared, async ({ room, later }) => {
+scenario("health, readiness and metrics are told", shared, async ({ room, later }) => {
   const { node } = shared;
   later(await PythonParticipant.join(node, room, "py", { publish: ["microphone"] }));
   assert.equal((await fetch(`${node.http}/healthz`)).status, 200);
@@ -171,6 +171,6 @@ scenario("health, readiness and figures are told", shared, async ({ room, later 
   await until("packets to be counted", async () => {
     const text = await (await fetch(`${node.http}/metrics`)).text();
     const value = (name) => Number(new RegExp(`^${name}(?:\\{[^}]*\\})? (\\S+)$`, "m").exec(text)?.[1] ?? 0);
-    return value("livekit_room_total") >= 1 && value("livekit_participant_total") >= 1 && value("livekit_packet_total") > 0;
+    return value("stoa_rooms") >= 1 && value("stoa_participants") >= 1 && value("stoa_media_packets_total") > 0;
   });
 });

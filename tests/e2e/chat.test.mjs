@@ -1,4 +1,4 @@
-// Chat, by clients that know docs/im.md and the schema, and nothing else of the node.
+// Chat, by clients that know docs/chat.md and the schema, and nothing else of the node.
 
 import { strict as assert } from "node:assert";
 
@@ -15,7 +15,7 @@ const shared = stage();
 const count = (n, make) => Array.from({ length: n }, (_, index) => make(index));
 const seqs = (messages) => messages.map(({ seq }) => Number(seq));
 const dense = (n) => count(n, (index) => index + 1);
-/** Names of people that no other scenario has. */
+/** Names of users that no other scenario has. */
 const people = (room, ...names) => names.map((name) => `${name}.${room}`);
 
 /** Accounts made by the back end, each with an open socket. */
@@ -35,7 +35,7 @@ function unharmed(...chatters) {
 }
 
 for (const [encodings, first, second] of [["JSON", "json", "json"], ["protobuf and JSON", "pb", "json"]]) {
-  scenario(`two people sign up, become friends and chat in private in ${encodings}`, shared, async ({ room, later }) => {
+  scenario(`two users sign up, become friends and chat in private in ${encodings}`, shared, async ({ room, later }) => {
     const { node } = shared;
     const [a, b] = people(room, "ana", "ben");
     for (const user of [a, b]) await signUp(node, user);
@@ -96,7 +96,7 @@ for (const [encodings, first, second] of [["JSON", "json", "json"], ["protobuf a
   });
 }
 
-scenario("a group is joined by approval, moderated and dismissed, and strangers neither write nor read in it", shared, async ({ room, later }) => {
+scenario("a group is joined by approval, moderated and dismissed, and outsiders neither write nor read in it", shared, async ({ room, later }) => {
   const [o, b, c, d] = people(room, "olga", "ben", "cat", "dan");
   const [olga, ben, cat, dan] = await online(later, [o, b, c, d]);
   const far = `${Date.now() + 3_600_000}`;
@@ -256,7 +256,7 @@ scenario("a message that is sent again with its cmid is one message", shared, as
   unharmed(ana, ben);
 });
 
-scenario("what was acknowledged is there after a node is killed while people write", { get node() { return undefined; } }, async ({ room, later }) => {
+scenario("what was acknowledged is there after a node is killed while users write", { get node() { return undefined; } }, async ({ room, later }) => {
   const node = await StoaNode.start();
   later({ close: () => node.stop(), log: node.log });
   const names = people(room, "ana", "ben", "cat");
@@ -351,7 +351,7 @@ for (const [what, code, end] of [
   });
 }
 
-/** Two people whose talk must go on while something is done to the node. */
+/** Two users whose talk must go on while something is done to the node. */
 async function besideATalk(room, later, attack) {
   const { node } = shared;
   const [a, b] = people(room, "ana", "ben");
@@ -497,7 +497,7 @@ scenario("who never reads is let go, and its neighbours do not notice", shared, 
   });
 });
 
-scenario("a live room tells everybody the same in order, throttles with an answer and shows late comers what was said", shared, async ({ room, later }) => {
+scenario("a live chat tells everybody the same in order, throttles with an answer and shows late comers what was said", shared, async ({ room, later }) => {
   const [ana, ben, cat] = await online(later, people(room, "ana", "ben", "cat"));
   const told = (who) => who.pushes.flatMap(({ live }) => (live?.room === room && live.messages) || []);
   const inOrder = (messages) => messages.toSorted((a, b) => Number(a.offset) - Number(b.offset));

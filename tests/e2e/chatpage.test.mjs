@@ -1,4 +1,4 @@
-// Messages on the demo page as people meet them: two windows, a node that dies, a phone.
+// The messages page in real browsers: two windows, a node that dies, a phone.
 
 import { strict as assert } from "node:assert";
 import { join } from "node:path";
@@ -51,7 +51,10 @@ class Person {
       }, label));
   }
 
-  /** Taps what `selector` finds first, in one step: a message that changes is written anew, and what was found before is gone. */
+  /**
+   * Taps what `selector` finds first, in one step: a message that changes is written again, and what was found before
+   * is gone.
+   */
   async tap(selector) {
     await until(`${this.name} to tap ${selector}`, () =>
       this.page.evaluate((selector) => {
@@ -118,7 +121,7 @@ class Person {
   }
 }
 
-/** Two people who have become friends; the second one has the chat open. */
+/** Two users who have become friends; the second one has the chat open. */
 async function friends(later, size) {
   const ana = await Person.signUp(newName("ana"), later, size);
   const ben = await Person.signUp(newName("ben"), later, size);
@@ -135,7 +138,7 @@ async function friends(later, size) {
   return { ana, ben };
 }
 
-scenario("two people become friends and write to each other, and the unread count comes and goes", shared, async ({ later }) => {
+scenario("two users become friends and write to each other, and the unread count comes and goes", shared, async ({ later }) => {
   const { ana, ben } = await friends(later);
   await ben.say("good morning");
   await ana.press("Chats", ".tabs");
@@ -171,7 +174,7 @@ scenario("a reload keeps the log-in, the conversation and its place", shared, as
   await ben.hears("still here");
 });
 
-scenario("people choose a name, friends give each other names of their own, and how one is can be said", shared, async ({ later }) => {
+scenario("users choose a name, friends give each other names of their own, and how one is can be said", shared, async ({ later }) => {
   const { ana, ben } = await friends(later);
   await ana.press("Me", ".tabs");
   await ana.type("Your name", "Ana of the Hills", false);
@@ -322,7 +325,7 @@ scenario("a message is pinned, sent on and taken away for oneself, and its write
   for (const person of [ana, ben]) person.assertSound();
 });
 
-scenario("a group that people ask to come in is led by its owner: let in, meant, silenced, made admin, removed, dismissed", shared, async ({ later }) => {
+scenario("a group that users ask to come in is led by its owner: let in, meant, silenced, made admin, removed, dismissed", shared, async ({ later }) => {
   const { ana, ben } = await friends(later);
   const cleo = await Person.signUp(newName("cleo"), later);
   await ana.tap("ul[aria-label=Friends] input[type=checkbox]");
@@ -367,7 +370,7 @@ scenario("a group that people ask to come in is led by its owner: let in, meant,
   for (const person of [ana, ben, cleo]) person.assertSound();
 });
 
-scenario("a picture travels in its message, a file and a place are links, and nothing is fetched from elsewhere", shared, async ({ later }) => {
+scenario("an image travels in its message, a file and a place are links, and nothing is fetched from elsewhere", shared, async ({ later }) => {
   const { ana, ben } = await friends(later);
   const asked = [];
   ana.page.on("request", (request) => asked.push(request.url()));

@@ -1,4 +1,5 @@
-// Three real processes that keep chat together: whichever dies, what was acknowledged stays, once and in one order everywhere.
+// Three real processes that keep chat together: whichever dies, what was acknowledged stays, once and in one order
+// everywhere.
 
 import { strict as assert } from "node:assert";
 import { spawn } from "node:child_process";
@@ -100,7 +101,7 @@ scenario("the checker of histories finds what it is to find", {}, async () => {
   assert.notDeepEqual(faults([shown[0], { seq: 3, text: "ada 1" }], said), [], "a gap");
 });
 
-scenario("nodes are killed, paused and started again while people write, and nothing acknowledged is lost", {}, async ({ later }) => {
+scenario("nodes are killed, paused and started again while users write, and nothing acknowledged is lost", {}, async ({ later }) => {
   const cluster = later(await Cluster.start(3));
   const [one, two, three] = cluster.all;
   const ada = (await person(one, "ada")).accessToken;
@@ -162,7 +163,7 @@ scenario("a call on one node is in the roster of every node and can be moderated
   await ana.event("roomMetadataChanged", (e) => e.metadata === "from the second node");
   await api(three).sendData(room, new TextEncoder().encode("hello"), DataPacket_Kind.RELIABLE, { destinationIdentities: ["ana"] });
   await ana.event("dataReceived", (e) => e.text === "hello");
-  // Who brings her token into the call's live room is out of that, too.
+  // Who brings her token into the call's live chat is out of that, too.
   const chat = later(new Chatter(three, "ana", { token: await joinToken(room, "ana") }));
   await chat.open();
   await chat.ask({ liveJoin: { room } });
@@ -220,7 +221,7 @@ scenario("a removal that would stop the cluster is refused, and a node of anothe
   const [other, dead] = cluster.all.filter((node) => node !== leader);
   const id = (node) => [...cluster.nodes].find(([, known]) => known === node)[0];
   await dead.end("SIGKILL");
-  await until("the leader to miss it", () => leader.log.some((line) => line.includes("a node is not reached")));
+  await until("the leader to miss it", () => leader.log.some((line) => line.includes("node unreachable")));
   const refused = await stoa("cluster", "remove", "--url", leader.http, "--node", `${id(other)}`).catch((error) => error);
   assert.match(refused.stderr, new RegExp(`no majority.*Start ${id(dead)} first`));
   await person(leader, "ada");
@@ -238,7 +239,7 @@ scenario("a removal that would stop the cluster is refused, and a node of anothe
   await dead.end("SIGKILL");
   await writeFile(file, config);
   await dead.spawn();
-  await until("the leader to have it back", () => leader.log.some((line) => line.includes("a node is reached again")));
+  await until("the leader to have it back", () => leader.log.some((line) => line.includes("node reachable again")));
 });
 
 scenario("a leader that is told to stop hands over first, a node is taken out, and a new one takes its place", {}, async ({ later }) => {

@@ -121,7 +121,7 @@ scenario("nothing is shown without a token, and whoever brings a wrong one is to
   await operator.page.waitForSelector("textarea");
 });
 
-scenario("an operator sees three nodes and their figures", shared, async ({ later }) => {
+scenario("an operator sees three nodes and their metrics", shared, async ({ later }) => {
   const operator = await Operator.enters(cluster.nodes.get(2), later);
   await operator.reads("3 of 3", ".sums");
   const leader = await cluster.leader();

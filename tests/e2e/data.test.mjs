@@ -1,4 +1,4 @@
-// Reliable data is reliable: who sends quickly stays, who receives slowly gets everything, and nobody else waits for it.
+// Flow control of reliable data: a fast sender stays, a slow receiver gets everything, and others do not wait.
 
 import { strict as assert } from "node:assert";
 
@@ -115,5 +115,5 @@ scenario("messages to everybody do not wait for a line that takes next to nothin
   await until("cleo to have everything", async () => (await cleo.run(() => window.count.next)) === 2_000);
   assert.equal(await cleo.run(() => window.count.gaps), 0);
   await sent;
-  assert.ok((await node.counted("stoa_dropped_total", "reason", "data_slow")) > 0, "ben missed nothing");
+  assert.ok((await node.counted("stoa_media_dropped_total", "reason", "data_slow")) > 0, "ben missed nothing");
 });

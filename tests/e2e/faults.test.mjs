@@ -1,4 +1,5 @@
-// Three real processes whose network, disks and clocks fail while people chat through all of them: what was acknowledged stays.
+// Three real processes whose network, disks and clocks fail while users chat through all of them: what was acknowledged
+// stays.
 
 import { strict as assert } from "node:assert";
 import { readdirSync, writeFileSync } from "node:fs";
@@ -46,7 +47,7 @@ scenario("the checker of histories finds what it is to find", {}, async () => {
   seen("a wrong count of unread messages", { unread: [{ ...unread[0], unread: 2 }] }, "told 2 unread");
 });
 
-/** A cluster of three, each in a network of its own, with people who write. */
+/** A cluster of three, each in a network of its own, with users who write. */
 async function town(later, place = () => ({})) {
   const network = later(await Network.create(3));
   const cluster = later(await Cluster.start(3, async (id) => ({ host: network.host(id), under: network.under(id), ...(await place(id)) })));
@@ -71,7 +72,7 @@ async function alone(crowd, { node, others }) {
   assert.deepEqual(cut.map(({ written }) => written), before, "a node without a majority acknowledged something");
 }
 
-scenario("networks part and heal while people write, and nothing acknowledged is lost", {}, async ({ later }) => {
+scenario("networks part and heal while users write, and nothing acknowledged is lost", {}, async ({ later }) => {
   const { network, cluster, crowd, leader } = await town(later);
   await signUp(cluster.all[0], "eve");
   const eve = await logIn(cluster.all[0], "eve", "d1");

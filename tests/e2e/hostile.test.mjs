@@ -13,7 +13,7 @@ import { scenario, stage } from "../harness/scenario.mjs";
 import { Signal } from "../harness/signal.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { grows, until } from "../harness/wait.mjs";
-import { Load } from "./load/people.mjs";
+import { Load } from "./load/loadgen.mjs";
 
 const shared = stage({ chromium: true });
 /** What a node may grow by under any attack of these tests. */
@@ -145,7 +145,7 @@ scenario("frames that are no messages end at most their own session", shared, as
   });
 });
 
-scenario("messages out of order, for strangers' tracks and with broken descriptions are survived", shared, async ({ room, later }) => {
+scenario("messages out of order, for outsiders' tracks and with broken descriptions are survived", shared, async ({ room, later }) => {
   const sdp = (lines) => ["v=0", "o=- 1 1 IN IP4 127.0.0.1", "s=-", "t=0 0", ...lines, ""].join("\r\n");
   const offer = (text, id = 1) => ({ case: "offer", value: new SessionDescription({ type: "offer", sdp: text, id }) });
   const answer = (text, id = 1) => ({ case: "answer", value: new SessionDescription({ type: "answer", sdp: text, id }) });
@@ -242,7 +242,7 @@ function rtmp(node, ...parts) {
   return stranger;
 }
 
-scenario("strangers who fill their RTMP connections before they are let in are cut off", shared, async ({ room, later }) => {
+scenario("outsiders who fill their RTMP connections before they are let in are cut off", shared, async ({ room, later }) => {
   await besideACall(room, later, async () => {
     const most = Buffer.alloc(3 << 20);
     const strangers = Array.from({ length: 100 }, () => later(rtmp(shared.node, RTMP_HELLO, RTMP_LONG, most)));
@@ -256,7 +256,7 @@ scenario("one address has so many RTMP connections and no more, and the log says
   const strangers = Array.from({ length: 8 }, () => later(rtmp(node, RTMP_HELLO)));
   await until("those beyond to be closed", () => strangers.filter((stranger) => stranger.closed).length >= 5);
   const metrics = await (await fetch(`${node.http}/metrics`)).text();
-  assert.match(metrics, /^stoa_rtmp_crowded_total 5$/m);
+  assert.match(metrics, /^stoa_rtmp_address_limited_total 5$/m);
   assert.equal(node.log.filter((line) => line.includes("live.rtmp_per_address")).length, 1);
 });
 
@@ -292,7 +292,7 @@ async function flood(ports, packet, count) {
 }
 
 /** Datagrams that the node has read so far. */
-const datagrams = () => shared.node.counted("livekit_packet_total", "direction", "incoming");
+const datagrams = () => shared.node.counted("stoa_media_packets_total", "direction", "incoming");
 
 for (const [what, packet] of Object.entries(FLOODS)) {
   scenario(`a flood of ${what} does not disturb a call`, shared, async ({ room, later }) => {
@@ -306,7 +306,7 @@ for (const [what, packet] of Object.entries(FLOODS)) {
   });
 }
 
-scenario("who has good keys and lies about every packet is seen by nobody else's picture or sound", shared, async ({ room, later }) => {
+scenario("who has good keys and lies about every packet is seen by nobody else's video or audio", shared, async ({ room, later }) => {
   const { node } = shared;
   // The generator numbers its rooms.
   const call = `${room}-1`;
@@ -315,8 +315,8 @@ scenario("who has good keys and lies about every packet is seen by nobody else's
     later(new Load(node, room, words));
     // Its lies have all come: old packets again, and requests for packets that had reached it.
     await Promise.all([
-      grows("packets that came before", () => node.counted("stoa_dropped_total", "reason", "repeated"), 500),
-      grows("packets asked for", () => node.counted("livekit_nack_total", "direction", "incoming"), 100),
+      grows("packets that came before", () => node.counted("stoa_media_dropped_total", "reason", "repeated"), 500),
+      grows("packets asked for", () => node.counted("stoa_rtcp_nacks_total", "direction", "incoming"), 100),
     ]);
   });
   assert.equal(after.py.camera.freezes, before.py.camera.freezes, "the picture stood still");

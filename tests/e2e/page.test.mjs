@@ -1,4 +1,4 @@
-// The demo page as a person meets it: two tabs, a picture of the other, a chat message.
+// The call page in real browsers: two tabs, video, a chat message.
 
 import { strict as assert } from "node:assert";
 
@@ -7,7 +7,7 @@ import { until } from "../harness/wait.mjs";
 
 const shared = stage({ chromium: true });
 
-/** Largest frame counts of the page's moving pictures. */
+/** Largest frame counts of the page's moving frames. */
 const pictures = (page) =>
   page.evaluate(() =>
     [...document.querySelectorAll("video")].map((video) => ({

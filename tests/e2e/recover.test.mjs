@@ -1,4 +1,4 @@
-// Sockets are cut, nodes are killed; people stay in their room.
+// Reconnection after cut sockets and killed nodes.
 
 import { strict as assert } from "node:assert";
 
@@ -85,7 +85,7 @@ scenario("a Python client whose socket is cut resumes without losing its media",
   await ana.event("trackMuted", (e) => e.identity === "py");
 });
 
-scenario("people whose node is killed and started again are back in the room by themselves", shared, async ({ room, later }) => {
+scenario("participants whose node is killed and started again are back in the room by themselves", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
   const ana = later(await chromium.join(node, room, "ana", { publish }));
   const py = later(await PythonParticipant.join(node, room, "py", { publish }));

@@ -1,4 +1,4 @@
-// What people do in a room beside looking and listening.
+// Room features beside media: data, RPC, metadata, permissions, active speakers.
 
 import { strict as assert } from "node:assert";
 

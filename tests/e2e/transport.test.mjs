@@ -1,4 +1,4 @@
-// Ways through the network, and media that the node cannot read.
+// Transports, and end-to-end encrypted media.
 
 import { strict as assert } from "node:assert";
 
@@ -33,7 +33,7 @@ for (const [mode, single] of [["single", true], ["dual", false]]) {
   });
 }
 
-scenario("people talk on a node for sound alone, and a camera is refused at once", shared, async ({ room, later }) => {
+scenario("participants talk on a node for audio alone, and a camera is refused at once", shared, async ({ room, later }) => {
   const node = await StoaNode.start({ config: `[rtc]\ncodecs = ["audio/opus"]\n` });
   later({ close: () => node.stop() });
   const ana = later(await shared.chromium.join(node, room, "ana", { publish: ["microphone"] }));

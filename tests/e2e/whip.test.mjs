@@ -1,4 +1,4 @@
-// Standard doors: WHIP in by GStreamer, WHEP out to aiortc. Neither shares code with the browsers.
+// Standard endpoints: WHIP in by GStreamer, WHEP out to aiortc. Neither shares code with the browsers.
 
 import { strict as assert } from "node:assert";
 import { spawnSync } from "node:child_process";

@@ -39,7 +39,7 @@ const SAMPLES_PER_SECOND = 48_000;
 const VOICE_SECONDS = 2;
 const VOICE_HERTZ = 300;
 
-/** A sound file of somebody who never falls silent: the fake microphone's own beeps are too short to be speech. */
+/** A audio file of somebody who never falls silent: the fake microphone's own beeps are too short to be speech. */
 function voice() {
   mkdirSync(OUT, { recursive: true });
   const path = join(OUT, "voice.wav");
@@ -210,7 +210,7 @@ export class Participant {
     return until(`${this.identity} to go on seeing ${other}`, async () => (await read()) >= seen + frames);
   }
 
-  /** Waits until sound of somebody is heard. */
+  /** Waits until audio of somebody is heard. */
   async hears(other) {
     const read = async () => (await this.received())[other]?.microphone?.loudness ?? 0;
     const heard = await until(`${this.identity} to hear ${other}`, async () => (await read()) > 0 && read());

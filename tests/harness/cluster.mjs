@@ -19,7 +19,10 @@ export async function stoa(...args) {
 }
 
 export class Cluster {
-  /** Starts nodes 1 to `size`, and has 1 take in the others. `place` says where each is to run, if not on loopback as it is. */
+  /**
+   * Starts nodes 1 to `size`, and has 1 take in the others. `place` says where each is to run, if not on loopback as it
+   * is.
+   */
   static async start(size = 3, place = () => ({})) {
     const cluster = new Cluster();
     cluster.dir = await mkdtemp(join(tmpdir(), "stoa-cluster-"));

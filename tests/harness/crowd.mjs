@@ -1,4 +1,4 @@
-// People who chat through every node of a cluster while something goes wrong, and what must hold of it afterwards.
+// Chat users on every node of a cluster during faults, and the checks that follow.
 
 import { strict as assert } from "node:assert";
 
@@ -16,7 +16,7 @@ const beat = () => new Promise((done) => protocolTimer(WRITES_EVERY_MS, done));
 const plain = ({ seq, sender, ...rest }) => ({ seq: Number(seq), sender, said: sender && words(rest) });
 
 export class Crowd {
-  /** Two people for each node, with a device there to write with and another at the next node to read with. */
+  /** Two users for each node, with a device there to write with and another at the next node to read with. */
   static async gather(cluster) {
     const crowd = new Crowd();
     Object.assign(crowd, { cluster, acknowledged: [], errors: [], people: [], stopped: false });
@@ -73,7 +73,7 @@ export class Crowd {
     }
   }
 
-  /** The people whose own node is one of these. */
+  /** The users whose own node is one of these. */
   of(...nodes) {
     return this.people.filter((person) => nodes.includes(person.node));
   }

@@ -1,4 +1,4 @@
-// What must hold of what people were told and of what nodes show, whatever went wrong in between. The one checker of histories.
+// The history checker: what must hold of acknowledgements and of the nodes' state after any fault.
 
 /** A message as the checker sees it: `{seq, sender, said}`; `sender` is absent for what the house says by itself. */
 const sameMessage = (a, b) => a?.seq === b?.seq && a?.sender === b?.sender && a?.said === b?.said;
@@ -8,9 +8,9 @@ const shortly = (message) => (message ? `${message.seq} ${message.sender}: ${mes
  * Returns what is wrong, in words.
  *
  * - `shown`: `[{by, conversation, messages}]`, everything that each device and each node shows of each conversation
- * - `acknowledged`: `[{conversation, seq, sender, said}]`; a sender's words in a conversation end in a number that rises
- * - `friends`: `{user: [friends]}` as each user is shown them
- * - `unread`: `[{user, conversation, read, unread}]` as each user is shown them
+ * - `acknowledged`: `[{conversation, seq, sender, said}]`; a sender's words in a conversation end in a number that
+ * rises - `friends`: `{user: [friends]}` as each user is shown them - `unread`: `[{user, conversation, read, unread}]`
+ * as each user is shown them
  */
 export function faults({ shown, acknowledged, friends = {}, unread = [] }) {
   return [

@@ -1,5 +1,5 @@
-// A network of its own for every node: a namespace, a cable to one bridge, and rules that lose packets. Needs root, iproute2
-// and iptables; where namespaces are not allowed the tests that use it fail and say so.
+// A network of its own for every node: a namespace, a cable to one bridge, and rules that lose packets. Needs root,
+// iproute2 and iptables; where namespaces are not allowed the tests that use it fail and say so.
 
 import { execFile, execFileSync } from "node:child_process";
 import { promisify } from "node:util";

@@ -22,7 +22,10 @@ const running = new Set();
 process.on("exit", () => running.forEach((child) => child.kill("SIGKILL")));
 
 export class StoaNode {
-  /** Starts a node with its own data folder; `config` is TOML. `host` is where it is reached, `under` a command that runs it. */
+  /**
+   * Starts a node with its own data folder; `config` is TOML. `host` is where it is reached, `under` a command that
+   * runs it.
+   */
   static async start({ config = "", env = {}, args = [], dev = true, ready = true, host = "127.0.0.1", under = [], data } = {}) {
     if (!existsSync(STOA)) throw new Error(`${STOA} is not built: run cargo build -p node`);
     const node = new StoaNode();
@@ -111,7 +114,7 @@ export class StoaNode {
     return (Number(fields[11]) + Number(fields[12])) / 100;
   }
 
-  /** A figure of the node with a label of this value, all media threads together. */
+  /** A metric of the node with a label of this value, all media threads together. */
   async counted(name, label, value) {
     const text = await (await fetch(`${this.http}/metrics`)).text();
     const lines = text.matchAll(new RegExp(`^${name}\\{[^}]*${label}="${value}"[^}]*\\} (\\d+)$`, "gm"));

@@ -1,5 +1,5 @@
-// Ports for nodes. Files of tests run side by side, and a node that was killed must find its ports free when it starts again: so
-// each process that runs tests has a block of ports to itself, held by a lock file with its id.
+// Ports for nodes. Files of tests run side by side, and a node that was killed must find its ports free when it starts
+// again: so each process that runs tests has a block of ports to itself, held by a lock file with its id.
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { once } from "node:events";

@@ -4,7 +4,9 @@
 export const WITHIN_MS = 60_000;
 const LOOK_EVERY_MS = 100;
 
-/** Resolves with the first truthy value of `look`; fails with the last thing seen, or the last error, after `withinMs`. */
+/**
+ * Resolves with the first truthy value of `look`; fails with the last thing seen, or the last error, after `withinMs`.
+ */
 export async function until(what, look, withinMs = WITHIN_MS) {
   const giveUpAt = performance.now() + withinMs;
   let last;
@@ -57,7 +59,9 @@ export async function within(what, promise, withinMs = WITHIN_MS) {
   }
 }
 
-/** A timer that a protocol asks of its clients, such as a wait before they reconnect. Tests wait for conditions instead. */
+/**
+ * A timer that a protocol asks of its clients, such as a wait before they reconnect. Tests wait for conditions instead.
+ */
 export function protocolTimer(ms, then) {
   return setTimeout(then, ms);
 }

@@ -176,7 +176,7 @@ class Participant:
         return self.received
 
     async def _count_pictures(self):
-        """Counts what was decoded. The SDK's VideoStream now and then stops handing pictures over on a busy machine (its queue
+        """Counts what was decoded. The SDK's VideoStream now and then stops handing frames over on a busy machine (its queue
         "overflows" once and its reader is never woken again) while its decoder goes on without a freeze."""
         for track in list(self.tracks):
             seen = self.pictures.get(track.sid)
@@ -187,7 +187,7 @@ class Participant:
                     seen["width"], seen["height"] = inbound.frame_width, inbound.frame_height
 
     async def stats(self, _):
-        """Raw figures of every received track, for reports of failures."""
+        """Raw metrics of every received track, for reports of failures."""
         told = {}
         for track in self.tracks:
             told[track.sid] = [str(stat) for stat in await track.get_stats() if stat.HasField("inbound_rtp")]

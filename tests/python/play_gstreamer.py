@@ -1,4 +1,4 @@
-"""Reads sound and pictures of a stream with GStreamer, without decoding them. Arguments: URL, and how many frames of each to wait for.
+"""Reads audio and video of a stream with GStreamer, without decoding them. Arguments: URL, and how many frames of each to wait for.
 
 Prints what it saw as JSON: the times of the frames in seconds by media type, and every complaint.
 """

@@ -1,4 +1,4 @@
-"""Receives a room's picture and sound by WHEP with aiortc, which is no browser's code. Arguments: URL, bearer token."""
+"""Receives a room's video and audio by WHEP with aiortc, which is no browser's code. Arguments: URL, bearer token."""
 
 import asyncio
 import sys

@@ -1,4 +1,4 @@
-// Real processes, broken at random from a seed for as long as asked, while people write through all of them.
+// Real processes, broken at random from a seed for as long as asked, while users write through all of them.
 // `cargo xtask sweep --processes` runs this; it is no part of the tests that gate.
 
 import { Cluster } from "../harness/cluster.mjs";

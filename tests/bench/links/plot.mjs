@@ -1,4 +1,4 @@
-// A picture of what was measured: a bar for each browser and direction, a field for each figure.
+// A chart of the results: a bar for each browser and direction, a field for each statistic.
 
 const FIELDS = [
   { title: "pictures a second", of: ({ rate }) => rate, most: 25, goal: 15 },

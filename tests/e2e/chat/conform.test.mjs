@@ -1,5 +1,5 @@
-// Judges that we did not write: schemathesis holds the REST API against its OpenAPI document, Autobahn's cases the WebSocket
-// against RFC 6455.
+// Judges that we did not write: schemathesis holds the REST API against its OpenAPI document, Autobahn's cases the
+// WebSocket against RFC 6455.
 
 import { strict as assert } from "node:assert";
 import { spawn } from "node:child_process";
@@ -19,9 +19,9 @@ const ECHO = process.env.ECHO_SERVER ?? join(dirname(STOA), "examples/echo");
 const SEARCH_S = Number(process.env.SEARCH_S ?? 15);
 
 /**
- * What is not asked: whether a request that fits the document is accepted (most name people and groups that are not there), and
- * whether one that does not is refused (the document says what to send; read is all that ProtoJSON takes: null for what is
- * absent, numbers where 64 bits are written as text).
+ * What is not asked: whether a request that fits the document is accepted (most name users and groups that are not
+ * there), and whether one that does not is refused (the document says what to send; read is all that ProtoJSON takes:
+ * null for what is absent, numbers where 64 bits are written as text).
  */
 const UNASKED = "positive_data_acceptance,negative_data_rejection";
 

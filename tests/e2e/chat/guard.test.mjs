@@ -1,4 +1,5 @@
-// Bad input to chat: tokens that are not good, other people's conversations, crowds of which some never read, bodies that are none.
+// Bad input to chat: tokens that are not good, other users' conversations, crowds of which some never read, bodies that
+// are none.
 
 import { strict as assert } from "node:assert";
 import { createHmac } from "node:crypto";
@@ -60,7 +61,7 @@ scenario("tokens that are not good open nothing, by socket or by REST", shared, 
   }
   assert.equal((await rest(node, "GET", `/accounts/mallory.${room}`, { token: backendToken() })).status, 404);
 
-  // The token of a call opens the live room of that call, and nothing of the account of the same name.
+  // The token of a call opens the live chat of that call, and nothing of the account of the same name.
   const guest = later(await Chatter.connect(node, a, { token: jwt({ sub: a, video: { roomJoin: true, room } }) }));
   await guest.ask({ liveJoin: { room } });
   await assert.rejects(guest.ask({ liveJoin: { room: `${room}-2` } }), (e) => e.name === "WrongRoom" || /WrongRoom/.test(e.message));
@@ -87,7 +88,7 @@ scenario("tokens that are not good open nothing, by socket or by REST", shared, 
   for (const secret of secrets) assert.ok(!node.log.some((line) => line.includes(secret)), "a token reached the log");
 });
 
-scenario("a stranger gets nothing out of other people's conversations, and changes nothing in them", shared, async ({ room, later }) => {
+scenario("an outsider gets nothing out of other users' conversations, and changes nothing in them", shared, async ({ room, later }) => {
   const { node } = shared;
   const [a, b, e] = people(room, "ana", "ben", "eve");
   await enroll(node, [a, b, e]);
@@ -173,7 +174,8 @@ scenario("of a group's members one in ten never reads: the others get everything
   });
   await Promise.all(lanes);
   const grown = (await node.memory()) - memory;
-  // Each who does not read may have 1 MB waiting and half of that to resume with; the system's own buffers are not the node's.
+  // Each who does not read may have 1 MB waiting and half of that to resume with; the system's own buffers are not the
+  // node's.
   assert.ok(grown < 96 << 20, `the node grew by ${grown >> 20} MiB`);
   for (const who of rest_) await until(`${who.user} to have everything`, () => who.held(`g:${g}`).last === SAID);
   took.sort((one, other) => one - other);

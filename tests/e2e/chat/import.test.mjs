@@ -1,4 +1,4 @@
-// What a back end brings from elsewhere, what is found in it, and what an operator may set.
+// Chat import, search and settings.
 
 import { strict as assert } from "node:assert";
 
@@ -124,7 +124,7 @@ scenario("a community of thousands comes in evenly, is told in pages, and its ne
   assert.equal(receipts.name, "GroupTooLarge");
 });
 
-scenario("people find words in what they may read, and nowhere else", shared, async ({ room, later }) => {
+scenario("users find words in what they may read, and nowhere else", shared, async ({ room, later }) => {
   const { node } = shared;
   const [a, b, c] = people(room, "ana", "ben", "cyd");
   await enroll(node, [a, b, c]);

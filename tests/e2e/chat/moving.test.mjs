@@ -1,4 +1,4 @@
-// What a back end meets that moves a community here: rows that cannot be read, misspelt keys, bodies of other tools, and tabs that share a log-in.
+// Migration of a community: unreadable rows, misspelt keys, other tools' bodies, and tabs that share a log-in.
 
 import { strict as assert } from "node:assert";
 import { gzipSync } from "node:zlib";

@@ -26,17 +26,17 @@ const isLive = (node, stream) =>
 /** How many streams a node fetches from others. */
 async function copies(node) {
   const text = await (await fetch(`${node.http}/metrics`)).text();
-  return Number(/^stoa_live_copies (\S+)$/m.exec(text)?.[1] ?? 0);
+  return Number(/^stoa_live_remote_streams (\S+)$/m.exec(text)?.[1] ?? 0);
 }
 
 /** What a node says of a stream. */
 async function listed(node, stream) {
   const authorization = `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}`;
-  const { lives = [] } = await (await fetch(`${node.http}/v1/lives`, { headers: { authorization } })).json();
+  const { lives = [] } = await (await fetch(`${node.http}/v1/streams`, { headers: { authorization } })).json();
   return lives.find((live) => live.stream === stream);
 }
 
-scenario("what is sent to one node is watched at another by every way, and goes on there when the encoder comes back at a third", shared, async ({ room, later }) => {
+scenario("what is sent to one node is watched at another by every protocol, and goes on there when the encoder comes back at a third", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start(3, () => ({ env: open })));
   const [first, second, third] = cluster.all;
   const encoder = later(push(rtmp(first, room)));

@@ -5,12 +5,12 @@ import { strict as assert } from "node:assert";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
-import { endMix, goLive } from "./kit/mix.mjs";
+import { endMix, goLive } from "./kit/egress.mjs";
 import { colours, probe } from "./kit/stream.mjs";
 
 const shared = stage({ chromium: true });
 
-/** Left and right half of the picture that is published. */
+/** Left and right half of the video that is published. */
 const PAINTED = [[200, 30, 30], [30, 30, 200]];
 
 /** Publishes a picture of two colours by the public client's own option for codecs. */

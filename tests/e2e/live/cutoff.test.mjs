@@ -1,4 +1,4 @@
-// A node that makes a mix loses the others: it stops, because they may go on without it, and goes on when the log says so.
+// Egress on a partitioned node: it stops, because another may take over, and resumes when the log says so.
 
 import { strict as assert } from "node:assert";
 
@@ -9,12 +9,12 @@ import { until } from "../../harness/wait.mjs";
 
 const shared = stage({ node: false, chromium: true });
 
-scenario("a node without a leader stops its mixes, and makes them again when there is one", shared, async ({ room, later }) => {
+scenario("a node without a leader stops its egresses, and makes them again when there is one", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start());
   const [first, ...others] = cluster.all;
   later(await shared.chromium.join(first, room, "ana", { publish: ["microphone"] }));
   const headers = { authorization: `Bearer ${await joinToken(room, "host", { roomRecord: true })}`, "content-type": "application/json" };
-  const ask = async (method, body) => (await fetch(`${first.http}/v1/rooms/${room}/bypass`, { method, headers, body })).json();
+  const ask = async (method, body) => (await fetch(`${first.http}/v1/rooms/${room}/egress`, { method, headers, body })).json();
   const begun = await ask("POST", '{"audioOnly": true}');
   const isLive = () => until("the mix to be live", async () => {
     const shown = await ask("GET");

@@ -1,4 +1,4 @@
-// Encoders as they are: what they leave out, announce or send in a way of their own.
+// Quirks of encoders: missing headers, tracks that never come, clocks that disagree.
 
 import { strict as assert } from "node:assert";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -14,7 +14,7 @@ const shared = stage({});
 
 async function ask(method, path, body) {
   const headers = { authorization: `Bearer ${await token({ roomRecord: true })}` };
-  // Without a type, as programs and people send it.
+  // Without a type, as programs and participants send it.
   return fetch(`${shared.node.http}/v1${path}`, { method, headers, body: body && new Blob([JSON.stringify(body)]) });
 }
 
@@ -35,10 +35,10 @@ async function copied(later, format, url, more) {
 }
 
 scenario("a transport stream whose audio is described with its first frame is recorded whole", shared, async ({ room, later }) => {
-  assert.equal((await ask("PUT", `/recordings/running/${room}`, {})).status, 201);
+  assert.equal((await ask("PUT", `/streams/${room}/recording`, {})).status, 201);
   const encoder = await copied(later, "ts", rtmp(room));
   assert.equal(await encoder.ended, 0, encoder.log.join("\n"));
-  assert.equal((await ask("DELETE", `/recordings/running/${room}`)).status, 204);
+  assert.equal((await ask("DELETE", `/streams/${room}/recording`)).status, 204);
   const names = await recorded(room);
   assert.equal(names.length, 1, `${names}`);
   const authorization = `Authorization: Bearer ${await token({ roomRecord: true })}\r\n`;
@@ -48,14 +48,14 @@ scenario("a transport stream whose audio is described with its first frame is re
   assert.ok(seen.video.length >= 199, `${seen.video.length} of 200 frames`);
 });
 
-scenario("a recording that is asked for anew with another body goes on like that", shared, async ({ room, later }) => {
-  assert.equal((await ask("PUT", `/recordings/running/${room}`, {})).status, 201);
+scenario("a recording that is asked for again with another body goes on like that", shared, async ({ room, later }) => {
+  assert.equal((await ask("PUT", `/streams/${room}/recording`, {})).status, 201);
   later(push(rtmp(room)));
   await until("the stream to be there", async () => (await fetch(`${shared.node.http}/live/${room}.m3u8`)).ok);
-  assert.equal((await ask("PUT", `/recordings/running/${room}`, { audioOnly: true })).status, 200);
+  assert.equal((await ask("PUT", `/streams/${room}/recording`, { audioOnly: true })).status, 200);
   await until("the first file to be finished", async () => (await recorded(room)).length === 1);
-  assert.equal((await ask("PUT", `/recordings/running/${room}`)).status, 200);
-  assert.equal((await ask("DELETE", `/recordings/running/${room}`)).status, 204);
+  assert.equal((await ask("PUT", `/streams/${room}/recording`)).status, 200);
+  assert.equal((await ask("DELETE", `/streams/${room}/recording`)).status, 204);
   assert.deepEqual((await recorded(room)).map((name) => name.split(".").at(-1)).sort(), ["m4a", "mp4"]);
 });
 
@@ -64,6 +64,6 @@ scenario("video goes on without audio that nobody can play, and who asks is told
   await until("the stream to be there", async () => (await fetch(`${shared.node.http}/live/${room}.m3u8`)).ok);
   const seen = await probe(`${shared.node.http}/live/${room}.flv`, 2);
   assert.deepEqual(seen.streams.map((one) => one.codec_name), ["h264"]);
-  const { lives } = await (await ask("GET", "/lives")).json();
+  const { lives } = await (await ask("GET", "/streams")).json();
   assert.match(lives.find(({ stream }) => stream === room).faults.join(), /audio codec 0x2 is not supported/);
 });

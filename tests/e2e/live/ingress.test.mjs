@@ -1,4 +1,4 @@
-// Streams that come into rooms: an encoder is seen and heard by people in browsers, and managed by REST and the public server SDK.
+// Ingress: an encoder as a participant, received by browsers, managed by REST and the public server SDK.
 
 import { strict as assert } from "node:assert";
 

@@ -1,4 +1,4 @@
-// Live streams without a room: encoders push, players play, and the URLs are checked at every door.
+// Live streams without a room: encoders push, players play, and the URLs are checked at every endpoint.
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -51,7 +51,7 @@ scenario("what an encoder pushes is played by RTMP, HTTP-FLV and HLS without a f
   }
 });
 
-scenario("mpv plays a stream by every way and has nothing to complain of", shared, async ({ room, later }) => {
+scenario("mpv plays a stream by every protocol and has nothing to complain of", shared, async ({ room, later }) => {
   later(push(rtmp(room)));
   await live(room);
   const urls = [rtmp(room), http(room, "flv"), http(room, "m3u8")];
@@ -107,7 +107,7 @@ for (const [codec, coder] of Object.entries(ENHANCED)) {
   });
 }
 
-scenario("a URL without a good signature is refused at every door", shared, async ({ room, later }) => {
+scenario("a URL without a good signature is refused at every endpoint", shared, async ({ room, later }) => {
   later(push(rtmp(room)));
   await live(room);
   const bad = { unsigned: "", forged: signed(room, { key: "guess" }), expired: signed(room, { ahead: -10 }), stolen: signed("other") };
@@ -129,7 +129,7 @@ const OFFER = [
   ...["a=ice-pwd:0123456789012345678901", "a=fingerprint:sha-256 AA", "a=setup:actpass", "a=mid:0", "a=sendonly", "a=rtpmap:96 VP8/90000", ""],
 ].join("\r\n");
 
-scenario("an address behind a proxy that is denied is refused at every HTTP door, and caches keep nothing for it", shared, async ({ room, later }) => {
+scenario("an address behind a proxy that is denied is refused at every HTTP endpoint, and caches keep nothing for it", shared, async ({ room, later }) => {
   const denied = `addresses_denied = ["192.0.2.0/24", "2001:db8::/32"]\n`;
   const config = `behind_proxy = true\n[live.push]\n${denied}[live.play]\n${denied}`;
   const node = later(await StoaNode.start({ config }));
@@ -149,7 +149,7 @@ scenario("an address behind a proxy that is denied is refused at every HTTP door
     [`/live/${room}/recorded/index.m3u8`]: undefined,
     [`/whep/live/${room}`]: sdp(OFFER.replace("sendonly", "recvonly")),
     [`/whip/live/${room}-2`]: sdp(OFFER),
-    [`/v1/lives/${room}/pass`]: { method: "POST", headers: { "content-type": "application/json" }, body: '{"name":"eve"}' },
+    [`/v1/streams/${room}/pass`]: { method: "POST", headers: { "content-type": "application/json" }, body: '{"name":"eve"}' },
   };
   await until("the stream to be there", async () => (await ask(`/live/${room}.m3u8`, "198.51.100.7")).ok);
   for (const [door, post] of Object.entries(doors)) {
@@ -180,7 +180,7 @@ scenario("viewers stay when an encoder dies and comes back", shared, async ({ ro
   assert.ok(Number(seen.video.at(-1).dts_time) - Number(seen.video[0].dts_time) > 7);
 });
 
-scenario("who comes to a live that has ended is told so", shared, async ({ room, later }) => {
+scenario("who comes to a stream that has ended is told so", shared, async ({ room, later }) => {
   const encoder = later(push(rtmp(room)));
   await live(room);
   await encoder.close("SIGINT");

@@ -1,4 +1,4 @@
-// Streams that a node fetches from other servers. The other server is the node itself, under another name.
+// Pulls from other servers. The other server is the node itself, under another name.
 
 import { strict as assert } from "node:assert";
 import { once } from "node:events";
@@ -21,7 +21,7 @@ const flv = (stream) => `${shared.node.http}/live/${stream}.flv`;
 /** A back end's request about what is live. */
 async function lives(method = "GET", path = "", body, { node = shared.node, grants = { roomRecord: true } } = {}) {
   const headers = { authorization: `Bearer ${await token(grants, { identity: "backend" })}`, "content-type": "application/json" };
-  const answer = await fetch(`${node.http}/v1/lives${path}`, { method, headers, body: body && JSON.stringify(body) });
+  const answer = await fetch(`${node.http}/v1/streams${path}`, { method, headers, body: body && JSON.stringify(body) });
   const text = await answer.text();
   return { status: answer.status, body: text && JSON.parse(text) };
 }

@@ -13,7 +13,7 @@ import { joinToken, token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Volume } from "../../harness/volume.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
-import { endMix, goLive } from "./kit/mix.mjs";
+import { endMix, goLive } from "./kit/egress.mjs";
 import { Store } from "./kit/store.mjs";
 import { faults, probe, push } from "./kit/stream.mjs";
 
@@ -61,7 +61,7 @@ function toldOf(webhooks, event, wanted) {
 
 const hears = (webhooks, event, wanted) => until(`the webhook ${event}`, () => toldOf(webhooks, event, wanted));
 
-scenario("a mix is recorded, and back ends are told where the file is", shared, async ({ room, later }) => {
+scenario("an egress is recorded, and back ends are told where the file is", shared, async ({ room, later }) => {
   const { node, webhooks, chromium } = shared;
   later(await chromium.join(node, room, "ana", { publish: ["camera", "microphone"] }));
   const video = { width: 640, height: 360 };
@@ -71,7 +71,7 @@ scenario("a mix is recorded, and back ends are told where the file is", shared, 
   const [picture] = (await probeRecording(node, shot.name)).streams;
   assert.deepEqual([picture.codec_name, picture.width, picture.height], ["mjpeg", 640, 360]);
   const headers = { authorization: `Bearer ${await joinToken(room, "host", { roomRecord: true })}` };
-  await fetch(`${node.http}/v1/rooms/${room}/bypass`, { method: "DELETE", headers });
+  await fetch(`${node.http}/v1/rooms/${room}/egress`, { method: "DELETE", headers });
   const file = await hears(webhooks, "recording_finished", ({ bypass }) => bypass === id);
   assert.deepEqual([file.name, file.stream, file.room], [`${room}_1.mp4`, stream, room]);
   assert.equal(file.egressInfo.fileResults[0].filename, file.name);
@@ -83,13 +83,13 @@ scenario("a mix is recorded, and back ends are told where the file is", shared, 
   assert.deepEqual([...faults(seen.video, 0.1), ...faults(seen.audio, 0.05)], []);
 });
 
-scenario("pictures are taken of what an encoder pushes, and back ends are told of each", shared, async ({ room, later }) => {
+scenario("screenshots are taken of what an encoder pushes, and back ends are told of each", shared, async ({ room, later }) => {
   const { node, webhooks } = shared;
   const headers = { authorization: await bearer(), "content-type": "application/json" };
   const record = (screenshots) => recordings(node, `/running/${room}`, { method: "PUT", headers, body: JSON.stringify({ screenshots }) });
   assert.equal((await record({ everySeconds: 0 })).status, 400);
   assert.equal((await record({ everySeconds: 1 })).status, 201);
-  // With pictures that are decoded before and shown after others.
+  // With frames that are decoded before and shown after others.
   later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`, { more: ["-tune", "film", "-bf", "2"] }));
   const shot = await hears(webhooks, "screenshot_taken", ({ stream }) => stream === room);
   const [picture] = (await probeRecording(node, shot.name)).streams;
@@ -102,7 +102,7 @@ scenario("the end of an egress names all its files, as the public server SDK rea
   later(await chromium.join(node, room, "ana", { publish: ["microphone"] }));
   const { id, stream } = await goLive(node, room, { audioOnly: true, recording: { names: "{inputName}_a" } });
   const headers = { authorization: `Bearer ${await joinToken(room, "host", { roomRecord: true })}` };
-  const ask = (method, body) => fetch(`${node.http}/v1/rooms/${room}/bypass`, { method, headers, body: body && JSON.stringify(body) });
+  const ask = (method, body) => fetch(`${node.http}/v1/rooms/${room}/egress`, { method, headers, body: body && JSON.stringify(body) });
   await growing(folderOf(node), `${room}_a`, 20_000);
   await ask("PATCH", { recording: { names: "{inputName}_b" } });
   await growing(folderOf(node), `${room}_b`, 20_000);
@@ -142,7 +142,7 @@ scenario("what is recorded by request goes on after the node was killed, and not
   await first.close();
   const [mended] = await list(node, room);
   const seen = await probeRecording(node, mended.name);
-  // 800 kbit/s of pictures in 400 kB.
+  // 800 kbit/s of frames in 400 kB.
   assert.ok(seen.video.length > 50, `${seen.video.length} pictures`);
   later(push(rtmp));
   await growing(folderOf(node), room);

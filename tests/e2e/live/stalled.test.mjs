@@ -12,7 +12,7 @@ const shared = stage({});
 
 async function viewers(stream) {
   const headers = { authorization: `Bearer ${await token({ roomRecord: true })}` };
-  const { lives = [] } = await (await fetch(`${shared.node.http}/v1/lives`, { headers })).json();
+  const { lives = [] } = await (await fetch(`${shared.node.http}/v1/streams`, { headers })).json();
   return lives.find((live) => live.stream === stream)?.viewers ?? 0;
 }
 

@@ -1,4 +1,4 @@
-// A live as people meet it: watched in a browser by FLV and by HLS; and a room that goes live from its own page, with a viewer who comes in.
+// The watch page: FLV and HLS in a browser, an egress started from a call, and a viewer who joins it.
 
 import { strict as assert } from "node:assert";
 
@@ -32,7 +32,7 @@ async function visit(path, later, { identity = "viewer", size, browser = shared.
           button?.click();
           return Boolean(button);
         }, label)),
-    /** Moving pictures in sight, with their sizes. */
+    /** Moving frames in sight, with their sizes. */
     pictures: () =>
       page.evaluate(() =>
         [...document.querySelectorAll("video")]
@@ -81,9 +81,9 @@ scenario("what an encoder pushes plays by FLV and by HLS, and a page that was to
   early.assertSound();
 });
 
-scenario("who watches a live that is recorded goes back in it, and to the live picture again", shared, async ({ room, later }) => {
+scenario("who watches a stream that is recorded goes back in it, and to the live video again", shared, async ({ room, later }) => {
   const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "recorder" })}` };
-  assert.equal((await fetch(`${shared.node.http}/v1/recordings/running/${room}`, { method: "PUT", headers })).status, 201);
+  assert.equal((await fetch(`${shared.node.http}/v1/streams/${room}/recording`, { method: "PUT", headers })).status, 201);
   later(push(rtmp(room)));
   const past = async () => (await fetch(`${shared.node.http}/live/${room}/recorded/index.m3u8`)).text();
   await until("twenty pieces to be recorded", async () => (await past()).split("#EXTINF").length > 20);
@@ -99,7 +99,7 @@ scenario("who watches a live that is recorded goes back in it, and to the live p
   viewer.assertSound();
 });
 
-scenario("where browsers want a click before sound, it plays without and says so", shared, async ({ room, later }) => {
+scenario("where browsers want a click before audio, it plays without and says so", shared, async ({ room, later }) => {
   const strict = later(await Browser.chromium(["--autoplay-policy=document-user-activation-required"]));
   later(push(rtmp(room)));
   const viewer = await visit(`/watch/${room}`, later, { browser: strict });
@@ -113,7 +113,7 @@ scenario("where browsers want a click before sound, it plays without and says so
   await until("the button to go", async () => !(await button.isVisible()));
 });
 
-scenario("a room goes live from its page, and a viewer asks to join, is let in, is in the picture, and leaves again", shared, async ({ room, later }) => {
+scenario("a room goes live from its page, and a viewer asks to join, is let in, is in the video, and leaves again", shared, async ({ room, later }) => {
   const call = (name) => visit(`/?room=${room}&name=${name}&join=1`, later, { identity: name });
   const [ana, ben] = [await call("Ana"), await call("Ben")];
   for (const one of [ana, ben]) await until("both to see each other", async () => (await one.pictures()).length === 2);
@@ -174,8 +174,8 @@ scenario("an invitation opens the room for the viewer it names, and for nobody e
     return { status: answer.status, body: await answer.json() };
   };
   const host = (await post("/token", { room, identity: "host", name: "Host" })).body.token;
-  const { stream } = (await post(`/rooms/${room}/bypass`, {}, host)).body;
-  const pass = async (name) => (await post(`/lives/${stream}/pass`, { name })).body;
+  const { stream } = (await post(`/rooms/${room}/egress`, {}, host)).body;
+  const pass = async (name) => (await post(`/streams/${stream}/pass`, { name })).body;
   const [eve, mallory] = [await pass("Eve"), await pass("Mallory")];
   assert.notEqual(eve.identity, mallory.identity);
   assert.equal((await post(`/rooms/${room}/invitations`, { identity: mallory.identity }, mallory.token)).status, 403, "a viewer lets nobody in");

@@ -5,7 +5,7 @@ import { strict as assert } from "node:assert";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 import { ages, publishClock, quantile } from "./kit/clock.mjs";
-import { goLive } from "./kit/mix.mjs";
+import { goLive } from "./kit/egress.mjs";
 import { push } from "./kit/stream.mjs";
 import { Viewer } from "./kit/viewer.mjs";
 
@@ -65,7 +65,7 @@ scenario("a mixed room is seen and heard over WebRTC, by viewers that are not in
   assert.deepEqual(people.map((person) => person.identity), ["ana"]);
 });
 
-scenario("who watches a mix over WebRTC is less than a second behind the room", shared, async ({ room, later }) => {
+scenario("who watches an egress over WebRTC is less than a second behind the room", shared, async ({ room, later }) => {
   await publishClock(later(await shared.chromium.join(shared.node, room, "ana")));
   const { stream } = await goLive(shared.node, room);
   await isLive(stream);

@@ -1,15 +1,15 @@
-// The load generator's people are real ones to the node and to whoever is in a room with them.
+// The load generator's participants, as the node and browsers see them.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
-import { Load } from "./people.mjs";
+import { Load } from "./loadgen.mjs";
 
 const shared = stage({ chromium: true });
 
-scenario("a browser sees and hears the load generator's people, and they see and hear it", shared, async ({ room, later }) => {
+scenario("a browser sees and hears the load generator's participants, and they see and hear it", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
   const words = ["--publishers", "2", "--subscribers", "1", "--call", "--video", "360p", "--simulcast", "--audio", "--chat", "4"];
   const load = later(new Load(node, room, words));

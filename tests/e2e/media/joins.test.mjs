@@ -1,4 +1,4 @@
-// Coming in is what a bad path makes hardest: no media repairs a lost handshake.
+// Joins over lossy paths, where handshake packets must be retransmitted.
 
 import { detour, relayed } from "../../harness/links/shaper.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
@@ -6,7 +6,7 @@ import { joinToken } from "../../harness/token.mjs";
 
 const shared = stage({ chromium: true });
 
-scenario("five people come in over paths that lose two packets of five, and see each other", shared, async ({ room, later }) => {
+scenario("five participants come in over paths that lose two packets of five, and see each other", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
   const people = ["ana", "ben", "cat", "dan", "eve"];
   for (const [nth, name] of people.entries()) {

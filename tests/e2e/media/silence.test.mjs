@@ -1,4 +1,4 @@
-// Publishers that stop without a word: the others see that their pictures are gone, and see them again when they are back.
+// Track timeout: subscribers see the tracks of a stalled publisher as interrupted, and again when it resumes.
 
 import { strict as assert } from "node:assert";
 
@@ -7,7 +7,7 @@ import { PythonParticipant } from "../../harness/puppet.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
-import { goLive } from "../live/kit/mix.mjs";
+import { goLive } from "../live/kit/egress.mjs";
 import { colours } from "../live/kit/stream.mjs";
 
 const shared = stage({
@@ -15,7 +15,7 @@ const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
     const webhook = `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n`;
-    return { config: `${webhook}[rtc]\nsilent_after_s = 4\ngone_after_s = 14\n` };
+    return { config: `${webhook}[rtc]\ntrack_timeout_s = 4\nparticipant_timeout_s = 14\n` };
   },
 });
 const publish = ["camera", "microphone"];
@@ -44,7 +44,7 @@ scenario("a client that freezes is shown without its camera, is back when it goe
   await until("back ends to be told that it left", () => shared.webhooks.of("participant_left", room).length === 1);
 });
 
-scenario("those who watch a mix see the name of somebody who froze, and the picture again when it goes on", shared, async ({ room, later }) => {
+scenario("those who watch an egress see the name of somebody who froze, and the video again when it goes on", shared, async ({ room, later }) => {
   const py = later(await PythonParticipant.join(shared.node, room, "py", { publish }));
   const { playback } = await goLive(shared.node, room, { video: { width: 640, height: 360 } });
   // Its camera is grey; what stands for it is nearly black, with a few white letters.

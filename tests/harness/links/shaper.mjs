@@ -31,7 +31,7 @@ export class Shaper {
     return value;
   }
 
-  /** Other weather from now on, in all words anew. */
+  /** Other weather from now on, in all words again. */
   async change(weather) {
     this.child.stdin.write(`${weather}\n`);
     const answer = await this.line();

@@ -78,7 +78,7 @@ function listen(room) {
   });
 }
 
-/** Frames that reached the screen and sound that reached the speakers: a decoder may work for nobody. */
+/** Frames that reached the screen and audio that reached the speakers: a decoder may work for nobody. */
 const shown = new WeakMap();
 const ears = new WeakMap();
 const heard = new WeakMap();
@@ -104,7 +104,9 @@ function listenTo(track) {
   ears.set(track, ear);
 }
 
-/** Adds up how loud a track is at each look. Without a sound device Firefox starts no audio context: its decoder tells. */
+/**
+ * Adds up how loud a track is at each look. Without a audio device Firefox starts no audio context: its decoder tells.
+ */
 function listenNow(track, inbound) {
   if (navigator.userAgent.includes("Firefox")) return inbound.totalAudioEnergy ?? 0;
   const ear = ears.get(track);

@@ -1,5 +1,6 @@
-// Pictures that say when they were painted: 16 stripes, black or white, the bits of the time in hundredths of a second.
-// Browser, node and viewers share one machine's clock, so a picture's age is how late it is seen, whatever lies between.
+// Frames that say when they were painted: 16 stripes, black or white, the bits of the time in hundredths of a second.
+// Browser, node and viewers share one machine's clock, so a picture's age is how late it is seen, whatever lies
+// between.
 
 import { spawn } from "node:child_process";
 
@@ -8,7 +9,7 @@ import { protocolTimer } from "../../../harness/wait.mjs";
 /** A viewer whose connection ended comes back after this. */
 const AGAIN_AFTER_MS = 100;
 
-/** Publishes such pictures as a participant's camera. */
+/** Publishes such frames as a participant's camera. */
 export const publishClock = (person) =>
   person.run(async () => {
     const canvas = Object.assign(document.createElement("canvas"), { width: 640, height: 360 });
@@ -24,7 +25,7 @@ export const publishClock = (person) =>
     await window.room.localParticipant.publishTrack(track, { source: "camera", videoCodec: "vp8", simulcast: false });
   });
 
-/** How old the next `count` pictures are when a page shows them, in milliseconds, the youngest first. */
+/** How old the next `count` frames are when a page shows them, in milliseconds, the youngest first. */
 export const ages = (page, count) =>
   page.evaluate((count) => new Promise((done) => {
     const video = document.querySelector("video");
@@ -46,7 +47,10 @@ export const ages = (page, count) =>
 /** Of sorted values, the one that this share lies below. */
 export const quantile = (sorted, share) => sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))];
 
-/** Somebody who watches by ffmpeg, which keeps nothing back, and who comes back whenever the connection ends, to the next address. */
+/**
+ * Somebody who watches by ffmpeg, which keeps nothing back, and who comes back whenever the connection ends, to the
+ * next address.
+ */
 export class Eye {
   constructor(...urls) {
     Object.assign(this, { urls, tries: 0, closed: false, script: "ffmpeg", log: [] });

@@ -40,7 +40,10 @@ const H264 = ["-c:v", "libx264", "-preset", "ultrafast", "-tune", "zerolatency"]
 export const newFfmpeg = () =>
   execFileSync(PYTHON, ["-c", "import imageio_ffmpeg; print(imageio_ffmpeg.get_ffmpeg_exe())"], { encoding: "utf8" }).trim();
 
-/** An encoder that sends a moving picture of one colour's test card with a tone, in real time, until it is closed. `pace` says how fast it goes. */
+/**
+ * An encoder that sends a moving picture of one colour's test card with a tone, in real time, until it is closed.
+ * `pace` says how fast it goes.
+ */
 export function push(url, { size = "640x360", fps = 25, hertz = 440, seconds, pace = ["-re"], input = "testsrc2", more = [], program = "ffmpeg", coder = H264, format = "flv" } = {}) {
   const length = seconds ? ["-t", `${seconds}`] : [];
   const args = [
@@ -55,13 +58,16 @@ export function push(url, { size = "640x360", fps = 25, hertz = 440, seconds, pa
 /** An encoder that passes a file on as it is, in real time. */
 export const passOn = (file, url) => new Tool("ffmpeg", ["-hide_banner", "-loglevel", "warning", "-re", "-i", file, "-c", "copy", "-f", "flv", url]);
 
-/** GStreamer's RTSP server, which sends a file as a camera would: to whoever names itself `me` with the password `se:cret`. */
+/**
+ * GStreamer's RTSP server, which sends a file as a camera would: to whoever names itself `me` with the password
+ * `se:cret`.
+ */
 export function camera(port, file) {
   const script = new URL("../../../../live/origin/tests/it/rtsp_server.py", import.meta.url).pathname;
   return new Tool(DEBIAN_PYTHON, [script, `${port}`, file]);
 }
 
-/** Has an ffmpeg decode `seconds` of a stream: the codec of its pictures, and how many there were. */
+/** Has an ffmpeg decode `seconds` of a stream: the codec of its frames, and how many there were. */
 export async function decode(program, url, seconds) {
   const tool = new Tool(program, ["-hide_banner", "-i", url, "-t", `${seconds}`, "-an", "-f", "null", "-"]);
   await tool.ended;
@@ -70,13 +76,19 @@ export async function decode(program, url, seconds) {
   return { codec: /Video: (\w+)/.exec(log)?.[1], pictures: Number(/.*frame=\s*(\d+)/s.exec(log)?.[1]), log };
 }
 
-/** Reads a stream with GStreamer until `frames` of sound and of pictures have come: their times by media type, and every complaint. */
+/**
+ * Reads a stream with GStreamer until `frames` of audio and of frames have come: their times by media type, and every
+ * complaint.
+ */
 export async function playByGstreamer(url, frames) {
   const script = new URL("../../../python/play_gstreamer.py", import.meta.url).pathname;
   return JSON.parse(await new Tool(DEBIAN_PYTHON, [script, url, `${frames}`]).text());
 }
 
-/** What ffprobe makes of `seconds` of a stream: its streams, its packets, and every complaint (not that an initialisation segment was read again with a playlist). */
+/**
+ * What ffprobe makes of `seconds` of a stream: its streams, its packets, and every complaint (not that an
+ * initialisation segment was read again with a playlist).
+ */
 export async function probe(url, seconds = 4, more = []) {
   const entries = "stream=codec_type,codec_name,width,height:packet=codec_type,pts_time,dts_time,flags";
   const args = ["-v", "error", ...more, "-show_entries", entries, "-read_intervals", `%+${seconds}`, "-of", "json", url];

@@ -1,4 +1,4 @@
-// Somebody who watches by WHEP alone, with a page of their own.
+// A WHEP viewer in a page of its own.
 
 import { strict as assert } from "node:assert";
 

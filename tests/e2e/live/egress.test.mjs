@@ -1,4 +1,4 @@
-// A room goes out live: mixed by a worker of its own, watched by ffprobe, driven by REST and by the public server SDK.
+// Egress: a room mixed by a worker, checked by ffprobe, driven by REST and by the public server SDK.
 
 import { strict as assert } from "node:assert";
 import { execFile, spawnSync } from "node:child_process";
@@ -29,7 +29,7 @@ const shared = stage({
 /** One request about a room's mixes, with a token that a client could have. */
 async function bypass(room, method = "GET", body, { id = "", headers = {}, node = shared.node } = {}) {
   const token = await joinToken(room, "host", { roomRecord: true });
-  const answer = await fetch(`${node.http}/v1/rooms/${room}/bypass${id && `/${id}`}`, {
+  const answer = await fetch(`${node.http}/v1/rooms/${room}/egress${id && `/${id}`}`, {
     method,
     headers: { authorization: `Bearer ${token}`, "content-type": "application/json", ...headers },
     body: body && JSON.stringify(body),
@@ -37,7 +37,7 @@ async function bypass(room, method = "GET", body, { id = "", headers = {}, node 
   return { status: answer.status, tag: answer.headers.get("etag"), body: await answer.json() };
 }
 
-/** Begins a mix and waits until something comes out of it. */
+/** Begins an egress and waits until something comes out of it. */
 async function goLive(room, spec = {}, node = shared.node) {
   const begun = await bypass(room, "POST", spec, { node });
   assert.equal(begun.status, 201, JSON.stringify(begun.body));
@@ -64,7 +64,7 @@ function assertInOrder(packets, kind) {
   times.reduce((before, now) => (assert.ok(now >= before, `${kind}: ${now} after ${before}`), now));
 }
 
-scenario("a room is watched by FLV while people talk in it", shared, async ({ room, later }) => {
+scenario("a room is watched by FLV while participants talk in it", shared, async ({ room, later }) => {
   later(await shared.chromium.join(shared.node, room, "ana", { publish: ["camera", "microphone"] }));
   const { playback, stream } = await goLive(room, { layout: "grid", video: { width: 640, height: 360 } });
   assert.match(playback.flv, new RegExp(`/live/${stream}\\.flv$`));
@@ -102,7 +102,7 @@ async function loudness(url, hertz) {
   return Number(/mean_volume: (\S+) dB/.exec(stderr)[1]);
 }
 
-scenario("a browser and the Python SDK are in their boxes and heard, and a minute of it has no fault in its times by any way", shared, async ({ room, later }) => {
+scenario("a browser and the Python SDK are in their boxes and heard, and a minute of it has no fault in its times by any protocol", shared, async ({ room, later }) => {
   const ana = later(await shared.chromium.join(shared.node, room, "ana"));
   await ana.run(beRed, 1_000);
   later(await PythonParticipant.join(shared.node, room, "ben", { publish: ["camera", "microphone"] }));
@@ -123,7 +123,7 @@ scenario("a browser and the Python SDK are in their boxes and heard, and a minut
   }
 });
 
-scenario("a mix is changed while it runs, and who comes too late with a change is told", shared, async ({ room, later }) => {
+scenario("an egress is changed while it runs, and who comes too late with a change is told", shared, async ({ room, later }) => {
   later(await shared.chromium.join(shared.node, room, "ana", { publish: ["camera"] }));
   const { id } = await goLive(room);
   const changed = await bypass(room, "PATCH", { layout: "speaker" }, { id, headers: { "if-match": '"1"' } });
@@ -134,19 +134,19 @@ scenario("a mix is changed while it runs, and who comes too late with a change i
   assert.deepEqual([twice.status, twice.body.known_as], [409, 40000415]);
 });
 
-/** The widths of the pictures that a player gets within some seconds. */
+/** The widths of the frames that a player gets within some seconds. */
 async function widths(url, seconds) {
   const args = ["-v", "error", "-select_streams", "v", "-read_intervals", `%+${seconds}`, "-show_entries", "frame=width", "-of", "json", url];
   const { stdout } = await run("ffprobe", args, { timeout: 60_000, maxBuffer: 1 << 26 });
   return [...new Set(JSON.parse(stdout).frames.map((frame) => frame.width))];
 }
 
-scenario("a mix changes its size and rates under those who watch, at the same address", shared, async ({ room, later }) => {
+scenario("an egress changes its size and rates under those who watch, at the same address", shared, async ({ room, later }) => {
   later(await shared.chromium.join(shared.node, room, "ana", { publish: ["camera", "microphone"] }));
   const { id, playback } = await goLive(room, { video: { width: 640, height: 360 } });
   const seen = widths(playback.flv, 12);
   const token = await joinToken(room, "host", { roomRecord: true });
-  const watched = async () => (await (await fetch(`${shared.node.http}/v1/lives`, { headers: { authorization: `Bearer ${token}` } })).json()).lives[0].viewers;
+  const watched = async () => (await (await fetch(`${shared.node.http}/v1/streams`, { headers: { authorization: `Bearer ${token}` } })).json()).lives[0].viewers;
   await until("ffprobe to watch", async () => (await watched()) === 1);
   const larger = { width: 1280, height: 720, fps: 20, kbps: 1500 };
   const changed = await bypass(room, "PATCH", { video: larger }, { id });
@@ -158,13 +158,13 @@ scenario("a mix changes its size and rates under those who watch, at the same ad
   assert.deepEqual([refused.status, refused.body.name], [400, "MixSpecInvalid"]);
 });
 
-scenario("a picture fills the background and a logo lies over it, and what cannot be shown is told", shared, async ({ room, later }) => {
+scenario("an image fills the background and a logo lies over it, and what cannot be shown is told", shared, async ({ room, later }) => {
   const folder = join(shared.node.data, "data", "images");
   await mkdir(folder, { recursive: true });
   const paint = (name, colour) => run("ffmpeg", ["-v", "error", "-y", "-f", "lavfi", "-i", `color=${colour}:size=320x180`, "-frames:v", "1", join(folder, name)]);
   await Promise.all([paint("lawn.jpg", "green"), paint("logo.png", "red"), writeFile(join(folder, "broken.png"), "\x89PNG", "latin1")]);
   later(await shared.chromium.join(shared.node, room, "ana", { publish: ["microphone"] }));
-  // Whoever it is for does not come: nothing is seen but what lies around people.
+  // Whoever it is for does not come: nothing is seen but what lies around participants.
   const empty = { boxes: [{ width: 1_000, height: 1_000, identity: "nobody" }], video: { width: 640, height: 360 } };
   const { playback } = await goLive(room, { ...empty, backgroundImage: "lawn.jpg" });
   const shows = (is) => async () => (await colours(playback.flv)).every(is);
@@ -181,7 +181,7 @@ scenario("a picture fills the background and a logo lies over it, and what canno
   await until("it to be told", async () => (await bypass(room)).body.missingImages?.[0] === "broken.png");
 });
 
-scenario("a mix is encoded by OpenH264 for those who want no other", shared, async ({ room, later }) => {
+scenario("an egress is encoded by OpenH264 for those who want no other", shared, async ({ room, later }) => {
   later(await shared.chromium.join(shared.node, room, "ana", { publish: ["camera", "microphone"] }));
   const { playback } = await goLive(room, { video: { width: 640, height: 360, encoder: "openh264" } });
   assertInOrder((await probe(playback.flv)).packets, "video");
@@ -213,7 +213,7 @@ scenario("a room that goes live again within the hour has the same address", sha
   assert.deepEqual(second.playback, first.playback);
 });
 
-scenario("the public server SDK starts, changes, lists and stops a mix, and its webhooks tell of it", shared, async ({ room, later }) => {
+scenario("the public server SDK starts, changes, lists and stops an egress, and its webhooks tell of it", shared, async ({ room, later }) => {
   later(await shared.chromium.join(shared.node, room, "ana", { publish: ["camera"] }));
   const egress = new EgressClient(shared.node.http, KEY, SECRET);
   const output = new StreamOutput({ protocol: StreamProtocol.RTMP, urls: [`rtmp://127.0.0.1:${shared.node.base + 11}/live/copy-${room}`] });
@@ -228,7 +228,7 @@ scenario("the public server SDK starts, changes, lists and stops a mix, and its 
   }
 });
 
-scenario("every node serves a mix, and when the one that makes it is killed the others go on at the same addresses", shared, async ({ room, later }) => {
+scenario("every node serves an egress, and when the one that makes it is killed the others go on at the same addresses", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start());
   const [first, ...others] = cluster.all;
   later(await shared.chromium.join(first, room, "ana", { publish: ["microphone"] }));

@@ -1,4 +1,4 @@
-// Live rooms and presence on three real processes: one node orders a room for people on all, and another goes on when it dies.
+// Live chat and presence on three real processes: one node holds the lease, and another takes over when it dies.
 
 import { strict as assert } from "node:assert";
 import { after, before } from "node:test";
@@ -14,7 +14,10 @@ import { joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 const shared = stage({ node: false });
-/** A node is missed after 2.5 s without a word from it, its rooms are taken over after half a second more; the rest is for a busy machine. */
+/**
+ * A node is missed after 2.5 s without a word from it, its rooms are taken over after half a second more; the rest is
+ * for a busy machine.
+ */
 const MISSED_WITHIN_MS = 15_000;
 
 before(async () => {
@@ -34,7 +37,7 @@ async function somebody(later, id, options = {}) {
   return chatter;
 }
 
-/** What a person shows of a room, as docs/im.md says: a greater epoch begins anew, a smaller one is ignored. */
+/** What a person shows of a room, as docs/chat.md says: a greater epoch begins again, a smaller one is ignored. */
 function shown(person, room) {
   const state = { epoch: 0n, messages: new Map(), likes: 0, audience: 0 };
   const batches = person.pushes.map(({ live }) => live).filter((live) => live?.room === room);
@@ -75,7 +78,7 @@ async function insist(person, room, said) {
   }
 }
 
-scenario("people on three nodes are told the same in one order, and too much is refused with the time to wait", shared, async ({ room, later }) => {
+scenario("users on three nodes are told the same in one order, and too much is refused with the time to wait", shared, async ({ room, later }) => {
   const [ana, ben, cat] = [await somebody(later, 1), await somebody(later, 2, { encoding: "pb" }), await somebody(later, 3)];
   for (const one of [ana, ben, cat]) await join(one, room);
   const accepted = [];
@@ -108,7 +111,10 @@ scenario("people on three nodes are told the same in one order, and too much is 
   assert.deepEqual([...ana.faults, ...ben.faults, ...late.faults], []);
 });
 
-/** Kills the node that orders a room; `which` of leader and others it is to be, because the leader's death costs an election as well. */
+/**
+ * Kills the node that orders a room; `which` of leader and others it is to be, because the leader's death costs an
+ * election as well.
+ */
 const killed = (which) => async ({ room, later }) => {
   const { cluster } = shared;
   const leader = await cluster.leader();
@@ -151,10 +157,10 @@ const killed = (which) => async ({ room, later }) => {
   await until("the others to be told", () => [ana, ben].every((one) => shown(one, room).said.at(-1)[1] === "four"));
   assert.deepEqual([...ana.faults, ...ben.faults, ...back.faults], []);
 };
-scenario("a killed holder's room goes on within seconds under a new epoch, and its people are offline", shared, killed("another"));
+scenario("a killed holder's room goes on within seconds under a new epoch, and its users are offline", shared, killed("another"));
 scenario("so does the room of a killed leader", shared, killed("leader"));
 
-scenario("a token of a call lets its person into the call's live room, and nowhere else", shared, async ({ room, later }) => {
+scenario("a token of a call lets its person into the call's live chat, and nowhere else", shared, async ({ room, later }) => {
   const node = shared.cluster.nodes.get(2);
   const guest = async (identity, grants = {}, options = {}) => {
     const token = await joinToken(room, identity, grants, options);
@@ -194,7 +200,7 @@ scenario("a token of a call lets its person into the call's live room, and nowhe
   assert.deepEqual([...ana.faults, ...mute.faults], []);
 });
 
-scenario("a back end says something, mutes and sends people away, and ends a room, on all nodes", shared, async ({ room, later }) => {
+scenario("a back end says something, mutes and sends users away, and ends a room, on all nodes", shared, async ({ room, later }) => {
   const [one, two, three] = [1, 2, 3].map((id) => shared.cluster.nodes.get(id));
   const token = backendToken();
   const path = `/rooms/${room}/live`;

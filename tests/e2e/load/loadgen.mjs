@@ -1,4 +1,4 @@
-// The load generator's people, beside those of a test.
+// The load generator's participants, beside those of a test.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -26,7 +26,7 @@ export class Load {
     }
   }
 
-  /** Interrupts it and returns its figures. */
+  /** Interrupts it and returns its metrics. */
   async figures() {
     const ended = once(this.child, "exit");
     this.child.kill("SIGINT");

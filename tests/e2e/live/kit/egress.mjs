@@ -1,4 +1,4 @@
-// Rooms that are mixed, by REST.
+// Egress by REST.
 
 import { strict as assert } from "node:assert";
 
@@ -8,7 +8,7 @@ import { until } from "../../../harness/wait.mjs";
 /** A request about a room's newest mix, with a token that a client could have. */
 async function ask(node, room, request = {}) {
   const headers = { authorization: `Bearer ${await joinToken(room, "host", { roomRecord: true })}`, "content-type": "application/json" };
-  const answer = await fetch(`${node.http}/v1/rooms/${room}/bypass`, { headers, ...request });
+  const answer = await fetch(`${node.http}/v1/rooms/${room}/egress`, { headers, ...request });
   return { status: answer.status, body: await answer.json() };
 }
 

@@ -1,8 +1,8 @@
-// Browsers that take parity over pictures get it where some packets are lost, and only there; what those that send it lose comes back.
+// FEC (FlexFEC-03) to and from browsers: sent only under loss, and used for recovery.
 
 import { strict as assert } from "node:assert";
 
-import { figures } from "../../bench/links/figures.mjs";
+import { figures } from "../../bench/links/stats.mjs";
 import { Browser } from "../../harness/browser.mjs";
 import { detour, relayed } from "../../harness/links/shaper.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
@@ -10,12 +10,12 @@ import { joinToken } from "../../harness/token.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 
 const shared = stage({ chromium: true });
-/** Applications with libwebrtc in them may send parity; Chromium does it when it is told to. */
+/** Applications with libwebrtc in them may send FEC; Chromium does it when it is told to. */
 const SENDS_PARITY = "--force-fieldtrials=WebRTC-FlexFEC-03-Advertised/Enabled/WebRTC-FlexFEC-03/Enabled/";
 
 for (const single of [true, false]) {
   const mode = single ? "one connection" : "two connections";
-  scenario(`Chromium with ${mode} gets parity over pictures while packets are lost`, shared, async ({ room, later }) => {
+  scenario(`Chromium with ${mode} gets FEC for video while packets are lost`, shared, async ({ room, later }) => {
     const { node, chromium } = shared;
     const { relays, ports } = await relayed(node, later, "--delay 50");
     later(await chromium.join(node, room, "ana", { publish: ["camera"] }));
@@ -30,7 +30,7 @@ for (const single of [true, false]) {
   });
 }
 
-scenario("what a browser that sends parity loses on its way is computed from it", shared, async ({ room, later }) => {
+scenario("what a browser that sends FEC loses on its way is computed from it", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
   const { ports } = await relayed(node, later, "--delay 50 --loss 8");
   const sender = later(await Browser.chromium([SENDS_PARITY]));
@@ -41,7 +41,7 @@ scenario("what a browser that sends parity loses on its way is computed from it"
   await ana.publish("camera", { simulcast: false });
   const ben = later(await chromium.join(node, room, "ben"));
   await ben.sees("ana");
-  const recovered = () => node.counted("stoa_rtp_repaired_total", "by", "parity");
+  const recovered = () => node.counted("stoa_rtp_recovered_total", "by", "fec");
   await grows("packets computed from parity", recovered, 20);
   await ben.sees("ana", "camera", 40);
 });

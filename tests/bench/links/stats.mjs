@@ -1,4 +1,4 @@
-// What a browser's own statistics (https://www.w3.org/TR/webrtc-stats/) say of what it receives.
+// Receiver statistics of a browser (https://www.w3.org/TR/webrtc-stats/).
 
 /** Figures that only grow. */
 const PICTURES = {
