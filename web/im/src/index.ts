@@ -2,13 +2,13 @@
 
 export { ApiError, logIn, logOut, refresh, signUp, tokensOf, type Keeper, type LogIn } from "./account.js";
 export { Client, type ClientOptions } from "./client.js";
-export { Conversation, type Cursor, type Outgoing } from "./kept/conversation.js";
+export { Conversation, type Cursor, type Outgoing } from "./state/conversation.js";
 export type { EventName } from "./events.js";
 export { jitter, platform, type Host, type SocketLike } from "./host.js";
 export { groupOf, newCmid, peerOf, privateConversation } from "./ids.js";
 export { Link, RequestError, type EndReason, type LinkState, type TokenSource } from "./link.js";
-export { Log, readMessage, words, type Message } from "./kept/log.js";
-export { Profiles } from "./kept/profiles.js";
-export { Roster } from "./kept/roster.js";
-export { Settings } from "./kept/settings.js";
+export { Log, readMessage, words, type Message } from "./state/log.js";
+export { Profiles } from "./state/profiles.js";
+export { Roster } from "./state/roster.js";
+export { Settings } from "./state/settings.js";
 export type { Body, Content, Friend, FriendRequest, Group, JoinRequest, LiveBatch, LiveMessage, Member, Options, Profile, Push, Status } from "./wire.js";

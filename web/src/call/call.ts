@@ -13,7 +13,7 @@ import {
 } from "livekit-client";
 import { LiveChat } from "../chat/live";
 import { CHAT_TOPIC, MESSAGE_CHARS_MAX, type Message } from "../chat/message";
-import { keepAwake } from "../core/media/awake";
+import { keepAwake } from "../core/media/wake_lock";
 import type { Ticket } from "../core/ticket";
 import { startCaptures, type Wanted } from "../join/capture";
 import { CAMERA_RESOLUTION } from "../join/open";

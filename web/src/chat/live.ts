@@ -5,8 +5,8 @@ import type { LiveBatch, LiveMessage } from "@stoa/im";
 import { platform } from "@stoa/im/host";
 import { Link } from "@stoa/im/link";
 import type { Message } from "./message";
-import { readSignal, readText, type Signal } from "./told";
-import type { Twins } from "./twins";
+import { readSignal, readText, type Signal } from "./live_events";
+import type { Twins } from "./deduplicate";
 
 /** What the live room tells. */
 export interface LiveEvents {

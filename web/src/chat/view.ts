@@ -5,7 +5,7 @@ import { setIcon } from "../core/icons";
 import { isTouch, sends } from "../core/keys";
 import { hue } from "../call/model";
 import { continues, MESSAGE_CHARS_MAX, MESSAGES_MAX, placeFor, splitLinks, tidyMessage, type Message } from "./message";
-import { Twins } from "./twins";
+import { Twins } from "./deduplicate";
 
 /** How far from its end the log may be and still follow new messages, in pixels. */
 const FOLLOW_PX = 60;

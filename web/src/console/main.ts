@@ -2,7 +2,7 @@
 
 import { Api } from "../core/api";
 import type { Status } from "./cluster";
-import { devToken, enterView, keepToken, keptToken } from "./enter";
+import { devToken, enterView, keepToken, keptToken } from "./login";
 import { ConsoleView } from "./view";
 
 const app = document.getElementById("app") ?? document.body;

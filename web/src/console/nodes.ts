@@ -4,7 +4,7 @@ import { h, setText, show } from "../core/dom";
 import { fillRows } from "../core/rows";
 import { bytes } from "../core/size";
 import { alarm, type NodeState } from "./cluster";
-import { combine, MEASURES, short } from "./figures";
+import { combine, MEASURES, short } from "./metrics";
 import { mark, row, table } from "./parts";
 import { nodeHue, Plot } from "./plot";
 import { STALE_MS, type Watch } from "./watch";

@@ -1,7 +1,7 @@
 // Small plots, one line a node.
 
 import { setText } from "../core/dom";
-import { WINDOW_MS, type Point } from "./figures";
+import { WINDOW_MS, type Point } from "./metrics";
 
 const SVG = "http://www.w3.org/2000/svg";
 const WIDTH = 300;

@@ -2,7 +2,7 @@
 
 import type { Api } from "../core/api";
 import { clusterState, type ClusterState, type Status } from "./cluster";
-import { MEASURES, parseFigures, Track } from "./figures";
+import { MEASURES, parseFigures, Track } from "./metrics";
 
 const EVERY_MS = 2_000;
 /** A figure older than this is not shown as the present one. */

@@ -1,6 +1,6 @@
 // What a call shows of its live: the mark for everybody; for hosts the dialog, and viewers who ask to come in.
 
-import type { Signal } from "../chat/told";
+import type { Signal } from "../chat/live_events";
 import { h, setAttr, setText, show } from "../core/dom";
 import { setIcon } from "../core/icons";
 import { Broadcast, rightsOf } from "./broadcast";

@@ -1,6 +1,6 @@
 // Viewers who would like to come into the room. Pure.
 
-import { ASKED_MS, type Signal } from "../chat/told";
+import { ASKED_MS, type Signal } from "../chat/live_events";
 
 /** Most that are kept. Who asks later is not shown until others are answered. */
 const KEPT_MAX = 100;

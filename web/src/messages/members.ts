@@ -3,7 +3,7 @@
 import type { Client, Group, JoinRequest, Member } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
 import { fillRows } from "../core/rows";
-import { OwnSettings } from "./about";
+import { OwnSettings } from "./details";
 import { avatar, fold, sureButton, textButton } from "./parts";
 
 /** How long a member is silenced by a press. */

@@ -5,7 +5,7 @@ import { h, setText, show } from "../core/dom";
 import { inviteLink } from "../core/options";
 import { randomRoomName } from "../core/random";
 import { arrange } from "../core/rows";
-import { PersonView } from "./about";
+import { PersonView } from "./details";
 import { bubble, outgoingBubble, signature, type BubbleActions } from "./bubble";
 import { Compose } from "./write/compose";
 import { ForwardView } from "./write/forward";

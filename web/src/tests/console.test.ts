@@ -2,7 +2,7 @@ import { strict as assert } from "node:assert";
 import { test } from "node:test";
 import { refusal } from "../core/api";
 import { alarm, clusterState, type Status } from "../console/cluster";
-import { combine, MEASURES, parseFigures, short, Track, WINDOW_MS, type Measure } from "../console/figures";
+import { combine, MEASURES, parseFigures, short, Track, WINDOW_MS, type Measure } from "../console/metrics";
 import { rowsFrom } from "../console/search";
 
 const members = [1, 2, 3].map((node) => ({ node, address: `10.0.0.${node}:7890`, http: `http://10.0.0.${node}:7880`, role: "voter", leads: false, linked: false }));

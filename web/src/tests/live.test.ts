@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ASK, ASKED_MS, count, NO_COUNTS, readSignal, readText, stand, type Signal, type Standing } from "../chat/told";
-import { together } from "../console/lives";
+import { ASK, ASKED_MS, count, NO_COUNTS, readSignal, readText, stand, type Signal, type Standing } from "../chat/live_events";
+import { together } from "../console/streams";
 import { rightsOf } from "../live/broadcast";
 import { lasted, readTargets, TARGETS_MAX } from "../live/model";
 import { Requests } from "../live/requests";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readAnswer } from "../watch/door";
-import { delayText, droppedText, pictureText } from "../watch/figures";
+import { readAnswer } from "../watch/availability";
+import { delayText, droppedText, pictureText } from "../watch/stats";
 import { behindText } from "../watch/past";
 import { parsePlace, recordedUrl, signed, streamUrl, watchLink, WAYS, waysToTry } from "../watch/place";
 

@@ -1,7 +1,7 @@
 // Keeps a stream playing: finds the way that works, comes back when it breaks, waits for what is not live yet.
 
 import type { Problem } from "../core/problem";
-import { knock } from "./door";
+import { knock } from "./availability";
 import { streamUrl, WAYS, waysToTry, type Place, type Way } from "./place";
 import type { Playing, Start } from "./ways/way";
 

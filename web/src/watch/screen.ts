@@ -2,7 +2,7 @@
 
 import { h, setAttr, setText, show } from "../core/dom";
 import { setIcon, type IconName } from "../core/icons";
-import { FiguresView } from "./figures";
+import { FiguresView } from "./stats";
 import { Past } from "./past";
 import { WAYS, type Place, type Way } from "./place";
 import { Player, type State } from "./player";

@@ -1,6 +1,6 @@
 // The page of somebody who watches: the picture, the chat of the room that is shown, and the way in.
 
-import type { Counts, Standing } from "../chat/told";
+import type { Counts, Standing } from "../chat/live_events";
 import { h, isTyping, setAttr, setText, show } from "../core/dom";
 import { setIcon } from "../core/icons";
 import { letterOf } from "../core/keys";

@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { test } from "node:test";
-import { Twins } from "../chat/twins";
+import { Twins } from "../chat/deduplicate";
 
 const said = (text: string, sentAt: number, identity = "ada") => ({ identity, text, sentAt });
 
