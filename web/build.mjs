@@ -10,8 +10,9 @@ import { build } from "esbuild";
 
 const here = dirname(fileURLToPath(import.meta.url));
 /**
- * A page: its template, its script and its style. `split`: what it may not need is loaded when it does. `scriptBytesMax` is
- * for what runs before the page can be used, uncompressed: more means that something large is imported by mistake.
+ * A page: its template, its script and its style. `split`: what it may not need is loaded when it does.
+ * `scriptBytesMax` is for what runs before the page can be used, uncompressed: more means that something large is
+ * imported by mistake.
  */
 const PAGE = { name: "page", template: "index.html", entry: "src/main.ts", style: "src/style/page.css", split: true, scriptBytesMax: 40_000 };
 const CONSOLE = { name: "console", template: "console.html", entry: "src/console/main.ts", style: "src/style/console-page.css", scriptBytesMax: 50_000 };

@@ -1,4 +1,4 @@
-// Calls: a token, the call, what comes after it. Loaded while people type their name, as it brings the SDK.
+// Call flow: token, call, end page. Loaded lazily while the user types a name, since it imports the SDK.
 
 import { DisconnectReason, LogLevel, Room, setLogLevel } from "livekit-client";
 import { joinCall, roomOptions, showCall, type Call, type Ending } from "./call/call";

@@ -1,10 +1,10 @@
-// The page after a call.
+// End-of-call page.
 
 import { h, setText, show } from "./core/dom";
 import { brand, footer } from "./core/parts";
 import type { Problem } from "./core/problem";
 
-/** What the person wants next. */
+/** What the user wants next. */
 export interface EndedActions {
   rejoin: () => void;
   home: () => void;
@@ -13,13 +13,13 @@ export interface EndedActions {
 /** The mounted page. */
 export interface EndedView {
   element: HTMLElement;
-  /** Puts the focus on what most people do next. */
+  /** Puts the focus on what most users do next. */
   focus: () => void;
   /** Says in how many seconds the page joins again by itself; undefined while it is trying. */
   setCountdown: (seconds: number | undefined) => void;
 }
 
-/** Builds the page. `problem` is absent when the person left by choice. */
+/** Builds the page. `problem` is absent when the user left by choice. */
 export function endedView(room: string, problem: Problem | undefined, actions: EndedActions): EndedView {
   const countdown = h("p", { class: "note", attrs: { role: "status" } });
   countdown.hidden = true;

@@ -1,5 +1,5 @@
-// A page for looking at the call with invented people, through the very same views. Built by `npm run harness` into
-// build/harness/; no part of what a node serves. `?n=12&share=1&panel=chat` and so on.
+// Layout harness: the real call views with fake participants. Built by `npm run harness` into build/harness/, and not
+// served by nodes. Options: `?n=12&share=1&panel=chat` and so on.
 
 import { CallView } from "./call/view";
 import type { CallActions } from "./call/actions";
@@ -114,7 +114,7 @@ const live = inventLive();
 const view = new CallView(actions, model.room, live);
 let sentAt = Date.now() - 600_000;
 
-/** A live of the room, with a server that is invented, too. `live=0`: not yet; `asks=2`: two would like to join. */
+/** An egress of the room, with a fake server. `live=0`: not started; `asks=2`: two viewers request to join. */
 function inventLive(): LiveControls | undefined {
   const wish = query.get("live");
   if (wish === null) return undefined;

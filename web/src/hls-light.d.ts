@@ -1,4 +1,4 @@
-// hls.js without what live streams do not need. The package describes only the whole.
+// Type declarations for the light build of hls.js; the package declares only the full one.
 declare module "hls.js/light" {
   export { default } from "hls.js";
 }

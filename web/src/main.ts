@@ -1,4 +1,4 @@
-// The page: before the call, the call, after it; or messages. The larger parts are loaded when they are needed.
+// Entry point and router: join page, call, end page or messages. The larger parts are loaded lazily.
 
 import type { Room } from "livekit-client";
 import { h } from "./core/dom";
@@ -61,7 +61,7 @@ async function showMessages(): Promise<void> {
 function showJoin(): void {
   lobby?.close();
   let joining = false;
-  // It loads while people type their name.
+  // It loads while users type their name.
   let calls = loadCalls();
   calls.catch(() => {});
   const view: JoinView = new JoinView(options, (request) => {

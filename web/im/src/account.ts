@@ -1,10 +1,10 @@
-// Accounts and log-ins, over REST.
+// REST calls for sign-up, login and token refresh.
 
 import type { Host } from "./host.js";
 import type { TokenSource } from "./link.js";
 import { long, type Long } from "./wire.js";
 
-/** A log-in of this installation. Keep it: it comes back after a reload. */
+/** A login of this device. Persist it to survive a reload. */
 export interface LogIn {
   user: string;
   device: string;
@@ -15,10 +15,10 @@ export interface LogIn {
   refreshToken: string;
 }
 
-/** Where a log-in is kept between refreshes, and between visits if that is wanted. */
+/** Where a login is kept between refreshes, and between visits if that is wanted. */
 export interface Keeper {
   get(): LogIn | undefined;
-  /** Undefined: the log-in is over. */
+  /** Undefined: the login is over. */
   set(login: LogIn | undefined): void;
   /** Where several programs share what is kept: lets them refresh it in turn. */
   inTurn?<T>(work: () => Promise<T>): Promise<T>;
@@ -65,7 +65,7 @@ export async function refresh(host: Host, origin: string, login: LogIn): Promise
   return fromPair(pair, login.device);
 }
 
-/** Access tokens out of the log-in that is kept, which is refreshed when they end. */
+/** Access tokens from the stored login, refreshed when they expire. */
 export function tokensOf(host: Host, origin: string, keeper: Keeper): TokenSource {
   let given = "";
   const next = async (fresh: boolean) => {
@@ -91,7 +91,7 @@ async function renewed(host: Host, origin: string, login: LogIn, keeper: Keeper)
   }
 }
 
-/** Ends the log-in on the server. */
+/** Ends the login on the server. */
 export async function logOut(host: Host, origin: string, login: LogIn): Promise<void> {
   await ask(host, "DELETE", `${origin}/v1/sessions/current`, undefined, login.accessToken);
 }

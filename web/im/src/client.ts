@@ -1,4 +1,4 @@
-// The client: a model of one user's chat that keeps itself up to date.
+// Chat client: a self-updating model of one user's conversations.
 
 import { Conversation, type Outgoing } from "./state/conversation.js";
 import { Events, type EventName } from "./events.js";
@@ -31,7 +31,7 @@ export interface ClientOptions {
   url: string;
   user: string;
   tokens: TokenSource;
-  /** Hears every push as well, such as those of live rooms, which are not kept here. */
+  /** Also receives every push, including those of live chats, which the model does not store. */
   push?: (push: Push) => void;
 }
 
@@ -55,7 +55,7 @@ export class Client {
   private readonly recent: string[] = [];
   private readonly open = new Set<string>();
   private readonly groupsAsked = new Set<string>();
-  /** How the user wishes to be seen; told again in each new session. */
+  /** The user's presence setting; sent again in each new session. */
   private wish: { status: Status; text: string } | undefined;
 
   constructor(options: ClientOptions) {
@@ -91,7 +91,7 @@ export class Client {
     return this.link.state;
   }
 
-  /** Whether the first picture of everything has arrived. */
+  /** Whether the initial sync is complete. */
   get ready(): boolean {
     return this.sync.finished;
   }
@@ -134,7 +134,7 @@ export class Client {
     return this.list().reduce((sum, one) => sum + (this.muted(one.id) ? 0 : one.unread), 0);
   }
 
-  /** What somebody is called here: by the user's own remark, else as they say, else by id. */
+  /** A display name: the user's own remark, else the profile name, else the id. */
   name(user: string): string {
     const own = this.roster.friends.get(user)?.remark ?? "";
     return own !== "" ? own : this.profiles.name(user) || user;
@@ -219,7 +219,7 @@ export class Client {
     this.pacer.run(`read ${id}`, RECEIPT_EVERY_MS, () => this.say({ read: { conversation: id, seq: String(conversation.read) } }));
   }
 
-  /** The user writes, or has stopped. Call it with every key; it is told every 4 s. */
+  /** Reports that the user is typing, or has stopped. Call it on every key; it is sent every 4 s. */
   typing(id: string, on: boolean): void {
     this.typist.typing(id, on);
   }
@@ -250,7 +250,7 @@ export class Client {
     this.profiles.saw({ ...this.profiles.of(this.user), user: this.user, name });
   }
 
-  /** Makes a group and tells its conversation. */
+  /** Creates a group and returns its conversation. */
   async createGroup(name: string, members: string[], kind = "GROUP_KIND_PRIVATE"): Promise<string> {
     const key = newCmid(this.host.now());
     const group = await this.link.ask<Group>({ groupCreate: { kind, name, members, key } }, true);
@@ -272,13 +272,13 @@ export class Client {
     return page.members ?? [];
   }
 
-  /** How the user wishes to be seen, on all devices. */
+  /** Sets the user's presence on all devices. */
   async status(status: Status, text = ""): Promise<void> {
     this.wish = { status, text };
     await this.ask({ presenceSet: { status, text } });
   }
 
-  // --- What the server tells ---
+  // --- Server pushes ---
 
   private push(push: Push): void {
     if (push.message !== undefined) this.message(push.message.conversation, push.message.message);
@@ -342,7 +342,7 @@ export class Client {
     this.sync.now();
   }
 
-  /** The server has no more changes to tell: what is open follows. */
+  /** Sync is complete: open conversations catch up. */
   private synced(): void {
     const peers = this.list().flatMap(({ peer }) => (peer === undefined ? [] : [peer]));
     void this.roster.watch([...this.roster.friends.keys(), ...peers]);
@@ -397,7 +397,7 @@ export class Client {
       this.listed(await this.ask<WireConversation>({ conversationGet: { conversation: id } }));
       this.told(id);
     } catch {
-      // The next sync tells.
+      // The next sync reports it.
     }
   }
 

@@ -1,11 +1,11 @@
-// Listeners.
+// Event emitter.
 
 type Listener = (id: string) => void;
 
 /** What changed. `id` says of which: a conversation, or a user for presence; empty where it is about all. */
 export type EventName = "state" | "conversations" | "messages" | "typing" | "presence" | "people" | "group";
 
-/** Tells listeners that something changed; they look at the client for what it is now. */
+/** Notifies listeners of a change; they read the current state from the client. */
 export class Events {
   private readonly listeners = new Map<EventName, Set<Listener>>();
 

@@ -1,4 +1,4 @@
-// What the client needs of the world around it. Tests bring their own.
+// Platform interface of the client, which tests replace.
 
 /** The part of a WebSocket that is used. */
 export interface SocketLike {

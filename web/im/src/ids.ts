@@ -1,4 +1,4 @@
-// Names of messages and conversations.
+// Client message ids and conversation ids.
 
 /** A new name for a message: a UUID of version 7, as proto3 JSON has bytes. */
 export function newCmid(now: number): string {

@@ -1,4 +1,4 @@
-// A client of Stoa's chat socket. docs/im.md says how the socket is spoken; this speaks it.
+// Client library for Stoa's chat socket, as specified in docs/chat.md.
 
 export { ApiError, logIn, logOut, refresh, signUp, tokensOf, type Keeper, type LogIn } from "./account.js";
 export { Client, type ClientOptions } from "./client.js";

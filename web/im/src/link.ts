@@ -1,4 +1,4 @@
-// The socket: connect, resume, reconnect, requests and their answers.
+// Chat socket connection: connect, resume, reconnect, requests and responses.
 
 import { jitter, type Host, type SocketLike } from "./host.js";
 import { long, type Body, type Closing, type Connected, type Push, type ServerFrame, type WireError } from "./wire.js";
@@ -9,7 +9,7 @@ const ACK_EVERY_MS = 2_000;
 /** How long a dead line may go unnoticed after a ping. */
 const PONG_WITHIN_MS = 10_000;
 const PING_EVERY_MS = 25_000;
-/** A session that held this long counts as good: waiting begins anew. */
+/** A session that lasted this long resets the backoff. */
 const STEADY_MS = 5_000;
 /** Requests that wait at most, in flight or for a connection. */
 const REQUESTS_MAX = 512;
@@ -46,10 +46,13 @@ export class RequestError extends Error {
   }
 }
 
-/** Gives access tokens. `fresh`: the last one was not taken. Undefined: the log-in ended. Rejects when it cannot tell now. */
+/**
+ * Provides access tokens. `fresh`: the last one was refused. Undefined: the login ended. Rejects on a temporary
+ * failure.
+ */
 export type TokenSource = (fresh: boolean) => Promise<{ token: string; device: string } | undefined>;
 
-/** What the link tells. */
+/** Events of the connection. */
 export interface LinkEvents {
   state(state: LinkState): void;
   connected(connected: Connected): void;

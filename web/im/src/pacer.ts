@@ -1,4 +1,4 @@
-// Doing things at most so often.
+// Throttling of repeated work.
 
 import type { Host } from "./host.js";
 

@@ -1,15 +1,15 @@
-// Following what changed, from where the last answer ended.
+// Incremental sync from the last response's position.
 
 import { RequestError } from "./link.js";
 import { long, type Body, type Change, type Synced, type WireConversation } from "./wire.js";
 
 const PAGE = 100;
 
-/** Where the news go. */
+/** Receiver of synced changes. */
 export interface SyncTo {
   change(change: Change): void;
   conversation(wire: WireConversation): void;
-  /** Too much was missed: fetches all lists anew. */
+  /** Too much was missed: fetches all lists again. */
   reset(): Promise<void>;
   done(): void;
 }
@@ -29,7 +29,7 @@ export class Sync {
     private readonly pace: (work: () => void) => void,
   ) {}
 
-  /** Something changed; `userSeq` says how far the user's log has come, 0 if that is not told. */
+  /** Something changed; `userSeq` is the position of the user's log, 0 if unknown. */
   heard(userSeq: number): void {
     if (userSeq === 0 || userSeq > this.userSeq) this.soon();
   }

@@ -1,4 +1,4 @@
-// The frames of `stoa.im.v1.json`, as far as this client uses them. Fields with their default value are absent.
+// Wire types of `stoa.im.v1.json`, as far as this client uses them. Fields with their default value are absent.
 
 /** A 64-bit number of proto3 JSON. */
 export type Long = string | number;
@@ -11,7 +11,7 @@ export interface WireFile {
   bytes?: Long;
 }
 
-/** What people say. Kinds that are not listed are kept as they are. */
+/** Message content. Unlisted kinds are kept unchanged. */
 export interface Content {
   text?: { text?: string };
   image?: { file?: WireFile; width?: number; height?: number; thumbnail?: string };
@@ -108,7 +108,7 @@ export interface JoinRequest {
   message?: string;
 }
 
-/** What somebody says about themselves. */
+/** A user's profile. */
 export interface Profile {
   user: string;
   name?: string;
@@ -174,7 +174,7 @@ export interface Closing {
   reconnectWithinMs?: number;
 }
 
-/** What happened in a live room. */
+/** A batch of live chat events. */
 export interface LiveBatch {
   room?: string;
   epoch?: Long;
@@ -183,7 +183,7 @@ export interface LiveBatch {
   audience?: Long;
 }
 
-/** Something said in a live room. `guest`: by somebody without an account; `system`: by the back end. */
+/** A live chat message. `guest`: the sender has no account; `system`: sent by the back end. */
 export interface LiveMessage {
   offset?: Long;
   sender?: string;
@@ -194,7 +194,7 @@ export interface LiveMessage {
   system?: boolean;
 }
 
-/** What the server tells without being asked. */
+/** A server push. */
 export interface Push {
   message?: { conversation: string; message: WireMessage };
   messageChanged?: { conversation: string; message: WireMessage };
@@ -216,7 +216,7 @@ export interface WirePresence {
   text?: string;
 }
 
-/** How somebody is; absent means offline. */
+/** A user's presence; absent means offline. */
 export type Status = "STATUS_OFFLINE" | "STATUS_ONLINE" | "STATUS_AWAY" | "STATUS_BUSY" | "STATUS_INVISIBLE";
 
 /** What a client sends, without its `rid`. */

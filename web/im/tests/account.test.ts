@@ -1,3 +1,5 @@
+// Tests of login and token refresh.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiError, logIn, logOut, refresh, tokensOf, type LogIn } from "../src/account";
@@ -19,7 +21,7 @@ function answering(status: number, body: string) {
 const PAIR = { user: "ada", session: "s", accessToken: "a", accessExpiresAt: "1800000900", refreshToken: "r" };
 const LOGIN = { user: "ada", device: "d", accessToken: "a", accessExpiresAt: 1_800_000_900_000, refreshToken: "r" };
 
-test("a log-in keeps its device and knows when its token ends", async () => {
+test("a login keeps its device and knows when its token ends", async () => {
   const { host, asked } = answering(200, JSON.stringify(PAIR));
   assert.deepEqual(await logIn(host, "http://x", { user: "ada", password: "secret12", device: "d" }), LOGIN);
   assert.deepEqual(JSON.parse(asked[0]?.body ?? ""), { user: "ada", password: "secret12", device: "d", platform: "PLATFORM_WEB" });
@@ -44,7 +46,7 @@ test("a refusal is told in the server's words, and no server as such", async () 
   await assert.rejects(refresh(away.host, "http://x", LOGIN), { status: 0 });
 });
 
-test("tokens come from the kept log-in, which is refreshed when it has to be, and forgotten when it is over", async () => {
+test("tokens come from the kept login, which is refreshed when it has to be, and forgotten when it is over", async () => {
   const { host, asked } = answering(200, JSON.stringify({ ...PAIR, accessToken: "b" }));
   let now = 1_800_000_000_000;
   let kept: LogIn | undefined = LOGIN;

@@ -1,3 +1,5 @@
+// Tests of the chat client.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../src/client";

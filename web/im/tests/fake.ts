@@ -1,4 +1,4 @@
-// A world without time or network: the test says when time passes and what the server answers.
+// Fake clock and network: the test advances time and scripts the server.
 
 import type { Host, SocketLike } from "../src/host";
 import type { Body, ServerFrame } from "../src/wire";

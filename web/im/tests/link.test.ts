@@ -1,3 +1,5 @@
+// Tests of the socket connection.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { jitter } from "../src/host";

@@ -1,3 +1,5 @@
+// Tests of the message cache.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newCmid, peerOf, privateConversation } from "../src/ids";

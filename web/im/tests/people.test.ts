@@ -1,3 +1,5 @@
+// Tests of contacts and per-user state.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../src/client";

@@ -1,4 +1,4 @@
-// What a person can do in a call.
+// User actions in a call.
 
 import type { Stats } from "../stats/collect";
 
@@ -12,10 +12,10 @@ export interface CallActions {
   toggleScreen(): void;
   /** Turns to a phone's other camera. */
   flipCamera(): void;
-  /** Lets the browser play sound; to be called from a click. */
+  /** Lets the browser play audio; to be called from a click. */
   startAudio(): void;
   leave(): void;
-  /** Settles when the message is on its way. */
+  /** Resolves when the message is on its way. */
   sendChat(text: string): Promise<void>;
   chooseDevice(kind: MediaDeviceKind, id: string): void;
   activeDevice(kind: MediaDeviceKind): string | undefined;

@@ -1,4 +1,4 @@
-// The bar of buttons under the tiles.
+// Call toolbar under the tiles.
 
 import { badge } from "../chat/message";
 import { canShareScreen } from "../core/media/devices";
@@ -61,7 +61,7 @@ export class Bar {
     (this[panel].checkVisibility() ? this[panel] : this.more).focus();
   }
 
-  /** Puts the focus where most people need it first. */
+  /** Puts the focus where most users need it first. */
   begin(): void {
     (this.microphone.disabled ? this.chat : this.microphone).focus({ preventScroll: true });
   }

@@ -1,4 +1,4 @@
-// A call: joins the room, keeps the page in step with it, says how it ended.
+// Call lifecycle: joins the room, keeps the page in sync with it, reports how it ended.
 
 import {
   RoomEvent,
@@ -27,10 +27,12 @@ import { askToLeave } from "./leaving/ask";
 import { displayName, snapshot } from "./snapshot";
 import { CallView, type Kept } from "./view";
 
-/** The largest incoming stream of data, in bytes. More than a chat message, for tests and for who plays in the console. */
+/**
+ * The largest incoming stream of data, in bytes. More than a chat message, for tests and for who plays in the console.
+ */
 const STREAM_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Events after which the page is drawn anew. */
+/** Events after which the page is drawn again. */
 const REDRAW_EVENTS = [
   RoomEvent.ConnectionStateChanged,
   RoomEvent.ParticipantConnected,
@@ -65,7 +67,7 @@ export interface Ending {
 export interface Call {
   room: Room;
   view: CallView;
-  /** Settles when the call is over and its page is gone. */
+  /** Resolves when the call is over and its page is gone. */
   ended: Promise<Ending>;
 }
 
@@ -159,12 +161,12 @@ function startCall(room: Room, ticket: Ticket, request: JoinRequest, sounds: HTM
 
 type Devices = CallDevices<LocalVideoTrack, LocalAudioTrack>;
 
-/** Settles when the call is over, with the devices as the person wanted them last. */
+/** Resolves when the call is over, with the devices as the user wanted them last. */
 function ending(room: Room, devices: Devices): Promise<Omit<Ending, "kept">> {
   const local = room.localParticipant;
   let published: Wanted = { camera: false, microphone: false };
   const keep = () => {
-    // The SDK unpublishes everything on its way out: that was not the person's wish.
+    // The SDK unpublishes everything on disconnect, which is not the user's choice.
     if (room.state === "connected") published = { camera: local.isCameraEnabled, microphone: local.isMicrophoneEnabled };
   };
   for (const event of [RoomEvent.LocalTrackPublished, RoomEvent.LocalTrackUnpublished, RoomEvent.TrackMuted, RoomEvent.TrackUnmuted] as const) room.on(event, keep);
@@ -188,7 +190,7 @@ async function publish(room: Room, devices: Devices, { captures, wanted, devices
   await devices.publishAll();
 }
 
-/** Plays everybody's sound, apart from the tiles: whom one does not see one still hears. */
+/** Plays all remote audio independently of the tiles, so that hidden participants stay audible. */
 function playSounds(room: Room): HTMLElement {
   const holder = document.createElement("div");
   holder.hidden = true;

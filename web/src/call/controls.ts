@@ -1,4 +1,4 @@
-// Carries out what a person asks for, on the SDK's room.
+// Call controls: applies user actions to the SDK's room.
 
 import { LocalVideoTrack, RoomEvent, Track, type LocalAudioTrack, type LocalTrack, type Room } from "livekit-client";
 import { CHAT_TOPIC, type Message } from "../chat/message";
@@ -10,11 +10,11 @@ import type { CallActions } from "./actions";
 import type { CallDevices, Publications, Use } from "./devices";
 import { displayName } from "./snapshot";
 
-/** What the controls tell the page. */
+/** Events from the controls to the page. */
 export interface Listener {
   /** Something the room gives no event for has changed. */
   changed: () => void;
-  /** Something to say to the person. */
+  /** A notice for the user. */
   say: (text: string) => void;
   /** An own message is on its way. */
   sent: (message: Message) => void;
@@ -110,7 +110,7 @@ async function flipCamera(room: Room): Promise<void> {
   await track.restartTrack({ facingMode: away ? "user" : "environment" });
 }
 
-/** Whether the person simply closed the browser's question which screen to share. */
+/** Whether the user just dismissed the browser's screen picker. */
 function dismissed(error: unknown, use: DeviceUse): boolean {
   return use === "screen" && error instanceof Error && error.name === "NotAllowedError";
 }

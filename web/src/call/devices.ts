@@ -1,4 +1,4 @@
-// The person's camera and microphone in a call: published when they answer, closed when the call is over before that. Pure.
+// Local camera and microphone: published once they open, closed if the call ends first. Pure.
 
 import type { Capture } from "../core/media/capture";
 import type { Problem } from "../core/problem";
@@ -26,13 +26,16 @@ export interface Publications<V, A> {
   explain: (error: unknown, use: Use) => Problem;
 }
 
-/** What the devices tell the page. */
+/** Events from the devices to the page. */
 export interface DeviceEvents {
   changed: () => void;
   failed: (problem: Problem) => void;
 }
 
-/** The devices of one call. Tracks that are published are stopped by the room when it is left; all others are stopped here. */
+/**
+ * The devices of one call. Tracks that are published are stopped by the room when it is left; all others are stopped
+ * here.
+ */
 export class CallDevices<V extends Stoppable, A extends Stoppable> {
   private over = false;
   /** Devices whose answer is being waited for: one of several waits publishes it. */
@@ -101,7 +104,7 @@ export class CallDevices<V extends Stoppable, A extends Stoppable> {
     // What failed before the call was shown there.
     if (!capture.wanted || this.awaited.has(use)) return;
     this.awaited.add(use);
-    // It may have been started anew by the time this goes on.
+    // It may have been started again by the time this goes on.
     do await capture.settled();
     while (capture.state.kind === "starting");
     this.awaited.delete(use);

@@ -1,4 +1,4 @@
-// All tiles: kept by key, placed by the layout, drawn in the order of the call.
+// Tile grid: keyed tiles, placed by the layout, drawn in the call's order.
 
 import { h, setText, show } from "../core/dom";
 import { chooseShown, duoLayout, gridLayout, orderInGrid, stageLayout, type Area, type Rect } from "./layout";
@@ -14,9 +14,9 @@ export class Grid {
   private tiles: Tile[] = [];
   /** The keys of the tiles as they stand in the grid. */
   private order: string[] = [];
-  /** The tile somebody put on the stage by hand. */
+  /** The tile that the user pinned to the stage. */
   private pinned: string | undefined;
-  /** The screen that is on the stage by itself; somebody may send it back. */
+  /** The screen share that went on stage automatically; the user may unpin it. */
   private dismissed: string | undefined;
 
   constructor() {
@@ -78,7 +78,7 @@ export class Grid {
 
   private placeGrid(area: Area): Placed {
     const layout = gridLayout(area, this.tiles.length);
-    // Once the person has scrolled, tiles stay where they are.
+    // Once the user has scrolled, tiles stay where they are.
     if (this.element.scrollTop === 0 || this.order.length !== this.tiles.length) this.order = orderInGrid(this.tiles, layout, area).map(({ key }) => key);
     const places = new Map(this.order.map((key, index) => [key, index]));
     const tiles = [...this.tiles].sort((a, b) => (places.get(a.key) ?? Infinity) - (places.get(b.key) ?? Infinity));

@@ -1,4 +1,4 @@
-// The link that brings others in.
+// Invite link.
 
 import { copy, sayCopied } from "../core/copy";
 import { h } from "../core/dom";
@@ -12,7 +12,7 @@ export function inviteButton(room: string, className: string, label = "Copy invi
   setIcon(button, "link");
   button.addEventListener("click", () => {
     const link = inviteLink(location.origin, room);
-    // A phone's own sheet knows the person's messengers.
+    // A phone's own sheet knows the user's messengers.
     if (matchMedia("(pointer: coarse)").matches && "share" in navigator) {
       void navigator.share({ title: "Stoa", text: `Join me in ${room}`, url: link }).catch(() => {});
       return;

@@ -1,4 +1,4 @@
-// Where tiles go. Pure geometry, in CSS pixels.
+// Tile layout. Pure geometry, in CSS pixels.
 
 /** A place on the screen. */
 export interface Rect {
@@ -25,7 +25,7 @@ export interface Layout {
 export const GAP = 8;
 /** Below this width faces cannot be told apart: the grid scrolls rather than shrink its tiles further. */
 const TILE_WIDTH_MIN = 132;
-/** Beside a stage tiles may be smaller, for the stage is what people look at. */
+/** Beside a stage tiles may be smaller, for the stage is what users look at. */
 const SIDE_TILE_WIDTH_MIN = 104;
 /** The widest tile, as width over height. */
 const ASPECT_MAX = 16 / 9;
@@ -55,7 +55,7 @@ export function gridLayout(area: Area, count: number): Layout {
   return scrollingGrid(area, count);
 }
 
-/** Two people: the other as large as can be, and oneself in a corner of it. */
+/** Two participants: the remote one as large as possible, the local one in a corner. */
 export function duoLayout(area: Area): { other: Rect; own: Rect } {
   const [other] = gridLayout(area, 1).rects;
   if (other === undefined) return { other: rect(0, 0, 0, 0), own: rect(0, 0, 0, 0) };
@@ -90,8 +90,8 @@ function portraitStageHeight(area: Area, count: number): number {
 }
 
 /**
- * Which of `tiles` are shown when only `capacity` fit: the earliest, and those who spoke last in place of those who
- * did not. The order stays, so that nobody jumps.
+ * The `tiles` to show when only `capacity` fit: the earliest, with recent speakers replacing silent ones. The order is
+ * stable, so that no tile jumps.
  */
 export function chooseShown<T extends { lastSpokeAt: number }>(tiles: T[], capacity: number): T[] {
   if (tiles.length <= capacity) return tiles;

@@ -1,4 +1,4 @@
-// What a call looks like, as plain values. `snapshot` makes them of the SDK's room; the views draw them.
+// View model of a call. `snapshot` derives it from the SDK's room; the views draw it.
 
 /** Something that plays in a video element. The SDK's video tracks are such. */
 export interface Picture {
@@ -12,7 +12,7 @@ export type Quality = "excellent" | "good" | "poor" | "lost" | "unknown";
 /** What a tile shows. */
 export type TileSource = "camera" | "screen";
 
-/** One picture in the call, or the place of one. */
+/** One video in the call, or its placeholder. */
 export interface Tile {
   /** Unique in the call and stable: participant and source. */
   key: string;
@@ -22,18 +22,18 @@ export interface Tile {
   source: TileSource;
   /** Undefined while there is nothing to see. */
   picture: Picture | undefined;
-  /** Whether the picture is shown as in a mirror. */
+  /** Whether the video is mirrored. */
   mirrored: boolean;
   microphoneOn: boolean;
   speaking: boolean;
   /** When the participant spoke last, in milliseconds since the epoch; 0 if never. */
   lastSpokeAt: number;
   quality: Quality;
-  /** The server holds the picture back for want of bandwidth. */
+  /** The server paused the video for lack of bandwidth. */
   paused: boolean;
 }
 
-/** Somebody in the room. */
+/** A participant. */
 export interface Person {
   identity: string;
   name: string;
@@ -48,7 +48,7 @@ export interface Person {
 /** Where the connection stands. */
 export type Connection = "connecting" | "connected" | "reconnecting" | "ended";
 
-/** One of the person's own devices. */
+/** One of the user's own devices. */
 export type DeviceState = "off" | "starting" | "on";
 
 /** The whole call. */
@@ -61,9 +61,9 @@ export interface CallModel {
   microphone: DeviceState;
   camera: DeviceState;
   sharing: boolean;
-  /** Whether the token lets us send sound and picture. */
+  /** Whether the token lets us send audio and video. */
   canPublish: boolean;
-  /** The browser plays no sound until somebody touches the page. */
+  /** The browser blocks audio until a user gesture. */
   audioBlocked: boolean;
 }
 
@@ -79,7 +79,7 @@ export const QUALITY_TEXT: Record<Quality, string> = {
 /** How many of three bars a quality lights. */
 export const QUALITY_BARS: Record<Quality, number> = { excellent: 3, good: 2, poor: 1, lost: 0, unknown: 0 };
 
-/** Up to two letters for somebody without a picture. */
+/** Up to two initials for a participant without video. */
 export function initials(name: string): string {
   const words = name.split(/[\s._-]+/).filter((word) => word !== "");
   const first = [...(words[0] ?? "?")][0] ?? "?";

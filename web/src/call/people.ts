@@ -1,4 +1,4 @@
-// The list of everybody in the room.
+// Participant list.
 
 import { h, setAttr, setText, show } from "../core/dom";
 import { setIcon } from "../core/icons";
@@ -15,7 +15,7 @@ export class PeopleView {
     this.element = h("div", { class: "people" }, this.list, invite);
   }
 
-  /** Draws everybody, in the given order. */
+  /** Draws all participants in the given order. */
   render(people: Person[]): void {
     const present = new Set(people.map((person) => person.identity));
     for (const [identity, row] of this.rows) {

@@ -1,4 +1,4 @@
-// The dialog for devices, reachable during the call.
+// Device settings dialog of a call.
 
 import { canChooseSpeaker, fillDeviceSelect, listDevices, watchDevices } from "../core/media/devices";
 import { h, show } from "../core/dom";
@@ -34,7 +34,7 @@ export class SettingsDialog {
       field("Microphone", this.selects.audioinput),
       canChooseSpeaker() ? field("Speaker", this.selects.audiooutput) : undefined,
       h("div", { class: "settings-actions" }, this.flip, stats),
-      h("p", { class: "note wide-only", text: "Keys: M microphone, V camera, S share screen, C chat, P people. Double-click a picture to put it on the stage." }),
+      h("p", { class: "note wide-only", text: "Keys: M microphone, V camera, S share screen, C chat, P people. Double-click a video to put it on the stage." }),
     );
     this.element.addEventListener("click", (event) => {
       if (event.target === this.element) this.element.close();

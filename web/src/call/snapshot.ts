@@ -1,4 +1,4 @@
-// Reads the SDK's room into plain values.
+// Snapshot of the SDK's room as a view model.
 
 import { ConnectionState, Track, type LocalParticipant, type Participant, type Room, type TrackPublication } from "livekit-client";
 import type { Use } from "./devices";
@@ -12,7 +12,10 @@ const CONNECTIONS: Record<ConnectionState, Connection> = {
   [ConnectionState.Disconnected]: "ended",
 };
 
-/** The call as it is now. `roomName` is what the person asked for, until the server has said it; `isStarting` tells of the person's own devices. */
+/**
+ * The call's current state. `roomName` is the requested name, used until the server confirms it; `isStarting` refers to
+ * local devices.
+ */
 export function snapshot(room: Room, roomName: string, isStarting: (use: Use) => boolean): CallModel {
   const local = room.localParticipant;
   const everybody: Participant[] = [local, ...[...room.remoteParticipants.values()].sort(byArrival)];
@@ -54,7 +57,7 @@ function cameraTile(participant: Participant): Tile {
   };
 }
 
-/** The screens of others; showing somebody their own screen makes a hall of mirrors. */
+/** Remote screen shares only; the local one would show itself recursively. */
 function screenTiles(participant: Participant): Tile[] {
   if (participant.isLocal) return [];
   const screens = videos(participant).filter(isScreen);
@@ -121,7 +124,7 @@ function videos(participant: Participant): TrackPublication[] {
   return [...participant.videoTrackPublications.values()];
 }
 
-/** Whether a phone's camera looks away from its owner: then a mirrored picture would confuse. */
+/** Whether a phone's camera looks away from its owner: then a mirrored video would confuse. */
 function facesAway(camera: TrackPublication | undefined): boolean {
   return camera?.track?.mediaStreamTrack.getSettings().facingMode === "environment";
 }

@@ -1,13 +1,13 @@
-// One tile: a picture, or the letters of a name, with a bar of facts.
+// Participant tile: video or initials, with a status bar.
 
 import { h, setAttr, setText, show } from "../core/dom";
 import { setIcon } from "../core/icons";
 import type { Rect } from "./layout";
 import { describeTile, hue, initials, QUALITY_BARS, QUALITY_TEXT, type Picture, type Quality, type Tile } from "./model";
 
-/** A picture taller than its tile by more than this factor is shown whole, with bars: cutting would take the head. */
+/** A video taller than its tile by more than this factor is shown whole, with bars: cutting would take the head. */
 const CROP_TALL_MAX = 1.8;
-/** The same for pictures that are wider: people sit in the middle, so more may be cut. */
+/** The same for wider video: faces are in the middle, so more may be cropped. */
 const CROP_WIDE_MAX = 2.6;
 
 /** A tile on the page. */
@@ -23,7 +23,7 @@ export class TileView {
   private picture: Picture | undefined;
   private tile: Tile | undefined;
 
-  /** `onPin` is called when somebody wants this tile on the stage, or off it. */
+  /** `onPin` is called when the user wants this tile on the stage, or off it. */
   constructor(onPin: () => void) {
     this.video = h("video", { attrs: { playsinline: "", autoplay: "", "aria-hidden": "true", tabindex: "-1" } });
     this.video.muted = true;
@@ -58,7 +58,7 @@ export class TileView {
     setAttr(this.pin, "title", pinned ? "Take off the stage" : "Put on the stage");
   }
 
-  /** Moves the tile. Undefined: it is not shown, and its picture need not be sent. */
+  /** Moves the tile. Undefined: it is not shown, and its video need not be sent. */
   place(rect: Rect | undefined): void {
     show(this.element, rect !== undefined);
     if (rect === undefined) return;
@@ -84,14 +84,14 @@ export class TileView {
     picture?.attach(this.video);
   }
 
-  /** Shows the picture once there is one; until then, and when it is held back, says so. */
+  /** Shows the video once it has frames, and a note before that or while it is paused. */
   private onFrames(): void {
     if (this.tile === undefined) return;
     const hasFrames = this.picture !== undefined && this.video.videoWidth > 0;
     this.element.classList.toggle("has-picture", hasFrames);
     const starting = this.picture !== undefined && !hasFrames;
     setText(this.note, this.tile.paused ? "Paused" : "Starting…");
-    setAttr(this.note, "title", this.tile.paused ? "The connection is too slow for this picture" : undefined);
+    setAttr(this.note, "title", this.tile.paused ? "The connection is too slow for this video" : undefined);
     show(this.note, this.tile.paused || (starting && this.tile.source === "screen"));
     this.fit();
   }

@@ -1,4 +1,4 @@
-// Short notices that come and go without moving anything.
+// Toast notifications, which do not shift the layout.
 
 import { h } from "../core/dom";
 import { lineParts, type Line } from "../core/parts";

@@ -1,4 +1,4 @@
-// The page during a call.
+// Call view.
 
 import { ChatView } from "../chat/view";
 import type { Message } from "../chat/message";
@@ -63,7 +63,7 @@ export class CallView {
     this.stats = new StatsView(actions.collectStats);
     this.settings = new SettingsDialog(actions, () => this.openPanel("stats"));
     this.bar = new Bar(actions, (panel) => this.togglePanel(panel), () => this.settings.open());
-    this.audioButton = h("button", { class: "primary floating", attrs: { type: "button" }, on: { click: () => actions.startAudio() } }, h("span", { text: "Turn on sound" }));
+    this.audioButton = h("button", { class: "primary floating", attrs: { type: "button" }, on: { click: () => actions.startAudio() } }, h("span", { text: "Turn on audio" }));
     setIcon(this.audioButton, "sound");
     this.alone = h("div", { class: "alone" }, h("p", { text: "Nobody else is here yet." }), inviteButton(room, "primary"));
     const stop = h("button", { class: "quiet", text: "Stop", attrs: { type: "button" }, on: { click: () => actions.toggleScreen() } });

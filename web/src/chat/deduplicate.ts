@@ -1,6 +1,6 @@
-// Messages that come two ways are shown once. Pure.
+// Deduplication of messages that arrive by both text stream and live chat. Pure.
 
-/** The two ways of one message arrive within this, clocks' differences included. */
+/** Both copies of a message arrive within this, including clock skew. */
 const WITHIN_MS = 60_000;
 const KEPT_MAX = 500;
 
@@ -9,18 +9,18 @@ interface Known {
   identity: string;
   text: string;
   sentAt: number;
-  /** It came both ways. */
+  /** Both copies have arrived. */
   paired: boolean;
 }
 
 /** How a message came. */
 export type Way = "stream" | "live";
 
-/** Tells whether a message was shown already. */
+/** Detects messages that were already shown. */
 export class Twins {
   private known: Known[] = [];
 
-  /** Whether it is to be shown. Live rooms tell again after a connection broke; streams come once. */
+  /** Whether to show it. Live chats replay messages after a reconnect; text streams arrive once. */
   isNew(way: Way, { identity, text, sentAt }: { identity: string; text: string; sentAt: number }): boolean {
     const same = this.known.filter((one) => one.identity === identity && one.text === text);
     if (way === "live" && same.some((one) => one.way === "live" && one.sentAt === sentAt)) return false;

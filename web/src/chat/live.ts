@@ -1,5 +1,5 @@
-// A call's messages in the call's live room: whoever comes later gets the newest of them. Messages also go as text streams,
-// which every client of the SDK understands; what comes both ways is shown once.
+// Live chat of a call, which gives late joiners the newest messages. Messages are also sent as text streams, which
+// every SDK client understands, and are deduplicated.
 
 import type { LiveBatch, LiveMessage } from "@stoa/im";
 import { platform } from "@stoa/im/host";
@@ -8,17 +8,17 @@ import type { Message } from "./message";
 import { readSignal, readText, type Signal } from "./live_events";
 import type { Twins } from "./deduplicate";
 
-/** What the live room tells. */
+/** Events of the live chat. */
 export interface LiveEvents {
   /** What was said before one came, the oldest first. */
   earlier(messages: Message[]): void;
   /** What is said now, and did not come as a stream. */
   message(message: Message): void;
-  /** What viewers of the live want of the room, and what they are answered. */
+  /** Viewers' requests to join, and the hosts' responses. */
   signal(signal: Signal): void;
 }
 
-/** The live room of one call. Without it the call's chat goes on by streams alone. */
+/** The live chat of one call. Without it the call's chat goes on by streams alone. */
 export class LiveChat {
   private readonly link: Link;
   private joined = false;
@@ -48,12 +48,12 @@ export class LiveChat {
     this.link.start();
   }
 
-  /** A message came as a stream, or was sent as one; false: the live room told it before. */
+  /** A message was received or sent as a text stream; false if the live chat already delivered it. */
   streamed(message: Message): boolean {
     return this.twins.isNew("stream", message);
   }
 
-  /** Keeps one's message for those who come later. That it may fail hurts nobody who is here. */
+  /** Posts the user's message for late joiners. A failure does not affect current participants. */
   say(room: string, text: string): void {
     if (this.joined && this.link.state.kind === "online") this.link.ask({ liveSend: { room, content: { text: { text } } } }).catch(() => {});
   }

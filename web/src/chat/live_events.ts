@@ -1,15 +1,15 @@
-// What a live room tells, as plain values. Pure.
+// Live chat events, parsed into plain values. Pure.
 
 import type { LiveBatch, LiveMessage } from "@stoa/im";
 import { MESSAGE_CHARS_MAX, type Message } from "./message";
 
-/** Kinds of messages that are for programs. What people say is text. */
+/** Kinds of control messages. Users' messages are text. */
 export const ASK = "stoa.ask";
 export const ASK_BACK = "stoa.ask.back";
 const INVITED = "stoa.invited";
 const DECLINED = "stoa.declined";
 
-/** What viewers and hosts of a live tell each other. */
+/** Signals between a stream's viewers and hosts. */
 export type Signal =
   /** A viewer would like to come into the room, or no longer. */
   | { kind: "asked" | "withdrew"; identity: string; name: string; at: number }
@@ -25,17 +25,17 @@ const INVITED_MS = 5 * 60_000;
 /** Hosts see a question for this long. */
 export const ASKED_MS = 10 * 60_000;
 
-/** The counts of a live room. */
+/** The counts of a live chat. */
 export interface Counts {
   epoch: number;
-  /** People with the live room open, those in the call among them. */
+  /** Users with the live chat open, including the call's participants. */
   audience: number;
   likes: number;
 }
 
 export const NO_COUNTS: Counts = { epoch: 0, audience: 0, likes: 0 };
 
-/** The text somebody said; undefined: it is none. `own` is the reader's identity. */
+/** A message's text; undefined if it has none. `own` is the reader's identity. */
 export function readText(one: LiveMessage, own: string): Message | undefined {
   const text = one.content?.text?.text?.slice(0, MESSAGE_CHARS_MAX);
   if (text === undefined || text === "") return undefined;

@@ -1,4 +1,4 @@
-// Chat messages as plain values.
+// Chat message model.
 
 /** The text stream topic that chat goes over; other clients of the SDK use the same. */
 export const CHAT_TOPIC = "lk.chat";
@@ -6,7 +6,7 @@ export const CHAT_TOPIC = "lk.chat";
 export const MESSAGE_CHARS_MAX = 2_000;
 /** How many messages stay on the page. The oldest go first. */
 export const MESSAGES_MAX = 500;
-/** Messages of one person closer than this share one heading. */
+/** Messages of one sender closer than this share one heading. */
 const GROUP_MS = 120_000;
 
 /** One message. */

@@ -13,7 +13,7 @@ const FOLLOW_PX = 60;
 /** The panel: a log and a field. It outlives the view of a call that breaks off, with what is being written. */
 export class ChatView {
   readonly element: HTMLElement;
-  /** Settles when a message is on its way. */
+  /** Resolves when a message is on its way. */
   send: (text: string) => Promise<void> = () => Promise.reject(new Error("there is no connection"));
   /** Knows what was shown, for messages that arrive twice. */
   readonly twins = new Twins();
@@ -47,7 +47,10 @@ export class ChatView {
     if (follow) this.scrollToEnd();
   }
 
-  /** Shows what was said before one came, or came back, in its place; from here on messages are known to be kept for a while. */
+  /**
+   * Shows what was said before one came, or came back, in its place; from here on messages are known to be kept for a
+   * while.
+   */
   addEarlier(messages: Message[]): void {
     setText(this.empty, "No messages yet. They go to everybody here; who comes later sees the newest of them.");
     for (const message of messages) this.insert(message, placeFor(this.shown.map((one) => one.message), message));

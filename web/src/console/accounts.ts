@@ -1,4 +1,4 @@
-// The accounts: finding one, switching it off, ending its log-ins.
+// Account administration: search, disable, end logins.
 
 import { h, setText, show } from "../core/dom";
 import { Refusal, type Api } from "../core/api";
@@ -24,7 +24,7 @@ interface Device {
 export class AccountsView {
   readonly element: HTMLElement;
   private readonly list = table("Accounts", ["User", "State", "Since", ""]);
-  private readonly sessions = table("Log-ins", ["Device", "Platform", "Name", "Since", "Last renewed", ""]);
+  private readonly sessions = table("Logins", ["Device", "Platform", "Name", "Since", "Last renewed", ""]);
   private readonly detail = h("div", { class: "detail" });
   private readonly title = h("h2");
   private readonly about = h("p", { class: "about" });
@@ -39,7 +39,7 @@ export class AccountsView {
     private readonly say: Say,
   ) {
     this.more = button("More", () => this.page(this.next), say);
-    const end = sureButton("End all log-ins", "Really end all?", () => this.endAll(), say);
+    const end = sureButton("End all logins", "Really end all?", () => this.endAll(), say);
     this.detail.append(h("header", { class: "detail-head" }, this.title, end), this.about, this.sessions.element);
     const form = searchForm("User", (text) => this.search(text), say);
     this.element = h("section", { attrs: { "aria-label": "Accounts" } }, form, this.list.element, this.more, this.detail);
@@ -84,7 +84,7 @@ export class AccountsView {
     const { user, state } = account;
     const gone = state === "ACCOUNT_STATE_DELETED";
     const off = state === "ACCOUNT_STATE_DISABLED";
-    const look = button("Log-ins", () => this.choose(user), this.say);
+    const look = button("Logins", () => this.choose(user), this.say);
     const turn = off ? button("Enable", () => this.set(user, false), this.say) : sureButton("Disable", "Really disable?", () => this.set(user, true), this.say);
     for (const one of [look, turn]) one.setAttribute("aria-description", user);
     return row(user, [user, mark(gone ? "deleted" : off ? "disabled" : "active", gone || off ? "bad" : "good"), time(account.createdAt), gone ? "" : actions(look, turn)]);
@@ -116,7 +116,7 @@ export class AccountsView {
 
   private session(user: string, device: Device): HTMLElement {
     const end = button("End", () => this.end(user, device.session), this.say);
-    end.setAttribute("aria-label", `End the log-in of ${device.id}`);
+    end.setAttribute("aria-label", `End the login of ${device.id}`);
     const platform = (device.platform ?? "PLATFORM_WEB").replace("PLATFORM_", "").toLowerCase();
     return row(device.session, [device.id, platform, device.name ?? "", time(device.since), time(device.refreshedAt), actions(end)]);
   }

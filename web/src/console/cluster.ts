@@ -1,4 +1,4 @@
-// What the nodes say of themselves and of each other, as one picture. Pure.
+// Cluster status, merged from all nodes' reports. Pure.
 
 /** The answer of `GET /v1/nodes`. */
 export interface Status {
@@ -83,9 +83,9 @@ export function alarm(state: ClusterState): string {
   const voters = state.nodes.filter(({ role }) => role === "voter");
   const alive = voters.filter((one) => one.state !== "gone").length;
   if (alive <= voters.length / 2) return `Only ${alive} of ${voters.length} voters can be reached: nothing can be written. Start the others.`;
-  if (state.leader === undefined) return "Nobody leads at the moment: an election is under way.";
+  if (state.leader === undefined) return "There is no leader at the moment: an election is under way.";
   if (lost.length > 0) return `Node ${lost.join(", ")} cannot be reached. Look at its log, or start it again.`;
   const far = state.nodes.filter((one) => one.state === "linked").map(({ node }) => node);
-  if (far.length > 0) return `Node ${far.join(", ")} is up, but this browser does not reach it: its figures are missing. Nodes are added with --http, the address for browsers.`;
+  if (far.length > 0) return `Node ${far.join(", ")} is up, but this browser does not reach it: its metrics are missing. Nodes are added with --http, the address for browsers.`;
   return "";
 }

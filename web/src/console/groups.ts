@@ -1,4 +1,4 @@
-// The groups: who is in them, removing members, dismissing.
+// Group administration: list and remove members, dismiss.
 
 import { h, setText, show } from "../core/dom";
 import { Refusal, type Api } from "../core/api";

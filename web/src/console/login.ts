@@ -1,4 +1,4 @@
-// Coming in with a token. It stays in this tab's session storage, and goes nowhere but to the nodes.
+// Console login by token, which stays in this tab's session storage and is sent only to the nodes.
 
 import { problemOf } from "../core/api";
 import { h, setText } from "../core/dom";

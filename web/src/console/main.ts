@@ -1,4 +1,4 @@
-// The operators' console, at /console.
+// Entry point of the operators' console, at /console.
 
 import { Api } from "../core/api";
 import type { Status } from "./cluster";

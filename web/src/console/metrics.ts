@@ -1,6 +1,6 @@
-// Figures of nodes over the last minutes. Pure.
+// Node metrics: parsing, and time series of the last minutes. Pure.
 
-/** How long figures are kept. */
+/** How long metrics are kept. */
 export const WINDOW_MS = 300_000;
 
 /** One reading. */
@@ -21,13 +21,13 @@ export function parseFigures(text: string): Map<string, number> {
   return figures;
 }
 
-/** How a plot's value comes out of a node's figures. */
+/** How a plot's value comes out of a node's metrics. */
 export interface Measure {
   title: string;
   unit: string;
   /** Names whose values are added. */
   names: string[];
-  /** Figures only grow, and what counts is how fast; else they are taken as they are. */
+  /** The metrics are counters, plotted as a rate; otherwise they are gauges. */
   rate: boolean;
   /** What the value is multiplied with. */
   scale: number;
@@ -52,7 +52,7 @@ export class Track {
 
   constructor(private readonly measure: Measure) {}
 
-  /** Takes a node's figures. */
+  /** Takes a node's metrics. */
   take(at: number, figures: Map<string, number>): void {
     const { names, rate, scale } = this.measure;
     const value = names.reduce((sum, name) => sum + (figures.get(name) ?? 0), 0);

@@ -1,4 +1,4 @@
-// The nodes, and how they do.
+// Node list with health and metrics.
 
 import { h, setText, show } from "../core/dom";
 import { fillRows } from "../core/rows";
@@ -20,7 +20,7 @@ export class NodesView {
 
   constructor(private readonly watch: Watch) {
     const plots = h("div", { class: "plots" }, ...this.plots.map(({ element }) => element));
-    this.element = h("section", { attrs: { "aria-label": "Nodes and figures" } }, this.alarm, this.warnings, this.list.element, plots);
+    this.element = h("section", { attrs: { "aria-label": "Nodes and metrics" } }, this.alarm, this.warnings, this.list.element, plots);
     for (const one of [this.alarm, this.warnings]) show(one, false);
   }
 

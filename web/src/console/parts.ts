@@ -1,4 +1,4 @@
-// Parts of the console.
+// Shared UI components of the console.
 
 import { h, setText } from "../core/dom";
 import { fillRows } from "../core/rows";
@@ -6,7 +6,7 @@ import { fillRows } from "../core/rows";
 /** How long a button waits for its second press. */
 const SURE_MS = 5_000;
 
-/** A button that does `work`, with its outcome told by `say`. */
+/** A button that runs `work` and reports the outcome through `say`. */
 export function button(text: string, work: () => Promise<void>, say: Say): HTMLButtonElement {
   const element = h("button", { class: "quiet small", text, attrs: { type: "button" } });
   element.addEventListener("click", () => void run(element, work, say));
@@ -35,7 +35,7 @@ export function sureButton(text: string, question: string, work: () => Promise<v
   return element;
 }
 
-/** Tells what went wrong, or that it went well. */
+/** Reports an error or a success. */
 export type Say = (problem: unknown) => void;
 
 async function run(element: HTMLButtonElement, work: () => Promise<void>, say: Say): Promise<void> {
@@ -84,7 +84,7 @@ export function mark(text: string, look: "good" | "bad" | "neutral"): HTMLElemen
   return h("span", { class: `mark ${look}`, text });
 }
 
-/** A time, for people. */
+/** A time, for display. */
 export function time(at: number | string | undefined): string {
   const ms = Number(at ?? 0);
   return ms === 0 ? "" : new Date(ms).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });

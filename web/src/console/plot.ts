@@ -1,4 +1,4 @@
-// Small plots, one line a node.
+// Time series plots, one line per node.
 
 import { setText } from "../core/dom";
 import { WINDOW_MS, type Point } from "./metrics";

@@ -1,4 +1,4 @@
-// The rooms: who is in them, what they publish; and muting, removing, closing.
+// Room administration: participants and tracks; mute, remove, close.
 
 import { h, show } from "../core/dom";
 import type { Api } from "../core/api";
@@ -145,9 +145,9 @@ function stateWord(state: string | number | undefined): string {
 
 function sourceWord(source: string | number | undefined, type: string | number | undefined): string {
   const words: Record<string, string> = {
-    "1": "camera", "2": "microphone", "3": "screen", "4": "screen sound",
-    CAMERA: "camera", MICROPHONE: "microphone", SCREEN_SHARE: "screen", SCREEN_SHARE_AUDIO: "screen sound",
+    "1": "camera", "2": "microphone", "3": "screen", "4": "screen audio",
+    CAMERA: "camera", MICROPHONE: "microphone", SCREEN_SHARE: "screen", SCREEN_SHARE_AUDIO: "screen audio",
   };
-  const kind = type === undefined || type === 0 || type === "AUDIO" ? "sound" : type === 1 || type === "VIDEO" ? "picture" : "data";
+  const kind = type === undefined || type === 0 || type === "AUDIO" ? "audio" : type === 1 || type === "VIDEO" ? "video" : "data";
   return words[String(source)] ?? kind;
 }

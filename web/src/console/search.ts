@@ -1,4 +1,4 @@
-// Looking for what begins with some letters, in lists that come in pages by id.
+// Prefix search in lists paginated by id.
 
 import { h } from "../core/dom";
 import type { Say } from "./parts";

@@ -1,4 +1,4 @@
-// What is live: mixes of rooms, and streams that encoders push. Each node knows those who watch at itself.
+// Live stream list: egresses and published streams. Each node counts only its own viewers.
 
 import type { Api } from "../core/api";
 import { h } from "../core/dom";
@@ -8,18 +8,18 @@ import type { Watch } from "./watch";
 
 const EVERY_MS = 2_000;
 
-/** A stream, as a node tells of it. */
+/** A stream as a node reports it. */
 export interface LiveStream {
   stream: string;
   live?: boolean;
   viewers?: number;
   room?: string;
-  /** The mix it comes from; absent: somebody pushes it. */
+  /** The egress that produces it; absent if an encoder publishes it. */
   bypass?: string;
   playback?: { flv: string };
 }
 
-/** The streams that several nodes told of, each once. A mix is known to all nodes, and watched at some. */
+/** Merges the stream lists of several nodes. An egress is known to all nodes, and watched at some. */
 export function together(told: LiveStream[][]): LiveStream[] {
   const all = new Map<string, LiveStream>();
   for (const one of told.flat()) {
@@ -63,8 +63,8 @@ export class LivesView {
   }
 
   private async refresh(): Promise<void> {
-    const own = await this.api.get<{ lives?: LiveStream[] }>("/v1/lives");
-    const others = this.watch.others().map((base) => this.api.of<{ lives?: LiveStream[] }>(base, "/v1/lives"));
+    const own = await this.api.get<{ lives?: LiveStream[] }>("/v1/streams");
+    const others = this.watch.others().map((base) => this.api.of<{ lives?: LiveStream[] }>(base, "/v1/streams"));
     const answers = await Promise.allSettled(others);
     const told = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
     const lives = together([own, ...told].map((one) => one.lives ?? []));
@@ -81,12 +81,12 @@ export class LivesView {
     // What encoders push ends at the encoder.
     const stop = bypass === undefined ? undefined : sureButton("End", "Really end it?", () => this.end(room ?? "", bypass), this.say);
     if (stop !== undefined) stop.dataset["mix"] = bypass;
-    const state = live === true ? mark("live", "good") : mark(bypass === undefined ? "broken off" : "starting", "neutral");
+    const state = live === true ? mark("live", "good") : mark(bypass === undefined ? "interrupted" : "starting", "neutral");
     return row(stream, [stream, room ?? "pushed", state, String(viewers ?? 0), actions(link, stop)]);
   }
 
   private async end(room: string, bypass: string): Promise<void> {
-    await this.api.ask("DELETE", `/v1/rooms/${encodeURIComponent(room)}/bypass/${encodeURIComponent(bypass)}`);
+    await this.api.ask("DELETE", `/v1/rooms/${encodeURIComponent(room)}/egress/${encodeURIComponent(bypass)}`);
     this.drawn = "";
     await this.refresh();
   }

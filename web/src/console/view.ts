@@ -1,4 +1,4 @@
-// The console of who has a token.
+// Console view after login.
 
 import { problemOf, Refusal, type Api } from "../core/api";
 import { h, setAttr, setText, show } from "../core/dom";

@@ -1,21 +1,21 @@
-// Asks every node every two seconds how it is.
+// Polling of every node's status and metrics, every two seconds.
 
 import type { Api } from "../core/api";
 import { clusterState, type ClusterState, type Status } from "./cluster";
 import { MEASURES, parseFigures, Track } from "./metrics";
 
 const EVERY_MS = 2_000;
-/** A figure older than this is not shown as the present one. */
+/** A sample older than this is not shown as current. */
 export const STALE_MS = 3 * EVERY_MS;
 
-/** What was last seen of the cluster, and the figures before. */
+/** The latest cluster status, and the history of its metrics. */
 export class Watch {
   state: ClusterState | undefined;
   /** Why the last round failed. */
   problem: unknown;
   /** By node, in the order of `MEASURES`. */
   readonly tracks = new Map<number, Track[]>();
-  /** The newest figures of each node. */
+  /** The newest metrics of each node. */
   readonly figures = new Map<number, Map<string, number>>();
   private timer: ReturnType<typeof setTimeout> | undefined;
   private over = false;

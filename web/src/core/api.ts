@@ -1,11 +1,11 @@
-// The public REST API, asked of this page's node, or of another one when it is gone.
+// REST client, with failover from this page's node to the others.
 
 import type { Problem } from "./problem";
 
 /** No answer within this: the node counts as not reachable. */
 const ANSWER_MS = 4_000;
 
-/** A request that was not served, in words for people. */
+/** A failed request, with a user-facing message. */
 export class Refusal extends Error {
   constructor(
     /** The HTTP status; 0 when no node was reached. */
@@ -20,14 +20,14 @@ export class Refusal extends Error {
   }
 }
 
-/** What went wrong, for people. */
+/** What went wrong, for display. */
 export function problemOf(error: unknown): Problem {
   if (!(error instanceof Refusal)) return { title: "Something went wrong.", advice: String(error) };
   const told = { title: error.message, advice: error.advice };
   return error.code === undefined ? told : { ...told, code: error.code };
 }
 
-/** Asks in the name of whoever has a token. */
+/** Sends requests with a bearer token. */
 export class Api {
   /** Where nodes answer; the first one is asked. */
   private bases = [""];

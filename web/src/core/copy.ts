@@ -1,4 +1,4 @@
-// Handing things on.
+// Clipboard helpers.
 
 import { h, setText } from "./dom";
 import { setIcon, type IconName } from "./icons";

@@ -1,4 +1,4 @@
-// A few lines over the DOM. Text only ever becomes text nodes: nothing here parses HTML.
+// DOM helpers. Text only ever becomes text nodes: nothing here parses HTML.
 
 /** What an element starts with. Attributes that are undefined are left out. */
 export interface Props {
@@ -27,7 +27,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return element;
 }
 
-/** Sets `element`'s text if it differs, so that nothing is laid out or read out anew for nothing. */
+/** Sets `element`'s text only if it differs, to avoid needless layout and screen reader announcements. */
 export function setText(element: Element, text: string): void {
   if (element.textContent !== text) element.textContent = text;
 }
@@ -43,7 +43,7 @@ export function show(element: HTMLElement, visible: boolean): void {
   if (element.hidden === visible) element.hidden = !visible;
 }
 
-/** Whether the key press belongs to a field somebody types into. */
+/** Whether the key press belongs to a field the user types into. */
 export function isTyping(event: KeyboardEvent): boolean {
   return event.target instanceof HTMLElement && event.target.closest("input, textarea, select, dialog[open]") !== null;
 }

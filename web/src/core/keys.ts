@@ -1,4 +1,4 @@
-// What a key press means. Pure.
+// Keyboard event interpretation. Pure.
 
 /** The letter a key stands for: what it types, or its place on keyboards of other scripts. */
 export function letterOf({ key, code }: Pick<KeyboardEvent, "key" | "code">): string {
@@ -6,7 +6,10 @@ export function letterOf({ key, code }: Pick<KeyboardEvent, "key" | "code">): st
   return /^[a-z]$/.test(typed) ? typed : (/^Key([A-Z])$/.exec(code)?.[1]?.toLowerCase() ?? typed);
 }
 
-/** Whether a key press in a field for messages sends. On a touch screen Enter begins a new line, as there is no Shift to hold. */
+/**
+ * Whether a key press in a field for messages sends. On a touch screen Enter begins a new line, as there is no Shift to
+ * hold.
+ */
 export function sends(event: Pick<KeyboardEvent, "key" | "shiftKey" | "ctrlKey" | "metaKey" | "isComposing">, isTouch: boolean): boolean {
   if (event.key !== "Enter" || event.isComposing || event.shiftKey) return false;
   return !isTouch || event.ctrlKey || event.metaKey;

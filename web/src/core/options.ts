@@ -1,4 +1,4 @@
-// What the page's address asks for.
+// URL options of the page.
 
 /** The longest room or display name the server takes, in bytes of UTF-8. */
 export const NAME_BYTES_MAX = 256;

@@ -1,4 +1,4 @@
-// Parts that more than one view shows.
+// UI components shared by several views.
 
 import { h, setText, show } from "./dom";
 import { logo } from "./icons";

@@ -1,4 +1,4 @@
-// What went wrong, in words for the person in front of the page.
+// User-facing error messages.
 
 /** Something that went wrong: what, and what to do about it. */
 export interface Problem {

@@ -1,4 +1,4 @@
-// Random names. Not secrets: whoever knows a room's name and may have a token can join it.
+// Random names. They are not secrets: a room's name and access to tokens suffice to join it.
 
 const QUALITIES = ["amber", "bright", "calm", "clear", "quiet", "early", "golden", "gentle", "shady", "sunny", "open", "marble"];
 const PLACES = ["agora", "arcade", "atrium", "cloister", "colonnade", "court", "garden", "gallery", "porch", "portico", "terrace", "theatre"];

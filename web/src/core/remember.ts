@@ -1,4 +1,4 @@
-// What the browser keeps between visits. Storage may be forbidden or full: then nothing is kept.
+// Browser storage of preferences. Storage may be forbidden or full: then nothing is kept.
 
 import { randomCode } from "./random";
 
@@ -18,8 +18,8 @@ export function remember(choice: Choice, value: string): void {
 }
 
 /**
- * This tab's identity: random, and the same after a reload. A duplicated tab inherits the original's
- * storage, and two of one identity throw each other out, so a lock held while the page lives tells whether it is taken.
+ * This tab's identity: random, and stable across reloads. A duplicated tab inherits the original's storage, and equal
+ * identities evict each other, so a lock held for the page's lifetime marks it as taken.
  */
 export async function claimIdentity(): Promise<string> {
   const kept = read(() => sessionStorage, IDENTITY);

@@ -1,4 +1,4 @@
-// How long to wait before joining again.
+// Backoff for rejoining.
 
 /** The longest pause. */
 const DELAY_SECONDS_MAX = 30;

@@ -1,4 +1,4 @@
-// Lists that are drawn again while they are in use: what stays the same stays on the page, with its focus and folds.
+// List reconciliation: unchanged rows stay in the DOM, with their focus and expanded state.
 
 import { setAttr } from "./dom";
 
@@ -26,8 +26,8 @@ export function arrange(parent: HTMLElement, elements: HTMLElement[]): void {
 }
 
 /**
- * Makes `rows` the rows of `parent`. One that is there already, by its `data-key`, stays, and only those of its parts are
- * replaced that are drawn otherwise now. Buttons that do different things must therefore be drawn differently.
+ * Makes `rows` the rows of `parent`. One that is there already, by its `data-key`, stays, and only those of its parts
+ * are replaced that are drawn otherwise now. Buttons that do different things must therefore be drawn differently.
  */
 export function fillRows(parent: HTMLElement, rows: HTMLElement[]): void {
   const focused = document.activeElement;
@@ -73,7 +73,7 @@ function look(element: Element): Drawn {
   return { whole: element.outerHTML, looks: new Map(attributes.filter(([name]) => LOOKS.test(name))), self: JSON.stringify([element.tagName, others]) };
 }
 
-/** Whether it is more than a holder of elements: what has text is drawn anew with it. */
+/** Whether it is more than a holder of elements: what has text is drawn again with it. */
 function hasText(element: Element): boolean {
   return element.childElementCount === 0 || [...element.childNodes].some((node) => node.nodeType === Node.TEXT_NODE);
 }

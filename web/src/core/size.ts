@@ -1,6 +1,6 @@
-// Sizes in words. Pure.
+// Byte size formatting. Pure.
 
-/** A size, for people. */
+/** A size, for display. */
 export function bytes(value: number | undefined): string {
   if (value === undefined) return "";
   const steps: [number, string][] = [

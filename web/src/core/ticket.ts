@@ -1,4 +1,5 @@
-// What opens a room. Apart from `token.ts`, whose words for errors need the SDK: pages that only watch load without it.
+// Room credentials. Separate from `token.ts`, whose error messages need the SDK, so that the watch page loads without
+// it.
 
 /** What opens a room. */
 export interface Ticket {

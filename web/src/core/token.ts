@@ -1,4 +1,4 @@
-// Access tokens. A node started with --dev hands them out to anybody; otherwise a person brings one.
+// Access tokens. A node started with --dev issues them on request; otherwise the user pastes one.
 
 import { tokenProblem, type Problem } from "./problem";
 import { ownUrl, type Ticket } from "./ticket";

@@ -1,4 +1,4 @@
-// Camera and microphone as they are asked for. What opens them is loaded when it is needed: the page is there before.
+// Camera and microphone capture. The code that opens them is loaded lazily, so that the page appears first.
 
 import type { LocalAudioTrack, LocalVideoTrack } from "livekit-client";
 import { Capture } from "../core/media/capture";

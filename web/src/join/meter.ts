@@ -14,7 +14,7 @@ export function runMeter(track: LocalAudioTrack, element: HTMLElement): () => vo
   const analyser = new AnalyserNode(context, { ...DECIBELS, smoothingTimeConstant: 0.5 });
   source.connect(analyser);
   const levels = new Uint8Array(analyser.frequencyBinCount);
-  // Browsers start audio contexts asleep until somebody touches the page.
+  // Browsers start audio contexts asleep until the user touches the page.
   const wake = () => void context.resume().catch(() => {});
   wake();
   document.addEventListener("pointerdown", wake);

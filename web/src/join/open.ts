@@ -1,4 +1,4 @@
-// Opens camera and microphone through the SDK.
+// Local track creation through the SDK.
 
 import { createLocalAudioTrack, createLocalTracks, createLocalVideoTrack, LocalAudioTrack, LocalVideoTrack, VideoPresets } from "livekit-client";
 import type { Preferred } from "./capture";

@@ -1,4 +1,4 @@
-// How one looks and sounds before others see and hear it: the camera's picture, a meter, devices to choose from.
+// Pre-join preview: camera video, level meter and device selection.
 
 import type { LocalAudioTrack, LocalVideoTrack } from "livekit-client";
 import type { CaptureState } from "../core/media/capture";
@@ -25,11 +25,11 @@ export interface Brought {
 
 /** The preview. It keeps the devices open until they are handed over or it is discarded. */
 export class Preview {
-  /** The picture with its switches. */
+  /** The video with its switches. */
   readonly element: HTMLElement;
   /** Fields to choose devices, folded where there is little space. */
   readonly devices: HTMLDetailsElement;
-  /** Settles when camera and microphone are open or will not open. */
+  /** Resolves when camera and microphone are open or will not open. */
   readonly ready: Promise<void>;
   private readonly chosen: DeviceChoice = {
     videoinput: recall("videoinput"),
@@ -69,7 +69,7 @@ export class Preview {
     this.ready = startCaptures(this.captures, wanted, prefer).then(() => this.refreshDevices());
   }
 
-  /** What the person wants now. Until the call has begun, the switches here still decide. */
+  /** What the user wants now. Until the call has begun, the switches here still decide. */
   brought(): Brought {
     return { captures: this.captures, devices: { ...this.chosen } };
   }
@@ -148,7 +148,7 @@ export class Preview {
 }
 
 function previewParts() {
-  const video = h("video", { attrs: { playsinline: "", muted: "", "aria-label": "Your camera's picture" } });
+  const video = h("video", { attrs: { playsinline: "", muted: "", "aria-label": "Camera preview" } });
   video.muted = true;
   const previewText = h("p", { class: "preview-text", attrs: { role: "status" } });
   const cameraToggle = h("button", { class: "round", attrs: { type: "button" } });

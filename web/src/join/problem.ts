@@ -1,4 +1,4 @@
-// Why a room could not be joined, or a call ended: the SDK's errors in words.
+// User-facing messages for the SDK's connection errors and disconnect reasons.
 
 import { ConnectionError, ConnectionErrorReason, DisconnectReason } from "livekit-client";
 import { codeText, parseBody, reason, sentence, type Problem } from "../core/problem";
@@ -21,13 +21,13 @@ export function joinProblem(error: unknown): Problem {
       return { title: "The server took too long to answer.", advice: "Check your connection, then try again." };
     default:
       if (/pc|peer ?connection/i.test(error.message)) {
-        return { title: "Sound and picture found no way through.", advice: "A firewall may block the media ports. Try another network." };
+        return { title: "The media connection failed.", advice: "A firewall may block the media ports. Try another network." };
       }
       return { title: "The room could not be joined.", advice: reason(error) };
   }
 }
 
-/** Why the call ended, when the person did not leave by choice. */
+/** Why the call ended, when the user did not leave by choice. */
 export function endProblem(why: DisconnectReason | undefined): Problem {
   switch (why) {
     case DisconnectReason.DUPLICATE_IDENTITY:

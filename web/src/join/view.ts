@@ -1,4 +1,4 @@
-// The page before the call: who are you, which room, how do you look and sound.
+// Join page: name, room and device preview.
 
 import type { Kept } from "../call/view";
 import { h, setAttr, setText, show } from "../core/dom";
@@ -14,7 +14,7 @@ import { Preview, type Brought } from "./preview";
 export interface JoinRequest extends Brought {
   room: string;
   name: string;
-  /** A token the person pasted, when the node hands out none. */
+  /** A token the user pasted, when the node hands out none. */
   token: string | undefined;
   /** What the view of the same call before had. */
   kept?: Kept;
@@ -23,12 +23,12 @@ export interface JoinRequest extends Brought {
 /** The page. It keeps the devices open until they are handed over or it is unmounted. */
 export class JoinView {
   readonly element: HTMLElement;
-  /** Settles when camera and microphone are open or will not open. */
+  /** Resolves when camera and microphone are open or will not open. */
   readonly ready: Promise<void>;
   private readonly preview: Preview;
   private readonly parts: ReturnType<typeof joinParts>;
 
-  /** `onJoin` gets the request when the person asks to join. */
+  /** `onJoin` gets the request when the user asks to join. */
   constructor(options: Options, private readonly onJoin: (request: JoinRequest) => void) {
     this.preview = new Preview(options);
     this.ready = this.preview.ready;

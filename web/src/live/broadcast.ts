@@ -1,4 +1,4 @@
-// The room's live: asks how it is, and carries out what a host wants.
+// Egress client: polls the room's egress and sends the host's changes.
 
 import { Api, Refusal } from "../core/api";
 import { MIXING_DISABLED, runs, type Audience, type Mix, type Wish } from "./model";
@@ -8,7 +8,7 @@ const EVERY_MS = 5_000;
 /** The same while a host looks at it, or waits for it. */
 const EVERY_MS_CLOSE = 1_000;
 
-/** What a token lets somebody do with a room's live. */
+/** A token's permissions for a room's egress. */
 export interface Rights {
   /** Go live, change it, end it. */
   direct: boolean;
@@ -22,9 +22,9 @@ export function rightsOf(token: string): Rights {
   return { direct: roomAdmin === true || roomRecord === true, admit: roomAdmin === true };
 }
 
-/** One room's live. */
+/** One room's egress. */
 export class Broadcast {
-  /** What is known to everybody; undefined: the room is not live. */
+  /** The status that every participant sees; undefined if the room is not live. */
   audience: Audience | undefined;
   /** What hosts know beyond that. */
   mix: Mix | undefined;
@@ -52,7 +52,7 @@ export class Broadcast {
       this.isPossible = audience.mixingDisabled !== true;
       if (this.rights.direct && (this.watched || runs(before))) this.mix = await this.find();
     } catch {
-      // It is asked again, or whoever wants something is told.
+      // The next poll retries, and user actions report their own errors.
       this.isPossible = true;
     }
     if (this.over) return;
@@ -68,7 +68,7 @@ export class Broadcast {
 
   async start(wish: Wish): Promise<void> {
     try {
-      this.mix = await this.api().ask<Mix>("POST", this.path("bypass"), wish);
+      this.mix = await this.api().ask<Mix>("POST", this.path("egress"), wish);
     } catch (error) {
       if (!(error instanceof Refusal) || error.code !== MIXING_DISABLED) throw error;
       // The API names the missing program; a host of a room cannot install it.
@@ -79,12 +79,12 @@ export class Broadcast {
   }
 
   async change(wish: Partial<Wish>): Promise<void> {
-    this.mix = await this.api().ask<Mix>("PATCH", this.path("bypass"), wish);
+    this.mix = await this.api().ask<Mix>("PATCH", this.path("egress"), wish);
     this.changed();
   }
 
   async stop(): Promise<void> {
-    this.mix = await this.api().ask<Mix>("DELETE", this.path("bypass"));
+    this.mix = await this.api().ask<Mix>("DELETE", this.path("egress"));
     await this.look();
   }
 
@@ -108,10 +108,10 @@ export class Broadcast {
     if (close || this.audience !== undefined || runs(this.mix)) this.timer = setTimeout(() => void this.look(), close ? EVERY_MS_CLOSE : EVERY_MS);
   }
 
-  /** The room's newest mix, if there is one. */
+  /** The room's newest egress, if there is one. */
   private async find(): Promise<Mix | undefined> {
     try {
-      return await this.api().get<Mix>(this.path("bypass"));
+      return await this.api().get<Mix>(this.path("egress"));
     } catch (error) {
       if (error instanceof Refusal && error.status === 404) return undefined;
       throw error;

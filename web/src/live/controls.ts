@@ -1,4 +1,4 @@
-// What a call shows of its live: the mark for everybody; for hosts the dialog, and viewers who ask to come in.
+// Egress controls in a call: the live indicator and, for hosts, the dialog and viewers' join requests.
 
 import type { Signal } from "../chat/live_events";
 import { h, setAttr, setText, show } from "../core/dom";
@@ -15,7 +15,7 @@ const SHOWN_MAX = 3;
 export class LiveControls {
   /** In the header: that it is live, since when, and how many watch. */
   readonly mark: HTMLElement;
-  /** Over the pictures: who asks to come in. */
+  /** Join requests, shown over the tiles. */
   readonly asking = h("ul", { class: "asking", attrs: { "aria-label": "Viewers who ask to join" } });
   readonly dialog: HTMLDialogElement | undefined;
   private readonly broadcast: Broadcast;

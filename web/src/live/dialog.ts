@@ -1,4 +1,4 @@
-// The dialog of a host: how the room goes live, and while it does, where it is watched.
+// Egress dialog for hosts: options, and playback URLs while it runs.
 
 import { problemOf, Refusal } from "../core/api";
 import { copy, sayCopied } from "../core/copy";
@@ -30,7 +30,7 @@ export class LiveDialog {
   private readonly sent = h("ul", { class: "live-targets" });
   private readonly problem = problemBox();
   private readonly go = h("button", { class: "primary go-live", attrs: { type: "submit" } }, h("span", { text: "Go live" }));
-  private readonly stop = h("button", { class: "quiet", text: "End the live", attrs: { type: "button" } });
+  private readonly stop = h("button", { class: "quiet", text: "End the stream", attrs: { type: "button" } });
   private sure: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly broadcast: Broadcast) {
@@ -62,7 +62,7 @@ export class LiveDialog {
     const { mix } = this.broadcast;
     const live = runs(mix);
     setText(this.title, live ? "Live" : "Go live");
-    setText(this.state, live ? stateText(mix.state) : "The room is mixed into one picture, and whoever has the link watches it.");
+    setText(this.state, live ? stateText(mix.state) : "The room is streamed as one video, which anyone with the link can watch.");
     show(this.before, !live);
     show(this.during, live);
     if (live) this.renderMix(mix);
@@ -78,7 +78,7 @@ export class LiveDialog {
       return h("label", { class: "layout" }, input, drawing, h("span", { text: LAYOUT_TEXT[layout] }));
     });
     const layouts = h("fieldset", { class: "layouts" }, h("legend", { class: "hidden", text: "Layout" }), ...choices);
-    return h("div", { class: "live-part" }, layouts, h("label", { class: "check" }, this.names, h("span", { text: "Names in the picture" })), field("Title in the picture", this.text));
+    return h("div", { class: "live-part" }, layouts, h("label", { class: "check" }, this.names, h("span", { text: "Names in the video" })), field("Title in the video", this.text));
   }
 
   private listen(form: HTMLFormElement): void {
@@ -121,7 +121,7 @@ export class LiveDialog {
   private calm(): void {
     clearTimeout(this.sure);
     this.sure = undefined;
-    setText(this.stop, "End the live");
+    setText(this.stop, "End the stream");
     this.stop.classList.remove("sure");
   }
 

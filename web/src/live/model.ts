@@ -1,28 +1,28 @@
-// A room that goes out live, as plain values. Pure.
+// Egress model. Pure.
 
-/** How people are arranged in the picture. */
+/** Layout of participants in the video. */
 export const LAYOUTS = ["grid", "speaker", "screen"] as const;
 export type Layout = (typeof LAYOUTS)[number];
 
 /** Most addresses that one live is sent to. */
 export const TARGETS_MAX = 10;
-/** Longest title in the picture, in characters; the server takes 128 bytes. */
+/** Longest title in the video, in characters; the server takes 128 bytes. */
 export const TITLE_CHARS_MAX = 40;
 
-/** Where a live is watched. */
+/** Playback URLs. */
 export interface Playback {
   rtmp: string;
   flv: string;
   hls: string;
 }
 
-/** A place elsewhere that a live is sent to. Its key is not told. */
+/** A push target. The server never returns its key. */
 export interface Target {
   url: string;
   state?: string;
 }
 
-/** A room's mix, as `GET /v1/rooms/{room}/bypass` tells it. */
+/** A room's egress, from `GET /v1/rooms/{room}/egress`. */
 export interface Mix {
   id: string;
   stream: string;
@@ -32,7 +32,7 @@ export interface Mix {
   targets?: Target[];
 }
 
-/** What everybody in the room is told, from `GET /v1/rooms/{room}/audience`. */
+/** The status that every participant sees, from `GET /v1/rooms/{room}/audience`. */
 export interface Audience {
   live?: boolean;
   /** In milliseconds since 1970. */
@@ -45,7 +45,7 @@ export interface Audience {
 /** The code of an error that says the same (docs/errors.md). */
 export const MIXING_DISABLED = "4103";
 
-/** How somebody wants a live to be. */
+/** The requested egress options. */
 export interface Wish {
   layout: string;
   names: boolean;
@@ -53,17 +53,17 @@ export interface Wish {
   targets?: string[];
 }
 
-/** Whether a mix runs. */
+/** Whether an egress is running. */
 export function runs(mix: Mix | undefined): mix is Mix {
   return mix !== undefined && mix.state !== "ended";
 }
 
-/** Addresses from a text with one on each line. Throws words for people when one cannot be. */
+/** Parses one URL per line. Throws a user-facing error for an invalid one. */
 export function readTargets(text: string): string[] {
   const targets = text.split(/\s+/).filter((line) => line !== "");
   const wrong = targets.find((target) => !/^rtmps?:\/\/[^/]+\/./i.test(target));
   if (wrong !== undefined) throw new Error(`“${wrong}” is no address that a live can be sent to: it begins with rtmp:// or rtmps://, and ends with the stream’s key.`);
-  if (targets.length > TARGETS_MAX) throw new Error(`A live goes to ${TARGETS_MAX} addresses at most.`);
+  if (targets.length > TARGETS_MAX) throw new Error(`A stream goes to ${TARGETS_MAX} addresses at most.`);
   return targets;
 }
 
@@ -75,7 +75,7 @@ export function lasted(ms: number): string {
   return minutes < 60 ? `${minutes}:${two(seconds % 60)}` : `${Math.floor(minutes / 60)}:${two(minutes % 60)}:${two(seconds % 60)}`;
 }
 
-/** How a mix is, in words. */
+/** An egress's state, for display. */
 export function stateText(state: string): string {
   if (state === "live") return "People can watch now.";
   if (state === "interrupted") return "Interrupted. It comes back by itself.";

@@ -1,11 +1,11 @@
-// Viewers who would like to come into the room. Pure.
+// Viewers' requests to join the call. Pure.
 
 import { ASKED_MS, type Signal } from "../chat/live_events";
 
 /** Most that are kept. Who asks later is not shown until others are answered. */
 const KEPT_MAX = 100;
 
-/** Somebody who asks. */
+/** A viewer who requests to join. */
 export interface Asking {
   identity: string;
   name: string;
@@ -16,7 +16,7 @@ export interface Asking {
 export class Requests {
   private readonly asking = new Map<string, Asking>();
 
-  /** Takes what was told, also again. */
+  /** Applies a signal, which may be a repeat. */
   take(signal: Signal): void {
     const { identity, at } = signal;
     if (signal.kind !== "asked") this.asking.delete(identity);

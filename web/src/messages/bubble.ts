@@ -1,4 +1,4 @@
-// One message.
+// Message bubble.
 
 import { words, type Client, type Conversation, type Message, type Outgoing } from "@stoa/im";
 import { splitLinks } from "../chat/message";
@@ -33,13 +33,13 @@ export interface BubbleActions {
 
 /** How a message stands among the others. */
 export interface Place {
-  /** Right under another of the same person. */
+  /** Directly below another from the same sender. */
   joined: boolean;
   /** What can be done with it is shown. */
   unfolded: boolean;
 }
 
-/** How far one's own message has come, with everybody it is for: `sent`, `delivered` or `read`. */
+/** The status of an own message across all recipients: `sent`, `delivered` or `read`. */
 export function progress(conversation: Conversation, seq: number): "sent" | "delivered" | "read" {
   const { read, delivered } = conversation.receipts(seq);
   const all = conversation.group === undefined ? 1 : Math.max(1, conversation.members - 1);

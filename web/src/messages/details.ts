@@ -1,4 +1,4 @@
-// Beside a conversation: who it is with, and how the user wishes to have it.
+// Conversation details panel: the other user, and per-conversation settings.
 
 import type { Client, Conversation } from "@stoa/im";
 import { h, setText, show } from "../core/dom";

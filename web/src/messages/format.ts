@@ -1,15 +1,15 @@
-// Words for what a conversation shows. Pure.
+// Text formatting for conversations. Pure.
 
 import { words, type Content, type Conversation, type Message, type Status } from "@stoa/im";
 import type { Line } from "../core/parts";
 
-/** Messages of one person closer than this stand together. */
+/** Messages of one sender closer than this are grouped. */
 const TOGETHER_MS = 300_000;
 
 /** What is shown of a message before the word that was sought. */
 const BEFORE_CHARS = 12;
 
-/** What people are called. */
+/** Display names. */
 export type Names = (user: string) => string;
 
 const asIs: Names = (user) => user;
@@ -66,7 +66,7 @@ export function title(conversation: Conversation, groupName: string | undefined,
   return conversation.peer !== undefined ? called(conversation.peer) : (groupName !== undefined && groupName !== "" ? groupName : `Group ${conversation.group ?? ""}`);
 }
 
-/** How somebody is, for people. */
+/** A user's presence, for display. */
 export function statusText(status: Status): string {
   switch (status) {
     case "STATUS_ONLINE":
@@ -80,7 +80,7 @@ export function statusText(status: Status): string {
   }
 }
 
-/** How somebody is, with their own words. */
+/** A user's presence with the status text. */
 export function statusLine(status: Status, text: string): string {
   return status === "STATUS_OFFLINE" || text === "" ? statusText(status) : `${statusText(status)} · ${text}`;
 }

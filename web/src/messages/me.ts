@@ -1,4 +1,4 @@
-// Oneself: one's name, and how one wishes to be seen.
+// Own profile: name and presence.
 
 import type { Client, Status } from "@stoa/im";
 import { h, setText } from "../core/dom";
@@ -32,7 +32,7 @@ export class MeView {
     const { status, text } = kept();
     this.status.value = status;
     this.text.value = text;
-    // Which others see is set by each new session; a wish is kept for this browser.
+    // Each new session sets the presence; the choice is stored in this browser.
     if (status !== "STATUS_ONLINE" || text !== "") void client.status(status, text).catch(() => {});
   }
 

@@ -1,4 +1,4 @@
-// What a message shows that is not text. Nothing is fetched from other servers: they would learn who reads.
+// Rendering of non-text content. Nothing is fetched from other servers, which could track readers.
 
 import type { Content } from "@stoa/im";
 import { h } from "../core/dom";
@@ -15,7 +15,7 @@ export function media(content: Content): HTMLElement | undefined {
   return undefined;
 }
 
-/** Whether the page may show a picture from there: it is in the message, or this node's own. */
+/** Whether the page may load this image: it is inline, or on this node. */
 export function isOwn(url: string, origin: string): boolean {
   return /^data:image\/(png|jpeg|gif|webp);base64,[A-Za-z0-9+/=]+$/.test(url) || (URL.canParse(url) && new URL(url).origin === origin);
 }
@@ -23,7 +23,7 @@ export function isOwn(url: string, origin: string): boolean {
 function pictureOf({ file, width, height, thumbnail }: NonNullable<Content["image"]>): HTMLElement {
   const sources = [file?.url ?? "", thumbnail ?? ""];
   const source = sources.find((url) => isOwn(url, location.origin));
-  const name = file?.name || "Picture";
+  const name = file?.name || "Image";
   if (source === undefined) return card("image", name, file?.url);
   const size = width && height ? { width: String(width), height: String(height) } : {};
   const image = h("img", { class: "picture", attrs: { src: source, alt: name, loading: "lazy", ...size } });

@@ -1,4 +1,4 @@
-// Who is in a group, and what its owner and administrators can do.
+// Group members and administration.
 
 import type { Client, Group, JoinRequest, Member } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
@@ -58,7 +58,7 @@ export class MembersView {
     this.refresh();
   }
 
-  /** Draws what is known, and fetches who is in it; `told` gets them. */
+  /** Draws the cached state and fetches the members, which are passed to `told`. */
   refresh(told: (users: string[]) => void = () => {}): void {
     this.render();
     void this.carry(this.fetch(told));

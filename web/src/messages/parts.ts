@@ -1,11 +1,11 @@
-// Small parts of the messages view.
+// Shared UI components of the messages view.
 
 import { h, setText, show } from "../core/dom";
 import { setIcon, type IconName } from "../core/icons";
 import { badge } from "../chat/message";
 import { hue, initials } from "../call/model";
 
-/** A round with somebody's letters, and a dot when they are there. The colour goes with `id`, which stays when names change. */
+/** An avatar with initials and a presence dot. The colour derives from `id`, so it survives name changes. */
 export function avatar(name: string, status?: string, id = name): HTMLElement {
   const element = h("span", { class: "person-avatar", text: initials(name), attrs: { "aria-hidden": "true", "data-status": status } });
   element.style.setProperty("--hue", String(hue(id)));

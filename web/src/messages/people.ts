@@ -1,4 +1,4 @@
-// People: finding them, friends and their requests, and new groups.
+// Contacts: user search, friends, friend requests and new groups.
 
 import type { Client } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
@@ -95,7 +95,7 @@ export class PeopleView {
     this.say(friends ? `You and ${user} are friends.` : `${user} was asked.`);
   }
 
-  /** Opens a chat with somebody who exists. */
+  /** Opens a conversation with an existing user. */
   private async chat(user: string): Promise<void> {
     const { profiles } = await this.client.ask<{ profiles?: { user?: string }[] }>({ profileGet: { users: [user] } });
     if (profiles === undefined || profiles.length === 0) return this.say(`There is nobody called ${user}.`);

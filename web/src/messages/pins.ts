@@ -1,4 +1,4 @@
-// What is pinned in a conversation, above its messages.
+// Pinned messages, shown above a conversation.
 
 import { readMessage, words, type Client, type Message } from "@stoa/im";
 import { h, setText, show } from "../core/dom";

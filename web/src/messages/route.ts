@@ -1,4 +1,4 @@
-// Conversations in the page's address, and the way back to their list.
+// URL routing between the conversation list and a conversation.
 
 /** Where the page's address says so. */
 export const MESSAGES_HASH = "#messages";

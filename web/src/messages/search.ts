@@ -1,4 +1,4 @@
-// Finding messages by words, in all conversations of the user.
+// Message search across the user's conversations.
 
 import { readMessage, words, type Client } from "@stoa/im";
 import { h, setText, show } from "../core/dom";

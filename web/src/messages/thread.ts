@@ -1,4 +1,4 @@
-// One conversation: its messages and the field to write in.
+// Conversation view: messages and composer.
 
 import type { Client, Conversation, Message } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
@@ -111,7 +111,7 @@ export class ThreadView {
     void this.carry(this.pins.refresh());
   }
 
-  /** Somebody is called otherwise, or is a friend no longer. */
+  /** A user's name or friendship changed. */
   repeople(): void {
     this.render();
   }
@@ -164,7 +164,7 @@ export class ThreadView {
     setText(this.about, writing === "" ? about : writing);
   }
 
-  /** Tells that what is in sight was read. */
+  /** Marks the visible messages as read. */
   markRead(): void {
     if (this.following && document.visibilityState === "visible" && this.conversation.log !== undefined) this.client.read(this.id);
   }
@@ -256,7 +256,7 @@ export class ThreadView {
     work();
   }
 
-  /** Invites to a call in a new room, and goes there under the name people have here. */
+  /** Invites to a call in a new room, and joins it under the user's display name. */
   private call(): void {
     const { client, id } = this;
     const room = randomRoomName();

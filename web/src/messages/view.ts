@@ -1,4 +1,4 @@
-// Messages: conversations on one side, one of them on the other; on a phone one at a time.
+// Messages view: conversation list and one conversation side by side; on a phone, one at a time.
 
 import { Client, platform, type LinkState, type LogIn } from "@stoa/im";
 import { h, setAttr, setText, show } from "../core/dom";
@@ -15,7 +15,7 @@ import { SearchView } from "./search";
 import { Tabs } from "./tabs/tabs";
 import { ThreadView } from "./thread";
 
-/** After so many tries the person may want to try by hand. */
+/** After so many tries the user may want to try by hand. */
 const AWAY_TRIES = 2;
 
 /** The page: the form, or the messages of who is logged in. */

@@ -1,4 +1,4 @@
-// Gathers statistics of a room's tracks.
+// WebRTC statistics collection for a room's tracks.
 
 import type { LocalTrack, Participant, RemoteTrack, Room, TrackPublication } from "livekit-client";
 import { displayName } from "../call/snapshot";
@@ -20,7 +20,7 @@ export interface Stats {
   sent: StatsRow[];
 }
 
-/** Collects; keeps the last samples so that rates can be told. */
+/** Collects statistics, keeping the last samples to compute rates. */
 export class StatsCollector {
   private before = new Map<string, Sample>();
 
@@ -72,6 +72,6 @@ async function report(publication: TrackPublication): Promise<Entry[]> {
 }
 
 function sourceText(publication: TrackPublication): string {
-  const names: Record<string, string> = { camera: "camera", microphone: "microphone", screen_share: "screen", screen_share_audio: "screen sound" };
+  const names: Record<string, string> = { camera: "camera", microphone: "microphone", screen_share: "screen", screen_share_audio: "screen audio" };
   return names[publication.source] ?? publication.kind;
 }

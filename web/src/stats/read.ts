@@ -1,11 +1,11 @@
-// Reads browsers' statistics reports. Pure: reports in, figures out.
+// Parsing of WebRTC statistics reports into metrics. Pure.
 
 /** One entry of a report; which fields there are depends on its type. */
 export type Entry = { id: string; type: string; timestamp: number } & Record<string, unknown>;
 
 /** Counters of one stream at one moment. */
 export interface Sample {
-  /** Tells streams of one track apart: the layer's rid, or empty. */
+  /** Distinguishes the streams of one track: the layer's rid, or empty. */
   rid: string;
   /** When, in milliseconds. */
   at: number;

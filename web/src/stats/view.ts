@@ -4,10 +4,10 @@ import { h, setText, show } from "../core/dom";
 import type { Stats, StatsRow } from "./collect";
 import type { Path } from "./read";
 
-/** How often the figures are taken. */
+/** How often the metrics are taken. */
 const PERIOD_MS = 1_000;
 
-/** The panel. It asks for figures only while it is open. */
+/** The panel. It asks for metrics only while it is open. */
 export class StatsView {
   readonly element: HTMLElement;
   private readonly path = h("p", { class: "stats-path" });
@@ -19,7 +19,7 @@ export class StatsView {
     this.element = h("div", { class: "stats" }, this.path, this.received.element, this.sent.element);
   }
 
-  /** Starts or ends asking for figures. */
+  /** Starts or ends asking for metrics. */
   setOpen(open: boolean): void {
     clearInterval(this.timer);
     this.timer = undefined;
@@ -96,7 +96,7 @@ function roundTripText(milliseconds: number | undefined): string | undefined {
   return milliseconds === undefined ? undefined : `RTT ${Math.round(milliseconds)} ms`;
 }
 
-/** A bit rate, for people. */
+/** A bit rate, for display. */
 export function bitrateText(kilobits: number): string {
   return kilobits >= 1000 ? `${(kilobits / 1000).toFixed(2)} Mbit/s` : `${Math.round(kilobits)} kbit/s`;
 }

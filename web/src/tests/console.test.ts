@@ -1,3 +1,5 @@
+// Tests of the console's logic.
+
 import { strict as assert } from "node:assert";
 import { test } from "node:test";
 import { refusal } from "../core/api";

@@ -1,3 +1,5 @@
+// Tests of message deduplication.
+
 import { strict as assert } from "node:assert";
 import { test } from "node:test";
 import { Twins } from "../chat/deduplicate";

@@ -1,3 +1,5 @@
+// Tests of device capture and publishing.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CallDevices, type Publications, type Use } from "../call/devices";

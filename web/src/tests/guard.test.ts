@@ -1,9 +1,11 @@
+// Tests of the navigation guard.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CallEntry, type HistoryLike } from "../call/leaving/guard";
 import { letterOf, sends } from "../core/keys";
 
-/** A tab's history; going somewhere tells the entry at once. */
+/** A tab's history; navigation reports the entry at once. */
 class FakeHistory implements HistoryLike {
   readonly entries: unknown[] = [null, null];
   at = 1;

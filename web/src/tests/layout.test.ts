@@ -1,3 +1,5 @@
+// Tests of the tile layout.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chooseShown, duoLayout, gridLayout, orderInGrid, stageLayout, type Area, type Rect } from "../call/layout";

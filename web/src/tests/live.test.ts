@@ -1,3 +1,5 @@
+// Tests of the egress model and live chat events.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ASK, ASKED_MS, count, NO_COUNTS, readSignal, readText, stand, type Signal, type Standing } from "../chat/live_events";

@@ -1,3 +1,5 @@
+// Tests of the messages view's logic.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readMessage, type Conversation } from "@stoa/im";

@@ -1,3 +1,5 @@
+// Tests of user-facing error messages.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConnectionError, DisconnectReason } from "livekit-client";

@@ -1,3 +1,5 @@
+// Tests of WebRTC statistics parsing.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { figures, lossPercent, readPath, readReceived, readSent, type Entry } from "../stats/read";

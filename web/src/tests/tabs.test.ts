@@ -1,3 +1,5 @@
+// Tests of socket sharing between tabs.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Link } from "@stoa/im";

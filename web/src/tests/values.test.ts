@@ -1,3 +1,5 @@
+// Tests of small pure helpers.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hue, initials } from "../call/model";

@@ -1,3 +1,5 @@
+// Tests of the watch page's logic.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readAnswer } from "../watch/availability";

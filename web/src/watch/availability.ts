@@ -1,4 +1,4 @@
-// Asks whether a stream can be watched: its FLV door says so before the first byte.
+// Stream availability check, by the status of its HTTP-FLV endpoint.
 
 import { refusal } from "../core/api";
 import type { Problem } from "../core/problem";
@@ -7,17 +7,17 @@ import { streamUrl, type Place } from "./place";
 /** The answer must begin within this. */
 const ANSWER_MS = 5_000;
 
-/** What a door says. */
+/** The result of the check. */
 export type Answer =
   | { kind: "live" }
-  /** Nobody has sent it yet, as far as the server knows. */
+  /** It has not been published yet, as far as the server knows. */
   | { kind: "waiting" }
   | { kind: "ended" }
   | { kind: "refused"; problem: Problem }
-  /** Nobody answers, or the server has no room. */
+  /** The server is unreachable or overloaded. */
   | { kind: "away" };
 
-/** Asks the door. */
+/** Queries the endpoint. */
 export async function knock(place: Place): Promise<Answer> {
   const gone = new AbortController();
   const timer = setTimeout(() => gone.abort(), ANSWER_MS);
@@ -28,7 +28,7 @@ export async function knock(place: Place): Promise<Answer> {
     return { kind: "away" };
   } finally {
     clearTimeout(timer);
-    // What is behind the door has no end.
+    // The response body never ends.
     gone.abort();
   }
 }

@@ -1,4 +1,4 @@
-// The page of a live stream, at /watch/STREAM.
+// Entry point of the watch page, at /watch/STREAM.
 
 import { parsePlace } from "./place";
 import { WatchView, type Invitation } from "./view";
@@ -11,7 +11,7 @@ function watch(note?: string): void {
   mount(view.element, "watch");
 }
 
-/** From here on the person is in the call, until they watch again. */
+/** From here on the user is in the call, until they watch again. */
 async function onAir(view: WatchView, invitation: Invitation): Promise<void> {
   const { goOnAir } = await import("./onair");
   view.close();

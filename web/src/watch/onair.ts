@@ -1,4 +1,4 @@
-// A viewer who was let in becomes a participant: looks at itself first, then is in the call, and comes back to watching.
+// Promotion of an invited viewer to participant: preview, call, then back to watching.
 
 import { Room, DisconnectReason } from "livekit-client";
 import { joinCall, roomOptions, showCall, type Call } from "../call/call";
@@ -10,7 +10,10 @@ import { endProblem, joinProblem } from "../join/problem";
 import { Preview } from "../join/preview";
 import type { Invitation } from "./view";
 
-/** Leads the person into the call and out again. `mount` shows a page; settles, with what there is to say, when they are back. */
+/**
+ * Leads the user into the call and out again. `mount` shows a page; resolves, with what there is to say, when they are
+ * back.
+ */
 export async function goOnAir(invitation: Invitation, mount: (element: HTMLElement, name: string) => void): Promise<string> {
   const call = await enter(invitation, mount);
   if (call === undefined) return "";

@@ -1,17 +1,17 @@
-// What was recorded of a live that goes on: whoever watches can go back in it, and to the live picture again.
+// Time shift: seeking in the recording of a running stream, and back to the live edge.
 
 import { h, setText, show } from "../core/dom";
 import { setIcon } from "../core/icons";
 import { recordedUrl, type Place } from "./place";
 import type { Playing } from "./ways/way";
 
-/** How far the button goes back, in seconds. The line goes to the beginning, or to as much as is offered. */
+/** How far the button rewinds, in seconds. The slider reaches the start, or as far back as is offered. */
 const BACK_SECONDS = 30;
 const BACK_SECONDS_MAX = 2 * 60 * 60;
 /** Pauses between questions whether anything is recorded. */
 const ASK_AGAIN_MS = 30_000;
 
-/** Who plays the live picture meanwhile. */
+/** The player of the live video. */
 export interface Live {
   /** Makes room: something else plays in the element now. */
   leave(): void;
@@ -28,7 +28,7 @@ export class Past {
   private readonly behind = h("span", { class: "past-behind" });
   private playing: Playing | undefined;
   private isRecorded = false;
-  /** What has been plays, and not the live picture. */
+  /** The recording is playing instead of the live video. */
   isOpen = false;
   private asking: ReturnType<typeof setTimeout> | undefined;
 
@@ -42,7 +42,7 @@ export class Past {
     video.addEventListener("timeupdate", () => this.isOpen && this.render());
   }
 
-  /** The live picture plays: from now on it is asked whether there is a way back. */
+  /** The live video is playing: starts checking whether a recording exists. */
   watch(): void {
     if (this.asking === undefined && !this.isRecorded) void this.ask();
   }
@@ -107,13 +107,13 @@ export class Past {
   }
 }
 
-/** How far behind the newest a picture is, such as `−1:05`. */
+/** The distance from the live edge, such as `−1:05`. */
 export function behindText(seconds: number): string {
   const whole = Math.max(0, Math.round(seconds));
   return `−${Math.floor(whole / 60)}:${String(whole % 60).padStart(2, "0")}`;
 }
 
-/** Whether the live is being recorded. */
+/** Whether the stream is being recorded. */
 async function isRecorded(place: Place): Promise<boolean> {
   const answer = await fetch(recordedUrl(location.origin, place, secondsNow() - BACK_SECONDS));
   return answer.ok && (await answer.text()).includes("#EXT-X-PLAYLIST-TYPE:EVENT");

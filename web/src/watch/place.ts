@@ -1,4 +1,4 @@
-// Which stream a page is for, and where that is played. Pure.
+// Stream name and playback URLs, from the page's URL. Pure.
 
 /** How a stream comes: by WebRTC, as one endless FLV file, or in HLS pieces. The quickest first. */
 export const WAYS = ["whep", "flv", "hls"] as const;
@@ -48,7 +48,7 @@ export function watchLink(origin: string, stream: string, flv: string): string {
   return `${origin}/watch/${encodeURIComponent(stream)}${search}`;
 }
 
-/** The ways to try, in turn: the one somebody chose and no other, or the one that worked last and then the quickest. */
+/** The protocols to try in order: only the user's choice, or else the last that worked and then the fastest. */
 export function waysToTry(possible: readonly Way[], chosen: Way | undefined, worked: Way | undefined): Way[] {
   if (chosen !== undefined) return [chosen];
   return worked === undefined ? [...possible] : [worked, ...possible.filter((way) => way !== worked)];

@@ -1,4 +1,4 @@
-// Keeps a stream playing: finds the way that works, comes back when it breaks, waits for what is not live yet.
+// Stream player: protocol fallback, reconnection, and waiting for the stream to start.
 
 import type { Problem } from "../core/problem";
 import { knock } from "./availability";
@@ -7,7 +7,7 @@ import type { Playing, Start } from "./ways/way";
 
 /** A way that shows nothing within this does not work. WebRTC finds a path at once or never. */
 const BEGINS_WITHIN_MS: Record<Way, number> = { whep: 5_000, flv: 10_000, hls: 15_000 };
-/** A picture that stands still for this long is a broken stream. */
+/** Video frozen for this long counts as a broken stream. */
 const STANDS_STILL_MS = 8_000;
 const LOOK_EVERY_MS = 250;
 /** Pauses between questions whether it is live. */
@@ -35,11 +35,11 @@ export type State =
 /** Plays one stream in one element until it is closed. */
 export class Player {
   state: State = { kind: "connecting" };
-  /** The browser wants a click before it plays sound. */
+  /** The browser wants a click before it plays audio. */
   silenced = false;
   /** The browser wants a click before it plays at all. */
   blocked = false;
-  /** The way somebody chose; undefined: whatever works. */
+  /** The protocol that the user chose; undefined: automatic. */
   chosen: Way | undefined;
   /** Counts beginnings: a run that is not the newest ends. */
   private turn = 0;
@@ -65,7 +65,7 @@ export class Player {
     void this.run();
   }
 
-  /** Turns the sound on, and plays; to be called from a click. */
+  /** Turns the audio on, and plays; to be called from a click. */
   wake(): void {
     this.video.muted = false;
     this.silenced = false;
@@ -79,7 +79,7 @@ export class Player {
     void this.begin();
   }
 
-  /** How far the picture is behind, in seconds. */
+  /** How far the video is behind, in seconds. */
   delay(): Promise<number | undefined> {
     return this.playing?.delay().catch(() => undefined) ?? Promise.resolve(undefined);
   }
@@ -110,7 +110,7 @@ export class Player {
     }
   }
 
-  /** Whether one of the ways showed something, until it broke. */
+  /** Whether any protocol played before it failed. */
   private async tryWays(turn: number): Promise<boolean> {
     for (const way of waysToTry(WAYS, this.chosen, this.worked)) {
       const shown = await this.play(way, turn);
@@ -141,7 +141,7 @@ export class Player {
     this.playing = playing;
     void this.begin();
     const shown = await this.follow(way, turn, over);
-    // Whoever began a newer turn has closed this one.
+    // A newer attempt has already closed this one.
     if (this.playing === playing) {
       playing.close();
       this.playing = undefined;
@@ -180,7 +180,7 @@ export class Player {
     });
   }
 
-  /** Plays with sound, or without where the browser wants a click first. */
+  /** Plays with audio, or without where the browser wants a click first. */
   private async begin(): Promise<void> {
     const refused = await this.refuses();
     if (refused && !this.video.muted) {

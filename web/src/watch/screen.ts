@@ -1,4 +1,4 @@
-// The picture: what plays, what to say when nothing does, and what can be done with it.
+// Player view: video, status messages and controls.
 
 import { h, setAttr, setText, show } from "../core/dom";
 import { setIcon, type IconName } from "../core/icons";
@@ -15,7 +15,7 @@ const WAY_NAMES: Record<Way, string> = { whep: "WebRTC", flv: "FLV", hls: "HLS" 
 /** The screen with its player. */
 export class Screen {
   readonly element: HTMLElement;
-  private readonly video = h("video", { attrs: { playsinline: "", "aria-label": "Live picture" } });
+  private readonly video = h("video", { attrs: { playsinline: "", "aria-label": "Live video" } });
   private readonly title = h("h2");
   private readonly advice = h("p");
   private readonly code = h("code");
@@ -23,7 +23,7 @@ export class Screen {
   private readonly words = h("div", { class: "screen-words", attrs: { role: "status" } }, this.spinner, this.title, this.advice, this.code);
   private readonly wake = h("button", { class: "primary floating screen-wake", attrs: { type: "button" }, on: { click: () => this.player.wake() } }, h("span"));
   private readonly pause = screenButton("Pause", "pause", () => this.player.togglePause());
-  private readonly sound = screenButton("Sound", "sound", () => this.toggleSound());
+  private readonly sound = screenButton("Audio", "sound", () => this.toggleSound());
   private readonly stats = screenButton("Stats", "stats", () => this.toggleStats());
   private readonly full = screenButton("Full screen", "full", () => this.toggleFull());
   private readonly ways: HTMLSelectElement;
@@ -38,7 +38,7 @@ export class Screen {
     place: Place,
     private readonly changed: (state: State) => void,
   ) {
-    this.ways = h("select", { attrs: { "aria-label": "How it comes", title: "How it comes: WebRTC is the quickest, HLS the most patient" } });
+    this.ways = h("select", { attrs: { "aria-label": "Protocol", title: "Protocol: WebRTC has the lowest latency, HLS is the most robust" } });
     this.ways.append(new Option("Auto", ""), ...WAYS.map((way) => new Option(WAY_NAMES[way], way)));
     this.ways.value = place.way ?? "";
     this.ways.addEventListener("change", () => this.player.choose(WAYS.find((way) => way === this.ways.value)));
@@ -80,7 +80,7 @@ export class Screen {
     const playing = state.kind === "playing";
     if (playing) this.past.watch();
     const soundOnly = playing && this.video.videoWidth === 0;
-    const told = this.past.isOpen ? undefined : soundOnly ? { title: "Sound only", advice: "This live has no picture." } : words(state);
+    const told = this.past.isOpen ? undefined : soundOnly ? { title: "Audio only", advice: "This stream has no video." } : words(state);
     setText(this.title, told?.title ?? "");
     setText(this.advice, told?.advice ?? "");
     setText(this.code, told?.code ?? "");
@@ -89,12 +89,12 @@ export class Screen {
     show(this.words, told !== undefined);
     setAttr(this.element, "data-state", soundOnly ? "sound" : state.kind);
     setAttr(this.element, "data-way", playing ? state.way : undefined);
-    setText(this.wake.lastElementChild ?? this.wake, blocked ? "Play" : "Turn on sound");
+    setText(this.wake.lastElementChild ?? this.wake, blocked ? "Play" : "Turn on audio");
     setIcon(this.wake, blocked ? "play" : "sound");
     show(this.wake, blocked || (silenced && playing));
     const { paused, muted } = this.video;
     renderButton(this.pause, paused ? "play" : "pause", paused ? "Play" : "Pause", "Space");
-    renderButton(this.sound, muted ? "soundOff" : "sound", muted ? "Turn on sound" : "Turn off sound", "M");
+    renderButton(this.sound, muted ? "soundOff" : "sound", muted ? "Turn on audio" : "Turn off audio", "M");
     const automatic = playing && this.player.chosen === undefined ? `Auto: ${WAY_NAMES[state.way]}` : "Auto";
     const [first] = this.ways.options;
     if (first !== undefined && first.text !== automatic) first.text = automatic;
@@ -134,7 +134,7 @@ export class Screen {
   }
 }
 
-/** What to say in a state; undefined while the picture speaks for itself. */
+/** The message for a state; undefined while the video plays. */
 export function words(state: State): { title: string; advice: string; code?: string } | undefined {
   switch (state.kind) {
     case "playing":
@@ -142,11 +142,11 @@ export function words(state: State): { title: string; advice: string; code?: str
     case "connecting":
       return { title: "Connecting…", advice: "" };
     case "broken":
-      return { title: "Reconnecting…", advice: "The picture comes back by itself." };
+      return { title: "Reconnecting…", advice: "Playback resumes automatically." };
     case "waiting":
-      return { title: "Not live yet.", advice: "Stay here: it begins by itself." };
+      return { title: "Not live yet.", advice: "Playback starts automatically." };
     case "ended":
-      return { title: "The live has ended.", advice: "If it goes on, you see it here." };
+      return { title: "The stream has ended.", advice: "If it goes on, you see it here." };
     case "refused":
       return state.problem;
   }

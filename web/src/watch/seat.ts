@@ -1,4 +1,4 @@
-// A viewer's place in the live room of the call that is shown: chat, likes, and the way into the call.
+// Viewer session in a call's live chat: messages, likes and join requests.
 
 import type { Content, LiveBatch, LiveMessage } from "@stoa/im";
 import { platform } from "@stoa/im/host";
@@ -14,7 +14,7 @@ import { signed, type Place } from "./place";
 const LIKES_EVERY_MS = 500;
 const LIKES_AT_ONCE_MAX = 100;
 
-/** What lets a viewer into the live room, and nowhere else. */
+/** A viewer's pass, valid only for the live chat. */
 interface Pass {
   token: string;
   identity: string;
@@ -27,7 +27,7 @@ export interface SeatEvents {
   earlier(messages: Message[]): void;
   message(message: Message): void;
   counts(counts: Counts): void;
-  /** Where this viewer stands with the hosts changed; also at the beginning, if there is something to tell. */
+  /** The state of this viewer's join request changed; also called at the start, if there is one. */
   standing(now: Standing, before: Standing): void;
 }
 
@@ -68,7 +68,7 @@ export class Seat {
     return true;
   }
 
-  /** Settles when everybody is being told. */
+  /** Resolves when the live chat has accepted it. */
   async say(text: string): Promise<void> {
     await this.send({ text: { text } });
   }
@@ -112,13 +112,13 @@ export class Seat {
 
   /** Asks for a pass, with the last one, so that others still know who it is. */
   private async getPass(name: string): Promise<Pass | undefined> {
-    const path = signed(`/v1/lives/${encodeURIComponent(this.place.stream)}/pass`, this.place.signature);
+    const path = signed(`/v1/streams/${encodeURIComponent(this.place.stream)}/pass`, this.place.signature);
     try {
       const pass = await post<Pass>(path, { name }, this.pass?.token ?? kept(this.place.stream));
       keep(this.place.stream, pass.token);
       return pass;
     } catch (error) {
-      // Refused for good; what passes by is tried again by whoever asked.
+      // Refused permanently; the caller retries temporary failures.
       if (error instanceof Refusal && error.status < 500 && error.status !== 429) return undefined;
       throw error;
     }
@@ -183,6 +183,6 @@ function keep(stream: string, token: string): void {
   try {
     sessionStorage.setItem(`stoa.pass.${stream}`, token);
   } catch {
-    // After a reload it is somebody else who watches.
+    // After a reload the viewer has a new identity.
   }
 }

@@ -1,10 +1,10 @@
-// How the stream does, for those who want to know.
+// Playback statistics.
 
 import { h, setText, show } from "../core/dom";
 
 const EVERY_MS = 1_000;
 
-/** A small table over the picture. It looks only while it is open. */
+/** A small table over the video. It samples only while open. */
 export class FiguresView {
   readonly element = h("dl", { class: "figures" });
   private readonly values = new Map<string, HTMLElement>();
@@ -15,12 +15,12 @@ export class FiguresView {
     private readonly video: HTMLVideoElement,
     private readonly delay: () => Promise<number | undefined>,
   ) {
-    for (const name of ["Delay", "Picture", "Dropped"]) {
+    for (const name of ["Delay", "Video", "Dropped"]) {
       const value = h("dd", { text: "–" });
       this.values.set(name, value);
       this.element.append(h("div", {}, h("dt", { text: name }), value));
     }
-    this.values.get("Delay")?.parentElement?.setAttribute("title", "What this player holds back, behind the newest picture that came");
+    this.values.get("Delay")?.parentElement?.setAttribute("title", "How far playback is behind the newest received frame");
     this.element.hidden = true;
   }
 
@@ -39,7 +39,7 @@ export class FiguresView {
     const fps = this.before && ((now.frames - this.before.frames) * 1_000) / (now.at - this.before.at);
     this.before = now;
     this.tell("Delay", delayText(await this.delay()));
-    this.tell("Picture", pictureText(videoWidth, videoHeight, fps));
+    this.tell("Video", pictureText(videoWidth, videoHeight, fps));
     this.tell("Dropped", droppedText(dropped, frames));
   }
 
@@ -49,20 +49,20 @@ export class FiguresView {
   }
 }
 
-/** A delay in seconds, for people. */
+/** A delay in seconds, for display. */
 export function delayText(seconds: number | undefined): string {
   if (seconds === undefined) return "–";
   return seconds < 1 ? `${Math.round(seconds * 100) * 10} ms` : `${seconds.toFixed(1)} s`;
 }
 
-/** The size of a picture, and how often there is a new one. */
+/** Resolution and frame rate. */
 export function pictureText(width: number, height: number, fps: number | undefined): string {
   if (width === 0) return "none";
   const size = `${width}×${height}`;
   return fps === undefined || fps < 0 ? size : `${size} @ ${Math.round(fps)}`;
 }
 
-/** Pictures that came too late to be shown. */
+/** Frames dropped for being late. */
 export function droppedText(dropped: number, frames: number): string {
   return frames === 0 ? "–" : `${dropped} of ${frames}`;
 }

@@ -1,4 +1,4 @@
-// The chat beside the picture. Reading needs no name, writing does.
+// Chat panel of the watch page. Reading needs no name, writing does.
 
 import type { Message } from "../chat/message";
 import { ChatView } from "../chat/view";
@@ -13,7 +13,7 @@ export class Talk {
   private readonly name = h("input", { attrs: { type: "text", autocomplete: "name", maxlength: String(NAME_BYTES_MAX), required: "", placeholder: "Your name", dir: "auto", "aria-label": "Your name" } });
   private waiting: (() => void)[] = [];
 
-  /** `named` is told the name once there is one; `say` settles when the words are on their way. */
+  /** `named` receives the name once there is one; `say` resolves when the message is sent. */
   constructor(
     private readonly named: (name: string) => Promise<void>,
     say: (text: string) => Promise<void>,

@@ -1,4 +1,4 @@
-// The page of somebody who watches: the picture, the chat of the room that is shown, and the way in.
+// Watch page: video, live chat and the request to join.
 
 import type { Counts, Standing } from "../chat/live_events";
 import { h, isTyping, setAttr, setText, show } from "../core/dom";

@@ -1,4 +1,4 @@
-// One conversation as its user has it.
+// State of one conversation for one user.
 
 import { groupOf, peerOf } from "../ids.js";
 import { readMessage, type Log, type Message } from "./log.js";
@@ -17,7 +17,7 @@ export interface Outgoing {
   failure: string | undefined;
 }
 
-/** How far somebody has come. */
+/** A member's delivery and read cursors. */
 export interface Cursor {
   read: number;
   delivered: number;
@@ -42,7 +42,7 @@ export class Conversation {
   mutedUntil = 0;
   /** What was begun to be written, here or on another device. */
   draft = "";
-  /** The draft here is newer than what the server tells. */
+  /** The local draft is newer than the server's. */
   drafting = false;
   /** An unread message means the user. */
   mentioned = false;
@@ -115,7 +115,7 @@ export class Conversation {
     this.mentioned = false;
   }
 
-  /** Somebody else has come further. */
+  /** Another member's cursor advanced. */
   cursor(user: string, cursor: Cursor): void {
     const known = this.cursors.get(user);
     if (known === undefined && this.cursors.size >= CURSORS_MAX) return;

@@ -1,4 +1,4 @@
-// Fetching a conversation's messages: the newest, older ones, what is missing and what was changed.
+// Message history: pulls the newest and older pages, gaps and revisions.
 
 import type { Conversation } from "./conversation.js";
 import type { Host } from "../host.js";
@@ -12,7 +12,7 @@ const PAGE = 50;
 const PULL_PAGE = 100;
 /** Who missed more than this begins with the newest page again. */
 const FAR = 500;
-/** Unread groups that are asked at once whether somebody is meant. */
+/** Unread groups that are queried for mentions at once. */
 const MENTIONS_MAX = 10;
 /** Messages of one conversation that stay here. */
 export const LOG_MAX = 5_000;

@@ -1,4 +1,4 @@
-// The messages of one conversation that are here: a window without gaps, and what came ahead of it.
+// Message cache of one conversation: a gapless window, and messages that arrived ahead of it.
 
 import { long, type Content, type Options, type WireMessage } from "../wire.js";
 
@@ -46,7 +46,9 @@ export function readMessage(wire: WireMessage): Message {
 /** What `offer` made of a message. */
 export type Offered = "added" | "ahead" | "known";
 
-/** A window `low..=high` of sequences that are all accounted for; messages hidden from the user are not in `messages`. */
+/**
+ * A window `low..=high` of sequences that are all accounted for; messages hidden from the user are not in `messages`.
+ */
 export class Log {
   /** Ascending. */
   messages: Message[] = [];
@@ -142,7 +144,7 @@ export function words(message: Pick<Message, "content" | "gone">): string {
   const { content } = message;
   if (content === undefined) return message.gone === "GONE_HOW_EXPIRED" ? "Message expired" : "Message withdrawn";
   if (content.text !== undefined) return content.text.text ?? "";
-  if (content.image !== undefined) return "Picture";
+  if (content.image !== undefined) return "Image";
   if (content.voice !== undefined) return "Voice message";
   if (content.video !== undefined) return "Video";
   if (content.file !== undefined) return content.file.file?.name || "File";

@@ -1,4 +1,4 @@
-// What people are called.
+// Profile cache, for display names.
 
 import type { Events } from "../events.js";
 import type { Host } from "../host.js";
@@ -23,7 +23,7 @@ export class Profiles {
     private readonly events: Events,
   ) {}
 
-  /** What somebody calls themselves; empty: nothing, or it is not known yet. */
+  /** A user's profile name; empty if unset or not loaded yet. */
   name(user: string): string {
     return this.of(user)?.name ?? "";
   }
@@ -42,7 +42,7 @@ export class Profiles {
     this.gathering ??= this.host.after(GATHER_MS, () => void this.fetch());
   }
 
-  /** Takes a profile that was told. */
+  /** Stores a profile from the server. */
   saw(profile: Profile): void {
     if (this.known.size >= PROFILES_MAX && !this.known.has(profile.user)) this.known.clear();
     const before = this.known.get(profile.user)?.profile.name;

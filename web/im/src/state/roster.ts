@@ -1,4 +1,4 @@
-// People: friends, requests, and how they are.
+// Roster: friends, friend requests and presence.
 
 import type { Events } from "../events.js";
 import type { Body, Change, Friend, FriendRequest, Status, WirePresence } from "../wire.js";
@@ -7,7 +7,7 @@ const PAGE = 100;
 const PEOPLE_MAX = 2_000;
 const SUBSCRIPTIONS_MAX = 500;
 
-/** The people a user knows. Kept up to date by the client; take it as read-only. */
+/** A user's contacts. Kept up to date by the client; treat it as read-only. */
 export class Roster {
   readonly friends = new Map<string, Friend>();
   /** Who asks the user. */
@@ -25,17 +25,17 @@ export class Roster {
     private readonly events: Events,
   ) {}
 
-  /** How somebody is, as far as it is known. */
+  /** A user's last known presence. */
   status(user: string): Status {
     return this.presences.get(user)?.status ?? "STATUS_OFFLINE";
   }
 
-  /** What somebody says about how they are. */
+  /** A user's status text. */
   statusText(user: string): string {
     return this.presences.get(user)?.text ?? "";
   }
 
-  /** Asks somebody to be friends; true: they are. */
+  /** Sends a friend request; true if they are friends now. */
   async request(user: string, message = ""): Promise<boolean> {
     const { accepted } = await this.ask<{ accepted?: boolean }>({ friendRequest: { user, message } });
     if (accepted !== true) this.outgoing.set(user, { user, message });
@@ -43,7 +43,7 @@ export class Roster {
     return accepted ?? false;
   }
 
-  /** Answers somebody who asks. */
+  /** Answers a friend request. */
   async answer(user: string, accept: boolean): Promise<void> {
     await this.ask({ friendAnswer: { user, accept } });
     this.incoming.delete(user);
@@ -66,7 +66,7 @@ export class Roster {
     this.events.emit("people", user);
   }
 
-  /** Keeps somebody away, or no longer. */
+  /** Blocks or unblocks a user. */
   async block(user: string, on: boolean): Promise<void> {
     await this.ask({ block: { user, unblock: !on } });
     put(this.blocked, user, on ? true : undefined);
@@ -86,7 +86,7 @@ export class Roster {
     }
   }
 
-  /** A new session: nobody is followed in it. */
+  /** A new session has no presence subscriptions. */
   forget(watchMax: number | undefined): void {
     this.watchMax = Math.min(SUBSCRIPTIONS_MAX, watchMax ?? SUBSCRIPTIONS_MAX);
     this.watched.clear();
@@ -100,7 +100,7 @@ export class Roster {
     }
   }
 
-  /** Takes a change; false when it is not about people. */
+  /** Applies a change; false if it does not concern the roster. */
   change({ entity, id = "", gone, friend, request }: Change): boolean {
     switch (entity) {
       case "ENTITY_FRIEND":
@@ -120,7 +120,7 @@ export class Roster {
     }
   }
 
-  /** Fetches everything anew. */
+  /** Fetches everything again. */
   async fetch(): Promise<void> {
     const friends = await this.pages<Friend>("friends", (after) => ({ friendList: { after, limit: PAGE } }));
     const incoming = await this.pages<FriendRequest>("requests", (after) => ({ friendRequestList: { outgoing: false, after, limit: PAGE } }));

@@ -1,4 +1,4 @@
-// How the user has a conversation: pinned, muted, taken off the list, begun to be answered.
+// Per-conversation settings: pinned, muted, hidden, draft.
 
 import type { Conversation } from "./conversation.js";
 import type { Pacer } from "../pacer.js";
@@ -39,7 +39,7 @@ export class Settings {
     this.told(id);
   }
 
-  /** Keeps what was begun to be written; nothing is told of a conversation that has not begun. */
+  /** Saves a draft; it stays local while the conversation does not exist yet. */
   draft(id: string, draft: string): void {
     const conversation = this.find(id);
     if (conversation.draft === draft) return;
@@ -51,7 +51,7 @@ export class Settings {
     this.pacer.run(`draft ${id}`, DRAFT_EVERY_MS, () => this.send(id));
   }
 
-  /** Tells drafts at once that would be told soon: before the page goes, or another conversation is opened. */
+  /** Flushes pending drafts, before the page unloads or another conversation opens. */
   flush(): void {
     for (const id of [...this.unsent]) this.send(id);
   }

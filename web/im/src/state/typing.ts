@@ -1,4 +1,4 @@
-// Who writes, and telling that the user does.
+// Typing indicators, sent and received.
 
 import type { Host } from "../host.js";
 
@@ -27,7 +27,7 @@ export class Typing {
     this.tell(id, on);
   }
 
-  /** The user has sent what was written: the message tells the rest. */
+  /** The user sent the message, which ends the indicator implicitly. */
   sent(id: string): void {
     this.typed.delete(id);
   }
@@ -37,7 +37,7 @@ export class Typing {
     return [...(this.writers.get(id)?.keys() ?? [])];
   }
 
-  /** Somebody else writes, or has stopped. */
+  /** Another user is typing, or has stopped. */
   wrote(id: string, user: string, on: boolean): void {
     const writers = this.writers.get(id) ?? new Map<string, () => void>();
     const cancel = writers.get(user);

@@ -1,4 +1,4 @@
-// The question before a call is left by accident.
+// Confirmation dialog for leaving a call.
 
 import { h } from "../../core/dom";
 

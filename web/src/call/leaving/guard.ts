@@ -1,4 +1,4 @@
-// Keeps a single press from ending a call: Back asks first, and the browser does when the tab closes while others are there.
+// Navigation guard of a call: Back asks for confirmation, and so does closing the tab while others are present.
 
 /** What the guard needs of the browser's history. */
 export interface HistoryLike {
@@ -39,7 +39,7 @@ export class CallEntry {
   }
 }
 
-/** Guards a call until what is returned is called; `left`: the person is gone for good, not about to come back. */
+/** Guards a call until what is returned is called; `left`: the user is gone for good, not about to come back. */
 export function guardCall(hasOthers: () => boolean, ask: () => Promise<void>): (left: boolean) => void {
   const entry = new CallEntry(history, ask);
   const onPop = (event: PopStateEvent) => entry.popped(event.state);

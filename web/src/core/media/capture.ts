@@ -1,4 +1,4 @@
-// One device on its way to a track: asked for, waited for, opened or refused. Pure.
+// Capture state of one device: requested, pending, open or refused. Pure.
 
 import type { Problem } from "../problem";
 
@@ -48,7 +48,7 @@ export class Capture<T extends { stop: () => void }> {
     }
   }
 
-  /** Settles when the device has answered or is not wanted any more. */
+  /** Resolves when the device has answered or is not wanted any more. */
   async settled(): Promise<void> {
     while (this.state.kind === "starting") await new Promise<void>((done) => this.waiting.push(done));
   }

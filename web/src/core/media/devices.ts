@@ -1,6 +1,6 @@
-// The cameras, microphones and speakers of this machine.
+// Media device enumeration: cameras, microphones and speakers.
 
-/** A device somebody can choose. */
+/** A device the user can choose. */
 export interface Device {
   id: string;
   /** What to call it; browsers hide names until a permission is given. */

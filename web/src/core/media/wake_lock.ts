@@ -1,6 +1,8 @@
-// Keeps a phone's screen on during a call.
+// Screen wake lock during a call.
 
-/** Holds the screen on while the page is in sight; the returned function ends that. Where it cannot be, nothing happens. */
+/**
+ * Holds the screen on while the page is in sight; the returned function ends that. Where it cannot be, nothing happens.
+ */
 export function keepAwake(): () => void {
   let lock: WakeLockSentinel | undefined;
   let over = false;

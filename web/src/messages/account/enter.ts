@@ -1,11 +1,11 @@
-// Signing up and logging in.
+// Sign-up and login form.
 
 import { ApiError, type LogIn } from "@stoa/im";
 import { h, setText } from "../../core/dom";
 import { brand, field, footer, problemBox, showProblem } from "../../core/parts";
 import { keptLogIn } from "./login";
 
-/** The form. `enter` makes an account first when it is to be a new one; `done` gets the log-in. */
+/** The form. `enter` makes an account first when it is to be a new one; `done` gets the login. */
 export function enterView(enter: (user: string, password: string, fresh: boolean) => Promise<LogIn>, done: (login: LogIn) => void): HTMLElement {
   const user = h("input", { attrs: { type: "text", name: "username", autocomplete: "username", autocapitalize: "none", spellcheck: "false", maxlength: "64", pattern: "[A-Za-z0-9\\-_.@+=\\|~]{1,64}", required: "", title: "Letters, digits and -_.@+=|~" } });
   const password = h("input", { attrs: { type: "password", name: "password", autocomplete: "current-password", minlength: "8", maxlength: "256", required: "" } });

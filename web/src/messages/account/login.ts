@@ -1,4 +1,4 @@
-// The log-in that this browser keeps. Its refresh token is good for one use, so tabs take turns.
+// Persisted login of this browser. Its refresh token is single-use, so tabs take turns.
 
 import { logIn, logOut, platform, signUp, tokensOf, type LogIn, type TokenSource } from "@stoa/im";
 import { randomCode } from "../../core/random";
@@ -8,7 +8,7 @@ const DEVICE = "stoa.device";
 
 const host = platform();
 
-/** The kept log-in, if any. */
+/** The kept login, if any. */
 export function keptLogIn(): LogIn | undefined {
   try {
     const kept = JSON.parse(localStorage.getItem(LOGIN) ?? "null") as LogIn | null;
@@ -26,7 +26,7 @@ export async function enter(user: string, password: string, fresh: boolean): Pro
   return login;
 }
 
-/** Ends the log-in of `user`, on the server too if it is reached. Another one that has come since stays. */
+/** Ends the login of `user`, on the server too if it is reached. Another one that has come since stays. */
 export async function leave(user: string): Promise<void> {
   const login = keptLogIn();
   if (login?.user !== user) return;
@@ -34,7 +34,7 @@ export async function leave(user: string): Promise<void> {
   await logOut(host, location.origin, login).catch(() => {});
 }
 
-/** Access tokens out of the kept log-in, for as long as it is that of `user`. */
+/** Access tokens out of the kept login, for as long as it is that of `user`. */
 export function tokenSource(user: string): TokenSource {
   const get = () => {
     const kept = keptLogIn();

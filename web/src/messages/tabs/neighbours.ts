@@ -1,4 +1,4 @@
-// The other tabs of this browser, by its locks and channels.
+// Cross-tab coordination by Web Locks and BroadcastChannel.
 
 import { randomCode } from "../../core/random";
 import type { Neighbours, Word } from "./tabs";

@@ -1,9 +1,9 @@
-// One socket for all tabs of a person. The server keeps one for each device, and a browser is one device: a tab that leads
-// holds the socket, and the others speak through it. When it closes, the next one leads. Pure.
+// Socket sharing between tabs. The server allows one socket per device, and a browser is one device: the leader tab
+// holds the socket and relays for the others. When it closes, the next one leads. Pure.
 
 import type { Host, SocketLike } from "@stoa/im";
 
-/** What tabs tell each other. `from` and `to` are sockets of tabs that follow. */
+/** Messages between tabs. `from` and `to` are sockets of follower tabs. */
 export type Word =
   /** A socket wants to open. */
   | { kind: "hello"; from: string }
@@ -17,7 +17,7 @@ export type Word =
   /** A frame of the server; without `to` for all. */
   | { kind: "hear"; to?: string; data: string }
   | { kind: "closed"; code: number }
-  /** The person wants the connection now instead of after a pause. */
+  /** The user wants the connection now instead of after a pause. */
   | { kind: "hurry" };
 
 /** How tabs reach each other. */
@@ -26,8 +26,8 @@ export interface Neighbours {
   /** Hears the other tabs; what is returned ends it. */
   listen: (hear: (word: Word) => void) => () => void;
   /**
-   * Calls `taken` when this tab leads: when no other does any more or, by `force`, now. `lost` is called when another one
-   * takes the lead by force. What is returned gives it up.
+   * Calls `taken` when this tab leads: when no other does any more or, by `force`, now. `lost` is called when another
+   * one takes the lead by force. What is returned gives it up.
    */
   lead: (force: boolean, taken: () => void, lost: () => void) => () => void;
   /** A name that no other socket has. */
@@ -50,7 +50,7 @@ const LOST_WITHIN_MS = 1_000;
 
 type Frame = { rid?: number; push?: unknown; connect?: { resume?: { session?: string } }; connected?: object; batch?: { frames?: Frame[] } } & Record<string, unknown>;
 
-/** This tab among those of the same person. */
+/** This tab among those of the same user. */
 export class Tabs {
   private leading = false;
   private socket: TabSocket | undefined;
@@ -79,7 +79,7 @@ export class Tabs {
     };
   }
 
-  /** Tells the tab that leads to connect now. */
+  /** Asks the leader tab to connect now. */
   hurry(): void {
     if (!this.leading) this.neighbours.post({ kind: "hurry" });
   }
@@ -167,7 +167,7 @@ class TabSocket implements SocketLike {
     this.neighbours.post({ kind: "hello", from: this.name });
   }
 
-  /** This tab leads now. What followed begins anew. */
+  /** This tab is the leader now. Follower sockets start again. */
   lead(): void {
     this.stopWaiting();
     if (this.state === "following") return this.end(AGAIN);

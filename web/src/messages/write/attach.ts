@@ -1,4 +1,4 @@
-// Sending something else than text: a photo, made small enough to travel in the message, or what lies at an address.
+// Attachments: a photo, scaled down to fit in the message, or a URL.
 
 import type { Content } from "@stoa/im";
 import { h } from "../../core/dom";

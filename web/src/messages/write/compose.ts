@@ -1,4 +1,4 @@
-// Writing: the field, whom it answers or what it changes, mentions, attachments, and the draft.
+// Message composer: text field, reply or edit target, mentions, attachments and draft.
 
 import { words, type Client, type Content, type Conversation, type Message, type Options } from "@stoa/im";
 import { h, setText, show } from "../../core/dom";

@@ -1,4 +1,4 @@
-// Sending a message on to another conversation.
+// Message forwarding.
 
 import { words, type Client, type Message } from "@stoa/im";
 import { h, setText, show } from "../../core/dom";

@@ -1,8 +1,8 @@
-// Who is meant by an @. Pure.
+// Parsing of @mentions. Pure.
 
 import type { Options } from "@stoa/im";
 
-/** More are not told. */
+/** Further mentions are not sent. */
 const MENTIONS_MAX = 50;
 const NAMES = /(^|[\s(])@([A-Za-z0-9\-_.@+=|~]{1,64})/g;
 
@@ -11,7 +11,7 @@ export function mentionAt(text: string, caret: number): string | undefined {
   return /(?:^|[\s(])@([^\s@]*)$/.exec(text.slice(0, caret))?.[1];
 }
 
-/** Whom a message means: members, or with `@all` everybody. A full stop behind a name is not part of it. */
+/** The members that a message mentions, or all with `@all`. A full stop after a name is not part of it. */
 export function mentionsIn(text: string, members: string[]): Options {
   const known = new Set(members);
   const users = new Set<string>();

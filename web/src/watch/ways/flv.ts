@@ -1,4 +1,4 @@
-// HTTP-FLV: one endless file, taken apart in the browser.
+// HTTP-FLV playback: one endless response, demuxed in the browser.
 
 import mpegts from "mpegts.js";
 import { ahead, jumpToEnd, type Start } from "./way";

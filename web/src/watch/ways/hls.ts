@@ -1,11 +1,11 @@
-// HLS: pieces of a few seconds, or less. Safari plays it itself.
+// HLS playback; native in Safari.
 
 import Hls from "hls.js/light";
 import { signed } from "../place";
 import { ahead, jumpToEnd, type Playing, type Start } from "./way";
 
 const MIME = "application/vnd.apple.mpegurl";
-/** Behind the live end playback runs up to this much faster. */
+/** Behind the live edge, playback runs up to this much faster. */
 const RATE_MAX = 1.1;
 /** Seconds that were seen and are kept. */
 const KEPT_SECONDS = 20;

@@ -1,10 +1,10 @@
-// What every way to play a stream offers.
+// Interface shared by the playback protocols.
 
 /** A stream that comes into a video element. */
 export interface Playing {
-  /** How far the picture is behind the newest that came, in seconds; undefined while that is not known. */
+  /** How far playback is behind the newest received frame, in seconds; undefined while unknown. */
   delay(): Promise<number | undefined>;
-  /** Goes on with the newest picture, as after a pause. */
+  /** Jumps to the live edge, as after a pause. */
   catchUp(): void;
   close(): void;
 }
@@ -12,10 +12,10 @@ export interface Playing {
 /** Begins to play `url`. `broke` is called once when nothing more comes; rejects when it cannot begin. */
 export type Start = (video: HTMLVideoElement, url: string, broke: () => void) => Promise<Playing>;
 
-/** Seconds kept between the newest picture and the one shown after a jump. */
+/** Seconds of buffer kept after a jump to the live edge. */
 const KEPT = 0.5;
 
-/** What an element has loaded beyond the picture it shows, in seconds. */
+/** The seconds that an element has buffered ahead. */
 export function ahead(video: HTMLVideoElement): number | undefined {
   const { buffered, currentTime } = video;
   return buffered.length === 0 ? undefined : Math.max(0, buffered.end(buffered.length - 1) - currentTime);

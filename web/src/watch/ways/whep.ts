@@ -1,4 +1,4 @@
-// WebRTC by one request (draft-ietf-wish-whep): the offer goes out, the answer comes back.
+// WHEP playback (draft-ietf-wish-whep): one request carries the offer and returns the answer.
 
 import type { Start } from "./way";
 
@@ -17,7 +17,7 @@ export const playWhep: Start = async (video, url, broke) => {
   peer.addEventListener("track", ({ track }) => stream.addTrack(track));
   for (const kind of ["video", "audio"]) peer.addTransceiver(kind, { direction: "recvonly" });
   let session: string | undefined;
-  // The server would notice by itself, later, and count somebody who is gone.
+  // Otherwise the server would count this viewer until it times out.
   const leave = () => {
     if (session !== undefined) void fetch(session, { method: "DELETE", keepalive: true }).catch(() => {});
     session = undefined;
@@ -43,7 +43,7 @@ export const playWhep: Start = async (video, url, broke) => {
   peer.addEventListener("connectionstatechange", () => {
     if (peer.connectionState === "failed") broke();
   });
-  // When the live ends the server says goodbye here; the connection itself would seem to be there for many seconds more.
+  // The server signals the end of the stream here; the connection itself would look alive for many more seconds.
   const line = peer.getReceivers()[0]?.transport;
   line?.addEventListener("statechange", () => {
     if (line.state === "closed") broke();
@@ -52,7 +52,7 @@ export const playWhep: Start = async (video, url, broke) => {
   return { delay: () => held(peer), catchUp: () => {}, close };
 };
 
-/** How long pictures wait to be shown, in seconds, on average. */
+/** Mean jitter buffer delay, in seconds. */
 async function held(peer: RTCPeerConnection): Promise<number | undefined> {
   const report = (await peer.getStats()) as unknown as Map<string, { type: string; kind?: string; jitterBufferDelay?: number; jitterBufferEmittedCount?: number }>;
   const picture = [...report.values()].find(({ type, kind }) => type === "inbound-rtp" && kind === "video");
