@@ -22,7 +22,8 @@ pub(crate) fn current_path(path: &str) -> Option<String> {
 
 fn matches(template: &str, path: &str) -> bool {
     let mut segments = path.split('/');
-    let fits = |part, given: &str| if is_parameter(part) { !given.is_empty() } else { part == given };
+    let fits =
+        |part, given: &str| if is_parameter(part) { !given.is_empty() } else { part == given };
     template.split('/').all(|part| segments.next().is_some_and(|given| fits(part, given)))
         && segments.next().is_none()
 }
@@ -50,7 +51,8 @@ mod tests {
 
     #[test]
     fn other_paths_stay() {
-        for path in ["/v1/rooms/bypass", "/v1/recordings/running", "/v1/lives/", "/v1/live/a", "/"] {
+        for path in ["/v1/rooms/bypass", "/v1/recordings/running", "/v1/lives/", "/v1/live/a", "/"]
+        {
             assert_eq!(current_path(path), None, "{path}");
         }
     }

@@ -15,13 +15,13 @@ use axum::{
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
-use crate::{route_aliases,
+use crate::{
     Config, Shared,
     clock::Clock,
     error::{Error, Problem},
     files::Files,
     limit::Limits,
-    listen, livekit, node, web, whip,
+    listen, livekit, node, route_aliases, web, whip,
 };
 
 /// Browsers may remember for a day what cross-origin requests are allowed.

@@ -150,9 +150,9 @@ scenario("an operator disables an account, whose socket closes, and ends single 
   await operator.page.type("input[type=search]", "disab");
   await operator.press("Find");
   const row = operator.row("disabled", "Accounts");
-  await operator.press("Log-ins", row);
+  await operator.press("Logins", row);
   await operator.reads("laptop", detail("Accounts"));
-  await operator.press("End the log-in of phone");
+  await operator.press("End the login of phone");
   await until("the phone's log-in to go", async () => !(await operator.text(detail("Accounts"))).includes("phone"));
   assert.equal(chatter.closed, undefined, "the other device stays");
   await operator.pressSurely("Disable", row);

@@ -110,9 +110,7 @@ pub enum LogError {
     },
     /// Something that was durable once does not read back. Replace this node: its peers hold the
     /// entries.
-    #[error(
-        "{path} is damaged at byte {offset} before a durable position; replace this node"
-    )]
+    #[error("{path} is damaged at byte {offset} before a durable position; replace this node")]
     Damaged {
         /// Which segment.
         path: PathBuf,

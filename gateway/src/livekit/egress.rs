@@ -91,9 +91,7 @@ fn stream(target: &Target, push: Push, ended_at: LogTime) -> pb::StreamInfo {
     let (status, error) = match push.state {
         _ if is_over => (pb::stream_info::Status::Finished, ""),
         PushState::Connecting | PushState::Live => (pb::stream_info::Status::Active, ""),
-        PushState::Broken => {
-            (pb::stream_info::Status::Failed, "push interrupted; retrying")
-        }
+        PushState::Broken => (pb::stream_info::Status::Failed, "push interrupted; retrying"),
         PushState::TimedOut => (pb::stream_info::Status::Failed, ErrorCode::PushTimedOut.text()),
     };
     let duration = if is_over { ended_at.since(push.since) } else { std::time::Duration::ZERO };

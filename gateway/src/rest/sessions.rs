@@ -215,7 +215,9 @@ async fn revoke(State(chat): State<Chat>, request: Request) -> Response {
         let (parts, _, _) = object(request).await?;
         let caller = caller(&chat, &parts.headers, parts.uri.query()).await?;
         let user = caller.user.clone();
-        let user = user.ok_or(Error::Malformed("a back end must name the acting user with the parameter as"))?;
+        let user = user.ok_or(Error::Malformed(
+            "a back end must name the acting user with the parameter as",
+        ))?;
         let action = Action::Account { user, action: AccountAction::RevokeAll };
         chat.change(Command { actor: caller.actor(), action }).await?;
         encode(&pb::Done {})

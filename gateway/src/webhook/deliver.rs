@@ -153,7 +153,11 @@ async fn deliver(inner: &Inner, url: usize, item: &Item, dropped: u32) -> End {
     let mut wait = RETRY_FIRST_AFTER;
     loop {
         if Instant::now() >= too_old_at {
-            tracing::warn!(url, event = event.event, "webhook dropped: not delivered within its maximum age");
+            tracing::warn!(
+                url,
+                event = event.event,
+                "webhook dropped: not delivered within its maximum age"
+            );
             return End::TooOld;
         }
         match attempt(inner, url, &body).await {

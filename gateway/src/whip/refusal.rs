@@ -56,7 +56,9 @@ pub(super) fn left(leave: &Leave) -> Error {
         | LeaveReason::Removed
         | LeaveReason::RoomDeleted
         | LeaveReason::RoomClosed
-        | LeaveReason::Moved => (ErrorCode::StaleSession, "the session ended before it was established"),
+        | LeaveReason::Moved => {
+            (ErrorCode::StaleSession, "the session ended before it was established")
+        }
     };
     Error::Refused(Refusal { code, message: message.to_owned(), retry: Retry::Never })
 }

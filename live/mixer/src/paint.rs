@@ -35,7 +35,8 @@ pub(crate) struct Sheet {
     pub(crate) frame: Decoded,
     /// For which arrangement it was painted; 0: for none.
     round: u32,
-    /// What each box shows: the frame's number; `None` inside: the name alone. `None`: nothing yet.
+    /// What each box shows: the frame's number; `None` inside: the name alone. `None`: nothing
+    /// yet.
     shown: Vec<Option<Option<u64>>>,
     /// Saved pixels beneath the overlays.
     covered: Vec<(Picture, Area)>,

@@ -104,7 +104,8 @@ impl Recoder {
     /// Takes a frame, and appends what makes whole packets. One that cannot be decoded is left out.
     fn take(&mut self, frame: &Frame, out: &mut Vec<u8>) -> anyhow::Result<()> {
         // The decoder learns how the stream is coded from the header of each frame.
-        let head = aac::adts(&self.record, frame.data.len()).context("unsupported AAC configuration")?;
+        let head =
+            aac::adts(&self.record, frame.data.len()).context("unsupported AAC configuration")?;
         let packet = Packet::copy(&[&head[..], &frame.data].concat());
         if let Err(error) = self.decoder.send_packet(&packet) {
             tracing::debug!(%error, "corrupt audio frame");

@@ -36,8 +36,8 @@ pub(crate) enum Kind {
     Nginx,
     /// MediaMTX of conda-forge, if the command is there: RTMP only.
     Mediamtx,
-    /// Ours behind an nginx that keeps what it has fetched, as docs/streams.md shows: HLS only. Both
-    /// are counted.
+    /// Ours behind an nginx that keeps what it has fetched, as docs/streams.md shows: HLS only.
+    /// Both are counted.
     Cached,
 }
 

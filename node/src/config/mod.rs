@@ -119,8 +119,12 @@ impl Config {
                 self.rtc.shards
             );
         }
-        if self.rtc.track_timeout_s == 0 || self.rtc.participant_timeout_s <= self.rtc.track_timeout_s {
-            bail!("rtc.track_timeout_s must be at least 1, and rtc.participant_timeout_s must be larger");
+        if self.rtc.track_timeout_s == 0
+            || self.rtc.participant_timeout_s <= self.rtc.track_timeout_s
+        {
+            bail!(
+                "rtc.track_timeout_s must be at least 1, and rtc.participant_timeout_s must be larger"
+            );
         }
         if !self.webhook.urls.is_empty() && !self.keys.contains_key(&self.webhook.api_key) {
             bail!("webhook.api_key {:?} is none of the configured keys", self.webhook.api_key);

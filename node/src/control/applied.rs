@@ -44,9 +44,7 @@ impl<R: Replica> Control<R> {
     /// Handles a log gap: the skipped events cannot be delivered, so sessions rejoin for a fresh
     /// view.
     fn on_restored(&mut self) {
-        tracing::warn!(
-            "log gap after snapshot; restarting all sessions"
-        );
+        tracing::warn!("log gap after snapshot; restarting all sessions");
         let sessions: Vec<ParticipantSid> = self.sessions.keys().cloned().collect();
         for sid in sessions {
             self.end_session(&sid, LeaveReason::SignalLost, true);

@@ -126,7 +126,9 @@ impl Keeper {
             match self.shared.hub.publish_as(&mix.stream) {
                 Ok(publisher) => return Some(publisher),
                 Err(Refused::Busy) => {}
-                Err(refused) => tracing::warn!(mix = %self.id, %refused, "egress could not publish its stream"),
+                Err(refused) => {
+                    tracing::warn!(mix = %self.id, %refused, "egress could not publish its stream")
+                }
             }
             self.pause(NAME_EVERY).await;
             self.mix()?;
@@ -238,7 +240,8 @@ impl Keeper {
                     self.ask(Ask::View { tap, track, quality_max }).await;
                 }
                 Some(FromMixer::Figures(figures)) => {
-                    metrics::counter!("stoa_egress_worker_frames_total").increment(figures.frames.into());
+                    metrics::counter!("stoa_egress_worker_frames_total")
+                        .increment(figures.frames.into());
                     metrics::counter!("stoa_egress_worker_frames_late_total")
                         .increment(figures.frames_late.into());
                 }

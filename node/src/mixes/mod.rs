@@ -111,7 +111,8 @@ async fn run(shared: Arc<Shared>, mut held: watch::Receiver<Held>) {
             let name = (mix.id.clone(), holder.epoch);
             keepers.entry(name).or_insert_with(|| tokio::spawn(keeper().run()));
         }
-        metrics::gauge!("stoa_egress_active").set(f64::from(u32::try_from(keepers.len()).unwrap_or(0)));
+        metrics::gauge!("stoa_egress_active")
+            .set(f64::from(u32::try_from(keepers.len()).unwrap_or(0)));
         if held.changed().await.is_err() {
             return;
         }

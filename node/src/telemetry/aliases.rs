@@ -55,7 +55,10 @@ pub(super) const ALIASES: &[Alias] = &[
     Alias::counter("stoa_rtp_relayed_total", "stoa_rtp_cross_shard_total"),
     Alias::counter("livekit_nack_total", "stoa_rtcp_nacks_total"),
     Alias::counter("livekit_pli_total", "stoa_rtcp_plis_total"),
-    Alias::counter("stoa_gateway_limits_forgotten_total", "stoa_gateway_rate_limit_evictions_total"),
+    Alias::counter(
+        "stoa_gateway_limits_forgotten_total",
+        "stoa_gateway_rate_limit_evictions_total",
+    ),
     Alias::counter("stoa_chat_reads_refused_total", "stoa_im_reads_refused_total"),
     Alias::counter("stoa_im_relays_dropped_total", "stoa_im_node_messages_dropped_total"),
     Alias::counter("stoa_chat_relays_lost_total", "stoa_im_node_messages_lost_total"),
@@ -65,7 +68,10 @@ pub(super) const ALIASES: &[Alias] = &[
     Alias::gauge("stoa_live_copies", "stoa_live_remote_streams"),
     Alias::counter("stoa_live_copies_refused_total", "stoa_live_remote_streams_refused_total"),
     Alias::counter("stoa_live_recoders_refused_total", "stoa_live_transcoders_refused_total"),
-    Alias::counter("stoa_live_recoder_frames_dropped_total", "stoa_live_transcoder_frames_dropped_total"),
+    Alias::counter(
+        "stoa_live_recoder_frames_dropped_total",
+        "stoa_live_transcoder_frames_dropped_total",
+    ),
     Alias::counter("stoa_rtmp_crowded_total", "stoa_rtmp_address_limited_total"),
     Alias::gauge("stoa_mixes", "stoa_egress_active"),
     Alias::counter("stoa_mixer_deaths_total", "stoa_egress_worker_exits_total"),

@@ -87,9 +87,12 @@ impl Figures {
 
 /// Starts the recorder's gauges and labelled counters at zero.
 fn register_series() {
-    for name in
-        ["stoa_gateway_sessions", "stoa_im_sockets", "stoa_live_remote_streams", "stoa_egress_active"]
-    {
+    for name in [
+        "stoa_gateway_sessions",
+        "stoa_im_sockets",
+        "stoa_live_remote_streams",
+        "stoa_egress_active",
+    ] {
         metrics::gauge!(name).increment(0.0);
     }
     for why in ["content", "permission", "size"] {

@@ -55,7 +55,8 @@ mod tests {
         let status = "Name:\tstoa\nVmRSS:\t   2048 kB\n";
         let limits = "Limit  Soft Limit  Hard Limit  Units\nMax open files            20000                20000                files\n";
         let read = ProcessStats::parse(stat, status, limits);
-        let expected = ProcessStats { cpu_us: 3_000_000, memory_bytes: 2 << 20, files: 0, files_max: 20_000 };
+        let expected =
+            ProcessStats { cpu_us: 3_000_000, memory_bytes: 2 << 20, files: 0, files_max: 20_000 };
         assert_eq!(read, expected);
     }
 }

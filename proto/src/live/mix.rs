@@ -61,8 +61,8 @@ pub struct Mix {
 pub struct Holder {
     /// The node.
     pub node: NodeId,
-    /// Fencing token, greater than all earlier epochs of any egress: reports under an older one are
-    /// ignored.
+    /// Fencing token, greater than all earlier epochs of any egress: reports under an older one
+    /// are ignored.
     pub epoch: u64,
     /// Since when.
     pub since: LogTime,

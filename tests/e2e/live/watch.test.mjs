@@ -75,7 +75,7 @@ scenario("what an encoder pushes plays by FLV and by HLS, and a page that was to
   }
   assert.equal(await early.page.$(".talk:not([hidden])"), null, "nobody's room, nobody's chat");
   await encoder.close("SIGTERM");
-  await early.reads("The live has ended.", TOLD_WITHIN_MS);
+  await early.reads("The stream has ended.", TOLD_WITHIN_MS);
   later(push(rtmp(room), { size: "640x360" }));
   await plays(early, 640);
   early.assertSound();
@@ -107,7 +107,7 @@ scenario("where browsers want a click before audio, it plays without and says so
   await plays(viewer, 640);
   assert.equal((await viewer.pictures())[0].muted, true);
   const [button] = await viewer.page.$$(".screen-wake");
-  assert.equal(await button.evaluate((b) => b.innerText), "Turn on sound");
+  assert.equal(await button.evaluate((b) => b.innerText), "Turn on audio");
   await button.click();
   await until("the sound to be on", async () => (await viewer.pictures())[0]?.muted === false);
   await until("the button to go", async () => !(await button.isVisible()));
@@ -118,7 +118,7 @@ scenario("a room goes live from its page, and a viewer asks to join, is let in, 
   const [ana, ben] = [await call("Ana"), await call("Ben")];
   for (const one of [ana, ben]) await until("both to see each other", async () => (await one.pictures()).length === 2);
   await ana.press("Go live");
-  await ana.reads("Names in the picture");
+  await ana.reads("Names in the video");
   await ana.page.evaluate(() => document.querySelector(".live-part .go-live").click());
   await ana.reads("People can watch now.");
   const link = await ana.page.$eval(".address input", (field) => field.value);
@@ -158,9 +158,9 @@ scenario("a room goes live from its page, and a viewer asks to join, is let in, 
   await until("two in the call", async () => (await ana.pictures()).length === 2);
 
   await ana.press("Live");
-  await ana.press("End the live");
+  await ana.press("End the stream");
   await ana.press("Really end it");
-  await eve.reads("The live has ended.");
+  await eve.reads("The stream has ended.");
   await until("nobody to be told that it is live", () => ben.page.evaluate(() => document.querySelector(".live-mark") === null));
   for (const one of [ana, ben, eve]) one.assertSound();
 });

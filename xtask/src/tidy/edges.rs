@@ -7,8 +7,8 @@ use std::{
 
 use serde::Deserialize;
 
-/// Which packages of the workspace each of them may depend on. A package that is not listed breaks the
-/// rule.
+/// Which packages of the workspace each of them may depend on. A package that is not listed breaks
+/// the rule.
 pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
     ("proto", &[]),
     ("rooms", &["proto"]),

@@ -3,7 +3,8 @@
 //!
 //! - [`edges`]: who may depend on whom, what no pure crate may reach, which licences are accepted
 //! - [`budget`]: sizes of files (clippy counts lines of functions and arguments)
-//! - [`text`]: trailing spaces, long lines, left-over work, sleeps in tests, addresses in lock files
+//! - [`text`]: trailing spaces, long lines, left-over work, sleeps in tests, addresses in lock
+//!   files
 //! - [`names`]: metrics and standard terms
 //! - [`dead`]: Rust files that no module names
 

@@ -164,7 +164,8 @@ fn a_stale_table_of_errors_is_reported() {
 #[test]
 fn prose_has_a_width_and_code_has_its_formatter() {
     for (path, start, max) in [("a.rs", "//", 100), ("a.md", "", 120), ("a.md", "|", 160)] {
-        let faults = |width: usize| text::check(&[file(path, &format!("{start:x<width$}\n"))]).len();
+        let faults =
+            |width: usize| text::check(&[file(path, &format!("{start:x<width$}\n"))]).len();
         assert_eq!((faults(max), faults(max + 1)), (0, 1), "{path} {start}");
     }
     assert!(text::check(&[file("a.rs", &format!("{:x<200}\n", "let"))]).is_empty());

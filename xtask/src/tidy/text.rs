@@ -21,7 +21,9 @@ pub(crate) fn check(files: &[File]) -> Vec<String> {
         let Some(text) = &file.text else { continue };
         for (number, line) in text.lines().enumerate() {
             let faults = line_rules(&file.path, line);
-            broken.extend(faults.iter().map(|faults| format!("{}:{}: {faults}", file.path, number + 1)));
+            broken.extend(
+                faults.iter().map(|faults| format!("{}:{}: {faults}", file.path, number + 1)),
+            );
         }
         if !text.is_empty() && !text.ends_with('\n') {
             broken.push(format!("{}: the last line has no end", file.path));

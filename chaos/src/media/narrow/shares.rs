@@ -106,10 +106,7 @@ pub fn run(case: &Case, seed: u64) -> Shares {
 /// What is tried.
 pub const CASES: [(&str, Case); 9] = [
     ("two viewers", Case { link: kbps(1_600), users: [User::Room(40); 2], later: 0 }),
-    (
-        "two viewers, 20 s apart",
-        Case { link: kbps(2_000), users: [User::Room(40); 2], later: 20 },
-    ),
+    ("two viewers, 20 s apart", Case { link: kbps(2_000), users: [User::Room(40); 2], later: 20 }),
     (
         "two viewers, 20 and 200 ms away",
         Case { link: kbps(1_600), users: [User::Room(20), User::Room(200)], later: 10 },

@@ -102,7 +102,10 @@ fn message(body: Body, asker: &Asker<'_>) -> Read {
                 pb::GoneHow::Unspecified | pb::GoneHow::Recalled => Gone::Recalled,
                 pb::GoneHow::Deleted => Gone::Deleted,
                 pb::GoneHow::Expired => {
-                    return Err(Error::field("how", "expiry cannot be requested; messages expire by time only"));
+                    return Err(Error::field(
+                        "how",
+                        "expiry cannot be requested; messages expire by time only",
+                    ));
                 }
             };
             let action = MessageAction::Withdraw { how };

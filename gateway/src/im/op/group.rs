@@ -130,7 +130,10 @@ fn membership(body: Body, asker: &Asker<'_>) -> Read {
             } else {
                 let until = ban.until.map(|until| time::moment("until", until)).transpose()?;
                 if until == Some(LogTime(0)) {
-                    return Err(Error::field("until", "0 is in the past; omit the field for no expiry"));
+                    return Err(Error::field(
+                        "until",
+                        "0 is in the past; omit the field for no expiry",
+                    ));
                 }
                 GroupAction::Ban { user, until }
             };

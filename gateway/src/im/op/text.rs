@@ -67,11 +67,8 @@ pub(crate) fn users<C: FromIterator<UserId>>(field: &str, texts: &[String]) -> R
 /// A client's key has 16 bytes.
 pub(crate) fn key(field: &str, bytes: &[u8]) -> Result<ClientKey, Error> {
     let wrong = || {
-        let uuid = if bytes.len() == UUID_TEXT {
-            "; send the UUID's bytes, not its text"
-        } else {
-            ""
-        };
+        let uuid =
+            if bytes.len() == UUID_TEXT { "; send the UUID's bytes, not its text" } else { "" };
         Error::field(field, format!("this has {} bytes instead of 16{uuid}", bytes.len()))
     };
     bytes.try_into().map(ClientKey).map_err(|_| wrong())

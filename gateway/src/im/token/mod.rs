@@ -169,7 +169,8 @@ impl Tokens {
         }
         let user = match &claims.identity {
             Some(identity) => {
-                let no_id = |error| AuthError::Claim(format!("sub is not a valid user id: {error}"));
+                let no_id =
+                    |error| AuthError::Claim(format!("sub is not a valid user id: {error}"));
                 Some(UserId::try_from(identity.as_str()).map_err(no_id)?)
             }
             None => None,
@@ -182,7 +183,8 @@ impl Tokens {
         let epoch = claims.token.other.get("epoch").and_then(Value::as_u64);
         Ok(Bearer::User(User {
             user: user.ok_or(Error::IdentityMissing)?,
-            device: device.map_err(|error| AuthError::Claim(format!("did is not a valid id: {error}")))?,
+            device: device
+                .map_err(|error| AuthError::Claim(format!("did is not a valid id: {error}")))?,
             login: None,
             epoch: epoch.and_then(|epoch| u32::try_from(epoch).ok()),
             expires_at_s,

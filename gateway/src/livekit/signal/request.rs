@@ -113,9 +113,7 @@ impl Signal {
             Announced::Publish(intent) => return self.publish([*intent]),
             Announced::Queued => (Reason::Queued, ""),
             Announced::LimitExceeded => (Reason::LimitExceeded, "too many tracks are announced"),
-            Announced::Unsupported => {
-                (Reason::UnsupportedType, "unsupported track type")
-            }
+            Announced::Unsupported => (Reason::UnsupportedType, "unsupported track type"),
             Announced::Invalid => (Reason::InvalidRequest, "an id is missing, or a name too long"),
         };
         self.respond(0, reason, message, Echo::AddTrack(request));

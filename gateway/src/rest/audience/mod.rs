@@ -62,12 +62,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         "Done",
         "Invites a viewer into the room through the live chat. Needs a token with roomAdmin for the room.",
     ),
-    Extra::new(
-        ("DELETE", INVITATION),
-        None,
-        "Done",
-        "Declines a viewer's request to join.",
-    ),
+    Extra::new(("DELETE", INVITATION), None, "Done", "Declines a viewer's request to join."),
     Extra::new(
         ("POST", ACCEPT),
         Some("InvitationAccept"),

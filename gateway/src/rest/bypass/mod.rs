@@ -91,7 +91,12 @@ pub(super) const EXTRAS: &[Extra] = &[
     extra("DELETE", NAMED, "Bypass", "Stops an egress. Its URLs stay reserved for an hour."),
     Extra {
         query: &["room"],
-        ..extra("GET", "/v1/streams", "Lives", "Lists streams: egresses, and streams published to any node.")
+        ..extra(
+            "GET",
+            "/v1/streams",
+            "Lives",
+            "Lists streams: egresses, and streams published to any node.",
+        )
     },
 ];
 

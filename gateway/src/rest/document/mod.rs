@@ -15,9 +15,10 @@ use super::{
     routes::{Acting, ROUTES, Route},
     sessions, settings,
 };
-use crate::{route_aliases::ROUTE_ALIASES,
+use crate::{
     error::Error,
     im::{Chat, wire::pb::JSON_SCHEMAS},
+    route_aliases::ROUTE_ALIASES,
 };
 
 #[cfg(test)]

@@ -48,8 +48,8 @@ pub struct Visit<'a> {
 /// The rules for one action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rules {
-    /// Signing keys: the main one and its successor or predecessor. Empty: all requests are denied,
-    /// unless `open`.
+    /// Signing keys: the main one and its successor or predecessor. Empty: all requests are
+    /// denied, unless `open`.
     pub keys: Vec<String>,
     /// Whether no signature is needed.
     pub open: bool,

@@ -55,7 +55,9 @@ impl Wanted {
         }
         // Concurrent requests get a copy meanwhile.
         let made = make(bytes).map(Arc::new);
-        let made = made.inspect_err(|error| tracing::debug!(%error, "cannot create in-memory segment file")).ok()?;
+        let made = made
+            .inspect_err(|error| tracing::debug!(%error, "cannot create in-memory segment file"))
+            .ok()?;
         if let Some(asked) = self.locked().iter_mut().find(|asked| asked.name == name) {
             asked.file = Some(Arc::clone(&made));
         }

@@ -49,7 +49,8 @@ impl Disk {
                 let Some(open) = &mut self.open else { return Ok(()) };
                 (&*open.file).write_all(&bytes)?;
                 open.bytes += bytes.len() as u64;
-                metrics::counter!("stoa_recording_written_bytes_total").increment(bytes.len() as u64);
+                metrics::counter!("stoa_recording_written_bytes_total")
+                    .increment(bytes.len() as u64);
             }
             Step::Close(ending) => {
                 let Some(open) = &self.open else { return Ok(()) };

@@ -37,7 +37,9 @@ pub(super) async fn run(shared: Weak<Shared>) {
         };
         match tokio::task::spawn_blocking(work).await {
             Ok(Ok(0)) => {}
-            Ok(Ok(deleted)) => tracing::info!(deleted, "deleted expired recordings and screenshots"),
+            Ok(Ok(deleted)) => {
+                tracing::info!(deleted, "deleted expired recordings and screenshots")
+            }
             Ok(Err(error)) => tracing::error!(%error, "old recordings cannot be deleted"),
             Err(error) => tracing::error!(%error, "recording retention task failed"),
         }

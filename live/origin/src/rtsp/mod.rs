@@ -49,7 +49,9 @@ pub enum RtspError {
     #[error("{0}")]
     Io(#[from] io::Error),
     /// The server wants a name and a password, or other ones.
-    #[error("the server requires a name and a password that are valid: rtsp://name:password@host/path")]
+    #[error(
+        "the server requires a name and a password that are valid: rtsp://name:password@host/path"
+    )]
     Unauthorized,
     /// The server refused.
     #[error("the server answers {0}")]

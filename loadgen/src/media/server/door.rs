@@ -80,7 +80,8 @@ impl Door {
         request.headers_mut().insert(header.0, HeaderValue::from_str(&header.1)?);
         let config = WebSocketConfig::default().read_buffer_size(READ_BYTES).write_buffer_size(0);
         let entering = client_async_with_config(request, self.pipe, Some(config));
-        let entered = timeout(PATIENCE, entering).await.context("the WebSocket handshake timed out")?;
+        let entered =
+            timeout(PATIENCE, entering).await.context("the WebSocket handshake timed out")?;
         Ok(entered.map_err(refusal)?.0)
     }
 }

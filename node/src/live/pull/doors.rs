@@ -50,7 +50,8 @@ async fn begin(State(pulls): State<Pulls>, body: Bytes) -> Result<StatusCode, Er
         Begun::Now => remember(&pulls).await.map(|()| StatusCode::CREATED),
         Begun::Before => Ok(StatusCode::OK),
         Begun::Otherwise => {
-            let message = "the stream is pulled from another source: stop that pull first".to_owned();
+            let message =
+                "the stream is pulled from another source: stop that pull first".to_owned();
             let (code, retry) = (ErrorCode::StreamBusy, Retry::Never);
             Err(Refusal { code, message, retry }.into())
         }

@@ -53,7 +53,9 @@ enum Way {
 /// Why a pull failed. Messages are user-facing and contain no secrets.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Fault {
-    #[error("the address resolves to this machine or a private network; live.pull_private_networks allows it")]
+    #[error(
+        "the address resolves to this machine or a private network; live.pull_private_networks allows it"
+    )]
     Inside,
     #[error("the system's certificates cannot be read")]
     Distrustful,

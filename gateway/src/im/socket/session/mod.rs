@@ -366,7 +366,9 @@ impl Session {
             let renewed =
                 Guest::read(&self.chat, token).ok_or(Error::GrantMissing("roomJoin"))??;
             if !guest.is(&renewed) {
-                return Err(Error::Malformed("the token belongs to another session: reconnect with it"));
+                return Err(Error::Malformed(
+                    "the token belongs to another session: reconnect with it",
+                ));
             }
             self.expires_at = instant_of(&self.chat, Instant::now(), renewed.expires_at_s);
             return Ok(());
@@ -378,7 +380,9 @@ impl Session {
             && user.login == owner.login
             && user.epoch == owner.epoch;
         if !is_same {
-            return Err(Error::Malformed("the token belongs to another session: reconnect with it"));
+            return Err(Error::Malformed(
+                "the token belongs to another session: reconnect with it",
+            ));
         }
         self.chat.check_access(&user).await?;
         self.expires_at = instant_of(&self.chat, Instant::now(), user.expires_at_s);

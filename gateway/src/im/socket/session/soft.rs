@@ -26,9 +26,10 @@ impl Session {
             PresenceError::TextTooLong => {
                 Error::TooMany { what: "the bytes of the text", limit: 64 }
             }
-            PresenceError::Offline => {
-                Error::field("status", "offline cannot be set; use STATUS_INVISIBLE to appear offline")
-            }
+            PresenceError::Offline => Error::field(
+                "status",
+                "offline cannot be set; use STATUS_INVISIBLE to appear offline",
+            ),
             PresenceError::TooMany => {
                 Error::TooMany { what: "subscriptions", limit: SUBSCRIPTIONS_MAX }
             }

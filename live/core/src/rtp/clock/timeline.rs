@@ -47,8 +47,8 @@ pub(in crate::rtp) struct Timeline {
     shift: Option<i64>,
     moved_at: i64,
     late_since: Option<i64>,
-    /// The least by which video took longer than audio from capture to sending, in any ten seconds;
-    /// negative where audio took longer.
+    /// The least by which video took longer than audio from capture to sending, in any ten
+    /// seconds; negative where audio took longer.
     coding: Option<i64>,
 }
 
