@@ -5,7 +5,7 @@ use proto::{
     error::{ErrorCode, Retry},
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, RoomName},
-    ingress::{Action, Command, Guest, Ingress, Input, StreamKey},
+    ingress::{Action, Command, Ingress, IngressParticipant, Input, StreamKey},
 };
 use reqwest::Url;
 use serde_json::Value;
@@ -76,7 +76,7 @@ impl Shared {
         &self,
         id: IngressId,
         input: Input,
-        guest: Guest,
+        guest: IngressParticipant,
     ) -> Result<Ingress, Error> {
         let create = Action::Create { input, guest: Box::new(guest) };
         self.ask_ingress(id, create).await?.ok_or(Error::NotFound)
@@ -147,8 +147,8 @@ impl Shared {
 }
 
 /// What the key of an ingress allows.
-fn claims(guest: Guest, now_s: u64) -> Claims {
-    let Guest { room, identity, name, metadata, .. } = guest;
+fn claims(guest: IngressParticipant, now_s: u64) -> Claims {
+    let IngressParticipant { room, identity, name, metadata, .. } = guest;
     let token = Token::join(identity.as_str(), room.as_str(), now_s);
     let permission = Permission { can_subscribe: false, ..Permission::default() };
     let grant = Grant {

@@ -4,12 +4,12 @@ use std::{fmt, net::IpAddr, path::PathBuf, sync::Arc};
 
 use axum::http::{HeaderMap, header};
 use proto::{
-    error::ErrorCode,
-    id::{MixId, NodeId, RoomName, StreamName},
-    live::{
-        Command, Mix, MixSpec,
-        command::{Action, Allowance},
+    egress::{
+        Command, Egress, EgressSpec,
+        command::{Action, Quota},
     },
+    error::ErrorCode,
+    id::{EgressId, NodeId, RoomName, StreamName},
 };
 use tokio::sync::mpsc;
 
@@ -31,7 +31,7 @@ pub struct Live {
     /// The RTMP port advertised to callers.
     pub rtmp_port: u16,
     /// Egress quota per API key.
-    pub allowance: Allowance,
+    pub allowance: Quota,
     /// The node's live streams; `None`: it has none.
     pub origin: Option<Arc<dyn Origin>>,
     /// Directory of egress logo and background images.
@@ -43,7 +43,7 @@ pub struct Live {
 impl Default for Live {
     /// Port 1935; 100 egresses for each key, of any length.
     fn default() -> Self {
-        let allowance = Allowance { mixes: 100, minutes: 0 };
+        let allowance = Quota { egresses: 100, minutes: 0 };
         Self {
             rtmp_port: 1935,
             allowance,
@@ -155,7 +155,7 @@ pub(crate) struct Host<'a> {
 }
 
 /// An id made of 96 bits that are random, or that come of an idempotency key.
-pub(crate) fn mix_id(bits: [u8; 12]) -> MixId {
+pub(crate) fn mix_id(bits: [u8; 12]) -> EgressId {
     minted("MX_", &bits).into()
 }
 
@@ -185,15 +185,15 @@ pub(crate) fn check_rights(claims: &Claims, room: &RoomName) -> Result<(), Error
 
 impl Shared {
     /// Applies an egress command and returns the new state.
-    pub(crate) async fn ask_mix(&self, mix: MixId, action: Action) -> Result<Mix, Error> {
-        match self.call(Call::Mix(Box::new(Command { mix, action }))).await? {
+    pub(crate) async fn ask_mix(&self, egress: EgressId, action: Action) -> Result<Egress, Error> {
+        match self.call(Call::Mix(Box::new(Command { egress, action }))).await? {
             Answer::Mix(mix) => Ok(*mix),
             answer => Err(unexpected(&answer)),
         }
     }
 
     /// The egresses of a room, the newest last, or of all.
-    pub(crate) async fn mixes(&self, room: Option<RoomName>) -> Result<Vec<Mix>, Error> {
+    pub(crate) async fn mixes(&self, room: Option<RoomName>) -> Result<Vec<Egress>, Error> {
         match self.call(Call::Mixes { room }).await? {
             Answer::Mixes(mixes) => Ok(mixes),
             answer => Err(unexpected(&answer)),
@@ -204,10 +204,10 @@ impl Shared {
     /// preserved.
     pub(crate) async fn change_mix(
         &self,
-        mut mix: Mix,
+        mut mix: Egress,
         version: Option<u32>,
-        change: impl Fn(&mut MixSpec) -> Result<(), Error>,
-    ) -> Result<Mix, Error> {
+        change: impl Fn(&mut EgressSpec) -> Result<(), Error>,
+    ) -> Result<Egress, Error> {
         let mut changes = 0;
         loop {
             let mut spec = mix.spec.clone();

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 
 use proto::{
+    egress::{self, Egress},
     error::{ErrorCode, Retry},
-    id::{Identity, MixId, ParticipantSid, RoomName, RoomSid, TrackSid},
+    id::{EgressId, Identity, ParticipantSid, RoomName, RoomSid, TrackSid},
     ingress::{self, Ingress},
-    live::{self, Mix},
     media::{Codec, MediaKind, Source},
     room::{Participant, ParticipantState, Publication, Room, RoomSettings},
     time::LogTime,
@@ -159,7 +159,7 @@ pub(crate) fn publication(sid: &str, source: Source) -> Publication {
 
 /// A minimal fake node that applies egress commands.
 pub(crate) fn mixes() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'static {
-    let mixes = Mutex::new(Vec::<Mix>::new());
+    let mixes = Mutex::new(Vec::<Egress>::new());
     let refuse = |code: ErrorCode| {
         Err(Refusal { code, message: code.text().to_owned(), retry: Retry::Never })
     };
@@ -167,31 +167,31 @@ pub(crate) fn mixes() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'sta
         let mut mixes = mixes.lock().unwrap();
         let command = match call {
             Call::Mixes { room } => {
-                let is_meant = |mix: &&Mix| room.as_ref().is_none_or(|room| *room == mix.room);
+                let is_meant = |mix: &&Egress| room.as_ref().is_none_or(|room| *room == mix.room);
                 return Ok(Answer::Mixes(mixes.iter().filter(is_meant).cloned().collect()));
             }
             Call::Mix(command) => command,
             other => panic!("{other:?} is not about mixes"),
         };
-        if let live::command::Action::Start(start) = &command.action {
+        if let egress::command::Action::Start(start) = &command.action {
             if start.room.as_str() == "busy" {
                 return refuse(ErrorCode::AlreadyLive);
             }
-            mixes.push(mix(&command.mix, start));
+            mixes.push(mix(&command.egress, start));
         }
-        let mix = mixes.iter_mut().find(|mix| mix.id == command.mix);
+        let mix = mixes.iter_mut().find(|mix| mix.id == command.egress);
         let Some(mix) = mix else { return refuse(ErrorCode::MixNotFound) };
         match &command.action {
-            live::command::Action::Update { version, .. } if *version != Some(mix.version) => {
+            egress::command::Action::Update { version, .. } if *version != Some(mix.version) => {
                 return refuse(ErrorCode::MixChanged);
             }
-            live::command::Action::Update { spec, .. } => {
+            egress::command::Action::Update { spec, .. } => {
                 mix.spec = (**spec).clone();
                 mix.version += 1;
-                mix.pushes.resize(mix.spec.targets.len(), live::Push::default());
+                mix.pushes.resize(mix.spec.targets.len(), egress::Push::default());
             }
-            live::command::Action::Stop => {
-                mix.state = live::MixState::Ended(live::EndReason::Stopped);
+            egress::command::Action::Stop => {
+                mix.state = egress::EgressState::Ended(egress::EndReason::Stopped);
             }
             _ => {}
         }
@@ -199,24 +199,25 @@ pub(crate) fn mixes() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'sta
     }
 }
 
-fn mix(id: &MixId, start: &live::command::Start) -> Mix {
-    let (live::command::Naming::Exactly(stream) | live::command::Naming::Again { or: stream }) =
-        &start.stream;
-    let timed_out = live::Push { state: live::PushState::TimedOut, since: LogTime(NOW_S * 1000) };
-    Mix {
+fn mix(id: &EgressId, start: &egress::command::Start) -> Egress {
+    let (egress::command::StreamNaming::Exactly(stream)
+    | egress::command::StreamNaming::Again { or: stream }) = &start.stream;
+    let timed_out =
+        egress::Push { state: egress::PushState::TimedOut, since: LogTime(NOW_S * 1000) };
+    Egress {
         id: id.clone(),
         room: start.room.clone(),
         stream: stream.clone(),
         account: start.account.clone(),
         spec: start.spec.clone(),
         version: 1,
-        state: live::MixState::Live,
+        state: egress::EgressState::Live,
         since: LogTime(NOW_S * 1000),
         created_at: LogTime(NOW_S * 1000),
         holder: None,
         room_closed_at: None,
         pushes: vec![timed_out; start.spec.targets.len()],
-        made: live::Made::default(),
+        outputs: egress::EgressOutputs::default(),
         missing: Vec::new(),
     }
 }

@@ -6,7 +6,7 @@ use proto::im::{
     Account, AccountState, Credential, Entity, Event, Reject, Reply, UserId,
     account::{ContactRules, NewAccount, Profile},
     command::{AccountAction, Keep},
-    event::{Imported, SessionEnd},
+    event::{ImportResult, SessionEnd},
     id::ClientKey,
     limit::{CREDENTIAL_BYTES_MAX, IMPORT_MAX},
     reject::Part,
@@ -80,12 +80,12 @@ pub(crate) fn import(
     let make = |new: &NewAccount| {
         // The id of a deleted account is refused below.
         if tx.account(&new.user).is_some_and(|known| known.state != AccountState::Deleted) {
-            return Imported::Exists;
+            return ImportResult::Exists;
         }
         let what = (&new.credential, &new.profile, new.rules);
         match create(tx, &new.user, ClientKey::default(), what) {
-            Ok(_) => Imported::Created,
-            Err(reject) => Imported::Refused(reject),
+            Ok(_) => ImportResult::Created,
+            Err(reject) => ImportResult::Refused(reject),
         }
     };
     Ok(Reply::Imported(accounts.iter().map(make).collect::<Vec<_>>()))

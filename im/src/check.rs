@@ -5,7 +5,7 @@ use alloc::collections::BTreeMap;
 use proto::im::{
     Reject,
     limit::{CUSTOM_BYTES_MAX, KEY_BYTES_MAX},
-    reject::{Many, Part},
+    reject::{LimitKind, Part},
 };
 
 /// At most so many bytes or items.
@@ -19,12 +19,12 @@ pub(crate) const fn filled(part: Part, bytes: usize, limit: usize) -> Result<(),
 }
 
 /// Fewer than `limit`, so that there is room for another.
-pub(crate) const fn room(what: Many, count: u32, limit: u32) -> Result<(), Reject> {
+pub(crate) const fn room(what: LimitKind, count: u32, limit: u32) -> Result<(), Reject> {
     if count >= limit { Err(Reject::TooMany { what, limit }) } else { Ok(()) }
 }
 
 /// Not more than `limit`.
-pub(crate) fn at_most(what: Many, count: usize, limit: usize) -> Result<(), Reject> {
+pub(crate) fn at_most(what: LimitKind, count: usize, limit: usize) -> Result<(), Reject> {
     let limit_said = u32::try_from(limit).unwrap_or(u32::MAX);
     if count > limit { Err(Reject::TooMany { what, limit: limit_said }) } else { Ok(()) }
 }
@@ -52,5 +52,5 @@ pub(crate) fn change_fields(
             }
         }
     }
-    at_most(Many::Fields, fields.len(), limit)
+    at_most(LimitKind::Fields, fields.len(), limit)
 }

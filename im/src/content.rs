@@ -6,8 +6,8 @@ use proto::im::{
         CONTENT_BYTES_MAX, MENTIONS_MAX, MERGED_BYTES_MAX, MERGED_MAX, MESSAGE_DATA_BYTES_MAX,
         TTL_MAX,
     },
-    message::{File, Picture},
-    reject::{Many, Part},
+    message::{File, Preview},
+    reject::{LimitKind, Part},
 };
 
 use crate::check;
@@ -38,7 +38,7 @@ pub(crate) fn check(content: &Content) -> Result<(), Reject> {
 /// Refuses options that are too large.
 pub(crate) fn check_options(options: &MessageOptions) -> Result<(), Reject> {
     check::within(Part::Data, options.data.len(), MESSAGE_DATA_BYTES_MAX)?;
-    check::at_most(Many::Mentions, options.mentions.users.len(), MENTIONS_MAX)?;
+    check::at_most(LimitKind::Mentions, options.mentions.users.len(), MENTIONS_MAX)?;
     match options.ttl {
         Some(ttl) if ttl.is_zero() || ttl > TTL_MAX => {
             let seconds =
@@ -54,8 +54,8 @@ pub(crate) fn check_options(options: &MessageOptions) -> Result<(), Reject> {
 fn bytes(content: &Content) -> usize {
     match content {
         Content::Text { text } => text.len(),
-        Content::Image { file, picture } | Content::Video { file, picture, .. } => {
-            of_file(file) + of_picture(picture)
+        Content::Image { file, preview } | Content::Video { file, preview, .. } => {
+            of_file(file) + of_picture(preview)
         }
         Content::Voice { file, .. } | Content::File { file } => of_file(file),
         // A location without a title is not empty.
@@ -73,6 +73,6 @@ const fn of_file(file: &File) -> usize {
     file.url.len() + file.name.len() + file.mime.len() + file.digest.len()
 }
 
-const fn of_picture(picture: &Picture) -> usize {
+const fn of_picture(picture: &Preview) -> usize {
     picture.thumbnail.len()
 }

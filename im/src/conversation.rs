@@ -8,7 +8,7 @@ use proto::im::{
     command::{ConversationAction, SettingsChange},
     conversation::ConversationSettings,
     limit::{DRAFT_BYTES_MAX, FOLDERS_MAX, LABEL_BYTES_MAX, PAGE_MAX, PINNED_CONVERSATIONS_MAX},
-    reject::{Many, Part},
+    reject::{LimitKind, Part},
 };
 
 use crate::{asker::Asker, check, key, tx::Tx};
@@ -118,7 +118,7 @@ fn update(tx: &mut Tx<'_>, part: Share<'_>, change: &SettingsChange) -> Result<R
     }
     if settings.pinned && !old.pinned {
         let pinned = tx.tally(part.user).pinned;
-        check::room(Many::PinnedConversations, pinned, PINNED_CONVERSATIONS_MAX)?;
+        check::room(LimitKind::PinnedConversations, pinned, PINNED_CONVERSATIONS_MAX)?;
     }
     count_pinned(tx, part.user, old.pinned, settings.pinned);
     keep(tx, &part, &UserConversation { settings, ..part.own.clone() });
@@ -126,7 +126,7 @@ fn update(tx: &mut Tx<'_>, part: Share<'_>, change: &SettingsChange) -> Result<R
 }
 
 fn check_folders(folders: &BTreeSet<String>) -> Result<(), Reject> {
-    check::at_most(Many::Folders, folders.len(), FOLDERS_MAX)?;
+    check::at_most(LimitKind::Folders, folders.len(), FOLDERS_MAX)?;
     folders.iter().try_for_each(|folder| check::filled(Part::Name, folder.len(), LABEL_BYTES_MAX))
 }
 

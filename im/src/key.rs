@@ -8,9 +8,9 @@ use core::marker::PhantomData;
 use proto::{
     im::{
         Account, Block, Credential, Device, DeviceId, Follow, Friend, FriendRequest, Group,
-        GroupId, Head, LiveLease, LiveRoom, Member, Message, Pair, Profile, Sequence, Settings,
-        UserConversation, UserId, UserSeq,
-        account::Tally,
+        GroupId, Head, LiveChatId, LiveChatLease, Member, Message, Pair, Profile, Sequence,
+        Settings, UserConversation, UserId, UserSeq,
+        account::AccountCounts,
         conversation::{ChangeHead, Entity},
         group::{Ban, JoinRequest, Pin},
         id::{ClientKey, ConversationId},
@@ -161,7 +161,7 @@ pub(crate) fn device(user: &UserId, device: &DeviceId) -> Row<Device> {
     Key::of(table::DEVICE).user(user).text(device.as_str()).row()
 }
 
-pub(crate) fn tally(user: &UserId) -> Row<Tally> {
+pub(crate) fn tally(user: &UserId) -> Row<AccountCounts> {
     Key::of(table::TALLY).user(user).row()
 }
 
@@ -207,7 +207,7 @@ pub(crate) fn change(user: &UserId, at: UserSeq) -> Row<Entity> {
 }
 
 /// The lease of a live chat.
-pub(crate) fn live(room: &LiveRoom) -> Row<LiveLease> {
+pub(crate) fn live(room: &LiveChatId) -> Row<LiveChatLease> {
     Key::of(table::LIVE).text(room.as_str()).row()
 }
 

@@ -10,7 +10,7 @@ use proto::{
         id::{ClientKey, ConversationId, Sequence},
         limit::KEYS_KEPT,
     },
-    store::{Direction, Scan, View},
+    store::{Direction, ScanControl, View},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -72,7 +72,7 @@ pub(crate) fn forget(tx: &mut Tx<'_>, budget: usize) -> usize {
     if budget > 0 {
         tx.scan(&prefix, &end, Direction::Up, &mut |key, _| {
             keys.push(key.to_vec());
-            if keys.len() < budget { Scan::More } else { Scan::Enough }
+            if keys.len() < budget { ScanControl::Continue } else { ScanControl::Stop }
         });
     }
     let forgotten = keys.len();

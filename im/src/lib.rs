@@ -98,7 +98,7 @@ mod wheel;
 use alloc::vec::Vec;
 
 use proto::{
-    im::{Action, Command, Event, Outcome, Reject, Reply, account::Settings},
+    im::{Action, Command, CommandOutput, Event, Reject, Reply, account::Settings},
     store::{Batch, View},
     time::LogTime,
 };
@@ -122,12 +122,12 @@ pub fn apply(
     at: LogTime,
     command: &Command,
     batch: &mut Batch,
-) -> Result<Outcome, Reject> {
+) -> Result<CommandOutput, Reject> {
     let mut tx = Tx::new(view, batch, at);
     let reply = dispatch(&mut tx, command)?;
     let (own, events): (Batch, Vec<Event>) = tx.finish();
     batch.merge(own);
-    Ok(Outcome { reply, events })
+    Ok(CommandOutput { reply, events })
 }
 
 fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {

@@ -4,9 +4,11 @@
 use proto::{
     im::{
         Event, Reject, Reply,
-        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRAINED_MAX},
-        live::{LIVE_ROOM_BYTES_MAX, LiveAction, LiveLease, LiveRoom, Restraint},
-        reject::{Many, Part},
+        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_MAX},
+        live_chat::{
+            LIVE_CHAT_ID_BYTES_MAX, LiveChatAction, LiveChatId, LiveChatLease, Restriction,
+        },
+        reject::{LimitKind, Part},
     },
     time::LogTime,
 };
@@ -31,41 +33,41 @@ pub(crate) struct LiveTally {
 pub(crate) fn act(
     tx: &mut Tx<'_>,
     asker: &Asker,
-    room: &LiveRoom,
-    action: &LiveAction,
+    room: &LiveChatId,
+    action: &LiveChatAction,
 ) -> Result<Reply, Reject> {
     asker.backend_only()?;
     let lease = tx.read(&key::live(room));
     match action {
-        LiveAction::Take { holder, instead_of } => match lease {
-            Some(LiveLease { epoch, .. }) if *instead_of != Some(epoch) => {}
+        LiveChatAction::Take { holder, instead_of } => match lease {
+            Some(LiveChatLease { epoch, .. }) if *instead_of != Some(epoch) => {}
             lease => {
                 let epoch = next_epoch(tx, lease.is_none())?;
                 let due = lease.as_ref().map(|lease| lease.until);
-                let restrained = lease.map(|lease| lease.restrained).unwrap_or_default();
+                let restrictions = lease.map(|lease| lease.restrictions).unwrap_or_default();
                 let until = tx.at + LIVE_LEASE_KEPT;
-                let taken = LiveLease { holder: *holder, epoch, until, restrained };
+                let taken = LiveChatLease { holder: *holder, epoch, until, restrictions };
                 file(tx, room, due, &taken);
                 tx.tell(Event::LiveHeld { room: room.clone(), lease: taken });
             }
         },
-        LiveAction::Renew { holder, epoch } => {
+        LiveChatAction::Renew { holder, epoch } => {
             if let Some(lease) = lease
                 && (lease.holder, lease.epoch) == (*holder, *epoch)
             {
                 let due = lease.until;
-                let renewed = LiveLease { until: tx.at + LIVE_LEASE_KEPT, ..lease };
+                let renewed = LiveChatLease { until: tx.at + LIVE_LEASE_KEPT, ..lease };
                 file(tx, room, Some(due), &renewed);
             }
         }
-        LiveAction::End { epoch } => {
+        LiveChatAction::End { epoch } => {
             if let Some(lease) = lease
                 && epoch.is_none_or(|epoch| epoch == lease.epoch)
             {
                 end(tx, room, &lease, epoch.is_none());
             }
         }
-        LiveAction::Restrain(restraint) => {
+        LiveChatAction::Restrict(restraint) => {
             if let Some(lease) = lease {
                 restrain(tx, room, lease, restraint)?;
             }
@@ -76,24 +78,24 @@ pub(crate) fn act(
 
 fn restrain(
     tx: &mut Tx<'_>,
-    room: &LiveRoom,
-    mut lease: LiveLease,
-    restraint: &Restraint,
+    room: &LiveChatId,
+    mut lease: LiveChatLease,
+    restraint: &Restriction,
 ) -> Result<(), Reject> {
-    if restraint.who.is_empty() || restraint.who.len() > LIVE_ROOM_BYTES_MAX {
-        let (bytes, limit) = (restraint.who.len(), LIVE_ROOM_BYTES_MAX);
+    if restraint.who.is_empty() || restraint.who.len() > LIVE_CHAT_ID_BYTES_MAX {
+        let (bytes, limit) = (restraint.who.len(), LIVE_CHAT_ID_BYTES_MAX);
         return Err(Reject::Length { part: Part::Name, bytes, limit });
     }
-    let is_other = |other: &Restraint| {
+    let is_other = |other: &Restriction| {
         other.until > tx.at && (&other.who, other.guest) != (&restraint.who, restraint.guest)
     };
-    lease.restrained.retain(is_other);
+    lease.restrictions.retain(is_other);
     if restraint.until > tx.at {
-        if lease.restrained.len() >= LIVE_RESTRAINED_MAX {
-            let limit = u32::try_from(LIVE_RESTRAINED_MAX).unwrap_or(u32::MAX);
-            return Err(Reject::TooMany { what: Many::LiveRestrained, limit });
+        if lease.restrictions.len() >= LIVE_RESTRICTIONS_MAX {
+            let limit = u32::try_from(LIVE_RESTRICTIONS_MAX).unwrap_or(u32::MAX);
+            return Err(Reject::TooMany { what: LimitKind::LiveRestrained, limit });
         }
-        lease.restrained.push(restraint.clone());
+        lease.restrictions.push(restraint.clone());
     }
     tx.put(key::live(room), &lease);
     tx.tell(Event::LiveHeld { room: room.clone(), lease });
@@ -101,8 +103,8 @@ fn restrain(
 }
 
 /// A lease that was not renewed is forgotten.
-pub(crate) fn expire(tx: &mut Tx<'_>, room: &LiveRoom) {
-    let lease: Option<LiveLease> = tx.read(&key::live(room));
+pub(crate) fn expire(tx: &mut Tx<'_>, room: &LiveChatId) {
+    let lease: Option<LiveChatLease> = tx.read(&key::live(room));
     if let Some(lease) = lease.filter(|lease| lease.until <= tx.at) {
         end(tx, room, &lease, false);
     }
@@ -113,7 +115,7 @@ fn next_epoch(tx: &mut Tx<'_>, is_new: bool) -> Result<u64, Reject> {
     if is_new {
         if tally.leases >= LIVE_LEASES_MAX {
             let limit = LIVE_LEASES_MAX;
-            return Err(Reject::TooMany { what: Many::LiveRooms, limit });
+            return Err(Reject::TooMany { what: LimitKind::LiveRooms, limit });
         }
         tally.leases += 1;
     }
@@ -122,19 +124,19 @@ fn next_epoch(tx: &mut Tx<'_>, is_new: bool) -> Result<u64, Reject> {
     Ok(tally.epoch)
 }
 
-fn file(tx: &mut Tx<'_>, room: &LiveRoom, before: Option<LogTime>, lease: &LiveLease) {
+fn file(tx: &mut Tx<'_>, room: &LiveChatId, before: Option<LogTime>, lease: &LiveChatLease) {
     unfile(tx, room, before);
     wheel::file(tx, lease.until, &Task::LiveLease(room.clone()));
     tx.put(key::live(room), lease);
 }
 
-fn unfile(tx: &mut Tx<'_>, room: &LiveRoom, due: Option<LogTime>) {
+fn unfile(tx: &mut Tx<'_>, room: &LiveChatId, due: Option<LogTime>) {
     if let Some(due) = due {
         wheel::unfile(tx, due, &Task::LiveLease(room.clone()));
     }
 }
 
-fn end(tx: &mut Tx<'_>, room: &LiveRoom, lease: &LiveLease, closed: bool) {
+fn end(tx: &mut Tx<'_>, room: &LiveChatId, lease: &LiveChatLease, closed: bool) {
     unfile(tx, room, Some(lease.until));
     tx.remove(key::live(room));
     let mut tally = tx.read(&key::live_tally()).unwrap_or_default();

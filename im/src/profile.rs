@@ -5,7 +5,7 @@ use proto::im::{
     account::Visibility,
     command::ProfileChange,
     limit::{ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, URL_BYTES_MAX},
-    reject::{Many, Part},
+    reject::{LimitKind, Part},
 };
 
 use crate::{asker::existing, check, key, tx::Tx};
@@ -15,7 +15,7 @@ pub(crate) fn check(profile: &Profile) -> Result<(), Reject> {
     check::within(Part::Name, profile.name.len(), NAME_BYTES_MAX)?;
     check::within(Part::Url, profile.avatar.len(), URL_BYTES_MAX)?;
     check::within(Part::About, profile.about.len(), ABOUT_BYTES_MAX)?;
-    check::at_most(Many::Fields, profile.custom.len(), CUSTOM_FIELDS_MAX)?;
+    check::at_most(LimitKind::Fields, profile.custom.len(), CUSTOM_FIELDS_MAX)?;
     profile.custom.iter().try_for_each(|(key, field)| check::field(key, &field.value))
 }
 

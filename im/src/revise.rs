@@ -9,10 +9,10 @@ use proto::{
         event::GroupPart,
         group::Pin,
         limit::{EDITS_MAX, PINS_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, REACTIONS_PER_USER_MAX},
-        message::{Content, Edit, Gone},
-        reject::{Many, Part},
+        message::{Content, Edit, RemovalReason},
+        reject::{LimitKind, Part},
     },
-    store::{Direction, Scan, View},
+    store::{Direction, ScanControl, View},
     time::LogTime,
 };
 
@@ -140,12 +140,12 @@ pub(crate) fn revise(
     tx.tell(Event::MessageChanged { conversation, message });
 }
 
-fn withdraw(tx: &mut Tx<'_>, case: &mut Case<'_>, how: Gone) -> Result<bool, Reject> {
+fn withdraw(tx: &mut Tx<'_>, case: &mut Case<'_>, how: RemovalReason) -> Result<bool, Reject> {
     let settings = tx::settings(tx);
     let within = match how {
-        Gone::Recalled => settings.recall_within,
-        Gone::Deleted => settings.delete_within,
-        Gone::Expired => return Err(Reject::NotPermitted),
+        RemovalReason::Recalled => settings.recall_within,
+        RemovalReason::Deleted => settings.delete_within,
+        RemovalReason::Expired => return Err(Reject::NotPermitted),
     };
     if !case.moderates() {
         case.check_author(tx.at, within)?;
@@ -153,7 +153,9 @@ fn withdraw(tx: &mut Tx<'_>, case: &mut Case<'_>, how: Gone) -> Result<bool, Rej
     let is_so = match &case.message.body {
         Body::Content(_) => false,
         // What was recalled may still be deleted, nothing else is more gone than before.
-        Body::Gone { how: before, .. } => !(how == Gone::Deleted && *before == Gone::Recalled),
+        Body::Gone { how: before, .. } => {
+            !(how == RemovalReason::Deleted && *before == RemovalReason::Recalled)
+        }
     };
     if is_so {
         return Ok(false);
@@ -169,7 +171,7 @@ pub(crate) fn empty(
     conversation: &ConversationId,
     head: &mut Head,
     message: &mut Message,
-    (how, by): (Gone, Option<UserId>),
+    (how, by): (RemovalReason, Option<UserId>),
 ) {
     message.body = Body::Gone { how, by, at: tx.at };
     if head.counts && message.may_count() {
@@ -204,7 +206,7 @@ fn edit(tx: &mut Tx<'_>, case: &mut Case<'_>, new: &Content) -> Result<bool, Rej
     if let Some(member) = case.member.as_ref().filter(|_| !case.asker.backend) {
         message::check_voice(tx, &case.head, member)?;
     }
-    check::room(Many::Edits, case.message.edits.into(), EDITS_MAX.into())?;
+    check::room(LimitKind::Edits, case.message.edits.into(), EDITS_MAX.into())?;
     let row = key::edit(case.conversation, case.message.seq, case.message.edits);
     tx.put(row, &Edit { content: before, until: tx.at });
     case.message.edits += 1;
@@ -243,10 +245,10 @@ fn react(
         return Ok(true);
     }
     let others = reactions.len() + usize::from(!reactions.contains_key(reaction));
-    check::at_most(Many::Reactions, others, REACTIONS_MAX)?;
+    check::at_most(LimitKind::Reactions, others, REACTIONS_MAX)?;
     let given = |known: &&String| tx.has(&key::reaction(conversation, seq, known, user));
     let own = reactions.keys().filter(given).count();
-    check::at_most(Many::Reactions, own + 1, REACTIONS_PER_USER_MAX)?;
+    check::at_most(LimitKind::Reactions, own + 1, REACTIONS_PER_USER_MAX)?;
     let now = tx.at;
     tx.put(row, &now);
     let count = reactions.entry(reaction.clone()).or_default();
@@ -266,7 +268,7 @@ fn pin(tx: &mut Tx<'_>, case: &mut Case<'_>, on: bool) -> Result<bool, Reject> {
     let row = key::pin(conversation, case.message.seq);
     if on {
         case.content()?;
-        check::at_most(Many::Pins, count_pins(tx, conversation) + 1, PINS_MAX)?;
+        check::at_most(LimitKind::Pins, count_pins(tx, conversation) + 1, PINS_MAX)?;
         tx.put(row, &Pin { by: case.asker.by().cloned(), at: tx.at });
     } else {
         tx.remove(row);
@@ -281,7 +283,7 @@ fn count_pins(tx: &Tx<'_>, conversation: &ConversationId) -> usize {
     let prefix = key::of_conversation(table::PIN, conversation);
     tx.scan_prefix(&prefix, Direction::Up, &mut |_, _| {
         count += 1;
-        Scan::More
+        ScanControl::Continue
     });
     count
 }

@@ -5,12 +5,12 @@ use alloc::vec::Vec;
 use proto::{
     im::{
         Entity, Event, UserId,
-        account::{Account, Settings, Tally},
+        account::{Account, AccountCounts, Settings},
         conversation::ChangeHead,
         id::UserSeq,
         limit::CHANGES_MAX,
     },
-    store::{Batch, Direction, Overlay, Scan, View},
+    store::{Batch, Direction, Overlay, ScanControl, View},
     time::LogTime,
 };
 use serde::{Serialize, de::DeserializeOwned};
@@ -65,12 +65,12 @@ pub(crate) fn rows<V: DeserializeOwned, K>(
     let mut found = Vec::new();
     view.scan_prefix(prefix, Direction::Up, &mut |key, value| {
         if found.len() >= limit {
-            return Scan::Enough;
+            return ScanControl::Stop;
         }
         if let Some(key) = parse(&mut Rest::of(key, prefix)) {
             found.push((key, decode(value)));
         }
-        Scan::More
+        ScanControl::Continue
     });
     found
 }
@@ -99,7 +99,7 @@ impl View for Tx<'_> {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         let below = Overlay { base: self.base, batch: self.earlier };
         Overlay { base: &below, batch: &self.own }.scan(from, to, direction, visit);
@@ -153,7 +153,7 @@ impl<'a> Tx<'a> {
         if budget > 0 {
             self.scan_prefix(prefix, Direction::Up, &mut |key, _| {
                 keys.push(key.to_vec());
-                if keys.len() < budget { Scan::More } else { Scan::Enough }
+                if keys.len() < budget { ScanControl::Continue } else { ScanControl::Stop }
             });
         }
         let removed = keys.len();
@@ -172,7 +172,7 @@ impl<'a> Tx<'a> {
     }
 
     /// Changes what is counted of an account.
-    pub(crate) fn count(&mut self, user: &UserId, change: impl FnOnce(&mut Tally)) {
+    pub(crate) fn count(&mut self, user: &UserId, change: impl FnOnce(&mut AccountCounts)) {
         let row = key::tally(user);
         let mut tally = self.read(&row).unwrap_or_default();
         change(&mut tally);
@@ -180,7 +180,7 @@ impl<'a> Tx<'a> {
     }
 
     /// What is counted of an account.
-    pub(crate) fn tally(&self, user: &UserId) -> Tally {
+    pub(crate) fn tally(&self, user: &UserId) -> AccountCounts {
         self.read(&key::tally(user)).unwrap_or_default()
     }
 

@@ -5,10 +5,10 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Body, ConversationId, Event, GroupId, Head, LiveRoom, Message, Reject, Reply, Sequence,
-        UserId, limit::EXPIRE_ROWS_MAX, message::Gone,
+        Body, ConversationId, Event, GroupId, Head, LiveChatId, Message, Reject, Reply, Sequence,
+        UserId, limit::EXPIRE_ROWS_MAX, message::RemovalReason,
     },
-    store::{Direction, Scan, View, after_prefix},
+    store::{Direction, ScanControl, View, after_prefix},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -41,7 +41,7 @@ pub(crate) enum Task {
     /// The installation's retention changed: conversations after this one still need updating.
     Retention { after: Option<ConversationId> },
     /// A live chat lease expires, unless it was renewed.
-    LiveLease(LiveRoom),
+    LiveLease(LiveChatId),
 }
 
 /// Schedules a task.
@@ -60,13 +60,13 @@ pub(crate) fn next_due(view: &dyn View) -> Option<LogTime> {
     let prefix = Key::of(table::WHEEL).bytes();
     view.scan_prefix(&prefix, Direction::Up, &mut |key, _| {
         first = Rest::of(key, &prefix).number().map(LogTime);
-        Scan::Enough
+        ScanControl::Stop
     });
     let mut oldest = None;
     let prefix = Key::of(table::DONE).bytes();
     view.scan_prefix(&prefix, Direction::Up, &mut |key, _| {
         oldest = Rest::of(key, &prefix).number().map(keyed::forgotten_at);
-        Scan::Enough
+        ScanControl::Stop
     });
     first.into_iter().chain(oldest).min()
 }
@@ -99,7 +99,7 @@ fn due_tasks(tx: &Tx<'_>, limit: usize) -> Vec<(LogTime, Task)> {
         if let Some(due) = rest.number() {
             tasks.push((LogTime(due), tx::decode(rest.raw())));
         }
-        if tasks.len() < limit { Scan::More } else { Scan::Enough }
+        if tasks.len() < limit { ScanControl::Continue } else { ScanControl::Stop }
     });
     tasks
 }
@@ -142,7 +142,7 @@ fn end_message(tx: &mut Tx<'_>, conversation: &ConversationId, seq: Sequence) {
         return;
     };
     if matches!(message.body, Body::Content(_)) {
-        revise::empty(tx, conversation, &mut head, &mut message, (Gone::Expired, None));
+        revise::empty(tx, conversation, &mut head, &mut message, (RemovalReason::Expired, None));
         revise::revise(tx, conversation, &mut head, message);
         tx.put(key::head(conversation), &head);
     }
@@ -273,7 +273,7 @@ fn change_retention(
         if let Some(conversation) = Rest::of(key, &prefix).conversation() {
             heads.push((conversation, tx::decode(value)));
         }
-        if heads.len() < budget { Scan::More } else { Scan::Enough }
+        if heads.len() < budget { ScanControl::Continue } else { ScanControl::Stop }
     });
     let used = heads.len();
     let last = heads.last().map(|(conversation, _)| conversation.clone());

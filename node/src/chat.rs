@@ -18,7 +18,7 @@ use cluster::{
 use gateway::im::port::{Answered, Back, ChangeBack, Notice, Refused, Relay, Request};
 use proto::{
     id::NodeId,
-    im::{Action, Actor, Answer, Ask, Command, Query, Reply, limit::EXPIRE_ROWS_MAX},
+    im::{Action, Actor, Answer, Command, Query, QueryKind, Reply, limit::EXPIRE_ROWS_MAX},
     time::LogTime,
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
@@ -291,7 +291,7 @@ async fn keep_house(log: Handle) {
 const HOUSEKEEPING: u64 = u64::MAX >> 1;
 
 fn is_due(log: &Handle, now: LogTime) -> bool {
-    let query = Query { viewer: None, ask: Ask::NextDue };
+    let query = Query { viewer: None, kind: QueryKind::NextDue };
     let answer = log.read(|view| im::query(view, now, &query));
     matches!(answer, Ok(Ok(Answer::NextDue(Some(due)))) if due <= now)
 }

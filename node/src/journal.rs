@@ -60,7 +60,7 @@ pub(crate) enum ChatNews {
         /// The tag, on the node that proposed it.
         tag: Option<u64>,
         /// The result.
-        result: Result<im::Outcome, im::Reject>,
+        result: Result<im::CommandOutput, im::Reject>,
     },
     /// A command of this node has no outcome.
     Refused {

@@ -9,8 +9,9 @@ use std::{collections::VecDeque, future::Future};
 use bytes::Bytes;
 use gateway::node::Refusal;
 use proto::{
+    egress,
     id::NodeId,
-    ingress, live,
+    ingress,
     room::{Command, Event, Reject},
     time::LogTime,
 };
@@ -36,7 +37,7 @@ pub(crate) struct Applied {
     /// What happened, or why nothing did.
     pub(crate) result: Result<Vec<Event>, Reject>,
     /// The egress events it caused.
-    pub(crate) mixes: Vec<live::Event>,
+    pub(crate) mixes: Vec<egress::Event>,
     /// The ingress events it caused.
     pub(crate) ingresses: Vec<ingress::Event>,
 }
@@ -51,7 +52,7 @@ pub(crate) enum Happened {
         /// The command id; `None` for another node's command.
         ticket: Option<Ticket>,
         /// What happened, or why nothing did.
-        result: Result<Vec<live::Event>, live::Reject>,
+        result: Result<Vec<egress::Event>, egress::Reject>,
     },
     /// A command about an ingress was applied.
     Ingress {
@@ -77,7 +78,7 @@ pub(crate) trait Replica {
     fn submit(&mut self, at: LogTime, ticket: Ticket, command: &Command);
 
     /// As [`Replica::submit`], for a command about an egress.
-    fn submit_mix(&mut self, at: LogTime, ticket: Ticket, command: &live::Command);
+    fn submit_mix(&mut self, at: LogTime, ticket: Ticket, command: &egress::Command);
 
     /// As [`Replica::submit`], for a command about an ingress.
     fn submit_ingress(&mut self, at: LogTime, ticket: Ticket, command: &ingress::Command);
@@ -188,7 +189,7 @@ impl Replica for Replicated {
         self.propose(ticket, machine::room_entry(command));
     }
 
-    fn submit_mix(&mut self, _: LogTime, ticket: Ticket, command: &live::Command) {
+    fn submit_mix(&mut self, _: LogTime, ticket: Ticket, command: &egress::Command) {
         self.propose(ticket, machine::mix_entry(command));
     }
 
@@ -270,7 +271,7 @@ impl Replica for Local {
         self.applied.push_back(happened(at, Some(ticket), became));
     }
 
-    fn submit_mix(&mut self, at: LogTime, ticket: Ticket, command: &live::Command) {
+    fn submit_mix(&mut self, at: LogTime, ticket: Ticket, command: &egress::Command) {
         let became = self.venue.apply(at, &machine::Asked::Mix(Box::new(command.clone())));
         self.applied.push_back(happened(at, Some(ticket), became));
     }

@@ -15,7 +15,7 @@ use gateway::{
     webhook::Webhooks,
 };
 use live_origin::record::Recordings;
-use proto::{id::ShardId, live::command::Allowance, media::Codec, unit::Bitrate};
+use proto::{egress::command::Quota, id::ShardId, media::Codec, unit::Bitrate};
 use sfu_shard::api::{Command, ShardConfig};
 use tokio::{
     net::TcpListener,
@@ -256,8 +256,8 @@ fn door_config(config: &Config, streams: Streams) -> gateway::Config {
         room_defaults: config.room_settings(),
         live: gateway::mixes::Live {
             rtmp_port: config.rtmp().port(),
-            allowance: Allowance {
-                mixes: config.egress.active_per_key,
+            allowance: Quota {
+                egresses: config.egress.active_per_key,
                 minutes: config.egress.minutes_per_key,
             },
             origin: Some(Arc::new(streams)),

@@ -79,7 +79,7 @@ text_id!(
 );
 text_id!(
     /// One egress of a room: `MX_` and 12 characters.
-    MixId
+    EgressId
 );
 text_id!(
     /// One ingress: `IN_` and 12 characters.

@@ -31,7 +31,7 @@ pub struct Ingress {
     /// What comes in.
     pub input: Input,
     /// The room and participant it publishes as.
-    pub guest: Guest,
+    pub guest: IngressParticipant,
     /// The state.
     pub state: State,
     /// Since when it is so.
@@ -95,7 +95,7 @@ impl fmt::Debug for StreamKey {
 
 /// The participant that represents a stream in a room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Guest {
+pub struct IngressParticipant {
     /// Which room. It is opened if need be.
     pub room: RoomName,
     /// Its identity in the room.
@@ -122,14 +122,14 @@ pub enum State {
         participant: ParticipantSid,
     },
     /// Something comes that cannot be brought in.
-    Failed(Fault),
+    Failed(IngressFault),
 }
 
 /// Why something that comes cannot be brought into a room; says what to change.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Error, Serialize, Deserialize,
 )]
-pub enum Fault {
+pub enum IngressFault {
     /// A video codec that browsers do not support.
     #[error("video codec must be H.264 or VP8: choose H.264 in the encoder")]
     Codec,
@@ -161,19 +161,19 @@ pub enum Action {
         /// What comes in.
         input: Input,
         /// The participant it publishes as.
-        guest: Box<Guest>,
+        guest: Box<IngressParticipant>,
     },
     /// Changes its participant or room. Its current session leaves and rejoins.
     Update {
         /// The participant it publishes as.
-        guest: Box<Guest>,
+        guest: Box<IngressParticipant>,
     },
     /// Deletes it. Its current session leaves the room.
     Delete,
     /// The node that the stream comes to says whether it can be brought in.
     Report {
         /// The fault, if any.
-        fault: Option<Fault>,
+        fault: Option<IngressFault>,
     },
 }
 
@@ -181,7 +181,7 @@ pub enum Action {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
     /// The kind of event.
-    pub what: What,
+    pub kind: EventKind,
     /// The ingress as it is then; of one that is forgotten, as it was last.
     pub ingress: Ingress,
     /// A session in the room that is no longer wanted there.
@@ -190,7 +190,7 @@ pub struct Event {
 
 /// What happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum What {
+pub enum EventKind {
     /// It was made.
     Created,
     /// It is another, or does otherwise.

@@ -19,12 +19,12 @@
 extern crate alloc;
 
 pub mod bits;
+pub mod egress;
 pub mod error;
 pub mod grant;
 pub mod id;
 pub mod im;
 pub mod ingress;
-pub mod live;
 pub mod media;
 pub mod metric;
 pub mod room;

@@ -19,11 +19,11 @@ pub mod space {
 
 /// Whether a scan goes on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scan {
+pub enum ScanControl {
     /// Show the next row.
-    More,
+    Continue,
     /// Stop the scan.
-    Enough,
+    Stop,
 }
 
 /// Ascending or descending keys.
@@ -49,7 +49,7 @@ pub trait View {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     );
 
     /// Shows rows whose key starts with `prefix`.
@@ -57,7 +57,7 @@ pub trait View {
         &self,
         prefix: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         self.scan(prefix, &after_prefix(prefix), direction, visit);
     }
@@ -73,7 +73,7 @@ impl<V: View + ?Sized> View for &V {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         (**self).scan(from, to, direction, visit);
     }
@@ -195,7 +195,7 @@ impl<V: View + ?Sized> View for Overlay<'_, V> {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         let changes = self.batch.range(from, to);
         match direction {
@@ -213,7 +213,7 @@ pub fn scan_with<'b>(
     (from, to): (&[u8], &[u8]),
     direction: Direction,
     changes: impl Iterator<Item = (&'b [u8], Option<&'b [u8]>)>,
-    visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+    visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
 ) {
     let mut changes = changes.peekable();
     let mut ended = false;
@@ -223,24 +223,24 @@ pub fn scan_with<'b>(
     };
     base.scan(from, to, direction, &mut |key, value| {
         while let Some((changed, new)) = changes.next_if(|(changed, _)| comes_first(changed, key)) {
-            if new.is_some_and(|new| visit(changed, new) == Scan::Enough) {
+            if new.is_some_and(|new| visit(changed, new) == ScanControl::Stop) {
                 ended = true;
-                return Scan::Enough;
+                return ScanControl::Stop;
             }
         }
         let seen = match changes.next_if(|(changed, _)| *changed == key) {
-            Some((_, None)) => Scan::More,
+            Some((_, None)) => ScanControl::Continue,
             Some((_, Some(new))) => visit(key, new),
             None => visit(key, value),
         };
-        ended = seen == Scan::Enough;
+        ended = seen == ScanControl::Stop;
         seen
     });
     if ended {
         return;
     }
     for (key, new) in changes {
-        if new.is_some_and(|new| visit(key, new) == Scan::Enough) {
+        if new.is_some_and(|new| visit(key, new) == ScanControl::Stop) {
             return;
         }
     }
@@ -279,13 +279,14 @@ impl View for Memory {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         if from >= to {
             return;
         }
         let mut rows = self.rows.range::<[u8], _>((Bound::Included(from), Bound::Excluded(to)));
-        let mut show = |(key, value): (&Vec<u8>, &Vec<u8>)| visit(key, value) == Scan::More;
+        let mut show =
+            |(key, value): (&Vec<u8>, &Vec<u8>)| visit(key, value) == ScanControl::Continue;
         let _ended = match direction {
             Direction::Up => rows.all(&mut show),
             Direction::Down => rows.rev().all(&mut show),
@@ -297,13 +298,13 @@ impl View for Memory {
 mod tests {
     use alloc::vec::Vec;
 
-    use super::{Batch, Direction, Memory, Overlay, Scan, View, after_prefix};
+    use super::{Batch, Direction, Memory, Overlay, ScanControl, View, after_prefix};
 
     fn keys(view: &impl View, direction: Direction, limit: usize) -> Vec<Vec<u8>> {
         let mut seen = Vec::new();
         view.scan_prefix(b"k", direction, &mut |key, _| {
             seen.push(key.to_vec());
-            if seen.len() < limit { Scan::More } else { Scan::Enough }
+            if seen.len() < limit { ScanControl::Continue } else { ScanControl::Stop }
         });
         seen
     }

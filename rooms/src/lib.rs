@@ -88,7 +88,7 @@ use proto::{
     media::Source,
     room::{
         Command, Event, LeaveReason, Participant, Publication, Reject, Room, RoomSettings,
-        command::Action, event::What,
+        command::Action, event::EventKind,
     },
     time::LogTime,
 };
@@ -136,7 +136,7 @@ impl Rooms {
         if cfg!(debug_assertions) {
             self.check_room(room);
         }
-        let event = |what| Event { room: room.clone(), what };
+        let event = |kind| Event { room: room.clone(), kind };
         result.map(|whats| whats.into_iter().map(event).collect())
     }
 
@@ -289,7 +289,7 @@ impl Rooms {
         self.expiries.iter().take_while(move |(due, _)| *due <= at).map(|(_, room)| room)
     }
 
-    fn dispatch(&mut self, name: &RoomName, action: &Action) -> Result<Vec<What>, Reject> {
+    fn dispatch(&mut self, name: &RoomName, action: &Action) -> Result<Vec<EventKind>, Reject> {
         match action {
             Action::Create { sid, settings } => self.create(name, sid, settings),
             Action::Close => self.close(name, LeaveReason::RoomDeleted),
@@ -326,13 +326,13 @@ impl Rooms {
         name: &RoomName,
         sid: &RoomSid,
         settings: &RoomSettings,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         if self.rooms.contains_key(name) {
             return Ok(Vec::new());
         }
         self.check_room_for_another()?;
         let room = OpenRoom::open(name, sid, settings, self.at)?;
-        let opened = What::RoomOpened(room.view());
+        let opened = EventKind::RoomOpened(room.view());
         self.rooms.insert(name.clone(), room);
         Ok(vec![opened])
     }
@@ -344,16 +344,16 @@ impl Rooms {
         sid: &RoomSid,
         settings: &RoomSettings,
         first: &Participant,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         self.check_room_for_another()?;
         let mut room = OpenRoom::open(name, sid, settings, self.at)?;
-        let mut whats = vec![What::RoomOpened(room.view())];
+        let mut whats = vec![EventKind::RoomOpened(room.view())];
         whats.append(&mut room.join(self.at, first)?);
         self.rooms.insert(name.clone(), room);
         Ok(whats)
     }
 
-    fn close(&mut self, name: &RoomName, reason: LeaveReason) -> Result<Vec<What>, Reject> {
+    fn close(&mut self, name: &RoomName, reason: LeaveReason) -> Result<Vec<EventKind>, Reject> {
         let room = self.rooms.remove(name).ok_or_else(|| not_found(name))?;
         Ok(room.close(reason))
     }

@@ -6,7 +6,7 @@ use proto::{
     grant::Permission,
     id::{Identity, TrackSid},
     media::Source,
-    room::{Participant, Reject, event::What, model::PUBLICATIONS_MAX},
+    room::{Participant, Reject, event::EventKind, model::PUBLICATIONS_MAX},
 };
 
 use crate::room::OpenRoom;
@@ -37,7 +37,7 @@ impl OpenRoom {
         &mut self,
         identity: &Identity,
         permission: &Permission,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         let old = self.roster.session(identity, None)?;
         if old.permission == *permission {
             return Ok(Vec::new());
@@ -49,18 +49,18 @@ impl OpenRoom {
             .filter(|publication| !permission.allows_source(publication.source))
             .map(|publication| publication.sid.clone())
             .collect();
-        let mut whats: Vec<What> = forbidden
+        let mut whats: Vec<EventKind> = forbidden
             .iter()
             .filter_map(|track| self.roster.remove_track(identity, track))
-            .map(|publication| What::TrackUnpublished(identity.clone(), publication))
+            .map(|publication| EventKind::TrackUnpublished(identity.clone(), publication))
             .collect();
         let changed = self.roster.change(identity, |participant| {
             participant.permission = permission.clone();
         })?;
-        whats.push(What::ParticipantChanged(changed));
+        whats.push(EventKind::ParticipantChanged(changed));
         if can_subscribe_changed {
             let subscriber = identity.clone();
-            whats.push(What::SubscriptionsChanged { subscriber, tracks: Vec::new() });
+            whats.push(EventKind::SubscriptionsChanged { subscriber, tracks: Vec::new() });
         }
         Ok(whats)
     }

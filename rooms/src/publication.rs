@@ -5,7 +5,7 @@ use alloc::{vec, vec::Vec};
 use proto::{
     id::{Identity, TrackSid},
     media::{Codec, Encoding},
-    room::{Publication, Reject, event::What},
+    room::{Publication, Reject, event::EventKind},
 };
 
 use crate::{
@@ -20,7 +20,7 @@ impl OpenRoom {
         &mut self,
         identity: &Identity,
         publication: &Publication,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         match self.roster.owner(&publication.sid) {
             Some(owner) if owner == identity => return Ok(Vec::new()),
             Some(_) => {
@@ -35,8 +35,8 @@ impl OpenRoom {
         self.roster.insert_track(identity, publication.clone())?;
         let changed = self.roster.change(identity, |_| {})?;
         Ok(vec![
-            What::TrackPublished(identity.clone(), publication),
-            What::ParticipantChanged(changed),
+            EventKind::TrackPublished(identity.clone(), publication),
+            EventKind::ParticipantChanged(changed),
         ])
     }
 
@@ -45,13 +45,13 @@ impl OpenRoom {
         &mut self,
         identity: &Identity,
         track: &TrackSid,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         let publication =
             self.roster.remove_track(identity, track).ok_or_else(|| not_found(track))?;
         let changed = self.roster.change(identity, |_| {})?;
         Ok(vec![
-            What::TrackUnpublished(identity.clone(), publication),
-            What::ParticipantChanged(changed),
+            EventKind::TrackUnpublished(identity.clone(), publication),
+            EventKind::ParticipantChanged(changed),
         ])
     }
 
@@ -63,7 +63,7 @@ impl OpenRoom {
         codec: Option<Codec>,
         encodings: Option<&[Encoding]>,
         audio_features: Option<&[i32]>,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         limit::check_list(encodings.map_or(0, <[_]>::len), ENCODINGS_MAX)?;
         limit::check_list(audio_features.map_or(0, <[_]>::len), OPAQUE_NUMBERS_MAX)?;
         self.change_track(identity, track, |publication| {
@@ -86,7 +86,7 @@ impl OpenRoom {
         identity: &Identity,
         track: &TrackSid,
         change: impl FnOnce(&mut Publication),
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         let old = self.roster.session(identity, None)?.publications.get(track);
         let old = old.ok_or_else(|| not_found(track))?;
         let mut publication = old.clone();
@@ -99,8 +99,8 @@ impl OpenRoom {
             participant.publications.insert(track.clone(), new);
         })?;
         Ok(vec![
-            What::TrackChanged(identity.clone(), publication),
-            What::ParticipantChanged(changed),
+            EventKind::TrackChanged(identity.clone(), publication),
+            EventKind::ParticipantChanged(changed),
         ])
     }
 }

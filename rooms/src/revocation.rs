@@ -13,7 +13,7 @@ use proto::{
     room::{
         Reject,
         command::{RevokedTokens, TokenDates},
-        event::What,
+        event::EventKind,
     },
     time::LogTime,
 };
@@ -58,7 +58,7 @@ impl Revocations {
         now: LogTime,
         (room, identity): (&RoomName, &Identity),
         tokens: &RevokedTokens,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         check_id(room.as_str())?;
         check_id(identity.as_str())?;
         let key = (room.clone(), identity.clone());
@@ -74,14 +74,14 @@ impl Revocations {
         let last = LogTime(tokens.issued_before_s.saturating_mul(1_000)).max(now);
         let until = last + KEPT_FOR;
         self.set(key, Revocation { tokens, until });
-        let mut whats = vec![What::TokensRevoked(identity.clone())];
+        let mut whats = vec![EventKind::TokensRevoked(identity.clone())];
         while let Some((end, key)) = self.ends.first().cloned() {
             if end > now && self.all.len() <= REVOCATIONS_MAX {
                 break;
             }
             self.ends.remove(&(end, key.clone()));
             self.all.remove(&key);
-            whats.push(What::RevocationEnded(key.0, key.1));
+            whats.push(EventKind::RevocationEnded(key.0, key.1));
         }
         Ok(whats)
     }

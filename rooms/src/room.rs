@@ -11,7 +11,7 @@ use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName, RoomSid},
     room::{
         LeaveReason, Participant, ParticipantState, Reject, Room, RoomSettings,
-        command::ParticipantAction, event::What, model::PARTICIPANTS_MAX,
+        command::ParticipantAction, event::EventKind, model::PARTICIPANTS_MAX,
     },
     time::LogTime,
 };
@@ -84,13 +84,13 @@ impl OpenRoom {
     }
 
     /// Replaces the room's metadata.
-    pub(crate) fn set_metadata(&mut self, metadata: &str) -> Result<Vec<What>, Reject> {
+    pub(crate) fn set_metadata(&mut self, metadata: &str) -> Result<Vec<EventKind>, Reject> {
         limit::check_metadata(metadata)?;
         if self.settings.metadata == metadata {
             return Ok(Vec::new());
         }
         self.settings.metadata = metadata.into();
-        Ok(vec![What::RoomChanged(self.view())])
+        Ok(vec![EventKind::RoomChanged(self.view())])
     }
 
     /// Brings a participant in; an older session of the same identity is removed first.
@@ -98,7 +98,7 @@ impl OpenRoom {
         &mut self,
         at: LogTime,
         newcomer: &Participant,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         limit::check_participant(newcomer)?;
         let old = self.roster.participant(&newcomer.identity);
         if old.is_some_and(|old| old.sid == newcomer.sid) {
@@ -113,7 +113,7 @@ impl OpenRoom {
         participant.version = 1;
         participant.publications = BTreeMap::new();
         participant.attributes.retain(|_, value| !value.is_empty());
-        whats.push(What::ParticipantJoined(participant.clone()));
+        whats.push(EventKind::ParticipantJoined(participant.clone()));
         self.roster.insert(Member { participant, exceptions: BTreeSet::new() });
         self.note_departure(at, kept);
         self.note_figures(before, &mut whats);
@@ -127,7 +127,7 @@ impl OpenRoom {
         identity: &Identity,
         sid: Option<&ParticipantSid>,
         action: &ParticipantAction,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         self.roster.session(identity, sid)?;
         let (before, kept) = (self.figures(), self.roster.tally().keepers);
         let mut whats = match action {
@@ -164,12 +164,12 @@ impl OpenRoom {
     }
 
     /// Removes the participants hosted by `node` that joined no later than `until`.
-    pub(crate) fn lose(&mut self, at: LogTime, node: NodeId, until: LogTime) -> Vec<What> {
+    pub(crate) fn lose(&mut self, at: LogTime, node: NodeId, until: LogTime) -> Vec<EventKind> {
         let (before, kept) = (self.figures(), self.roster.tally().keepers);
         let lost = |who: &&Participant| who.node == node && who.joined_at <= until;
         let lost: Vec<Identity> =
             self.roster.participants().filter(lost).map(|who| who.identity.clone()).collect();
-        let mut whats: Vec<What> = lost
+        let mut whats: Vec<EventKind> = lost
             .iter()
             .flat_map(|identity| self.send_out(identity, LeaveReason::NodeLost))
             .collect();
@@ -179,13 +179,13 @@ impl OpenRoom {
     }
 
     /// Removes all participants and closes the room.
-    pub(crate) fn close(mut self, reason: LeaveReason) -> Vec<What> {
+    pub(crate) fn close(mut self, reason: LeaveReason) -> Vec<EventKind> {
         let last = self.view();
         let identities: Vec<Identity> =
             self.roster.iter().map(|(identity, _)| identity.clone()).collect();
-        let mut whats: Vec<What> =
+        let mut whats: Vec<EventKind> =
             identities.iter().flat_map(|identity| self.send_out(identity, reason)).collect();
-        whats.push(What::RoomClosed(last, reason));
+        whats.push(EventKind::RoomClosed(last, reason));
         whats
     }
 
@@ -212,7 +212,7 @@ impl OpenRoom {
         Ok(())
     }
 
-    fn activate(&mut self, identity: &Identity) -> Result<Vec<What>, Reject> {
+    fn activate(&mut self, identity: &Identity) -> Result<Vec<EventKind>, Reject> {
         let state = self.roster.session(identity, None)?.state;
         if state == ParticipantState::Active {
             return Ok(Vec::new());
@@ -220,7 +220,10 @@ impl OpenRoom {
         let changed = self.roster.change(identity, |participant| {
             participant.state = ParticipantState::Active;
         })?;
-        Ok(vec![What::ParticipantActivated(identity.clone()), What::ParticipantChanged(changed)])
+        Ok(vec![
+            EventKind::ParticipantActivated(identity.clone()),
+            EventKind::ParticipantChanged(changed),
+        ])
     }
 
     fn update(
@@ -229,7 +232,7 @@ impl OpenRoom {
         name: Option<&str>,
         metadata: Option<&str>,
         attributes: &BTreeMap<String, String>,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         let old = self.roster.session(identity, None)?;
         let name = name.unwrap_or(&old.name);
         let metadata = metadata.unwrap_or(&old.metadata);
@@ -248,22 +251,22 @@ impl OpenRoom {
             participant.metadata = metadata;
             participant.attributes = merged;
         })?;
-        Ok(vec![What::ParticipantChanged(changed)])
+        Ok(vec![EventKind::ParticipantChanged(changed)])
     }
 
     /// Takes a participant out, if it is there, with its tracks.
-    fn send_out(&mut self, identity: &Identity, reason: LeaveReason) -> Vec<What> {
+    fn send_out(&mut self, identity: &Identity, reason: LeaveReason) -> Vec<EventKind> {
         let Some(mut gone) = self.roster.remove(identity) else {
             return Vec::new();
         };
         gone.state = ParticipantState::Disconnected;
         gone.version = gone.version.wrapping_add(1);
-        let mut whats: Vec<What> = gone
+        let mut whats: Vec<EventKind> = gone
             .publications
             .values()
-            .map(|publication| What::TrackUnpublished(identity.clone(), publication.clone()))
+            .map(|publication| EventKind::TrackUnpublished(identity.clone(), publication.clone()))
             .collect();
-        whats.push(What::ParticipantLeft(gone, reason));
+        whats.push(EventKind::ParticipantLeft(gone, reason));
         whats
     }
 
@@ -281,9 +284,9 @@ impl OpenRoom {
     }
 
     /// Emits `RoomChanged` if the counts differ from `before`.
-    fn note_figures(&self, before: Figures, whats: &mut Vec<What>) {
+    fn note_figures(&self, before: Figures, whats: &mut Vec<EventKind>) {
         if self.figures() != before {
-            whats.push(What::RoomChanged(self.view()));
+            whats.push(EventKind::RoomChanged(self.view()));
         }
     }
 }

@@ -5,7 +5,7 @@ use alloc::{collections::BTreeSet, vec, vec::Vec};
 
 use proto::{
     id::{Identity, TrackSid},
-    room::{Participant, Publication, Reject, event::What, model::Audience},
+    room::{Participant, Publication, Reject, event::EventKind, model::Audience},
 };
 
 use crate::{
@@ -53,7 +53,7 @@ impl OpenRoom {
         identity: &Identity,
         tracks: &BTreeSet<TrackSid>,
         subscribed: bool,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         let participant = self.roster.session(identity, None)?;
         if subscribed && !participant.permission.can_subscribe {
             return Err(Reject::SubscribeNotPermitted);
@@ -81,7 +81,7 @@ impl OpenRoom {
                 exceptions.retain(|track| !tracks.contains(track));
             }
         })?;
-        Ok(vec![What::SubscriptionsChanged { subscriber: identity.clone(), tracks: changed }])
+        Ok(vec![EventKind::SubscriptionsChanged { subscriber: identity.clone(), tracks: changed }])
     }
 
     /// Sets who may subscribe to a participant's tracks, and notifies subscribers whose access
@@ -90,7 +90,7 @@ impl OpenRoom {
         &mut self,
         identity: &Identity,
         audience: &Audience,
-    ) -> Result<Vec<What>, Reject> {
+    ) -> Result<Vec<EventKind>, Reject> {
         limit::check_audience(audience)?;
         let publisher = self.roster.session(identity, None)?;
         if publisher.audience == *audience {
@@ -103,7 +103,7 @@ impl OpenRoom {
         let changed = self.roster.change(identity, |participant| {
             participant.audience = audience.clone();
         })?;
-        let mut whats = vec![What::ParticipantChanged(changed)];
+        let mut whats = vec![EventKind::ParticipantChanged(changed)];
         whats.append(&mut access);
         Ok(whats)
     }
@@ -114,7 +114,7 @@ impl OpenRoom {
         publisher: &Participant,
         subscriber: &Identity,
         audience: &Audience,
-        whats: &mut Vec<What>,
+        whats: &mut Vec<EventKind>,
     ) {
         let mut tracks = Vec::new();
         for track in publisher.publications.keys() {
@@ -123,7 +123,7 @@ impl OpenRoom {
                 continue;
             }
             tracks.push(track.clone());
-            whats.push(What::AccessChanged {
+            whats.push(EventKind::AccessChanged {
                 publisher: publisher.sid.clone(),
                 subscriber: subscriber.clone(),
                 track: track.clone(),
@@ -131,7 +131,7 @@ impl OpenRoom {
             });
         }
         if !tracks.is_empty() {
-            whats.push(What::SubscriptionsChanged { subscriber: subscriber.clone(), tracks });
+            whats.push(EventKind::SubscriptionsChanged { subscriber: subscriber.clone(), tracks });
         }
     }
 }

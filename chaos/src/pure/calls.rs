@@ -12,7 +12,7 @@ use proto::{
     room::{
         Command, Event, LeaveReason, Participant, Publication, Reject, Room, RoomSettings,
         command::{Action, ParticipantAction},
-        event::What,
+        event::EventKind,
         model::{Audience, TrackAccess},
     },
     time::LogTime,
@@ -144,10 +144,10 @@ impl Script<Calls> for CallScript {
 }
 
 impl CallScript {
-    fn see(&mut self, Event { room: name, what }: &Event) -> Result<(), Fault> {
+    fn see(&mut self, Event { room: name, kind: what }: &Event) -> Result<(), Fault> {
         let wrong = || Fault(format!("{name}: {what:?} was not due"));
         *self.seen.entry(name_of(what)).or_default() += 1;
-        if let What::RoomOpened(room) = what {
+        if let EventKind::RoomOpened(room) = what {
             let told = Told { room: room.clone(), people: BTreeMap::new() };
             return match self.told.insert(name.clone(), told) {
                 None => Ok(()),
@@ -156,33 +156,35 @@ impl CallScript {
         }
         let told = self.told.get_mut(name).ok_or_else(wrong)?;
         let is_due = match what {
-            What::RoomChanged(room) => {
+            EventKind::RoomChanged(room) => {
                 told.room = room.clone();
                 true
             }
-            What::RoomClosed(..) => {
+            EventKind::RoomClosed(..) => {
                 let empty = told.people.is_empty();
                 self.told.remove(name);
                 empty
             }
-            What::ParticipantJoined(who) => {
+            EventKind::ParticipantJoined(who) => {
                 told.people.insert(who.identity.clone(), who.clone()).is_none()
             }
-            What::ParticipantChanged(who) => {
+            EventKind::ParticipantChanged(who) => {
                 let old = told.people.insert(who.identity.clone(), who.clone());
                 old.is_some_and(|old| who.version > old.version)
             }
-            What::ParticipantLeft(who, _) => {
+            EventKind::ParticipantLeft(who, _) => {
                 let old = told.people.remove(&who.identity);
                 old.is_some_and(|old| old.sid == who.sid && old.publications.is_empty())
             }
-            What::TrackPublished(who, track) => {
+            EventKind::TrackPublished(who, track) => {
                 tracks(told, who)?.insert(track.sid.clone(), track.clone()).is_none()
             }
-            What::TrackChanged(who, track) => {
+            EventKind::TrackChanged(who, track) => {
                 tracks(told, who)?.insert(track.sid.clone(), track.clone()).is_some()
             }
-            What::TrackUnpublished(who, track) => tracks(told, who)?.remove(&track.sid).is_some(),
+            EventKind::TrackUnpublished(who, track) => {
+                tracks(told, who)?.remove(&track.sid).is_some()
+            }
             _ => true,
         };
         if is_due { Ok(()) } else { Err(wrong()) }
@@ -314,15 +316,15 @@ fn tracks<'a>(
     person.map(|person| &mut person.publications).ok_or_else(absent)
 }
 
-const fn name_of(what: &What) -> &'static str {
+const fn name_of(what: &EventKind) -> &'static str {
     match what {
-        What::RoomOpened(_) => "room opened",
-        What::RoomClosed(_, LeaveReason::RoomClosed) => "room expired",
-        What::ParticipantLeft(_, LeaveReason::DuplicateIdentity) => "participant replaced",
-        What::ParticipantLeft(..) => "participant left",
-        What::TrackPublished(..) => "track published",
-        What::TrackUnpublished(..) => "track unpublished",
-        What::SubscriptionsChanged { .. } => "subscriptions changed",
+        EventKind::RoomOpened(_) => "room opened",
+        EventKind::RoomClosed(_, LeaveReason::RoomClosed) => "room expired",
+        EventKind::ParticipantLeft(_, LeaveReason::DuplicateIdentity) => "participant replaced",
+        EventKind::ParticipantLeft(..) => "participant left",
+        EventKind::TrackPublished(..) => "track published",
+        EventKind::TrackUnpublished(..) => "track unpublished",
+        EventKind::SubscriptionsChanged { .. } => "subscriptions changed",
         _ => "other",
     }
 }

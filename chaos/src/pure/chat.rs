@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use proto::{
-    im::{Command, Outcome, Reject},
+    im::{Command, CommandOutput, Reject},
     store::{Batch, Memory},
     time::LogTime,
 };
@@ -21,7 +21,7 @@ pub struct Chat {
 
 impl Replicated for Chat {
     type Command = (LogTime, Command);
-    type Outcome = Result<Outcome, Reject>;
+    type Outcome = Result<CommandOutput, Reject>;
     type Script = ChatScript;
 
     fn empty() -> Self {
@@ -78,7 +78,7 @@ impl Script<Chat> for ChatScript {
     fn hear(
         &mut self,
         (at, command): &(LogTime, Command),
-        outcome: &Result<Outcome, Reject>,
+        outcome: &Result<CommandOutput, Reject>,
     ) -> Result<(), Fault> {
         match outcome {
             Ok(outcome) => self.transcript.hear(*at, command, outcome),

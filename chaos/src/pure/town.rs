@@ -16,7 +16,7 @@ use proto::{
             MessageAction, NewGroup, RelationAction, Send, SettingsChange,
         },
         group::{GroupInfo, GroupRules, InviteRule, JoinRule},
-        message::{Gone, Mentions},
+        message::{Mentions, RemovalReason},
     },
     time::LogTime,
 };
@@ -289,7 +289,11 @@ impl Town {
     fn on_message(&mut self) -> MessageAction {
         match self.dice.weighed(&[3, 3, 6, 2]) {
             0 => {
-                let how = if self.dice.chance(50) { Gone::Recalled } else { Gone::Deleted };
+                let how = if self.dice.chance(50) {
+                    RemovalReason::Recalled
+                } else {
+                    RemovalReason::Deleted
+                };
                 MessageAction::Withdraw { how }
             }
             1 => {

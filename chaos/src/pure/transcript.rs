@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
     im::{
-        Action, Actor, Answer, Ask, Body, ClientKey, Command, ConversationId, Event, GroupId,
-        Message, Outcome, Query, Reply, Sequence, UserId, command::ConversationAction,
+        Action, Actor, Answer, Body, ClientKey, Command, CommandOutput, ConversationId, Event,
+        GroupId, Message, Query, QueryKind, Reply, Sequence, UserId, command::ConversationAction,
         query::PageOf,
     },
     store::{Direction, View},
@@ -53,7 +53,12 @@ impl Transcript {
     ///
     /// # Errors
     /// A number is out of turn, a key has two numbers, or time went back.
-    pub fn hear(&mut self, at: LogTime, command: &Command, outcome: &Outcome) -> Result<(), Fault> {
+    pub fn hear(
+        &mut self,
+        at: LogTime,
+        command: &Command,
+        outcome: &CommandOutput,
+    ) -> Result<(), Fault> {
         hold(at >= self.last, || format!("log time went back to {at:?}"))?;
         self.last = at;
         if let Action::Account { user, .. } = &command.action {
@@ -178,9 +183,9 @@ impl Transcript {
     ) -> Result<u64, Fault> {
         let mut sum = 0;
         for user in &self.people {
-            let one = Ask::Conversation(user.clone(), conversation.clone());
+            let one = QueryKind::Conversation(user.clone(), conversation.clone());
             let Ok(Answer::Conversation(view)) =
-                im::query(rows, at, &Query { viewer: Some(user.clone()), ask: one })
+                im::query(rows, at, &Query { viewer: Some(user.clone()), kind: one })
             else {
                 continue;
             };
@@ -205,8 +210,8 @@ impl Transcript {
     fn friends_agree(&self, rows: &dyn View, at: LogTime) -> Result<u64, Fault> {
         let mut friends: BTreeSet<(UserId, UserId)> = BTreeSet::new();
         for user in &self.people {
-            let ask = Ask::Friends(user.clone(), PageOf { after: None, limit: PAGE });
-            let answer = im::query(rows, at, &Query { viewer: None, ask });
+            let kind = QueryKind::Friends(user.clone(), PageOf { after: None, limit: PAGE });
+            let answer = im::query(rows, at, &Query { viewer: None, kind });
             if let Ok(Answer::Friends(page)) = answer {
                 friends.extend(page.rows.into_iter().map(|(peer, _)| (user.clone(), peer)));
             }
@@ -250,13 +255,13 @@ fn history(
     let mut all = Vec::new();
     let mut from = Some(Sequence(1));
     while let Some(first) = from {
-        let ask = Ask::History {
+        let kind = QueryKind::History {
             conversation: conversation.clone(),
             from: first,
             direction: Direction::Up,
             limit: PAGE,
         };
-        let answer = im::query(rows, at, &Query { viewer: None, ask });
+        let answer = im::query(rows, at, &Query { viewer: None, kind });
         let Ok(Answer::History(page)) = answer else {
             return Err(Fault(format!("{conversation} has no history: {answer:?}")));
         };

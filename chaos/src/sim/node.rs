@@ -13,7 +13,7 @@ use std::{
 use bytes::Bytes;
 use cluster::{Config, Event, Events, Handle, Machine, Refusal, start};
 use proto::{
-    store::{Batch, Direction, Scan, View, space},
+    store::{Batch, Direction, ScanControl, View, space},
     time::LogTime,
 };
 use tokio::{
@@ -41,7 +41,7 @@ fn list(view: &dyn View) -> Vec<String> {
     let mut rows = Vec::new();
     view.scan_prefix(&[space::ROOMS, b'l'], Direction::Up, &mut |_, value| {
         rows.push(String::from_utf8_lossy(value).into_owned());
-        Scan::More
+        ScanControl::Continue
     });
     rows
 }

@@ -5,7 +5,7 @@ use chaos::{
     pure::{Calls, Chat, Replicated, Seen, simulate},
 };
 use proto::{
-    im::{Event, Outcome, Reject, Sequence},
+    im::{CommandOutput, Event, Reject, Sequence},
     store::{Batch, Memory},
 };
 
@@ -55,7 +55,7 @@ fn a_seed_gives_the_same_run_every_time() {
 /// A way to spoil the chat machine, which the simulation must notice.
 trait Spoil {
     /// Changes what was applied.
-    fn outcome(_: &mut Result<Outcome, Reject>) {}
+    fn outcome(_: &mut Result<CommandOutput, Reject>) {}
     /// Changes what a restart brings back.
     fn rows(_: &mut Memory) {}
 }
@@ -142,7 +142,7 @@ impl Spoil for LosesARow {
 
 struct SkipsANumber;
 impl Spoil for SkipsANumber {
-    fn outcome(outcome: &mut Result<Outcome, Reject>) {
+    fn outcome(outcome: &mut Result<CommandOutput, Reject>) {
         for event in outcome.iter_mut().flat_map(|outcome| &mut outcome.events) {
             if let Event::Message { message, .. } = event {
                 message.seq = Sequence(message.seq.0 + u64::from(message.seq.0 > 20));
@@ -153,7 +153,7 @@ impl Spoil for SkipsANumber {
 
 struct HidesAMessage;
 impl Spoil for HidesAMessage {
-    fn outcome(outcome: &mut Result<Outcome, Reject>) {
+    fn outcome(outcome: &mut Result<CommandOutput, Reject>) {
         for outcome in outcome.iter_mut() {
             outcome.events.retain(|event| match event {
                 Event::Message { message, .. } => message.seq.0 != 9,
@@ -165,7 +165,7 @@ impl Spoil for HidesAMessage {
 
 struct HidesAChange;
 impl Spoil for HidesAChange {
-    fn outcome(outcome: &mut Result<Outcome, Reject>) {
+    fn outcome(outcome: &mut Result<CommandOutput, Reject>) {
         for outcome in outcome.iter_mut() {
             outcome.events.retain(|event| !matches!(event, Event::MessageChanged { .. }));
         }

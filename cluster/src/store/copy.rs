@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use proto::store::{Direction, Scan, View};
+use proto::store::{Direction, ScanControl, View};
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
@@ -69,14 +69,14 @@ impl Store {
                 until_check = CHECK_ROWS;
                 if self.table_bytes() > self.inner.options.table_bytes_max / 2 {
                     failed = Some(StoreError::SnapshotTooSlow);
-                    return Scan::Enough;
+                    return ScanControl::Stop;
                 }
             }
             match writer.row(key, Some(value)) {
-                Ok(()) => Scan::More,
+                Ok(()) => ScanControl::Continue,
                 Err(error) => {
                     failed = Some(error.into());
-                    Scan::Enough
+                    ScanControl::Stop
                 }
             }
         })?;

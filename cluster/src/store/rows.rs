@@ -15,7 +15,7 @@ use std::{
     time::Duration,
 };
 
-use proto::store::{Batch, Direction, Memory, Scan, View};
+use proto::store::{Batch, Direction, Memory, ScanControl, View};
 
 use super::{
     StoreError,
@@ -47,7 +47,7 @@ pub(super) trait Rows: Send + Sync {
         &self,
         range: (&[u8], &[u8]),
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) -> Result<(), StoreError>;
     /// Writes rows that were expected.
     fn write(&self, changes: &[Change<'_>]) -> Result<(), StoreError>;
@@ -241,7 +241,7 @@ impl Rows for SledRows {
         &self,
         (from, to): (&[u8], &[u8]),
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) -> Result<(), StoreError> {
         if from >= to {
             return Ok(());
@@ -268,7 +268,7 @@ impl Rows for SledRows {
                 rows.reverse();
             }
             for (key, value) in &rows {
-                if visit(key, value) == Scan::Enough {
+                if visit(key, value) == ScanControl::Stop {
                     return Ok(());
                 }
             }
@@ -317,7 +317,7 @@ impl Rows for MemoryRows {
         &self,
         (from, to): (&[u8], &[u8]),
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) -> Result<(), StoreError> {
         let rows = self.rows.read().unwrap_or_else(PoisonError::into_inner);
         rows.scan(from, to, direction, visit);

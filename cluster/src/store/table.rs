@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, panic::resume_unwind, sync::Arc};
 
-use proto::store::{Batch, Direction, Scan, View, scan_with};
+use proto::store::{Batch, Direction, ScanControl, View, scan_with};
 
 use super::{
     StoreError, Unreadable,
@@ -91,7 +91,7 @@ impl View for RowsView<'_> {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         readable(self.0.scan((from, to), direction, visit));
     }
@@ -135,7 +135,7 @@ impl View for TablesView<'_> {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         let Tables { active, frozen, rows } = self.tables;
         let rows = RowsView(&**rows);
@@ -168,7 +168,7 @@ impl<V: View> View for Changed<'_, V> {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         let changes = self.changes.range(from, Some(to), direction);
         scan_with(self.base, (from, to), direction, changes, visit);
@@ -212,7 +212,7 @@ impl View for Draft<'_> {
         from: &[u8],
         to: &[u8],
         direction: Direction,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> Scan,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         // The visitor may scan too; all keys are sorted by then.
         let is_in_order = self.changes.borrow().is_in_order();

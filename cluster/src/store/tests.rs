@@ -3,7 +3,7 @@
 use std::{fs, io::Cursor, path::Path};
 
 use proptest::prelude::*;
-use proto::store::{Batch, Direction, Memory, Scan, View};
+use proto::store::{Batch, Direction, Memory, ScanControl, View};
 
 use super::{
     Options, Store,
@@ -32,7 +32,7 @@ fn scan(view: &dyn View, from: &[u8], to: &[u8], direction: Direction) -> Vec<Ro
     let mut rows = Vec::new();
     view.scan(from, to, direction, &mut |key, value| {
         rows.push((key.to_vec(), value.to_vec()));
-        Scan::More
+        ScanControl::Continue
     });
     rows
 }

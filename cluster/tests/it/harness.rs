@@ -19,7 +19,7 @@ use cluster::{
 };
 use proto::{
     id::NodeId,
-    store::{Batch, Direction, Scan, View, space},
+    store::{Batch, Direction, ScanControl, View, space},
     time::LogTime,
 };
 use tempfile::TempDir;
@@ -49,7 +49,7 @@ pub(crate) fn list(view: &dyn View) -> Vec<Vec<u8>> {
     let mut rows = Vec::new();
     view.scan_prefix(&[space::ROOMS, b'l'], Direction::Up, &mut |_, value| {
         rows.push(value.to_vec());
-        Scan::More
+        ScanControl::Continue
     });
     rows
 }

@@ -9,7 +9,7 @@ use std::{
 
 use proto::{
     id::{Identity, RoomName},
-    im::LiveRoom,
+    im::LiveChatId,
 };
 use tokio::sync::Notify;
 
@@ -17,9 +17,9 @@ use tokio::sync::Notify;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum CallNews {
     /// The room opened: live chat members without its token must leave.
-    Opened(LiveRoom),
+    Opened(LiveChatId),
     /// A moderator removed a participant.
-    Removed(LiveRoom, Identity),
+    Removed(LiveChatId, Identity),
 }
 
 /// The open rooms of the cluster, as this node sees them. Cheap to clone.
@@ -34,7 +34,7 @@ struct Inner {
 
 #[derive(Debug, Default)]
 struct State {
-    open: BTreeSet<LiveRoom>,
+    open: BTreeSet<LiveChatId>,
     /// Drained as soon as it is non-empty, so it stays short.
     news: Vec<CallNews>,
 }
@@ -47,7 +47,7 @@ impl Calls {
     /// A call was opened.
     pub fn opened(&self, room: &RoomName) {
         // A room whose name is not a valid live chat id has no live chat.
-        let Ok(room) = LiveRoom::try_from(room.as_str()) else { return };
+        let Ok(room) = LiveChatId::try_from(room.as_str()) else { return };
         let mut state = self.state();
         if state.open.insert(room.clone()) {
             state.news.push(CallNews::Opened(room));
@@ -57,22 +57,22 @@ impl Calls {
 
     /// A call is over.
     pub fn closed(&self, room: &RoomName) {
-        if let Ok(room) = LiveRoom::try_from(room.as_str()) {
+        if let Ok(room) = LiveChatId::try_from(room.as_str()) {
             self.state().open.remove(&room);
         }
     }
 
     /// A moderator removed a participant from a room.
     pub fn removed(&self, room: &RoomName, identity: &Identity) {
-        let Ok(room) = LiveRoom::try_from(room.as_str()) else { return };
+        let Ok(room) = LiveChatId::try_from(room.as_str()) else { return };
         self.state().news.push(CallNews::Removed(room, identity.clone()));
         self.0.told.notify_one();
     }
 
     /// Replaces the set of open rooms after events were missed.
     pub fn are(&self, open: impl Iterator<Item = RoomName>) {
-        let open: BTreeSet<LiveRoom> =
-            open.filter_map(|room| LiveRoom::try_from(room.as_str()).ok()).collect();
+        let open: BTreeSet<LiveChatId> =
+            open.filter_map(|room| LiveChatId::try_from(room.as_str()).ok()).collect();
         let mut state = self.state();
         let fresh = open.difference(&state.open).cloned().map(CallNews::Opened);
         let fresh: Vec<CallNews> = fresh.collect();
@@ -81,7 +81,7 @@ impl Calls {
         self.0.told.notify_one();
     }
 
-    pub(crate) fn is_open(&self, room: &LiveRoom) -> bool {
+    pub(crate) fn is_open(&self, room: &LiveChatId) -> bool {
         self.state().open.contains(room)
     }
 
@@ -99,12 +99,12 @@ impl Calls {
 
 #[cfg(test)]
 mod tests {
-    use proto::im::LiveRoom;
+    use proto::im::LiveChatId;
 
     use super::{CallNews, Calls};
 
-    fn room(name: &str) -> LiveRoom {
-        LiveRoom::try_from(name).unwrap()
+    fn room(name: &str) -> LiveChatId {
+        LiveChatId::try_from(name).unwrap()
     }
 
     #[tokio::test]

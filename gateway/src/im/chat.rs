@@ -9,8 +9,8 @@ use axum::Router;
 use proto::{
     id::{NodeId, RoomName},
     im::{
-        Action, Answer, Command, LiveAction, LiveLease, LiveRoom, Query, Reply,
-        account::AccountState, command::Actor, event::Event, id::UserId, query::Ask,
+        Action, Answer, Command, LiveChatAction, LiveChatId, LiveChatLease, Query, Reply,
+        account::AccountState, command::Actor, event::Event, id::UserId, query::QueryKind,
         reject::Reject,
     },
 };
@@ -157,7 +157,7 @@ impl Chat {
     }
 
     /// Whether a live chat belongs to a call and requires its room token.
-    pub(crate) fn is_for_its_call(&self, room: &LiveRoom) -> bool {
+    pub(crate) fn is_for_its_call(&self, room: &LiveChatId) -> bool {
         let Config { live_in_calls, live_in_calls_open, calls, .. } = &self.config;
         *live_in_calls && !live_in_calls_open && calls.is_open(room)
     }
@@ -253,11 +253,11 @@ impl Chat {
     /// Ends the live chats of calls that closed. Ends when the channel closes.
     pub async fn end_with_calls(self, mut closed: mpsc::Receiver<RoomName>) {
         while let Some(name) = closed.recv().await {
-            let Ok(room) = LiveRoom::try_from(name.as_str()) else { continue };
+            let Ok(room) = LiveChatId::try_from(name.as_str()) else { continue };
             if !self.config.live_in_calls {
                 continue;
             }
-            let action = LiveAction::End { epoch: None };
+            let action = LiveChatAction::End { epoch: None };
             let action = Action::Live { room, action };
             let ended = self.change(Command { actor: Self::by_backend(None), action }).await;
             if let Err(error) = ended {
@@ -380,8 +380,9 @@ impl Chat {
 
     /// Whether a user's token is still valid: login not ended, epoch current, account active.
     pub(crate) async fn check_access(&self, user: &User) -> Result<(), Error> {
-        let ask = Ask::Access { user: user.user.clone(), session: user.login, epoch: user.epoch };
-        let answer = self.question(Query { viewer: None, ask }).await?;
+        let kind =
+            QueryKind::Access { user: user.user.clone(), session: user.login, epoch: user.epoch };
+        let answer = self.question(Query { viewer: None, kind }).await?;
         let Answer::Access(access) = *answer else { return Err(Error::Internal) };
         let name = || user.user.clone();
         match access.state {
@@ -396,7 +397,7 @@ impl Chat {
 
     /// Fetches a user's groups for the hub.
     pub(crate) async fn load(&self, name: &UserId) -> Result<(), Error> {
-        let query = Query { viewer: None, ask: Ask::Memberships(name.clone()) };
+        let query = Query { viewer: None, kind: QueryKind::Memberships(name.clone()) };
         let answer = self.question(query).await?;
         let Answer::Memberships(groups) = *answer else { return Err(Error::Internal) };
         self.hub(|hub| hub.load(name, groups));
@@ -429,8 +430,8 @@ fn count_messages(events: &[Event]) {
 /// An event for the live chats, handled in order.
 enum LiveNews {
     Frames(NodeId, pb::LiveFrames),
-    Held(LiveRoom, LiveLease),
-    Ended(LiveRoom, u64, bool),
+    Held(LiveChatId, LiveChatLease),
+    Ended(LiveChatId, u64, bool),
     Up(NodeId),
     Down(NodeId),
     Quorum(bool),

@@ -2,23 +2,28 @@
 
 use livekit_protocol as pb;
 use proto::{
+    egress::{
+        Egress, EgressState, EndReason, File, Layout, Push, PushState, Recording, Target,
+        Thumbnails,
+    },
     error::ErrorCode,
-    live::{EndReason, File, Layout, Mix, MixState, Push, PushState, Recording, Shots, Target},
     time::LogTime,
 };
 
 /// An egress as the server API and webhooks report it. Stream keys of targets are redacted.
-pub(crate) fn info(mix: &Mix) -> pb::EgressInfo {
+pub(crate) fn info(mix: &Egress) -> pb::EgressInfo {
     let ended_at = if mix.runs() { LogTime(0) } else { mix.since };
     let (status, error) = match mix.state {
-        MixState::Starting => (pb::EgressStatus::EgressStarting, ""),
-        MixState::Live | MixState::Interrupted => (pb::EgressStatus::EgressActive, ""),
+        EgressState::Starting => (pb::EgressStatus::EgressStarting, ""),
+        EgressState::Live | EgressState::Interrupted => (pb::EgressStatus::EgressActive, ""),
         // Its files are being finished.
-        MixState::Ended(_) if mix.made.waits.is_some() => (pb::EgressStatus::EgressEnding, ""),
-        MixState::Ended(EndReason::Stopped | EndReason::RoomClosed) => {
+        EgressState::Ended(_) if mix.outputs.waits.is_some() => {
+            (pb::EgressStatus::EgressEnding, "")
+        }
+        EgressState::Ended(EndReason::Stopped | EndReason::RoomClosed) => {
             (pb::EgressStatus::EgressComplete, "")
         }
-        MixState::Ended(EndReason::Failed) => {
+        EgressState::Ended(EndReason::Failed) => {
             (pb::EgressStatus::EgressFailed, "the egress worker is not running")
         }
     };
@@ -47,7 +52,7 @@ pub(crate) fn info(mix: &Mix) -> pb::EgressInfo {
             .zip(&mix.pushes)
             .map(|(target, push)| stream(target, *push, ended_at))
             .collect(),
-        file_results: mix.made.files.iter().map(file_info).collect(),
+        file_results: mix.outputs.files.iter().map(file_info).collect(),
         image_results: images(mix).into_iter().collect(),
         error: error.to_owned(),
         request: Some(pb::egress_info::Request::RoomComposite(request)),
@@ -57,8 +62,8 @@ pub(crate) fn info(mix: &Mix) -> pb::EgressInfo {
 
 /// A finished file.
 pub(crate) fn file_info(file: &File) -> pb::FileInfo {
-    let File { name, bytes, began_at, lasts_ms, location, is_moving: _ } = file;
-    let lasts = std::time::Duration::from_millis((*lasts_ms).into());
+    let File { name, bytes, began_at, duration_ms, location, is_uploading: _ } = file;
+    let lasts = std::time::Duration::from_millis((*duration_ms).into());
     pb::FileInfo {
         filename: name.clone(),
         started_at: nanoseconds(*began_at),
@@ -70,8 +75,8 @@ pub(crate) fn file_info(file: &File) -> pb::FileInfo {
 }
 
 /// Screenshots, if any.
-fn images(mix: &Mix) -> Option<pb::ImagesInfo> {
-    let Shots { count, first_at, last_at } = mix.made.shots;
+fn images(mix: &Egress) -> Option<pb::ImagesInfo> {
+    let Thumbnails { count, first_at, last_at } = mix.outputs.thumbnails;
     (count > 0).then(|| pb::ImagesInfo {
         filename_prefix: format!("{}_", mix.stream),
         image_count: count.into(),

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use proto::{
+    egress::{self, Egress},
     grant::Permission,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     ingress::{self, Ingress},
-    live::{self, Mix},
     media::Delivery,
     room::{Participant, Publication, Room, RoomSettings},
 };
@@ -123,7 +123,7 @@ pub enum Call {
         destination: RoomName,
     },
     /// An egress command. Answer: [`Answer::Egress`], with the new state.
-    Mix(Box<live::Command>),
+    Mix(Box<egress::Command>),
     /// Lists egresses, including recently ended ones. Answer: [`Answer::Egresses`].
     Mixes {
         /// Of which room; `None`: of all.
@@ -152,9 +152,9 @@ pub enum Answer {
     /// A track.
     Track(Box<Publication>),
     /// An egress.
-    Mix(Box<Mix>),
+    Mix(Box<Egress>),
     /// Egresses.
-    Mixes(Vec<Mix>),
+    Mixes(Vec<Egress>),
     /// An ingress.
     Ingress(Box<Ingress>),
     /// Ingresses.

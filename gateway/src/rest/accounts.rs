@@ -15,9 +15,9 @@ use proto::{
         Answer, Command, Query, Reply,
         account::{AccountState, Credential, NewAccount},
         command::{AccountAction, Action, Keep},
-        event::Imported,
+        event::ImportResult,
         id::UserId,
-        query::{Ask, PageOf},
+        query::{PageOf, QueryKind},
     },
 };
 use tokio::time::Instant;
@@ -195,7 +195,7 @@ async fn by_backend(chat: &Chat, user: &UserId, action: AccountAction) -> Result
 }
 
 async fn told(chat: &Chat, user: UserId) -> Result<Bytes, Error> {
-    let query = Query { viewer: None, ask: Ask::Account(user.clone()) };
+    let query = Query { viewer: None, kind: QueryKind::Account(user.clone()) };
     let answer = chat.question(query).await?;
     let Answer::Account(account) = *answer else { return Err(Error::Internal) };
     encode(&op::write_account(user.as_str(), &account))
@@ -229,7 +229,7 @@ async fn try_list(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, _, _) = object(request).await?;
     caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
     let page = page_of(parts.uri.query(), |text| op::id("after", text))?;
-    let answer = chat.question(Query { viewer: None, ask: Ask::Accounts(page) }).await?;
+    let answer = chat.question(Query { viewer: None, kind: QueryKind::Accounts(page) }).await?;
     let Answer::Accounts(page) = *answer else { return Err(Error::Internal) };
     let (accounts, next) =
         output::rows(&page, |user, account| op::write_account(user.as_str(), account));
@@ -284,7 +284,7 @@ fn refused(user: String, code: ErrorCode, message: String) -> pb::ImportedOne {
     pb::ImportedOne { user, outcome: "refused".to_owned(), code: code.number().into(), message }
 }
 
-fn imported(user: String, outcome: &Imported) -> pb::ImportedOne {
+fn imported(user: String, outcome: &ImportResult) -> pb::ImportedOne {
     let done = |user, outcome: &str| pb::ImportedOne {
         user,
         outcome: outcome.to_owned(),
@@ -292,11 +292,11 @@ fn imported(user: String, outcome: &Imported) -> pb::ImportedOne {
     };
     match outcome {
         // Only messages have sequence numbers, and only groups have failed members.
-        Imported::Created | Imported::Placed { .. } | Imported::Without { .. } => {
+        ImportResult::Created | ImportResult::Placed { .. } | ImportResult::Without { .. } => {
             done(user, "created")
         }
-        Imported::Exists => done(user, "exists"),
-        Imported::Refused(reject) => refused(user, reject.code(), reject.to_string()),
+        ImportResult::Exists => done(user, "exists"),
+        ImportResult::Refused(reject) => refused(user, reject.code(), reject.to_string()),
     }
 }
 

@@ -7,7 +7,7 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
-use proto::im::{Answer, Query, id::GroupId, query::Ask};
+use proto::im::{Answer, Query, id::GroupId, query::QueryKind};
 
 use super::{
     accounts::page_of,
@@ -43,7 +43,7 @@ async fn try_list(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, _, _) = object(request).await?;
     caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
     let page = page_of(parts.uri.query(), |text| op::id::<GroupId>("after", text))?;
-    let answer = chat.question(Query { viewer: None, ask: Ask::Groups(page) }).await?;
+    let answer = chat.question(Query { viewer: None, kind: QueryKind::Groups(page) }).await?;
     let Answer::Groups(page) = *answer else { return Err(Error::Internal) };
     let (groups, next) = output::rows(&page, op::write_plain);
     encode(&pb::Groups { groups, next })

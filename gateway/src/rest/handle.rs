@@ -472,10 +472,12 @@ async fn ask(
             let reply = chat.change(Command { actor: caller.actor(), action }).await?;
             Some(output::reply(reply, &about))
         }
-        (None, Some(ask)) => output::answer(&*chat.question(Query { viewer, ask }).await?, &about),
-        (Some(action), Some(ask)) => {
+        (None, Some(kind)) => {
+            output::answer(&*chat.question(Query { viewer, kind }).await?, &about)
+        }
+        (Some(action), Some(kind)) => {
             let reply = chat.change(Command { actor: caller.actor(), action }).await?;
-            output::completed(&*chat.question(Query { viewer, ask }).await?, &reply, &about)
+            output::completed(&*chat.question(Query { viewer, kind }).await?, &reply, &about)
         }
     };
     json(told.ok_or(Error::Internal)?)

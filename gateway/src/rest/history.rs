@@ -171,7 +171,7 @@ mod tests {
     use proto::{
         im::{
             Reject,
-            event::Imported,
+            event::ImportResult,
             id::{ClientKey, Sequence},
         },
         time::LogTime,
@@ -184,7 +184,7 @@ mod tests {
         ClientKey([number; 16])
     }
 
-    fn rows(outcomes: &[Imported]) -> Rows {
+    fn rows(outcomes: &[ImportResult]) -> Rows {
         let mut rows = Rows::default();
         outcomes.iter().for_each(|_| rows.wait(None));
         let keys = (0..).map(key).take(outcomes.len()).collect();
@@ -192,19 +192,19 @@ mod tests {
         rows
     }
 
-    const fn placed(seq: u64) -> Imported {
-        Imported::Placed { seq: Sequence(seq), known: false }
+    const fn placed(seq: u64) -> ImportResult {
+        ImportResult::Placed { seq: Sequence(seq), known: false }
     }
 
     #[test]
     fn a_reply_is_never_tied_to_another_message_than_was_meant() {
-        let done = rows(&[placed(8), Imported::Refused(Reject::OutOfOrder), placed(9)]);
+        let done = rows(&[placed(8), ImportResult::Refused(Reject::OutOfOrder), placed(9)]);
         let place = |seq| done.place(&Answered::Place(Sequence(seq)));
         assert_eq!((place(7), place(8)), (Ok(Sequence(7)), Ok(Sequence(8))));
         assert!(place(9).unwrap_err().contains("replyToCmid"), "it was counted as 10");
         assert_eq!(done.place(&Answered::Row(key(2))), Ok(Sequence(9)));
         assert!(done.place(&Answered::Row(key(1))).is_err(), "it was refused");
-        let first = rows(&[Imported::Refused(Reject::OutOfOrder), placed(1)]);
+        let first = rows(&[ImportResult::Refused(Reject::OutOfOrder), placed(1)]);
         assert!(first.place(&Answered::Place(Sequence(1))).is_err());
         assert_eq!(rows(&[placed(1)]).place(&Answered::Place(Sequence(1))), Ok(Sequence(1)));
     }

@@ -12,8 +12,8 @@ use proto::{
     im::{
         Command, Reply,
         command::{Action, GroupAction, NewFriendship, NewGroup, NewMember, OldGroup},
-        event::Imported,
-        group::{GroupInfo, Notice},
+        event::ImportResult,
+        group::{Announcement, GroupInfo},
         id::ClientKey,
         limit::IMPORT_MAX,
     },
@@ -118,7 +118,7 @@ pub(super) async fn in_steps<T>(
     chat: &Chat,
     rows: Vec<T>,
     step: impl Fn(Vec<T>) -> Action,
-) -> Result<Vec<Imported>, Error> {
+) -> Result<Vec<ImportResult>, Error> {
     let mut outcomes = Vec::with_capacity(rows.len());
     let mut left = rows.into_iter().peekable();
     while left.peek().is_some() {
@@ -141,17 +141,17 @@ pub(super) fn refused(error: &Error) -> pb::ImportedRow {
     }
 }
 
-pub(super) fn outcome(imported: &Imported) -> pb::ImportedRow {
+pub(super) fn outcome(imported: &ImportResult) -> pb::ImportedRow {
     let done =
         |outcome: &str| pb::ImportedRow { outcome: outcome.to_owned(), ..Default::default() };
     match imported {
-        Imported::Created => done("created"),
-        Imported::Exists => done("exists"),
-        Imported::Refused(reject) => refused(&Error::Rejected(reject.clone())),
-        Imported::Placed { seq, known } => {
+        ImportResult::Created => done("created"),
+        ImportResult::Exists => done("exists"),
+        ImportResult::Refused(reject) => refused(&Error::Rejected(reject.clone())),
+        ImportResult::Placed { seq, known } => {
             pb::ImportedRow { seq: Some(seq.0), ..done(if *known { "exists" } else { "created" }) }
         }
-        Imported::Without { failed } => pb::ImportedRow {
+        ImportResult::Without { failed } => pb::ImportedRow {
             message: format!("{} of its members are not in it: see failed", failed.len()),
             failed: failed.iter().map(|(user, reject)| member_failed(user, reject)).collect(),
             ..done("created")
@@ -202,7 +202,7 @@ fn group(one: pb::GroupImport, now: LogTime) -> Row<OldGroup> {
         name: one.name,
         avatar: one.avatar,
         about: one.about,
-        notice: Notice { text: one.notice, ..Notice::default() },
+        notice: Announcement { text: one.notice, ..Announcement::default() },
         custom: one.custom,
     };
     let members = one.members.iter().map(|user| op::id("members", user));

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use proto::{
     error::{ErrorCode, Retry},
     id::RoomName,
-    ingress::{Action, Guest, Ingress, Input, State as Doing},
+    ingress::{Action, Ingress, IngressParticipant, Input, State as Doing},
 };
 use tokio::time::Instant;
 
@@ -120,7 +120,7 @@ async fn create(State(chat): State<Chat>, Path(room): Path<String>, request: Req
         // The same key makes the same ingress, whichever node is asked.
         let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
         let id = ingress_id(bits.unwrap_or_else(rand::random));
-        let guest = Guest {
+        let guest = IngressParticipant {
             room: asked.room.clone(),
             identity: id.as_str().into(),
             name: String::new(),
@@ -210,9 +210,9 @@ fn input(given: &pb::IngressSpec) -> Result<Input, Error> {
     }
 }
 
-fn changed(guest: Guest, given: &pb::IngressSpec) -> Guest {
+fn changed(guest: IngressParticipant, given: &pb::IngressSpec) -> IngressParticipant {
     let text = |new: &Option<String>, old: String| new.clone().unwrap_or(old);
-    Guest {
+    IngressParticipant {
         identity: given.identity.as_deref().map_or(guest.identity, Into::into),
         name: text(&given.name, guest.name),
         metadata: text(&given.metadata, guest.metadata),
@@ -223,7 +223,8 @@ fn changed(guest: Guest, given: &pb::IngressSpec) -> Guest {
 }
 
 fn told(ingress: &Ingress, entrance: Entrance) -> pb::Ingress {
-    let Guest { room, identity, name, metadata, label, enabled } = ingress.guest.clone();
+    let IngressParticipant { room, identity, name, metadata, label, enabled } =
+        ingress.guest.clone();
     let (state, fault) = match &ingress.state {
         Doing::Waiting => ("waiting", String::new()),
         Doing::Live { .. } => ("live", String::new()),

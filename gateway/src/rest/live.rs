@@ -8,8 +8,8 @@ use axum::{
 };
 use proto::{
     im::{
-        Action, Answer, Command, LiveAction, LiveLease, LiveRoom, Query, Reply, Restraint,
-        query::Ask,
+        Action, Answer, Command, LiveChatAction, LiveChatId, LiveChatLease, Query, Reply,
+        Restriction, query::QueryKind,
     },
     time::LogTime,
 };
@@ -83,8 +83,8 @@ pub(super) fn router() -> Router<Chat> {
         .route("/v1/rooms/{room}/live", get(look).delete(end))
 }
 
-fn room_of(name: &str) -> Result<LiveRoom, Error> {
-    LiveRoom::try_from(name).map_err(|_| Error::Malformed("room is not a name"))
+fn room_of(name: &str) -> Result<LiveChatId, Error> {
+    LiveChatId::try_from(name).map_err(|_| Error::Malformed("room is not a name"))
 }
 
 async fn say(State(chat): State<Chat>, Path(name): Path<String>, request: Request) -> Response {
@@ -100,7 +100,7 @@ async fn say(State(chat): State<Chat>, Path(name): Path<String>, request: Reques
 /// Sends a system message to a live chat.
 pub(super) async fn announce(
     chat: &Chat,
-    room: &LiveRoom,
+    room: &LiveChatId,
     priority: pb::Priority,
     content: pb::Content,
 ) -> Result<pb::LiveSent, Error> {
@@ -128,8 +128,8 @@ async fn restrain(
         let lasts = op::time::lasting("forMs", asked.for_ms)?;
         let until = if lasts.is_zero() { LogTime(0) } else { chat.shared.clock.now() + lasts };
         let pb::LiveRestrain { who, guest, out, .. } = asked;
-        let restraint = Restraint { who, guest, out, until };
-        let held = change(&chat, &name, LiveAction::Restrain(restraint)).await?;
+        let restraint = Restriction { who, guest, out, until };
+        let held = change(&chat, &name, LiveChatAction::Restrict(restraint)).await?;
         held.ok_or(Error::NotFound)?;
         encode(&pb::Done {})
     };
@@ -143,8 +143,8 @@ async fn look(State(chat): State<Chat>, Path(name): Path<String>, request: Reque
         let room = room_of(&name)?;
         // Reading must not create a room, so the lease is queried first.
         let answer =
-            chat.question(Query { viewer: None, ask: Ask::LiveRoom(room.clone()) }).await?;
-        let Answer::LiveRoom(lease) = *answer else { return Err(Error::Internal) };
+            chat.question(Query { viewer: None, kind: QueryKind::LiveChat(room.clone()) }).await?;
+        let Answer::LiveChat(lease) = *answer else { return Err(Error::Internal) };
         lease.ok_or(Error::NotFound)?;
         let (back, told) = tokio::sync::oneshot::channel();
         chat.live(|live| live.look_in(Instant::now(), &room, back));
@@ -157,13 +157,17 @@ async fn end(State(chat): State<Chat>, Path(name): Path<String>, request: Reques
     let answer = async {
         let (parts, _, _) = object(request).await?;
         caller(&chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
-        change(&chat, &name, LiveAction::End { epoch: None }).await?;
+        change(&chat, &name, LiveChatAction::End { epoch: None }).await?;
         encode(&pb::Done {})
     };
     respond(Box::pin(answer).await)
 }
 
-async fn change(chat: &Chat, name: &str, action: LiveAction) -> Result<Option<LiveLease>, Error> {
+async fn change(
+    chat: &Chat,
+    name: &str,
+    action: LiveChatAction,
+) -> Result<Option<LiveChatLease>, Error> {
     let action = Action::Live { room: room_of(name)?, action };
     let reply = chat.change(Command { actor: Chat::by_backend(None), action }).await?;
     let Reply::Live(lease) = reply else { return Err(Error::Internal) };

@@ -17,7 +17,7 @@ use proto::{
         account::{AccountState, Credential},
         command::{AccountAction, Action, Login},
         id::{DeviceId, SessionId, UserId},
-        query::Ask,
+        query::QueryKind,
         reject::Reject,
     },
     time::LogTime,
@@ -132,7 +132,7 @@ pub(super) async fn check_password(
     user: &UserId,
     password: String,
 ) -> Result<(), Error> {
-    let query = Query { viewer: None, ask: Ask::Credential(user.clone()) };
+    let query = Query { viewer: None, kind: QueryKind::Credential(user.clone()) };
     let (hash, state) = match chat.question(query).await {
         Ok(answer) => match *answer {
             Answer::Credential(Credential::Password(hash), state, _) => (Some(hash), state),

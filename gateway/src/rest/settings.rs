@@ -10,7 +10,7 @@ use axum::{
 };
 use bytes::Bytes;
 use proto::im::{
-    Answer, Command, Query, Settings, account::DevicePolicy, command::Action, query::Ask,
+    Answer, Command, Query, Settings, account::DevicePolicy, command::Action, query::QueryKind,
 };
 
 use super::{
@@ -76,7 +76,7 @@ async fn change(State(chat): State<Chat>, request: Request) -> Response {
 }
 
 async fn settings(chat: &Chat) -> Result<Settings, Error> {
-    let answer = chat.question(Query { viewer: None, ask: Ask::Settings }).await?;
+    let answer = chat.question(Query { viewer: None, kind: QueryKind::Settings }).await?;
     let Answer::Settings(settings) = *answer else { return Err(Error::Internal) };
     Ok(settings)
 }

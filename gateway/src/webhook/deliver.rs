@@ -12,9 +12,9 @@ use axum::http::{
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use livekit_protocol as pb;
 use proto::{
+    egress::Egress,
     id::RoomName,
     ingress::Ingress,
-    live::Mix,
     room::{LeaveReason, Participant, Publication, Room},
 };
 use serde_json::Value;
@@ -76,7 +76,7 @@ pub(super) fn left_event(room: &Room, gone: &Participant, reason: LeaveReason) -
 }
 
 /// Describes what happened to an egress, likewise.
-pub(super) fn mix_event(kind: WebhookKind, mix: &Mix) -> pb::WebhookEvent {
+pub(super) fn mix_event(kind: WebhookKind, mix: &Egress) -> pb::WebhookEvent {
     pb::WebhookEvent {
         event: kind.event().to_owned(),
         id: format!("EV_{:016x}", rand::random::<u64>()),

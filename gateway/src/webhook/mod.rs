@@ -20,9 +20,9 @@ use std::{
 
 use livekit_protocol as pb;
 use proto::{
+    egress::Egress,
     id::RoomName,
     ingress::Ingress,
-    live::Mix,
     room::{LeaveReason, Participant, Publication, Room},
 };
 use tokio::{
@@ -236,7 +236,7 @@ impl Webhooks {
     }
 
     /// Queues an egress event for every URL. Never blocks.
-    pub fn notify_mix(&self, kind: WebhookKind, mix: &Mix) {
+    pub fn notify_mix(&self, kind: WebhookKind, mix: &Egress) {
         self.send(&mix.room, || deliver::mix_event(kind, mix));
     }
 

@@ -2,8 +2,8 @@
 
 use livekit_protocol as pb;
 use proto::{
-    id::{MixId, RoomName, StreamName},
-    live::File,
+    egress::File,
+    id::{EgressId, RoomName, StreamName},
     time::LogTime,
 };
 use serde::Serialize;
@@ -20,7 +20,7 @@ pub struct Recorded {
     pub stream: Option<StreamName>,
     /// The egress that was recorded.
     #[serde(rename = "bypass")]
-    pub mix: Option<MixId>,
+    pub mix: Option<EgressId>,
     /// The room that was mixed.
     pub room: Option<RoomName>,
     /// What the file is called; empty if there is none.
@@ -52,12 +52,12 @@ impl Recorded {
                 name: self.name.clone(),
                 bytes: self.bytes,
                 began_at: self.began_at,
-                lasts_ms: self.lasts_ms,
+                duration_ms: self.lasts_ms,
                 location: self.location.clone(),
-                is_moving: false,
+                is_uploading: false,
             })
         };
-        let egress = |mix: &MixId| pb::EgressInfo {
+        let egress = |mix: &EgressId| pb::EgressInfo {
             egress_id: mix.to_string(),
             room_name: self.room.as_ref().map(ToString::to_string).unwrap_or_default(),
             status: pb::EgressStatus::EgressActive.into(),

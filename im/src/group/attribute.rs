@@ -9,7 +9,7 @@ use proto::im::{
     limit::{
         ATTRIBUTE_BYTES_MAX, ATTRIBUTES_BYTES_MAX, ATTRIBUTES_MAX, COUNTERS_MAX, KEY_BYTES_MAX,
     },
-    reject::{Many, Part},
+    reject::{LimitKind, Part},
 };
 
 use super::{Attributes, Counters, Open};
@@ -52,7 +52,7 @@ pub(crate) fn set(
             0
         }
     };
-    check::at_most(Many::Attributes, attributes.len(), ATTRIBUTES_MAX)?;
+    check::at_most(LimitKind::Attributes, attributes.len(), ATTRIBUTES_MAX)?;
     let bytes = attributes.iter().map(|(key, attribute)| key.len() + attribute.value.len()).sum();
     check::within(Part::Attribute, bytes, ATTRIBUTES_BYTES_MAX)?;
     tx.put(row, &attributes);
@@ -80,7 +80,7 @@ pub(crate) fn count(
     let counter = counters.entry(name.to_owned()).or_default();
     let value = counter.checked_add(add).ok_or(Reject::CounterOverflow)?;
     *counter = value;
-    check::at_most(Many::Attributes, counters.len(), COUNTERS_MAX)?;
+    check::at_most(LimitKind::Attributes, counters.len(), COUNTERS_MAX)?;
     tx.put(row, &counters);
     keyed::remember(tx, &open.conversation, user, client_key, &Done::Counted { value });
     open.changed_key(tx, GroupPart::Counters, None, Some(name));

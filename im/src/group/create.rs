@@ -4,9 +4,9 @@ use proto::{
     im::{
         ConversationId, Group, GroupId, Member, Reject, Reply, Role, Sequence,
         command::NewGroup,
-        group::{GroupInfo, Notice},
+        group::{Announcement, GroupInfo},
         limit::PAGE_MAX,
-        message::Tip,
+        message::SystemMessage,
         reject::Part,
     },
     time::LogTime,
@@ -36,7 +36,7 @@ pub(crate) fn create(
     let now = tx.at;
     let mut open = found(tx, asker, id, new, now)?;
     if open.policy.tips {
-        let created = Tip::Created { by: open.group.owner.clone() };
+        let created = SystemMessage::Created { by: open.group.owner.clone() };
         message::tip(tx, &open.conversation, &mut open.head, created);
     }
     let reply = join::admit_each(tx, &mut open, &new.members)?;
@@ -56,8 +56,11 @@ pub(super) fn found<'a>(
     info::check(&new.info)?;
     let policy = policy::of(new.kind);
     let rules = policy.check_rules(new.rules.as_ref().unwrap_or(&policy.rules))?;
-    let notice =
-        Notice { text: new.info.notice.text.clone(), by: Some(owner.clone()), at: created_at };
+    let notice = Announcement {
+        text: new.info.notice.text.clone(),
+        by: Some(owner.clone()),
+        at: created_at,
+    };
     let group = Group {
         kind: new.kind,
         owner: Some(owner.clone()),

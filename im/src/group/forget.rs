@@ -4,7 +4,7 @@ use alloc::{vec, vec::Vec};
 
 use proto::{
     im::{ConversationId, Entity, GroupId, Member, Role, UserConversation, UserId},
-    store::{Direction, Scan, View},
+    store::{Direction, ScanControl, View},
 };
 
 use super::{
@@ -175,7 +175,7 @@ fn users(tx: &Tx<'_>, prefix: &[u8], limit: usize) -> Vec<UserId> {
     let mut users = Vec::new();
     tx.scan_prefix(prefix, Direction::Up, &mut |key, _| {
         users.extend(Rest::of(key, prefix).user());
-        if users.len() < limit { Scan::More } else { Scan::Enough }
+        if users.len() < limit { ScanControl::Continue } else { ScanControl::Stop }
     });
     users
 }

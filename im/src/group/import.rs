@@ -5,19 +5,19 @@ use alloc::vec::Vec;
 use proto::im::{
     Event, Member, Reject, Reply, Role, Sequence,
     command::{NewMember, OldGroup},
-    event::Imported,
+    event::ImportResult,
     limit::{ADMINS_MAX, IMPORT_MAX, LABEL_BYTES_MAX},
-    reject::{Many, Part},
+    reject::{LimitKind, Part},
 };
 
 use super::{Open, create, join};
 use crate::{asker::Asker, check, key, message::import::past, tx::Tx};
 
 /// Makes a group as it was, unless there is one of that id.
-pub(crate) fn bring(tx: &mut Tx<'_>, old: &OldGroup) -> Result<Imported, Reject> {
+pub(crate) fn bring(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
     if let Some(group) = tx.read(&key::group(&old.group)) {
         let taken = || Reject::GroupExists { group: old.group.clone() };
-        return if group.dismissed_at.is_none() { Ok(Imported::Exists) } else { Err(taken()) };
+        return if group.dismissed_at.is_none() { Ok(ImportResult::Exists) } else { Err(taken()) };
     }
     let asker = Asker::backend_for(tx, &old.owner)?;
     let created_at = past(tx, old.created_at);
@@ -33,11 +33,11 @@ pub(crate) fn bring(tx: &mut Tx<'_>, old: &OldGroup) -> Result<Imported, Reject>
     let outcomes = admit(tx, &mut open, &members);
     open.keep(tx);
     let failed = members.into_iter().zip(outcomes).filter_map(|(new, outcome)| match outcome {
-        Imported::Refused(reject) => Some((new.user, reject)),
+        ImportResult::Refused(reject) => Some((new.user, reject)),
         _ => None,
     });
     let failed: Vec<_> = failed.collect();
-    Ok(if failed.is_empty() { Imported::Created } else { Imported::Without { failed } })
+    Ok(if failed.is_empty() { ImportResult::Created } else { ImportResult::Without { failed } })
 }
 
 /// Brings members in as they were.
@@ -51,17 +51,17 @@ pub(crate) fn members(
     Ok(Reply::Imported(admit(tx, open, members)))
 }
 
-fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, members: &[NewMember]) -> Vec<Imported> {
+fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, members: &[NewMember]) -> Vec<ImportResult> {
     let mut came = Vec::new();
     let mut outcomes = Vec::with_capacity(members.len());
     for new in members {
         outcomes.push(match admit_one(tx, open, new) {
             Ok(()) => {
                 came.push(new.user.clone());
-                Imported::Created
+                ImportResult::Created
             }
-            Err(Reject::AlreadyMember { .. }) => Imported::Exists,
-            Err(reject) => Imported::Refused(reject),
+            Err(Reject::AlreadyMember { .. }) => ImportResult::Exists,
+            Err(reject) => ImportResult::Refused(reject),
         });
     }
     if !came.is_empty() {
@@ -78,7 +78,7 @@ fn admit_one(tx: &mut Tx<'_>, open: &mut Open<'_>, new: &NewMember) -> Result<()
     match new.role {
         Role::Member => {}
         Role::Admin if !open.policy.has_admins => return Err(Reject::KindForbids),
-        Role::Admin => check::room(Many::Admins, open.head.admins, ADMINS_MAX)?,
+        Role::Admin => check::room(LimitKind::Admins, open.head.admins, ADMINS_MAX)?,
         Role::Owner => return Err(Reject::NotPermitted),
     }
     let opens = open.group.rules.open_history;

@@ -5,12 +5,12 @@ use proto::{
         Event, Reject, Reply, Role,
         command::GroupChange,
         event::GroupPart,
-        group::{GroupInfo, GroupRules, Notice},
+        group::{Announcement, GroupInfo, GroupRules},
         limit::{
             ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, NOTICE_BYTES_MAX, URL_BYTES_MAX,
         },
-        message::Tip,
-        reject::{Many, Part},
+        message::SystemMessage,
+        reject::{LimitKind, Part},
     },
     time::LogTime,
 };
@@ -28,7 +28,7 @@ pub(crate) fn check(info: &GroupInfo) -> Result<(), Reject> {
     check::within(Part::Url, info.avatar.len(), URL_BYTES_MAX)?;
     check::within(Part::About, info.about.len(), ABOUT_BYTES_MAX)?;
     check::within(Part::About, info.notice.text.len(), NOTICE_BYTES_MAX)?;
-    check::at_most(Many::Fields, info.custom.len(), CUSTOM_FIELDS_MAX)?;
+    check::at_most(LimitKind::Fields, info.custom.len(), CUSTOM_FIELDS_MAX)?;
     info.custom.iter().try_for_each(|(key, value)| check::field(key, value))
 }
 
@@ -46,7 +46,7 @@ pub(crate) fn update(
     info.about = change.about.clone().unwrap_or(info.about);
     let notice = change.notice.as_ref().filter(|text| **text != info.notice.text);
     if let Some(text) = notice {
-        info.notice = Notice { text: text.clone(), by: by.clone(), at: tx.at };
+        info.notice = Announcement { text: text.clone(), by: by.clone(), at: tx.at };
     }
     check::change_fields(&mut info.custom, &change.custom, CUSTOM_FIELDS_MAX)?;
     check(&info)?;
@@ -57,11 +57,11 @@ pub(crate) fn update(
     open.group.info = info;
     open.changed(tx, GroupPart::Info, None);
     if open.policy.tips && renamed {
-        let tip = Tip::Renamed { name: open.group.info.name.clone(), by: by.clone() };
+        let tip = SystemMessage::Renamed { name: open.group.info.name.clone(), by: by.clone() };
         message::tip(tx, &open.conversation, &mut open.head, tip);
     }
     if open.policy.tips && notice.is_some() {
-        message::tip(tx, &open.conversation, &mut open.head, Tip::NoticeChanged { by });
+        message::tip(tx, &open.conversation, &mut open.head, SystemMessage::NoticeChanged { by });
     }
     Ok(Reply::Done)
 }
@@ -98,7 +98,12 @@ pub(crate) fn mute_all(tx: &mut Tx<'_>, open: &mut Open<'_>, on: bool) -> Result
         open.changed(tx, GroupPart::Info, None);
         if open.policy.tips {
             let by = open.asker.by().cloned();
-            message::tip(tx, &open.conversation, &mut open.head, Tip::MutedAll { on, by });
+            message::tip(
+                tx,
+                &open.conversation,
+                &mut open.head,
+                SystemMessage::MutedAll { on, by },
+            );
         }
     }
     Ok(Reply::Done)

@@ -12,8 +12,8 @@ use proto::{
             CONVERSATIONS_MAX, GROUPS_MAX, IMPORT_MAX, JOIN_REQUESTS_MAX, PAGE_MAX,
             REQUEST_BYTES_MAX,
         },
-        message::Tip,
-        reject::{Many, Part},
+        message::SystemMessage,
+        reject::{LimitKind, Part},
     },
     time::LogTime,
 };
@@ -58,10 +58,10 @@ fn check_banned(tx: &Tx<'_>, open: &Open<'_>, user: &UserId) -> Result<(), Rejec
 
 /// Refuses if group or user have no place for another.
 fn check_place(tx: &Tx<'_>, open: &Open<'_>, user: &UserId) -> Result<(), Reject> {
-    check::room(Many::Members, open.head.members, open.group.rules.members_max)?;
+    check::room(LimitKind::Members, open.head.members, open.group.rules.members_max)?;
     let tally = tx.tally(user);
-    check::room(Many::Groups, tally.groups, GROUPS_MAX)?;
-    check::room(Many::Conversations, tally.conversations, CONVERSATIONS_MAX)
+    check::room(LimitKind::Groups, tally.groups, GROUPS_MAX)?;
+    check::room(LimitKind::Conversations, tally.conversations, CONVERSATIONS_MAX)
 }
 
 fn ask(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, words: &str) -> Result<Reply, Reject> {
@@ -70,7 +70,7 @@ fn ask(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, words: &str) -> Resu
     match tx.read(&row) {
         Some(before) => wheel::unfile(tx, before.expires_at, &task),
         None => {
-            check::room(Many::Requests, open.head.waiting, JOIN_REQUESTS_MAX)?;
+            check::room(LimitKind::Requests, open.head.waiting, JOIN_REQUESTS_MAX)?;
             open.head.waiting += 1;
         }
     }
@@ -240,7 +240,7 @@ fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, users: Vec<UserId>, inviter: Opti
     if open.policy.tips {
         let count = u32::try_from(users.len()).unwrap_or(u32::MAX);
         let named = users.into_iter().take(NAMED_MAX).collect();
-        let joined = Tip::Joined { users: named, count, by: inviter.cloned() };
+        let joined = SystemMessage::Joined { users: named, count, by: inviter.cloned() };
         message::tip(tx, &open.conversation, &mut open.head, joined);
     }
 }

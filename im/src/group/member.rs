@@ -13,8 +13,8 @@ use proto::{
         event::GroupPart,
         group::Ban,
         limit::{ADMINS_MAX, LABEL_BYTES_MAX, MEMBER_FIELDS_MAX, PAGE_MAX},
-        message::Tip,
-        reject::{Many, Part},
+        message::SystemMessage,
+        reject::{LimitKind, Part},
     },
     time::LogTime,
 };
@@ -39,7 +39,7 @@ pub(crate) fn leave(tx: &mut Tx<'_>, open: &mut Open<'_>) -> Result<Reply, Rejec
         return Err(Reject::OwnerStays);
     }
     if open.policy.tips {
-        let left = Tip::Left { user: user.clone() };
+        let left = SystemMessage::Left { user: user.clone() };
         message::tip(tx, &open.conversation, &mut open.head, left);
     }
     take_out(tx, open, &user, &member);
@@ -125,7 +125,7 @@ pub(crate) fn remove(
     if !removed.is_empty() {
         if open.policy.tips {
             let users = removed.iter().take(NAMED_MAX).cloned().collect();
-            let tip = Tip::Removed { users, count: done, by: by.clone() };
+            let tip = SystemMessage::Removed { users, count: done, by: by.clone() };
             message::tip(tx, &open.conversation, &mut open.head, tip);
         }
         tell_left(tx, open, removed, by);
@@ -190,7 +190,7 @@ pub(crate) fn set_role(
         return Ok(Reply::Done);
     }
     if role == Role::Admin {
-        check::room(Many::Admins, open.head.admins, ADMINS_MAX)?;
+        check::room(LimitKind::Admins, open.head.admins, ADMINS_MAX)?;
         open.head.admins += 1;
     } else {
         open.head.admins -= 1;
@@ -199,7 +199,7 @@ pub(crate) fn set_role(
     tx.put(key::member(&open.conversation, user), &member);
     open.changed(tx, GroupPart::Members, Some(user));
     if open.policy.tips {
-        let tip = Tip::RoleChanged { user: user.clone(), role };
+        let tip = SystemMessage::RoleChanged { user: user.clone(), role };
         message::tip(tx, &open.conversation, &mut open.head, tip);
     }
     Ok(Reply::Done)
@@ -234,7 +234,7 @@ pub(crate) fn crown(tx: &mut Tx<'_>, open: &mut Open<'_>, to: &UserId) {
     }
     open.changed(tx, GroupPart::Info, Some(to));
     if open.policy.tips {
-        let tip = Tip::OwnerChanged { to: to.clone() };
+        let tip = SystemMessage::OwnerChanged { to: to.clone() };
         message::tip(tx, &open.conversation, &mut open.head, tip);
     }
 }

@@ -4,7 +4,7 @@ use proto::im::{
     GroupKind, Reject,
     group::{GroupRules, InviteRule, JoinRule},
     limit::{COMMUNITY_MEMBERS_MAX, MEMBERS_MAX},
-    reject::Many,
+    reject::LimitKind,
 };
 
 /// What a kind of group allows, and what it begins with.
@@ -78,7 +78,7 @@ impl Policy {
         let limit = self.rules.members_max;
         match rules.members_max {
             0 => Ok(GroupRules { members_max: limit, ..*rules }),
-            max if max > limit => Err(Reject::TooMany { what: Many::Members, limit }),
+            max if max > limit => Err(Reject::TooMany { what: LimitKind::Members, limit }),
             _ => Ok(*rules),
         }
     }

@@ -6,7 +6,7 @@ use proto::{
     im::{
         Account, AccountState, Block, ConversationId, Device, DeviceId, Follow, Friend,
         FriendRequest, UserConversation, UserId,
-        account::Tally,
+        account::AccountCounts,
         conversation::{ChangeHead, Entity},
         id::UserSeq,
     },
@@ -40,8 +40,8 @@ pub(super) fn check(view: &dyn View) -> Result<(), Broken> {
     check_mirror(&following, &followers, Rule::Follows, table::FOLLOWING)?;
     let blocks: Pairs<Block> = pairs(view, table::BLOCK)?;
 
-    let mut counted: BTreeMap<UserId, Tally> = BTreeMap::new();
-    let mut count = |user: &UserId, add: fn(&mut Tally)| {
+    let mut counted: BTreeMap<UserId, AccountCounts> = BTreeMap::new();
+    let mut count = |user: &UserId, add: fn(&mut AccountCounts)| {
         add(counted.entry(user.clone()).or_default());
     };
     friends.keys().for_each(|(user, _)| count(user, |tally| tally.friends += 1));
@@ -126,11 +126,13 @@ fn check_mirror<V: PartialEq>(
 fn check_tallies(
     view: &dyn View,
     accounts: &BTreeMap<UserId, Account>,
-    counted: &BTreeMap<UserId, Tally>,
+    counted: &BTreeMap<UserId, AccountCounts>,
 ) -> Result<(), Broken> {
-    let kept: BTreeMap<UserId, Tally> = all(view, table::TALLY, |rest| rest.user())?;
+    let kept: BTreeMap<UserId, AccountCounts> = all(view, table::TALLY, |rest| rest.user())?;
     for user in accounts.keys().chain(kept.keys()).chain(counted.keys()) {
-        let of = |tallies: &BTreeMap<UserId, Tally>| tallies.get(user).copied().unwrap_or_default();
+        let of = |tallies: &BTreeMap<UserId, AccountCounts>| {
+            tallies.get(user).copied().unwrap_or_default()
+        };
         let holds = of(&kept) == of(counted) && accounts.contains_key(user);
         hold(Rule::Tally, holds, || key::tally(user).into_bytes())?;
     }

@@ -3,7 +3,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 
 use proto::{
-    im::{LiveLease, LiveRoom},
+    im::{LiveChatId, LiveChatLease},
     store::View,
 };
 
@@ -15,8 +15,8 @@ use crate::{
 };
 
 pub(super) fn check(view: &dyn View) -> Result<(), Broken> {
-    let leases: BTreeMap<LiveRoom, LiveLease> =
-        all(view, table::LIVE, |rest| LiveRoom::try_from(rest.text()?).ok())?;
+    let leases: BTreeMap<LiveChatId, LiveChatLease> =
+        all(view, table::LIVE, |rest| LiveChatId::try_from(rest.text()?).ok())?;
     let tally = tx::read(view, &key::live_tally()).unwrap_or_default();
     let counted = u32::try_from(leases.len()).is_ok_and(|count| count == tally.leases);
     hold(Rule::Live, counted, || key::live_tally().into_bytes())?;

@@ -9,7 +9,7 @@ mod live;
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::fmt;
 
-use proto::store::{Direction, Scan, View};
+use proto::store::{Direction, ScanControl, View};
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
@@ -110,11 +110,11 @@ fn all<K: Ord, V: DeserializeOwned>(
         match parse(&mut rest) {
             Some(id) if rest.raw().is_empty() => {
                 rows.insert(id, tx::decode(value));
-                Scan::More
+                ScanControl::Continue
             }
             Some(_) | None => {
                 unreadable = Some(key.to_vec());
-                Scan::Enough
+                ScanControl::Stop
             }
         }
     });

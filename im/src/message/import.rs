@@ -7,7 +7,7 @@ use proto::{
     im::{
         ConversationId, Head, Message, Pair, Reject, Reply, Sequence,
         command::{ImportedMessage, NewFriendship, OldGroup, Send},
-        event::Imported,
+        event::ImportResult,
         limit::{IMPORT_MAX, LABEL_BYTES_MAX},
         message::Mentions,
         reject::Part,
@@ -30,8 +30,8 @@ pub(crate) fn past(tx: &Tx<'_>, at: LogTime) -> LogTime {
     if at == LogTime(0) { tx.at } else { at.min(tx.at) }
 }
 
-fn outcome(done: Result<Imported, Reject>) -> Imported {
-    done.unwrap_or_else(Imported::Refused)
+fn outcome(done: Result<ImportResult, Reject>) -> ImportResult {
+    done.unwrap_or_else(ImportResult::Refused)
 }
 
 /// Makes friends of pairs.
@@ -45,7 +45,7 @@ pub(crate) fn friends(
     Ok(Reply::Imported(friends.iter().map(|new| outcome(friend(tx, new))).collect()))
 }
 
-fn friend(tx: &mut Tx<'_>, new: &NewFriendship) -> Result<Imported, Reject> {
+fn friend(tx: &mut Tx<'_>, new: &NewFriendship) -> Result<ImportResult, Reject> {
     if new.user == new.peer {
         return Err(Reject::Oneself);
     }
@@ -58,7 +58,7 @@ fn friend(tx: &mut Tx<'_>, new: &NewFriendship) -> Result<Imported, Reject> {
     let since = past(tx, new.since);
     let (one, other) = ((&new.user, &*new.remark), (&new.peer, &*new.peer_remark));
     let made = relation::bring(tx, one, other, &new.source, since)?;
-    Ok(if made { Imported::Created } else { Imported::Exists })
+    Ok(if made { ImportResult::Created } else { ImportResult::Exists })
 }
 
 /// Makes groups.
@@ -138,10 +138,10 @@ fn message(
     tx: &mut Tx<'_>,
     target: &mut Target<'_>,
     old: &ImportedMessage,
-) -> Result<Imported, Reject> {
+) -> Result<ImportResult, Reject> {
     let conversation = target.conversation;
     match keyed::find(tx, conversation, &old.sender, old.key) {
-        Some(Done::Sent { seq, .. }) => return Ok(Imported::Placed { seq, known: true }),
+        Some(Done::Sent { seq, .. }) => return Ok(ImportResult::Placed { seq, known: true }),
         Some(Done::Counted { .. }) => return Err(Reject::KeyUsed),
         None => {}
     }
@@ -181,5 +181,5 @@ fn message(
     let seq = bring(tx, &mut target.head, &old.sender, at, send);
     keyed::remember(tx, conversation, &old.sender, old.key, &Done::Sent { seq, at });
     target.last_at = at;
-    Ok(Imported::Placed { seq, known: false })
+    Ok(ImportResult::Placed { seq, known: false })
 }

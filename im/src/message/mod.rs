@@ -13,8 +13,8 @@ use proto::{
         conversation::Entity,
         id::Pair,
         limit::CONVERSATIONS_MAX,
-        message::Tip,
-        reject::Many,
+        message::SystemMessage,
+        reject::LimitKind,
     },
     time::LogTime,
 };
@@ -114,7 +114,7 @@ fn open_private(
     since: LogTime,
 ) -> Result<Member, Reject> {
     for user in [pair.low(), pair.high()] {
-        check::room(Many::Conversations, tx.tally(user).conversations, CONVERSATIONS_MAX)?;
+        check::room(LimitKind::Conversations, tx.tally(user).conversations, CONVERSATIONS_MAX)?;
     }
     let member = Member { joined_at: since, visible_from: Sequence(1), ..Member::default() };
     for user in [pair.low(), pair.high()] {
@@ -277,7 +277,12 @@ fn place(
 }
 
 /// Posts a system message about a group event.
-pub(crate) fn tip(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head, tip: Tip) {
+pub(crate) fn tip(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    head: &mut Head,
+    tip: SystemMessage,
+) {
     let letter =
         Letter { sender: None, key: ClientKey::default(), options: MessageOptions::default() };
     append(tx, conversation, head, letter, Content::Tip(tip));

@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use proto::im::{
-    Account, AccountState, Answer, Ask, Profile, Reject, UserId,
+    Account, AccountState, Answer, Profile, QueryKind, Reject, UserId,
     account::DeviceInfo,
     limit::PAGE_MAX,
     query::{Access, ProfileView},
@@ -18,20 +18,20 @@ use crate::{
     session,
 };
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
+pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
     match ask {
-        Ask::Account(user) => {
+        QueryKind::Account(user) => {
             reader.only(user)?;
             account(reader, user).map(Answer::Account)
         }
-        Ask::Credential(user) => {
+        QueryKind::Credential(user) => {
             reader.backend_only()?;
             let account = account(reader, user)?;
             let credential = reader.read(&key::credential(user));
             let credential = credential.ok_or_else(|| not_found(user))?;
             Ok(Answer::Credential(credential, account.state, account.epoch))
         }
-        Ask::Access { user, session, epoch } => {
+        QueryKind::Access { user, session, epoch } => {
             reader.backend_only()?;
             let account: Option<Account> = reader.read(&key::account(user));
             let good = account.as_ref().is_some_and(|account| {
@@ -42,21 +42,21 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
             let epoch = account.map_or(0, |account| account.epoch);
             Ok(Answer::Access(Access { state, epoch, good }))
         }
-        Ask::Devices(user) => {
+        QueryKind::Devices(user) => {
             reader.only(user)?;
             Ok(Answer::Devices(devices(reader, user)))
         }
-        Ask::Accounts(page) => {
+        QueryKind::Accounts(page) => {
             reader.backend_only()?;
             let prefix = Key::of(table::ACCOUNT).bytes();
             let after = page.after.as_ref().map(UserId::as_str);
             Ok(Answer::Accounts(reader.page(&prefix, after, page.limit, |rest| rest.user())))
         }
-        Ask::Tally(user) => {
+        QueryKind::Counts(user) => {
             reader.only(user)?;
-            Ok(Answer::Tally(reader.read(&key::tally(user)).unwrap_or_default()))
+            Ok(Answer::Counts(reader.read(&key::tally(user)).unwrap_or_default()))
         }
-        Ask::Profiles(users) => {
+        QueryKind::Profiles(users) => {
             check::within(Part::List, users.len(), PAGE_MAX)?;
             Ok(Answer::Profiles(users.iter().filter_map(|user| shown(reader, user)).collect()))
         }

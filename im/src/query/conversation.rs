@@ -4,13 +4,13 @@ use alloc::{boxed::Box, collections::BTreeSet, vec::Vec};
 
 use proto::{
     im::{
-        Answer, Ask, Body, ConversationId, Head, Member, Message, Reject, Sequence,
+        Answer, Body, ConversationId, Head, Member, Message, QueryKind, Reject, Sequence,
         UserConversation, UserId,
         conversation::ConversationSettings,
         limit::{CONVERSATIONS_MAX, PAGE_MAX},
-        query::{ConversationView, CursorView, ListPlace, Page, PageOf, UnreadTotal},
+        query::{ConversationView, CursorView, ListCursor, Page, PageOf, UnreadTotal},
     },
-    store::{Direction, Scan, after_prefix},
+    store::{Direction, ScanControl, after_prefix},
     time::LogTime,
 };
 
@@ -20,18 +20,18 @@ use crate::{
     tx,
 };
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
+pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
     match ask {
-        Ask::Conversations(user, page) => {
+        QueryKind::Conversations(user, page) => {
             reader.only(user)?;
             Ok(Answer::Conversations(list(reader, user, page)))
         }
-        Ask::Conversation(user, conversation) => {
+        QueryKind::Conversation(user, conversation) => {
             reader.only(user)?;
             let found = view(reader, user, conversation).ok_or(Reject::ConversationNotFound)?;
             Ok(Answer::Conversation(Box::new(found)))
         }
-        Ask::Memberships(user) => {
+        QueryKind::Memberships(user) => {
             reader.only(user)?;
             let of_groups = |(id, _)| match id {
                 ConversationId::Group(group) => Some(group),
@@ -41,11 +41,11 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
                 own_rows(reader, user).into_iter().filter_map(of_groups).collect(),
             ))
         }
-        Ask::Unread(user) => {
+        QueryKind::Unread(user) => {
             reader.only(user)?;
             Ok(Answer::Unread(unread_total(reader, user)))
         }
-        Ask::Mentions(user, conversation) => {
+        QueryKind::Mentions(user, conversation) => {
             reader.only(user)?;
             mentions(reader, user, conversation).map(Answer::Mentions)
         }
@@ -93,7 +93,7 @@ fn sequences(reader: &Reader<'_>, rows: Key, from: Sequence) -> BTreeSet<Sequenc
     let mut found = BTreeSet::new();
     reader.view.scan(&start, &after_prefix(&prefix), Direction::Up, &mut |key, _| {
         found.extend(Rest::of(key, &prefix).number().map(Sequence));
-        Scan::More
+        ScanControl::Continue
     });
     found
 }
@@ -145,21 +145,21 @@ pub(super) fn view(
 fn list(
     reader: &Reader<'_>,
     user: &UserId,
-    page: &PageOf<ListPlace>,
-) -> Page<ListPlace, ConversationView> {
+    page: &PageOf<ListCursor>,
+) -> Page<ListCursor, ConversationView> {
     let limit = page.limit.clamp(1, PAGE_MAX);
-    let mut places: Vec<ListPlace> = own_rows(reader, user)
+    let mut places: Vec<ListCursor> = own_rows(reader, user)
         .into_iter()
         .filter_map(|(conversation, own)| {
             let head: Head = reader.read(&key::head(&conversation))?;
             let (pinned, at) = (own.settings.pinned, head.said_at.max(own.since));
-            let place = ListPlace { pinned, at, conversation, latest: LogTime(0) };
+            let place = ListCursor { pinned, at, conversation, latest: LogTime(0) };
             is_listed(&head, &own).then_some(place)
         })
         .collect();
     let latest = places.iter().map(|place| place.at).max().unwrap_or_default();
     if let Some(after) = &page.after {
-        let end = ListPlace { latest: LogTime(0), ..after.clone() };
+        let end = ListCursor { latest: LogTime(0), ..after.clone() };
         places.retain(|place| *place < end || place.at > after.latest);
     }
     places.sort_by(|a, b| b.cmp(a));
@@ -215,7 +215,7 @@ fn mentions(
         reader.view.scan(&start, &after_prefix(&prefix), Direction::Up, &mut |key, _| {
             found.extend(Rest::of(key, &prefix).number().map(Sequence));
             count += 1;
-            if count < PAGE_MAX { Scan::More } else { Scan::Enough }
+            if count < PAGE_MAX { ScanControl::Continue } else { ScanControl::Stop }
         });
     }
     found.sort_unstable();

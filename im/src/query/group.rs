@@ -3,7 +3,7 @@
 use alloc::boxed::Box;
 
 use proto::im::{
-    Answer, Ask, ConversationId, Group, GroupId, Head, Member, Reject, Role,
+    Answer, ConversationId, Group, GroupId, Head, Member, QueryKind, Reject, Role,
     group::{Ban, GroupInfo, JoinRequest},
     query::{GroupView, Page},
 };
@@ -11,45 +11,45 @@ use proto::im::{
 use super::Reader;
 use crate::key::{self, Key, Rest, table};
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
+pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
     match ask {
-        Ask::Group(id) => group(reader, id).map(Box::new).map(Answer::Group),
-        Ask::Groups(page) => {
+        QueryKind::Group(id) => group(reader, id).map(Box::new).map(Answer::Group),
+        QueryKind::Groups(page) => {
             reader.backend_only()?;
             let prefix = Key::of(table::GROUP).bytes();
             let after = page.after.as_ref().map(GroupId::as_str);
             let parse = |rest: &mut Rest<'_>| GroupId::try_from(rest.text()?).ok();
             Ok(Answer::Groups(reader.page(&prefix, after, page.limit, parse)))
         }
-        Ask::Members(id, page) => {
+        QueryKind::Members(id, page) => {
             let conversation = inside(reader, id, Role::Member)?;
             let prefix = key::of_conversation(table::MEMBER, &conversation);
             Ok(Answer::Members(reader.users(&prefix, page)))
         }
-        Ask::Member(id, user) => {
+        QueryKind::Member(id, user) => {
             let conversation = inside(reader, id, Role::Member)?;
             let member: Option<Member> = reader.read(&key::member(&conversation, user));
             let member = member.ok_or_else(|| Reject::NotMember { user: user.clone() })?;
             Ok(Answer::Member(Box::new(member)))
         }
-        Ask::JoinRequests(id, page) => {
+        QueryKind::JoinRequests(id, page) => {
             inside(reader, id, Role::Admin)?;
             let prefix = key::of_group(table::JOIN_REQUEST, id);
             let mut found: Page<_, JoinRequest> = reader.users(&prefix, page);
             found.rows.retain(|(_, request)| request.expires_at > reader.at);
             Ok(Answer::JoinRequests(found))
         }
-        Ask::Bans(id, page) => {
+        QueryKind::Bans(id, page) => {
             inside(reader, id, Role::Admin)?;
             let mut found: Page<_, Ban> = reader.users(&key::of_group(table::BAN, id), page);
             found.rows.retain(|(_, ban)| ban.until.is_none_or(|until| until > reader.at));
             Ok(Answer::Bans(found))
         }
-        Ask::Attributes(id) => {
+        QueryKind::Attributes(id) => {
             inside(reader, id, Role::Member)?;
             Ok(Answer::Attributes(reader.read(&key::attributes(id)).unwrap_or_default()))
         }
-        Ask::Counters(id) => {
+        QueryKind::Counters(id) => {
             inside(reader, id, Role::Member)?;
             Ok(Answer::Counters(reader.read(&key::counters(id)).unwrap_or_default()))
         }

@@ -5,12 +5,12 @@ use alloc::{boxed::Box, collections::BTreeSet, vec::Vec};
 
 use proto::{
     im::{
-        Answer, Ask, ConversationId, Head, Member, Message, Reject, Sequence, UserConversation,
-        UserId,
+        Answer, ConversationId, Head, Member, Message, QueryKind, Reject, Sequence,
+        UserConversation, UserId,
         limit::{EDITS_MAX, PAGE_MAX, PINS_MAX, RECEIPT_MEMBERS_MAX},
         query::{CursorView, HistoryPage, Page, PageOf, Receipts},
     },
-    store::{Direction, Scan, after_prefix},
+    store::{Direction, ScanControl, after_prefix},
 };
 
 use super::{Reader, conversation::first_visible};
@@ -19,41 +19,41 @@ use crate::{
     tx,
 };
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
+pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
     match ask {
-        Ask::History { conversation, from, direction, limit } => {
+        QueryKind::History { conversation, from, direction, limit } => {
             let sight = Sight::new(reader, conversation)?;
             Ok(Answer::History(sight.history(*from, *direction, *limit)))
         }
-        Ask::Revisions { conversation, after, limit } => {
+        QueryKind::Revisions { conversation, after, limit } => {
             let sight = Sight::new(reader, conversation)?;
             Ok(Answer::Revisions(sight.revisions(*after, *limit)))
         }
-        Ask::Message(conversation, seq) => {
+        QueryKind::Message(conversation, seq) => {
             let sight = Sight::new(reader, conversation)?;
             sight.message(*seq).map(Box::new).map(Answer::Message)
         }
-        Ask::Edits(conversation, seq) => {
+        QueryKind::Edits(conversation, seq) => {
             let sight = Sight::new(reader, conversation)?;
             sight.message(*seq)?;
             let prefix = Key::of(table::EDIT).conversation(conversation).number(seq.0).bytes();
             let edits = tx::rows(reader.view, &prefix, EDITS_MAX.into(), |rest| rest.number());
             Ok(Answer::Edits(edits.into_iter().map(|(_, edit)| edit).collect()))
         }
-        Ask::Reactions(conversation, seq, reaction, page) => {
+        QueryKind::Reactions(conversation, seq, reaction, page) => {
             let sight = Sight::new(reader, conversation)?;
             sight.message(*seq)?;
             Ok(Answer::Reactions(sight.reactions(*seq, reaction, page)))
         }
-        Ask::Receipts(conversation, seq) => {
+        QueryKind::Receipts(conversation, seq) => {
             let sight = Sight::new(reader, conversation)?;
             sight.receipts(*seq).map(Answer::Receipts)
         }
-        Ask::Cursors(conversation, page) => {
+        QueryKind::Cursors(conversation, page) => {
             let sight = Sight::new(reader, conversation)?;
             Ok(Answer::Cursors(sight.cursors(page)))
         }
-        Ask::Pins(conversation) => {
+        QueryKind::Pins(conversation) => {
             Sight::new(reader, conversation)?;
             let prefix = key::of_conversation(table::PIN, conversation);
             let sequence = |rest: &mut Rest<'_>| rest.number().map(Sequence);
@@ -98,7 +98,7 @@ impl<'a> Sight<'a> {
                 Key::of(table::HIDDEN).user(viewer).conversation(self.conversation).bytes();
             self.reader.view.scan(&start, &end, Direction::Up, &mut |key, _| {
                 hidden.extend(Rest::of(key, &prefix).number().map(Sequence));
-                Scan::More
+                ScanControl::Continue
             });
         }
         hidden
@@ -137,7 +137,7 @@ impl<'a> Sight<'a> {
         let end = key::message(self.conversation, to.next()).into_bytes();
         self.reader.view.scan(&start, &end, direction, &mut |_, value| {
             messages.push(tx::decode(value));
-            if messages.len() < limit { Scan::More } else { Scan::Enough }
+            if messages.len() < limit { ScanControl::Continue } else { ScanControl::Stop }
         });
         messages
     }
@@ -149,7 +149,7 @@ impl<'a> Sight<'a> {
         let start = key::message(self.conversation, self.first).into_bytes();
         let end = key::message(self.conversation, from.next()).into_bytes();
         self.reader.view.scan(&start, &end, Direction::Down, &mut |_, value| {
-            if visit(tx::decode(value)) { Scan::More } else { Scan::Enough }
+            if visit(tx::decode(value)) { ScanControl::Continue } else { ScanControl::Stop }
         });
     }
 
@@ -176,11 +176,11 @@ impl<'a> Sight<'a> {
         self.reader.view.scan(&start, &after_prefix(&prefix), Direction::Up, &mut |key, value| {
             more = found.len() >= limit;
             if more {
-                return Scan::Enough;
+                return ScanControl::Stop;
             }
             let revision = Rest::of(key, &prefix).number();
             found.extend(revision.map(|revision| (revision, tx::decode(value))));
-            Scan::More
+            ScanControl::Continue
         });
         let rows = found
             .into_iter()

@@ -12,11 +12,11 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Answer, Ask, Member, Query, Reject, UserId,
+        Answer, Member, Query, QueryKind, Reject, UserId,
         limit::PAGE_MAX,
         query::{Page, PageOf},
     },
-    store::{Direction, Scan, View, after_prefix},
+    store::{Direction, ScanControl, View, after_prefix},
     time::LogTime,
 };
 use serde::de::DeserializeOwned;
@@ -36,54 +36,54 @@ use crate::{
 /// When a row cannot be read: the replica is damaged and must not go on.
 pub fn query(view: &dyn View, at: LogTime, query: &Query) -> Result<Answer, Reject> {
     let reader = Reader { view, at, viewer: query.viewer.as_ref() };
-    match &query.ask {
-        Ask::Settings => Ok(Answer::Settings(tx::settings(view))),
-        Ask::NextDue => {
+    match &query.kind {
+        QueryKind::Settings => Ok(Answer::Settings(tx::settings(view))),
+        QueryKind::NextDue => {
             reader.backend_only()?;
             Ok(Answer::NextDue(wheel::next_due(view)))
         }
-        Ask::LiveRoom(room) => {
+        QueryKind::LiveChat(room) => {
             reader.backend_only()?;
-            Ok(Answer::LiveRoom(reader.read(&key::live(room))))
+            Ok(Answer::LiveChat(reader.read(&key::live(room))))
         }
-        Ask::Account(_)
-        | Ask::Credential(_)
-        | Ask::Access { .. }
-        | Ask::Devices(_)
-        | Ask::Accounts(_)
-        | Ask::Tally(_)
-        | Ask::Profiles(_) => account::answer(&reader, &query.ask),
-        Ask::Relation { .. }
-        | Ask::Friends(..)
-        | Ask::FriendGroups(_)
-        | Ask::RequestsIn(..)
-        | Ask::RequestsOut(..)
-        | Ask::Blocks(..)
-        | Ask::Following(..)
-        | Ask::Followers(..) => relation::answer(&reader, &query.ask),
-        Ask::Conversations(..)
-        | Ask::Conversation(..)
-        | Ask::Memberships(_)
-        | Ask::Unread(_)
-        | Ask::Mentions(..) => conversation::answer(&reader, &query.ask),
-        Ask::Sync(from) => sync::answer(&reader, from),
-        Ask::Search(search) => search::answer(&reader, search),
-        Ask::History { .. }
-        | Ask::Revisions { .. }
-        | Ask::Message(..)
-        | Ask::Edits(..)
-        | Ask::Reactions(..)
-        | Ask::Receipts(..)
-        | Ask::Cursors(..)
-        | Ask::Pins(_) => history::answer(&reader, &query.ask),
-        Ask::Group(_)
-        | Ask::Groups(_)
-        | Ask::Members(..)
-        | Ask::Member(..)
-        | Ask::JoinRequests(..)
-        | Ask::Bans(..)
-        | Ask::Attributes(_)
-        | Ask::Counters(_) => group::answer(&reader, &query.ask),
+        QueryKind::Account(_)
+        | QueryKind::Credential(_)
+        | QueryKind::Access { .. }
+        | QueryKind::Devices(_)
+        | QueryKind::Accounts(_)
+        | QueryKind::Counts(_)
+        | QueryKind::Profiles(_) => account::answer(&reader, &query.kind),
+        QueryKind::Relation { .. }
+        | QueryKind::Friends(..)
+        | QueryKind::FriendGroups(_)
+        | QueryKind::RequestsIn(..)
+        | QueryKind::RequestsOut(..)
+        | QueryKind::Blocks(..)
+        | QueryKind::Following(..)
+        | QueryKind::Followers(..) => relation::answer(&reader, &query.kind),
+        QueryKind::Conversations(..)
+        | QueryKind::Conversation(..)
+        | QueryKind::Memberships(_)
+        | QueryKind::Unread(_)
+        | QueryKind::Mentions(..) => conversation::answer(&reader, &query.kind),
+        QueryKind::Sync(from) => sync::answer(&reader, from),
+        QueryKind::Search(search) => search::answer(&reader, search),
+        QueryKind::History { .. }
+        | QueryKind::Revisions { .. }
+        | QueryKind::Message(..)
+        | QueryKind::Edits(..)
+        | QueryKind::Reactions(..)
+        | QueryKind::Receipts(..)
+        | QueryKind::Cursors(..)
+        | QueryKind::Pins(_) => history::answer(&reader, &query.kind),
+        QueryKind::Group(_)
+        | QueryKind::Groups(_)
+        | QueryKind::Members(..)
+        | QueryKind::Member(..)
+        | QueryKind::JoinRequests(..)
+        | QueryKind::Bans(..)
+        | QueryKind::Attributes(_)
+        | QueryKind::Counters(_) => group::answer(&reader, &query.kind),
     }
 }
 
@@ -125,12 +125,12 @@ impl Reader<'_> {
         self.view.scan(&from, &to, Direction::Up, &mut |key, value| {
             if page.rows.len() >= limit {
                 page.more = true;
-                return Scan::Enough;
+                return ScanControl::Stop;
             }
             if let Some(key) = parse(&mut Rest::of(key, prefix)) {
                 page.rows.push((key, tx::decode(value)));
             }
-            Scan::More
+            ScanControl::Continue
         });
         page
     }

@@ -1,7 +1,7 @@
 //! Relation queries: friends, requests, blocks and follows. Expired requests are omitted.
 
 use proto::im::{
-    Answer, Ask, Friend, FriendRequest, Reject, UserId,
+    Answer, Friend, FriendRequest, QueryKind, Reject, UserId,
     query::{Page, PageOf},
     relation::{FriendGroups, Relation},
 };
@@ -9,14 +9,14 @@ use proto::im::{
 use super::Reader;
 use crate::key::{self, table};
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
+pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
     let rows = |table, user: &UserId| reader.only(user).map(|()| key::of_user(table, user));
     match ask {
-        Ask::Relation { user, peer } => {
+        QueryKind::Relation { user, peer } => {
             reader.only(user)?;
             Ok(Answer::Relation(alloc::boxed::Box::new(relation(reader, user, peer))))
         }
-        Ask::Friends(user, page) => {
+        QueryKind::Friends(user, page) => {
             let mut friends: Page<UserId, Friend> = reader.users(&rows(table::FRIEND, user)?, page);
             let groups = friend_groups(reader, user);
             for (_, friend) in &mut friends.rows {
@@ -24,23 +24,23 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &Ask) -> Result<Answer, Reject> {
             }
             Ok(Answer::Friends(friends))
         }
-        Ask::FriendGroups(user) => {
+        QueryKind::FriendGroups(user) => {
             reader.only(user)?;
             Ok(Answer::FriendGroups(friend_groups(reader, user)))
         }
-        Ask::RequestsIn(user, page) => {
+        QueryKind::RequestsIn(user, page) => {
             Ok(Answer::Requests(requests(reader, &rows(table::REQUEST_IN, user)?, page)))
         }
-        Ask::RequestsOut(user, page) => {
+        QueryKind::RequestsOut(user, page) => {
             Ok(Answer::Requests(requests(reader, &rows(table::REQUEST_OUT, user)?, page)))
         }
-        Ask::Blocks(user, page) => {
+        QueryKind::Blocks(user, page) => {
             Ok(Answer::Blocks(reader.users(&rows(table::BLOCK, user)?, page)))
         }
-        Ask::Following(user, page) => {
+        QueryKind::Following(user, page) => {
             Ok(Answer::Follows(reader.users(&rows(table::FOLLOWING, user)?, page)))
         }
-        Ask::Followers(user, page) => {
+        QueryKind::Followers(user, page) => {
             Ok(Answer::Follows(reader.users(&rows(table::FOLLOWER, user)?, page)))
         }
         _ => Err(Reject::NotPermitted),

@@ -9,8 +9,8 @@ use icu_normalizer::DecomposingNormalizerBorrowed;
 use proto::im::{
     Answer, Body, Content, ConversationId, Message, Reject, Sequence,
     limit::{PAGE_MAX, SEARCH_BYTES_MAX, SEARCH_ROWS_MAX},
-    message::Tip,
-    query::{Found, Search, SearchPlace},
+    message::SystemMessage,
+    query::{Search, SearchCursor, SearchResults},
     reject::Part,
 };
 
@@ -34,7 +34,7 @@ pub(super) fn answer(reader: &Reader<'_>, search: &Search) -> Result<Answer, Rej
         words: words.split_whitespace().collect(),
         limit: search.limit.clamp(1, PAGE_MAX),
         rows_left: SEARCH_ROWS_MAX,
-        found: Found::default(),
+        found: SearchResults::default(),
     };
     match &search.conversation {
         Some(conversation) => hunt.through(&Sight::new(reader, conversation)?),
@@ -70,7 +70,7 @@ struct Hunt<'a> {
     words: Vec<&'a str>,
     limit: usize,
     rows_left: usize,
-    found: Found,
+    found: SearchResults,
 }
 
 impl Hunt<'_> {
@@ -89,7 +89,7 @@ impl Hunt<'_> {
             if is_full(self) {
                 let before = message.seq.next();
                 let conversation = sight.conversation.clone();
-                self.found.next = Some(SearchPlace { conversation, before });
+                self.found.next = Some(SearchCursor { conversation, before });
                 return false;
             }
             self.rows_left = self.rows_left.saturating_sub(cost(&message));
@@ -166,7 +166,7 @@ fn text(content: &Content) -> String {
             add(title);
             items.iter().for_each(|item| add(&item.text));
         }
-        Content::Tip(Tip::Renamed { name, .. }) => add(name),
+        Content::Tip(SystemMessage::Renamed { name, .. }) => add(name),
         Content::Tip(_) => {}
     }
     text

@@ -9,7 +9,7 @@ use proto::{
         limit::PAGE_MAX,
         query::{HeadCursor, SyncAnswer, SyncFrom, Value},
     },
-    store::{Direction, Scan, after_prefix},
+    store::{Direction, ScanControl, after_prefix},
     time::LogTime,
 };
 
@@ -45,11 +45,11 @@ fn changes(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut Sync
     reader.view.scan(&start, &after_prefix(&prefix), Direction::Up, &mut |key, value| {
         more = found.len() >= limit;
         if more {
-            return Scan::Enough;
+            return ScanControl::Stop;
         }
         let seq = Rest::of(key, &prefix).number().map(UserSeq);
         found.extend(seq.map(|seq| (seq, tx::decode(value))));
-        Scan::More
+        ScanControl::Continue
     });
     answer.more |= more;
     let last = found.last().map(|(seq, _)| *seq);

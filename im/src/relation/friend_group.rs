@@ -4,7 +4,7 @@ use proto::im::{
     Entity, Reject, Reply, UserId,
     command::FriendGroupAction,
     limit::{FRIEND_GROUPS_MAX, LABEL_BYTES_MAX},
-    reject::{Many, Part},
+    reject::{LimitKind, Part},
     relation::FriendGroups,
 };
 
@@ -42,9 +42,9 @@ fn create(groups: &mut FriendGroups, name: &str) -> Result<u16, Reject> {
     if let Some((number, _)) = known {
         return Ok(*number);
     }
-    check::at_most(Many::FriendGroups, groups.names.len() + 1, FRIEND_GROUPS_MAX)?;
+    check::at_most(LimitKind::FriendGroups, groups.names.len() + 1, FRIEND_GROUPS_MAX)?;
     let number = groups.next;
-    let full = Reject::TooMany { what: Many::FriendGroups, limit: u16::MAX.into() };
+    let full = Reject::TooMany { what: LimitKind::FriendGroups, limit: u16::MAX.into() };
     groups.next = number.checked_add(1).ok_or(full)?;
     groups.names.insert(number, name.into());
     Ok(number)

@@ -14,7 +14,7 @@ use proto::{
             BLOCKS_MAX, FOLLOWING_MAX, FRIENDS_MAX, LABEL_BYTES_MAX, REQUEST_BYTES_MAX,
             REQUESTS_MAX,
         },
-        reject::{Many, Part},
+        reject::{LimitKind, Part},
         relation::FriendGroups,
     },
     time::LogTime,
@@ -121,8 +121,8 @@ fn ask(
     words: FriendRequest,
 ) -> Result<Reply, Reject> {
     if !tx.has(&key::request_out(user, peer)) {
-        check::room(Many::Requests, tx.tally(user).requests_out, REQUESTS_MAX)?;
-        check::room(Many::Requests, tx.tally(peer).requests_in, REQUESTS_MAX)?;
+        check::room(LimitKind::Requests, tx.tally(user).requests_out, REQUESTS_MAX)?;
+        check::room(LimitKind::Requests, tx.tally(peer).requests_in, REQUESTS_MAX)?;
     }
     remove_request(tx, user, peer);
     let expires_at = tx.at + tx::settings(tx).request_lives;
@@ -202,7 +202,7 @@ pub(crate) fn bring(
         return Ok(false);
     }
     for (user, _) in [one, other] {
-        check::room(Many::Friends, tx.tally(user).friends, FRIENDS_MAX)?;
+        check::room(LimitKind::Friends, tx.tally(user).friends, FRIENDS_MAX)?;
     }
     drop_request(tx, one.0, other.0);
     drop_request(tx, other.0, one.0);
@@ -272,7 +272,7 @@ fn block(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject>
     if tx.has(&row) {
         return Ok(Reply::Done);
     }
-    check::room(Many::Blocks, tx.tally(user).blocks, BLOCKS_MAX)?;
+    check::room(LimitKind::Blocks, tx.tally(user).blocks, BLOCKS_MAX)?;
     tx.put(row, &Block { since: tx.at });
     tx.count(user, |tally| tally.blocks += 1);
     tx.changed(user, Entity::Block(peer.clone()));
@@ -299,7 +299,7 @@ fn follow(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject
         return Ok(Reply::Done);
     }
     check_blocks(tx, user, peer)?;
-    check::room(Many::Follows, tx.tally(user).following, FOLLOWING_MAX)?;
+    check::room(LimitKind::Follows, tx.tally(user).following, FOLLOWING_MAX)?;
     let since: LogTime = tx.at;
     tx.put(key::following(user, peer), &Follow { since });
     tx.put(key::follower(peer, user), &Follow { since });

@@ -5,14 +5,14 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Action, Actor, Answer, Ask, Command, Credential, DeviceId, Entity, Event, Platform,
-        Profile, Reject, Reply, SessionId, Settings,
+        Action, Actor, Answer, Command, Credential, DeviceId, Entity, Event, Platform, Profile,
+        QueryKind, Reject, Reply, SessionId, Settings,
         account::{
             AccountState, ContactRules, CustomField, DevicePolicy, NewAccount, RefreshHash,
             Visibility,
         },
         command::{AccountAction, Keep, Login, ProfileChange},
-        event::{Imported, SessionEnd},
+        event::{ImportResult, SessionEnd},
         limit::{IMPORT_MAX, SESSIONS_MAX},
     },
     time::LogTime,
@@ -50,7 +50,7 @@ fn refresh(presented: u8, next: u8) -> AccountAction {
 }
 
 fn sessions(world: &World) -> Vec<u64> {
-    match world.ask(Some("ada"), Ask::Devices(user("ada"))) {
+    match world.ask(Some("ada"), QueryKind::Devices(user("ada"))) {
         Ok(Answer::Devices(devices)) => {
             let mut sessions: Vec<u64> = devices.iter().map(|info| info.session.0).collect();
             sessions.sort_unstable();
@@ -95,7 +95,7 @@ fn an_import_says_what_became_of_each() {
     };
     assert!(matches!(
         each.as_slice(),
-        [Imported::Exists, Imported::Created, Imported::Refused(Reject::Length { .. })]
+        [ImportResult::Exists, ImportResult::Created, ImportResult::Refused(Reject::Length { .. })]
     ));
     let accounts = vec![new("dan", ""); IMPORT_MAX + 1];
     let result = world.act(BACKEND, Action::ImportAccounts { accounts });
@@ -194,7 +194,7 @@ fn a_token_of_an_ended_log_in_or_an_earlier_epoch_can_do_nothing() {
         Action::FriendGroup(proto::im::command::FriendGroupAction::Create { name: "x".into() });
     let good = |world: &World, session, epoch| {
         let (session, epoch) = (Some(SessionId(session)), Some(epoch));
-        match world.ask(None, Ask::Access { user: user("ada"), session, epoch }) {
+        match world.ask(None, QueryKind::Access { user: user("ada"), session, epoch }) {
             Ok(Answer::Access(access)) => access.good,
             other => panic!("{other:?}"),
         }
@@ -234,7 +234,7 @@ fn a_profile_shows_each_what_it_may_see() {
     for (viewer, fields, birthday) in
         [(Some("ada"), 3, true), (Some("bob"), 2, true), (Some("cyd"), 1, false), (None, 3, true)]
     {
-        let Ok(Answer::Profiles(found)) = world.ask(viewer, Ask::Profiles(vec![user("ada")]))
+        let Ok(Answer::Profiles(found)) = world.ask(viewer, QueryKind::Profiles(vec![user("ada")]))
         else {
             panic!("no profile");
         };
@@ -251,7 +251,8 @@ fn a_deleted_account_leaves_nothing_behind_with_others() {
     world.account("ada", AccountAction::Delete).unwrap();
     world.keep_house();
     let page = proto::im::query::PageOf { after: None, limit: 10 };
-    let Ok(Answer::Friends(friends)) = world.ask(Some("bob"), Ask::Friends(user("bob"), page))
+    let Ok(Answer::Friends(friends)) =
+        world.ask(Some("bob"), QueryKind::Friends(user("bob"), page))
     else {
         panic!("no friends");
     };

@@ -4,10 +4,10 @@ use alloc::{boxed::Box, vec::Vec};
 
 use proto::{
     im::{
-        Answer, Ask, GroupKind, MessageOptions, Reject, Sequence,
+        Answer, GroupKind, MessageOptions, QueryKind, Reject, Sequence,
         command::{ConversationAction, MessageAction, SettingsChange},
-        message::Gone,
-        query::{ListPlace, PageOf, UnreadTotal},
+        message::RemovalReason,
+        query::{ListCursor, PageOf, UnreadTotal},
     },
     store::Direction,
     time::LogTime,
@@ -21,12 +21,12 @@ fn pin(world: &mut World, id: &str, peer: &str) {
     world.on_conversation(id, &between(id, peer), action).unwrap();
 }
 
-fn list(world: &World, id: &str) -> Vec<ListPlace> {
+fn list(world: &World, id: &str) -> Vec<ListCursor> {
     let (mut places, mut after) = (Vec::new(), None);
     loop {
         let page = PageOf { after, limit: 2 };
         let Ok(Answer::Conversations(page)) =
-            world.ask(Some(id), Ask::Conversations(user(id), page))
+            world.ask(Some(id), QueryKind::Conversations(user(id), page))
         else {
             panic!("no list");
         };
@@ -95,7 +95,7 @@ fn receipts_come_from_cursors() {
     let delivered = ConversationAction::Delivered { seq: Sequence(1) };
     world.on_conversation("cyd", &talk, delivered).unwrap();
     let Ok(Answer::Receipts(receipts)) =
-        world.ask(Some("ada"), Ask::Receipts(talk.clone(), Sequence(1)))
+        world.ask(Some("ada"), QueryKind::Receipts(talk.clone(), Sequence(1)))
     else {
         panic!("no receipts");
     };
@@ -149,7 +149,7 @@ fn what_one_deletes_for_itself_others_still_see() {
     let seen = |id| world.history(Some(id), &talk).iter().map(|m| m.seq.0).collect::<Vec<_>>();
     assert_eq!((seen("ada"), seen("bob")), ([1, 2, 3].into(), [2].into()));
     assert!(world.view("bob", &talk).last.is_none() && world.view("ada", &talk).last.is_some());
-    let one = world.ask(Some("bob"), Ask::Message(talk.clone(), Sequence(1)));
+    let one = world.ask(Some("bob"), QueryKind::Message(talk.clone(), Sequence(1)));
     assert_eq!(one, Err(Reject::MessageNotFound { seq: Sequence(1) }));
 }
 
@@ -163,7 +163,9 @@ fn what_can_no_longer_be_read_is_not_unread() {
     let ttl = Some(core::time::Duration::from_secs(1));
     let short = MessageOptions { ttl, ..MessageOptions::default() };
     world.send_all("ada", &talk, text("short"), short).unwrap();
-    for (seq, how) in [(1, Gone::Recalled), (1, Gone::Deleted), (2, Gone::Deleted)] {
+    for (seq, how) in
+        [(1, RemovalReason::Recalled), (1, RemovalReason::Deleted), (2, RemovalReason::Deleted)]
+    {
         world.on_message("ada", &talk, seq, MessageAction::Withdraw { how }).unwrap();
     }
     assert_eq!(world.unread("bob", &talk), 4);
@@ -175,7 +177,7 @@ fn what_can_no_longer_be_read_is_not_unread() {
     world.keep_house();
     assert_eq!(world.unread("bob", &talk), 2);
     let total = UnreadTotal { messages: 2, badge: 2, conversations: 1 };
-    assert_eq!(world.ask(Some("bob"), Ask::Unread(user("bob"))), Ok(Answer::Unread(total)));
+    assert_eq!(world.ask(Some("bob"), QueryKind::Unread(user("bob"))), Ok(Answer::Unread(total)));
     world.read("bob", &talk, 4);
     assert_eq!(world.unread("bob", &talk), 1);
 }
@@ -188,7 +190,7 @@ fn a_conversation_that_moves_up_meanwhile_comes_with_the_next_page() {
         world.say(peer, &between("ada", peer), "x").unwrap();
     }
     let page = |world: &World, after| {
-        let ask = Ask::Conversations(user("ada"), PageOf { after, limit: 2 });
+        let ask = QueryKind::Conversations(user("ada"), PageOf { after, limit: 2 });
         let Ok(Answer::Conversations(page)) = world.ask(Some("ada"), ask) else {
             panic!("no list");
         };
@@ -211,7 +213,7 @@ fn history_goes_both_ways_without_gaps() {
     }
     let page = |from: u64, direction| {
         let (conversation, from) = (talk.clone(), Sequence(from));
-        let ask = Ask::History { conversation, from, direction, limit: 3 };
+        let ask = QueryKind::History { conversation, from, direction, limit: 3 };
         match world.ask(Some("bob"), ask) {
             Ok(Answer::History(page)) => {
                 let seqs: Vec<u64> = page.messages.iter().map(|message| message.seq.0).collect();
@@ -230,7 +232,7 @@ fn history_goes_both_ways_without_gaps() {
     assert_eq!(page(2, Direction::Down), ([2, 1].into(), None));
     assert_eq!(page(u64::MAX, Direction::Up), (Vec::new(), None));
     assert_eq!(page(u64::MAX, Direction::Down).1, Some(4));
-    let stranger = Ask::History {
+    let stranger = QueryKind::History {
         conversation: talk.clone(),
         from: Sequence(1),
         direction: Direction::Up,
@@ -250,5 +252,5 @@ fn the_badge_leaves_muted_conversations_out() {
     let action = ConversationAction::Update(Box::new(change));
     world.on_conversation("ada", &between("ada", "bob"), action).unwrap();
     let total = UnreadTotal { messages: 2, badge: 1, conversations: 2 };
-    assert_eq!(world.ask(Some("ada"), Ask::Unread(user("ada"))), Ok(Answer::Unread(total)));
+    assert_eq!(world.ask(Some("ada"), QueryKind::Unread(user("ada"))), Ok(Answer::Unread(total)));
 }

@@ -4,7 +4,7 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Action, Actor, Answer, Ask, Event, GroupKind, Reject, Reply, Role,
+        Action, Actor, Answer, Event, GroupKind, QueryKind, Reject, Reply, Role,
         account::{Allowed, ContactRules},
         command::{AccountAction, GroupAction, GroupChange},
         event::RequestOutcome,
@@ -48,7 +48,7 @@ fn rename(name: &str) -> GroupAction {
 
 fn members(world: &World) -> BTreeMap<alloc::string::String, Role> {
     let page = PageOf { after: None, limit: 100 };
-    match world.ask(None, Ask::Members(group("club"), page)) {
+    match world.ask(None, QueryKind::Members(group("club"), page)) {
         Ok(Answer::Members(page)) => {
             page.rows.into_iter().map(|(id, member)| (id.as_str().into(), member.role)).collect()
         }
@@ -251,7 +251,7 @@ fn an_owner_gives_the_group_away_before_it_leaves() {
     }
     assert_eq!(members(&world), [("cyd".into(), Role::Member)].into());
     world.on_group("cyd", "club", GroupAction::Leave).unwrap();
-    let gone = world.ask(None, Ask::Group(group("club")));
+    let gone = world.ask(None, QueryKind::Group(group("club")));
     assert_eq!(gone, Err(Reject::GroupNotFound { group: group("club") }));
 }
 
@@ -275,7 +275,7 @@ fn a_dismissed_group_is_gone_at_once_and_its_rows_later() {
     world.keep_house();
     for id in ["ada", "bob", "cyd", "dan"] {
         assert_eq!(
-            world.ask(Some(id), Ask::Memberships(user(id))),
+            world.ask(Some(id), QueryKind::Memberships(user(id))),
             Ok(Answer::Memberships(Vec::new()))
         );
     }
@@ -343,7 +343,7 @@ fn strangers_see_the_door_sign_only() {
     let notice = Some("secret".into());
     let change = GroupChange { notice, name: Some("n".into()), ..GroupChange::default() };
     world.on_group("ada", "club", GroupAction::Update(Box::new(change))).unwrap();
-    let seen = |id: Option<&str>| match world.ask(id, Ask::Group(group("club"))) {
+    let seen = |id: Option<&str>| match world.ask(id, QueryKind::Group(group("club"))) {
         Ok(Answer::Group(view)) => (view.value.info.name, view.value.info.notice.text),
         other => panic!("{other:?}"),
     };
@@ -351,11 +351,11 @@ fn strangers_see_the_door_sign_only() {
     assert_eq!(seen(Some("eve")), ("n".into(), "".into()));
     let page = || PageOf { after: None, limit: 9 };
     for (id, ask) in [
-        ("eve", Ask::Members(group("club"), page())),
-        ("eve", Ask::Attributes(group("club"))),
-        ("cyd", Ask::Bans(group("club"), page())),
-        ("cyd", Ask::JoinRequests(group("club"), page())),
-        ("ada", Ask::Groups(PageOf { after: None, limit: 9 })),
+        ("eve", QueryKind::Members(group("club"), page())),
+        ("eve", QueryKind::Attributes(group("club"))),
+        ("cyd", QueryKind::Bans(group("club"), page())),
+        ("cyd", QueryKind::JoinRequests(group("club"), page())),
+        ("ada", QueryKind::Groups(PageOf { after: None, limit: 9 })),
     ] {
         assert!(world.ask(Some(id), ask.clone()).is_err(), "{id} asks {ask:?}");
     }

@@ -5,12 +5,12 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Action, Answer, Ask, Body, Event, GroupKind, MessageOptions, Reject, Reply, Sequence,
+        Action, Answer, Body, Event, GroupKind, MessageOptions, QueryKind, Reject, Reply, Sequence,
         Settings,
         command::{AccountAction, GroupAction, MessageAction},
         group::GroupRules,
         limit::EXPIRE_ROWS_MAX,
-        message::Gone,
+        message::RemovalReason,
     },
     time::LogTime,
 };
@@ -20,7 +20,7 @@ use super::make::{BACKEND, World, between, by, new_group, of_group, text, users}
 const DAY: u64 = 24 * 3_600_000;
 
 fn next_due(world: &World) -> Option<LogTime> {
-    match world.ask(None, Ask::NextDue) {
+    match world.ask(None, QueryKind::NextDue) {
         Ok(Answer::NextDue(due)) => due,
         other => panic!("{other:?}"),
     }
@@ -39,7 +39,7 @@ fn a_message_with_an_end_ends_then() {
     assert!(matches!(world.message(&talk, 1).body, Body::Content(_)));
     world.later(1);
     world.keep_house();
-    assert!(matches!(world.message(&talk, 1).body, Body::Gone { how: Gone::Expired, .. }));
+    assert!(matches!(world.message(&talk, 1).body, Body::Gone { how: RemovalReason::Expired, .. }));
     assert_eq!(world.unread("bob", &talk), 0, "there is nothing left to read");
 }
 

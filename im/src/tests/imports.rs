@@ -4,19 +4,19 @@ use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
 
 use proto::{
     im::{
-        Action, Answer, Ask, Content, ConversationId, Credential, Event, GroupKind, MessageOptions,
-        Reject, Reply, Role,
+        Action, Answer, Content, ConversationId, Credential, Event, GroupKind, MessageOptions,
+        QueryKind, Reject, Reply, Role,
         account::{ContactRules, NewAccount, Profile},
         command::{
             AccountAction, GroupAction, GroupChange, ImportedMessage, NewFriendship, NewGroup,
             NewMember, OldGroup,
         },
-        event::Imported::{self, Created, Exists, Refused},
+        event::ImportResult::{self, Created, Exists, Refused},
         group::GroupInfo,
         id::{ClientKey, Sequence},
         limit::IMPORT_MAX,
         message::Mentions,
-        query::{PageOf, Search, SearchPlace},
+        query::{PageOf, Search, SearchCursor},
     },
     time::LogTime,
 };
@@ -26,7 +26,7 @@ use super::make::{BACKEND, START, World, between, by, group, key, of_group, text
 /// A year before the world began.
 const LONG_AGO: LogTime = LogTime(START.0 - 31_536_000_000);
 
-fn bring(world: &mut World, action: Action) -> Vec<Imported> {
+fn bring(world: &mut World, action: Action) -> Vec<ImportResult> {
     match world.act(BACKEND, action).unwrap() {
         Reply::Imported(outcomes) => outcomes,
         reply => panic!("{reply:?}"),
@@ -34,8 +34,8 @@ fn bring(world: &mut World, action: Action) -> Vec<Imported> {
 }
 
 /// A message that got, or had, this sequence number.
-const fn placed(seq: u64, known: bool) -> Imported {
-    Imported::Placed { seq: Sequence(seq), known }
+const fn placed(seq: u64, known: bool) -> ImportResult {
+    ImportResult::Placed { seq: Sequence(seq), known }
 }
 
 fn friends(one: &str, other: &str) -> NewFriendship {
@@ -97,7 +97,7 @@ fn friends_come_with_their_remarks_and_since_when() {
     let unknown = Reject::AccountNotFound { user: user("nobody") };
     assert_eq!(outcomes, [Created, Exists, Refused(Reject::Oneself), Refused(unknown)]);
     for (one, other, remark) in [("ada", "bob", "the other"), ("bob", "ada", "the one")] {
-        let ask = Ask::Relation { user: user(one), peer: user(other) };
+        let ask = QueryKind::Relation { user: user(one), peer: user(other) };
         let Ok(Answer::Relation(relation)) = world.ask(None, ask) else { panic!("no relation") };
         let friend = relation.friend.unwrap();
         assert_eq!((friend.since, friend.remark.as_str()), (LONG_AGO, remark));
@@ -188,7 +188,10 @@ fn what_is_imported_lies_behind_and_not_ahead() {
     world.later(100_000);
     world.keep_house();
     assert_eq!(world.history(None, &talk).len(), 1);
-    assert_eq!(world.ask(None, Ask::Mentions(user("bob"), talk)), Ok(Answer::Mentions(vec![])));
+    assert_eq!(
+        world.ask(None, QueryKind::Mentions(user("bob"), talk)),
+        Ok(Answer::Mentions(vec![]))
+    );
 }
 
 #[test]
@@ -245,7 +248,7 @@ fn a_group_says_whom_it_was_made_without() {
     let club = old_group("club", "ada", GroupKind::Public, users(["ada", "bob", "late"]));
     let outcomes = bring(&mut world, Action::ImportGroups { groups: vec![club] });
     let unknown = Reject::AccountNotFound { user: user("late") };
-    assert_eq!(outcomes, [Imported::Without { failed: vec![(user("late"), unknown)] }]);
+    assert_eq!(outcomes, [ImportResult::Without { failed: vec![(user("late"), unknown)] }]);
     let owner = world.view("ada", &of_group("club")).member;
     assert_eq!((owner.joined_at, owner.role), (LONG_AGO, Role::Owner));
 }
@@ -285,7 +288,7 @@ fn conversations_stand_in_the_order_in_which_they_were_used() {
     );
     let page = PageOf { after: None, limit: 10 };
     let Ok(Answer::Conversations(list)) =
-        world.ask(Some("ada"), Ask::Conversations(user("ada"), page))
+        world.ask(Some("ada"), QueryKind::Conversations(user("ada"), page))
     else {
         panic!("no list");
     };
@@ -303,7 +306,7 @@ fn a_conversation_does_not_open_by_what_was_refused() {
     let talk = between("ada", "bob");
     let outcomes = bring(&mut world, messages(&talk, vec![old("ada", 1, 0, "")]));
     assert!(matches!(outcomes[..], [Refused(Reject::Length { .. })]));
-    let ask = Ask::Conversation(user("ada"), talk);
+    let ask = QueryKind::Conversation(user("ada"), talk);
     assert_eq!(world.ask(Some("ada"), ask), Err(Reject::ConversationNotFound));
 }
 
@@ -338,7 +341,7 @@ fn search(
             after,
             limit: 2,
         };
-        let answer = world.ask(Some(id), Ask::Search(Box::new(ask)));
+        let answer = world.ask(Some(id), QueryKind::Search(Box::new(ask)));
         let Ok(Answer::Found(found)) = answer else { panic!("{answer:?}") };
         assert!(found.messages.len() <= 2);
         all.extend(found.messages.iter().map(|(c, m)| (alloc::format!("{c}"), m.seq.0)));
@@ -375,11 +378,11 @@ fn people_find_words_in_what_they_may_see_and_nothing_else() {
         after: None,
         limit: 10,
     };
-    let foreign = world.ask(Some("ada"), Ask::Search(Box::new(ask("ada", "red"))));
+    let foreign = world.ask(Some("ada"), QueryKind::Search(Box::new(ask("ada", "red"))));
     assert_eq!(foreign, Err(Reject::ConversationNotFound));
-    let spied = world.ask(Some("ada"), Ask::Search(Box::new(ask("bob", "red"))));
+    let spied = world.ask(Some("ada"), QueryKind::Search(Box::new(ask("bob", "red"))));
     assert_eq!(spied, Err(Reject::NotPermitted));
-    let nothing = world.ask(Some("bob"), Ask::Search(Box::new(ask("bob", "  "))));
+    let nothing = world.ask(Some("bob"), QueryKind::Search(Box::new(ask("bob", "  "))));
     assert!(matches!(nothing, Err(Reject::Length { .. })));
 }
 
@@ -447,13 +450,15 @@ fn a_search_looks_at_a_bounded_number_and_goes_on() {
         after,
         limit: 10,
     };
-    let Ok(Answer::Found(first)) = world.ask(Some("bob"), Ask::Search(Box::new(ask(None)))) else {
+    let Ok(Answer::Found(first)) = world.ask(Some("bob"), QueryKind::Search(Box::new(ask(None))))
+    else {
         panic!("nothing");
     };
     assert!(first.messages.is_empty());
-    let next: SearchPlace = first.next.unwrap();
+    let next: SearchCursor = first.next.unwrap();
     assert!(next.before.0 > 1 && next.before.0 < number);
-    let Ok(Answer::Found(second)) = world.ask(Some("bob"), Ask::Search(Box::new(ask(Some(next)))))
+    let Ok(Answer::Found(second)) =
+        world.ask(Some("bob"), QueryKind::Search(Box::new(ask(Some(next)))))
     else {
         panic!("nothing");
     };

@@ -5,7 +5,7 @@ use alloc::{boxed::Box, vec::Vec};
 use proto::{
     im::{
         Friend, GroupKind, Head, Member, Message, Sequence, UserSeq,
-        account::{Account, Tally},
+        account::{Account, AccountCounts},
         command::MessageAction,
         conversation::Entity,
         id::SessionId,
@@ -68,7 +68,7 @@ fn a_row_that_is_changed_behind_its_back_is_found() {
                 account.sessions.push(SessionId(1));
             }),
         ),
-        (Rule::Tally, spoil(key::tally(&ada), |tally: &mut Tally| tally.groups += 1)),
+        (Rule::Tally, spoil(key::tally(&ada), |tally: &mut AccountCounts| tally.groups += 1)),
         (
             Rule::ChangeLog,
             spoil(key::changed_at(&ada, &Entity::Account), |at: &mut UserSeq| {

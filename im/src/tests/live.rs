@@ -5,8 +5,8 @@ use alloc::{format, vec};
 use proto::{
     id::NodeId,
     im::{
-        Action, Event, LiveAction, LiveLease, LiveRoom, Reject, Reply, Restraint,
-        limit::{LIVE_LEASE_KEPT, LIVE_RESTRAINED_MAX},
+        Action, Event, LiveChatAction, LiveChatId, LiveChatLease, Reject, Reply, Restriction,
+        limit::{LIVE_LEASE_KEPT, LIVE_RESTRICTIONS_MAX},
     },
     time::LogTime,
 };
@@ -16,19 +16,19 @@ use super::make::{BACKEND, World, by};
 const ONE: NodeId = NodeId(1);
 const TWO: NodeId = NodeId(2);
 
-fn room(name: &str) -> LiveRoom {
-    LiveRoom::try_from(name).unwrap()
+fn room(name: &str) -> LiveChatId {
+    LiveChatId::try_from(name).unwrap()
 }
 
-fn ask(world: &mut World, name: &str, action: LiveAction) -> Option<LiveLease> {
+fn ask(world: &mut World, name: &str, action: LiveChatAction) -> Option<LiveChatLease> {
     match world.act(BACKEND, Action::Live { room: room(name), action }) {
         Ok(Reply::Live(lease)) => lease,
         other => panic!("{other:?}"),
     }
 }
 
-fn take(world: &mut World, holder: NodeId, instead_of: Option<u64>) -> LiveLease {
-    ask(world, "the show", LiveAction::Take { holder, instead_of }).unwrap()
+fn take(world: &mut World, holder: NodeId, instead_of: Option<u64>) -> LiveChatLease {
+    ask(world, "the show", LiveChatAction::Take { holder, instead_of }).unwrap()
 }
 
 fn kept_ms() -> u64 {
@@ -62,7 +62,7 @@ fn it_ends_when_it_is_not_renewed_or_when_it_is_ended() {
     let mut world = World::of([]);
     let lease = take(&mut world, ONE, None);
     world.later(kept_ms() / 2);
-    let renew = |holder, epoch| LiveAction::Renew { holder, epoch };
+    let renew = |holder, epoch| LiveChatAction::Renew { holder, epoch };
     let renewed = ask(&mut world, "the show", renew(ONE, lease.epoch)).unwrap();
     assert!(renewed.epoch == lease.epoch && renewed.until > lease.until);
     assert_eq!(ask(&mut world, "the show", renew(TWO, lease.epoch)), Some(renewed));
@@ -80,7 +80,7 @@ fn it_ends_when_it_is_not_renewed_or_when_it_is_ended() {
     assert_eq!(ask(&mut world, "the show", renew(ONE, lease.epoch)), None);
     let next = take(&mut world, ONE, None);
     assert!(next.epoch > lease.epoch);
-    let end = |epoch| LiveAction::End { epoch };
+    let end = |epoch| LiveChatAction::End { epoch };
     assert_eq!(ask(&mut world, "the show", end(Some(lease.epoch))), Some(next.clone()));
     assert_eq!(ask(&mut world, "the show", end(Some(next.epoch))), None);
     assert!(take(&mut world, ONE, None).epoch > next.epoch);
@@ -91,17 +91,17 @@ fn it_ends_when_it_is_not_renewed_or_when_it_is_ended() {
 #[test]
 fn people_do_not_decide_who_orders() {
     let mut world = World::of(["ada"]);
-    let action = LiveAction::Take { holder: ONE, instead_of: None };
+    let action = LiveChatAction::Take { holder: ONE, instead_of: None };
     let refused = world.act(by("ada"), Action::Live { room: room("the show"), action });
     assert_eq!(refused, Err(Reject::NotPermitted));
-    assert!(LiveRoom::try_from("").is_err() && LiveRoom::try_from("a\0b").is_err());
-    assert!(LiveRoom::try_from("x".repeat(257).as_str()).is_err());
+    assert!(LiveChatId::try_from("").is_err() && LiveChatId::try_from("a\0b").is_err());
+    assert!(LiveChatId::try_from("x".repeat(257).as_str()).is_err());
 }
 
 #[test]
 fn restraints_are_kept_over_a_take_over_and_end_with_their_time() {
     let mut world = World::of([]);
-    let restraint = |who: &str, millis: u64, at: LogTime| Restraint {
+    let restraint = |who: &str, millis: u64, at: LogTime| Restriction {
         who: who.into(),
         guest: false,
         out: false,
@@ -109,21 +109,21 @@ fn restraints_are_kept_over_a_take_over_and_end_with_their_time() {
     };
     let at = world.at;
     let eve = restraint("eve", 60_000, at);
-    assert_eq!(ask(&mut world, "the show", LiveAction::Restrain(eve.clone())), None);
+    assert_eq!(ask(&mut world, "the show", LiveChatAction::Restrict(eve.clone())), None);
     let first = take(&mut world, ONE, None);
-    let lease = ask(&mut world, "the show", LiveAction::Restrain(eve.clone())).unwrap();
-    assert_eq!((lease.epoch, &lease.restrained), (first.epoch, &vec![eve.clone()]));
-    assert_eq!(take(&mut world, TWO, Some(first.epoch)).restrained, [eve]);
+    let lease = ask(&mut world, "the show", LiveChatAction::Restrict(eve.clone())).unwrap();
+    assert_eq!((lease.epoch, &lease.restrictions), (first.epoch, &vec![eve.clone()]));
+    assert_eq!(take(&mut world, TWO, Some(first.epoch)).restrictions, [eve]);
     let bob = restraint("bob", 120_000, at);
-    ask(&mut world, "the show", LiveAction::Restrain(bob.clone()));
+    ask(&mut world, "the show", LiveChatAction::Restrict(bob.clone()));
     world.later(60_000);
     let lifted = restraint("nobody", 0, at);
-    let lease = ask(&mut world, "the show", LiveAction::Restrain(lifted)).unwrap();
-    assert_eq!(lease.restrained, [bob]);
-    for count in 0..LIVE_RESTRAINED_MAX {
+    let lease = ask(&mut world, "the show", LiveChatAction::Restrict(lifted)).unwrap();
+    assert_eq!(lease.restrictions, [bob]);
+    for count in 0..LIVE_RESTRICTIONS_MAX {
         let who = format!("u{count}");
-        let more = LiveAction::Restrain(restraint(&who, 600_000, at));
+        let more = LiveChatAction::Restrict(restraint(&who, 600_000, at));
         let result = world.act(BACKEND, Action::Live { room: room("the show"), action: more });
-        assert_eq!(result.is_ok(), count + 1 < LIVE_RESTRAINED_MAX);
+        assert_eq!(result.is_ok(), count + 1 < LIVE_RESTRICTIONS_MAX);
     }
 }

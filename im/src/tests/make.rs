@@ -4,9 +4,9 @@ use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
     im::{
-        Action, Actor, Answer, Ask, ClientKey, Command, Content, ConversationId, Credential, Event,
-        GroupId, GroupKind, Message, MessageOptions, Outcome, Query, Reject, Reply, Sequence,
-        UserId,
+        Action, Actor, Answer, ClientKey, Command, CommandOutput, Content, ConversationId,
+        Credential, Event, GroupId, GroupKind, Message, MessageOptions, Query, QueryKind, Reject,
+        Reply, Sequence, UserId,
         account::{ContactRules, Profile},
         command::{
             AccountAction, ConversationAction, GroupAction, MessageAction, NewGroup,
@@ -102,7 +102,7 @@ impl World {
     }
 
     /// Applies a command. A refusal must have written nothing.
-    pub(super) fn run(&mut self, command: &Command) -> Result<Outcome, Reject> {
+    pub(super) fn run(&mut self, command: &Command) -> Result<CommandOutput, Reject> {
         let mut batch = Batch::new();
         let result = apply(&self.rows, self.at, command, &mut batch);
         if result.is_err() {
@@ -219,12 +219,12 @@ impl World {
         panic!("housekeeping does not end");
     }
 
-    pub(super) fn ask(&self, viewer: Option<&str>, ask: Ask) -> Result<Answer, Reject> {
-        query(&self.rows, self.at, &Query { viewer: viewer.map(user), ask })
+    pub(super) fn ask(&self, viewer: Option<&str>, kind: QueryKind) -> Result<Answer, Reject> {
+        query(&self.rows, self.at, &Query { viewer: viewer.map(user), kind })
     }
 
     pub(super) fn view(&self, id: &str, conversation: &ConversationId) -> ConversationView {
-        match self.ask(Some(id), Ask::Conversation(user(id), conversation.clone())) {
+        match self.ask(Some(id), QueryKind::Conversation(user(id), conversation.clone())) {
             Ok(Answer::Conversation(view)) => *view,
             other => panic!("{other:?}"),
         }
@@ -238,7 +238,7 @@ impl World {
     pub(super) fn history(&self, id: Option<&str>, conversation: &ConversationId) -> Vec<Message> {
         let (mut all, mut from) = (Vec::new(), Some(Sequence(1)));
         while let Some(start) = from {
-            let ask = Ask::History {
+            let ask = QueryKind::History {
                 conversation: conversation.clone(),
                 from: start,
                 direction: Direction::Up,
@@ -254,14 +254,14 @@ impl World {
     }
 
     pub(super) fn message(&self, conversation: &ConversationId, seq: u64) -> Message {
-        match self.ask(None, Ask::Message(conversation.clone(), Sequence(seq))) {
+        match self.ask(None, QueryKind::Message(conversation.clone(), Sequence(seq))) {
             Ok(Answer::Message(message)) => *message,
             other => panic!("{other:?}"),
         }
     }
 
     pub(super) fn sync(&self, from: SyncFrom) -> SyncAnswer {
-        match self.ask(None, Ask::Sync(Box::new(from))) {
+        match self.ask(None, QueryKind::Sync(Box::new(from))) {
             Ok(Answer::Sync(answer)) => *answer,
             other => panic!("{other:?}"),
         }

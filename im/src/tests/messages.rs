@@ -4,16 +4,17 @@ use alloc::{boxed::Box, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::im::{
-    Action, Answer, Ask, Body, Content, Event, GroupKind, MessageOptions, Reject, Reply, Sequence,
+    Action, Answer, Body, Content, Event, GroupKind, MessageOptions, QueryKind, Reject, Reply,
+    Sequence,
     account::{Allowed, ContactRules},
     command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},
     limit::{CONTENT_BYTES_MAX, PINS_MAX, REACTIONS_PER_USER_MAX},
-    message::{File, Gone, Mentions, Picture},
+    message::{File, Mentions, Preview, RemovalReason},
 };
 
 use super::make::{World, between, by, key, new_group, of_group, text, user, users};
 
-fn withdraw(how: Gone) -> MessageAction {
+fn withdraw(how: RemovalReason) -> MessageAction {
     MessageAction::Withdraw { how }
 }
 
@@ -96,7 +97,7 @@ fn content_is_checked() {
         (text(&long), false),
         (text(&long[1..]), true),
         (Content::File { file: file("") }, false),
-        (Content::Image { file: file("https://x"), picture: Picture::default() }, true),
+        (Content::Image { file: file("https://x"), preview: Preview::default() }, true),
         (Content::Voice { file: file("https://x"), duration_ms: 1 }, true),
         (place(90_000_001), false),
         (place(i32::MIN), false),
@@ -104,7 +105,7 @@ fn content_is_checked() {
         (custom(""), false),
         (custom("gift"), true),
         (Content::Merged { title: "t".into(), items: vec![] }, false),
-        (Content::Tip(proto::im::message::Tip::Left { user: user("bob") }), false),
+        (Content::Tip(proto::im::message::SystemMessage::Left { user: user("bob") }), false),
     ];
     for (content, good) in rows {
         let sent = world.send_all("ada", &conversation, content.clone(), MessageOptions::default());
@@ -127,7 +128,7 @@ fn a_sender_recalls_for_two_minutes_and_an_administrator_always() {
         world.say("bob", &conversation, "oops").unwrap();
     }
     let first = world.view("bob", &conversation).head.head.0 - 2;
-    let recall = || withdraw(Gone::Recalled);
+    let recall = || withdraw(RemovalReason::Recalled);
     assert!(world.on_message("bob", &conversation, first, recall()).is_ok());
     let cyd = world.on_message("cyd", &conversation, first + 1, recall());
     assert_eq!(cyd, Err(Reject::NotPermitted));
@@ -135,9 +136,11 @@ fn a_sender_recalls_for_two_minutes_and_an_administrator_always() {
     let late = world.on_message("bob", &conversation, first + 1, recall());
     assert_eq!(late, Err(Reject::TooLate));
     assert!(world.on_message("ada", &conversation, first + 1, recall()).is_ok());
-    assert!(world.on_message("bob", &conversation, first + 2, withdraw(Gone::Deleted)).is_ok());
+    assert!(
+        world.on_message("bob", &conversation, first + 2, withdraw(RemovalReason::Deleted)).is_ok()
+    );
     let message = world.message(&conversation, first);
-    assert!(matches!(message.body, Body::Gone { how: Gone::Recalled, .. }));
+    assert!(matches!(message.body, Body::Gone { how: RemovalReason::Recalled, .. }));
     let gone = Err(Reject::MessageNotFound { seq: Sequence(first) });
     assert_eq!(world.on_message("bob", &conversation, first, edit("again")), gone);
     assert_eq!(world.on_message("cyd", &conversation, first, react("+", true)), gone);
@@ -155,7 +158,7 @@ fn an_edit_keeps_what_was_said_before() {
     world.on_message("ada", &conversation, 1, edit("three")).unwrap();
     assert_eq!(world.on_message("bob", &conversation, 1, edit("x")), Err(Reject::NotPermitted));
     let Ok(Answer::Edits(edits)) =
-        world.ask(Some("bob"), Ask::Edits(conversation.clone(), Sequence(1)))
+        world.ask(Some("bob"), QueryKind::Edits(conversation.clone(), Sequence(1)))
     else {
         panic!("no edits");
     };
@@ -163,7 +166,7 @@ fn an_edit_keeps_what_was_said_before() {
     assert_eq!(before, [text("one"), text("two")]);
     assert_eq!(world.message(&conversation, 1).body, Body::Content(text("three")));
     // A device that knows revision 1 receives the message once, as it is.
-    let revisions = Ask::Revisions { conversation: conversation.clone(), after: 1, limit: 9 };
+    let revisions = QueryKind::Revisions { conversation: conversation.clone(), after: 1, limit: 9 };
     let Ok(Answer::Revisions(page)) = world.ask(Some("bob"), revisions) else {
         panic!("no revisions");
     };
@@ -192,7 +195,7 @@ fn reactions_are_counted_once_for_each_user() {
     assert!(matches!(more, Err(Reject::TooMany { .. })));
     let zero = world.on_message("ada", &conversation, 1, react("a\0b", true));
     assert_eq!(zero, Err(Reject::ContentInvalid));
-    world.on_message("ada", &conversation, 1, withdraw(Gone::Deleted)).unwrap();
+    world.on_message("ada", &conversation, 1, withdraw(RemovalReason::Deleted)).unwrap();
     world.keep_house();
     assert!(world.message(&conversation, 1).reactions.is_empty());
 }
@@ -214,7 +217,7 @@ fn pins_are_the_administrators_and_few() {
     assert!(matches!(full, Err(Reject::TooMany { .. })));
     world.on_message("ada", &conversation, 1, pin(false)).unwrap();
     world.on_message("ada", &conversation, last, pin(true)).unwrap();
-    let Ok(Answer::Pins(pins)) = world.ask(Some("bob"), Ask::Pins(conversation)) else {
+    let Ok(Answer::Pins(pins)) = world.ask(Some("bob"), QueryKind::Pins(conversation)) else {
         panic!("no pins");
     };
     assert_eq!(pins.len(), PINS_MAX);
@@ -234,7 +237,7 @@ fn mentions_are_found_until_they_are_read() {
     world.send_all("ada", &conversation, text("cyd"), mention(false, &["cyd"])).unwrap();
     let head = world.view("cyd", &conversation).head.head.0;
     let found = |world: &World, id: &str| match world
-        .ask(Some(id), Ask::Mentions(user(id), conversation.clone()))
+        .ask(Some(id), QueryKind::Mentions(user(id), conversation.clone()))
     {
         Ok(Answer::Mentions(seqs)) => seqs.len(),
         other => panic!("{other:?}"),

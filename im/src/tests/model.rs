@@ -5,7 +5,7 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use proptest::prelude::*;
 use proto::{
-    im::{Command, Event, Outcome, Reject},
+    im::{Command, CommandOutput, Event, Reject},
     store::{Batch, Memory},
 };
 
@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{apply, check_invariants};
 
-fn run(rows: &mut Memory, (at, command): &Step) -> Result<Outcome, Reject> {
+fn run(rows: &mut Memory, (at, command): &Step) -> Result<CommandOutput, Reject> {
     let mut batch = Batch::new();
     let result = apply(rows, *at, command, &mut batch);
     assert!(result.is_ok() || batch.is_empty(), "a refusal wrote rows");

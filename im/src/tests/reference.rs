@@ -9,8 +9,8 @@ use alloc::{
 use proptest::prelude::*;
 use proto::{
     im::{
-        Action, Actor, Answer, Ask, ClientKey, Command, Content, ConversationId, GroupId,
-        GroupKind, Query, Sequence, UserId,
+        Action, Actor, Answer, ClientKey, Command, Content, ConversationId, GroupId, GroupKind,
+        Query, QueryKind, Sequence, UserId,
         command::{ConversationAction, GroupAction, RelationAction},
         query::PageOf,
     },
@@ -328,10 +328,10 @@ impl Reference {
 
     /// Compares everything the reference knows with what questions answer.
     pub(super) fn check(&self, rows: &Memory, at: LogTime) {
-        let ask = |ask: Ask| query(rows, at, &Query { viewer: None, ask });
+        let ask = |kind: QueryKind| query(rows, at, &Query { viewer: None, kind });
         for user in &self.people {
             let page = || PageOf { after: None, limit: 100 };
-            let Ok(Answer::Friends(found)) = ask(Ask::Friends(user.clone(), page())) else {
+            let Ok(Answer::Friends(found)) = ask(QueryKind::Friends(user.clone(), page())) else {
                 panic!("no friends");
             };
             let found: BTreeSet<UserId> = found.rows.into_iter().map(|(peer, _)| peer).collect();
@@ -339,12 +339,13 @@ impl Reference {
                 pairs.iter().filter(|(one, _)| one == user).map(|(_, peer)| peer.clone()).collect()
             };
             assert_eq!(found, of(&self.friends), "friends of {user}");
-            let Ok(Answer::Requests(found)) = ask(Ask::RequestsOut(user.clone(), page())) else {
+            let Ok(Answer::Requests(found)) = ask(QueryKind::RequestsOut(user.clone(), page()))
+            else {
                 panic!("no requests");
             };
             let found: BTreeSet<UserId> = found.rows.into_iter().map(|(peer, _)| peer).collect();
             assert_eq!(found, of(&self.requests), "requests of {user}");
-            let Ok(Answer::Follows(found)) = ask(Ask::Following(user.clone(), page())) else {
+            let Ok(Answer::Follows(found)) = ask(QueryKind::Following(user.clone(), page())) else {
                 panic!("no follows");
             };
             let found: BTreeSet<UserId> = found.rows.into_iter().map(|(peer, _)| peer).collect();
@@ -366,8 +367,9 @@ fn check_part(
     talk: &Talk,
     (user, part): (&UserId, &Part),
 ) {
-    let ask = |ask: Ask| query(rows, at, &Query { viewer: Some(user.clone()), ask });
-    let Ok(Answer::Conversation(view)) = ask(Ask::Conversation(user.clone(), conversation.clone()))
+    let ask = |kind: QueryKind| query(rows, at, &Query { viewer: Some(user.clone()), kind });
+    let Ok(Answer::Conversation(view)) =
+        ask(QueryKind::Conversation(user.clone(), conversation.clone()))
     else {
         panic!("{user} is not in {conversation}");
     };
@@ -377,7 +379,7 @@ fn check_part(
     let unread = talk.said[part.read..].iter().filter(is_unread).count();
     assert_eq!(view.unread, unread as u64, "unread of {user} in {conversation}");
     let (direction, from, limit) = (Direction::Up, Sequence(1), 100);
-    let history = Ask::History { conversation: conversation.clone(), from, direction, limit };
+    let history = QueryKind::History { conversation: conversation.clone(), from, direction, limit };
     let Ok(Answer::History(page)) = ask(history) else {
         panic!("no history for {user}");
     };

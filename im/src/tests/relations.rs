@@ -3,7 +3,7 @@
 use alloc::{boxed::Box, string::String, vec::Vec};
 
 use proto::im::{
-    Action, Answer, Ask, Reject, Reply,
+    Action, Answer, QueryKind, Reject, Reply,
     account::{ContactRules, FriendRule},
     command::{AccountAction, FriendGroupAction, RelationAction},
     event::RequestOutcome,
@@ -26,7 +26,7 @@ fn accept(remark: &str) -> RelationAction {
 }
 
 fn relation(world: &World, id: &str, peer: &str) -> Relation {
-    let ask = Ask::Relation { user: user(id), peer: user(peer) };
+    let ask = QueryKind::Relation { user: user(id), peer: user(peer) };
     match world.ask(Some(id), ask) {
         Ok(Answer::Relation(relation)) => *relation,
         other => panic!("{other:?}"),
@@ -170,7 +170,7 @@ fn lists_come_in_pages_and_only_to_their_owner() {
     let mut seen: Vec<String> = Vec::new();
     for (after, more) in [(None, true), (Some("b2"), false)] {
         let Ok(Answer::Friends(found)) =
-            world.ask(Some("ada"), Ask::Friends(user("ada"), page(after)))
+            world.ask(Some("ada"), QueryKind::Friends(user("ada"), page(after)))
         else {
             panic!("no page");
         };
@@ -178,11 +178,11 @@ fn lists_come_in_pages_and_only_to_their_owner() {
         seen.extend(found.rows.iter().map(|(id, _)| id.as_str().into()));
     }
     assert_eq!(seen, ["b1", "b2", "b3"]);
-    let asks: [Box<dyn Fn() -> Ask>; 4] = [
-        Box::new(|| Ask::Friends(user("ada"), page(None))),
-        Box::new(|| Ask::Blocks(user("ada"), page(None))),
-        Box::new(|| Ask::RequestsIn(user("ada"), page(None))),
-        Box::new(|| Ask::Tally(user("ada"))),
+    let asks: [Box<dyn Fn() -> QueryKind>; 4] = [
+        Box::new(|| QueryKind::Friends(user("ada"), page(None))),
+        Box::new(|| QueryKind::Blocks(user("ada"), page(None))),
+        Box::new(|| QueryKind::RequestsIn(user("ada"), page(None))),
+        Box::new(|| QueryKind::Counts(user("ada"))),
     ];
     for ask in asks {
         assert_eq!(world.ask(Some("b1"), ask()), Err(Reject::NotPermitted));

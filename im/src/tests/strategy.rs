@@ -21,7 +21,7 @@ use proto::{
             Login, MessageAction, NewGroup, ProfileChange, RelationAction, Send, SettingsChange,
         },
         group::{GroupInfo, GroupRules, InviteRule, JoinRule},
-        message::{Gone, Mentions},
+        message::{Mentions, RemovalReason},
     },
     time::LogTime,
 };
@@ -274,7 +274,11 @@ pub(super) fn send() -> impl Strategy<Value = Action> {
 }
 
 fn message_action() -> impl Strategy<Value = MessageAction> {
-    let how = prop_oneof![Just(Gone::Recalled), Just(Gone::Deleted), Just(Gone::Expired)];
+    let how = prop_oneof![
+        Just(RemovalReason::Recalled),
+        Just(RemovalReason::Deleted),
+        Just(RemovalReason::Expired)
+    ];
     prop_oneof![
         2 => how.prop_map(|how| MessageAction::Withdraw { how }),
         2 => (0..3_u8).prop_map(|number| MessageAction::Edit {

@@ -9,7 +9,7 @@ use alloc::{
 use proptest::prelude::*;
 use proto::{
     im::{
-        Action, Answer, Ask, Command, Entity, Head, Query, Reply, Sequence, UserSeq,
+        Action, Answer, Command, Entity, Head, Query, QueryKind, Reply, Sequence, UserSeq,
         command::{ConversationAction, RelationAction},
         conversation::{ChangeHead, Retention},
         query::{ConversationView, HeadCursor, SyncFrom, Value},
@@ -107,8 +107,8 @@ impl Device {
                 heads: self.heads.clone(),
                 limit: 3,
             };
-            let ask = Ask::Sync(alloc::boxed::Box::new(ask));
-            let Ok(Answer::Sync(answer)) = query(rows, at, &Query { viewer: None, ask }) else {
+            let kind = QueryKind::Sync(alloc::boxed::Box::new(ask));
+            let Ok(Answer::Sync(answer)) = query(rows, at, &Query { viewer: None, kind }) else {
                 panic!("no answer");
             };
             assert!(!answer.reset);

@@ -5,8 +5,8 @@
 
 use bytes::{Buf, Bytes, BytesMut};
 use proto::{
+    egress::EgressSpec,
     id::{Identity, TrackKey},
-    live::MixSpec,
     media::{Codec, Encoding, MediaKind, Quality, RtpTime, SeqNo, Source},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -20,7 +20,7 @@ pub const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToMixer {
     /// The egress spec. Comes first, and again with every change.
-    Spec(Box<MixSpec>),
+    Spec(Box<EgressSpec>),
     /// A participant joined or was renamed.
     Member {
         /// The participant's identity.

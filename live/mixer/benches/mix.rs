@@ -25,7 +25,7 @@ use live_core::{
     wire::{FromMixer, ToMixer},
 };
 use proto::{
-    live::{MixSpec, VideoSpec},
+    egress::{EgressSpec, VideoSpec},
     media::MediaKind,
 };
 
@@ -96,7 +96,7 @@ fn record(folder: &Path, seconds: u64) -> Result<()> {
 /// Processor time in hundredths of a second, memory in MB, and frames that were late.
 fn mix(folder: &Path, seconds: u64) -> Result<(u64, u64, u32)> {
     let mut mixer = Mixer::start(env!("CARGO_BIN_EXE_stoa-mixer"));
-    let spec = MixSpec { video: Some(VideoSpec::default()), ..MixSpec::default() };
+    let spec = EgressSpec { video: Some(VideoSpec::default()), ..EgressSpec::default() };
     mixer.tell([ToMixer::Spec(Box::new(spec))]);
     let mut people = Vec::new();
     for at in 0..SCENES.len() {

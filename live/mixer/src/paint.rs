@@ -12,7 +12,7 @@ use ffmpeg_next::{
     util::format::Pixel,
 };
 use live_core::mix::{Area, Cut, Mask, Picture, Scene, Surface, Tile, even};
-use proto::live::{Canvas, Colour};
+use proto::egress::{Canvas, Colour};
 
 use crate::{
     decode::view,
@@ -269,8 +269,8 @@ mod tests {
         wire::TrackInfo,
     };
     use proto::{
+        egress::{Canvas, Fit, Layout, Region},
         id::TrackKey,
-        live::{Canvas, Fit, Layout, Region},
         media::{MediaKind, Source},
     };
 

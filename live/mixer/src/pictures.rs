@@ -22,7 +22,7 @@ use live_core::{
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
     wire::{self, FromMixer},
 };
-use proto::{live::VideoSpec, media::MediaKind, unit::Bitrate};
+use proto::{egress::VideoSpec, media::MediaKind, unit::Bitrate};
 
 use crate::{
     encode::{self, Job, VideoEncoder},

@@ -2,7 +2,7 @@
 
 use ffmpeg_next::{Error, frame::Video as Decoded};
 use live_core::mix::{Area, Cut, Mask, Picture, Sticker, Surface as _, even, place_logo};
-use proto::live::{Canvas, Colour, Fit, Logo};
+use proto::egress::{Canvas, Colour, Fit, Logo};
 
 use crate::{
     image::{Images, sticker},

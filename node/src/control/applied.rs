@@ -7,7 +7,7 @@ use proto::{
     room::{
         Command, Event, LeaveReason, Participant, ParticipantState, Publication,
         command::{Action, ParticipantAction},
-        event::What,
+        event::EventKind,
     },
     time::LogTime,
 };
@@ -204,29 +204,31 @@ impl<R: Replica> Control<R> {
     fn on_event(&mut self, event: Event, foreign: bool) {
         let room = event.room;
         self.stage.touch(&room);
-        match event.what {
-            What::RoomOpened(opened) => {
+        match event.kind {
+            EventKind::RoomOpened(opened) => {
                 tracing::info!(%room, sid = %opened.sid, "room opened");
                 self.calls.opened(&room);
             }
-            What::RoomChanged(changed) => self.news.room(changed),
-            What::RoomClosed(closed, reason) => {
+            EventKind::RoomChanged(changed) => self.news.room(changed),
+            EventKind::RoomClosed(closed, reason) => {
                 tracing::info!(%room, sid = %closed.sid, ?reason, "room closed");
                 self.calls.closed(&room);
                 self.news.forget(&room);
             }
-            What::ParticipantJoined(participant) => {
+            EventKind::ParticipantJoined(participant) => {
                 self.look_for_split(&room, &participant);
                 self.news.participant(&room, participant);
             }
-            What::ParticipantChanged(participant) => {
+            EventKind::ParticipantChanged(participant) => {
                 self.on_participant_changed(&room, participant);
             }
-            What::ParticipantLeft(participant, reason) => {
+            EventKind::ParticipantLeft(participant, reason) => {
                 self.on_participant_left(&room, participant, reason);
             }
-            What::TrackPublished(_, publication) => self.on_track_published(&room, &publication),
-            What::TrackChanged(owner, publication) => {
+            EventKind::TrackPublished(_, publication) => {
+                self.on_track_published(&room, &publication)
+            }
+            EventKind::TrackChanged(owner, publication) => {
                 let owner = self.session_of(&room, &owner).filter(|_| foreign);
                 if let Some(owner) = owner {
                     // A moderator called another node. Nothing else changes a participant's tracks
@@ -241,21 +243,21 @@ impl<R: Replica> Control<R> {
                     self.shard(home, ShardCommand::Mute { track, muted: publication.muted });
                 }
             }
-            What::TrackUnpublished(identity, publication) => {
+            EventKind::TrackUnpublished(identity, publication) => {
                 self.on_track_unpublished(&room, &identity, publication);
             }
-            What::SubscriptionsChanged { subscriber, tracks } => {
+            EventKind::SubscriptionsChanged { subscriber, tracks } => {
                 self.on_subscriptions_changed(&room, &subscriber, tracks);
             }
-            What::AccessChanged { publisher, subscriber, track, allowed } => {
+            EventKind::AccessChanged { publisher, subscriber, track, allowed } => {
                 if let Some(sid) = self.session_of(&room, &subscriber) {
                     self.tell(&sid, SessionEvent::Access { publisher, track, allowed });
                 }
             }
-            What::TokensRevoked(identity) => {
+            EventKind::TokensRevoked(identity) => {
                 tracing::info!(%room, %identity, "tokens revoked");
             }
-            What::ParticipantActivated(_) | What::RevocationEnded(..) => {}
+            EventKind::ParticipantActivated(_) | EventKind::RevocationEnded(..) => {}
         }
     }
 

@@ -4,7 +4,7 @@
 use gateway::webhook::WebhookKind;
 use proto::{
     id::Identity,
-    room::{Event, Participant, Room, event::What},
+    room::{Event, Participant, Room, event::EventKind},
 };
 
 use super::{Control, Replica};
@@ -15,8 +15,8 @@ impl<R: Replica> Control<R> {
     pub(super) fn tell_back_ends(&self, events: &[Event]) {
         let Some(first) = events.first().filter(|_| self.replica.leads()) else { return };
         let state = self.replica.state();
-        let closed = events.iter().find_map(|event| match &event.what {
-            What::RoomClosed(last, _) => Some(empty(last)),
+        let closed = events.iter().find_map(|event| match &event.kind {
+            EventKind::RoomClosed(last, _) => Some(empty(last)),
             _ => None,
         });
         let Some(after) = closed.or_else(|| state.room(&first.room)) else { return };
@@ -27,21 +27,21 @@ impl<R: Replica> Control<R> {
             let notify = |kind, participant: Option<&Participant>, track| {
                 self.webhooks.notify(kind, &room(), participant, track);
             };
-            match &event.what {
-                What::RoomOpened(opened) => {
+            match &event.kind {
+                EventKind::RoomOpened(opened) => {
                     self.webhooks.notify(WebhookKind::RoomStarted, opened, None, None);
                 }
-                What::RoomClosed(..) => notify(WebhookKind::RoomFinished, None, None),
-                What::ParticipantActivated(identity) => {
+                EventKind::RoomClosed(..) => notify(WebhookKind::RoomFinished, None, None),
+                EventKind::ParticipantActivated(identity) => {
                     notify(WebhookKind::ParticipantJoined, present(identity), None);
                 }
-                What::ParticipantLeft(gone, reason) => {
+                EventKind::ParticipantLeft(gone, reason) => {
                     self.webhooks.notify_left(&room(), gone, *reason);
                 }
-                What::TrackPublished(identity, track) => {
+                EventKind::TrackPublished(identity, track) => {
                     notify(WebhookKind::TrackPublished, present(identity), Some(track));
                 }
-                What::TrackUnpublished(identity, track) => {
+                EventKind::TrackUnpublished(identity, track) => {
                     let owner = leaving(later, identity).or_else(|| present(identity));
                     notify(WebhookKind::TrackUnpublished, owner, Some(track));
                 }
@@ -54,8 +54,8 @@ impl<R: Replica> Control<R> {
 /// The participant who ends a track by leaving: the same identity may be back already, with another
 /// session.
 fn leaving<'a>(later: &'a [Event], identity: &Identity) -> Option<&'a Participant> {
-    later.iter().find_map(|event| match &event.what {
-        What::ParticipantLeft(gone, _) if gone.identity == *identity => Some(gone),
+    later.iter().find_map(|event| match &event.kind {
+        EventKind::ParticipantLeft(gone, _) if gone.identity == *identity => Some(gone),
         _ => None,
     })
 }
@@ -64,12 +64,12 @@ fn leaving<'a>(later: &'a [Event], identity: &Identity) -> Option<&'a Participan
 fn before(after: &Room, events: &[Event]) -> Room {
     let mut room = after.clone();
     for event in events {
-        match &event.what {
-            What::ParticipantLeft(gone, _) => {
+        match &event.kind {
+            EventKind::ParticipantLeft(gone, _) => {
                 room.participants += u32::from(gone.counts());
                 room.publishers += u32::from(!gone.publications.is_empty());
             }
-            What::ParticipantJoined(newcomer) => {
+            EventKind::ParticipantJoined(newcomer) => {
                 room.participants = room.participants.saturating_sub(u32::from(newcomer.counts()));
             }
             _ => {}
@@ -109,17 +109,17 @@ mod tests {
         Participant::new(sid.into(), "ada".into())
     }
 
-    fn events(whats: Vec<What>) -> Vec<Event> {
-        whats.into_iter().map(|what| Event { room: "standup".into(), what }).collect()
+    fn events(whats: Vec<EventKind>) -> Vec<Event> {
+        whats.into_iter().map(|kind| Event { room: "standup".into(), kind }).collect()
     }
 
     #[test]
     fn the_count_goes_down_with_each_who_leaves_a_closing_room() {
         let left = |who: &str| {
             let gone = Participant::new(format!("PA_{who}").into(), who.into());
-            What::ParticipantLeft(gone, LeaveReason::RoomDeleted)
+            EventKind::ParticipantLeft(gone, LeaveReason::RoomDeleted)
         };
-        let closed = What::RoomClosed(room(2), LeaveReason::RoomDeleted);
+        let closed = EventKind::RoomClosed(room(2), LeaveReason::RoomDeleted);
         let events = events(vec![left("ada"), left("bob"), closed]);
         let counts = (0..3).map(|at| before(&empty(&room(2)), &events[at + 1..]).participants);
         assert_eq!(counts.collect::<Vec<_>>(), [1, 0, 0]);
@@ -129,9 +129,9 @@ mod tests {
     fn a_track_that_ends_by_a_second_join_was_the_first_sessions() {
         let camera = Publication::new("TR_1".into(), MediaKind::Video, Source::Camera);
         let events = events(vec![
-            What::TrackUnpublished("ada".into(), camera),
-            What::ParticipantLeft(ada("PA_old"), LeaveReason::DuplicateIdentity),
-            What::ParticipantJoined(ada("PA_new")),
+            EventKind::TrackUnpublished("ada".into(), camera),
+            EventKind::ParticipantLeft(ada("PA_old"), LeaveReason::DuplicateIdentity),
+            EventKind::ParticipantJoined(ada("PA_new")),
         ]);
         let owner = leaving(&events[1..], &"ada".into()).unwrap();
         assert_eq!(owner.sid, "PA_old".into());

@@ -12,7 +12,10 @@ use gateway::{
 };
 use proto::{
     id::{IngressId, ParticipantSid, ShardId, StreamName, TrackKey},
-    ingress::{Action, Command, Event, Fault, Guest, Ingress, Reject, StreamKey, What},
+    ingress::{
+        Action, Command, Event, EventKind, Ingress, IngressFault, IngressParticipant, Reject,
+        StreamKey,
+    },
     media::{MediaKind, Mid},
     room::{LeaveReason, Publication, command::ParticipantAction},
 };
@@ -31,7 +34,7 @@ pub(crate) struct Plan {
     pub(crate) stream: StreamName,
     /// The stream key, if the ingress has a stream of its own.
     pub(crate) key: Option<StreamKey>,
-    pub(crate) guest: Guest,
+    pub(crate) guest: IngressParticipant,
 }
 
 /// The control loop's ends of the queues to ingress workers.
@@ -64,7 +67,7 @@ pub(crate) enum Bring {
         /// The ingress.
         ingress: IngressId,
         /// The fault, if any.
-        fault: Option<Fault>,
+        fault: Option<IngressFault>,
     },
 }
 
@@ -143,16 +146,16 @@ impl<R: Replica> Control<R> {
     }
 
     pub(super) fn on_ingress_events(&mut self, events: Vec<Event>) {
-        for Event { what, ingress, dismissed } in events {
+        for Event { kind: what, ingress, dismissed } in events {
             let (id, room, state) = (&ingress.id, &ingress.guest.room, &ingress.state);
             tracing::info!(ingress = %id, %room, ?what, ?state, "ingress");
             let kind = match what {
-                What::Started => Some(WebhookKind::IngressStarted),
-                What::Ended => Some(WebhookKind::IngressEnded),
-                What::Changed | What::Deleted => {
+                EventKind::Started => Some(WebhookKind::IngressStarted),
+                EventKind::Ended => Some(WebhookKind::IngressEnded),
+                EventKind::Changed | EventKind::Deleted => {
                     dismissed.as_ref().map(|_| WebhookKind::IngressEnded)
                 }
-                What::Created => None,
+                EventKind::Created => None,
             };
             if let Some(kind) = kind.filter(|_| self.replica.leads()) {
                 self.webhooks.notify_ingress(kind, &ingress);
@@ -164,7 +167,7 @@ impl<R: Replica> Control<R> {
                 self.submit_for(&sid, action, Continuation::None);
                 self.drop_session(&sid, Some(leave));
             }
-            let plan = plan_of(&ingress).filter(|_| what != What::Deleted);
+            let plan = plan_of(&ingress).filter(|_| what != EventKind::Deleted);
             self.plans.send_if_modified(|plans| match plan {
                 Some(plan) => plans.insert(ingress.id.clone(), plan.clone()) != Some(plan),
                 None => plans.remove(&ingress.id).is_some(),

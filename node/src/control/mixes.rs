@@ -7,13 +7,13 @@ use gateway::{
     webhook::WebhookKind,
 };
 use proto::{
-    error::{ErrorCode, Retry},
-    id::{MixId, NodeId, RoomName},
-    live::{
-        Command, Event, Holder, Mix, PushState, Reject,
-        command::{Action, Health, Start},
-        event::What,
+    egress::{
+        Command, Egress, EgressLease, Event, PushState, Reject,
+        command::{Action, EgressHealth, Start},
+        event::EventKind,
     },
+    error::{ErrorCode, Retry},
+    id::{EgressId, NodeId, RoomName},
     time::LogTime,
 };
 
@@ -25,14 +25,14 @@ const EXPIRIES_MAX: usize = 64;
 
 impl<R: Replica> Control<R> {
     pub(super) fn on_mix_call(&mut self, command: &Command, reply: Reply<Answer>) {
-        let is_mixed = |start: &Start| start.spec.unmixed.is_none();
+        let is_mixed = |start: &Start| start.spec.passthrough.is_none();
         if matches!(&command.action, Action::Start(start) if is_mixed(start))
             && !self.stage.is_possible
         {
             let _ = reply.send(Err(refusal(ErrorCode::LiveDisabled)));
             return;
         }
-        self.submit_mix(command, Continuation::Mix { mix: command.mix.clone(), reply });
+        self.submit_mix(command, Continuation::Mix { mix: command.egress.clone(), reply });
     }
 
     /// Submits an idempotent egress command until the log accepts it.
@@ -55,14 +55,14 @@ impl<R: Replica> Control<R> {
     }
 
     /// An egress as it is.
-    pub(super) fn mix_of(&self, mix: &MixId) -> Result<Answer, Refusal> {
+    pub(super) fn mix_of(&self, mix: &EgressId) -> Result<Answer, Refusal> {
         let found = self.replica.mixes().mix(mix).cloned();
-        let missing = || refusal_of(&Reject::MixNotFound { mix: mix.clone() });
+        let missing = || refusal_of(&Reject::EgressNotFound { egress: mix.clone() });
         found.map(|mix| Answer::Mix(Box::new(mix))).ok_or_else(missing)
     }
 
     /// The egresses of a room, or all.
-    pub(super) fn mixes_of(&self, room: Option<&RoomName>) -> Vec<Mix> {
+    pub(super) fn mixes_of(&self, room: Option<&RoomName>) -> Vec<Egress> {
         let mixes = self.replica.mixes();
         match room {
             Some(room) => mixes.of_room(room).cloned().collect(),
@@ -84,16 +84,16 @@ impl<R: Replica> Control<R> {
     }
 
     pub(super) fn on_mix_events(&mut self, events: Vec<Event>) {
-        for Event { what, mix } in events {
+        for Event { kind: what, egress: mix } in events {
             let (id, state) = (&mix.id, mix.state);
             tracing::info!(mix = %id, room = %mix.room, stream = %mix.stream, ?what, ?state, "mix");
             let kind = match what {
-                What::Started => Some(WebhookKind::EgressStarted),
-                What::Changed => Some(WebhookKind::EgressUpdated),
+                EventKind::Started => Some(WebhookKind::EgressStarted),
+                EventKind::Changed => Some(WebhookKind::EgressUpdated),
                 // The notification of the end includes the files.
-                What::Ended if mix.made.waits.is_some() => Some(WebhookKind::EgressUpdated),
-                What::Ended | What::Settled => Some(WebhookKind::EgressEnded),
-                What::Forgotten => None,
+                EventKind::Ended if mix.outputs.waits.is_some() => Some(WebhookKind::EgressUpdated),
+                EventKind::Ended | EventKind::Finalized => Some(WebhookKind::EgressEnded),
+                EventKind::Forgotten => None,
             };
             if let Some(kind) = kind.filter(|_| self.replica.leads()) {
                 self.webhooks.notify_mix(kind, &mix);
@@ -103,17 +103,17 @@ impl<R: Replica> Control<R> {
                 self.news.room(room);
             }
             self.hold(what, mix);
-            if what == What::Started && self.replica.leads() {
+            if what == EventKind::Started && self.replica.leads() {
                 self.assign_mixes();
             }
         }
     }
 
     /// Starts or stops running an egress on this node.
-    fn hold(&self, what: What, mix: Mix) {
+    fn hold(&self, what: EventKind, mix: Egress) {
         let is_held = self.holds(&mix);
         self.stage.held.send_if_modified(|held| {
-            let is_over = !mix.runs() && what != What::Forgotten && held.contains_key(&mix.id);
+            let is_over = !mix.runs() && what != EventKind::Forgotten && held.contains_key(&mix.id);
             if is_held || is_over {
                 return held.insert(mix.id.clone(), mix.clone()).as_ref() != Some(&mix);
             }
@@ -121,9 +121,9 @@ impl<R: Replica> Control<R> {
         });
     }
 
-    fn holds(&self, mix: &Mix) -> bool {
+    fn holds(&self, mix: &Egress) -> bool {
         let me = self.replica.node();
-        let is_mine = |holder: Holder| holder.node == me && holder.epoch > self.stage.given_up;
+        let is_mine = |holder: EgressLease| holder.node == me && holder.epoch > self.stage.given_up;
         let is_idle = self.stage.is_closing || self.stage.is_cut_off;
         mix.runs() && !is_idle && mix.holder.is_some_and(is_mine)
     }
@@ -143,18 +143,18 @@ impl<R: Replica> Control<R> {
         let (me, given_up) = (self.replica.node(), self.stage.given_up);
         // Repeat unanswered claims: the log may have lost them, and other nodes consider the egress
         // held here.
-        let is_due = |holder: &Holder| was_cut_off || holder.epoch <= given_up;
-        let mine = |mix: &Mix| {
+        let is_due = |holder: &EgressLease| was_cut_off || holder.epoch <= given_up;
+        let mine = |mix: &Egress| {
             mix.holder.filter(|holder| mix.runs() && holder.node == me && is_due(holder))
         };
-        let claims: Vec<(MixId, u64)> = (self.replica.mixes().mixes())
+        let claims: Vec<(EgressId, u64)> = (self.replica.mixes().mixes())
             .filter_map(|mix| Some((mix.id.clone(), mine(mix)?.epoch)))
             .collect();
         for (mix, epoch) in claims {
             self.stage.given_up = self.stage.given_up.max(epoch);
             // No effect if another node has taken over: the log decides.
             let action = Action::Claim { node: me, instead_of: Some(epoch) };
-            self.submit_mix(&Command { mix, action }, Continuation::None);
+            self.submit_mix(&Command { egress: mix, action }, Continuation::None);
         }
     }
 
@@ -183,29 +183,29 @@ impl<R: Replica> Control<R> {
     /// While this node leads: ends and forgets egresses whose time has come.
     pub(super) fn expire_mixes(&mut self, now: LogTime) {
         let due = self.replica.mixes().due(now).take(EXPIRIES_MAX);
-        for mix in due.cloned().collect::<Vec<MixId>>() {
-            self.submit_mix(&Command { mix, action: Action::Expire }, Continuation::None);
+        for egress in due.cloned().collect::<Vec<EgressId>>() {
+            self.submit_mix(&Command { egress, action: Action::Expire }, Continuation::None);
         }
     }
 
     pub(super) fn report_mix(
         &mut self,
-        mix: MixId,
+        egress: EgressId,
         epoch: u64,
-        health: Health,
+        health: EgressHealth,
         (version, pushes): (u32, Vec<PushState>),
     ) {
         let action = Action::Report { epoch, health, version, pushes };
-        self.submit_mix(&Command { mix, action }, Continuation::None);
+        self.submit_mix(&Command { egress, action }, Continuation::None);
     }
 
     /// Releases this node's egresses to other nodes at shutdown.
     pub(super) fn give_up_mixes(&mut self) {
         self.stage.is_closing = true;
-        for (mix, held) in self.stage.held.send_replace(Held::new()) {
+        for (egress, held) in self.stage.held.send_replace(Held::new()) {
             if let Some(holder) = held.holder {
                 let action = Action::Release { epoch: holder.epoch };
-                self.submit_mix(&Command { mix, action }, Continuation::None);
+                self.submit_mix(&Command { egress, action }, Continuation::None);
             }
         }
     }

@@ -39,7 +39,8 @@ pub(crate) use ingress::{Bring, Bringing, Feed, Plan, Plans, track_name};
 use proto::{
     error::{ErrorCode, Retry},
     id::{
-        Identity, IngressId, MixId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid,
+        EgressId, Identity, IngressId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey,
+        TrackSid,
     },
     media::{Codec, Mid},
     room::{
@@ -117,9 +118,9 @@ enum Continuation {
     /// Last part of a move: the participant is there.
     Moved { moving: Box<moves::Moving>, reply: Reply<Answer> },
     /// Resubmit the command if the log did not accept it.
-    Insist { command: Box<proto::live::Command> },
+    Insist { command: Box<proto::egress::Command> },
     /// Answer with the egress.
-    Mix { mix: MixId, reply: Reply<Answer> },
+    Mix { mix: EgressId, reply: Reply<Answer> },
     /// Answer with the ingress.
     Ingress { ingress: IngressId, reply: Reply<Answer> },
 }

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gateway::node::{SessionEvent, Speaker};
 use proto::{
+    egress::{Egress, EgressState},
     grant::Permission,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    live::{Mix, MixState},
     room::{LeaveReason, Participant, Room},
     time::LogTime,
 };
@@ -159,7 +159,8 @@ impl<R: Replica> Control<R> {
 
     /// A room as its participants see it: it counts as recorded while outside viewers can watch.
     pub(super) fn told(&self, room: Room) -> Room {
-        let is_out = |mix: &Mix| matches!(mix.state, MixState::Live | MixState::Interrupted);
+        let is_out =
+            |mix: &Egress| matches!(mix.state, EgressState::Live | EgressState::Interrupted);
         let is_watched = self.replica.mixes().of_room(&room.name).any(is_out);
         Room { recording: room.recording || is_watched, ..room }
     }

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use live_core::wire::TrackInfo;
 use proto::{
-    grant::ParticipantKind,
-    id::{Identity, MixId, RoomName, TrackKey},
-    live::{
-        Command, File, Mix, PushState, Shots,
-        command::{Action, Health},
+    egress::{
+        Command, Egress, File, PushState, Thumbnails,
+        command::{Action, EgressHealth},
     },
+    grant::ParticipantKind,
+    id::{EgressId, Identity, RoomName, TrackKey},
     media::{MediaKind, Quality},
     room::{Participant, Publication},
 };
@@ -22,7 +22,7 @@ use tokio::sync::{mpsc, watch};
 use super::{Control, Replica};
 
 /// The egresses that this node is to run, and those that ended while it did.
-pub(crate) type Held = BTreeMap<MixId, Mix>;
+pub(crate) type Held = BTreeMap<EgressId, Egress>;
 
 /// The control loop's ends of the queues to egress workers.
 pub(crate) struct Mixing {
@@ -67,11 +67,11 @@ pub(crate) enum Ask {
     /// The health of a local egress.
     Report {
         /// The egress.
-        mix: MixId,
+        mix: EgressId,
         /// Under which epoch it is held.
         epoch: u64,
         /// Its health.
-        health: Health,
+        health: EgressHealth,
         /// The version of the spec that `pushes` is about.
         version: u32,
         /// How each of its targets is.
@@ -80,7 +80,7 @@ pub(crate) enum Ask {
     /// The canvas images that an egress lacks on this node.
     Missing {
         /// The egress.
-        mix: MixId,
+        mix: EgressId,
         /// Under which epoch it is held.
         epoch: u64,
         /// The names of all missing images.
@@ -89,7 +89,7 @@ pub(crate) enum Ask {
     /// A file of a local egress was created, changed or moved.
     File {
         /// The egress.
-        mix: MixId,
+        mix: EgressId,
         /// Its previously reported name.
         was: String,
         /// The file.
@@ -98,9 +98,9 @@ pub(crate) enum Ask {
     /// A local egress will produce no more files.
     Filed {
         /// The egress.
-        mix: MixId,
+        mix: EgressId,
         /// The thumbnails taken.
-        shots: Shots,
+        shots: Thumbnails,
     },
 }
 
@@ -174,15 +174,18 @@ impl<R: Replica> Control<R> {
             Ask::Report { mix, epoch, health, version, pushes } => {
                 self.report_mix(mix, epoch, health, (version, pushes));
             }
-            Ask::Missing { mix, epoch, images } => {
-                self.insist(&Command { mix, action: Action::Missing { epoch, images } });
+            Ask::Missing { mix: egress, epoch, images } => {
+                self.insist(&Command { egress, action: Action::MissingImages { epoch, images } });
             }
-            Ask::File { mix, was, file } => {
-                self.insist(&Command { mix, action: Action::File { was, file } });
+            Ask::File { mix: egress, was, file } => {
+                self.insist(&Command { egress, action: Action::File { was, file } });
             }
-            Ask::Filed { mix, shots } => {
+            Ask::Filed { mix: egress, shots: thumbnails } => {
                 let node = self.replica.node();
-                self.insist(&Command { mix, action: Action::Filed { node, shots } });
+                self.insist(&Command {
+                    egress,
+                    action: Action::FilesFinished { node, thumbnails },
+                });
             }
         }
     }

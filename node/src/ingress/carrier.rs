@@ -6,7 +6,7 @@ use gateway::node::{Join, Joined, Leave, Message, PublishIntent, Refusal, Sessio
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, ParticipantSid},
-    ingress::{Fault, Guest},
+    ingress::{IngressFault, IngressParticipant},
     media::{Codec, Encoding, MediaKind, Quality, Source},
     room::{LeaveReason, Publication},
     unit::Bitrate,
@@ -44,7 +44,7 @@ pub(super) struct Carrier {
     /// Earliest time of the next join.
     enter_at: Instant,
     /// The last fault reported.
-    told: Option<Fault>,
+    told: Option<IngressFault>,
 }
 
 /// The ingress participant.
@@ -133,7 +133,7 @@ impl Carrier {
                 Some(Ok(member)) => (self.member, self.told) = (Some(member), None),
                 Some(Err(refusal)) => {
                     tracing::warn!(ingress = %self.id, %refusal, "ingress could not join the room");
-                    self.report(Some(Fault::Room)).await;
+                    self.report(Some(IngressFault::Room)).await;
                 }
                 // The node stops.
                 None => {}
@@ -160,7 +160,7 @@ impl Carrier {
     }
 
     async fn enter(&self) -> Option<Result<Member, Refusal>> {
-        let Guest { room, identity, name, metadata, .. } = self.plan.guest.clone();
+        let IngressParticipant { room, identity, name, metadata, .. } = self.plan.guest.clone();
         let (events_out, events) = mpsc::channel(EVENTS_MAX);
         let (feeds_out, feeds) = mpsc::channel(FEEDS_MAX);
         let permission = Permission { can_subscribe: false, ..Permission::default() };
@@ -219,7 +219,7 @@ impl Carrier {
     }
 
     /// Reports a fault once.
-    async fn report(&mut self, fault: Option<Fault>) {
+    async fn report(&mut self, fault: Option<IngressFault>) {
         if std::mem::replace(&mut self.told, fault) != fault {
             self.ask(Bring::Report { ingress: self.id.clone(), fault }).await;
         }

@@ -11,7 +11,7 @@ use live_origin::{
 };
 use proto::{
     id::ParticipantSid,
-    ingress::{Fault, Guest},
+    ingress::{IngressFault, IngressParticipant},
     media::{Codec, MediaKind},
     room::{LeaveReason, Participant, Publication, Room, RoomSettings},
     time::LogTime,
@@ -40,7 +40,7 @@ impl House {
     }
 
     fn plan(&self, identity: &str) {
-        let guest = Guest {
+        let guest = IngressParticipant {
             room: "hall".into(),
             identity: identity.into(),
             name: "Stage".to_owned(),
@@ -159,7 +159,7 @@ async fn what_cannot_be_brought_in_is_reported_until_it_ends() {
     let publisher = house.send(80);
     let report = house.ask().await;
     let is_reordered =
-        |report| matches!(report, Bring::Report { fault: Some(Fault::Reordered), .. });
+        |report| matches!(report, Bring::Report { fault: Some(IngressFault::Reordered), .. });
     assert!(is_reordered(report));
     publisher.end();
     let report = house.ask().await;

@@ -13,7 +13,7 @@ use std::{
 
 use live_core::record::{Rules, Template};
 use live_origin::record::{Recording, Recordings, Wanted};
-use proto::{id::StreamName, live::keep::is_pattern};
+use proto::{egress::recording::is_pattern, id::StreamName};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::shots::{Shooting, Studio};

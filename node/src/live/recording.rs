@@ -20,9 +20,9 @@ use gateway::{
 use live_core::hotlink::is_name;
 use live_origin::record::{Event, Listed, Recordings, Subject};
 use proto::{
+    egress::File,
     error::{ErrorCode, Retry},
     id::StreamName,
-    live::File,
     time::LogTime,
 };
 use serde::{Serialize, de::DeserializeOwned};
@@ -163,7 +163,7 @@ fn location(place: &Place, file: &Listed) -> String {
 
 /// The file report for an egress's replicated state. Thumbnails are counted there, not named.
 fn of_mix(event: &Event, place: &Place, has_store: bool) -> Option<Ask> {
-    let (subject, was, file, location, is_moving) = match event {
+    let (subject, was, file, location, is_uploading) = match event {
         Event::FileClosed { subject, file } => {
             (subject, &file.name, file, location(place, file), has_store)
         }
@@ -178,9 +178,9 @@ fn of_mix(event: &Event, place: &Place, has_store: bool) -> Option<Ask> {
         | Event::Stored { .. }
         | Event::Failed { .. } => return None,
     };
-    let Listed { name, bytes, began_s, lasts_ms } = file.clone();
+    let Listed { name, bytes, began_s, lasts_ms: duration_ms } = file.clone();
     let began_at = LogTime(began_s.saturating_mul(1_000));
-    let file = Box::new(File { name, bytes, began_at, lasts_ms, location, is_moving });
+    let file = Box::new(File { name, bytes, began_at, duration_ms, location, is_uploading });
     Some(Ask::File { mix: subject.mix.clone()?, was: was.clone(), file })
 }
 

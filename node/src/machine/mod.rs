@@ -6,7 +6,7 @@
 mod venue;
 
 use proto::{
-    im, ingress, live, room,
+    egress, im, ingress, room,
     store::{Batch, View},
     time::LogTime,
 };
@@ -19,7 +19,7 @@ pub(crate) use self::venue::{Asked, Became, Venue};
 enum Entry {
     Room(room::Command),
     Chat(im::Command),
-    Mix(live::Command),
+    Mix(egress::Command),
     Ingress(ingress::Command),
 }
 
@@ -45,7 +45,7 @@ pub(crate) fn chat_entry(command: im::Command) -> postcard::Result<Vec<u8>> {
 ///
 /// # Errors
 /// As [`room_entry`].
-pub(crate) fn mix_entry(command: &live::Command) -> postcard::Result<Vec<u8>> {
+pub(crate) fn mix_entry(command: &egress::Command) -> postcard::Result<Vec<u8>> {
     // As above, for `Entry::Egress`.
     postcard::to_stdvec(&(2_u8, command))
 }
@@ -70,7 +70,7 @@ pub(crate) enum Outcome {
         asked: Asked,
     },
     /// The result of a chat command.
-    Chat(Result<im::Outcome, im::Reject>),
+    Chat(Result<im::CommandOutput, im::Reject>),
     /// The entry was written by a newer version.
     Unreadable,
 }

@@ -2,8 +2,9 @@
 
 use cluster::Machine as _;
 use proto::{
+    egress,
     id::RoomName,
-    ingress, live,
+    ingress,
     room::{Command, RoomSettings, command::Action},
     store::{Batch, Memory, View as _},
     time::LogTime,
@@ -81,17 +82,17 @@ fn chat_and_rooms_keep_to_their_own_rows() {
     assert_eq!(rows.get(&[proto::store::space::ROOMS, 0]), before);
 }
 
-fn mix(id: &str, action: live::command::Action) -> Vec<u8> {
-    mix_entry(&live::Command { mix: id.into(), action }).unwrap()
+fn mix(id: &str, action: egress::command::Action) -> Vec<u8> {
+    mix_entry(&egress::Command { egress: id.into(), action }).unwrap()
 }
 
-fn start(room: &str) -> live::command::Action {
-    live::command::Action::Start(Box::new(live::command::Start {
+fn start(room: &str) -> egress::command::Action {
+    egress::command::Action::Start(Box::new(egress::command::Start {
         room: room.into(),
-        stream: live::command::Naming::Exactly("show".into()),
+        stream: egress::command::StreamNaming::Exactly("show".into()),
         account: "shop".to_owned(),
-        spec: live::MixSpec::default(),
-        allowance: live::command::Allowance { mixes: 1, minutes: 0 },
+        spec: egress::EgressSpec::default(),
+        quota: egress::command::Quota { egresses: 1, minutes: 0 },
     }))
 }
 
@@ -122,7 +123,7 @@ fn rows_from_before_there_were_mixes_are_read() {
 fn an_ingress_is_one_row_until_it_is_deleted() {
     let (mut house, mut rows) = (House::default(), Memory::default());
     apply(&mut house, &mut rows, 5, &room_entry(&create("hall")).unwrap());
-    let guest = Box::new(ingress::Guest {
+    let guest = Box::new(ingress::IngressParticipant {
         room: "hall".into(),
         identity: "stage".into(),
         name: String::new(),

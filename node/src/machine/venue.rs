@@ -1,9 +1,9 @@
 //! The room, egress and ingress state machines, which apply commands in one shared order.
 
 use proto::{
-    ingress, live,
-    room::{self, event::What},
-    store::{Batch, Direction, Scan, View, space},
+    egress, ingress,
+    room::{self, event::EventKind},
+    store::{Batch, Direction, ScanControl, View, space},
     time::LogTime,
 };
 use rooms::{RestoreError, Rooms, ingress::Ingresses, live::Mixes};
@@ -29,7 +29,7 @@ pub(crate) enum Asked {
     /// About a room.
     Room(Box<room::Command>),
     /// About an egress.
-    Mix(Box<live::Command>),
+    Mix(Box<egress::Command>),
     /// About an ingress.
     Ingress(Box<ingress::Command>),
 }
@@ -38,9 +38,9 @@ pub(crate) enum Asked {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Became {
     /// A room command's result, with the egress and ingress events it caused.
-    Room(Result<Vec<room::Event>, room::Reject>, Vec<live::Event>, Vec<ingress::Event>),
+    Room(Result<Vec<room::Event>, room::Reject>, Vec<egress::Event>, Vec<ingress::Event>),
     /// An egress command's result.
-    Mix(Result<Vec<live::Event>, live::Reject>),
+    Mix(Result<Vec<egress::Event>, egress::Reject>),
     /// An ingress command's result.
     Ingress(Result<Vec<ingress::Event>, ingress::Reject>),
 }
@@ -77,7 +77,7 @@ impl Venue {
             let mut rows = Vec::new();
             view.scan_prefix(prefix, Direction::Up, &mut |_, row| {
                 rows.push(row.to_vec());
-                Scan::More
+                ScanControl::Continue
             });
             rows
         };
@@ -119,23 +119,23 @@ impl Venue {
         }
         if let Became::Room(Ok(events), ..) = became {
             for event in events {
-                let (room, identity) = match &event.what {
-                    What::TokensRevoked(identity) => (&event.room, identity),
-                    What::RevocationEnded(room, identity) => (room, identity),
+                let (room, identity) = match &event.kind {
+                    EventKind::TokensRevoked(identity) => (&event.room, identity),
+                    EventKind::RevocationEnded(room, identity) => (room, identity),
                     _ => continue,
                 };
                 let name = [room.as_str().as_bytes(), identity.as_str().as_bytes()].join(&0xff);
                 put_or_remove(batch, REVOKED, &name, self.rooms.revocation_row(room, identity));
             }
         }
-        let (mixes, ingresses): (&[live::Event], &[ingress::Event]) = match became {
+        let (mixes, ingresses): (&[egress::Event], &[ingress::Event]) = match became {
             Became::Room(_, mixes, ingresses) => (mixes, ingresses),
             Became::Mix(Ok(mixes)) => (mixes, &[]),
             Became::Ingress(Ok(ingresses)) => (&[], ingresses),
             Became::Mix(Err(_)) | Became::Ingress(Err(_)) => return,
         };
         for event in mixes {
-            let id = &event.mix.id;
+            let id = &event.egress.id;
             set(batch, (MIX, id.as_str()), self.mixes.row(id));
         }
         if !mixes.is_empty() {

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, io, path::Path};
 
 use bytes::Bytes;
-use proto::live::{MixSpec, spec::IMAGE_BYTES_MAX};
+use proto::egress::{EgressSpec, spec::IMAGE_BYTES_MAX};
 use tokio::{fs::File, io::AsyncReadExt as _};
 
 use super::line::Line;
@@ -18,7 +18,7 @@ pub(super) struct Images {
 
 impl Images {
     /// Gives a mixer the images that it needs for a spec and does not have.
-    pub(super) async fn give(&mut self, folder: &Path, line: &mut Line, spec: &MixSpec) {
+    pub(super) async fn give(&mut self, folder: &Path, line: &mut Line, spec: &EgressSpec) {
         for name in line.lacks(spec) {
             match read(&folder.join(&name)).await {
                 Ok(file) => {
@@ -39,7 +39,7 @@ impl Images {
     }
 
     /// The spec's missing images, if changed since the last report.
-    pub(super) fn news(&mut self, spec: &MixSpec) -> Option<Vec<String>> {
+    pub(super) fn news(&mut self, spec: &EgressSpec) -> Option<Vec<String>> {
         let is_wanted = |name: &String| spec.canvas.images().any(|wanted| wanted == name);
         self.missing.retain(is_wanted);
         let is_news = self.told != self.missing;

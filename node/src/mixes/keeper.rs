@@ -5,8 +5,8 @@ use std::{sync::Arc, time::Duration};
 use live_core::wire::FromMixer;
 use live_origin::hub::{Publisher, Refused};
 use proto::{
-    id::MixId,
-    live::{Holder, Mix, MixSpec, command::Health},
+    egress::{Egress, EgressLease, EgressSpec, command::EgressHealth},
+    id::EgressId,
 };
 use sfu_shard::api::{TapBurst, TapId};
 use tokio::{
@@ -44,10 +44,10 @@ const NAME_EVERY: Duration = Duration::from_millis(200);
 pub(super) struct Keeper {
     shared: Arc<Shared>,
     held: watch::Receiver<Held>,
-    id: MixId,
+    id: EgressId,
     epoch: u64,
     /// What was reported last.
-    reported: Option<Health>,
+    reported: Option<EgressHealth>,
     pushes: Pushes,
     kept: Kept,
     images: Images,
@@ -65,8 +65,8 @@ impl Keeper {
     pub(super) fn new(
         shared: Arc<Shared>,
         held: watch::Receiver<Held>,
-        mix: &Mix,
-        holder: Holder,
+        mix: &Egress,
+        holder: EgressLease,
     ) -> Self {
         let pushes = Pushes::new(shared.pusher.clone());
         let kept = Kept::new(shared.recordings.clone(), mix);
@@ -102,10 +102,10 @@ impl Keeper {
             metrics::counter!("stoa_egress_worker_exits_total").increment(1);
             tracing::warn!(mix = %self.id, deaths, "egress worker exited");
             if deaths >= DEATHS_MAX {
-                self.report(Health::Failed).await;
+                self.report(EgressHealth::Failed).await;
                 return;
             }
-            self.report(Health::Interrupted).await;
+            self.report(EgressHealth::Interrupted).await;
             let wait = AGAIN_FIRST_AFTER * 2_u32.saturating_pow(deaths - 1);
             self.pause(wait.min(AGAIN_AFTER_MAX)).await;
         }
@@ -113,15 +113,15 @@ impl Keeper {
 
     /// The egress as it is to be made now; `None` when it is no longer held here, or the node
     /// stops.
-    fn mix(&mut self) -> Option<Mix> {
+    fn mix(&mut self) -> Option<Egress> {
         self.held.has_changed().ok()?;
         let held = self.held.borrow_and_update();
-        let is_mine = |mix: &&Mix| mix.holder.is_some_and(|holder| holder.epoch == self.epoch);
+        let is_mine = |mix: &&Egress| mix.holder.is_some_and(|holder| holder.epoch == self.epoch);
         held.get(&self.id).filter(|mix| mix.runs()).filter(is_mine).cloned()
     }
 
     /// Takes the stream's name, when it is free; `None`: the egress is no longer held here.
-    async fn publish(&mut self, mix: &Mix) -> Option<Publisher> {
+    async fn publish(&mut self, mix: &Egress) -> Option<Publisher> {
         loop {
             match self.shared.hub.publish_as(&mix.stream) {
                 Ok(publisher) => return Some(publisher),
@@ -142,7 +142,7 @@ impl Keeper {
     }
 
     /// Runs one worker until it exits.
-    async fn work(&mut self, mix: &Mix, publisher: &Publisher) -> End {
+    async fn work(&mut self, mix: &Egress, publisher: &Publisher) -> End {
         let mut line = match Line::open(self.shared.worker.as_deref(), mix) {
             Ok(line) => line,
             Err(error) => {
@@ -229,8 +229,8 @@ impl Keeper {
                         return None;
                     }
                     is_live = true;
-                    if self.reported != Some(Health::Live) {
-                        self.report(Health::Live).await;
+                    if self.reported != Some(EgressHealth::Live) {
+                        self.report(EgressHealth::Live).await;
                     }
                 }
                 Some(FromMixer::Keyframe { track, quality }) => {
@@ -259,19 +259,19 @@ impl Keeper {
     }
 
     /// Says how to mix, and hands over the images for it first.
-    async fn specify(&mut self, line: &mut Line, mix: &Mix) {
+    async fn specify(&mut self, line: &mut Line, mix: &Egress) {
         self.images.give(&self.shared.images, line, &mix.spec).await;
         line.specify(&mix.spec);
         self.report_missing(&mix.spec).await;
     }
 
-    async fn report_missing(&mut self, spec: &MixSpec) {
+    async fn report_missing(&mut self, spec: &EgressSpec) {
         if let Some(images) = self.images.news(spec) {
             self.ask(Ask::Missing { mix: self.id.clone(), epoch: self.epoch, images }).await;
         }
     }
 
-    async fn report(&mut self, health: Health) {
+    async fn report(&mut self, health: EgressHealth) {
         self.reported = Some(health);
         let (version, pushes) = self.pushes.states();
         let (mix, epoch) = (self.id.clone(), self.epoch);
@@ -280,7 +280,7 @@ impl Keeper {
 
     /// Reports the push states, unless there has been no output yet.
     async fn report_again(&mut self) {
-        self.report(self.reported.unwrap_or(Health::Interrupted)).await;
+        self.report(self.reported.unwrap_or(EgressHealth::Interrupted)).await;
     }
 
     /// Sends a request to the control loop; it is lost only at shutdown.

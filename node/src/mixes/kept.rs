@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use live_core::record::{Rules, Template};
 use live_origin::record::{Recording, Recordings, Subject, Wanted};
-use proto::live::{Mix, Recording as Wish, Shots};
+use proto::egress::{Egress, Recording as Wish, Thumbnails};
 
 use crate::{clock::log_time, live::desk::drawn};
 
@@ -14,18 +14,18 @@ pub(super) struct Kept {
     subject: Subject,
     /// The settings and the running recording, which ends on drop.
     running: Option<(Wish, Recording)>,
-    shots: Shots,
+    shots: Thumbnails,
 }
 
 impl Kept {
-    pub(super) fn new(recordings: Recordings, mix: &Mix) -> Self {
+    pub(super) fn new(recordings: Recordings, mix: &Egress) -> Self {
         let (id, room, stream) = (mix.id.clone(), mix.room.clone(), mix.stream.clone());
         let subject = Subject { stream: Some(stream), mix: Some(id), room: Some(room) };
-        Self { recordings, subject, running: None, shots: Shots::default() }
+        Self { recordings, subject, running: None, shots: Thumbnails::default() }
     }
 
     /// Records an egress as it says.
-    pub(super) fn follow(&mut self, mix: &Mix) {
+    pub(super) fn follow(&mut self, mix: &Egress) {
         let wish = mix.spec.recording.as_ref();
         if self.running.as_ref().map(|(wish, _)| wish) == wish {
             return;
@@ -39,7 +39,7 @@ impl Kept {
     /// Stores a thumbnail.
     pub(super) fn shoot(&mut self, jpeg: Bytes) {
         let now = log_time();
-        self.shots = self.shots.and(Shots { count: 1, first_at: now, last_at: now });
+        self.shots = self.shots.and(Thumbnails { count: 1, first_at: now, last_at: now });
         self.recordings.shoot(self.subject.clone(), jpeg);
     }
 
@@ -52,7 +52,7 @@ impl Kept {
     }
 }
 
-fn wanted(mix: &Mix, wish: &Wish) -> Wanted {
+fn wanted(mix: &Egress, wish: &Wish) -> Wanted {
     let Wish { sound_only, file_for, input_name, names } = wish;
     let rules = Rules { sound_only: *sound_only, file_for: *file_for, ..Rules::default() };
     let room = mix.room.as_str();

@@ -4,7 +4,7 @@ use std::{io, path::Path};
 
 use bytes::Bytes;
 use live_core::wire::{FromMixer, Packet, SenderClock, ToMixer, WireError};
-use proto::live::{Mix, MixSpec};
+use proto::egress::{Egress, EgressSpec};
 use sfu_shard::api::{TapBurst, TapPacket};
 
 use super::{passing::Passing, worker::Worker};
@@ -14,7 +14,7 @@ use crate::control::Scene;
 pub(super) struct Line {
     maker: Maker,
     scene: Scene,
-    spec: Option<MixSpec>,
+    spec: Option<EgressSpec>,
     wants_opus: bool,
 }
 
@@ -41,8 +41,8 @@ impl Line {
     ///
     /// # Errors
     /// The program cannot be started, or there is none.
-    pub(super) fn open(worker: Option<&Path>, mix: &Mix) -> io::Result<Self> {
-        let maker = match (mix.spec.unmixed, worker) {
+    pub(super) fn open(worker: Option<&Path>, mix: &Egress) -> io::Result<Self> {
+        let maker = match (mix.spec.passthrough, worker) {
             (Some(_), _) => Maker::Relay(Box::new(Passing::start())),
             (None, Some(worker)) => Maker::Worker(Box::new(Worker::open(worker, &mix.id)?)),
             (None, None) => return Err(io::ErrorKind::NotFound.into()),
@@ -70,7 +70,7 @@ impl Line {
     }
 
     /// The images that a spec has and the one before it had not. Passthrough workers show none.
-    pub(super) fn lacks(&self, spec: &MixSpec) -> Vec<String> {
+    pub(super) fn lacks(&self, spec: &EgressSpec) -> Vec<String> {
         let is_mixed = matches!(self.maker, Maker::Worker(_));
         let before = |name: &str| {
             let known = self.spec.as_ref();
@@ -86,7 +86,7 @@ impl Line {
     }
 
     /// Sends the spec if it changed.
-    pub(super) fn specify(&mut self, spec: &MixSpec) {
+    pub(super) fn specify(&mut self, spec: &EgressSpec) {
         if self.spec.as_ref() != Some(spec) {
             self.say(&ToMixer::Spec(Box::new(spec.clone())));
             self.spec = Some(spec.clone());

@@ -28,7 +28,7 @@ use std::{
 };
 
 use live_origin::{Dialer, Hub, record::Recordings, rtmp::Pusher};
-use proto::{id::MixId, live::Mix};
+use proto::{egress::Egress, id::EgressId};
 use sfu_shard::api::TapId;
 use tokio::{
     sync::{mpsc, watch},
@@ -100,11 +100,11 @@ pub(crate) fn start(
 
 /// Gives every held egress a supervisor. They end by themselves.
 async fn run(shared: Arc<Shared>, mut held: watch::Receiver<Held>) {
-    let mut keepers: BTreeMap<(MixId, u64), JoinHandle<()>> = BTreeMap::new();
+    let mut keepers: BTreeMap<(EgressId, u64), JoinHandle<()>> = BTreeMap::new();
     loop {
         keepers.retain(|_, keeper| !keeper.is_finished());
         let mixes = held.borrow_and_update().clone();
-        let can = |mix: &&Mix| shared.worker.is_some() || mix.spec.unmixed.is_some();
+        let can = |mix: &&Egress| shared.worker.is_some() || mix.spec.passthrough.is_some();
         for mix in mixes.values().filter(|mix| mix.runs()).filter(can) {
             let Some(holder) = mix.holder else { continue };
             let keeper = || Keeper::new(Arc::clone(&shared), held.clone(), mix, holder);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use live_origin::rtmp::{Push, PushState as Doing, Pusher};
-use proto::live::{Mix, PushState, Target};
+use proto::egress::{Egress, PushState, Target};
 use tokio::sync::Notify;
 
 /// Where an egress is pushed to.
@@ -22,7 +22,7 @@ impl Pushes {
     }
 
     /// Follows an egress: a push whose target stays goes on. Whether it is another version.
-    pub(super) fn follow(&mut self, mix: &Mix) -> bool {
+    pub(super) fn follow(&mut self, mix: &Egress) -> bool {
         if self.version == mix.version {
             return false;
         }
@@ -39,7 +39,7 @@ impl Pushes {
         true
     }
 
-    fn begin(&self, mix: &Mix, target: &Target) -> Option<Push> {
+    fn begin(&self, mix: &Egress, target: &Target) -> Option<Push> {
         let push = self.pusher.as_ref()?.push(&mix.stream, &target.url);
         let push = push.inspect_err(|error| {
             tracing::warn!(mix = %mix.id, ?target, %error, "invalid push target");

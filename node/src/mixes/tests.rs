@@ -12,8 +12,11 @@ use live_origin::{
     record::{self, Recordings},
 };
 use proto::{
+    egress::{
+        Egress, EgressLease, EgressOutputs, EgressSpec, EgressState, EndReason, Recording,
+        command::EgressHealth,
+    },
     id::{NodeId, TrackKey},
-    live::{EndReason, Holder, Made, Mix, MixSpec, MixState, Recording, command::Health},
     media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source},
     time::{Instant, LogTime},
 };
@@ -70,7 +73,7 @@ impl House {
         Self { folder, hub, mixing, recorded }
     }
 
-    fn hold(&self, mix: &Mix) {
+    fn hold(&self, mix: &Egress) {
         self.mixing.held.send_replace(Held::from([(mix.id.clone(), mix.clone())]));
     }
 
@@ -79,7 +82,7 @@ impl House {
     }
 
     /// What the supervisor reports next.
-    async fn health(&mut self) -> Health {
+    async fn health(&mut self) -> EgressHealth {
         loop {
             if let Ask::Report { health, epoch: 7, .. } = self.ask().await {
                 return health;
@@ -88,21 +91,21 @@ impl House {
     }
 }
 
-fn mix() -> Mix {
-    Mix {
+fn mix() -> Egress {
+    Egress {
         id: "MX_1".into(),
         room: "hall".into(),
         stream: "show".into(),
         account: "shop".to_owned(),
-        spec: MixSpec::default(),
+        spec: EgressSpec::default(),
         version: 1,
-        state: MixState::Starting,
+        state: EgressState::Starting,
         since: LogTime(0),
         created_at: LogTime(0),
-        holder: Some(Holder { node: NodeId(1), epoch: 7, since: LogTime(0) }),
+        holder: Some(EgressLease { node: NodeId(1), epoch: 7, since: LogTime(0) }),
         room_closed_at: None,
         pushes: Vec::new(),
-        made: Made::default(),
+        outputs: EgressOutputs::default(),
         missing: Vec::new(),
     }
 }
@@ -113,7 +116,7 @@ async fn a_mixer_hears_of_its_room_and_its_frames_are_watched() {
     house.hold(&mix());
     let Ask::Enter { room, scene, packets, .. } = house.ask().await else { panic!("it enters") };
     assert_eq!(room, "hall".into());
-    assert_eq!(house.health().await, Health::Live);
+    assert_eq!(house.health().await, EgressHealth::Live);
     let mut viewer = house.hub.watch_as(&"show".into()).unwrap();
     assert!(timeout(WITHIN, viewer.next()).await.unwrap().is_some());
 
@@ -163,10 +166,10 @@ async fn a_mixer_that_dies_is_started_again_and_its_viewers_stay() {
     let again = "cat sound\nif [ -e once ]; then exec cat > /dev/null; fi\ntouch once";
     let mut house = House::new(again).await;
     house.hold(&mix());
-    assert_eq!(house.health().await, Health::Live);
+    assert_eq!(house.health().await, EgressHealth::Live);
     let mut viewer = house.hub.watch_as(&"show".into()).unwrap();
-    assert_eq!(house.health().await, Health::Interrupted);
-    assert_eq!(house.health().await, Health::Live);
+    assert_eq!(house.health().await, EgressHealth::Interrupted);
+    assert_eq!(house.health().await, EgressHealth::Live);
     let mut until = Time(0);
     while until < Time::from_ms(600) {
         let chunk = timeout(WITHIN, viewer.next()).await.unwrap().expect("the live goes on");
@@ -182,13 +185,13 @@ async fn a_mixer_that_dies_is_started_again_and_its_viewers_stay() {
 async fn a_recorded_mix_is_in_one_file_though_its_mixer_died() {
     let again = "cat sound\nif [ -e once ]; then exec cat > /dev/null; fi\ntouch once";
     let mut house = House::new(again).await;
-    let spec = MixSpec { recording: Some(Recording::default()), ..MixSpec::default() };
-    house.hold(&Mix { spec, ..mix() });
-    for health in [Health::Live, Health::Interrupted, Health::Live] {
+    let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
+    house.hold(&Egress { spec, ..mix() });
+    for health in [EgressHealth::Live, EgressHealth::Interrupted, EgressHealth::Live] {
         assert_eq!(house.health().await, health);
     }
-    let state = MixState::Ended(EndReason::Stopped);
-    house.hold(&Mix { state, holder: None, ..mix() });
+    let state = EgressState::Ended(EndReason::Stopped);
+    house.hold(&Egress { state, holder: None, ..mix() });
     let finished = async {
         loop {
             match house.recorded.recv().await.unwrap() {
@@ -208,10 +211,10 @@ async fn a_recorded_mix_is_in_one_file_though_its_mixer_died() {
 async fn an_ended_mix_ends_its_stream() {
     let mut house = House::new("cat sound\nhead -c 5 > /dev/null\nexec cat > /dev/null").await;
     house.hold(&mix());
-    assert_eq!(house.health().await, Health::Live);
+    assert_eq!(house.health().await, EgressHealth::Live);
     let mut viewer = house.hub.watch_as(&"show".into()).unwrap();
-    let state = MixState::Ended(EndReason::Stopped);
-    house.hold(&Mix { state, holder: None, ..mix() });
+    let state = EgressState::Ended(EndReason::Stopped);
+    house.hold(&Egress { state, holder: None, ..mix() });
     let end = async { while viewer.next().await.is_some() {} };
     timeout(WITHIN, end).await.expect("viewers are told the end");
     assert!(!house.hub.info(&"show".into()).unwrap().live);
@@ -222,7 +225,7 @@ async fn a_mixer_that_never_runs_is_given_up() {
     let mut house = House::new("exit 1").await;
     house.hold(&mix());
     let mut interruptions = 0;
-    while house.health().await == Health::Interrupted {
+    while house.health().await == EgressHealth::Interrupted {
         interruptions += 1;
     }
     assert_eq!(interruptions, 9);

@@ -4,7 +4,7 @@ use std::{io, path::Path, process::Stdio};
 
 use bytes::BytesMut;
 use live_core::wire::{self, FromMixer, ToMixer, WireError};
-use proto::{id::MixId, media::MediaKind};
+use proto::{id::EgressId, media::MediaKind};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     process::{Child, ChildStderr, ChildStdin, ChildStdout, Command},
@@ -35,7 +35,7 @@ impl Worker {
     ///
     /// # Errors
     /// The program cannot be started.
-    pub(super) fn open(program: &Path, mix: &MixId) -> io::Result<Self> {
+    pub(super) fn open(program: &Path, mix: &EgressId) -> io::Result<Self> {
         let mut child = Command::new(program)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use live_core::media::{AudioCodec, AudioConfig, Time, Unit, VideoConfig};
-use proto::{ingress::Fault, media::MediaKind};
+use proto::{ingress::IngressFault, media::MediaKind};
 
 /// Frames needed to detect reordering (B-frames).
 const PICTURES_KNOWN: u32 = 3;
@@ -16,7 +16,7 @@ pub(crate) enum State {
     /// It can be sent.
     Live { pictures: bool, sound: bool },
     /// It cannot be sent over WebRTC as it is.
-    Unfit(Fault),
+    Unfit(IngressFault),
     /// The stream has ended.
     Over,
 }
@@ -76,15 +76,15 @@ impl Coding {
         if self.pictures.is_none() {
             return match self.sound {
                 _ if sound => State::Live { pictures: false, sound },
-                Some(_) => State::Unfit(Fault::Sound),
+                Some(_) => State::Unfit(IngressFault::Sound),
                 None => State::Starting,
             };
         }
         if !is_sendable {
-            return State::Unfit(Fault::Codec);
+            return State::Unfit(IngressFault::Codec);
         }
         if self.is_reordered {
-            return State::Unfit(Fault::Reordered);
+            return State::Unfit(IngressFault::Reordered);
         }
         if self.pictures_seen < PICTURES_KNOWN {
             return State::Starting;

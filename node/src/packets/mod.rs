@@ -24,7 +24,7 @@ use live_core::{
 use live_origin::hub::Follower;
 use proto::{
     id::{StreamName, TrackKey},
-    ingress::Fault,
+    ingress::IngressFault,
     media::{Codec, MediaKind},
 };
 use sfu_shard::api::{Command, FeedPacket};
@@ -190,7 +190,7 @@ impl Packets {
     /// Whether its video cannot be sent unchanged.
     fn is_unfit(&self) -> bool {
         let state = self.coding.state(self.pictures.codec().is_some());
-        matches!(state, State::Unfit(Fault::Codec | Fault::Reordered))
+        matches!(state, State::Unfit(IngressFault::Codec | IngressFault::Reordered))
     }
 
     /// Has AAC transcoded, unless the publisher sends Opus as well.

@@ -6,7 +6,7 @@ use gateway::node::{Refusal, Reply, ViewerMessage};
 use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId},
-    ingress::Fault,
+    ingress::IngressFault,
     media::Codec,
 };
 use sfu_shard::api::{Command, Event, Msid, Pc, PeerConfig, PeerMode};
@@ -172,13 +172,13 @@ fn unfit(why: &str) -> Refusal {
 }
 
 /// Why a stream cannot be watched over WebRTC, for those who cannot change it.
-const fn why(fault: Fault) -> &'static str {
+const fn why(fault: IngressFault) -> &'static str {
     match fault {
-        Fault::Codec => "the stream's video is neither H.264 nor VP8: play it by FLV or HLS",
-        Fault::Reordered => {
+        IngressFault::Codec => "the stream's video is neither H.264 nor VP8: play it by FLV or HLS",
+        IngressFault::Reordered => {
             "the stream has B-frames, which WebRTC does not support: switch them off in the encoder, or play it by FLV or HLS"
         }
-        Fault::Sound | Fault::Room => {
+        IngressFault::Sound | IngressFault::Room => {
             "the stream has only AAC audio, and there is no stoa-mixer to transcode it"
         }
     }

@@ -253,7 +253,7 @@ impl Default for Settings {
 
 /// How many of each an account has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tally {
+pub struct AccountCounts {
     /// Friends.
     pub friends: u32,
     /// Blocked accounts.

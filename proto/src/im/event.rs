@@ -14,7 +14,7 @@ use super::{
     account::AccountState,
     conversation::Entity,
     id::{ConversationId, DeviceId, GroupId, Sequence, SessionId, UserId, UserSeq},
-    live::{LiveLease, LiveRoom},
+    live_chat::{LiveChatId, LiveChatLease},
     message::Message,
     reject::Reject,
 };
@@ -22,7 +22,7 @@ use crate::time::LogTime;
 
 /// What came of a command that was not refused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Outcome {
+pub struct CommandOutput {
     /// For the caller.
     pub reply: Reply,
     /// Events for the affected users, in order.
@@ -44,7 +44,7 @@ pub enum Reply {
         duplicate: bool,
     },
     /// What became of each account of an import, in order.
-    Imported(Vec<Imported>),
+    Imported(Vec<ImportResult>),
     /// The device is logged in.
     LoggedIn {
         /// The login.
@@ -91,12 +91,12 @@ pub enum Reply {
         rows: u32,
     },
     /// The live chat's current lease, if any.
-    Live(Option<LiveLease>),
+    Live(Option<LiveChatLease>),
 }
 
 /// What became of one row of an import. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Imported {
+pub enum ImportResult {
     /// It was made.
     Created,
     /// It existed and was left as it is.
@@ -268,14 +268,14 @@ pub enum Event {
     /// epochs is void. With an unchanged epoch: its restrictions changed.
     LiveHeld {
         /// Which room.
-        room: LiveRoom,
+        room: LiveChatId,
         /// The holder and its epoch.
-        lease: LiveLease,
+        lease: LiveChatLease,
     },
     /// A live chat is over.
     LiveEnded {
         /// The live chat.
-        room: LiveRoom,
+        room: LiveChatId,
         /// What was its epoch.
         epoch: u64,
         /// It was closed explicitly; otherwise it was empty, or its lease expired.

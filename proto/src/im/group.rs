@@ -69,7 +69,7 @@ pub enum InviteRule {
 
 /// A group's pinned announcement.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Notice {
+pub struct Announcement {
     /// The words; empty for none.
     pub text: String,
     /// Who wrote them; `None`: the back end.
@@ -107,7 +107,7 @@ pub struct GroupInfo {
     /// A description.
     pub about: String,
     /// Its pinned announcement.
-    pub notice: Notice,
+    pub notice: Announcement,
     /// The application's fields.
     pub custom: BTreeMap<String, String>,
 }

@@ -118,4 +118,4 @@ pub const LIVE_LEASES_MAX: u32 = 100_000;
 /// A live chat's lease that was not renewed is forgotten after this long.
 pub const LIVE_LEASE_KEPT: Duration = Duration::from_hours(1);
 /// Most users who are restricted in one live chat.
-pub const LIVE_RESTRAINED_MAX: usize = 200;
+pub const LIVE_RESTRICTIONS_MAX: usize = 200;

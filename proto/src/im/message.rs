@@ -53,7 +53,7 @@ pub enum Body {
     /// Nothing any more.
     Gone {
         /// The reason.
-        how: Gone,
+        how: RemovalReason,
         /// Who did it; `None`: the back end or time.
         by: Option<UserId>,
         /// The time.
@@ -63,7 +63,7 @@ pub enum Body {
 
 /// Why a message holds nothing any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Gone {
+pub enum RemovalReason {
     /// Recalled: users see that something was.
     Recalled,
     /// Deleted for all members: users see nothing.
@@ -85,7 +85,7 @@ pub enum Content {
         /// Where it is.
         file: File,
         /// Its size on the screen.
-        picture: Picture,
+        preview: Preview,
     },
     /// A voice message.
     Voice {
@@ -99,7 +99,7 @@ pub enum Content {
         /// Where it is.
         file: File,
         /// Its size on the screen.
-        picture: Picture,
+        preview: Preview,
         /// How long it is.
         duration_ms: u32,
     },
@@ -134,7 +134,7 @@ pub enum Content {
         items: Vec<MergedItem>,
     },
     /// Something happened in the group. Only the system sends these.
-    Tip(Tip),
+    Tip(SystemMessage),
 }
 
 /// A file somewhere.
@@ -154,7 +154,7 @@ pub struct File {
 
 /// The preview of an image or video.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Picture {
+pub struct Preview {
     /// Width in pixels.
     pub width: u32,
     /// Height in pixels.
@@ -176,7 +176,7 @@ pub struct MergedItem {
 
 /// What happened in a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Tip {
+pub enum SystemMessage {
     /// It was made.
     Created {
         /// By whom; `None`: the back end.

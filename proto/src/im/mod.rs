@@ -12,7 +12,7 @@ pub mod event;
 pub mod group;
 pub mod id;
 pub mod limit;
-pub mod live;
+pub mod live_chat;
 pub mod message;
 pub mod query;
 pub mod reject;
@@ -21,14 +21,14 @@ pub mod relation;
 pub use account::{Account, AccountState, Credential, Device, Platform, Profile, Settings};
 pub use command::{Action, Actor, Command};
 pub use conversation::{Entity, Head, UserConversation};
-pub use event::{Event, Outcome, Reply};
+pub use event::{CommandOutput, Event, Reply};
 pub use group::{Group, GroupKind, Member, Role};
 pub use id::{
     ClientKey, ConversationId, DeviceId, GroupId, IdError, Pair, Sequence, SessionId, UserId,
     UserSeq,
 };
-pub use live::{LiveAction, LiveLease, LiveRoom, Restraint};
+pub use live_chat::{LiveChatAction, LiveChatId, LiveChatLease, Restriction};
 pub use message::{Body, Content, Message, MessageOptions};
-pub use query::{Answer, Ask, Query};
+pub use query::{Answer, Query, QueryKind};
 pub use reject::Reject;
 pub use relation::{Block, Follow, Friend, FriendRequest};

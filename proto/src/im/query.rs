@@ -10,11 +10,11 @@ use alloc::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    account::{Account, AccountState, Credential, DeviceInfo, Profile, Settings, Tally},
+    account::{Account, AccountCounts, AccountState, Credential, DeviceInfo, Profile, Settings},
     conversation::{Entity, Head, UserConversation},
     group::{Attribute, Ban, Group, JoinRequest, Member, Pin},
     id::{ConversationId, GroupId, Sequence, SessionId, UserId, UserSeq},
-    live::{LiveLease, LiveRoom},
+    live_chat::{LiveChatId, LiveChatLease},
     message::{Edit, Message},
     relation::{Block, Follow, Friend, FriendGroups, FriendRequest, Relation},
 };
@@ -26,7 +26,7 @@ pub struct Query {
     /// The caller, whose visibility applies; `None`: the back end, which sees everything.
     pub viewer: Option<UserId>,
     /// The request.
-    pub ask: Ask,
+    pub kind: QueryKind,
 }
 
 /// A part of an ordered list.
@@ -40,7 +40,7 @@ pub struct PageOf<K> {
 
 /// The request. "Own" are questions about an account that only it and the back end may ask.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ask {
+pub enum QueryKind {
     /// The settings of the installation.
     Settings,
     /// An own account.
@@ -62,7 +62,7 @@ pub enum Ask {
     /// Accounts by id. Back end only.
     Accounts(PageOf<UserId>),
     /// How many of each an own account has.
-    Tally(UserId),
+    Counts(UserId),
     /// Profiles, at most `PAGE_MAX`, as far as the viewer may see.
     Profiles(Vec<UserId>),
     /// Everything between an own account and another.
@@ -87,7 +87,7 @@ pub enum Ask {
     /// Who follows an account, by id. Own.
     Followers(UserId, PageOf<UserId>),
     /// Own conversations, the latest first, pinned ones before all others.
-    Conversations(UserId, PageOf<ListPlace>),
+    Conversations(UserId, PageOf<ListCursor>),
     /// One own conversation.
     Conversation(UserId, ConversationId),
     /// Ids of all groups an own account is in: for a node that gets its socket.
@@ -149,7 +149,7 @@ pub enum Ask {
     /// When housekeeping has something to do next. Back end only.
     NextDue,
     /// A live chat's lease, if any. Back end only.
-    LiveRoom(LiveRoom),
+    LiveChat(LiveChatId),
     /// Messages of own conversations by words.
     Search(Box<Search>),
 }
@@ -166,14 +166,14 @@ pub struct Search {
     /// Of this one only.
     pub sender: Option<UserId>,
     /// Goes on here.
-    pub after: Option<SearchPlace>,
+    pub after: Option<SearchCursor>,
     /// At most so many, at most `PAGE_MAX`.
     pub limit: usize,
 }
 
 /// How far a search has come: conversations by id, messages of each from the last down.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SearchPlace {
+pub struct SearchCursor {
     /// In this conversation.
     pub conversation: ConversationId,
     /// Before this message.
@@ -182,16 +182,16 @@ pub struct SearchPlace {
 
 /// What was found so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Found {
+pub struct SearchResults {
     /// Messages, with where they are.
     pub messages: Vec<(ConversationId, Message)>,
     /// Where to go on; `None`: this was all.
-    pub next: Option<SearchPlace>,
+    pub next: Option<SearchCursor>,
 }
 
 /// A place in a user's list of conversations, which is ordered by it, descending.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ListPlace {
+pub struct ListCursor {
     /// Pinned ones come first.
     pub pinned: bool,
     /// Then the latest.
@@ -399,7 +399,7 @@ pub enum Answer {
     /// To `Accounts`.
     Accounts(Page<UserId, Account>),
     /// To `Counts`.
-    Tally(Tally),
+    Counts(AccountCounts),
     /// To `Profiles`: those that exist.
     Profiles(Vec<ProfileView>),
     /// To `Relation`.
@@ -415,7 +415,7 @@ pub enum Answer {
     /// To `Following` and `Followers`.
     Follows(Page<UserId, Follow>),
     /// To `Conversations`.
-    Conversations(Page<ListPlace, ConversationView>),
+    Conversations(Page<ListCursor, ConversationView>),
     /// To `Conversation`.
     Conversation(Box<ConversationView>),
     /// To `Memberships`.
@@ -461,7 +461,7 @@ pub enum Answer {
     /// To `NextDue`.
     NextDue(Option<LogTime>),
     /// To `LiveChat`.
-    LiveRoom(Option<LiveLease>),
+    LiveChat(Option<LiveChatLease>),
     /// To `Search`.
-    Found(Box<Found>),
+    Found(Box<SearchResults>),
 }

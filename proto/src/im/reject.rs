@@ -65,9 +65,9 @@ impl Part {
 }
 
 /// The message for a refused length.
-struct Refused(Part, usize, usize);
+struct LengthError(Part, usize, usize);
 
-impl fmt::Display for Refused {
+impl fmt::Display for LengthError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self(part, length, limit) = self;
         let unit = match part {
@@ -84,7 +84,7 @@ impl fmt::Display for Refused {
 
 /// The kind of item whose limit was reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Many {
+pub enum LimitKind {
     /// Friends of an account.
     Friends,
     /// Requests that wait.
@@ -263,7 +263,7 @@ pub enum Reject {
         limit: u32,
     },
     /// Something has the wrong length.
-    #[error("{}", Refused(*.part, *.bytes, *.limit))]
+    #[error("{}", LengthError(*.part, *.bytes, *.limit))]
     Length {
         /// The field.
         part: Part,
@@ -276,7 +276,7 @@ pub enum Reject {
     #[error("{what:?}: {limit} is the limit")]
     TooMany {
         /// The kind of item.
-        what: Many,
+        what: LimitKind,
         /// How many there may be.
         limit: u32,
     },

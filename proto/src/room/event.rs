@@ -38,12 +38,12 @@ pub struct Event {
     /// In which room.
     pub room: RoomName,
     /// The kind of event.
-    pub what: What,
+    pub kind: EventKind,
 }
 
 /// What happened in the room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum What {
+pub enum EventKind {
     /// The room opened.
     RoomOpened(Room),
     /// Settings, size or recording changed.

@@ -13,8 +13,8 @@ use proto::{
     grant::ParticipantKind,
     id::{IngressId, ParticipantSid, RoomName},
     ingress::{
-        Action, Command, Event, Fault, Guest, INGRESSES_MAX, INGRESSES_OF_ROOM_MAX, Ingress, Input,
-        KEY_BYTES_MAX, Reject, State, What,
+        Action, Command, Event, EventKind, INGRESSES_MAX, INGRESSES_OF_ROOM_MAX, Ingress,
+        IngressFault, IngressParticipant, Input, KEY_BYTES_MAX, Reject, State,
     },
     room::{self, Participant},
     time::LogTime,
@@ -47,7 +47,7 @@ impl Ingresses {
             Action::Delete => {
                 let gone = self.0.remove(id).ok_or_else(|| not_found(id))?;
                 let dismissed = session_of(&gone);
-                Ok(vec![Event { what: What::Deleted, ingress: gone, dismissed }])
+                Ok(vec![Event { kind: EventKind::Deleted, ingress: gone, dismissed }])
             }
             Action::Report { fault } => Ok(self.report(at, id, *fault)),
         }
@@ -57,11 +57,11 @@ impl Ingresses {
     pub fn follow(&mut self, at: LogTime, events: &[room::Event]) -> Vec<Event> {
         let mut all = Vec::new();
         for event in events {
-            match &event.what {
-                room::event::What::ParticipantJoined(who) if is_guest(who) => {
+            match &event.kind {
+                room::event::EventKind::ParticipantJoined(who) if is_guest(who) => {
                     all.extend(self.enter(at, &event.room, who));
                 }
-                room::event::What::ParticipantLeft(who, _) if is_guest(who) => {
+                room::event::EventKind::ParticipantLeft(who, _) if is_guest(who) => {
                     all.extend(self.leave(at, &who.sid));
                 }
                 _ => {}
@@ -102,7 +102,12 @@ impl Ingresses {
         Ok(Self(all))
     }
 
-    fn create(&mut self, at: LogTime, id: &IngressId, new: (&Input, &Guest)) -> Outcome {
+    fn create(
+        &mut self,
+        at: LogTime,
+        id: &IngressId,
+        new: (&Input, &IngressParticipant),
+    ) -> Outcome {
         if self.0.contains_key(id) {
             return Ok(Vec::new());
         }
@@ -130,10 +135,10 @@ impl Ingresses {
             return Err(Reject::TooMany { limit: INGRESSES_OF_ROOM_MAX });
         }
         self.0.insert(id.clone(), ingress.clone());
-        Ok(vec![Event { what: What::Created, ingress, dismissed: None }])
+        Ok(vec![Event { kind: EventKind::Created, ingress, dismissed: None }])
     }
 
-    fn update(&mut self, at: LogTime, id: &IngressId, guest: &Guest) -> Outcome {
+    fn update(&mut self, at: LogTime, id: &IngressId, guest: &IngressParticipant) -> Outcome {
         check_guest(guest)?;
         self.check_identity(id, guest)?;
         let ingress = self.0.get_mut(id).ok_or_else(|| not_found(id))?;
@@ -141,19 +146,19 @@ impl Ingresses {
             return Ok(Vec::new());
         }
         // A label change does not affect the room.
-        let before = Guest { label: guest.label.clone(), ..ingress.guest.clone() };
+        let before = IngressParticipant { label: guest.label.clone(), ..ingress.guest.clone() };
         let dismissed = session_of(ingress).filter(|_| before != *guest);
         ingress.guest = guest.clone();
         if dismissed.is_some() {
             set_state(ingress, State::Waiting, at);
         }
-        Ok(vec![Event { what: What::Changed, ingress: ingress.clone(), dismissed }])
+        Ok(vec![Event { kind: EventKind::Changed, ingress: ingress.clone(), dismissed }])
     }
 
     /// Two that are enabled cannot be the same participant.
-    fn check_identity(&self, id: &IngressId, guest: &Guest) -> Result<(), Reject> {
+    fn check_identity(&self, id: &IngressId, guest: &IngressParticipant) -> Result<(), Reject> {
         let is_same = |one: &&Ingress| {
-            let Guest { room, identity, enabled, .. } = &one.guest;
+            let IngressParticipant { room, identity, enabled, .. } = &one.guest;
             one.id != *id && *enabled && *room == guest.room && *identity == guest.identity
         };
         match self.0.values().find(is_same).filter(|_| guest.enabled) {
@@ -162,7 +167,7 @@ impl Ingresses {
         }
     }
 
-    fn report(&mut self, at: LogTime, id: &IngressId, fault: Option<Fault>) -> Vec<Event> {
+    fn report(&mut self, at: LogTime, id: &IngressId, fault: Option<IngressFault>) -> Vec<Event> {
         let Some(ingress) = self.0.get_mut(id) else { return Vec::new() };
         let state = match (&ingress.state, fault) {
             // An ingress that is in the room is healthy, whatever another node reports about
@@ -174,25 +179,25 @@ impl Ingresses {
         if !set_state(ingress, state, at) {
             return Vec::new();
         }
-        vec![Event { what: What::Changed, ingress: ingress.clone(), dismissed: None }]
+        vec![Event { kind: EventKind::Changed, ingress: ingress.clone(), dismissed: None }]
     }
 
     /// Handles a joined participant, which may be the stream of an ingress.
     fn enter(&mut self, at: LogTime, room: &RoomName, who: &Participant) -> Option<Event> {
         let is_it = |ingress: &&mut Ingress| {
-            let Guest { identity, enabled, .. } = &ingress.guest;
+            let IngressParticipant { identity, enabled, .. } = &ingress.guest;
             *enabled && ingress.guest.room == *room && *identity == who.identity
         };
         let ingress = self.0.values_mut().find(is_it)?;
         set_state(ingress, State::Live { participant: who.sid.clone() }, at);
-        Some(Event { what: What::Started, ingress: ingress.clone(), dismissed: None })
+        Some(Event { kind: EventKind::Started, ingress: ingress.clone(), dismissed: None })
     }
 
     fn leave(&mut self, at: LogTime, who: &ParticipantSid) -> Option<Event> {
         let is_it = |ingress: &&mut Ingress| matches!(&ingress.state, State::Live { participant } if participant == who);
         let ingress = self.0.values_mut().find(is_it)?;
         set_state(ingress, State::Waiting, at);
-        Some(Event { what: What::Ended, ingress: ingress.clone(), dismissed: None })
+        Some(Event { kind: EventKind::Ended, ingress: ingress.clone(), dismissed: None })
     }
 }
 
@@ -216,7 +221,7 @@ fn set_state(ingress: &mut Ingress, state: State, at: LogTime) -> bool {
     is_other
 }
 
-fn check_guest(guest: &Guest) -> Result<(), Reject> {
+fn check_guest(guest: &IngressParticipant) -> Result<(), Reject> {
     limit::check_id(guest.room.as_str())?;
     limit::check_id(guest.identity.as_str())?;
     limit::check_label(&guest.name)?;

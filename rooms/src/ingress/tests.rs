@@ -6,8 +6,8 @@ use proto::{
     error::ErrorCode,
     grant::ParticipantKind,
     ingress::{
-        Action, Command, Event, Fault, Guest, INGRESSES_OF_ROOM_MAX, Input, Reject, State,
-        StreamKey, What,
+        Action, Command, Event, EventKind, INGRESSES_OF_ROOM_MAX, IngressFault, IngressParticipant,
+        Input, Reject, State, StreamKey,
     },
     room::{Participant, command::Action as RoomAction},
     time::LogTime,
@@ -16,8 +16,8 @@ use proto::{
 use super::Ingresses;
 use crate::{Rooms, tests::make};
 
-fn guest(identity: &str) -> Guest {
-    Guest {
+fn guest(identity: &str) -> IngressParticipant {
+    IngressParticipant {
         room: "hall".into(),
         identity: identity.into(),
         name: "Stage".to_string(),
@@ -43,17 +43,17 @@ impl House {
         self.ingresses.apply(LogTime(at), &Command { ingress: "IN_1".into(), action })
     }
 
-    fn create(&mut self, input: Input, guest: Guest) -> Result<Vec<Event>, Reject> {
+    fn create(&mut self, input: Input, guest: IngressParticipant) -> Result<Vec<Event>, Reject> {
         self.ask(1, Action::Create { input, guest: Box::new(guest) })
     }
 
-    fn room(&mut self, at: u64, action: RoomAction) -> Vec<What> {
+    fn room(&mut self, at: u64, action: RoomAction) -> Vec<EventKind> {
         let events = self.rooms.apply(LogTime(at), &make::command("hall", action)).unwrap();
         let events = self.ingresses.follow(LogTime(at), &events);
-        events.into_iter().map(|event| event.what).collect()
+        events.into_iter().map(|event| event.kind).collect()
     }
 
-    fn enter(&mut self, at: u64, identity: &str, sid: &str) -> Vec<What> {
+    fn enter(&mut self, at: u64, identity: &str, sid: &str) -> Vec<EventKind> {
         let who = make::participant(identity, sid);
         let who = Participant { kind: ParticipantKind::Ingress, ..who };
         self.room(at, make::join(who))
@@ -70,11 +70,11 @@ fn an_ingress_is_live_while_its_stream_is_in_the_room() {
     house.create(encoder(), guest("stage")).unwrap();
     assert_eq!(house.room(2, make::join(make::participant("stage", "PA_0"))), []);
     assert_eq!(house.enter(3, "another", "PA_1"), []);
-    assert_eq!(house.enter(4, "stage", "PA_2"), [What::Started]);
+    assert_eq!(house.enter(4, "stage", "PA_2"), [EventKind::Started]);
     assert_eq!(house.state(), State::Live { participant: "PA_2".into() });
     // A second encoder takes its place.
-    assert_eq!(house.enter(5, "stage", "PA_3"), [What::Ended, What::Started]);
-    assert_eq!(house.room(6, RoomAction::Close), [What::Ended]);
+    assert_eq!(house.enter(5, "stage", "PA_3"), [EventKind::Ended, EventKind::Started]);
+    assert_eq!(house.room(6, RoomAction::Close), [EventKind::Ended]);
     assert_eq!(house.state(), State::Waiting);
 }
 
@@ -84,21 +84,21 @@ fn who_is_in_the_room_leaves_it_when_its_ingress_is_another_one_or_none() {
     house.create(encoder(), guest("stage")).unwrap();
     house.enter(2, "stage", "PA_1");
     let update = |guest| Action::Update { guest: Box::new(guest) };
-    let renamed = Guest { label: "new".to_string(), ..guest("stage") };
+    let renamed = IngressParticipant { label: "new".to_string(), ..guest("stage") };
     assert_eq!(house.ask(3, update(renamed)).unwrap()[0].dismissed, None);
     assert_eq!(house.ask(4, update(guest("hall"))).unwrap()[0].dismissed, Some("PA_1".into()));
     assert_eq!(house.state(), State::Waiting);
     assert_eq!(house.room(5, make::of("stage", make::leave())), [], "nobody misses it");
     house.enter(6, "hall", "PA_2");
     let gone = house.ask(7, Action::Delete).unwrap();
-    assert_eq!((gone[0].what, &gone[0].dismissed), (What::Deleted, &Some("PA_2".into())));
+    assert_eq!((gone[0].kind, &gone[0].dismissed), (EventKind::Deleted, &Some("PA_2".into())));
     assert_eq!(house.ask(8, Action::Delete).unwrap_err().code(), ErrorCode::IngressNotFound);
 }
 
 #[test]
 fn one_that_is_not_enabled_is_nobodys() {
     let mut house = House::default();
-    house.create(encoder(), Guest { enabled: false, ..guest("stage") }).unwrap();
+    house.create(encoder(), IngressParticipant { enabled: false, ..guest("stage") }).unwrap();
     assert_eq!(house.enter(2, "stage", "PA_1"), []);
 }
 
@@ -107,13 +107,13 @@ fn what_cannot_be_brought_in_is_said_until_the_stream_ends() {
     let mut house = House::default();
     house.create(encoder(), guest("stage")).unwrap();
     let report = |fault| Action::Report { fault };
-    house.ask(2, report(Some(Fault::Reordered))).unwrap();
-    assert_eq!(house.state(), State::Failed(Fault::Reordered));
-    assert_eq!(house.ask(3, report(Some(Fault::Reordered))), Ok(vec![]));
+    house.ask(2, report(Some(IngressFault::Reordered))).unwrap();
+    assert_eq!(house.state(), State::Failed(IngressFault::Reordered));
+    assert_eq!(house.ask(3, report(Some(IngressFault::Reordered))), Ok(vec![]));
     house.ask(4, report(None)).unwrap();
     assert_eq!(house.state(), State::Waiting);
     house.enter(5, "stage", "PA_1");
-    assert_eq!(house.ask(6, report(Some(Fault::Codec))), Ok(vec![]), "it is in the room");
+    assert_eq!(house.ask(6, report(Some(IngressFault::Codec))), Ok(vec![]), "it is in the room");
 }
 
 #[test]
@@ -142,10 +142,13 @@ fn two_streams_are_never_one_participant() {
     let create = |guest| Action::Create { input: encoder(), guest: Box::new(guest) };
     let update = |guest| Action::Update { guest: Box::new(guest) };
     let taken = Err(Reject::IdentityTaken { ingress: "IN_1".into() });
-    let off = |guest| Guest { enabled: false, ..guest };
+    let off = |guest| IngressParticipant { enabled: false, ..guest };
     assert_eq!(ask("IN_1", create(guest("stage"))), Ok(1));
     assert_eq!(ask("IN_2", create(guest("stage"))), taken);
-    assert_eq!(ask("IN_2", create(Guest { room: "yard".into(), ..guest("stage") })), Ok(1));
+    assert_eq!(
+        ask("IN_2", create(IngressParticipant { room: "yard".into(), ..guest("stage") })),
+        Ok(1)
+    );
     assert_eq!(ask("IN_3", create(off(guest("stage")))), Ok(1), "it waits for the other to go");
     assert_eq!(ask("IN_3", update(guest("stage"))), taken);
     assert_eq!(ask("IN_1", update(guest("other"))), Ok(1));

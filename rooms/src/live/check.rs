@@ -3,15 +3,15 @@
 use core::{ops::RangeInclusive, time::Duration};
 
 use proto::{
-    id::StreamName,
-    live::{
-        AudioSpec, Layout, Logo, MixSpec, Recording, Region, Reject, Screenshots, Target,
+    egress::{
+        AudioSpec, EgressSpec, Layout, Logo, Recording, Region, Reject, Screenshots, Target,
         VideoSpec,
-        keep::is_pattern,
         layout::REGIONS_MAX,
+        recording::is_pattern,
         reject::Fault,
         spec::{TARGETS_MAX, is_plain_name},
     },
+    id::StreamName,
     room::model::NAME_BYTES_MAX,
     unit::Bitrate,
 };
@@ -44,8 +44,9 @@ pub(super) fn stream(name: &StreamName) -> Result<(), Reject> {
 }
 
 /// Validates an egress spec.
-pub(super) fn spec(spec: &MixSpec) -> Result<(), Reject> {
-    let MixSpec { layout: arrangement, video: picture, audio: sound, canvas, targets, .. } = spec;
+pub(super) fn spec(spec: &EgressSpec) -> Result<(), Reject> {
+    let EgressSpec { layout: arrangement, video: picture, audio: sound, canvas, targets, .. } =
+        spec;
     layout(arrangement)?;
     picture.as_ref().map_or(Ok(()), video)?;
     audio(sound)?;
@@ -61,10 +62,10 @@ pub(super) fn spec(spec: &MixSpec) -> Result<(), Reject> {
     hold(targets.len() <= TARGETS_MAX && are_good, Fault::Targets)?;
     spec.recording.as_ref().map_or(Ok(()), recording)?;
     let is_often = |shots: Screenshots| SHOTS_EVERY.contains(&shots.every);
-    let has_picture = picture.is_some() && spec.unmixed.is_none();
+    let has_picture = picture.is_some() && spec.passthrough.is_none();
     hold(spec.screenshots.is_none_or(|s| is_often(s) && has_picture), Fault::Screenshots)?;
     let is_one = matches!(arrangement, Layout::Single { identity: Some(_) });
-    hold(spec.unmixed.is_none() || is_one, Fault::Unmixed)
+    hold(spec.passthrough.is_none() || is_one, Fault::Passthrough)
 }
 
 fn recording(recording: &Recording) -> Result<(), Reject> {

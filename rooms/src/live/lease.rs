@@ -4,8 +4,8 @@ use alloc::{collections::BTreeSet, vec::Vec};
 use core::time::Duration;
 
 use proto::{
-    id::{MixId, NodeId},
-    live::{Command, Event, Holder, Mix, command::Action},
+    egress::{Command, Egress, EgressLease, Event, command::Action},
+    id::{EgressId, NodeId},
     time::LogTime,
 };
 
@@ -28,7 +28,7 @@ impl Mixes {
         reachable: &BTreeSet<NodeId>,
         now: LogTime,
     ) -> Vec<Command> {
-        let wanted = |mix: &Mix| {
+        let wanted = |mix: &Egress| {
             let home = rooms.home(&mix.room, reachable);
             let node = match mix.holder {
                 Some(holder) if reachable.contains(&holder.node) => {
@@ -40,32 +40,32 @@ impl Mixes {
                 Some(_) | None => home.unwrap_or(leader),
             };
             let instead_of = mix.holder.map(|holder| holder.epoch);
-            Some(Command { mix: mix.id.clone(), action: Action::Claim { node, instead_of } })
+            Some(Command { egress: mix.id.clone(), action: Action::Claim { node, instead_of } })
         };
         self.mixes.values().filter(|mix| mix.runs()).filter_map(wanted).collect()
     }
 
     pub(super) fn claim(
         &mut self,
-        id: &MixId,
+        id: &EgressId,
         node: NodeId,
         instead_of: Option<u64>,
     ) -> Vec<Event> {
-        let holder = |mix: &Mix| mix.holder.map(|holder| holder.epoch);
+        let holder = |mix: &Egress| mix.holder.map(|holder| holder.epoch);
         if !self.mixes.get(id).is_some_and(|mix| mix.runs() && holder(mix) == instead_of) {
             return Vec::new();
         }
         self.epoch = self.epoch.saturating_add(1);
         let (epoch, since) = (self.epoch, self.at);
         self.change(id, |mix| {
-            mix.holder = Some(Holder { node, epoch, since });
+            mix.holder = Some(EgressLease { node, epoch, since });
             // What one node lacks another may have.
             mix.missing.clear();
             set_state(mix, interrupted(mix.state), since);
         })
     }
 
-    pub(super) fn release(&mut self, id: &MixId, epoch: u64) -> Vec<Event> {
+    pub(super) fn release(&mut self, id: &EgressId, epoch: u64) -> Vec<Event> {
         let at = self.at;
         self.change(id, |mix| {
             if mix.holder.is_some_and(|holder| holder.epoch == epoch) {

@@ -3,25 +3,29 @@
 use alloc::vec::Vec;
 
 use proto::{
-    id::{MixId, NodeId},
-    live::{Event, File, Mix, Shots, Waits, event::What, made::FILES_MAX},
+    egress::{
+        Egress, Event, File, PendingOutput, Thumbnails, event::EventKind, outputs::FILES_MAX,
+    },
+    id::{EgressId, NodeId},
 };
 
 use super::Mixes;
 
 /// What an egress that ends waits for.
-pub(super) fn waits(mix: &Mix) -> Option<Waits> {
+pub(super) fn waits(mix: &Egress) -> Option<PendingOutput> {
     let holder = mix.holder.filter(|_| mix.spec.recording.is_some());
-    let is_moving = mix.made.files.iter().any(|file| file.is_moving);
-    holder.map(|holder| Waits::Files(holder.node)).or_else(|| is_moving.then_some(Waits::Store))
+    let is_moving = mix.outputs.files.iter().any(|file| file.is_uploading);
+    holder
+        .map(|holder| PendingOutput::Files(holder.node))
+        .or_else(|| is_moving.then_some(PendingOutput::Store))
 }
 
 impl Mixes {
     /// Records a file from any node: one that an earlier holder finishes late also belongs to this
     /// egress.
-    pub(super) fn file(&mut self, id: &MixId, was: &str, file: &File) -> Vec<Event> {
+    pub(super) fn file(&mut self, id: &EgressId, was: &str, file: &File) -> Vec<Event> {
         let events = self.change(id, |mix| {
-            let files = &mut mix.made.files;
+            let files = &mut mix.outputs.files;
             match files.iter_mut().find(|known| known.name == was) {
                 Some(known) => known.clone_from(file),
                 None => files.push(file.clone()),
@@ -32,28 +36,28 @@ impl Mixes {
     }
 
     /// A node makes no more files of it.
-    pub(super) fn filed(&mut self, id: &MixId, node: NodeId, shots: Shots) -> Vec<Event> {
+    pub(super) fn filed(&mut self, id: &EgressId, node: NodeId, shots: Thumbnails) -> Vec<Event> {
         let events = self.change(id, |mix| {
-            mix.made.shots = mix.made.shots.and(shots);
-            if mix.made.waits == Some(Waits::Files(node)) {
-                mix.made.waits = Some(Waits::Store);
+            mix.outputs.thumbnails = mix.outputs.thumbnails.and(shots);
+            if mix.outputs.waits == Some(PendingOutput::Files(node)) {
+                mix.outputs.waits = Some(PendingOutput::Store);
             }
         });
         self.settled(id, events)
     }
 
     /// An ended egress waits no longer.
-    pub(super) fn settle(&mut self, id: &MixId) -> Vec<Event> {
-        let mut events = self.change(id, |mix| mix.made.waits = None);
-        events.iter_mut().for_each(|event| event.what = What::Settled);
+    pub(super) fn settle(&mut self, id: &EgressId) -> Vec<Event> {
+        let mut events = self.change(id, |mix| mix.outputs.waits = None);
+        events.iter_mut().for_each(|event| event.kind = EventKind::Finalized);
         events
     }
 
     /// `events` if the egress still waits for something; otherwise that it does not.
-    fn settled(&mut self, id: &MixId, events: Vec<Event>) -> Vec<Event> {
+    fn settled(&mut self, id: &EgressId, events: Vec<Event>) -> Vec<Event> {
         let is_settled = self.mixes.get(id).is_some_and(|mix| {
-            let is_moving = mix.made.files.iter().any(|file| file.is_moving);
-            mix.made.waits == Some(Waits::Store) && !is_moving
+            let is_moving = mix.outputs.files.iter().any(|file| file.is_uploading);
+            mix.outputs.waits == Some(PendingOutput::Store) && !is_moving
         });
         if is_settled { self.settle(id) } else { events }
     }

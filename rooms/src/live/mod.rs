@@ -24,14 +24,15 @@ use alloc::{
 };
 
 use proto::{
-    id::{MixId, RoomName, StreamName},
-    live::{
-        Command, EndReason, Event, Made, Mix, MixSpec, MixState, Push, PushState, Reject,
-        command::{Action, Health, Naming, Start},
-        event::What,
-        made::SETTLED_WITHIN,
-        mix::{MIXES_MAX, NAME_KEPT, ROOM_GRACE, SILENT_MAX},
+    egress::{
+        Command, Egress, EgressOutputs, EgressSpec, EgressState, EndReason, Event, Push, PushState,
+        Reject,
+        command::{Action, EgressHealth, Start, StreamNaming},
+        event::EventKind,
+        model::{EGRESSES_MAX, NAME_RESERVED_FOR, ROOM_GRACE, SILENT_MAX},
+        outputs::FINALIZE_TIMEOUT,
     },
+    id::{EgressId, RoomName, StreamName},
     room,
     time::LogTime,
 };
@@ -48,7 +49,7 @@ pub struct Mixes {
     epoch: u64,
     /// What accounts used of their minutes.
     used: BTreeMap<String, Usage>,
-    mixes: BTreeMap<MixId, Mix>,
+    mixes: BTreeMap<EgressId, Egress>,
     index: Index,
 }
 
@@ -56,11 +57,11 @@ pub struct Mixes {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Index {
     /// When something is to be done about each.
-    due: BTreeSet<(LogTime, MixId)>,
+    due: BTreeSet<(LogTime, EgressId)>,
     /// The egress that owns each stream name.
-    streams: BTreeMap<StreamName, MixId>,
+    streams: BTreeMap<StreamName, EgressId>,
     /// Egresses by room, with the time they were asked for.
-    rooms: BTreeSet<(RoomName, LogTime, MixId)>,
+    rooms: BTreeSet<(RoomName, LogTime, EgressId)>,
 }
 
 type Outcome = Result<Vec<Event>, Reject>;
@@ -72,7 +73,7 @@ impl Mixes {
     /// A [`Reject`] says why the command was refused; nothing but the time was changed by it.
     pub fn apply(&mut self, at: LogTime, rooms: &Rooms, command: &Command) -> Outcome {
         self.at = self.at.max(at);
-        let id = &command.mix;
+        let id = &command.egress;
         match &command.action {
             Action::Start(start) => self.start(id, start, rooms),
             Action::Update { version, spec } => self.update(id, *version, spec),
@@ -87,8 +88,8 @@ impl Mixes {
             }
             Action::Expire => Ok(self.expire(id)),
             Action::File { was, file } => Ok(self.file(id, was, file)),
-            Action::Filed { node, shots } => Ok(self.filed(id, *node, *shots)),
-            Action::Missing { epoch, images } => Ok(self.miss(id, *epoch, images)),
+            Action::FilesFinished { node, thumbnails } => Ok(self.filed(id, *node, *thumbnails)),
+            Action::MissingImages { epoch, images } => Ok(self.miss(id, *epoch, images)),
         }
     }
 
@@ -97,12 +98,13 @@ impl Mixes {
         self.at = self.at.max(at);
         let mut all = Vec::new();
         for event in events {
-            let closed_at = match event.what {
-                room::event::What::RoomOpened(_) => None,
-                room::event::What::RoomClosed(..) => Some(self.at),
+            let closed_at = match event.kind {
+                room::event::EventKind::RoomOpened(_) => None,
+                room::event::EventKind::RoomClosed(..) => Some(self.at),
                 _ => continue,
             };
-            let mixes: Vec<MixId> = self.of_room(&event.room).map(|mix| mix.id.clone()).collect();
+            let mixes: Vec<EgressId> =
+                self.of_room(&event.room).map(|mix| mix.id.clone()).collect();
             for id in mixes {
                 all.extend(self.change(&id, |mix| {
                     if mix.runs() {
@@ -116,33 +118,33 @@ impl Mixes {
 
     /// An egress, running or ended recently.
     #[must_use]
-    pub fn mix(&self, id: &MixId) -> Option<&Mix> {
+    pub fn mix(&self, id: &EgressId) -> Option<&Egress> {
         self.mixes.get(id)
     }
 
     /// Every egress, by id.
-    pub fn mixes(&self) -> impl Iterator<Item = &Mix> {
+    pub fn mixes(&self) -> impl Iterator<Item = &Egress> {
         self.mixes.values()
     }
 
     /// The egresses of a room, the oldest first.
-    pub fn of_room(&self, room: &RoomName) -> impl DoubleEndedIterator<Item = &Mix> {
-        let from = (room.clone(), LogTime(0), MixId::from(""));
-        let to = (room.clone(), LogTime(u64::MAX), MixId::from(""));
+    pub fn of_room(&self, room: &RoomName) -> impl DoubleEndedIterator<Item = &Egress> {
+        let from = (room.clone(), LogTime(0), EgressId::from(""));
+        let to = (room.clone(), LogTime(u64::MAX), EgressId::from(""));
         self.index.rooms.range(from..to).filter_map(|(_, _, id)| self.mixes.get(id))
     }
 
     /// The egresses about which [`Action::Expire`] does something at a time, the first to be due
     /// first.
-    pub fn due(&self, at: LogTime) -> impl Iterator<Item = &MixId> {
+    pub fn due(&self, at: LogTime) -> impl Iterator<Item = &EgressId> {
         self.index.due.iter().take_while(move |(due, _)| *due <= at).map(|(_, id)| id)
     }
 
-    fn known(&self, id: &MixId) -> Result<&Mix, Reject> {
-        self.mixes.get(id).ok_or_else(|| Reject::MixNotFound { mix: id.clone() })
+    fn known(&self, id: &EgressId) -> Result<&Egress, Reject> {
+        self.mixes.get(id).ok_or_else(|| Reject::EgressNotFound { egress: id.clone() })
     }
 
-    fn start(&mut self, id: &MixId, start: &Start, rooms: &Rooms) -> Outcome {
+    fn start(&mut self, id: &EgressId, start: &Start, rooms: &Rooms) -> Outcome {
         if self.mixes.contains_key(id) {
             return Ok(Vec::new());
         }
@@ -154,37 +156,37 @@ impl Mixes {
         }
         let (stream, earlier) = self.name(start)?;
         self.check_allowance(start)?;
-        if earlier.is_none() && self.mixes.len() >= MIXES_MAX {
-            return Err(too_many(MIXES_MAX));
+        if earlier.is_none() && self.mixes.len() >= EGRESSES_MAX {
+            return Err(too_many(EGRESSES_MAX));
         }
         let forgotten = earlier.and_then(|earlier| self.forget(&earlier));
-        let mix = Mix {
+        let egress = Egress {
             id: id.clone(),
             room: start.room.clone(),
             stream,
             account: start.account.clone(),
             spec: start.spec.clone(),
             version: 1,
-            state: MixState::Starting,
+            state: EgressState::Starting,
             since: self.at,
             created_at: self.at,
             holder: None,
             room_closed_at: None,
             pushes: vec![Push { since: self.at, ..Push::default() }; start.spec.targets.len()],
-            made: Made::default(),
+            outputs: EgressOutputs::default(),
             missing: Vec::new(),
         };
-        self.index.file(&mix);
-        self.mixes.insert(id.clone(), mix.clone());
-        let forgotten = forgotten.map(|mix| Event { what: What::Forgotten, mix });
-        Ok(forgotten.into_iter().chain([Event { what: What::Started, mix }]).collect())
+        self.index.file(&egress);
+        self.mixes.insert(id.clone(), egress.clone());
+        let forgotten = forgotten.map(|egress| Event { kind: EventKind::Forgotten, egress });
+        Ok(forgotten.into_iter().chain([Event { kind: EventKind::Started, egress }]).collect())
     }
 
     /// The name of a new egress's stream, and the ended egress that had it.
-    fn name(&self, start: &Start) -> Result<(StreamName, Option<MixId>), Reject> {
+    fn name(&self, start: &Start) -> Result<(StreamName, Option<EgressId>), Reject> {
         let name = match &start.stream {
-            Naming::Exactly(name) => name,
-            Naming::Again { or } => {
+            StreamNaming::Exactly(name) => name,
+            StreamNaming::Again { or } => {
                 self.of_room(&start.room).next_back().map_or(or, |last| &last.stream)
             }
         };
@@ -196,21 +198,21 @@ impl Mixes {
             return Err(Reject::AlreadyLive { stream: name.clone() });
         }
         if earlier.room != start.room {
-            return Err(Reject::StreamKept { stream: name.clone() });
+            return Err(Reject::StreamReserved { stream: name.clone() });
         }
         Ok((name.clone(), Some(earlier.id.clone())))
     }
 
-    fn update(&mut self, id: &MixId, version: Option<u32>, spec: &MixSpec) -> Outcome {
+    fn update(&mut self, id: &EgressId, version: Option<u32>, spec: &EgressSpec) -> Outcome {
         let mix = self.known(id)?;
         if !mix.runs() {
-            return Err(Reject::MixEnded { mix: id.clone() });
+            return Err(Reject::EgressEnded { egress: id.clone() });
         }
         if version.is_some_and(|version| version != mix.version) {
             return Err(Reject::VersionChanged { version: mix.version });
         }
         check::spec(spec)?;
-        let fixed = |spec: &MixSpec| (spec.video.is_some(), spec.audio, spec.unmixed);
+        let fixed = |spec: &EgressSpec| (spec.video.is_some(), spec.audio, spec.passthrough);
         if fixed(spec) != fixed(&mix.spec) {
             return Err(Reject::SpecFixed);
         }
@@ -234,23 +236,23 @@ impl Mixes {
 
     fn report(
         &mut self,
-        id: &MixId,
+        id: &EgressId,
         epoch: u64,
-        health: Health,
+        health: EgressHealth,
         (version, pushes): (u32, &[PushState]),
     ) -> Vec<Event> {
-        let holds = |mix: &&Mix| mix.holder.is_some_and(|holder| holder.epoch == epoch);
+        let holds = |mix: &&Egress| mix.holder.is_some_and(|holder| holder.epoch == epoch);
         if self.mixes.get(id).filter(|mix| mix.runs()).filter(holds).is_none() {
             return Vec::new();
         }
-        if health == Health::Failed {
+        if health == EgressHealth::Failed {
             return self.end(id, EndReason::Failed);
         }
         let at = self.at;
         self.change(id, |mix| {
             let state = match (health, mix.state) {
-                (Health::Live, _) => MixState::Live,
-                (Health::Interrupted | Health::Failed, state) => interrupted(state),
+                (EgressHealth::Live, _) => EgressState::Live,
+                (EgressHealth::Interrupted | EgressHealth::Failed, state) => interrupted(state),
             };
             set_state(mix, state, at);
             if version == mix.version {
@@ -263,7 +265,7 @@ impl Mixes {
         })
     }
 
-    fn miss(&mut self, id: &MixId, epoch: u64, images: &[String]) -> Vec<Event> {
+    fn miss(&mut self, id: &EgressId, epoch: u64, images: &[String]) -> Vec<Event> {
         self.change(id, |mix| {
             if mix.runs() && mix.holder.is_some_and(|holder| holder.epoch == epoch) {
                 // Images no longer in the spec come from a stale report.
@@ -274,41 +276,44 @@ impl Mixes {
         })
     }
 
-    fn expire(&mut self, id: &MixId) -> Vec<Event> {
+    fn expire(&mut self, id: &EgressId) -> Vec<Event> {
         let Some(mix) =
             self.mixes.get(id).filter(|mix| due_at(mix).is_some_and(|due| due <= self.at))
         else {
             return Vec::new();
         };
-        if !mix.runs() && self.at < mix.since + NAME_KEPT {
+        if !mix.runs() && self.at < mix.since + NAME_RESERVED_FOR {
             return self.settle(id);
         }
         if !mix.runs() {
             let forgotten = self.forget(id);
-            return forgotten.map(|mix| Event { what: What::Forgotten, mix }).into_iter().collect();
+            return forgotten
+                .map(|egress| Event { kind: EventKind::Forgotten, egress })
+                .into_iter()
+                .collect();
         }
         let is_without_room = mix.room_closed_at.is_some_and(|at| at + ROOM_GRACE <= self.at);
         let reason = if is_without_room { EndReason::RoomClosed } else { EndReason::Failed };
         self.end(id, reason)
     }
 
-    fn end(&mut self, id: &MixId, reason: EndReason) -> Vec<Event> {
+    fn end(&mut self, id: &EgressId, reason: EndReason) -> Vec<Event> {
         let at = self.at;
         let mut events = self.change(id, |mix| {
-            mix.made.waits = made::waits(mix);
-            set_state(mix, MixState::Ended(reason), at);
+            mix.outputs.waits = made::waits(mix);
+            set_state(mix, EgressState::Ended(reason), at);
             mix.holder = None;
             mix.room_closed_at = None;
         });
         for event in &mut events {
-            event.what = What::Ended;
-            self.charge(&event.mix);
+            event.kind = EventKind::Ended;
+            self.charge(&event.egress);
         }
         events
     }
 
     /// Changes an egress and reindexes it; emits an event if it differs.
-    fn change(&mut self, id: &MixId, change: impl FnOnce(&mut Mix)) -> Vec<Event> {
+    fn change(&mut self, id: &EgressId, change: impl FnOnce(&mut Egress)) -> Vec<Event> {
         let Some(mix) = self.mixes.get_mut(id) else { return Vec::new() };
         let before = mix.clone();
         change(mix);
@@ -317,10 +322,10 @@ impl Mixes {
         }
         self.index.unfile(&before);
         self.index.file(mix);
-        vec![Event { what: What::Changed, mix: mix.clone() }]
+        vec![Event { kind: EventKind::Changed, egress: mix.clone() }]
     }
 
-    fn forget(&mut self, id: &MixId) -> Option<Mix> {
+    fn forget(&mut self, id: &EgressId) -> Option<Egress> {
         let mix = self.mixes.remove(id)?;
         self.index.unfile(&mix);
         Some(mix)
@@ -328,13 +333,13 @@ impl Mixes {
 }
 
 impl Index {
-    fn file(&mut self, mix: &Mix) {
+    fn file(&mut self, mix: &Egress) {
         self.due.extend(due_at(mix).map(|at| (at, mix.id.clone())));
         self.streams.insert(mix.stream.clone(), mix.id.clone());
         self.rooms.insert((mix.room.clone(), mix.created_at, mix.id.clone()));
     }
 
-    fn unfile(&mut self, mix: &Mix) {
+    fn unfile(&mut self, mix: &Egress) {
         if let Some(at) = due_at(mix) {
             self.due.remove(&(at, mix.id.clone()));
         }
@@ -344,33 +349,34 @@ impl Index {
 }
 
 /// When something is to be done about an egress.
-fn due_at(mix: &Mix) -> Option<LogTime> {
+fn due_at(mix: &Egress) -> Option<LogTime> {
     let silent = match mix.state {
-        MixState::Ended(_) => {
-            let after = if mix.made.waits.is_some() { SETTLED_WITHIN } else { NAME_KEPT };
+        EgressState::Ended(_) => {
+            let after =
+                if mix.outputs.waits.is_some() { FINALIZE_TIMEOUT } else { NAME_RESERVED_FOR };
             return Some(mix.since + after);
         }
-        MixState::Live => None,
-        MixState::Starting | MixState::Interrupted => Some(mix.since + SILENT_MAX),
+        EgressState::Live => None,
+        EgressState::Starting | EgressState::Interrupted => Some(mix.since + SILENT_MAX),
     };
     let alone = mix.room_closed_at.map(|at| at + ROOM_GRACE);
     silent.into_iter().chain(alone).min()
 }
 
-fn set_state(mix: &mut Mix, state: MixState, at: LogTime) {
+fn set_state(mix: &mut Egress, state: EgressState, at: LogTime) {
     if mix.state != state {
         (mix.state, mix.since) = (state, at);
     }
 }
 
 /// What becomes of a state when nothing comes out any more.
-const fn interrupted(state: MixState) -> MixState {
+const fn interrupted(state: EgressState) -> EgressState {
     match state {
-        MixState::Live | MixState::Interrupted => MixState::Interrupted,
-        MixState::Starting | MixState::Ended(_) => state,
+        EgressState::Live | EgressState::Interrupted => EgressState::Interrupted,
+        EgressState::Starting | EgressState::Ended(_) => state,
     }
 }
 
 fn too_many(limit: usize) -> Reject {
-    Reject::TooManyMixes { limit: u32::try_from(limit).unwrap_or(u32::MAX) }
+    Reject::TooManyEgresses { limit: u32::try_from(limit).unwrap_or(u32::MAX) }
 }

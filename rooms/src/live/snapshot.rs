@@ -3,8 +3,8 @@
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
 use proto::{
-    id::MixId,
-    live::{Made, Mix},
+    egress::{Egress, EgressOutputs},
+    id::EgressId,
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -37,7 +37,7 @@ impl Mixes {
 
     /// Writes one egress, as [`Egresses::from_rows`] reads it; `None` when there is none.
     #[must_use]
-    pub fn row(&self, mix: &MixId) -> Option<Vec<u8>> {
+    pub fn row(&self, mix: &EgressId) -> Option<Vec<u8>> {
         self.mixes.get(mix).map(|mix| write(MIX_LAYOUT, mix))
     }
 
@@ -82,10 +82,10 @@ fn bytes(value: &impl Serialize) -> Vec<u8> {
     postcard::to_allocvec(value).expect("egresses are serialisable")
 }
 
-fn read_mix(row: &[u8]) -> Result<Mix, RestoreError> {
+fn read_mix(row: &[u8]) -> Result<Egress, RestoreError> {
     let (found, mix) = split(row)?;
     match found {
-        LAYOUT => value(&[mix, &bytes(&Made::default()), &NONE_MISSING].concat()),
+        LAYOUT => value(&[mix, &bytes(&EgressOutputs::default()), &NONE_MISSING].concat()),
         MADE_LAYOUT => value(&[mix, &NONE_MISSING].concat()),
         MIX_LAYOUT => value(mix),
         found => Err(RestoreError::Layout { found }),

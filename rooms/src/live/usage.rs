@@ -3,7 +3,7 @@
 use core::time::Duration;
 
 use proto::{
-    live::{Mix, Reject, command::Start},
+    egress::{Egress, Reject, command::Start},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -30,10 +30,10 @@ impl Mixes {
     /// Refuses an account that has as many egresses as it may, or no minutes left. What runs counts
     /// from its beginning.
     pub(super) fn check_allowance(&self, start: &Start) -> Result<(), Reject> {
-        let allowance = start.allowance;
+        let allowance = start.quota;
         let running = self.mixes.values().filter(|m| m.runs() && m.account == start.account);
-        if running.clone().count() >= usize::try_from(allowance.mixes).unwrap_or(usize::MAX) {
-            return Err(Reject::TooManyMixes { limit: allowance.mixes });
+        if running.clone().count() >= usize::try_from(allowance.egresses).unwrap_or(usize::MAX) {
+            return Err(Reject::TooManyEgresses { limit: allowance.egresses });
         }
         let period = period(self.at);
         let spent = self.used.get(&start.account).filter(|usage| usage.period == period);
@@ -47,7 +47,7 @@ impl Mixes {
     }
 
     /// Puts an ended egress on its account's bill.
-    pub(super) fn charge(&mut self, mix: &Mix) {
+    pub(super) fn charge(&mut self, mix: &Egress) {
         let now = period(self.at);
         self.used.retain(|_, usage| usage.period == now);
         let usage = self.used.entry(mix.account.clone()).or_default();

@@ -22,7 +22,7 @@ use proto::{
     room::{
         Command, Event, LeaveReason, Participant, ParticipantState, Reject, Room, RoomSettings,
         command::{Action, ParticipantAction, RevokedTokens},
-        event::What,
+        event::EventKind,
         model::{Audience, TrackAccess},
     },
     time::LogTime,
@@ -235,50 +235,50 @@ struct Mirror(BTreeMap<RoomName, (Room, BTreeMap<Identity, Participant>)>);
 
 impl Mirror {
     fn see(&mut self, event: Event) {
-        let Event { room: name, what } = event;
-        if matches!(what, What::TokensRevoked(_) | What::RevocationEnded(..)) {
+        let Event { room: name, kind } = event;
+        if matches!(kind, EventKind::TokensRevoked(_) | EventKind::RevocationEnded(..)) {
             return;
         }
-        if let What::RoomOpened(room) = what {
+        if let EventKind::RoomOpened(room) = kind {
             assert!(self.0.insert(name, (room, BTreeMap::new())).is_none(), "opened twice");
             return;
         }
         let (room, people) = self.0.get_mut(&name).expect("the room opened before");
-        match what {
-            What::RoomChanged(changed) => *room = changed,
-            What::RoomClosed(..) => {
+        match kind {
+            EventKind::RoomChanged(changed) => *room = changed,
+            EventKind::RoomClosed(..) => {
                 assert!(people.is_empty(), "closed with people inside");
                 self.0.remove(&name);
             }
-            What::ParticipantJoined(who) => {
+            EventKind::ParticipantJoined(who) => {
                 assert!(people.insert(who.identity.clone(), who).is_none(), "joined twice");
             }
-            What::ParticipantChanged(who) => {
+            EventKind::ParticipantChanged(who) => {
                 let old = people.insert(who.identity.clone(), who.clone()).expect("joined before");
                 assert!(who.version > old.version, "the version rises");
             }
-            What::ParticipantLeft(who, _) => {
+            EventKind::ParticipantLeft(who, _) => {
                 let old = people.remove(&who.identity).expect("joined before");
                 assert!(who.version > old.version && who.state == ParticipantState::Disconnected);
             }
-            What::TrackPublished(who, track) => {
+            EventKind::TrackPublished(who, track) => {
                 let tracks = &mut people.get_mut(&who).expect("joined before").publications;
                 assert!(tracks.insert(track.sid.clone(), track).is_none(), "published twice");
             }
-            What::TrackChanged(who, track) => {
+            EventKind::TrackChanged(who, track) => {
                 let tracks = &mut people.get_mut(&who).expect("joined before").publications;
                 assert!(tracks.insert(track.sid.clone(), track).is_some(), "unknown track");
             }
-            What::TrackUnpublished(who, track) => {
+            EventKind::TrackUnpublished(who, track) => {
                 let tracks = &mut people.get_mut(&who).expect("joined before").publications;
                 assert!(tracks.remove(&track.sid).is_some(), "unknown track");
             }
-            What::RoomOpened(_)
-            | What::ParticipantActivated(_)
-            | What::TokensRevoked(_)
-            | What::RevocationEnded(..)
-            | What::SubscriptionsChanged { .. }
-            | What::AccessChanged { .. } => {}
+            EventKind::RoomOpened(_)
+            | EventKind::ParticipantActivated(_)
+            | EventKind::TokensRevoked(_)
+            | EventKind::RevocationEnded(..)
+            | EventKind::SubscriptionsChanged { .. }
+            | EventKind::AccessChanged { .. } => {}
         }
     }
 
@@ -300,8 +300,8 @@ fn assert_moves_are_said(before: &Rooms, after: &Rooms, room: &RoomName, events:
         if session(before) != session(after) || owner(before) != owner(after) {
             continue;
         }
-        let is_said = events.iter().any(|event| match &event.what {
-            What::SubscriptionsChanged { subscriber: who, tracks } => {
+        let is_said = events.iter().any(|event| match &event.kind {
+            EventKind::SubscriptionsChanged { subscriber: who, tracks } => {
                 who == subscriber && (tracks.is_empty() || tracks.contains(track))
             }
             _ => false,
@@ -383,14 +383,14 @@ fn histories_reach_what_they_are_to_test() {
         let mut rooms = Rooms::new();
         for step in &steps {
             let result = rooms.apply(LogTime(step.0), &step.1);
-            let whats = result.iter().flatten().map(|event| match &event.what {
-                What::RoomClosed(_, LeaveReason::RoomClosed) => "expired",
-                What::ParticipantLeft(_, LeaveReason::DuplicateIdentity) => "replaced",
-                What::TrackUnpublished(..) => "unpublished",
-                What::TrackChanged(..) => "track changed",
-                What::AccessChanged { allowed: true, .. } => "admitted",
-                What::AccessChanged { allowed: false, .. } => "forbidden",
-                What::SubscriptionsChanged { .. } => "subscriptions changed",
+            let whats = result.iter().flatten().map(|event| match &event.kind {
+                EventKind::RoomClosed(_, LeaveReason::RoomClosed) => "expired",
+                EventKind::ParticipantLeft(_, LeaveReason::DuplicateIdentity) => "replaced",
+                EventKind::TrackUnpublished(..) => "unpublished",
+                EventKind::TrackChanged(..) => "track changed",
+                EventKind::AccessChanged { allowed: true, .. } => "admitted",
+                EventKind::AccessChanged { allowed: false, .. } => "forbidden",
+                EventKind::SubscriptionsChanged { .. } => "subscriptions changed",
                 _ => "other",
             });
             whats.for_each(|what| *seen.entry(what).or_default() += 1);

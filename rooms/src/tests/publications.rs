@@ -4,7 +4,7 @@ use alloc::vec;
 
 use proto::{
     media::{Codec, Encoding, Quality, Source},
-    room::{Reject, command::ParticipantAction, event::What},
+    room::{Reject, command::ParticipantAction, event::EventKind},
     time::LogTime,
     unit::Bitrate,
 };
@@ -139,7 +139,7 @@ fn what_arrives_is_noted_smallest_encoding_first_and_once() {
     };
     let news = command("hall", of("ada", news));
     let events = rooms.apply(LogTime(0), &news).unwrap();
-    let What::TrackChanged(_, track) = &events[0].what else { panic!("{events:?}") };
+    let EventKind::TrackChanged(_, track) = &events[0].kind else { panic!("{events:?}") };
     assert_eq!(track.codec, Some(Codec::Vp8));
     assert_eq!(track.encodings, [encoding(Quality::Low), encoding(Quality::High)]);
     assert_eq!(rooms.apply(LogTime(0), &news), Ok(vec![]));

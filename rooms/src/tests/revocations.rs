@@ -6,7 +6,7 @@ use proto::{
     id::Identity,
     room::{
         command::{Action, RevokedTokens, TokenDates},
-        event::What,
+        event::EventKind,
     },
     time::LogTime,
 };
@@ -78,10 +78,10 @@ fn revocations_end_after_a_month_or_when_there_are_too_many() {
     let mut revoke = |at: u64, who: &str| -> Vec<String> {
         let events = rooms.apply(LogTime(at), &command("hall", revoke(who, 1, 0))).unwrap();
         let ended = |what| match what {
-            What::RevocationEnded(_, who) => Some(Identity::as_str(&who).into()),
+            EventKind::RevocationEnded(_, who) => Some(Identity::as_str(&who).into()),
             _ => None,
         };
-        events.into_iter().filter_map(|event| ended(event.what)).collect()
+        events.into_iter().filter_map(|event| ended(event.kind)).collect()
     };
     assert!(revoke(2_000, "ada").is_empty());
     assert!(revoke(1_000 + month, "bob").is_empty());

@@ -16,7 +16,7 @@ use proto::{
     room::{
         LeaveReason, Participant, Reject, Room, RoomSettings,
         command::{Action, ParticipantAction, RevokedTokens},
-        event::What,
+        event::EventKind,
         model::{Audience, TrackAccess},
     },
     time::LogTime,
@@ -42,7 +42,7 @@ pub(super) fn check(story: &str) -> Rooms {
             continue;
         }
         match rooms.apply(at, &make::command("hall", read(line))) {
-            Ok(events) => happened.extend(events.iter().map(|event| write(&event.what))),
+            Ok(events) => happened.extend(events.iter().map(|event| write(&event.kind))),
             Err(reject) => happened.push(write_refusal(&reject)),
         }
         rooms.check_invariants();
@@ -185,32 +185,36 @@ fn read_permission(rights: &[&str]) -> Permission {
     permission
 }
 
-fn write(what: &What) -> String {
+fn write(what: &EventKind) -> String {
     match what {
-        What::RoomOpened(_) => "> the room opens".into(),
-        What::RoomChanged(room) => write_room(room),
-        What::RoomClosed(_, reason) => format!("> the room closes: {reason:?}"),
-        What::ParticipantJoined(who) => format!("> {} {} is in", who.identity, who.sid),
-        What::ParticipantChanged(who) => write_participant(who),
-        What::ParticipantLeft(who, why) => format!("> {} {} left: {why:?}", who.identity, who.sid),
-        What::TrackPublished(who, track) => format!("> {who} has {}", track.sid),
-        What::TrackChanged(who, track) => {
+        EventKind::RoomOpened(_) => "> the room opens".into(),
+        EventKind::RoomChanged(room) => write_room(room),
+        EventKind::RoomClosed(_, reason) => format!("> the room closes: {reason:?}"),
+        EventKind::ParticipantJoined(who) => format!("> {} {} is in", who.identity, who.sid),
+        EventKind::ParticipantChanged(who) => write_participant(who),
+        EventKind::ParticipantLeft(who, why) => {
+            format!("> {} {} left: {why:?}", who.identity, who.sid)
+        }
+        EventKind::TrackPublished(who, track) => format!("> {who} has {}", track.sid),
+        EventKind::TrackChanged(who, track) => {
             format!("> {who} has {}{}", track.sid, if track.muted { " muted" } else { " changed" })
         }
-        What::TrackUnpublished(who, track) => format!("> {who} has {} no more", track.sid),
-        What::SubscriptionsChanged { subscriber, tracks } if tracks.is_empty() => {
+        EventKind::TrackUnpublished(who, track) => format!("> {who} has {} no more", track.sid),
+        EventKind::SubscriptionsChanged { subscriber, tracks } if tracks.is_empty() => {
             format!("> {subscriber} receives anew")
         }
-        What::SubscriptionsChanged { subscriber, tracks } => {
+        EventKind::SubscriptionsChanged { subscriber, tracks } => {
             format!("> {subscriber} receives anew {tracks:?}")
         }
-        What::AccessChanged { publisher, subscriber, track, allowed } => {
+        EventKind::AccessChanged { publisher, subscriber, track, allowed } => {
             let verb = if *allowed { "admits" } else { "refuses" };
             format!("> {publisher} {verb} {subscriber} to {track}")
         }
-        What::ParticipantActivated(who) => format!("> {who}'s media is up"),
-        What::TokensRevoked(who) => format!("> tokens of {who} are refused"),
-        What::RevocationEnded(room, who) => format!("> tokens of {who} are good for {room} again"),
+        EventKind::ParticipantActivated(who) => format!("> {who}'s media is up"),
+        EventKind::TokensRevoked(who) => format!("> tokens of {who} are refused"),
+        EventKind::RevocationEnded(room, who) => {
+            format!("> tokens of {who} are good for {room} again")
+        }
     }
 }
 

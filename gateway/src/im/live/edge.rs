@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use proto::{id::NodeId, im::live::Restraint};
+use proto::{id::NodeId, im::live_chat::Restriction};
 use tokio::time::Instant;
 
 use super::{
@@ -63,7 +63,7 @@ pub(super) struct Edge {
     takes: Takes,
     /// The holder has sent its state and is considered reachable.
     settled: bool,
-    restrained: Vec<Restraint>,
+    restrained: Vec<Restriction>,
     audience: BTreeMap<u128, Member>,
     waits: Waits,
     pending: BTreeMap<u64, Waiting>,
@@ -124,7 +124,7 @@ impl Edge {
     }
 
     /// The mute or ban that applies to a member at a time, if any.
-    pub(super) fn restraint(&self, speaker: &Speaker, at_ms: u64) -> Option<&Restraint> {
+    pub(super) fn restraint(&self, speaker: &Speaker, at_ms: u64) -> Option<&Restriction> {
         self.restrained.iter().find(|restraint| {
             (restraint.guest, &restraint.who) == (speaker.guest, &speaker.id)
                 && restraint.until.0 > at_ms
@@ -132,7 +132,7 @@ impl Edge {
     }
 
     /// Replaces the restrictions. Notifies banned members and returns their sessions.
-    pub(super) fn restrain(&mut self, restrained: &[Restraint], room: &str) -> Vec<u128> {
+    pub(super) fn restrain(&mut self, restrained: &[Restriction], room: &str) -> Vec<u128> {
         self.restrained = restrained.to_vec();
         self.send_out(room, |speaker| {
             let restraint = self.restraint(speaker, speaker.at).filter(|restraint| restraint.out);

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use proto::im::live::{LiveAction, LiveRoom};
+use proto::im::live_chat::{LiveChatAction, LiveChatId};
 
 /// Most lease requests in flight.
 const ASKING_MAX: usize = 64;
@@ -13,22 +13,22 @@ const ASKING_MAX: usize = 64;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseAsk {
     /// The live chat.
-    pub room: LiveRoom,
+    pub room: LiveChatId,
     /// The lease operation.
-    pub action: LiveAction,
+    pub action: LiveChatAction,
 }
 
 /// Lease requests that are queued or in flight.
 #[derive(Debug, Default)]
 pub(super) struct Leases {
     waiting: VecDeque<LeaseAsk>,
-    rooms: BTreeSet<LiveRoom>,
+    rooms: BTreeSet<LiveChatId>,
     on_the_way: usize,
 }
 
 impl Leases {
     /// Queues a request unless the room already has one. The caller checks again later.
-    pub(super) fn ask(&mut self, room: &LiveRoom, action: LiveAction) {
+    pub(super) fn ask(&mut self, room: &LiveChatId, action: LiveChatAction) {
         if self.rooms.insert(room.clone()) {
             self.waiting.push_back(LeaseAsk { room: room.clone(), action });
         }
@@ -41,7 +41,7 @@ impl Leases {
         self.waiting.drain(..count).collect()
     }
 
-    pub(super) fn answered(&mut self, room: &LiveRoom) {
+    pub(super) fn answered(&mut self, room: &LiveChatId) {
         self.on_the_way = self.on_the_way.saturating_sub(1);
         self.rooms.remove(room);
     }

@@ -21,7 +21,7 @@ use std::{
 use prost::Message as _;
 use proto::{
     id::{Identity, NodeId},
-    im::live::LiveRoom,
+    im::live_chat::LiveChatId,
 };
 use tokio::{sync::oneshot, time::Instant};
 
@@ -156,10 +156,10 @@ pub struct Speaker {
 #[derive(Debug)]
 pub struct Live {
     me: NodeId,
-    edges: BTreeMap<LiveRoom, Edge>,
-    holds: BTreeMap<LiveRoom, Hold>,
+    edges: BTreeMap<LiveChatId, Edge>,
+    holds: BTreeMap<LiveChatId, Hold>,
     /// Rooms of each session.
-    joined: BTreeMap<u128, Vec<LiveRoom>>,
+    joined: BTreeMap<u128, Vec<LiveChatId>>,
     /// Nodes with a link.
     up: BTreeSet<NodeId>,
     has_quorum: bool,
@@ -174,20 +174,20 @@ pub struct Live {
 /// Rooms where something happened.
 #[derive(Debug, Default)]
 struct Dirty {
-    edges: BTreeSet<LiveRoom>,
-    holds: BTreeSet<LiveRoom>,
+    edges: BTreeSet<LiveChatId>,
+    holds: BTreeSet<LiveChatId>,
     at: Option<Instant>,
 }
 
 /// Per-room timers.
 #[derive(Debug, Default)]
 struct Wakes {
-    at: BTreeSet<(Instant, LiveRoom)>,
-    of: BTreeMap<LiveRoom, Instant>,
+    at: BTreeSet<(Instant, LiveChatId)>,
+    of: BTreeMap<LiveChatId, Instant>,
 }
 
 impl Wakes {
-    fn set(&mut self, room: &LiveRoom, at: Option<Instant>) {
+    fn set(&mut self, room: &LiveChatId, at: Option<Instant>) {
         if self.of.get(room).copied() == at {
             return;
         }
@@ -234,7 +234,7 @@ impl Live {
         &mut self,
         now: Instant,
         (mailbox, rid): (Arc<Mailbox>, u32),
-        room: &LiveRoom,
+        room: &LiveChatId,
         speaker: Speaker,
     ) -> Result<(), LiveError> {
         let session = mailbox.id;
@@ -258,18 +258,18 @@ impl Live {
         Ok(())
     }
 
-    fn has_room_for(&self, room: &LiveRoom) -> bool {
+    fn has_room_for(&self, room: &LiveChatId) -> bool {
         let is_full = self.edges.len() >= ROOMS_MAX || self.holds.len() >= HOLDS_MAX;
         !is_full || self.edges.contains_key(room)
     }
 
-    fn edge(&mut self, now: Instant, room: &LiveRoom) -> &mut Edge {
+    fn edge(&mut self, now: Instant, room: &LiveChatId) -> &mut Edge {
         let life = self.number();
         self.edges.entry(room.clone()).or_insert_with(|| Edge::new(now, life))
     }
 
     /// A session leaves a room.
-    pub fn leave(&mut self, now: Instant, session: u128, room: &LiveRoom) {
+    pub fn leave(&mut self, now: Instant, session: u128, room: &LiveChatId) {
         if let Some(joined) = self.joined.get_mut(&session) {
             joined.retain(|other| other != room);
             if joined.is_empty() {
@@ -282,18 +282,18 @@ impl Live {
     }
 
     /// The live chat now belongs to a call: removes members without a credential for it.
-    pub fn close_to_strangers(&mut self, now: Instant, room: &LiveRoom) {
+    pub fn close_to_strangers(&mut self, now: Instant, room: &LiveChatId) {
         self.send_out(now, room, |speaker| speaker.opens == Opens::Nothing);
     }
 
     /// Removes a participant whom a moderator removed from the call. It may rejoin on the same
     /// terms as the call.
-    pub fn follow_removal(&mut self, now: Instant, room: &LiveRoom, identity: &Identity) {
+    pub fn follow_removal(&mut self, now: Instant, room: &LiveChatId, identity: &Identity) {
         let is_it = |opens: &Opens| matches!(opens, Opens::Token(own) if own == identity);
         self.send_out(now, room, |speaker| is_it(&speaker.opens));
     }
 
-    fn send_out(&mut self, now: Instant, room: &LiveRoom, is_meant: impl Fn(&Speaker) -> bool) {
+    fn send_out(&mut self, now: Instant, room: &LiveChatId, is_meant: impl Fn(&Speaker) -> bool) {
         let Some(edge) = self.edges.get(room) else { return };
         let why = |speaker: &Speaker| is_meant(speaker).then_some(LiveError::Closed);
         for session in edge.send_out(room.as_str(), why) {
@@ -316,7 +316,7 @@ impl Live {
         &mut self,
         now: Instant,
         (session, rid): (u128, u32),
-        room: &LiveRoom,
+        room: &LiveChatId,
         mut message: pb::LiveMessage,
     ) -> Result<(), LiveError> {
         let edge = self.edges.get(room).ok_or(LiveError::NotJoined)?;
@@ -342,7 +342,7 @@ impl Live {
     pub fn announce(
         &mut self,
         now: Instant,
-        room: &LiveRoom,
+        room: &LiveChatId,
         mut message: pb::LiveMessage,
         back: oneshot::Sender<Result<pb::LiveSent, LiveError>>,
     ) {
@@ -364,7 +364,7 @@ impl Live {
     }
 
     /// Returns a room's newest messages and counts to a back end.
-    pub fn look_in(&mut self, now: Instant, room: &LiveRoom, back: Look) {
+    pub fn look_in(&mut self, now: Instant, room: &LiveChatId, back: Look) {
         if self.has_room_for(room) {
             self.edge(now, room).look_in(now, room.as_str(), back);
             self.mark_edge(now, room);
@@ -376,7 +376,7 @@ impl Live {
     fn say(
         &mut self,
         now: Instant,
-        room: &LiveRoom,
+        room: &LiveChatId,
         (node, epoch): (NodeId, u64),
         message: pb::LiveMessage,
         who: Waiter,
@@ -407,7 +407,7 @@ impl Live {
     }
 
     /// Likes a room, some times at once.
-    pub fn like(&mut self, now: Instant, session: u128, room: &LiveRoom, count: u32) {
+    pub fn like(&mut self, now: Instant, session: u128, room: &LiveChatId, count: u32) {
         let Some(edge) = self.edges.get_mut(room) else { return };
         if edge.speaker(session).is_some() {
             edge.like(count.clamp(1, LIKES_MAX));
@@ -441,7 +441,7 @@ impl Live {
     /// Broadcasts if the tick is due, and runs the rooms' timers.
     pub fn handle_timeout(&mut self, now: Instant) {
         let due = self.wakes.at.iter().take_while(|(at, _)| *at <= now);
-        let due: Vec<LiveRoom> = due.map(|(_, room)| room.clone()).collect();
+        let due: Vec<LiveChatId> = due.map(|(_, room)| room.clone()).collect();
         for room in due {
             self.on_wake(now, &room);
             self.look(now, &room);
@@ -457,12 +457,12 @@ impl Live {
         }
     }
 
-    fn mark_edge(&mut self, now: Instant, room: &LiveRoom) {
+    fn mark_edge(&mut self, now: Instant, room: &LiveChatId) {
         self.dirty.edges.insert(room.clone());
         self.dirty.at.get_or_insert(now + TICK_EVERY);
     }
 
-    fn mark_hold(&mut self, now: Instant, room: &LiveRoom) {
+    fn mark_hold(&mut self, now: Instant, room: &LiveChatId) {
         self.dirty.holds.insert(room.clone());
         self.dirty.at.get_or_insert(now + TICK_EVERY);
     }
@@ -471,7 +471,7 @@ impl Live {
         &mut self,
         now: Instant,
         node: NodeId,
-        room: &LiveRoom,
+        room: &LiveChatId,
         epoch: u64,
         what: pb::live_frame::What,
     ) -> bool {

@@ -2,7 +2,7 @@
 
 use proto::{
     id::NodeId,
-    im::live::{LiveAction, LiveLease, LiveRoom},
+    im::live_chat::{LiveChatAction, LiveChatId, LiveChatLease},
 };
 use tokio::time::Instant;
 
@@ -15,7 +15,7 @@ impl Live {
         &mut self,
         now: Instant,
         ask: &LeaseAsk,
-        answer: Option<Option<LiveLease>>,
+        answer: Option<Option<LiveChatLease>>,
     ) {
         let room = &ask.room;
         self.leases.answered(room);
@@ -35,7 +35,7 @@ impl Live {
             Some(Some(lease)) => {
                 self.handle_lease(now, room, &lease, false);
                 let is_mine = lease.holder == self.me;
-                let asked_whether = matches!(ask.action, LiveAction::Renew { .. });
+                let asked_whether = matches!(ask.action, LiveChatAction::Renew { .. });
                 match self.holds.get_mut(room).filter(|hold| hold.epoch == lease.epoch) {
                     Some(hold) if is_mine && asked_whether => {
                         hold.confirmed = self.has_quorum;
@@ -56,8 +56,8 @@ impl Live {
     pub fn handle_lease(
         &mut self,
         now: Instant,
-        room: &LiveRoom,
-        lease: &LiveLease,
+        room: &LiveChatId,
+        lease: &LiveChatLease,
         in_order: bool,
     ) {
         let known = self.edges.get(room).and_then(|edge| edge.holder).map(|(_, epoch)| epoch);
@@ -80,8 +80,11 @@ impl Live {
             // An answer may be older than what the log said since.
             let is_newer = in_order || edge.holder != Some((lease.holder, lease.epoch));
             edge.follow(now, (lease.holder, lease.epoch), is_up, life);
-            let gone =
-                if is_newer { edge.restrain(&lease.restrained, room.as_str()) } else { Vec::new() };
+            let gone = if is_newer {
+                edge.restrain(&lease.restrictions, room.as_str())
+            } else {
+                Vec::new()
+            };
             for session in gone {
                 self.leave(now, session, room);
             }
@@ -91,7 +94,7 @@ impl Live {
     }
 
     /// The log released a room's lease; `closed`: the live chat has ended for all members.
-    pub fn handle_end(&mut self, now: Instant, room: &LiveRoom, epoch: u64, closed: bool) {
+    pub fn handle_end(&mut self, now: Instant, room: &LiveChatId, epoch: u64, closed: bool) {
         if self.holds.get(room).is_some_and(|hold| hold.epoch <= epoch) {
             self.holds.remove(room);
         }
@@ -131,7 +134,7 @@ impl Live {
     pub fn node_up(&mut self, now: Instant, node: NodeId) {
         self.up.insert(node);
         let its = self.edges.iter_mut().filter(|(_, edge)| is_of(edge, node));
-        let rooms: Vec<LiveRoom> = its
+        let rooms: Vec<LiveChatId> = its
             .map(|(room, edge)| {
                 edge.found();
                 room.clone()
@@ -149,7 +152,7 @@ impl Live {
         self.up.remove(&node);
         self.post.forget(node);
         let its = self.edges.iter_mut().filter(|(_, edge)| is_of(edge, node));
-        let lost: Vec<LiveRoom> = its
+        let lost: Vec<LiveChatId> = its
             .map(|(room, edge)| {
                 edge.lose(now);
                 room.clone()
@@ -159,7 +162,7 @@ impl Live {
             self.look(now, &room);
         }
         let held = self.holds.iter_mut();
-        let changed: Vec<LiveRoom> =
+        let changed: Vec<LiveChatId> =
             held.filter_map(|(room, hold)| hold.lose(now, node).then(|| room.clone())).collect();
         for room in changed {
             self.mark_hold(now, &room);
@@ -189,7 +192,7 @@ impl Live {
     /// Handles another node's frames, ignoring those of another lease epoch.
     pub fn handle_frames(&mut self, now: Instant, from: NodeId, frames: pb::LiveFrames) {
         for frame in frames.frames.into_iter().take(FRAMES_MAX) {
-            let (Ok(room), Some(what)) = (LiveRoom::try_from(frame.room.as_str()), frame.what)
+            let (Ok(room), Some(what)) = (LiveChatId::try_from(frame.room.as_str()), frame.what)
             else {
                 metrics::counter!("stoa_im_node_messages_malformed_total").increment(1);
                 continue;
@@ -207,14 +210,14 @@ impl Live {
         &mut self,
         now: Instant,
         from: NodeId,
-        room: &LiveRoom,
+        room: &LiveChatId,
         epoch: u64,
         attend: &pb::LiveAttend,
     ) {
         let Some(hold) = self.holds.get_mut(room).filter(|hold| hold.epoch >= epoch) else {
             // The lease may be on its way to us, or an earlier process of this node had it.
             let holder = self.me;
-            return self.leases.ask(room, LiveAction::Renew { holder, epoch });
+            return self.leases.ask(room, LiveChatAction::Renew { holder, epoch });
         };
         if hold.epoch != epoch || !hold.confirmed {
             return;
@@ -237,7 +240,7 @@ impl Live {
         &mut self,
         now: Instant,
         from: NodeId,
-        room: &LiveRoom,
+        room: &LiveChatId,
         epoch: u64,
         ask: pb::LiveAsk,
     ) {
@@ -261,7 +264,7 @@ impl Live {
         self.post(now, from, room, epoch, What::Answer(answer));
     }
 
-    fn on_answer(&mut self, from: NodeId, room: &LiveRoom, epoch: u64, answer: pb::LiveAnswer) {
+    fn on_answer(&mut self, from: NodeId, room: &LiveChatId, epoch: u64, answer: pb::LiveAnswer) {
         use pb::live_answer::What as Became;
         let edge = self.edges.get_mut(room).filter(|edge| edge.holder == Some((from, epoch)));
         let Some(who) = edge.and_then(|edge| edge.answered(answer.ticket)) else { return };
@@ -278,7 +281,7 @@ impl Live {
         &mut self,
         now: Instant,
         from: NodeId,
-        room: &LiveRoom,
+        room: &LiveChatId,
         epoch: u64,
         told: pb::LiveTold,
     ) {
@@ -295,7 +298,7 @@ impl Live {
     }
 
     /// Reports the local audience to the holder. An empty edge is removed after its report.
-    pub(super) fn tell_attendance(&mut self, now: Instant, room: &LiveRoom) {
+    pub(super) fn tell_attendance(&mut self, now: Instant, room: &LiveChatId) {
         let Some(edge) = self.edges.get_mut(room) else { return };
         let is_idle = edge.is_idle();
         if let Some((node, epoch)) = edge.holder {
@@ -313,7 +316,7 @@ impl Live {
     }
 
     /// Broadcasts new activity to every node with an audience.
-    pub(super) fn tell(&mut self, now: Instant, room: &LiveRoom) {
+    pub(super) fn tell(&mut self, now: Instant, room: &LiveChatId) {
         let Some(hold) = self.holds.get_mut(room).filter(|hold| hold.confirmed) else { return };
         let epoch = hold.epoch;
         let (told, nodes) = hold.tell();
@@ -327,12 +330,12 @@ impl Live {
         }
     }
 
-    fn take(&mut self, room: &LiveRoom, instead_of: Option<u64>) {
-        self.leases.ask(room, LiveAction::Take { holder: self.me, instead_of });
+    fn take(&mut self, room: &LiveChatId, instead_of: Option<u64>) {
+        self.leases.ask(room, LiveChatAction::Take { holder: self.me, instead_of });
     }
 
     /// Does what is due in a room.
-    pub(super) fn on_wake(&mut self, now: Instant, room: &LiveRoom) {
+    pub(super) fn on_wake(&mut self, now: Instant, room: &LiveChatId) {
         if let Some(edge) = self.edges.get_mut(room) {
             let (refreshes, refused) = edge.expire(now);
             let seek = edge.seek_due(now, SEEK_EVERY);
@@ -353,11 +356,11 @@ impl Live {
             HoldDue::Nothing => {}
             HoldDue::Renew => {
                 let holder = self.me;
-                self.leases.ask(room, LiveAction::Renew { holder, epoch });
+                self.leases.ask(room, LiveChatAction::Renew { holder, epoch });
             }
             HoldDue::End => {
                 self.holds.remove(room);
-                self.leases.ask(room, LiveAction::End { epoch: Some(epoch) });
+                self.leases.ask(room, LiveChatAction::End { epoch: Some(epoch) });
             }
         }
         if changed {
@@ -366,7 +369,7 @@ impl Live {
     }
 
     /// Schedules the room's next timer.
-    pub(super) fn look(&mut self, now: Instant, room: &LiveRoom) {
+    pub(super) fn look(&mut self, now: Instant, room: &LiveChatId) {
         let edge = self.edges.get(room).map(super::Edge::wake_at);
         let hold = self.holds.get(room).map(Hold::wake_at);
         // A lease that is asked for already is asked for again when that was answered.

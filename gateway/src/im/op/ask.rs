@@ -4,8 +4,8 @@ use proto::{
     im::{
         command::{Action, ConversationAction, MessageAction, Send, SettingsChange},
         id::{ConversationId, Sequence},
-        message::Gone,
-        query::{Ask, SyncFrom},
+        message::RemovalReason,
+        query::{QueryKind, SyncFrom},
     },
     store::Direction,
 };
@@ -86,7 +86,7 @@ pub fn read(body: Body, asker: &Asker<'_>) -> Result<Option<Asked>, Error> {
 fn message(body: Body, asker: &Asker<'_>) -> Read {
     Ok(match body {
         Body::Send(send) => return read_send(send, asker),
-        Body::Pull(pull) => Asked::question(Ask::History {
+        Body::Pull(pull) => Asked::question(QueryKind::History {
             conversation: text::conversation(&pull.conversation)?,
             from: Sequence(pull.from),
             direction: if pull.down { Direction::Down } else { Direction::Up },
@@ -99,8 +99,8 @@ fn message(body: Body, asker: &Asker<'_>) -> Read {
         }
         Body::Withdraw(withdraw) => {
             let how = match known("how", withdraw.how)? {
-                pb::GoneHow::Unspecified | pb::GoneHow::Recalled => Gone::Recalled,
-                pb::GoneHow::Deleted => Gone::Deleted,
+                pb::GoneHow::Unspecified | pb::GoneHow::Recalled => RemovalReason::Recalled,
+                pb::GoneHow::Deleted => RemovalReason::Deleted,
                 pb::GoneHow::Expired => {
                     return Err(Error::field(
                         "how",
@@ -150,26 +150,26 @@ fn on_message(conversation: &str, seq: u64, action: MessageAction) -> Read {
 
 fn message_question(body: Body) -> Read {
     let ask = match body {
-        Body::RevisionsGet(get) => Ask::Revisions {
+        Body::RevisionsGet(get) => QueryKind::Revisions {
             conversation: text::conversation(&get.conversation)?,
             after: get.after,
             limit: text::limit(get.limit),
         },
         Body::ReceiptsGet(get) => {
-            Ask::Receipts(text::conversation(&get.conversation)?, Sequence(get.seq))
+            QueryKind::Receipts(text::conversation(&get.conversation)?, Sequence(get.seq))
         }
         Body::CursorsGet(get) => {
             let page = text::page(&get.after, get.limit)?;
-            Ask::Cursors(text::conversation(&get.conversation)?, page)
+            QueryKind::Cursors(text::conversation(&get.conversation)?, page)
         }
         Body::ReactionsGet(get) => {
             let page = text::page(&get.after, get.limit)?;
             let conversation = text::conversation(&get.conversation)?;
-            Ask::Reactions(conversation, Sequence(get.seq), get.reaction, page)
+            QueryKind::Reactions(conversation, Sequence(get.seq), get.reaction, page)
         }
-        Body::PinsGet(get) => Ask::Pins(text::conversation(&get.conversation)?),
+        Body::PinsGet(get) => QueryKind::Pins(text::conversation(&get.conversation)?),
         Body::EditsGet(get) => {
-            Ask::Edits(text::conversation(&get.conversation)?, Sequence(get.seq))
+            QueryKind::Edits(text::conversation(&get.conversation)?, Sequence(get.seq))
         }
         _ => return Err(Error::Unsupported("this request")),
     };
@@ -179,7 +179,7 @@ fn message_question(body: Body) -> Read {
 fn conversation(body: Body, asker: &Asker<'_>) -> Read {
     let user = asker.user.clone();
     Ok(match body {
-        Body::Sync(sync) => Asked::question(Ask::Sync(Box::new(SyncFrom {
+        Body::Sync(sync) => Asked::question(QueryKind::Sync(Box::new(SyncFrom {
             user,
             after: proto::im::id::UserSeq(sync.user_seq),
             heads: text::heads(&sync.heads)?,
@@ -198,13 +198,13 @@ fn conversation(body: Body, asker: &Asker<'_>) -> Read {
             on_conversation(&hide.conversation, ConversationAction::HideMessages { seqs })?
         }
         Body::MentionsGet(get) => {
-            Asked::question(Ask::Mentions(user, text::conversation(&get.conversation)?))
+            Asked::question(QueryKind::Mentions(user, text::conversation(&get.conversation)?))
         }
         Body::ConversationList(list) => {
-            Asked::question(Ask::Conversations(user, text::place(&list.after, list.limit)?))
+            Asked::question(QueryKind::Conversations(user, text::place(&list.after, list.limit)?))
         }
         Body::ConversationGet(get) => {
-            Asked::question(Ask::Conversation(user, text::conversation(&get.conversation)?))
+            Asked::question(QueryKind::Conversation(user, text::conversation(&get.conversation)?))
         }
         Body::ConversationSet(set) => {
             let until = set.muted_until.map(|until| time::moment("mutedUntil", until));
@@ -227,8 +227,10 @@ fn conversation(body: Body, asker: &Asker<'_>) -> Read {
             };
             on_conversation(&hide.conversation, action)?
         }
-        Body::UnreadGet(_) => Asked::question(Ask::Unread(user)),
-        Body::Search(search) => Asked::question(Ask::Search(Box::new(text::search(user, search)?))),
+        Body::UnreadGet(_) => Asked::question(QueryKind::Unread(user)),
+        Body::Search(search) => {
+            Asked::question(QueryKind::Search(Box::new(text::search(user, search)?)))
+        }
         _ => return Err(Error::Unsupported("this request")),
     })
 }

@@ -5,8 +5,8 @@ use proto::{
         group::Role,
         id::{Sequence, UserId},
         message::{
-            Body, Content, File, Gone, Mentions, MergedItem, Message, MessageOptions, Picture,
-            Priority, Tip,
+            Body, Content, File, Mentions, MergedItem, Message, MessageOptions, Preview, Priority,
+            RemovalReason, SystemMessage,
         },
     },
     time::LogTime,
@@ -26,14 +26,14 @@ pub(crate) fn read(content: Option<pb::Content>) -> Result<Content, Error> {
         Kind::Text(pb::Text { text }) => Content::Text { text },
         Kind::Image(image) => Content::Image {
             file: file(image.file)?,
-            picture: picture(image.width, image.height, image.thumbnail),
+            preview: picture(image.width, image.height, image.thumbnail),
         },
         Kind::Voice(voice) => {
             Content::Voice { file: file(voice.file)?, duration_ms: voice.duration_ms }
         }
         Kind::Video(video) => Content::Video {
             file: file(video.file)?,
-            picture: picture(video.width, video.height, video.thumbnail),
+            preview: picture(video.width, video.height, video.thumbnail),
             duration_ms: video.duration_ms,
         },
         Kind::File(content) => Content::File { file: file(content.file)? },
@@ -61,8 +61,8 @@ fn file(file: Option<pb::File>) -> Result<File, Error> {
     Ok(File { url, name, mime, bytes, digest })
 }
 
-const fn picture(width: u32, height: u32, thumbnail: String) -> Picture {
-    Picture { width, height, thumbnail }
+const fn picture(width: u32, height: u32, thumbnail: String) -> Preview {
+    Preview { width, height, thumbnail }
 }
 
 fn merged_item(item: pb::MergedItem) -> MergedItem {
@@ -109,9 +109,9 @@ pub(crate) fn write_message(message: &Message) -> pb::Message {
         Body::Content(content) => (Some(write(content)), None),
         Body::Gone { how, by, at } => {
             let how = match how {
-                Gone::Recalled => pb::GoneHow::Recalled,
-                Gone::Deleted => pb::GoneHow::Deleted,
-                Gone::Expired => pb::GoneHow::Expired,
+                RemovalReason::Recalled => pb::GoneHow::Recalled,
+                RemovalReason::Deleted => pb::GoneHow::Deleted,
+                RemovalReason::Expired => pb::GoneHow::Expired,
             };
             (None, Some(pb::Gone { how: how.into(), by: name(by.as_ref()), at: at.0 }))
         }
@@ -151,20 +151,20 @@ fn write_options(options: &MessageOptions) -> Option<pb::Options> {
 pub(crate) fn write(content: &Content) -> pb::Content {
     let kind = match content {
         Content::Text { text } => Kind::Text(pb::Text { text: text.clone() }),
-        Content::Image { file, picture } => Kind::Image(pb::Image {
+        Content::Image { file, preview } => Kind::Image(pb::Image {
             file: write_file(file),
-            width: picture.width,
-            height: picture.height,
-            thumbnail: picture.thumbnail.clone(),
+            width: preview.width,
+            height: preview.height,
+            thumbnail: preview.thumbnail.clone(),
         }),
         Content::Voice { file, duration_ms } => {
             Kind::Voice(pb::Voice { file: write_file(file), duration_ms: *duration_ms })
         }
-        Content::Video { file, picture, duration_ms } => Kind::Video(pb::Video {
+        Content::Video { file, preview, duration_ms } => Kind::Video(pb::Video {
             file: write_file(file),
-            width: picture.width,
-            height: picture.height,
-            thumbnail: picture.thumbnail.clone(),
+            width: preview.width,
+            height: preview.height,
+            thumbnail: preview.thumbnail.clone(),
             duration_ms: *duration_ms,
         }),
         Content::File { file } => Kind::File(pb::FileContent { file: write_file(file) }),
@@ -199,30 +199,36 @@ fn write_file(file: &File) -> Option<pb::File> {
     Some(pb::File { url, name, mime, bytes, digest })
 }
 
-fn write_tip(tip: &Tip) -> pb::Tip {
+fn write_tip(tip: &SystemMessage) -> pb::Tip {
     let one = |user: &UserId| vec![user.to_string()];
     let kind = |kind: &str| pb::Tip { kind: kind.to_owned(), ..pb::Tip::default() };
     match tip {
-        Tip::Created { by } => pb::Tip { by: name(by.as_ref()), ..kind("created") },
-        Tip::Joined { users, count, by } => {
+        SystemMessage::Created { by } => pb::Tip { by: name(by.as_ref()), ..kind("created") },
+        SystemMessage::Joined { users, count, by } => {
             pb::Tip { users: names(users), count: *count, by: name(by.as_ref()), ..kind("joined") }
         }
-        Tip::Left { user } => pb::Tip { users: one(user), count: 1, ..kind("left") },
-        Tip::Removed { users, count, by } => {
+        SystemMessage::Left { user } => pb::Tip { users: one(user), count: 1, ..kind("left") },
+        SystemMessage::Removed { users, count, by } => {
             pb::Tip { users: names(users), count: *count, by: name(by.as_ref()), ..kind("removed") }
         }
-        Tip::OwnerChanged { to } => pb::Tip { users: one(to), count: 1, ..kind("owner_changed") },
-        Tip::RoleChanged { user, role } => pb::Tip {
+        SystemMessage::OwnerChanged { to } => {
+            pb::Tip { users: one(to), count: 1, ..kind("owner_changed") }
+        }
+        SystemMessage::RoleChanged { user, role } => pb::Tip {
             users: one(user),
             count: 1,
             value: role_name(*role).to_owned(),
             ..kind("role_changed")
         },
-        Tip::Renamed { name: new, by } => {
+        SystemMessage::Renamed { name: new, by } => {
             pb::Tip { value: new.clone(), by: name(by.as_ref()), ..kind("renamed") }
         }
-        Tip::NoticeChanged { by } => pb::Tip { by: name(by.as_ref()), ..kind("notice_changed") },
-        Tip::MutedAll { on, by } => pb::Tip { on: *on, by: name(by.as_ref()), ..kind("muted_all") },
+        SystemMessage::NoticeChanged { by } => {
+            pb::Tip { by: name(by.as_ref()), ..kind("notice_changed") }
+        }
+        SystemMessage::MutedAll { on, by } => {
+            pb::Tip { on: *on, by: name(by.as_ref()), ..kind("muted_all") }
+        }
     }
 }
 

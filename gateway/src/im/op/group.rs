@@ -4,11 +4,11 @@ use proto::{
     im::{
         command::{Action, GroupAction, GroupChange, NewGroup},
         group::{
-            Ban, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRequest, JoinRule, Member,
-            Notice, Role,
+            Announcement, Ban, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRequest, JoinRule,
+            Member, Role,
         },
         id::{GroupId, UserId},
-        query::{Ask, GroupView},
+        query::{GroupView, QueryKind},
     },
     time::LogTime,
 };
@@ -61,7 +61,7 @@ fn read_create(create: pb::GroupCreate, asker: &Asker<'_>) -> Read {
             name: create.name,
             avatar: create.avatar,
             about: create.about,
-            notice: Notice::default(),
+            notice: Announcement::default(),
             custom: create.custom,
         },
         rules: create.rules.as_ref().map(read_rules).transpose()?,
@@ -69,7 +69,7 @@ fn read_create(create: pb::GroupCreate, asker: &Asker<'_>) -> Read {
     };
     let action = GroupAction::Create(Box::new(new));
     let asked = Asked::change(Action::Group { group: group.clone(), action });
-    Ok(asked.then(Ask::Group(group)))
+    Ok(asked.then(QueryKind::Group(group)))
 }
 
 fn change(body: Body, asker: &Asker<'_>) -> Read {
@@ -167,18 +167,18 @@ fn membership(body: Body, asker: &Asker<'_>) -> Read {
 
 fn question(body: Body) -> Read {
     let ask = match body {
-        Body::GroupGet(get) => Ask::Group(text::group(&get.group)?),
+        Body::GroupGet(get) => QueryKind::Group(text::group(&get.group)?),
         Body::GroupJoinList(list) => {
-            Ask::JoinRequests(text::group(&list.group)?, text::page(&list.after, list.limit)?)
+            QueryKind::JoinRequests(text::group(&list.group)?, text::page(&list.after, list.limit)?)
         }
         Body::GroupBanList(list) => {
-            Ask::Bans(text::group(&list.group)?, text::page(&list.after, list.limit)?)
+            QueryKind::Bans(text::group(&list.group)?, text::page(&list.after, list.limit)?)
         }
         Body::GroupMemberList(list) => {
-            Ask::Members(text::group(&list.group)?, text::page(&list.after, list.limit)?)
+            QueryKind::Members(text::group(&list.group)?, text::page(&list.after, list.limit)?)
         }
-        Body::GroupAttributesGet(get) => Ask::Attributes(text::group(&get.group)?),
-        Body::GroupCountersGet(get) => Ask::Counters(text::group(&get.group)?),
+        Body::GroupAttributesGet(get) => QueryKind::Attributes(text::group(&get.group)?),
+        Body::GroupCountersGet(get) => QueryKind::Counters(text::group(&get.group)?),
         _ => return Err(Error::Unsupported("this request")),
     };
     Ok(Asked::question(ask))

@@ -17,7 +17,7 @@ pub(crate) use people::{profile, read_platform, read_rules, write_account};
 use proto::im::{
     command::Action,
     id::{ClientKey, UserId},
-    query::Ask,
+    query::QueryKind,
 };
 pub(crate) use text::{conversation, group as group_id, id, key, session, user};
 
@@ -29,7 +29,7 @@ pub struct Asked {
     /// The command.
     pub action: Option<Action>,
     /// The query; its result is returned instead of the command's reply.
-    pub ask: Option<Ask>,
+    pub ask: Option<QueryKind>,
     /// What the answer is about, where the node's answer does not say: a conversation or a name.
     pub about: String,
 }
@@ -48,7 +48,7 @@ impl Asked {
         Self { action: Some(action), ..Self::default() }
     }
 
-    pub(crate) fn question(ask: Ask) -> Self {
+    pub(crate) fn question(ask: QueryKind) -> Self {
         Self { ask: Some(ask), ..Self::default() }
     }
 
@@ -56,7 +56,7 @@ impl Asked {
         Self { about: about.into(), ..self }
     }
 
-    pub(crate) fn then(self, ask: Ask) -> Self {
+    pub(crate) fn then(self, ask: QueryKind) -> Self {
         Self { ask: Some(ask), ..self }
     }
 }

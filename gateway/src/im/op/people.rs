@@ -7,7 +7,7 @@ use proto::im::{
     },
     command::{AccountAction, Action, FriendGroupAction, ProfileChange, RelationAction},
     id::UserId,
-    query::Ask,
+    query::QueryKind,
     relation::{Friend, FriendGroups, FriendRequest, Relation},
 };
 
@@ -54,33 +54,33 @@ pub(super) fn relation(body: Body, asker: &Asker<'_>) -> Read {
         }
         Body::FriendGroupSet(set) => friend_group(set)?,
         Body::FriendList(list) => {
-            Asked::question(Ask::Friends(user, text::page(&list.after, list.limit)?))
+            Asked::question(QueryKind::Friends(user, text::page(&list.after, list.limit)?))
         }
         Body::FriendRequestList(list) => {
             let page = text::page(&list.after, list.limit)?;
             let outgoing = list.outgoing;
             Asked::question(if outgoing {
-                Ask::RequestsOut(user, page)
+                QueryKind::RequestsOut(user, page)
             } else {
-                Ask::RequestsIn(user, page)
+                QueryKind::RequestsIn(user, page)
             })
         }
         Body::BlockList(list) => {
-            Asked::question(Ask::Blocks(user, text::page(&list.after, list.limit)?))
+            Asked::question(QueryKind::Blocks(user, text::page(&list.after, list.limit)?))
         }
         Body::FollowList(list) => {
             let page = text::page(&list.after, list.limit)?;
             let followers = list.followers;
             Asked::question(if followers {
-                Ask::Followers(user, page)
+                QueryKind::Followers(user, page)
             } else {
-                Ask::Following(user, page)
+                QueryKind::Following(user, page)
             })
         }
-        Body::FriendGroupList(_) => Asked::question(Ask::FriendGroups(user)),
+        Body::FriendGroupList(_) => Asked::question(QueryKind::FriendGroups(user)),
         Body::RelationGet(get) => {
             let peer = text::user(&get.user)?;
-            Asked::question(Ask::Relation { user, peer }).about(get.user)
+            Asked::question(QueryKind::Relation { user, peer }).about(get.user)
         }
         _ => return Err(Error::Unsupported("this request")),
     })
@@ -107,14 +107,20 @@ pub(super) fn account(body: Body, asker: &Asker<'_>) -> Read {
     let user = asker.user.clone();
     let own = |action| Asked::change(Action::Account { user: user.clone(), action });
     Ok(match body {
-        Body::ProfileGet(get) if get.users.is_empty() => Asked::question(Ask::Profiles(vec![user])),
-        Body::ProfileGet(get) => Asked::question(Ask::Profiles(text::users("users", &get.users)?)),
+        Body::ProfileGet(get) if get.users.is_empty() => {
+            Asked::question(QueryKind::Profiles(vec![user]))
+        }
+        Body::ProfileGet(get) => {
+            Asked::question(QueryKind::Profiles(text::users("users", &get.users)?))
+        }
         Body::ProfileSet(set) => own(AccountAction::UpdateProfile(Box::new(profile_change(set)?))),
-        Body::DeviceList(_) => Asked::question(Ask::Devices(user)),
+        Body::DeviceList(_) => Asked::question(QueryKind::Devices(user)),
         Body::DeviceRemove(remove) => {
             own(AccountAction::Logout { session: text::session(&remove.session)? })
         }
-        Body::AccountGet(_) => Asked::question(Ask::Account(user.clone())).about(user.to_string()),
+        Body::AccountGet(_) => {
+            Asked::question(QueryKind::Account(user.clone())).about(user.to_string())
+        }
         Body::ContactRulesSet(set) => {
             let rules = read_rules(&set.rules.unwrap_or_default())?;
             own(AccountAction::SetRules { rules })

@@ -7,7 +7,7 @@ use proto::{
     im::{
         id::{ClientKey, ConversationId, GroupId, IdError, Sequence, SessionId, UserId},
         limit::PAGE_MAX,
-        query::{HeadCursor, ListPlace, PageOf, Search, SearchPlace},
+        query::{HeadCursor, ListCursor, PageOf, Search, SearchCursor},
     },
     time::LogTime,
 };
@@ -106,12 +106,12 @@ pub(crate) fn fields(set: BTreeMap<String, String>) -> BTreeMap<String, Option<S
     set.into_iter().map(|(key, value)| (key, (!value.is_empty()).then_some(value))).collect()
 }
 
-pub(crate) fn place_text(place: &ListPlace) -> String {
-    let ListPlace { pinned, at, conversation, latest } = place;
+pub(crate) fn place_text(place: &ListCursor) -> String {
+    let ListCursor { pinned, at, conversation, latest } = place;
     format!("{}.{}-{}.{conversation}", u8::from(*pinned), at.0, latest.0)
 }
 
-pub(crate) fn place(after: &str, asked: u32) -> Result<PageOf<ListPlace>, Error> {
+pub(crate) fn place(after: &str, asked: u32) -> Result<PageOf<ListCursor>, Error> {
     let read = || {
         let mut parts = after.splitn(3, '.');
         let pinned = match parts.next()? {
@@ -123,7 +123,7 @@ pub(crate) fn place(after: &str, asked: u32) -> Result<PageOf<ListPlace>, Error>
         // Pages that an earlier version began do not say it.
         let (at, latest) = times.split_once('-').unwrap_or((times, "18446744073709551615"));
         let (at, latest) = (LogTime(at.parse().ok()?), LogTime(latest.parse().ok()?));
-        Some(ListPlace { pinned, at, conversation: parts.next()?.parse().ok()?, latest })
+        Some(ListCursor { pinned, at, conversation: parts.next()?.parse().ok()?, latest })
     };
     let malformed = Error::Malformed("after is not from an earlier page");
     let after = if after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
@@ -152,7 +152,7 @@ pub(crate) fn search(user: UserId, asked: pb::Search) -> Result<Search, Error> {
     let read = || {
         let (conversation, before) = asked.after.rsplit_once('.')?;
         let before = Sequence(before.parse().ok()?);
-        Some(SearchPlace { conversation: conversation.parse().ok()?, before })
+        Some(SearchCursor { conversation: conversation.parse().ok()?, before })
     };
     let malformed = Error::Malformed("after is not from an earlier answer");
     let after = if asked.after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
@@ -167,7 +167,7 @@ pub(crate) fn search(user: UserId, asked: pb::Search) -> Result<Search, Error> {
     })
 }
 
-pub(crate) fn search_text(place: &SearchPlace) -> String {
+pub(crate) fn search_text(place: &SearchCursor) -> String {
     format!("{}.{}", place.conversation, place.before.0)
 }
 

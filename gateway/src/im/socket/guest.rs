@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use proto::im::{LiveRoom, id::DeviceId};
+use proto::im::{LiveChatId, id::DeviceId};
 use serde_json::Value;
 
 use crate::{
@@ -26,7 +26,7 @@ const NAME_CHARS_MAX: usize = 64;
 /// A client with a room token or a viewer's chat token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Guest {
-    pub(super) room: LiveRoom,
+    pub(super) room: LiveChatId,
     pub(super) speaker: Speaker,
     pub(super) expires_at_s: u64,
 }
@@ -41,7 +41,7 @@ impl Guest {
         if is_for_chat || !is_guest || !chat.config.live_in_calls {
             return None;
         }
-        let room = claims.grant.room.as_ref().map(|room| LiveRoom::try_from(room.as_str()));
+        let room = claims.grant.room.as_ref().map(|room| LiveChatId::try_from(room.as_str()));
         Some(match (room, claims.identity) {
             (None, _) => Err(Error::RoomMissing),
             (Some(Err(_)), _) => Err(Error::Malformed("room is not a name")),
@@ -67,7 +67,7 @@ impl Guest {
     }
 
     /// The guest as a live chat member, from `at` on.
-    pub(super) fn speaker_in(&self, room: &LiveRoom, at: u64) -> Result<Speaker, Error> {
+    pub(super) fn speaker_in(&self, room: &LiveChatId, at: u64) -> Result<Speaker, Error> {
         if self.room == *room {
             Ok(Speaker { at, ..self.speaker.clone() })
         } else {

@@ -15,10 +15,10 @@ use axum::{
     routing::{delete, get, post},
 };
 use proto::{
+    egress::{Egress, EgressState},
     error::{ErrorCode, Retry},
     id::{RoomName, StreamName},
-    im::LiveRoom,
-    live::{Mix, MixState},
+    im::LiveChatId,
     room::model::NAME_BYTES_MAX,
 };
 use serde_json::{Value, json};
@@ -130,7 +130,7 @@ async fn pass(State(chat): State<Chat>, Path(stream): Path<String>, request: Req
 }
 
 /// The egress behind a stream, if the client may play it and its room has a live chat.
-async fn watched(chat: &Chat, stream: &StreamName, watcher: &Watcher<'_>) -> Result<Mix, Error> {
+async fn watched(chat: &Chat, stream: &StreamName, watcher: &Watcher<'_>) -> Result<Egress, Error> {
     let origin = chat.shared.config.live.origin.as_ref().filter(|_| chat.config.live_in_calls);
     let origin = origin.ok_or(Error::NotFound)?;
     if !origin.admits(stream, watcher) {
@@ -190,7 +190,7 @@ async fn tell(
     kind: &str,
     told: &Value,
 ) -> Result<bytes::Bytes, Error> {
-    let room = LiveRoom::try_from(room.as_str());
+    let room = LiveChatId::try_from(room.as_str());
     let room = room.map_err(|_| Error::Malformed("room is not a name"))?;
     let data = told.to_string().into_bytes().into();
     let custom = pb::Custom { kind: kind.to_owned(), data, summary: String::new() };
@@ -230,7 +230,8 @@ async fn audience(
         }
         let mixes = chat.shared.mixes(Some(room)).await?;
         let mixing_disabled = chat.shared.config.live.is_mixing_disabled;
-        let is_out = |mix: &Mix| matches!(mix.state, MixState::Live | MixState::Interrupted);
+        let is_out =
+            |mix: &Egress| matches!(mix.state, EgressState::Live | EgressState::Interrupted);
         let Some(mix) = mixes.into_iter().rev().find(is_out) else {
             return encode(&pb::Audience { mixing_disabled, ..Default::default() });
         };

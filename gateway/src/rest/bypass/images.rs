@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use proto::{
-    error::{ErrorCode, Retry},
-    live::{
+    egress::{
         Canvas, Corner, Logo,
         spec::{IMAGE_BYTES_MAX, is_plain_name},
     },
+    error::{ErrorCode, Retry},
 };
 use serde_json::{Map, Value};
 use tokio::{fs::File, io::AsyncReadExt as _};

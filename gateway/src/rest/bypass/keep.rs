@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use proto::{
-    live::{File, MixSpec, Recording, Screenshots, Unmixed, VideoSpec},
+    egress::{EgressSpec, File, PassthroughSource, Recording, Screenshots, VideoSpec},
     media::Source,
 };
 use serde_json::{Map, Value};
@@ -15,7 +15,7 @@ const SHOTS_EVERY: Duration = Duration::from_secs(10);
 
 /// Applies the given fields to a spec. `fields` distinguishes null from absent.
 pub(super) fn apply(
-    spec: &mut MixSpec,
+    spec: &mut EgressSpec,
     given: &pb::BypassSpec,
     fields: &Map<String, Value>,
 ) -> Result<(), Error> {
@@ -39,11 +39,11 @@ pub(super) fn apply(
         });
     }
     if let Some(transcode) = given.transcode
-        && transcode != spec.unmixed.is_none()
+        && transcode != spec.passthrough.is_none()
     {
-        spec.unmixed = (!transcode).then(Unmixed::default);
+        spec.passthrough = (!transcode).then(PassthroughSource::default);
     }
-    let Some(unmixed) = &mut spec.unmixed else {
+    let Some(unmixed) = &mut spec.passthrough else {
         return if given.source.is_some() || given.alone.is_some() {
             Err(Error::Malformed("source and alone are for streams that are not transcoded"))
         } else {
@@ -101,7 +101,7 @@ pub(super) fn file(file: &File) -> pb::BypassFile {
         name: file.name.clone(),
         bytes: file.bytes,
         began_at: file.began_at.0,
-        lasts_ms: file.lasts_ms,
+        lasts_ms: file.duration_ms,
         location: file.location.clone(),
     }
 }

@@ -19,11 +19,11 @@ use axum::{
 };
 use bytes::Bytes;
 use proto::{
-    id::RoomName,
-    live::{
-        Mix, MixSpec,
-        command::{Action, Naming, Start},
+    egress::{
+        Egress, EgressSpec,
+        command::{Action, Start, StreamNaming},
     },
+    id::RoomName,
 };
 use serde_json::{Map, Value};
 use tokio::time::Instant;
@@ -128,13 +128,13 @@ impl Asked {
     }
 
     /// The named egress of the room, or the newest.
-    async fn mix(&self, chat: &Chat, id: Option<&str>) -> Result<Mix, Error> {
+    async fn mix(&self, chat: &Chat, id: Option<&str>) -> Result<Egress, Error> {
         let mixes = chat.shared.mixes(Some(self.room.clone())).await?;
-        let is_meant = |mix: &Mix| id.is_none_or(|id| mix.id.as_str() == id);
+        let is_meant = |mix: &Egress| id.is_none_or(|id| mix.id.as_str() == id);
         mixes.into_iter().rev().find(is_meant).ok_or(Error::NotFound)
     }
 
-    fn tell(&self, chat: &Chat, mix: &Mix) -> Result<Bytes, Error> {
+    fn tell(&self, chat: &Chat, mix: &Egress) -> Result<Bytes, Error> {
         encode(&spec::bypass(mix, chat.shared.playback(&self.parts.headers, &mix.stream)))
     }
 }
@@ -161,21 +161,21 @@ async fn start(State(chat): State<Chat>, Path(room): Path<String>, request: Requ
         {
             return Ok(answer);
         }
-        let mut spec = MixSpec::default();
+        let mut spec = EgressSpec::default();
         let given: pb::BypassSpec = parse("BypassSpec", asked.fields.clone())?;
         spec::begin(&mut spec, &given);
         spec::apply(&mut spec, &given, &asked.fields)?;
         images::check(&chat.shared.config.live.images, &given).await?;
         let stream = match given.stream.as_deref() {
-            Some(name) => Naming::Exactly(name.into()),
-            None => Naming::Again { or: stream_name() },
+            Some(name) => StreamNaming::Exactly(name.into()),
+            None => StreamNaming::Again { or: stream_name() },
         };
         let begin = Start {
             room: asked.room.clone(),
             stream,
             account: asked.claims.key.clone(),
             spec,
-            allowance: chat.shared.config.live.allowance,
+            quota: chat.shared.config.live.allowance,
         };
         // The same key makes the same egress, whichever node is asked.
         let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
@@ -233,7 +233,7 @@ async fn stop_named(
     respond_with(&chat, Box::pin(end(&chat, &room, Some(&id), request)).await)
 }
 
-type Told = Result<(Asked, Mix), Error>;
+type Told = Result<(Asked, Egress), Error>;
 
 async fn look(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> Told {
     let asked = Asked::read(chat, room, request).await?;
@@ -250,7 +250,7 @@ async fn alter(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> T
         return Err(Error::Malformed("the stream name cannot be changed"));
     }
     images::check(&chat.shared.config.live.images, &given).await?;
-    let change = |spec: &mut MixSpec| spec::apply(spec, &given, &asked.fields);
+    let change = |spec: &mut EgressSpec| spec::apply(spec, &given, &asked.fields);
     let mix = chat.shared.change_mix(mix, version, change).await?;
     Ok((asked, mix))
 }

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use proto::{
-    error::ErrorCode,
-    live::{
-        AudioSpec, Colour, Encoder, EndReason, Fit, Layout, Mix, MixSpec, MixState, Push,
+    egress::{
+        AudioSpec, Colour, Egress, EgressSpec, EgressState, Encoder, EndReason, Fit, Layout, Push,
         PushState, Region, Target, VideoSpec,
     },
+    error::ErrorCode,
     media::Source,
     unit::Bitrate,
 };
@@ -24,13 +24,13 @@ use crate::{
 const RETRY_EVERY: Duration = Duration::from_secs(30);
 
 /// Sets the defaults of a new egress.
-pub(super) fn begin(spec: &mut MixSpec, given: &pb::BypassSpec) {
+pub(super) fn begin(spec: &mut EgressSpec, given: &pb::BypassSpec) {
     spec.video = (!given.audio_only.unwrap_or_default()).then(VideoSpec::default);
 }
 
 /// Applies the given fields to a spec. `fields` distinguishes an empty list from an absent one.
 pub(super) fn apply(
-    spec: &mut MixSpec,
+    spec: &mut EgressSpec,
     given: &pb::BypassSpec,
     fields: &Map<String, Value>,
 ) -> Result<(), Error> {
@@ -163,23 +163,23 @@ fn colour(text: &str) -> Result<Colour, Error> {
 }
 
 /// An egress as its callers see it. Keys of targets stay secret.
-pub(super) fn bypass(mix: &Mix, playback: Playback) -> pb::Bypass {
+pub(super) fn bypass(mix: &Egress, playback: Playback) -> pb::Bypass {
     pb::Bypass {
         id: mix.id.to_string(),
         room: mix.room.to_string(),
         stream: mix.stream.to_string(),
         state: match mix.state {
-            MixState::Starting => "starting",
-            MixState::Live => "live",
-            MixState::Interrupted => "interrupted",
-            MixState::Ended(_) => "ended",
+            EgressState::Starting => "starting",
+            EgressState::Live => "live",
+            EgressState::Interrupted => "interrupted",
+            EgressState::Ended(_) => "ended",
         }
         .to_owned(),
         reason: match mix.state {
-            MixState::Ended(EndReason::Stopped) => "stopped",
-            MixState::Ended(EndReason::RoomClosed) => "room_closed",
-            MixState::Ended(EndReason::Failed) => "failed",
-            MixState::Starting | MixState::Live | MixState::Interrupted => "",
+            EgressState::Ended(EndReason::Stopped) => "stopped",
+            EgressState::Ended(EndReason::RoomClosed) => "room_closed",
+            EgressState::Ended(EndReason::Failed) => "failed",
+            EgressState::Starting | EgressState::Live | EgressState::Interrupted => "",
         }
         .to_owned(),
         version: mix.version,
@@ -188,7 +188,7 @@ pub(super) fn bypass(mix: &Mix, playback: Playback) -> pb::Bypass {
         targets: mix.spec.targets.iter().zip(&mix.pushes).map(target).collect(),
         created_at: mix.created_at.0,
         node: mix.holder.map(|holder| holder.node.0.into()),
-        files: mix.made.files.iter().map(keep::file).collect(),
+        files: mix.outputs.files.iter().map(keep::file).collect(),
         missing_images: mix.missing.clone(),
     }
 }
@@ -199,10 +199,10 @@ pub(super) fn playback(playback: Playback) -> pb::BypassPlayback {
 }
 
 /// An egress as an entry of the stream list.
-pub(super) fn live(mix: &Mix) -> pb::LiveStream {
+pub(super) fn live(mix: &Egress) -> pb::LiveStream {
     pb::LiveStream {
         stream: mix.stream.to_string(),
-        live: mix.state == MixState::Live,
+        live: mix.state == EgressState::Live,
         room: mix.room.to_string(),
         bypass: mix.id.to_string(),
         node: mix.holder.map(|holder| holder.node.0.into()),
@@ -220,7 +220,7 @@ pub(super) fn pull(pull: Pull) -> pb::LivePull {
     pb::LivePull { source: pull.source, state: state.to_owned(), fault }
 }
 
-fn spec(spec: &MixSpec) -> pb::BypassSpec {
+fn spec(spec: &EgressSpec) -> pb::BypassSpec {
     let (identity, boxes) = match &spec.layout {
         Layout::Single { identity } => (identity.as_ref().map(ToString::to_string), Vec::new()),
         Layout::Custom(regions) => (None, regions.iter().map(box_of).collect()),
@@ -255,9 +255,9 @@ fn spec(spec: &MixSpec) -> pb::BypassSpec {
         targets: Vec::new(),
         recording: spec.recording.as_ref().map(keep::recording),
         screenshots: spec.screenshots.map(keep::screenshots),
-        transcode: Some(spec.unmixed.is_none()),
-        source: spec.unmixed.map(|unmixed| keep::source_name(unmixed.source).to_owned()),
-        alone: spec.unmixed.map(|unmixed| unmixed.alone),
+        transcode: Some(spec.passthrough.is_none()),
+        source: spec.passthrough.map(|unmixed| keep::source_name(unmixed.source).to_owned()),
+        alone: spec.passthrough.map(|unmixed| unmixed.alone),
         background_image: spec.canvas.backdrop.clone(),
         logo: spec.canvas.logo.as_ref().map(images::told),
     }

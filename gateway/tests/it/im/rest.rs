@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use proto::{
     im::{
-        Account, Answer, Ask, Credential, Reject, Reply,
+        Account, Answer, Credential, QueryKind, Reject, Reply,
         account::AccountState,
         command::{AccountAction, Action, Actor},
         query::Page,
@@ -66,19 +66,19 @@ fn accounts() -> Script {
                 _ => Ok(Reply::Done),
             })
         }),
-        tell: Arc::new(move |query| match &query.ask {
-            Ask::Credential(user) => {
+        tell: Arc::new(move |query| match &query.kind {
+            QueryKind::Credential(user) => {
                 let known = credential.lock().unwrap().clone().filter(|_| user.as_str() == "ada");
                 Some(match known {
                     Some(known) => Ok(Box::new(Answer::Credential(known, AccountState::Active, 1))),
                     None => Err(Reject::AccountNotFound { user: user.clone() }.into()),
                 })
             }
-            Ask::Account(_) => {
+            QueryKind::Account(_) => {
                 let account = Account { created_at: LogTime(5), ..Account::default() };
                 Some(Ok(Box::new(Answer::Account(account))))
             }
-            Ask::Friends(..) => {
+            QueryKind::Friends(..) => {
                 let page = Page { rows: Vec::new(), more: false };
                 Some(Ok(Box::new(Answer::Friends(page))))
             }

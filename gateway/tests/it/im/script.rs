@@ -18,7 +18,7 @@ use gateway::{
 };
 use proto::{
     im::{
-        Answer, Ask, Command, Event, LiveAction, LiveLease, LiveRoom, Query, Reply,
+        Answer, Command, Event, LiveChatAction, LiveChatId, LiveChatLease, Query, QueryKind, Reply,
         account::AccountState,
         command::Action,
         id::{ConversationId, Sequence},
@@ -120,15 +120,16 @@ impl World {
 /// Grants every lease request.
 fn live(
     notices: &mpsc::Sender<Notice>,
-    leases: &mut BTreeMap<LiveRoom, LiveLease>,
-    room: &LiveRoom,
-    action: &LiveAction,
+    leases: &mut BTreeMap<LiveChatId, LiveChatLease>,
+    room: &LiveChatId,
+    action: &LiveChatAction,
 ) -> Reply {
-    if let LiveAction::Take { holder, .. } = action
+    if let LiveChatAction::Take { holder, .. } = action
         && !leases.contains_key(room)
     {
         let until = LogTime(u64::MAX);
-        let lease = LiveLease { holder: *holder, epoch: NOW_S, until, restrained: Vec::new() };
+        let lease =
+            LiveChatLease { holder: *holder, epoch: NOW_S, until, restrictions: Vec::new() };
         leases.insert(room.clone(), lease.clone());
         let event = Event::LiveHeld { room: room.clone(), lease };
         notices.try_send(Notice::Applied(vec![event], Vec::new())).unwrap();
@@ -143,7 +144,7 @@ async fn node(
     changes: Changes,
 ) {
     let mut heads = BTreeMap::<ConversationId, u64>::new();
-    let mut leases = BTreeMap::<LiveRoom, LiveLease>::new();
+    let mut leases = BTreeMap::<LiveChatId, LiveChatLease>::new();
     while let Some(request) = asks.recv().await {
         match request {
             Request::Propose { command, back } => {
@@ -166,13 +167,13 @@ async fn node(
                 back.send(answer);
             }
             Request::Query { query, back } => {
-                let answer = (script.tell)(&query).unwrap_or_else(|| match &query.ask {
-                    Ask::Access { .. } => Ok(Box::new(Answer::Access(Access {
+                let answer = (script.tell)(&query).unwrap_or_else(|| match &query.kind {
+                    QueryKind::Access { .. } => Ok(Box::new(Answer::Access(Access {
                         state: Some(AccountState::Active),
                         epoch: 1,
                         good: true,
                     }))),
-                    Ask::Memberships(_) => {
+                    QueryKind::Memberships(_) => {
                         Ok(Box::new(Answer::Memberships(vec!["team".parse().unwrap()])))
                     }
                     other => panic!("not in the script: {other:?}"),

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use proptest::prelude::*;
-use proto::{live::keep::is_pattern, media::MediaKind};
+use proto::{egress::recording::is_pattern, media::MediaKind};
 
 use super::{
     Chapters, JoinError, Joiner, Listing, Mender, NameError, Naming, Recorder, Rules, Step,

@@ -10,8 +10,8 @@ use std::{
 };
 
 use proto::{
+    egress::{EgressSpec, Layout, PassthroughSource},
     id::{Identity, TrackKey},
-    live::{Layout, MixSpec, Unmixed},
     media::{MediaKind, Quality, Source},
     time::Instant,
 };
@@ -29,7 +29,7 @@ const PICTURE_WITHIN: Duration = Duration::from_secs(3);
 /// Forwards one participant's tracks.
 #[derive(Debug, Default)]
 pub struct Relay {
-    wanted: Option<(Identity, Unmixed)>,
+    wanted: Option<(Identity, PassthroughSource)>,
     /// A new viewer waits for a key frame, and senders make none by themselves.
     keyframe_every: Duration,
     tracks: BTreeMap<TrackKey, TrackInfo>,
@@ -189,9 +189,9 @@ impl Side {
     }
 }
 
-fn wanted(spec: &MixSpec) -> Option<(Identity, Unmixed)> {
+fn wanted(spec: &EgressSpec) -> Option<(Identity, PassthroughSource)> {
     match &spec.layout {
-        Layout::Single { identity: Some(who) } => Some((who.clone(), spec.unmixed?)),
+        Layout::Single { identity: Some(who) } => Some((who.clone(), spec.passthrough?)),
         Layout::Single { identity: None }
         | Layout::Grid
         | Layout::Speaker
@@ -201,7 +201,7 @@ fn wanted(spec: &MixSpec) -> Option<(Identity, Unmixed)> {
 }
 
 /// The selected video and audio sources.
-const fn sources(unmixed: Unmixed) -> (Option<Source>, Option<Source>) {
+const fn sources(unmixed: PassthroughSource) -> (Option<Source>, Option<Source>) {
     let (picture, sound) = match unmixed.source {
         Source::Unknown | Source::Camera => (Source::Camera, Source::Microphone),
         Source::ScreenShare => (Source::ScreenShare, Source::ScreenShareAudio),

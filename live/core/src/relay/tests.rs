@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use proto::{
+    egress::{EgressSpec, Layout, PassthroughSource},
     id::TrackKey,
-    live::{Layout, MixSpec, Unmixed},
     media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source},
     time::Instant,
 };
@@ -25,9 +25,13 @@ fn track(track: TrackKey, who: &str, source: Source) -> ToMixer {
     ToMixer::Track(TrackInfo { track, identity, kind, source, muted: false, encodings: Vec::new() })
 }
 
-fn spec(who: &str, unmixed: Unmixed) -> ToMixer {
+fn spec(who: &str, unmixed: PassthroughSource) -> ToMixer {
     let layout = Layout::Single { identity: Some(who.into()) };
-    ToMixer::Spec(Box::new(MixSpec { layout, unmixed: Some(unmixed), ..MixSpec::default() }))
+    ToMixer::Spec(Box::new(EgressSpec {
+        layout,
+        passthrough: Some(unmixed),
+        ..EgressSpec::default()
+    }))
 }
 
 /// A packet that holds a whole frame: 20 ms of audio, or a key frame of VP8 of `width` pixels.
@@ -77,7 +81,7 @@ fn count(units: &[Unit], wanted: MediaKind) -> usize {
 #[test]
 fn a_person_is_passed_on_with_camera_and_microphone() {
     let mut relay = Relay::default();
-    relay.handle(Instant(0), &spec("ada", Unmixed::default()));
+    relay.handle(Instant(0), &spec("ada", PassthroughSource::default()));
     relay.handle(Instant(0), &track(SCREEN, "ada", Source::ScreenShare));
     relay.handle(Instant(0), &track(CAMERA, "ada", Source::Camera));
     relay.handle(Instant(0), &track(MICROPHONE, "ada", Source::Microphone));
@@ -96,7 +100,7 @@ fn a_person_is_passed_on_with_camera_and_microphone() {
 fn a_stream_begins_with_sound_and_picture_whichever_comes_first() {
     for (sound_from, picture_from) in [(0, 20), (20, 0)] {
         let (mut relay, mut feed, mut begins) = (Relay::default(), Feed::default(), Vec::new());
-        relay.handle(Instant(0), &spec("ada", Unmixed::default()));
+        relay.handle(Instant(0), &spec("ada", PassthroughSource::default()));
         relay.handle(Instant(0), &track(CAMERA, "ada", Source::Camera));
         relay.handle(Instant(0), &track(MICROPHONE, "ada", Source::Microphone));
         for number in 0..100 {
@@ -123,7 +127,7 @@ fn a_stream_begins_with_sound_and_picture_whichever_comes_first() {
 #[test]
 fn a_sender_is_asked_for_a_key_frame_as_often_as_the_stream_is_to_have_one() {
     let mut relay = Relay::default();
-    relay.handle(Instant(0), &spec("ada", Unmixed::default()));
+    relay.handle(Instant(0), &spec("ada", PassthroughSource::default()));
     relay.handle(Instant(0), &track(CAMERA, "ada", Source::Camera));
     relay.handle(Instant(0), &track(MICROPHONE, "ada", Source::Microphone));
     let mut asked = Vec::new();
@@ -147,9 +151,9 @@ fn a_sender_is_asked_for_a_key_frame_as_often_as_the_stream_is_to_have_one() {
 #[test]
 fn one_track_alone_is_passed_on_alone() {
     for (unmixed, expected) in [
-        (Unmixed { source: Source::Camera, alone: true }, (50, 0)),
-        (Unmixed { source: Source::Microphone, alone: false }, (0, 50)),
-        (Unmixed { source: Source::ScreenShare, alone: false }, (0, 0)),
+        (PassthroughSource { source: Source::Camera, alone: true }, (50, 0)),
+        (PassthroughSource { source: Source::Microphone, alone: false }, (0, 50)),
+        (PassthroughSource { source: Source::ScreenShare, alone: false }, (0, 0)),
     ] {
         let mut relay = Relay::default();
         relay.handle(Instant(0), &track(CAMERA, "ada", Source::Camera));
@@ -169,7 +173,7 @@ fn time_does_not_go_back_when_another_person_is_shown() {
     relay.handle(Instant(0), &track(SCREEN, "bob", Source::Camera));
     let mut last = 0;
     for (from, who) in ["ada", "bob", "ada", "eve"].into_iter().enumerate() {
-        relay.handle(Instant(from as u64 * 1_000_000), &spec(who, Unmixed::default()));
+        relay.handle(Instant(from as u64 * 1_000_000), &spec(who, PassthroughSource::default()));
         let units = second(&mut relay, from as u64, 64);
         assert_eq!(count(&units, MediaKind::Video), if who == "eve" { 0 } else { 50 }, "{who}");
         for unit in &units {

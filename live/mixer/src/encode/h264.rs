@@ -5,7 +5,7 @@ use ffmpeg_next::{
     Dictionary, Packet, Rational, codec, color, encoder, frame::Video as Picture, picture::Type,
     util::format::Pixel,
 };
-use proto::live::{Encoder, VideoSpec};
+use proto::egress::{Encoder, VideoSpec};
 
 /// An open encoder.
 pub(super) enum H264 {
@@ -93,7 +93,7 @@ mod free {
         },
         formats::YUVSource,
     };
-    use proto::live::VideoSpec;
+    use proto::egress::VideoSpec;
 
     struct Source<'a>(&'a Picture);
 

@@ -15,7 +15,7 @@ use live_core::{
     mix::{RATE_HZ, Sample},
     wire::FromMixer,
 };
-use proto::{live::AudioSpec, media::MediaKind, unit::Bitrate};
+use proto::{egress::AudioSpec, media::MediaKind, unit::Bitrate};
 
 use crate::pipe::Outlet;
 

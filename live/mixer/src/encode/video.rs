@@ -16,7 +16,7 @@ use live_core::{
     media::{Frame, Time, Unit, VideoConfig},
     wire::FromMixer,
 };
-use proto::{live::VideoSpec, media::MediaKind};
+use proto::{egress::VideoSpec, media::MediaKind};
 
 use super::h264::H264;
 use crate::{paint::Sheet, pipe::Outlet};

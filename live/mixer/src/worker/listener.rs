@@ -7,7 +7,7 @@ use live_core::{
     rtp::SenderClocks,
     wire::Packet,
 };
-use proto::{id::TrackKey, live::AudioSpec, time::Instant};
+use proto::{egress::AudioSpec, id::TrackKey, time::Instant};
 
 use super::microphone::Microphone;
 use crate::{encode::SoundEncoders, pipe::Outlet};

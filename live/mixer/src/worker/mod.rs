@@ -23,8 +23,8 @@ use live_core::{
     wire::{Figures, FromMixer, Packet, ToMixer},
 };
 use proto::{
+    egress::EgressSpec,
     id::{Identity, TrackKey},
-    live::MixSpec,
     media::MediaKind,
     time::Instant,
 };
@@ -61,7 +61,7 @@ pub(crate) fn run(messages: &Receiver<ToMixer>, out: &Outlet, fonts: Fonts) -> a
 }
 
 struct Worker {
-    spec: MixSpec,
+    spec: EgressSpec,
     out: Outlet,
     people: People,
     scene: Scene,
@@ -84,7 +84,7 @@ struct Next {
 }
 
 impl Worker {
-    fn start(spec: MixSpec, images: Images, fonts: Fonts, out: Outlet) -> anyhow::Result<Self> {
+    fn start(spec: EgressSpec, images: Images, fonts: Fonts, out: Outlet) -> anyhow::Result<Self> {
         let now = clock::now();
         let screen = spec.video.map(|video| Screen::start(video, now, Rc::new(fonts), out.clone()));
         let screen = screen.transpose()?;

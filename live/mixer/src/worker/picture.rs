@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use live_core::mix::{Pictures, Scene, Tick, Tile};
 use proto::{
-    live::{Canvas, Screenshots, VideoSpec},
+    egress::{Canvas, Screenshots, VideoSpec},
     time::Instant,
 };
 

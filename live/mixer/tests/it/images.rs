@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use ffmpeg_next::{Packet, Rational, codec, encoder, frame::Video as Picture, util::format::Pixel};
 use live_core::wire::ToMixer;
-use proto::live::{Corner, Layout, Logo};
+use proto::egress::{Corner, Layout, Logo};
 
 use crate::{BLUE, GREEN, RED, harness::person::Person, is_near, room::Room, small};
 

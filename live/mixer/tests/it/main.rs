@@ -13,7 +13,7 @@ use harness::{
 };
 use live_core::wire::ToMixer;
 use proto::{
-    live::{Canvas, Encoder, Layout, MixSpec, VideoSpec},
+    egress::{Canvas, EgressSpec, Encoder, Layout, VideoSpec},
     media::{MediaKind, Source},
     unit::Bitrate,
 };
@@ -27,14 +27,14 @@ const NOBODY: [u8; 3] = [57, 131, 126];
 const BLACK: [u8; 3] = [16, 128, 128];
 
 /// 640x360 at 30 frames a second.
-fn small(layout: Layout) -> MixSpec {
+fn small(layout: Layout) -> EgressSpec {
     let video = VideoSpec {
         width: 640,
         height: 360,
         bitrate: Bitrate::from_kbps(800),
         ..VideoSpec::default()
     };
-    MixSpec { layout, video: Some(video), canvas: Canvas::default(), ..MixSpec::default() }
+    EgressSpec { layout, video: Some(video), canvas: Canvas::default(), ..EgressSpec::default() }
 }
 
 fn is_near(seen: Option<[u8; 3]>, colour: [u8; 3]) -> bool {
@@ -146,7 +146,7 @@ fn a_clap_is_seen_and_heard_together() {
 
 #[test]
 fn sound_alone_is_mixed_without_a_picture() {
-    let mut room = Room::open(MixSpec::default());
+    let mut room = Room::open(EgressSpec::default());
     room.enter(Person::new("ann", 1, RED, 440.0));
     room.enter(Person::new("bob", 2, BLUE, 1_000.0));
     let is_heard = |sound: &[f32]| loudness(sound, 440.0) > 0.2 && loudness(sound, 1_000.0) > 0.2;

@@ -5,7 +5,7 @@ use live_core::{
     wire::{FromMixer, ToMixer},
 };
 use proto::{
-    live::MixSpec,
+    egress::EgressSpec,
     media::{MediaKind, Source},
 };
 
@@ -30,7 +30,7 @@ pub(crate) struct Room {
 }
 
 impl Room {
-    pub(crate) fn open(spec: MixSpec) -> Self {
+    pub(crate) fn open(spec: EgressSpec) -> Self {
         let mut mixer = Mixer::start(env!("CARGO_BIN_EXE_stoa-mixer"));
         mixer.tell([ToMixer::Spec(Box::new(spec)), ToMixer::Opus { wanted: true }]);
         Self {

@@ -29,8 +29,8 @@ use std::{
 use bytes::Bytes;
 use live_core::record::{Chapters, Naming, Recorder, Rules, Template};
 use proto::{
-    id::{MixId, RoomName, StreamName},
-    live::Shots,
+    egress::Thumbnails,
+    id::{EgressId, RoomName, StreamName},
 };
 use tokio::{
     sync::{Notify, Semaphore, mpsc},
@@ -121,7 +121,7 @@ pub struct Recording {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Wanted {
     /// The egress that is recorded, if any.
-    pub mix: Option<(MixId, RoomName)>,
+    pub mix: Option<(EgressId, RoomName)>,
     /// Other rules than those of the node.
     pub rules: Option<Rules>,
     /// Another pattern for names.
@@ -196,7 +196,7 @@ impl Recordings {
     }
 
     /// Emits [`Event::Over`] for a source, after its other events.
-    pub fn end(&self, subject: Subject, shots: Shots) {
+    pub fn end(&self, subject: Subject, shots: Thumbnails) {
         self.shared.tell(Event::Over { subject, shots });
     }
 

@@ -1,8 +1,8 @@
 //! Recording events.
 
 use proto::{
-    id::{MixId, RoomName, StreamName},
-    live::Shots,
+    egress::Thumbnails,
+    id::{EgressId, RoomName, StreamName},
 };
 use serde::{Deserialize, Serialize};
 
@@ -55,7 +55,7 @@ pub enum Event {
         /// The recording's source.
         subject: Subject,
         /// The screenshots that were taken.
-        shots: Shots,
+        shots: Thumbnails,
     },
 }
 
@@ -65,7 +65,7 @@ pub struct Subject {
     /// The stream; `None`: unknown.
     pub stream: Option<StreamName>,
     /// The egress, if any.
-    pub mix: Option<MixId>,
+    pub mix: Option<EgressId>,
     /// The room of the egress.
     pub room: Option<RoomName>,
 }

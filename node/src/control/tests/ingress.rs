@@ -4,7 +4,7 @@ use gateway::node::{Answer, Call, Join, Joined, Message, PublishIntent, SessionE
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::ParticipantSid,
-    ingress::{self, Action, Fault, Guest, Ingress, Input, State},
+    ingress::{self, Action, Ingress, IngressFault, IngressParticipant, Input, State},
     media::{Codec, MediaKind, Source},
     room::{ParticipantState, Publication},
 };
@@ -16,8 +16,8 @@ use tokio::{
 use super::{House, WITHIN, house, room};
 use crate::control::{Bring, Feed, Plan, track_name};
 
-fn guest(identity: &str) -> Guest {
-    Guest {
+fn guest(identity: &str) -> IngressParticipant {
+    IngressParticipant {
         room: room(),
         identity: identity.into(),
         name: "Stage".to_owned(),
@@ -129,8 +129,8 @@ async fn a_stream_that_cannot_come_in_is_said_to_be_so() {
     let house = house();
     let input = Input::Stream { name: "film".into() };
     house.ingress(Action::Create { input, guest: Box::new(guest("stage")) }).await.unwrap();
-    let fault = Some(Fault::Reordered);
+    let fault = Some(IngressFault::Reordered);
     house.brings.send(Bring::Report { ingress: "IN_1".into(), fault }).await.unwrap();
-    let said = async { while house.state().await != State::Failed(Fault::Reordered) {} };
+    let said = async { while house.state().await != State::Failed(IngressFault::Reordered) {} };
     timeout(WITHIN, said).await.expect("it is said");
 }

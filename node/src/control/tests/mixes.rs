@@ -4,12 +4,12 @@ use std::sync::{Arc, atomic::Ordering};
 
 use gateway::node::{Answer, Call, Message, Refusal, SessionEvent};
 use proto::{
+    egress::{
+        self, Egress, EgressSpec, EgressState,
+        command::{Action, EgressHealth, Quota, Start, StreamNaming},
+    },
     error::ErrorCode,
     id::ShardId,
-    live::{
-        self, Mix, MixSpec, MixState,
-        command::{Action, Allowance, Health, Naming, Start},
-    },
     media::{MediaKind, Mid, Quality, Source},
     room::RoomSettings,
 };
@@ -25,16 +25,16 @@ use crate::{control::Scene, replica::Local};
 fn start() -> Action {
     Action::Start(Box::new(Start {
         room: room(),
-        stream: Naming::Again { or: "show".into() },
+        stream: StreamNaming::Again { or: "show".into() },
         account: "shop".to_owned(),
-        spec: MixSpec::default(),
-        allowance: Allowance { mixes: 1, minutes: 0 },
+        spec: EgressSpec::default(),
+        quota: Quota { egresses: 1, minutes: 0 },
     }))
 }
 
 impl House {
-    async fn mix(&self, action: Action) -> Result<Mix, Refusal> {
-        let command = live::Command { mix: "MX_1".into(), action };
+    async fn mix(&self, action: Action) -> Result<Egress, Refusal> {
+        let command = egress::Command { egress: "MX_1".into(), action };
         match self.call(Call::Mix(Box::new(command))).await? {
             Answer::Mix(mix) => Ok(*mix),
             answer => panic!("{answer:?} is no mix"),
@@ -42,7 +42,7 @@ impl House {
     }
 
     /// Waits until the egress that this node is to run is as wanted.
-    async fn held(&mut self, is: impl Fn(&Mix) -> bool) -> Mix {
+    async fn held(&mut self, is: impl Fn(&Egress) -> bool) -> Egress {
         let found = self.held.wait_for(|held| held.get("MX_1").is_some_and(&is));
         let held = timeout(WITHIN, found).await.expect("it comes to that").unwrap();
         held["MX_1"].clone()
@@ -57,14 +57,14 @@ async fn a_mix_is_run_here_and_what_is_said_of_it_is_seen() {
     assert_eq!(begun.stream, "show".into());
     let held = house.held(|mix| mix.holder.is_some()).await;
     let epoch = held.holder.unwrap().epoch;
-    let (mix, health) = (held.id, Health::Live);
+    let (mix, health) = (held.id, EgressHealth::Live);
     let report = Ask::Report { mix, epoch, health, version: 1, pushes: Vec::new() };
     house.asks.send(report).await.unwrap();
-    house.held(|mix| mix.state == MixState::Live).await;
+    house.held(|mix| mix.state == EgressState::Live).await;
     let Ok(Answer::Mixes(mixes)) = house.call(Call::Mixes { room: Some(room()) }).await else {
         panic!("mixes are listed");
     };
-    assert_eq!(mixes[0].state, MixState::Live);
+    assert_eq!(mixes[0].state, EgressState::Live);
     house.mix(Action::Stop).await.unwrap();
     house.held(|mix| !mix.runs()).await;
 }
@@ -76,7 +76,7 @@ async fn those_in_a_room_are_told_while_people_outside_can_watch() {
     assert!(!ada.joined.room.recording);
     house.mix(start()).await.unwrap();
     let held = house.held(|mix| mix.holder.is_some()).await;
-    let (mix, epoch, health) = (held.id, held.holder.unwrap().epoch, Health::Live);
+    let (mix, epoch, health) = (held.id, held.holder.unwrap().epoch, EgressHealth::Live);
     let report = Ask::Report { mix, epoch, health, version: 1, pushes: Vec::new() };
     house.asks.send(report).await.unwrap();
     let told = |recording| {

@@ -121,7 +121,7 @@ fn by_url(text: &str) -> Result<Way, &'static str> {
 
 impl fmt::Display for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&proto::live::Target { url: self.url.clone() }.masked())
+        f.write_str(&proto::egress::Target { url: self.url.clone() }.masked())
     }
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     im::{
         id::{ClientKey, ConversationId, Sequence},
-        message::{Content, Gone, MessageOptions},
+        message::{Content, MessageOptions, RemovalReason},
     },
     time::LogTime,
 };
@@ -32,7 +32,7 @@ pub enum MessageAction {
     /// administrators always.
     Withdraw {
         /// The reason.
-        how: Gone,
+        how: RemovalReason,
     },
     /// Gives it another content. The sender, for a while. The content it has: nothing more happens.
     Edit {

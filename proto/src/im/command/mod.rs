@@ -23,7 +23,7 @@ pub use self::{
 use super::{
     account::{NewAccount, Settings},
     id::{ConversationId, GroupId, Sequence, SessionId, UserId},
-    live::{LiveAction, LiveRoom},
+    live_chat::{LiveChatAction, LiveChatId},
 };
 
 /// A request to the replicated state. Variants below are append-only.
@@ -133,8 +133,8 @@ pub enum Action {
     /// About a live chat's lease. Back end only.
     Live {
         /// Which room.
-        room: LiveRoom,
+        room: LiveChatId,
         /// The action.
-        action: LiveAction,
+        action: LiveChatAction,
     },
 }

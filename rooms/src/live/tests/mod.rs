@@ -8,11 +8,11 @@ mod stories;
 use alloc::{boxed::Box, string::ToString as _, vec::Vec};
 
 use proto::{
-    id::NodeId,
-    live::{
-        Command, Event, MixSpec, Reject,
-        command::{Action, Allowance, Naming, Start},
+    egress::{
+        Command, EgressSpec, Event, Reject,
+        command::{Action, Quota, Start, StreamNaming},
     },
+    id::NodeId,
     media::Source,
     room::{Participant, command::Action as RoomAction},
     time::LogTime,
@@ -25,15 +25,15 @@ use crate::{Rooms, tests::make};
 fn start(room: &str, stream: &str) -> Start {
     Start {
         room: room.into(),
-        stream: Naming::Again { or: stream.into() },
+        stream: StreamNaming::Again { or: stream.into() },
         account: "shop".to_string(),
-        spec: MixSpec::default(),
-        allowance: Allowance { mixes: 3, minutes: 0 },
+        spec: EgressSpec::default(),
+        quota: Quota { egresses: 3, minutes: 0 },
     }
 }
 
 fn of(mix: &str, action: Action) -> Command {
-    Command { mix: mix.into(), action }
+    Command { egress: mix.into(), action }
 }
 
 /// Rooms and their egresses, as a node has them.

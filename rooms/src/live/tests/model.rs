@@ -6,12 +6,12 @@ use std::format;
 
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 use proto::{
-    id::{MixId, NodeId, RoomName},
-    live::{
-        Command, Event, File, Mix, MixSpec, MixState, Recording, Reject, Shots,
-        command::{Action, Allowance, Health, Naming, Start},
-        event::What,
+    egress::{
+        Command, Egress, EgressSpec, EgressState, Event, File, Recording, Reject, Thumbnails,
+        command::{Action, EgressHealth, Quota, Start, StreamNaming},
+        event::EventKind,
     },
+    id::{EgressId, NodeId, RoomName},
     room::{self, RoomSettings},
     time::LogTime,
 };
@@ -43,9 +43,9 @@ fn name(prefix: &'static str, count: u8) -> impl Strategy<Value = String> {
     (0..count).prop_map(move |n| format!("{prefix}{n}"))
 }
 
-fn spec() -> impl Strategy<Value = MixSpec> {
+fn spec() -> impl Strategy<Value = EgressSpec> {
     any::<(bool, bool)>().prop_map(|(names, is_recorded)| {
-        let mut spec = MixSpec::default();
+        let mut spec = EgressSpec::default();
         spec.canvas.names = names;
         spec.canvas.backdrop = names.then(|| "a.png".into());
         spec.recording = is_recorded.then(Recording::default);
@@ -57,9 +57,13 @@ fn start() -> impl Strategy<Value = Action> {
     let ids = (name("room", 2), name("stream", 4), name("key", 2));
     (ids, any::<bool>(), spec()).prop_map(|((room, stream, account), exactly, spec)| {
         let stream = stream.into();
-        let stream = if exactly { Naming::Exactly(stream) } else { Naming::Again { or: stream } };
-        let allowance = Allowance { mixes: 1 + u32::from(exactly), minutes: 0 };
-        Action::Start(Box::new(Start { room: room.into(), stream, account, spec, allowance }))
+        let stream = if exactly {
+            StreamNaming::Exactly(stream)
+        } else {
+            StreamNaming::Again { or: stream }
+        };
+        let quota = Quota { egresses: 1 + u32::from(exactly), minutes: 0 };
+        Action::Start(Box::new(Start { room: room.into(), stream, account, spec, quota }))
     })
 }
 
@@ -70,9 +74,9 @@ fn epoch() -> impl Strategy<Value = u64> {
 
 fn action() -> impl Strategy<Value = Action> {
     let health = prop_oneof![
-        6 => Just(Health::Live),
-        3 => Just(Health::Interrupted),
-        1 => Just(Health::Failed),
+        6 => Just(EgressHealth::Live),
+        3 => Just(EgressHealth::Interrupted),
+        1 => Just(EgressHealth::Failed),
     ];
     prop_oneof![
         6 => start(),
@@ -87,22 +91,22 @@ fn action() -> impl Strategy<Value = Action> {
             |(epoch, health)| Action::Report { epoch, health, version: 1, pushes: Vec::new() }
         ),
         4 => Just(Action::Expire),
-        3 => (0..3_u64, any::<bool>()).prop_map(|(bytes, is_moving)| {
-            let file = File { name: "a".into(), bytes, is_moving, ..File::default() };
+        3 => (0..3_u64, any::<bool>()).prop_map(|(bytes, is_uploading)| {
+            let file = File { name: "a".into(), bytes, is_uploading, ..File::default() };
             Action::File { was: "a".into(), file: Box::new(file) }
         }),
         2 => (1..4_u16, 0..3_u64).prop_map(|(node, at)| {
-            let shots = Shots { count: 1, first_at: LogTime(at), last_at: LogTime(at) };
-            Action::Filed { node: NodeId(node), shots }
+            let thumbnails = Thumbnails { count: 1, first_at: LogTime(at), last_at: LogTime(at) };
+            Action::FilesFinished { node: NodeId(node), thumbnails }
         }),
-        2 => epoch().prop_map(|epoch| Action::Missing { epoch, images: Vec::from(["a.png".into()]) }),
+        2 => epoch().prop_map(|epoch| Action::MissingImages { epoch, images: Vec::from(["a.png".into()]) }),
     ]
 }
 
 fn history() -> impl Strategy<Value = Vec<Step>> {
     let entry = prop_oneof![
         10 => (name("MX_", 3), action())
-            .prop_map(|(mix, action)| Entry::Mix(Command { mix: mix.into(), action })),
+            .prop_map(|(mix, action)| Entry::Mix(Command { egress: mix.into(), action })),
         3 => name("room", 2).prop_map(Entry::Open),
         1 => name("room", 2).prop_map(Entry::Close),
     ];
@@ -133,12 +137,12 @@ impl House {
     /// The step with the epoch of the egress's holder where it says 0.
     fn meant(&self, (at, entry): &Step) -> Step {
         let mut entry = entry.clone();
-        if let Entry::Mix(Command { mix, action }) = &mut entry
-            && let Some(holder) = self.mixes.mix(mix).and_then(|mix| mix.holder)
+        if let Entry::Mix(Command { egress, action }) = &mut entry
+            && let Some(holder) = self.mixes.mix(egress).and_then(|mix| mix.holder)
             && let Action::Claim { instead_of: Some(epoch), .. }
             | Action::Release { epoch }
             | Action::Report { epoch, .. }
-            | Action::Missing { epoch, .. } = action
+            | Action::MissingImages { epoch, .. } = action
             && *epoch == 0
         {
             *epoch = holder.epoch;
@@ -196,22 +200,22 @@ proptest! {
     #[test]
     fn events_alone_tell_the_whole_state(steps in history()) {
         let mut house = House::default();
-        let mut mirror: BTreeMap<MixId, Mix> = BTreeMap::new();
+        let mut mirror: BTreeMap<EgressId, Egress> = BTreeMap::new();
         for step in &steps {
-            for Event { what, mix } in house.apply(&house.meant(step)).unwrap_or_default() {
-                let id = mix.id.clone();
-                match what {
-                    What::Forgotten => prop_assert!(mirror.remove(&id).is_some()),
-                    What::Started => prop_assert!(mirror.insert(id, mix).is_none()),
-                    What::Changed => prop_assert!(mirror.insert(id, mix).is_some()),
-                    What::Settled => {
-                        prop_assert!(!mix.runs() && mix.made.waits.is_none());
-                        let before = mirror.insert(id, mix);
-                        prop_assert!(before.is_some_and(|before| before.made.waits.is_some()));
+            for Event { kind, egress } in house.apply(&house.meant(step)).unwrap_or_default() {
+                let id = egress.id.clone();
+                match kind {
+                    EventKind::Forgotten => prop_assert!(mirror.remove(&id).is_some()),
+                    EventKind::Started => prop_assert!(mirror.insert(id, egress).is_none()),
+                    EventKind::Changed => prop_assert!(mirror.insert(id, egress).is_some()),
+                    EventKind::Finalized => {
+                        prop_assert!(!egress.runs() && egress.outputs.waits.is_none());
+                        let before = mirror.insert(id, egress);
+                        prop_assert!(before.is_some_and(|before| before.outputs.waits.is_some()));
                     }
-                    What::Ended => {
-                        prop_assert!(!mix.runs());
-                        prop_assert!(mirror.insert(id, mix).is_some_and(|before| before.runs()));
+                    EventKind::Ended => {
+                        prop_assert!(!egress.runs());
+                        prop_assert!(mirror.insert(id, egress).is_some_and(|before| before.runs()));
                     }
                 }
             }
@@ -263,8 +267,8 @@ fn histories_reach_what_they_are_to_test() {
         for step in &history().new_tree(&mut runner).unwrap().current() {
             let result = house.apply(&house.meant(step));
             for event in result.iter().flatten() {
-                let state = event.mix.state;
-                *seen.entry(format!("{:?} {state:?}", event.what)).or_default() += 1;
+                let state = event.egress.state;
+                *seen.entry(format!("{:?} {state:?}", event.kind)).or_default() += 1;
             }
             if let Err(reject) = result {
                 let text = format!("{reject:?}");
@@ -273,8 +277,8 @@ fn histories_reach_what_they_are_to_test() {
             }
         }
     }
-    let ended = |reason| format!("Ended {:?}", MixState::Ended(reason));
-    use proto::live::EndReason::{Failed, RoomClosed, Stopped};
+    let ended = |reason| format!("Ended {:?}", EgressState::Ended(reason));
+    use proto::egress::EndReason::{Failed, RoomClosed, Stopped};
     for what in [
         "Changed Live".into(),
         "Changed Interrupted".into(),
@@ -282,14 +286,14 @@ fn histories_reach_what_they_are_to_test() {
         ended(RoomClosed),
         ended(Stopped),
         "AlreadyLive".into(),
-        "StreamKept".into(),
-        "TooManyMixes".into(),
+        "StreamReserved".into(),
+        "TooManyEgresses".into(),
         "VersionChanged".into(),
         "RoomNotFound".into(),
     ] {
         assert!(seen.get(&what).is_some_and(|count| *count >= 5), "{what}: {seen:?}");
     }
-    for what in ["Forgotten", "Settled"] {
+    for what in ["Forgotten", "Finalized"] {
         assert!(seen.keys().any(|seen| seen.starts_with(what)), "{what}: {seen:?}");
     }
 }

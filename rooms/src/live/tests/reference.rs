@@ -3,11 +3,11 @@
 use alloc::vec::Vec;
 
 use proto::{
-    id::{MixId, RoomName, StreamName},
-    live::{
-        Command, EndReason, MixState,
-        command::{Action, Health, Naming, Start},
+    egress::{
+        Command, EgressState, EndReason,
+        command::{Action, EgressHealth, Start, StreamNaming},
     },
+    id::{EgressId, RoomName, StreamName},
 };
 
 const HOUR: u64 = 3_600_000;
@@ -16,15 +16,15 @@ const MINUTE: u64 = 60_000;
 /// What the reference knows of an egress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Known {
-    pub(super) id: MixId,
+    pub(super) id: EgressId,
     pub(super) room: RoomName,
     pub(super) stream: StreamName,
     pub(super) version: u32,
-    pub(super) state: MixState,
+    pub(super) state: EgressState,
     /// Node and epoch.
     pub(super) holder: Option<(u16, u64)>,
     account: alloc::string::String,
-    spec: proto::live::MixSpec,
+    spec: proto::egress::EgressSpec,
     since: u64,
     alone_since: Option<u64>,
 }
@@ -42,7 +42,7 @@ pub(super) struct Reference {
 pub(super) struct Refused;
 
 const fn ended(mix: &Known) -> bool {
-    matches!(mix.state, MixState::Ended(_))
+    matches!(mix.state, EgressState::Ended(_))
 }
 
 impl Reference {
@@ -61,9 +61,9 @@ impl Reference {
     ) -> Result<(), Refused> {
         self.now = self.now.max(at);
         let now = self.now;
-        let place = self.mixes.iter().position(|mix| mix.id == command.mix);
+        let place = self.mixes.iter().position(|mix| mix.id == command.egress);
         let (place, action) = match (place, &command.action) {
-            (None, Action::Start(start)) => return self.start(&command.mix, start, open),
+            (None, Action::Start(start)) => return self.start(&command.egress, start, open),
             (None, Action::Update { .. } | Action::Stop) => return Err(Refused),
             (None, _) | (Some(_), Action::Start(_)) => return Ok(()),
             (Some(place), action) => (place, action),
@@ -76,7 +76,7 @@ impl Reference {
             return if matches!(action, Action::Update { .. }) { Err(Refused) } else { Ok(()) };
         }
         let mut state = mix.state;
-        let broken = if state == MixState::Live { MixState::Interrupted } else { state };
+        let broken = if state == EgressState::Live { EgressState::Interrupted } else { state };
         match action {
             Action::Update { version, spec } => {
                 if version.is_some_and(|version| version != mix.version) {
@@ -85,7 +85,7 @@ impl Reference {
                 mix.version += u32::from(mix.spec != **spec);
                 mix.spec = (**spec).clone();
             }
-            Action::Stop => state = MixState::Ended(EndReason::Stopped),
+            Action::Stop => state = EgressState::Ended(EndReason::Stopped),
             Action::Claim { node, instead_of } => {
                 if mix.holder.map(|(_, epoch)| epoch) == *instead_of {
                     self.epoch += 1;
@@ -99,17 +99,17 @@ impl Reference {
                 if mix.holder.is_some_and(|(_, held)| held == *epoch) =>
             {
                 state = match health {
-                    Health::Live => MixState::Live,
-                    Health::Interrupted => broken,
-                    Health::Failed => MixState::Ended(EndReason::Failed),
+                    EgressHealth::Live => EgressState::Live,
+                    EgressHealth::Interrupted => broken,
+                    EgressHealth::Failed => EgressState::Ended(EndReason::Failed),
                 };
             }
             Action::Expire => {
-                let is_silent = state != MixState::Live && now >= mix.since + HOUR;
+                let is_silent = state != EgressState::Live && now >= mix.since + HOUR;
                 if mix.alone_since.is_some_and(|since| now >= since + MINUTE) {
-                    state = MixState::Ended(EndReason::RoomClosed);
+                    state = EgressState::Ended(EndReason::RoomClosed);
                 } else if is_silent {
-                    state = MixState::Ended(EndReason::Failed);
+                    state = EgressState::Ended(EndReason::Failed);
                 }
             }
             // Files and images change nothing of this.
@@ -117,8 +117,8 @@ impl Reference {
             | Action::Report { .. }
             | Action::Start(_)
             | Action::File { .. }
-            | Action::Filed { .. }
-            | Action::Missing { .. } => {}
+            | Action::FilesFinished { .. }
+            | Action::MissingImages { .. } => {}
         }
         if state != mix.state {
             (mix.state, mix.since) = (state, now);
@@ -129,16 +129,18 @@ impl Reference {
         Ok(())
     }
 
-    fn start(&mut self, id: &MixId, start: &Start, open: &[RoomName]) -> Result<(), Refused> {
+    fn start(&mut self, id: &EgressId, start: &Start, open: &[RoomName]) -> Result<(), Refused> {
         let last = self.mixes.iter().rev().find(|mix| mix.room == start.room);
         let stream = match (&start.stream, last) {
-            (Naming::Exactly(name), _) | (Naming::Again { or: name }, None) => name.clone(),
-            (Naming::Again { .. }, Some(last)) => last.stream.clone(),
+            (StreamNaming::Exactly(name), _) | (StreamNaming::Again { or: name }, None) => {
+                name.clone()
+            }
+            (StreamNaming::Again { .. }, Some(last)) => last.stream.clone(),
         };
         let running = self.mixes.iter().filter(|m| !ended(m) && m.account == start.account).count();
         let is_taken =
             |mix: &Known| mix.stream == stream && (!ended(mix) || mix.room != start.room);
-        let is_full = running >= start.allowance.mixes as usize;
+        let is_full = running >= start.quota.egresses as usize;
         if !open.contains(&start.room) || self.mixes.iter().any(is_taken) || is_full {
             return Err(Refused);
         }
@@ -148,7 +150,7 @@ impl Reference {
             room: start.room.clone(),
             stream,
             version: 1,
-            state: MixState::Starting,
+            state: EgressState::Starting,
             holder: None,
             account: start.account.clone(),
             spec: start.spec.clone(),

@@ -4,9 +4,9 @@ use alloc::{string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
-    live::{
-        AudioSpec, Canvas, Corner, Fit, Layout, Logo, MixSpec, Recording, Region, Reject,
-        Screenshots, Target, Unmixed, VideoSpec, reject::Fault,
+    egress::{
+        AudioSpec, Canvas, Corner, EgressSpec, Fit, Layout, Logo, PassthroughSource, Recording,
+        Region, Reject, Screenshots, Target, VideoSpec, reject::Fault,
     },
     media::Source,
     unit::Bitrate,
@@ -16,8 +16,8 @@ use crate::live::check;
 
 const MINUTE: Duration = Duration::from_mins(1);
 
-fn with(change: impl FnOnce(&mut MixSpec)) -> Result<(), Reject> {
-    let mut spec = MixSpec { video: Some(VideoSpec::default()), ..MixSpec::default() };
+fn with(change: impl FnOnce(&mut EgressSpec)) -> Result<(), Reject> {
+    let mut spec = EgressSpec { video: Some(VideoSpec::default()), ..EgressSpec::default() };
     change(&mut spec);
     check::spec(&spec)
 }
@@ -83,7 +83,7 @@ fn each_part_out_of_range_is_named() {
             with(|s| (s.video, s.screenshots) = (None, Some(Screenshots { every: MINUTE }))),
             Fault::Screenshots,
         ),
-        (with(|s| s.unmixed = Some(Unmixed::default())), Fault::Unmixed),
+        (with(|s| s.passthrough = Some(PassthroughSource::default())), Fault::Passthrough),
         (targets(&["http://a/live/1"]), Fault::Targets),
         (targets(&["rtmp://a"]), Fault::Targets),
         (targets(&["rtmp:///live"]), Fault::Targets),
@@ -100,11 +100,11 @@ fn each_part_out_of_range_is_named() {
 
 #[test]
 fn a_recorded_person_whose_tracks_go_out_as_they_are_is_allowed() {
-    let spec = |s: &mut MixSpec| {
+    let spec = |s: &mut EgressSpec| {
         s.recording =
             Some(Recording { names: "{inputName}-{number}".into(), ..Recording::default() });
         s.layout = Layout::Single { identity: Some("ada".into()) };
-        s.unmixed = Some(Unmixed { source: Source::ScreenShare, alone: true });
+        s.passthrough = Some(PassthroughSource { source: Source::ScreenShare, alone: true });
     };
     assert_eq!(with(spec), Ok(()));
 }
@@ -128,7 +128,7 @@ fn specs_from_before_there_were_recordings_are_read() {
         // Something follows in every row and command.
         let bytes = postcard::to_allocvec(&(before, 7_u8)).unwrap();
         let (canvas, targets) = (canvas.clone(), target.clone());
-        let spec = MixSpec { layout, video, audio, canvas, targets, ..MixSpec::default() };
+        let spec = EgressSpec { layout, video, audio, canvas, targets, ..EgressSpec::default() };
         assert_eq!(postcard::from_bytes(&bytes), Ok((spec.clone(), 7_u8)));
         let bytes = postcard::to_allocvec(&spec).unwrap();
         assert_eq!(postcard::from_bytes(&bytes), Ok(spec));
@@ -139,8 +139,8 @@ fn specs_from_before_there_were_recordings_are_read() {
 /// replaced.
 #[test]
 fn a_spec_is_written_as_before_unless_its_canvas_has_pictures() {
-    let mut spec = MixSpec::default();
-    let first = |spec: &MixSpec| postcard::to_allocvec(spec).unwrap()[0];
+    let mut spec = EgressSpec::default();
+    let first = |spec: &EgressSpec| postcard::to_allocvec(spec).unwrap()[0];
     assert_eq!(first(&spec), 5);
     spec.canvas.backdrop = Some("hall.jpg".into());
     assert_eq!(first(&spec), 6);

@@ -4,16 +4,16 @@ use alloc::{collections::BTreeSet, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
-    id::NodeId,
-    live::{
-        EndReason, File, MixSpec, MixState, PushState, Recording, Reject, Shots, Target, VideoSpec,
-        Waits,
-        command::{Action, Allowance, Health, Naming, Start},
-        event::What,
-        made::SETTLED_WITHIN,
-        mix::{NAME_KEPT, ROOM_GRACE, SILENT_MAX},
+    egress::{
+        EgressSpec, EgressState, EndReason, File, PendingOutput, PushState, Recording, Reject,
+        Target, Thumbnails, VideoSpec,
+        command::{Action, EgressHealth, Quota, Start, StreamNaming},
+        event::EventKind,
+        model::{NAME_RESERVED_FOR, ROOM_GRACE, SILENT_MAX},
+        outputs::FINALIZE_TIMEOUT,
         reject::Fault,
     },
+    id::NodeId,
     room::{RoomSettings, command::Action as RoomAction},
     time::LogTime,
 };
@@ -27,7 +27,7 @@ fn ms(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap()
 }
 
-fn report(epoch: u64, health: Health) -> Action {
+fn report(epoch: u64, health: EgressHealth) -> Action {
     Action::Report { epoch, health, version: 1, pushes: Vec::new() }
 }
 
@@ -36,7 +36,7 @@ fn claim(node: u16, instead_of: Option<u64>) -> Action {
 }
 
 impl House {
-    fn state(&self, mix: &str) -> MixState {
+    fn state(&self, mix: &str) -> EgressState {
         self.mixes.mix(&mix.into()).unwrap().state
     }
 
@@ -54,25 +54,25 @@ fn a_room_is_pushed_once_and_its_next_mix_has_the_same_stream() {
     assert_eq!(refused, Err(Reject::AlreadyLive { stream }));
     house.ask(3, "MX_1", Action::Stop).unwrap();
     let events = house.start(4, "MX_2", start("hall", "second")).unwrap();
-    let whats: Vec<_> = events.iter().map(|event| event.what).collect();
-    assert_eq!(whats, [What::Forgotten, What::Started]);
-    assert_eq!(events[1].mix.stream, "first".into());
+    let whats: Vec<_> = events.iter().map(|event| event.kind).collect();
+    assert_eq!(whats, [EventKind::Forgotten, EventKind::Started]);
+    assert_eq!(events[1].egress.stream, "first".into());
 }
 
 #[test]
 fn a_name_is_kept_for_an_hour_and_then_anybodys() {
     let mut house = House::new();
-    let other = || Start { stream: Naming::Exactly("first".into()), ..start("yard", "-") };
+    let other = || Start { stream: StreamNaming::Exactly("first".into()), ..start("yard", "-") };
     let open = make::command("yard", make::create(RoomSettings::default()));
     house.rooms.apply(LogTime(0), &open).unwrap();
     house.start(1, "MX_1", start("hall", "first")).unwrap();
     house.ask(2, "MX_1", Action::Stop).unwrap();
-    let kept = Err(Reject::StreamKept { stream: "first".into() });
+    let kept = Err(Reject::StreamReserved { stream: "first".into() });
     assert_eq!(house.start(3, "MX_2", other()), kept);
-    house.ask(1 + ms(NAME_KEPT), "MX_1", Action::Expire).unwrap();
-    assert_eq!(house.start(1 + ms(NAME_KEPT), "MX_2", other()), kept);
-    house.ask(2 + ms(NAME_KEPT), "MX_1", Action::Expire).unwrap();
-    house.start(2 + ms(NAME_KEPT), "MX_2", other()).unwrap();
+    house.ask(1 + ms(NAME_RESERVED_FOR), "MX_1", Action::Expire).unwrap();
+    assert_eq!(house.start(1 + ms(NAME_RESERVED_FOR), "MX_2", other()), kept);
+    house.ask(2 + ms(NAME_RESERVED_FOR), "MX_1", Action::Expire).unwrap();
+    house.start(2 + ms(NAME_RESERVED_FOR), "MX_2", other()).unwrap();
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn a_mix_outlives_its_room_by_a_minute() {
     let later = due + ms(ROOM_GRACE);
     assert!(house.mixes.due(LogTime(later)).eq([&"MX_1".into()]));
     house.ask(later, "MX_1", Action::Expire).unwrap();
-    assert_eq!(house.state("MX_1"), MixState::Ended(EndReason::RoomClosed));
+    assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::RoomClosed));
 }
 
 #[test]
@@ -98,16 +98,16 @@ fn of_two_nodes_that_claim_a_mix_the_first_gets_it() {
     house.ask(1, "MX_1", claim(1, None)).unwrap();
     assert_eq!(house.ask(1, "MX_1", claim(2, None)), Ok(vec![]));
     let first = house.epoch("MX_1");
-    house.ask(2, "MX_1", report(first, Health::Live)).unwrap();
+    house.ask(2, "MX_1", report(first, EgressHealth::Live)).unwrap();
     house.ask(3, "MX_1", claim(2, Some(first))).unwrap();
-    assert_eq!(house.state("MX_1"), MixState::Interrupted);
+    assert_eq!(house.state("MX_1"), EgressState::Interrupted);
     assert!(house.epoch("MX_1") > first);
-    let late = house.ask(4, "MX_1", report(first, Health::Live));
+    let late = house.ask(4, "MX_1", report(first, EgressHealth::Live));
     assert_eq!(late, Ok(vec![]), "what an earlier holder says is not heard");
     assert_eq!(house.ask(4, "MX_1", Action::Release { epoch: first }), Ok(vec![]));
     let second = house.epoch("MX_1");
-    house.ask(5, "MX_1", report(second, Health::Live)).unwrap();
-    assert_eq!(house.state("MX_1"), MixState::Live);
+    house.ask(5, "MX_1", report(second, EgressHealth::Live)).unwrap();
+    assert_eq!(house.state("MX_1"), EgressState::Live);
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn a_version_that_was_changed_meanwhile_is_told() {
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     let spec = |url: &str| {
         let targets = vec![Target { url: url.into() }];
-        alloc::boxed::Box::new(MixSpec { targets, ..MixSpec::default() })
+        alloc::boxed::Box::new(EgressSpec { targets, ..EgressSpec::default() })
     };
     let update = |version, url| Action::Update { version, spec: spec(url) };
     house.ask(1, "MX_1", update(Some(1), "rtmp://a/live/1")).unwrap();
@@ -148,7 +148,7 @@ fn a_version_that_was_changed_meanwhile_is_told() {
     let epoch = house.epoch("MX_1");
     let push = |version| Action::Report {
         epoch,
-        health: Health::Live,
+        health: EgressHealth::Live,
         version,
         pushes: vec![PushState::TimedOut],
     };
@@ -161,7 +161,7 @@ fn a_version_that_was_changed_meanwhile_is_told() {
 #[test]
 fn size_and_rates_of_a_picture_change_while_a_mix_runs_but_not_whether_there_is_one() {
     let mut house = House::new();
-    let spec = |video| MixSpec { video, ..MixSpec::default() };
+    let spec = |video| EgressSpec { video, ..EgressSpec::default() };
     let large = VideoSpec::default();
     let small = VideoSpec { width: 640, height: 360, fps: 15, ..large };
     house.start(0, "MX_1", Start { spec: spec(Some(large)), ..start("hall", "s") }).unwrap();
@@ -178,13 +178,13 @@ fn size_and_rates_of_a_picture_change_while_a_mix_runs_but_not_whether_there_is_
 #[test]
 fn an_account_has_so_many_mixes_and_minutes() {
     let mut house = House::new();
-    let named = |stream: &str, allowance| {
-        let stream = Naming::Exactly(stream.into());
-        Start { stream, allowance, ..start("hall", "-") }
+    let named = |stream: &str, quota| {
+        let stream = StreamNaming::Exactly(stream.into());
+        Start { stream, quota, ..start("hall", "-") }
     };
-    let one = Allowance { mixes: 1, minutes: 2 };
+    let one = Quota { egresses: 1, minutes: 2 };
     house.start(0, "MX_1", named("a", one)).unwrap();
-    assert_eq!(house.start(1, "MX_2", named("b", one)), Err(Reject::TooManyMixes { limit: 1 }));
+    assert_eq!(house.start(1, "MX_2", named("b", one)), Err(Reject::TooManyEgresses { limit: 1 }));
     house.ask(60 * SECOND, "MX_1", Action::Stop).unwrap();
     house.start(60 * SECOND, "MX_2", named("b", one)).unwrap();
     house.ask(120 * SECOND, "MX_2", Action::Stop).unwrap();
@@ -200,9 +200,9 @@ fn a_mix_that_nothing_comes_out_of_fails_after_an_hour() {
     let mut house = House::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     house.ask(ms(SILENT_MAX), "MX_1", Action::Expire).unwrap();
-    assert_eq!(house.state("MX_1"), MixState::Ended(EndReason::Failed));
+    assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::Failed));
     let update = Action::Update { version: None, spec: alloc::boxed::Box::default() };
-    let ended = Err(Reject::MixEnded { mix: "MX_1".into() });
+    let ended = Err(Reject::EgressEnded { egress: "MX_1".into() });
     assert_eq!(house.ask(ms(SILENT_MAX), "MX_1", update), ended);
     assert_eq!(house.ask(ms(SILENT_MAX), "MX_1", Action::Stop), Ok(vec![]));
 }
@@ -214,59 +214,65 @@ fn a_room_that_is_not_open_is_not_mixed() {
     assert_eq!(house.start(0, "MX_1", start("cellar", "s")), missing);
 }
 
-fn file(name: &str, is_moving: bool) -> File {
-    File { name: name.into(), is_moving, ..File::default() }
+fn file(name: &str, is_uploading: bool) -> File {
+    File { name: name.into(), is_uploading, ..File::default() }
 }
 
 /// Reports a file; returns the resulting events and the file count.
-fn tell(house: &mut House, at: u64, was: &str, file: File) -> (Vec<What>, usize) {
+fn tell(house: &mut House, at: u64, was: &str, file: File) -> (Vec<EventKind>, usize) {
     let file = alloc::boxed::Box::new(file);
     let events = house.ask(at, "MX_1", Action::File { was: was.into(), file }).unwrap();
-    let whats = events.iter().map(|event| event.what).collect();
-    (whats, house.mixes.mix(&"MX_1".into()).unwrap().made.files.len())
+    let whats = events.iter().map(|event| event.kind).collect();
+    (whats, house.mixes.mix(&"MX_1".into()).unwrap().outputs.files.len())
 }
 
 #[test]
 fn a_recorded_mix_that_ended_is_settled_when_its_files_are_where_they_stay() {
     let mut house = House::new();
-    let spec = MixSpec { recording: Some(Recording::default()), ..MixSpec::default() };
+    let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
     house.start(0, "MX_1", Start { spec, ..start("hall", "s") }).unwrap();
     house.ask(1, "MX_1", claim(2, None)).unwrap();
-    assert_eq!(tell(&mut house, 2, "one", file("one", true)), (vec![What::Changed], 1));
+    assert_eq!(tell(&mut house, 2, "one", file("one", true)), (vec![EventKind::Changed], 1));
     let ended = house.ask(3, "MX_1", Action::Stop).unwrap();
-    assert_eq!(ended[0].mix.made.waits, Some(Waits::Files(NodeId(2))));
-    assert_eq!(tell(&mut house, 4, "two", file("two", true)), (vec![What::Changed], 2));
+    assert_eq!(ended[0].egress.outputs.waits, Some(PendingOutput::Files(NodeId(2))));
+    assert_eq!(tell(&mut house, 4, "two", file("two", true)), (vec![EventKind::Changed], 2));
     let filed = |node, at| {
-        let shots = Shots { count: 3, first_at: LogTime(at), last_at: LogTime(at + 1) };
-        Action::Filed { node: NodeId(node), shots }
+        let thumbnails = Thumbnails { count: 3, first_at: LogTime(at), last_at: LogTime(at + 1) };
+        Action::FilesFinished { node: NodeId(node), thumbnails }
     };
     house.ask(5, "MX_1", filed(1, 1)).unwrap();
-    assert_eq!(house.mixes.mix(&"MX_1".into()).unwrap().made.waits, ended[0].mix.made.waits);
+    assert_eq!(
+        house.mixes.mix(&"MX_1".into()).unwrap().outputs.waits,
+        ended[0].egress.outputs.waits
+    );
     house.ask(5, "MX_1", filed(2, 3)).unwrap();
     house.ask(5, "MX_1", filed(2, 3)).unwrap();
     assert_eq!(
-        house.mixes.mix(&"MX_1".into()).unwrap().made.shots.count,
+        house.mixes.mix(&"MX_1".into()).unwrap().outputs.thumbnails.count,
         6,
         "each is counted once"
     );
-    assert_eq!(tell(&mut house, 6, "one", file("one-2", false)), (vec![What::Changed], 2));
-    assert_eq!(tell(&mut house, 7, "two", file("two", false)), (vec![What::Settled], 2));
-    assert_eq!(tell(&mut house, 8, "late", file("late", false)), (vec![What::Changed], 3));
+    assert_eq!(tell(&mut house, 6, "one", file("one-2", false)), (vec![EventKind::Changed], 2));
+    assert_eq!(tell(&mut house, 7, "two", file("two", false)), (vec![EventKind::Finalized], 2));
+    assert_eq!(tell(&mut house, 8, "late", file("late", false)), (vec![EventKind::Changed], 3));
 }
 
 #[test]
 fn a_mix_waits_five_minutes_for_the_files_of_a_dead_node() {
     let mut house = House::new();
-    let spec = MixSpec { recording: Some(Recording::default()), ..MixSpec::default() };
+    let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
     house.start(0, "MX_1", Start { spec, ..start("hall", "s") }).unwrap();
     house.ask(0, "MX_1", claim(2, None)).unwrap();
     house.ask(0, "MX_1", Action::Stop).unwrap();
-    let due = ms(SETTLED_WITHIN);
+    let due = ms(FINALIZE_TIMEOUT);
     assert_eq!(house.ask(due - 1, "MX_1", Action::Expire), Ok(vec![]));
     let events = house.ask(due, "MX_1", Action::Expire).unwrap();
-    assert_eq!(events[0].what, What::Settled);
+    assert_eq!(events[0].kind, EventKind::Finalized);
     assert_eq!(house.ask(due, "MX_1", Action::Expire), Ok(vec![]));
-    assert_eq!(house.ask(ms(NAME_KEPT), "MX_1", Action::Expire).unwrap()[0].what, What::Forgotten);
+    assert_eq!(
+        house.ask(ms(NAME_RESERVED_FOR), "MX_1", Action::Expire).unwrap()[0].kind,
+        EventKind::Forgotten
+    );
 }
 
 #[test]
@@ -287,11 +293,11 @@ fn a_mix_of_an_earlier_program_is_read() {
 #[test]
 fn pictures_that_a_holder_lacks_are_told_until_it_has_them_or_they_are_not_wanted() {
     let mut house = House::new();
-    let mut spec = MixSpec::default();
+    let mut spec = EgressSpec::default();
     spec.canvas.backdrop = Some("hall.jpg".into());
     house.start(0, "MX_1", Start { spec: spec.clone(), ..start("hall", "s") }).unwrap();
     let missing = |house: &House| house.mixes.mix(&"MX_1".into()).unwrap().missing.clone();
-    let miss = |epoch, name: &str| Action::Missing { epoch, images: vec![name.into()] };
+    let miss = |epoch, name: &str| Action::MissingImages { epoch, images: vec![name.into()] };
     let mut epoch = 0;
     for (node, instead_of) in [(1, None), (2, Some(1))] {
         house.ask(1, "MX_1", claim(node, instead_of)).unwrap();
@@ -300,7 +306,10 @@ fn pictures_that_a_holder_lacks_are_told_until_it_has_them_or_they_are_not_wante
         house.ask(2, "MX_1", miss(epoch, "hall.jpg")).unwrap();
         assert_eq!(missing(&house), ["hall.jpg"]);
     }
-    assert_eq!(house.ask(3, "MX_1", Action::Missing { epoch: 1, images: vec![] }), Ok(vec![]));
+    assert_eq!(
+        house.ask(3, "MX_1", Action::MissingImages { epoch: 1, images: vec![] }),
+        Ok(vec![])
+    );
     spec.canvas.backdrop = None;
     let update = Action::Update { version: None, spec: alloc::boxed::Box::new(spec) };
     house.ask(4, "MX_1", update).unwrap();

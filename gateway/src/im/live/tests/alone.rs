@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use proto::{im::Restraint, time::LogTime};
+use proto::{im::Restriction, time::LogTime};
 
 use super::{
     super::{
@@ -187,9 +187,10 @@ fn who_is_muted_may_listen_and_who_is_sent_out_may_not_come_back() {
     let (mut ada, mut bob) = (world.enter(0, "show"), world.enter(0, "show"));
     let show = room("show");
     let restrain = |world: &mut World, who: &str, out, until| {
-        let restraint = Restraint { who: who.to_owned(), guest: false, out, until: LogTime(until) };
+        let restraint =
+            Restriction { who: who.to_owned(), guest: false, out, until: LogTime(until) };
         let mut lease = world.log.leases[&show].clone();
-        lease.restrained = vec![restraint];
+        lease.restrictions = vec![restraint];
         world.log.leases.insert(show.clone(), lease.clone());
         let now = world.now;
         world.live(0).handle_lease(now, &show, &lease, true);

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use prost::Message as _;
 use proto::{
     id::NodeId,
-    im::live::{LiveAction, LiveLease, LiveRoom},
+    im::live_chat::{LiveChatAction, LiveChatId, LiveChatLease},
     time::LogTime,
 };
 use tokio::time::Instant;
@@ -27,8 +27,8 @@ use crate::im::{
 /// How far the clock goes at once.
 const STEP: Duration = Duration::from_millis(10);
 
-pub(super) fn room(name: &str) -> LiveRoom {
-    LiveRoom::try_from(name).unwrap()
+pub(super) fn room(name: &str) -> LiveChatId {
+    LiveChatId::try_from(name).unwrap()
 }
 
 pub(super) fn said(text: &str, priority: pb::Priority) -> pb::LiveMessage {
@@ -118,7 +118,7 @@ impl Person {
 /// What the log knows.
 #[derive(Default)]
 pub(super) struct Log {
-    pub(super) leases: BTreeMap<LiveRoom, LiveLease>,
+    pub(super) leases: BTreeMap<LiveChatId, LiveChatLease>,
     epoch: u64,
     pub(super) asked: usize,
     pub(super) without_leader: bool,
@@ -347,19 +347,19 @@ impl World {
         }
         let before = self.log.leases.get(&ask.room).cloned();
         match &ask.action {
-            LiveAction::Take { holder, instead_of } => {
+            LiveChatAction::Take { holder, instead_of } => {
                 if before.is_none_or(|lease| *instead_of == Some(lease.epoch)) {
                     self.log.epoch += 1;
                     let epoch = self.log.epoch;
                     let until = LogTime(u64::MAX);
-                    let restrained = Vec::new();
-                    let lease = LiveLease { holder: *holder, epoch, until, restrained };
+                    let restrictions = Vec::new();
+                    let lease = LiveChatLease { holder: *holder, epoch, until, restrictions };
                     self.log.leases.insert(ask.room.clone(), lease.clone());
                     self.tell_all(|live| live.handle_lease(now, &ask.room, &lease, true));
                 }
             }
-            LiveAction::Renew { .. } | LiveAction::Restrain(_) => {}
-            LiveAction::End { epoch } => {
+            LiveChatAction::Renew { .. } | LiveChatAction::Restrict(_) => {}
+            LiveChatAction::End { epoch } => {
                 if before.is_some_and(|lease| epoch.is_none_or(|epoch| epoch == lease.epoch)) {
                     self.end(&ask.room, epoch.is_none());
                 }
@@ -371,7 +371,7 @@ impl World {
         }
     }
 
-    pub(super) fn end(&mut self, room: &LiveRoom, closed: bool) {
+    pub(super) fn end(&mut self, room: &LiveChatId, closed: bool) {
         let now = self.now;
         if let Some(lease) = self.log.leases.remove(room) {
             self.tell_all(|live| live.handle_end(now, room, lease.epoch, closed));

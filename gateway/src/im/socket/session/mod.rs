@@ -435,7 +435,7 @@ fn asking(chat: &Chat, mailbox: &Mailbox, body: Body) -> Result<Asking, Error> {
         let actor = Actor::User { user, session, epoch };
         Command { actor, action }
     });
-    let then = ask.map(|ask| Query { viewer: Some(owner.user.clone()), ask });
+    let then = ask.map(|kind| Query { viewer: Some(owner.user.clone()), kind });
     Ok(Asking { change, then, about })
 }
 

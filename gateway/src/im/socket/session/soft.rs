@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use proto::im::{id::UserId, live::LiveRoom};
+use proto::im::{id::UserId, live_chat::LiveChatId};
 use tokio::time::Instant;
 
 use super::{Body, Guest, Session, Told};
@@ -96,7 +96,7 @@ impl Session {
     }
 
     /// The client as a live chat member. A room token, if given, sets its permissions.
-    fn speaker(&self, room: &LiveRoom, token: &str) -> Result<Speaker, Error> {
+    fn speaker(&self, room: &LiveChatId, token: &str) -> Result<Speaker, Error> {
         let at = self.chat.shared.clock.now().0;
         if let Some(guest) = &self.guest {
             return guest.speaker_in(room, at);
@@ -117,6 +117,6 @@ fn users(names: &[String]) -> Result<BTreeSet<UserId>, Error> {
 }
 
 /// A live chat may be named like a room of calls.
-fn live_room(name: &str) -> Result<LiveRoom, Error> {
-    LiveRoom::try_from(name).map_err(|_| Error::Malformed("room is not a name"))
+fn live_room(name: &str) -> Result<LiveChatId, Error> {
+    LiveChatId::try_from(name).map_err(|_| Error::Malformed("room is not a name"))
 }

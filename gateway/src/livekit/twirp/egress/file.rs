@@ -1,7 +1,7 @@
 //! Mapping of egress file outputs to recordings.
 
 use livekit_protocol as pb;
-use proto::live::{Recording, keep::is_pattern};
+use proto::egress::{Recording, recording::is_pattern};
 
 use super::TwirpError;
 

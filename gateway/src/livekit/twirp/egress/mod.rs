@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use livekit_protocol as pb;
 use proto::{
+    egress::{
+        Egress, EgressSpec, Target, VideoSpec,
+        command::{Action, Start, StreamNaming},
+    },
     error::{ErrorCode, Retry},
     id::RoomName,
-    live::{
-        Mix, MixSpec, Target, VideoSpec,
-        command::{Action, Naming, Start},
-    },
     unit::Bitrate,
 };
 
@@ -56,10 +56,10 @@ impl Caller<'_> {
         let start = Start {
             room,
             // Each has a stream of its own: callers run several for one room.
-            stream: Naming::Exactly(stream_name()),
+            stream: StreamNaming::Exactly(stream_name()),
             account: self.rights.claims.key.clone(),
             spec: spec(&request)?,
-            allowance: self.api.shared.config.live.allowance,
+            quota: self.api.shared.config.live.allowance,
         };
         self.tell(Action::Start(Box::new(start)), mix_id(rand::random())).await
     }
@@ -67,7 +67,7 @@ impl Caller<'_> {
     async fn update_layout(&self, request: pb::UpdateLayoutRequest) -> Outcome {
         let layout = egress::layout(&request.layout).ok_or_else(no_layout)?;
         let mix = self.running(&request.egress_id).await?;
-        let change = |spec: &mut MixSpec| {
+        let change = |spec: &mut EgressSpec| {
             spec.layout = layout.clone();
             Ok(())
         };
@@ -82,7 +82,7 @@ impl Caller<'_> {
         if !remove.iter().all(is_there) {
             return Err(TwirpError::invalid("a URL to remove is not among the outputs"));
         }
-        let change = |spec: &mut MixSpec| {
+        let change = |spec: &mut EgressSpec| {
             spec.targets.retain(|target| !remove.contains(&target.url));
             let known: Vec<String> = spec.targets.iter().map(|target| target.url.clone()).collect();
             let new = add.iter().filter(|url| !known.contains(url));
@@ -103,7 +103,7 @@ impl Caller<'_> {
             None => return Err(Error::GrantMissing("roomRecord").into()),
         }
         let mixes = self.api.shared.mixes(room).await?;
-        let is_meant = |mix: &&Mix| {
+        let is_meant = |mix: &&Egress| {
             let id = &request.egress_id;
             (id.is_empty() || mix.id.as_str() == id) && (!request.active || mix.runs())
         };
@@ -116,13 +116,13 @@ impl Caller<'_> {
         self.tell(Action::Stop, mix.id).await
     }
 
-    async fn tell(&self, action: Action, mix: proto::id::MixId) -> Outcome {
+    async fn tell(&self, action: Action, mix: proto::id::EgressId) -> Outcome {
         let mix = self.api.shared.ask_mix(mix, action).await?;
         self.form.write(&egress::info(&mix))
     }
 
     /// An egress that runs, if the token is good for its room.
-    async fn running(&self, id: &str) -> Result<Mix, TwirpError> {
+    async fn running(&self, id: &str) -> Result<Egress, TwirpError> {
         let rights = self.rights.claims;
         if !rights.grant.room_record && !rights.grant.room_admin {
             return Err(Error::GrantMissing("roomRecord").into());
@@ -144,7 +144,7 @@ fn no_layout() -> TwirpError {
 }
 
 #[expect(deprecated, reason = "older server SDKs still name one output")]
-fn spec(request: &pb::RoomCompositeEgressRequest) -> Result<MixSpec, TwirpError> {
+fn spec(request: &pb::RoomCompositeEgressRequest) -> Result<EgressSpec, TwirpError> {
     use pb::room_composite_egress_request::{Options, Output};
 
     let has_others = !(request.segment_outputs.is_empty() && request.image_outputs.is_empty())
@@ -171,11 +171,11 @@ fn spec(request: &pb::RoomCompositeEgressRequest) -> Result<MixSpec, TwirpError>
         return Err(TwirpError::unimplemented("streams are sent by RTMP only"));
     }
     let urls = outputs().flat_map(|output| &output.urls);
-    let mut spec = MixSpec {
+    let mut spec = EgressSpec {
         layout: egress::layout(&request.layout).ok_or_else(no_layout)?,
         targets: urls.map(|url| Target { url: url.clone() }).collect(),
         recording: file::recording(&files, &request.room_name)?,
-        ..MixSpec::default()
+        ..EgressSpec::default()
     };
     let (video, sound) = match &request.options {
         Some(Options::Advanced(options)) => advanced(options)?,

@@ -6,7 +6,7 @@ mod tests;
 use livekit_protocol as pb;
 use proto::{
     id::RoomName,
-    ingress::{Action, Guest, Ingress, Input},
+    ingress::{Action, Ingress, IngressParticipant, Input},
 };
 
 use super::{
@@ -46,7 +46,7 @@ impl Caller<'_> {
         if request.participant_identity.is_empty() {
             return Err(TwirpError::invalid("participant_identity is missing"));
         }
-        let guest = Guest {
+        let guest = IngressParticipant {
             room,
             identity: request.participant_identity.into(),
             name: request.participant_name,
@@ -65,7 +65,7 @@ impl Caller<'_> {
         let before = shared.ingress(self.rights.claims, &request.ingress_id).await?;
         let text = |new: String, old: String| if new.is_empty() { old } else { new };
         let old = before.guest;
-        let guest = Guest {
+        let guest = IngressParticipant {
             room: text(request.room_name, old.room.to_string()).into(),
             identity: text(request.participant_identity, old.identity.to_string()).into(),
             name: text(request.participant_name, old.name),

@@ -1,6 +1,6 @@
 //! Scaling and cropping of a frame into a box of another aspect ratio.
 
-use proto::live::Fit;
+use proto::egress::Fit;
 
 use super::Area;
 use crate::mix::layout::even;

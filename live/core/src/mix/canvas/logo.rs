@@ -1,6 +1,6 @@
 //! Logo placement.
 
-use proto::live::{Corner, Logo};
+use proto::egress::{Corner, Logo};
 
 use super::Area;
 use crate::mix::layout::even;

@@ -8,7 +8,7 @@ mod logo;
 
 pub use cut::Cut;
 pub use logo::place_logo;
-use proto::live::Colour;
+use proto::egress::Colour;
 
 use super::Area;
 

@@ -1,6 +1,6 @@
 //! Layout geometry: grids, strips and custom regions of a canvas.
 
-use proto::live::Region;
+use proto::egress::Region;
 
 /// Smallest side of a box, in pixels.
 const SIDE_MIN: u32 = 16;

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 
 pub use boxes::{Area, even};
 use proto::{
+    egress::{Fit, Layout, layout::REGIONS_MAX},
     id::{Identity, TrackKey},
-    live::{Fit, Layout, layout::REGIONS_MAX},
     media::{Encoding, Quality, Source},
 };
 
@@ -199,7 +199,7 @@ fn beside(canvas: Area, seats: &[Seat<'_>], large: usize) -> Vec<Tile> {
 
 /// Boxes as given. Those with a name are filled first, so that no participant is shown twice by
 /// chance.
-fn custom(canvas: Area, seats: &[Seat<'_>], regions: &[proto::live::Region]) -> Vec<Tile> {
+fn custom(canvas: Area, seats: &[Seat<'_>], regions: &[proto::egress::Region]) -> Vec<Tile> {
     let wanted = |seat: &Seat<'_>, source: Source| match source {
         Source::ScreenShare => seat.is_screen(),
         Source::Camera => !seat.is_screen(),

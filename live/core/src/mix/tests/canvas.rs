@@ -1,7 +1,7 @@
 //! Tests of cropping and drawing on the canvas.
 
 use proptest::prelude::*;
-use proto::live::{Colour, Corner, Fit, Logo};
+use proto::egress::{Colour, Corner, Fit, Logo};
 
 use super::super::*;
 

@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use proto::{
-    live::{Fit, Layout, Region},
+    egress::{Fit, Layout, Region},
     media::{Encoding, Quality, Source},
     unit::Bitrate,
 };

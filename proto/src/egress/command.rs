@@ -5,17 +5,17 @@ use alloc::{boxed::Box, string::String, vec::Vec};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    made::{File, Shots},
-    mix::PushState,
-    spec::MixSpec,
+    model::PushState,
+    outputs::{File, Thumbnails},
+    spec::EgressSpec,
 };
-use crate::id::{MixId, NodeId, RoomName, StreamName};
+use crate::id::{EgressId, NodeId, RoomName, StreamName};
 
 /// A request to the replicated state of one egress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
     /// The egress it is about.
-    pub mix: MixId,
+    pub egress: EgressId,
     /// The request.
     pub action: Action,
 }
@@ -30,7 +30,7 @@ pub enum Action {
         /// The version that was changed; `None`: whatever it is.
         version: Option<u32>,
         /// The new whole.
-        spec: Box<MixSpec>,
+        spec: Box<EgressSpec>,
     },
     /// Ends it.
     Stop,
@@ -51,7 +51,7 @@ pub enum Action {
         /// The holder's epoch.
         epoch: u64,
         /// How the egress is.
-        health: Health,
+        health: EgressHealth,
         /// The version of the spec that `pushes` is about.
         version: u32,
         /// How each of its targets is, in their order.
@@ -67,14 +67,14 @@ pub enum Action {
         file: Box<File>,
     },
     /// A node will make no more files of it.
-    Filed {
+    FilesFinished {
         /// The node.
         node: NodeId,
         /// Thumbnails that it took.
-        shots: Shots,
+        thumbnails: Thumbnails,
     },
     /// Its holder reports the full list of canvas images it cannot show.
-    Missing {
+    MissingImages {
         /// The holder's epoch.
         epoch: u64,
         /// Their names.
@@ -88,18 +88,18 @@ pub struct Start {
     /// What is mixed. Must be open.
     pub room: RoomName,
     /// The name of its stream.
-    pub stream: Naming,
+    pub stream: StreamNaming,
     /// The API key on whose behalf it runs.
     pub account: String,
     /// Its spec.
-    pub spec: MixSpec,
+    pub spec: EgressSpec,
     /// What the account may use.
-    pub allowance: Allowance,
+    pub quota: Quota,
 }
 
 /// How a stream gets its name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Naming {
+pub enum StreamNaming {
     /// This name.
     Exactly(StreamName),
     /// The name that the room's last egress had, so that its URLs go on.
@@ -111,16 +111,16 @@ pub enum Naming {
 
 /// What an account may use, as the proposing node is configured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Allowance {
+pub struct Quota {
     /// Egresses at once.
-    pub mixes: u32,
+    pub egresses: u32,
     /// Minutes of egresses in 30 days; 0: any number.
     pub minutes: u32,
 }
 
 /// How an egress is, as its holder sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Health {
+pub enum EgressHealth {
     /// It comes out.
     Live,
     /// Its mixer died and is started again.

@@ -5,7 +5,7 @@ use thiserror::Error;
 
 use crate::{
     error::ErrorCode,
-    id::{MixId, RoomName, StreamName},
+    id::{EgressId, RoomName, StreamName},
 };
 
 /// A refusal, with the numbers that explain it.
@@ -18,16 +18,16 @@ pub enum Reject {
         room: RoomName,
     },
     /// There is no such egress, or no longer.
-    #[error("there is no egress {mix}")]
-    MixNotFound {
+    #[error("there is no egress {egress}")]
+    EgressNotFound {
         /// The id asked for.
-        mix: MixId,
+        egress: EgressId,
     },
     /// The egress is over.
-    #[error("egress {mix} has ended")]
-    MixEnded {
+    #[error("egress {egress} has ended")]
+    EgressEnded {
         /// The egress.
-        mix: MixId,
+        egress: EgressId,
     },
     /// Another egress is being sent under this name.
     #[error("the stream {stream} is live already")]
@@ -37,13 +37,13 @@ pub enum Reject {
     },
     /// The name is kept for another room.
     #[error("the stream {stream} is reserved for another room")]
-    StreamKept {
+    StreamReserved {
         /// The name.
         stream: StreamName,
     },
     /// The account or the cluster has reached its egress limit.
     #[error("{limit} egresses exist, which is the limit")]
-    TooManyMixes {
+    TooManyEgresses {
         /// How many there may be.
         limit: u32,
     },
@@ -114,7 +114,7 @@ pub enum Fault {
     Screenshots,
     /// The passthrough settings.
     #[error("without transcoding the layout is single, with an identity")]
-    Unmixed,
+    Passthrough,
     /// An image on the canvas.
     #[error(
         "image names have 1 to 128 letters, digits, _, - and ., and a logo's size and opacity are from 1 to 100 percent"
@@ -128,11 +128,11 @@ impl Reject {
     pub const fn code(&self) -> ErrorCode {
         match self {
             Self::RoomNotFound { .. } => ErrorCode::RoomNotFound,
-            Self::MixNotFound { .. } => ErrorCode::MixNotFound,
-            Self::MixEnded { .. } => ErrorCode::MixEnded,
+            Self::EgressNotFound { .. } => ErrorCode::MixNotFound,
+            Self::EgressEnded { .. } => ErrorCode::MixEnded,
             Self::AlreadyLive { .. } => ErrorCode::AlreadyLive,
-            Self::StreamKept { .. } => ErrorCode::StreamKept,
-            Self::TooManyMixes { .. } => ErrorCode::TooManyMixes,
+            Self::StreamReserved { .. } => ErrorCode::StreamKept,
+            Self::TooManyEgresses { .. } => ErrorCode::TooManyMixes,
             Self::MinutesUsedUp { .. } => ErrorCode::LiveMinutesUsedUp,
             Self::VersionChanged { .. } => ErrorCode::MixChanged,
             Self::SpecInvalid(_) | Self::SpecFixed => ErrorCode::MixSpecInvalid,

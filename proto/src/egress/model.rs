@@ -5,9 +5,9 @@ use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{made::Made, spec::MixSpec};
+use super::{outputs::EgressOutputs, spec::EgressSpec};
 use crate::{
-    id::{MixId, NodeId, RoomName, StreamName},
+    id::{EgressId, NodeId, RoomName, StreamName},
     time::LogTime,
 };
 
@@ -15,19 +15,19 @@ use crate::{
 pub const ROOM_GRACE: Duration = Duration::from_mins(1);
 /// An ended egress is kept for this long, and its stream's name is reserved: a push that broke may
 /// go on under the same URLs.
-pub const NAME_KEPT: Duration = Duration::from_hours(1);
+pub const NAME_RESERVED_FOR: Duration = Duration::from_hours(1);
 /// An egress that nothing comes out of ends after this long.
 pub const SILENT_MAX: Duration = Duration::from_hours(1);
 /// Most egresses at once, those that have ended and are kept among them.
-pub const MIXES_MAX: usize = 10_000;
+pub const EGRESSES_MAX: usize = 10_000;
 /// Longest name of a stream, in bytes.
 pub const STREAM_BYTES_MAX: usize = 128;
 
 /// One room made into one stream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mix {
+pub struct Egress {
     /// This egress.
-    pub id: MixId,
+    pub id: EgressId,
     /// What is mixed.
     pub room: RoomName,
     /// What comes out of it; no two egresses have one name.
@@ -35,30 +35,30 @@ pub struct Mix {
     /// The API key on whose behalf it runs.
     pub account: String,
     /// Its spec.
-    pub spec: MixSpec,
+    pub spec: EgressSpec,
     /// Rises with every change of `spec`; 1 at first.
     pub version: u32,
     /// The state.
-    pub state: MixState,
+    pub state: EgressState,
     /// Since when it is so.
     pub since: LogTime,
     /// When it was asked for. The stream's own time begins here.
     pub created_at: LogTime,
     /// The lease of the node that runs it.
-    pub holder: Option<Holder>,
+    pub holder: Option<EgressLease>,
     /// When its room closed, if it is closed.
     pub room_closed_at: Option<LogTime>,
     /// How each of the spec's targets is, in their order.
     pub pushes: Vec<Push>,
     /// Its files and thumbnails.
-    pub made: Made,
+    pub outputs: EgressOutputs,
     /// Images of its canvas that its holder does not have or cannot read.
     pub missing: Vec<String>,
 }
 
 /// The node that runs an egress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Holder {
+pub struct EgressLease {
     /// The node.
     pub node: NodeId,
     /// Fencing token, greater than all earlier epochs of any egress: reports under an older one
@@ -70,7 +70,7 @@ pub struct Holder {
 
 /// The state of an egress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum MixState {
+pub enum EgressState {
     /// Nothing has come out yet.
     Starting,
     /// It is being sent.
@@ -117,10 +117,10 @@ pub enum PushState {
     TimedOut,
 }
 
-impl Mix {
+impl Egress {
     /// Whether it has not ended.
     #[must_use]
     pub const fn runs(&self) -> bool {
-        !matches!(self.state, MixState::Ended(_))
+        !matches!(self.state, EgressState::Ended(_))
     }
 }

@@ -2,20 +2,20 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::mix::Mix;
+use super::model::Egress;
 
 /// Something that happened to an egress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
     /// The kind of event.
-    pub what: What,
+    pub kind: EventKind,
     /// The egress as it is then; of one that is forgotten, as it was last.
-    pub mix: Mix,
+    pub egress: Egress,
 }
 
 /// What happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum What {
+pub enum EventKind {
     /// It was asked for.
     Started,
     /// Its spec, state, holder or a push changed.
@@ -25,5 +25,5 @@ pub enum What {
     /// Its name is free again.
     Forgotten,
     /// It had ended before, and all its outputs are now in their final location.
-    Settled,
+    Finalized,
 }

@@ -6,10 +6,10 @@ use core::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    keep::{Recording, Screenshots, Unmixed},
     layout::Layout,
-    mix::STREAM_BYTES_MAX,
-    stored::Stored,
+    model::STREAM_BYTES_MAX,
+    recording::{PassthroughSource, Recording, Screenshots},
+    spec_versions::SpecVersion,
 };
 use crate::unit::Bitrate;
 
@@ -32,8 +32,8 @@ pub fn is_plain_name(name: &str) -> bool {
 /// The full configuration of an egress. Fixed while it runs: whether it has video, `audio` and
 /// `passthrough`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "Stored", into = "Stored")]
-pub struct MixSpec {
+#[serde(from = "SpecVersion", into = "SpecVersion")]
+pub struct EgressSpec {
     /// How participants are arranged.
     pub layout: Layout,
     /// The video; `None`: audio only.
@@ -49,7 +49,7 @@ pub struct MixSpec {
     /// The thumbnail settings.
     pub screenshots: Option<Screenshots>,
     /// Tracks sent without compositing. The participant is that of [`Layout::Single`].
-    pub unmixed: Option<Unmixed>,
+    pub passthrough: Option<PassthroughSource>,
 }
 
 /// The composited video.

@@ -11,17 +11,17 @@ use crate::{id::NodeId, time::LogTime};
 /// forgotten first.
 pub const FILES_MAX: usize = 100;
 /// An ended egress is waited for this long until all its files are where they stay.
-pub const SETTLED_WITHIN: Duration = Duration::from_mins(5);
+pub const FINALIZE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The outputs of an egress so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Made {
+pub struct EgressOutputs {
     /// Finished files, in the order in which they were reported; at most [`FILES_MAX`].
     pub files: Vec<File>,
     /// Thumbnails that were taken, as far as nodes that ended with the egress have counted them.
-    pub shots: Shots,
+    pub thumbnails: Thumbnails,
     /// What an ended egress waits for before its end is announced.
-    pub waits: Option<Waits>,
+    pub waits: Option<PendingOutput>,
 }
 
 /// A finished file.
@@ -34,17 +34,17 @@ pub struct File {
     /// When it began.
     pub began_at: LogTime,
     /// Its length in milliseconds.
-    pub lasts_ms: u32,
+    pub duration_ms: u32,
     /// Its URL on the node that has it (only a path if that node has no public address), or in
     /// object storage.
     pub location: String,
     /// Whether its upload is still pending.
-    pub is_moving: bool,
+    pub is_uploading: bool,
 }
 
 /// A summary of the thumbnails taken.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Shots {
+pub struct Thumbnails {
     /// The count.
     pub count: u32,
     /// When the first was taken.
@@ -55,14 +55,14 @@ pub struct Shots {
 
 /// What an ended egress waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Waits {
+pub enum PendingOutput {
     /// This node, which made it last, finishes its files.
     Files(NodeId),
     /// Files are being uploaded.
     Store,
 }
 
-impl Shots {
+impl Thumbnails {
     /// These and `later` ones. Those that are not later have been counted.
     #[must_use]
     pub fn and(self, later: Self) -> Self {

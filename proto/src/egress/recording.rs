@@ -57,7 +57,7 @@ pub struct Screenshots {
 
 /// Passthrough of one participant's tracks, without decoding or encoding.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unmixed {
+pub struct PassthroughSource {
     /// The video source, or the audio source if audio only; `Unknown`: the camera.
     pub source: Source,
     /// Whether only this track is sent; otherwise video comes with its matching audio.

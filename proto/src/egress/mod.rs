@@ -6,19 +6,19 @@
 
 pub mod command;
 pub mod event;
-pub mod keep;
 pub mod layout;
-pub mod made;
-pub mod mix;
+pub mod model;
+pub mod outputs;
+pub mod recording;
 pub mod reject;
 pub mod spec;
-mod stored;
+mod spec_versions;
 
 pub use command::Command;
 pub use event::Event;
-pub use keep::{Recording, Screenshots, Unmixed};
 pub use layout::{Fit, Layout, Region};
-pub use made::{File, Made, Shots, Waits};
-pub use mix::{EndReason, Holder, Mix, MixState, Push, PushState};
+pub use model::{Egress, EgressLease, EgressState, EndReason, Push, PushState};
+pub use outputs::{EgressOutputs, File, PendingOutput, Thumbnails};
+pub use recording::{PassthroughSource, Recording, Screenshots};
 pub use reject::Reject;
-pub use spec::{AudioSpec, Canvas, Colour, Corner, Encoder, Logo, MixSpec, Target, VideoSpec};
+pub use spec::{AudioSpec, Canvas, Colour, Corner, EgressSpec, Encoder, Logo, Target, VideoSpec};

@@ -13,12 +13,12 @@ use crate::{id::NodeId, time::LogTime};
 /// characters.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
-pub struct LiveRoom(Arc<str>);
+pub struct LiveChatId(Arc<str>);
 
 /// The longest name of a live chat, in bytes.
-pub const LIVE_ROOM_BYTES_MAX: usize = 256;
+pub const LIVE_CHAT_ID_BYTES_MAX: usize = 256;
 
-impl LiveRoom {
+impl LiveChatId {
     /// Returns the name.
     #[must_use]
     pub fn as_str(&self) -> &str {
@@ -26,11 +26,11 @@ impl LiveRoom {
     }
 }
 
-impl TryFrom<&str> for LiveRoom {
+impl TryFrom<&str> for LiveChatId {
     type Error = IdError;
 
     fn try_from(name: &str) -> Result<Self, IdError> {
-        if name.is_empty() || name.len() > LIVE_ROOM_BYTES_MAX {
+        if name.is_empty() || name.len() > LIVE_CHAT_ID_BYTES_MAX {
             return Err(IdError::Length { bytes: name.len() });
         }
         if name.chars().any(char::is_control) {
@@ -40,20 +40,20 @@ impl TryFrom<&str> for LiveRoom {
     }
 }
 
-impl<'de> Deserialize<'de> for LiveRoom {
+impl<'de> Deserialize<'de> for LiveChatId {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let name = String::deserialize(deserializer)?;
         Self::try_from(name.as_str()).map_err(D::Error::custom)
     }
 }
 
-impl fmt::Display for LiveRoom {
+impl fmt::Display for LiveChatId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl fmt::Debug for LiveRoom {
+impl fmt::Debug for LiveChatId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -61,7 +61,7 @@ impl fmt::Debug for LiveRoom {
 
 /// A temporary mute or ban in a live chat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Restraint {
+pub struct Restriction {
     /// The account, or the identity in the call. 1..=256 bytes.
     pub who: String,
     /// It is an identity in a call.
@@ -74,7 +74,7 @@ pub struct Restraint {
 
 /// The lease of a live chat's sequencer node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LiveLease {
+pub struct LiveChatLease {
     /// The node.
     pub holder: NodeId,
     /// Never used twice, in any room; a later one is greater.
@@ -82,12 +82,12 @@ pub struct LiveLease {
     /// When it ends, unless it is renewed.
     pub until: LogTime,
     /// Mutes and bans; the next holder inherits them.
-    pub restrained: Vec<Restraint>,
+    pub restrictions: Vec<Restriction>,
 }
 
 /// An action on a live chat's lease. Back end only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LiveAction {
+pub enum LiveChatAction {
     /// Acquires the lease with a new epoch, if it is free or held under `instead_of`. Returns the
     /// resulting lease.
     Take {
@@ -109,5 +109,5 @@ pub enum LiveAction {
         epoch: Option<u64>,
     },
     /// Restricts a user; a past time lifts the restriction. The lease must be held.
-    Restrain(Restraint),
+    Restrict(Restriction),
 }

@@ -1,0 +1,114 @@
+//! Versioned encoding of egress specs, so that those of earlier releases stay readable.
+
+use alloc::{boxed::Box, string::String, vec::Vec};
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    layout::{Layout, Region},
+    recording::{PassthroughSource, Recording, Screenshots},
+    spec::{AudioSpec, Canvas, Colour, EgressSpec, Logo, Target, VideoSpec},
+};
+use crate::id::Identity;
+
+/// What followed the layout in the first specs.
+type Rest = Box<(Option<VideoSpec>, AudioSpec, CanvasV1, Vec<Target>)>;
+
+/// A spec. The first ones began with their layout: its number says what follows. Variants are
+/// append-only.
+#[derive(Serialize, Deserialize)]
+pub(super) enum SpecVersion {
+    Grid(Rest),
+    Speaker(Rest),
+    Screen(Rest),
+    Single(Option<Identity>, Rest),
+    Custom(Vec<Region>, Rest),
+    V2(Box<SpecV2>),
+    /// One whose canvas has images. Others are written as before, so that earlier programs read
+    /// them.
+    WithImages(Box<SpecV2>, CanvasImages),
+}
+
+/// A spec since egresses are recorded.
+#[derive(Serialize, Deserialize)]
+pub(super) struct SpecV2 {
+    layout: Layout,
+    video: Option<VideoSpec>,
+    audio: AudioSpec,
+    canvas: CanvasV1,
+    targets: Vec<Target>,
+    recording: Option<Recording>,
+    screenshots: Option<Screenshots>,
+    passthrough: Option<PassthroughSource>,
+}
+
+/// A canvas without images.
+#[derive(Serialize, Deserialize)]
+pub(super) struct CanvasV1 {
+    background: Colour,
+    names: bool,
+    watermark: String,
+}
+
+/// What images a canvas has.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct CanvasImages {
+    backdrop: Option<String>,
+    logo: Option<Logo>,
+}
+
+impl From<EgressSpec> for SpecVersion {
+    fn from(spec: EgressSpec) -> Self {
+        let EgressSpec {
+            layout,
+            video,
+            audio,
+            canvas,
+            targets,
+            recording,
+            screenshots,
+            passthrough,
+        } = spec;
+        let Canvas { background, backdrop, names, watermark, logo } = canvas;
+        let canvas = CanvasV1 { background, names, watermark };
+        let kept =
+            SpecV2 { layout, video, audio, canvas, targets, recording, screenshots, passthrough };
+        if backdrop.is_none() && logo.is_none() {
+            return Self::V2(Box::new(kept));
+        }
+        Self::WithImages(Box::new(kept), CanvasImages { backdrop, logo })
+    }
+}
+
+impl From<SpecVersion> for EgressSpec {
+    fn from(stored: SpecVersion) -> Self {
+        let (layout, rest) = match stored {
+            SpecVersion::Grid(rest) => (Layout::Grid, rest),
+            SpecVersion::Speaker(rest) => (Layout::Speaker, rest),
+            SpecVersion::Screen(rest) => (Layout::Screen, rest),
+            SpecVersion::Single(identity, rest) => (Layout::Single { identity }, rest),
+            SpecVersion::Custom(regions, rest) => (Layout::Custom(regions), rest),
+            SpecVersion::V2(kept) => return kept.with(CanvasImages::default()),
+            SpecVersion::WithImages(kept, pictures) => return kept.with(pictures),
+        };
+        let (video, audio, canvas, targets) = *rest;
+        let canvas = canvas.with(CanvasImages::default());
+        Self { layout, video, audio, canvas, targets, ..Self::default() }
+    }
+}
+
+impl SpecV2 {
+    fn with(self, pictures: CanvasImages) -> EgressSpec {
+        let Self { layout, video, audio, canvas, targets, recording, screenshots, passthrough } =
+            self;
+        let canvas = canvas.with(pictures);
+        EgressSpec { layout, video, audio, canvas, targets, recording, screenshots, passthrough }
+    }
+}
+
+impl CanvasV1 {
+    fn with(self, CanvasImages { backdrop, logo }: CanvasImages) -> Canvas {
+        let Self { background, names, watermark } = self;
+        Canvas { background, backdrop, names, watermark, logo }
+    }
+}
