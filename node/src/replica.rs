@@ -15,7 +15,7 @@ use proto::{
     room::{Command, Event, Reject},
     time::LogTime,
 };
-use rooms::{Rooms, ingress::Ingresses, live::Mixes};
+use rooms::{Rooms, egress::Egresses, ingress::Ingresses};
 use tokio::sync::mpsc;
 
 use crate::{
@@ -93,7 +93,7 @@ pub(crate) trait Replica {
     fn state(&self) -> &Rooms;
 
     /// The egresses, likewise.
-    fn mixes(&self) -> &Mixes;
+    fn mixes(&self) -> &Egresses;
 
     /// The ingresses, likewise.
     fn ingresses(&self) -> &Ingresses;
@@ -229,7 +229,7 @@ impl Replica for Replicated {
         &self.venue.rooms
     }
 
-    fn mixes(&self) -> &Mixes {
+    fn mixes(&self) -> &Egresses {
         &self.venue.mixes
     }
 
@@ -296,7 +296,7 @@ impl Replica for Local {
         &self.venue.rooms
     }
 
-    fn mixes(&self) -> &Mixes {
+    fn mixes(&self) -> &Egresses {
         &self.venue.mixes
     }
 

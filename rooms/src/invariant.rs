@@ -11,12 +11,12 @@ use crate::{
     Rooms,
     limit::{EXCEPTIONS_MAX, MEMBERS_MAX, ROOMS_MAX},
     room::OpenRoom,
-    roster::{Member, Tally},
+    roster::{Member, MemberCounts},
 };
 
 /// An invariant that does not hold.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum Broken {
+pub enum Violation {
     /// A map is larger than its limit.
     #[error("{entries} entries where {limit} are allowed")]
     Limit {
@@ -75,7 +75,7 @@ impl Rooms {
     /// # Panics
     /// When an invariant is broken: the replica must not go on.
     pub fn check_invariants(&self) {
-        let found = self.find_broken();
+        let found = self.find_violation();
         assert!(found.is_ok(), "broken invariant: {found:?}");
     }
 
@@ -86,61 +86,61 @@ impl Rooms {
     }
 
     /// The first broken invariant, as an error.
-    pub(crate) fn find_broken(&self) -> Result<(), Broken> {
+    pub(crate) fn find_violation(&self) -> Result<(), Violation> {
         within(self.rooms.len(), ROOMS_MAX)?;
         for (at, room) in &self.expiries {
             if self.rooms.get(room).and_then(OpenRoom::expires_at) != Some(*at) {
-                return Err(Broken::ExpiryMisfiled { room: room.clone() });
+                return Err(Violation::ExpiryMisfiled { room: room.clone() });
             }
         }
         self.rooms.iter().try_for_each(|(name, room)| self.find_broken_room(name, room))
     }
 
-    fn find_broken_room(&self, name: &RoomName, room: &OpenRoom) -> Result<(), Broken> {
+    fn find_broken_room(&self, name: &RoomName, room: &OpenRoom) -> Result<(), Violation> {
         if room.name != *name {
-            return Err(Broken::RoomMisfiled { room: name.clone() });
+            return Err(Violation::RoomMisfiled { room: name.clone() });
         }
         let is_filed = |at| self.expiries.contains(&(at, name.clone()));
         if !room.expires_at().is_none_or(is_filed) {
-            return Err(Broken::ExpiryMisfiled { room: name.clone() });
+            return Err(Violation::ExpiryMisfiled { room: name.clone() });
         }
         if room.created_at.max(room.last_left_at.unwrap_or_default()) > self.at {
-            return Err(Broken::TimeAhead { room: name.clone() });
+            return Err(Violation::TimeAhead { room: name.clone() });
         }
         within(room.roster.len(), MEMBERS_MAX)?;
-        let mut tally = Tally::default();
+        let mut tally = MemberCounts::default();
         let mut tracks = 0;
         for (identity, member) in room.roster.iter() {
             find_broken_member(room, identity, member)?;
             tally.add(&member.participant);
             tracks += member.participant.publications.len();
         }
-        if tally != room.roster.tally() || tracks != room.roster.owners().len() {
-            return Err(Broken::Miscounted { room: name.clone() });
+        if tally != room.roster.counts() || tracks != room.roster.owners().len() {
+            return Err(Violation::Miscounted { room: name.clone() });
         }
         Ok(())
     }
 }
 
-fn find_broken_member(room: &OpenRoom, key: &Identity, member: &Member) -> Result<(), Broken> {
+fn find_broken_member(room: &OpenRoom, key: &Identity, member: &Member) -> Result<(), Violation> {
     let Member { participant, exceptions } = member;
     within(exceptions.len(), EXCEPTIONS_MAX)?;
     within(participant.publications.len(), PUBLICATIONS_MAX)?;
     let is_gone = participant.state == ParticipantState::Disconnected;
     if participant.identity != *key || is_gone || participant.joined_at < room.created_at {
-        return Err(Broken::ParticipantMisfiled { identity: key.clone() });
+        return Err(Violation::ParticipantMisfiled { identity: key.clone() });
     }
     for (track, publication) in &participant.publications {
         if publication.sid != *track || room.roster.owner(track) != Some(key) {
-            return Err(Broken::TrackMisfiled { track: track.clone() });
+            return Err(Violation::TrackMisfiled { track: track.clone() });
         }
         if !participant.permission.allows_source(publication.source) {
-            return Err(Broken::TrackForbidden { track: track.clone() });
+            return Err(Violation::TrackForbidden { track: track.clone() });
         }
     }
     Ok(())
 }
 
-fn within(entries: usize, limit: usize) -> Result<(), Broken> {
-    if entries > limit { Err(Broken::Limit { entries, limit }) } else { Ok(()) }
+fn within(entries: usize, limit: usize) -> Result<(), Violation> {
+    if entries > limit { Err(Violation::Limit { entries, limit }) } else { Ok(()) }
 }

@@ -65,10 +65,10 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+pub mod egress;
 pub mod ingress;
 mod invariant;
 mod limit;
-pub mod live;
 mod permission;
 mod publication;
 mod revocation;
@@ -94,7 +94,7 @@ use proto::{
 };
 
 pub use crate::{
-    invariant::Broken,
+    invariant::Violation,
     limit::{
         AUDIENCE_ENTRIES_MAX, ENCODINGS_MAX, EXCEPTIONS_MAX, MEMBERS_MAX, OPAQUE_NUMBERS_MAX,
         ROOMS_MAX,
@@ -158,7 +158,7 @@ impl Rooms {
 
     /// The nodes that host at least one participant.
     #[must_use]
-    pub fn carriers(&self) -> BTreeSet<NodeId> {
+    pub fn hosting_nodes(&self) -> BTreeSet<NodeId> {
         let rooms = self.rooms.values();
         rooms
             .flat_map(|room| room.roster.participants())
@@ -187,12 +187,12 @@ impl Rooms {
 
     /// Whether a node carries any of a room's tracks.
     #[must_use]
-    pub fn carries_tracks(&self, room: &RoomName, node: NodeId) -> bool {
+    pub fn hosts_tracks(&self, room: &RoomName, node: NodeId) -> bool {
         self.tracks(room).any(|(owner, _)| owner.node == node)
     }
 
     /// One command per room that removes the participants a node currently hosts.
-    pub fn losses(&self, node: NodeId) -> impl Iterator<Item = Command> {
+    pub fn node_loss_commands(&self, node: NodeId) -> impl Iterator<Item = Command> {
         self.rooms.iter().filter_map(move |(name, room)| {
             let carried = room.roster.participants().filter(|who| who.node == node);
             let until = carried.map(|who| who.joined_at).max()?;

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     limit::{self, MEMBERS_MAX},
-    roster::{Member, Roster, Tally},
+    roster::{Member, MemberCounts, Roster},
 };
 
 /// An open room with its members.
@@ -35,7 +35,7 @@ pub(crate) struct OpenRoom {
 }
 
 /// What of a room's members its [`Room`] shows.
-type Figures = (u32, u32, bool);
+type RoomCounts = (u32, u32, bool);
 
 impl OpenRoom {
     /// Opens a room, or refuses its name or settings.
@@ -60,7 +60,7 @@ impl OpenRoom {
 
     /// The room as events carry it.
     pub(crate) fn view(&self) -> Room {
-        let (participants, publishers, recording) = self.figures();
+        let (participants, publishers, recording) = self.counts();
         Room {
             sid: self.sid.clone(),
             name: self.name.clone(),
@@ -74,7 +74,7 @@ impl OpenRoom {
 
     /// When the room closes unless a participant joins; `None` while a participant keeps it open.
     pub(crate) fn expires_at(&self) -> Option<LogTime> {
-        if self.roster.tally().keepers > 0 {
+        if self.roster.counts().keepers > 0 {
             return None;
         }
         Some(match self.last_left_at {
@@ -105,8 +105,8 @@ impl OpenRoom {
             return Ok(Vec::new());
         }
         self.check_space(newcomer, old)?;
-        let (before, kept) = (self.figures(), self.roster.tally().keepers);
-        let mut whats = self.send_out(&newcomer.identity, LeaveReason::DuplicateIdentity);
+        let (before, kept) = (self.counts(), self.roster.counts().keepers);
+        let mut whats = self.remove_participant(&newcomer.identity, LeaveReason::DuplicateIdentity);
         let mut participant = newcomer.clone();
         participant.state = ParticipantState::Joined;
         participant.joined_at = at;
@@ -116,7 +116,7 @@ impl OpenRoom {
         whats.push(EventKind::ParticipantJoined(participant.clone()));
         self.roster.insert(Member { participant, exceptions: BTreeSet::new() });
         self.note_departure(at, kept);
-        self.note_figures(before, &mut whats);
+        self.emit_if_counts_changed(before, &mut whats);
         Ok(whats)
     }
 
@@ -129,10 +129,10 @@ impl OpenRoom {
         action: &ParticipantAction,
     ) -> Result<Vec<EventKind>, Reject> {
         self.roster.session(identity, sid)?;
-        let (before, kept) = (self.figures(), self.roster.tally().keepers);
+        let (before, kept) = (self.counts(), self.roster.counts().keepers);
         let mut whats = match action {
             ParticipantAction::Activate => self.activate(identity),
-            ParticipantAction::Leave { reason } => Ok(self.send_out(identity, *reason)),
+            ParticipantAction::Leave { reason } => Ok(self.remove_participant(identity, *reason)),
             ParticipantAction::Update { name, metadata, attributes, by_self } => {
                 self.check_update(identity, *by_self)?;
                 self.update(identity, name.as_deref(), metadata.as_deref(), attributes)
@@ -159,22 +159,22 @@ impl OpenRoom {
             ParticipantAction::SetAudience { audience } => self.set_audience(identity, audience),
         }?;
         self.note_departure(at, kept);
-        self.note_figures(before, &mut whats);
+        self.emit_if_counts_changed(before, &mut whats);
         Ok(whats)
     }
 
     /// Removes the participants hosted by `node` that joined no later than `until`.
     pub(crate) fn lose(&mut self, at: LogTime, node: NodeId, until: LogTime) -> Vec<EventKind> {
-        let (before, kept) = (self.figures(), self.roster.tally().keepers);
+        let (before, kept) = (self.counts(), self.roster.counts().keepers);
         let lost = |who: &&Participant| who.node == node && who.joined_at <= until;
         let lost: Vec<Identity> =
             self.roster.participants().filter(lost).map(|who| who.identity.clone()).collect();
         let mut whats: Vec<EventKind> = lost
             .iter()
-            .flat_map(|identity| self.send_out(identity, LeaveReason::NodeLost))
+            .flat_map(|identity| self.remove_participant(identity, LeaveReason::NodeLost))
             .collect();
         self.note_departure(at, kept);
-        self.note_figures(before, &mut whats);
+        self.emit_if_counts_changed(before, &mut whats);
         whats
     }
 
@@ -183,8 +183,10 @@ impl OpenRoom {
         let last = self.view();
         let identities: Vec<Identity> =
             self.roster.iter().map(|(identity, _)| identity.clone()).collect();
-        let mut whats: Vec<EventKind> =
-            identities.iter().flat_map(|identity| self.send_out(identity, reason)).collect();
+        let mut whats: Vec<EventKind> = identities
+            .iter()
+            .flat_map(|identity| self.remove_participant(identity, reason))
+            .collect();
         whats.push(EventKind::RoomClosed(last, reason));
         whats
     }
@@ -206,7 +208,7 @@ impl OpenRoom {
             limit => limit.min(PARTICIPANTS_MAX),
         };
         let freed = u32::from(old.is_some_and(Participant::counts));
-        if newcomer.counts() && self.roster.tally().participants - freed >= limit {
+        if newcomer.counts() && self.roster.counts().participants - freed >= limit {
             return Err(Reject::RoomFull { limit });
         }
         Ok(())
@@ -255,7 +257,7 @@ impl OpenRoom {
     }
 
     /// Takes a participant out, if it is there, with its tracks.
-    fn send_out(&mut self, identity: &Identity, reason: LeaveReason) -> Vec<EventKind> {
+    fn remove_participant(&mut self, identity: &Identity, reason: LeaveReason) -> Vec<EventKind> {
         let Some(mut gone) = self.roster.remove(identity) else {
             return Vec::new();
         };
@@ -270,22 +272,22 @@ impl OpenRoom {
         whats
     }
 
-    fn figures(&self) -> Figures {
-        let Tally { participants, publishers, recorders, keepers: _ } = self.roster.tally();
+    fn counts(&self) -> RoomCounts {
+        let MemberCounts { participants, publishers, recorders, keepers: _ } = self.roster.counts();
         (participants, publishers, recorders > 0)
     }
 
     /// Takes note of the time when those for whom the room stays open, `kept` until now, are all
     /// gone.
     fn note_departure(&mut self, at: LogTime, kept: u32) {
-        if kept > 0 && self.roster.tally().keepers == 0 {
+        if kept > 0 && self.roster.counts().keepers == 0 {
             self.last_left_at = Some(at);
         }
     }
 
     /// Emits `RoomChanged` if the counts differ from `before`.
-    fn note_figures(&self, before: Figures, whats: &mut Vec<EventKind>) {
-        if self.figures() != before {
+    fn emit_if_counts_changed(&self, before: RoomCounts, whats: &mut Vec<EventKind>) {
+        if self.counts() != before {
             whats.push(EventKind::RoomChanged(self.view()));
         }
     }

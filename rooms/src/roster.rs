@@ -21,7 +21,7 @@ pub(crate) struct Member {
 
 /// How many of each kind are in a room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Tally {
+pub(crate) struct MemberCounts {
     /// Those that count towards the room's size.
     pub(crate) participants: u32,
     /// Those with at least one publication.
@@ -39,12 +39,12 @@ pub(crate) struct Tally {
 pub(crate) struct Roster {
     members: BTreeMap<Identity, Member>,
     owners: BTreeMap<TrackSid, Identity>,
-    tally: Tally,
+    counts: MemberCounts,
 }
 
 impl Roster {
-    pub(crate) fn tally(&self) -> Tally {
-        self.tally
+    pub(crate) fn counts(&self) -> MemberCounts {
+        self.counts
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -98,7 +98,7 @@ impl Roster {
 
     /// Adds a member whose identity is not in the roster.
     pub(crate) fn insert(&mut self, member: Member) {
-        self.tally.add(&member.participant);
+        self.counts.add(&member.participant);
         let identity = &member.participant.identity;
         for track in member.participant.publications.keys() {
             self.owners.insert(track.clone(), identity.clone());
@@ -109,7 +109,7 @@ impl Roster {
     /// Removes a member, and all subscription exceptions for its tracks.
     pub(crate) fn remove(&mut self, identity: &Identity) -> Option<Participant> {
         let Member { participant, .. } = self.members.remove(identity)?;
-        self.tally.subtract(&participant);
+        self.counts.subtract(&participant);
         for track in participant.publications.keys() {
             self.forget(track);
         }
@@ -126,10 +126,10 @@ impl Roster {
     ) -> Result<Participant, Reject> {
         let member = self.members.get_mut(identity).ok_or_else(|| not_found(identity))?;
         let participant = &mut member.participant;
-        self.tally.subtract(participant);
+        self.counts.subtract(participant);
         change(participant);
         participant.version = participant.version.wrapping_add(1);
-        self.tally.add(participant);
+        self.counts.add(participant);
         Ok(participant.clone())
     }
 
@@ -140,10 +140,10 @@ impl Roster {
         publication: Publication,
     ) -> Result<(), Reject> {
         let member = self.members.get_mut(identity).ok_or_else(|| not_found(identity))?;
-        self.tally.subtract(&member.participant);
+        self.counts.subtract(&member.participant);
         self.owners.insert(publication.sid.clone(), identity.clone());
         member.participant.publications.insert(publication.sid.clone(), publication);
-        self.tally.add(&member.participant);
+        self.counts.add(&member.participant);
         Ok(())
     }
 
@@ -155,9 +155,9 @@ impl Roster {
         track: &TrackSid,
     ) -> Option<Publication> {
         let participant = &mut self.members.get_mut(identity)?.participant;
-        self.tally.subtract(participant);
+        self.counts.subtract(participant);
         let publication = participant.publications.remove(track);
-        self.tally.add(participant);
+        self.counts.add(participant);
         if publication.is_some() {
             self.forget(track);
         }
@@ -183,7 +183,7 @@ impl Roster {
     }
 }
 
-impl Tally {
+impl MemberCounts {
     pub(crate) fn add(&mut self, participant: &Participant) {
         self.participants += u32::from(participant.counts());
         self.publishers += u32::from(!participant.publications.is_empty());
@@ -203,7 +203,7 @@ impl From<BTreeMap<Identity, Member>> for Roster {
     fn from(members: BTreeMap<Identity, Member>) -> Self {
         let mut roster = Self::default();
         for (identity, member) in members {
-            roster.tally.add(&member.participant);
+            roster.counts.add(&member.participant);
             for track in member.participant.publications.keys() {
                 roster.owners.insert(track.clone(), identity.clone());
             }

@@ -7,7 +7,7 @@ use proto::{id::RoomName, time::LogTime};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{Rooms, invariant::Broken, room::OpenRoom};
+use crate::{Rooms, invariant::Violation, room::OpenRoom};
 
 /// The layout of snapshots. Raised when a snapshot of the last layout can no longer be read.
 pub const SNAPSHOT_LAYOUT: u16 = 1;
@@ -26,7 +26,7 @@ pub enum RestoreError {
     },
     /// They decode to a state that no commands lead to.
     #[error("the snapshot is incoherent")]
-    Incoherent(#[source] Broken),
+    Incoherent(#[source] Violation),
 }
 
 /// What a snapshot holds. What is derived from it is not written.
@@ -110,7 +110,7 @@ impl Rooms {
                 return Err(RestoreError::Malformed);
             }
         }
-        rooms.find_broken().map_err(RestoreError::Incoherent)?;
+        rooms.find_violation().map_err(RestoreError::Incoherent)?;
         Ok(rooms)
     }
 }

@@ -56,7 +56,7 @@ impl<R: Replica> Control<R> {
 
     /// An egress as it is.
     pub(super) fn mix_of(&self, mix: &EgressId) -> Result<Answer, Refusal> {
-        let found = self.replica.mixes().mix(mix).cloned();
+        let found = self.replica.mixes().egress(mix).cloned();
         let missing = || refusal_of(&Reject::EgressNotFound { egress: mix.clone() });
         found.map(|mix| Answer::Mix(Box::new(mix))).ok_or_else(missing)
     }
@@ -66,7 +66,7 @@ impl<R: Replica> Control<R> {
         let mixes = self.replica.mixes();
         match room {
             Some(room) => mixes.of_room(room).cloned().collect(),
-            None => mixes.mixes().cloned().collect(),
+            None => mixes.egresses().cloned().collect(),
         }
     }
 
@@ -147,7 +147,7 @@ impl<R: Replica> Control<R> {
         let mine = |mix: &Egress| {
             mix.holder.filter(|holder| mix.runs() && holder.node == me && is_due(holder))
         };
-        let claims: Vec<(EgressId, u64)> = (self.replica.mixes().mixes())
+        let claims: Vec<(EgressId, u64)> = (self.replica.mixes().egresses())
             .filter_map(|mix| Some((mix.id.clone(), mine(mix)?.epoch)))
             .collect();
         for (mix, epoch) in claims {
@@ -160,7 +160,7 @@ impl<R: Replica> Control<R> {
 
     /// Loads this node's assigned egresses from the state.
     pub(super) fn hold_mixes(&self) {
-        let mixes = self.replica.mixes().mixes().filter(|mix| self.holds(mix));
+        let mixes = self.replica.mixes().egresses().filter(|mix| self.holds(mix));
         let held: Held = mixes.map(|mix| (mix.id.clone(), mix.clone())).collect();
         self.stage.held.send_replace(held);
     }

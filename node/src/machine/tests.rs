@@ -105,7 +105,7 @@ fn a_mix_is_one_row_that_follows_its_room() {
     apply(&mut house, &mut rows, 7, &room_entry(&close).unwrap());
     let venue = Venue::read(&rows).unwrap();
     assert_eq!(venue, house.venue);
-    assert_eq!(venue.mixes.mix(&"MX_1".into()).unwrap().room_closed_at, Some(LogTime(7)));
+    assert_eq!(venue.mixes.egress(&"MX_1".into()).unwrap().room_closed_at, Some(LogTime(7)));
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn rows_from_before_there_were_mixes_are_read() {
     let mut later = House::default();
     later.restore(&rows);
     apply(&mut later, &mut rows, 6, &mix("MX_1", start("hall")));
-    assert_eq!(Venue::read(&rows).unwrap().mixes.mixes().count(), 1);
+    assert_eq!(Venue::read(&rows).unwrap().mixes.egresses().count(), 1);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use proto::{
     store::{Batch, Direction, ScanControl, View, space},
     time::LogTime,
 };
-use rooms::{RestoreError, Rooms, ingress::Ingresses, live::Mixes};
+use rooms::{RestoreError, Rooms, egress::Egresses, ingress::Ingresses};
 use serde::{Deserialize, Serialize};
 
 /// Row of [`Position`].
@@ -58,7 +58,7 @@ pub(crate) struct Position {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Venue {
     pub(crate) rooms: Rooms,
-    pub(crate) mixes: Mixes,
+    pub(crate) mixes: Egresses,
     pub(crate) ingresses: Ingresses,
     pub(crate) position: Position,
 }
@@ -87,7 +87,7 @@ impl Venue {
         let rooms = Rooms::from_rows(position.at, open.iter().map(Vec::as_slice))?
             .with_revocations(revoked.iter().map(Vec::as_slice))?;
         let mixes = mixes.iter().map(Vec::as_slice);
-        let mixes = Mixes::from_rows(position.at, head.as_deref(), mixes)?;
+        let mixes = Egresses::from_rows(position.at, head.as_deref(), mixes)?;
         let ingresses = Ingresses::from_rows(ingresses.iter().map(Vec::as_slice))?;
         Ok(Self { rooms, mixes, ingresses, position })
     }

@@ -33,12 +33,12 @@ fn encoder() -> Input {
 
 /// A room and its ingresses, as a node has them.
 #[derive(Default)]
-struct House {
+struct TestState {
     rooms: Rooms,
     ingresses: Ingresses,
 }
 
-impl House {
+impl TestState {
     fn ask(&mut self, at: u64, action: Action) -> Result<Vec<Event>, Reject> {
         self.ingresses.apply(LogTime(at), &Command { ingress: "IN_1".into(), action })
     }
@@ -66,7 +66,7 @@ impl House {
 
 #[test]
 fn an_ingress_is_live_while_its_stream_is_in_the_room() {
-    let mut house = House::default();
+    let mut house = TestState::default();
     house.create(encoder(), guest("stage")).unwrap();
     assert_eq!(house.room(2, make::join(make::participant("stage", "PA_0"))), []);
     assert_eq!(house.enter(3, "another", "PA_1"), []);
@@ -80,7 +80,7 @@ fn an_ingress_is_live_while_its_stream_is_in_the_room() {
 
 #[test]
 fn who_is_in_the_room_leaves_it_when_its_ingress_is_another_one_or_none() {
-    let mut house = House::default();
+    let mut house = TestState::default();
     house.create(encoder(), guest("stage")).unwrap();
     house.enter(2, "stage", "PA_1");
     let update = |guest| Action::Update { guest: Box::new(guest) };
@@ -97,14 +97,14 @@ fn who_is_in_the_room_leaves_it_when_its_ingress_is_another_one_or_none() {
 
 #[test]
 fn one_that_is_not_enabled_is_nobodys() {
-    let mut house = House::default();
+    let mut house = TestState::default();
     house.create(encoder(), IngressParticipant { enabled: false, ..guest("stage") }).unwrap();
     assert_eq!(house.enter(2, "stage", "PA_1"), []);
 }
 
 #[test]
 fn what_cannot_be_brought_in_is_said_until_the_stream_ends() {
-    let mut house = House::default();
+    let mut house = TestState::default();
     house.create(encoder(), guest("stage")).unwrap();
     let report = |fault| Action::Report { fault };
     house.ask(2, report(Some(IngressFault::Reordered))).unwrap();
@@ -118,7 +118,7 @@ fn what_cannot_be_brought_in_is_said_until_the_stream_ends() {
 
 #[test]
 fn a_repeated_creation_changes_nothing_and_a_bad_one_is_refused() {
-    let mut house = House::default();
+    let mut house = TestState::default();
     let stream = |name: &str| Input::Stream { name: name.into() };
     assert_eq!(house.create(stream("../x"), guest("stage")), Err(Reject::StreamName));
     assert_eq!(house.create(stream(".x"), guest("stage")), Err(Reject::StreamName));
@@ -159,7 +159,7 @@ fn two_streams_are_never_one_participant() {
 
 #[test]
 fn the_hosts_of_one_room_do_not_take_every_place() {
-    let mut house = House::default();
+    let mut house = TestState::default();
     let mut create = |number: usize| {
         let ingress = alloc::format!("IN_{number}").as_str().into();
         let guest = guest(&alloc::format!("stage {number}"));
@@ -173,7 +173,7 @@ fn the_hosts_of_one_room_do_not_take_every_place() {
 
 #[test]
 fn rows_hold_everything_and_nothing_in_them_is_trusted() {
-    let mut house = House::default();
+    let mut house = TestState::default();
     house.create(encoder(), guest("stage")).unwrap();
     house.enter(2, "stage", "PA_1");
     let row = house.ingresses.row(&"IN_1".into()).unwrap();

@@ -84,9 +84,12 @@ fn a_lost_node_takes_those_with_it_whom_it_carried_until_then() {
          > 2 in, 0 publishing
          node 7 is lost at 15",
     );
-    let loss = rooms.losses(NodeId(7)).next().unwrap();
+    let loss = rooms.node_loss_commands(NodeId(7)).next().unwrap();
     assert_eq!(loss.action, Action::Lose { node: NodeId(7), until: LogTime(20_000) });
-    assert!(rooms.carriers().contains(&NodeId(7)) && rooms.losses(NodeId(9)).next().is_none());
+    assert!(
+        rooms.hosting_nodes().contains(&NodeId(7))
+            && rooms.node_loss_commands(NodeId(9)).next().is_none()
+    );
 }
 
 #[test]

@@ -5,7 +5,7 @@ use alloc::{vec, vec::Vec};
 use proto::{media::Source, time::LogTime};
 
 use super::make::{command, join, of, participant, publication, publish};
-use crate::{RestoreError, Rooms, SNAPSHOT_LAYOUT, invariant::Broken};
+use crate::{RestoreError, Rooms, SNAPSHOT_LAYOUT, invariant::Violation};
 
 fn some_rooms() -> Rooms {
     let mut rooms = Rooms::new();
@@ -51,7 +51,7 @@ fn a_snapshot_of_another_layout_is_named() {
 fn a_snapshot_that_no_commands_lead_to_is_refused() {
     let bytes = some_rooms().snapshot();
     let forged: Vec<u8> = replace(&bytes, b"TR_2", b"TR_1");
-    let broken = Broken::TrackMisfiled { track: "TR_1".into() };
+    let broken = Violation::TrackMisfiled { track: "TR_1".into() };
     assert_eq!(Rooms::restore(&forged), Err(RestoreError::Incoherent(broken)));
 }
 

@@ -139,7 +139,7 @@ impl<R: Replica> Control<R> {
         if !self.others.is_time() {
             return;
         }
-        let mut carriers = self.replica.state().carriers();
+        let mut carriers = self.replica.state().hosting_nodes();
         carriers.remove(&self.replica.node());
         for node in self.others.count(carriers) {
             self.lose(node);
@@ -148,7 +148,7 @@ impl<R: Replica> Control<R> {
 
     /// Proposes removing all participants of a node.
     pub(super) fn lose(&mut self, node: NodeId) {
-        let losses: Vec<Command> = self.replica.state().losses(node).collect();
+        let losses: Vec<Command> = self.replica.state().node_loss_commands(node).collect();
         if losses.is_empty() {
             return;
         }

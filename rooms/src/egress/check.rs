@@ -25,7 +25,8 @@ const INPUT_NAME_BYTES_MAX: usize = 128;
 /// How long a file of a recording may last.
 const FILE_FOR: RangeInclusive<Duration> = Duration::from_mins(1)..=Duration::from_hours(24);
 /// How far screenshots may be apart.
-const SHOTS_EVERY: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_hours(1);
+const THUMBNAIL_INTERVAL: RangeInclusive<Duration> =
+    Duration::from_secs(1)..=Duration::from_hours(1);
 /// Longest address of a target, in bytes.
 const URL_BYTES_MAX: usize = 2_048;
 
@@ -61,7 +62,7 @@ pub(super) fn spec(spec: &EgressSpec) -> Result<(), Reject> {
     let are_good = targets.iter().all(is_target) && targets.iter().enumerate().all(is_once);
     hold(targets.len() <= TARGETS_MAX && are_good, Fault::Targets)?;
     spec.recording.as_ref().map_or(Ok(()), recording)?;
-    let is_often = |shots: Screenshots| SHOTS_EVERY.contains(&shots.every);
+    let is_often = |shots: Screenshots| THUMBNAIL_INTERVAL.contains(&shots.every);
     let has_picture = picture.is_some() && spec.passthrough.is_none();
     hold(spec.screenshots.is_none_or(|s| is_often(s) && has_picture), Fault::Screenshots)?;
     let is_one = matches!(arrangement, Layout::Single { identity: Some(_) });

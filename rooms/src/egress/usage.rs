@@ -8,7 +8,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::Mixes;
+use super::Egresses;
 
 /// The quota period; minutes reset for all accounts at the same time.
 const PERIOD: Duration = Duration::from_hours(24 * 30);
@@ -26,12 +26,12 @@ pub(super) fn period(at: LogTime) -> u64 {
     at.as_secs().checked_div(PERIOD.as_secs()).unwrap_or(0)
 }
 
-impl Mixes {
+impl Egresses {
     /// Refuses an account that has as many egresses as it may, or no minutes left. What runs counts
     /// from its beginning.
-    pub(super) fn check_allowance(&self, start: &Start) -> Result<(), Reject> {
+    pub(super) fn check_quota(&self, start: &Start) -> Result<(), Reject> {
         let allowance = start.quota;
-        let running = self.mixes.values().filter(|m| m.runs() && m.account == start.account);
+        let running = self.egresses.values().filter(|m| m.runs() && m.account == start.account);
         if running.clone().count() >= usize::try_from(allowance.egresses).unwrap_or(usize::MAX) {
             return Err(Reject::TooManyEgresses { limit: allowance.egresses });
         }

@@ -9,14 +9,14 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Mixes, interrupted, set_state};
+use super::{Egresses, interrupted, set_state};
 use crate::Rooms;
 
 /// An egress stays on its node at least this long, even if all publishers are on other nodes: each
 /// move interrupts it.
-const SETTLED_AFTER: Duration = Duration::from_secs(10);
+const REASSIGN_AFTER: Duration = Duration::from_secs(10);
 
-impl Mixes {
+impl Egresses {
     /// The assignments that differ from the current leases: an egress goes to the node that carries
     /// most of the room's tracks, or to the leader while there are none. `reachable` are the nodes
     /// that live, the leader among them.
@@ -33,8 +33,8 @@ impl Mixes {
             let node = match mix.holder {
                 Some(holder) if reachable.contains(&holder.node) => {
                     // The holder hosts no tracks, and another node does.
-                    let is_settled = now.since(holder.since) >= SETTLED_AFTER;
-                    let is_idle = is_settled && !rooms.carries_tracks(&mix.room, holder.node);
+                    let is_settled = now.since(holder.since) >= REASSIGN_AFTER;
+                    let is_idle = is_settled && !rooms.hosts_tracks(&mix.room, holder.node);
                     home.filter(|home| is_idle && *home != holder.node)?
                 }
                 Some(_) | None => home.unwrap_or(leader),
@@ -42,7 +42,7 @@ impl Mixes {
             let instead_of = mix.holder.map(|holder| holder.epoch);
             Some(Command { egress: mix.id.clone(), action: Action::Claim { node, instead_of } })
         };
-        self.mixes.values().filter(|mix| mix.runs()).filter_map(wanted).collect()
+        self.egresses.values().filter(|mix| mix.runs()).filter_map(wanted).collect()
     }
 
     pub(super) fn claim(
@@ -52,7 +52,7 @@ impl Mixes {
         instead_of: Option<u64>,
     ) -> Vec<Event> {
         let holder = |mix: &Egress| mix.holder.map(|holder| holder.epoch);
-        if !self.mixes.get(id).is_some_and(|mix| mix.runs() && holder(mix) == instead_of) {
+        if !self.egresses.get(id).is_some_and(|mix| mix.runs() && holder(mix) == instead_of) {
             return Vec::new();
         }
         self.epoch = self.epoch.saturating_add(1);

@@ -18,7 +18,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::Mixes;
+use super::Egresses;
 use crate::{Rooms, tests::make};
 
 /// A start of an egress of `room` on behalf of the account `shop`.
@@ -38,12 +38,12 @@ fn of(mix: &str, action: Action) -> Command {
 
 /// Rooms and their egresses, as a node has them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct House {
+struct TestState {
     rooms: Rooms,
-    mixes: Mixes,
+    mixes: Egresses,
 }
 
-impl House {
+impl TestState {
     /// With an open room `hall` that does not close by itself.
     fn new() -> Self {
         let mut house = Self::default();

@@ -9,15 +9,15 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Mixes, usage::Usage};
+use super::{Egresses, usage::Usage};
 use crate::RestoreError;
 
 /// The layout of rows. Raised when rows of the last layout can no longer be read.
 const LAYOUT: u16 = 1;
 /// That of an egress's row. Rows of the first layout end where [`EgressOutputs`] begins.
-const MIX_LAYOUT: u16 = 3;
+const EGRESS_LAYOUT: u16 = 3;
 /// Rows of this layout end after it.
-const MADE_LAYOUT: u16 = 2;
+const OUTPUTS_LAYOUT: u16 = 2;
 /// The field they lack: an empty list of missing images.
 const NONE_MISSING: [u8; 1] = [0];
 
@@ -28,7 +28,7 @@ struct Head<U> {
     used: U,
 }
 
-impl Mixes {
+impl Egresses {
     /// Writes what belongs to no single egress, as [`Egresses::from_rows`] reads it.
     #[must_use]
     pub fn head(&self) -> Vec<u8> {
@@ -38,7 +38,7 @@ impl Mixes {
     /// Writes one egress, as [`Egresses::from_rows`] reads it; `None` when there is none.
     #[must_use]
     pub fn row(&self, mix: &EgressId) -> Option<Vec<u8>> {
-        self.mixes.get(mix).map(|mix| write(MIX_LAYOUT, mix))
+        self.egresses.get(mix).map(|mix| write(EGRESS_LAYOUT, mix))
     }
 
     /// Reads a state out of its rows and the latest time something came with. Without a head there
@@ -57,14 +57,14 @@ impl Mixes {
             (mixes.epoch, mixes.used) = (head.epoch, head.used);
         }
         for row in rows {
-            let mix = read_mix(row)?;
+            let mix = read_egress(row)?;
             let is_ahead = mix.holder.is_some_and(|holder| holder.epoch > mixes.epoch);
             let is_named_twice = mixes.index.streams.contains_key(&mix.stream);
             if is_ahead || is_named_twice || mix.since.max(mix.created_at) > mixes.at {
                 return Err(RestoreError::Malformed);
             }
             mixes.index.file(&mix);
-            if mixes.mixes.insert(mix.id.clone(), mix).is_some() {
+            if mixes.egresses.insert(mix.id.clone(), mix).is_some() {
                 return Err(RestoreError::Malformed);
             }
         }
@@ -82,12 +82,12 @@ fn bytes(value: &impl Serialize) -> Vec<u8> {
     postcard::to_allocvec(value).expect("egresses are serialisable")
 }
 
-fn read_mix(row: &[u8]) -> Result<Egress, RestoreError> {
+fn read_egress(row: &[u8]) -> Result<Egress, RestoreError> {
     let (found, mix) = split(row)?;
     match found {
         LAYOUT => value(&[mix, &bytes(&EgressOutputs::default()), &NONE_MISSING].concat()),
-        MADE_LAYOUT => value(&[mix, &NONE_MISSING].concat()),
-        MIX_LAYOUT => value(mix),
+        OUTPUTS_LAYOUT => value(&[mix, &NONE_MISSING].concat()),
+        EGRESS_LAYOUT => value(mix),
         found => Err(RestoreError::Layout { found }),
     }
 }

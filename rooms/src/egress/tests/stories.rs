@@ -18,7 +18,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{House, of, start};
+use super::{TestState, of, start};
 use crate::tests::make;
 
 const SECOND: u64 = 1_000;
@@ -35,19 +35,19 @@ fn claim(node: u16, instead_of: Option<u64>) -> Action {
     Action::Claim { node: NodeId(node), instead_of }
 }
 
-impl House {
+impl TestState {
     fn state(&self, mix: &str) -> EgressState {
-        self.mixes.mix(&mix.into()).unwrap().state
+        self.mixes.egress(&mix.into()).unwrap().state
     }
 
     fn epoch(&self, mix: &str) -> u64 {
-        self.mixes.mix(&mix.into()).unwrap().holder.unwrap().epoch
+        self.mixes.egress(&mix.into()).unwrap().holder.unwrap().epoch
     }
 }
 
 #[test]
 fn a_room_is_pushed_once_and_its_next_mix_has_the_same_stream() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     house.start(1, "MX_1", start("hall", "first")).unwrap();
     let stream = "first".into();
     let refused = house.start(2, "MX_2", start("hall", "second"));
@@ -61,7 +61,7 @@ fn a_room_is_pushed_once_and_its_next_mix_has_the_same_stream() {
 
 #[test]
 fn a_name_is_kept_for_an_hour_and_then_anybodys() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     let other = || Start { stream: StreamNaming::Exactly("first".into()), ..start("yard", "-") };
     let open = make::command("yard", make::create(RoomSettings::default()));
     house.rooms.apply(LogTime(0), &open).unwrap();
@@ -77,7 +77,7 @@ fn a_name_is_kept_for_an_hour_and_then_anybodys() {
 
 #[test]
 fn a_mix_outlives_its_room_by_a_minute() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     house.room(SECOND, RoomAction::Close);
     let due = SECOND + ms(ROOM_GRACE);
@@ -93,7 +93,7 @@ fn a_mix_outlives_its_room_by_a_minute() {
 
 #[test]
 fn of_two_nodes_that_claim_a_mix_the_first_gets_it() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     house.ask(1, "MX_1", claim(1, None)).unwrap();
     assert_eq!(house.ask(1, "MX_1", claim(2, None)), Ok(vec![]));
@@ -112,11 +112,11 @@ fn of_two_nodes_that_claim_a_mix_the_first_gets_it() {
 
 #[test]
 fn a_mix_goes_where_the_tracks_are_and_from_a_dead_node_to_another() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     let nodes = |ids: &[u16]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let all = nodes(&[1, 2, 3]);
-    let assign = |house: &House, nodes: &BTreeSet<NodeId>, now| {
+    let assign = |house: &TestState, nodes: &BTreeSet<NodeId>, now| {
         house.mixes.assignments(&house.rooms, NodeId(3), nodes, LogTime(now))
     };
     assert_eq!(assign(&house, &all, 1), [of("MX_1", claim(1, None))]);
@@ -134,7 +134,7 @@ fn a_mix_goes_where_the_tracks_are_and_from_a_dead_node_to_another() {
 
 #[test]
 fn a_version_that_was_changed_meanwhile_is_told() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     let spec = |url: &str| {
         let targets = vec![Target { url: url.into() }];
@@ -153,21 +153,21 @@ fn a_version_that_was_changed_meanwhile_is_told() {
         pushes: vec![PushState::TimedOut],
     };
     house.ask(4, "MX_1", push(1)).unwrap();
-    assert_eq!(house.mixes.mix(&"MX_1".into()).unwrap().pushes[0].state, PushState::Connecting);
+    assert_eq!(house.mixes.egress(&"MX_1".into()).unwrap().pushes[0].state, PushState::Connecting);
     house.ask(5, "MX_1", push(2)).unwrap();
-    assert_eq!(house.mixes.mix(&"MX_1".into()).unwrap().pushes[0].state, PushState::TimedOut);
+    assert_eq!(house.mixes.egress(&"MX_1".into()).unwrap().pushes[0].state, PushState::TimedOut);
 }
 
 #[test]
 fn size_and_rates_of_a_picture_change_while_a_mix_runs_but_not_whether_there_is_one() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     let spec = |video| EgressSpec { video, ..EgressSpec::default() };
     let large = VideoSpec::default();
     let small = VideoSpec { width: 640, height: 360, fps: 15, ..large };
     house.start(0, "MX_1", Start { spec: spec(Some(large)), ..start("hall", "s") }).unwrap();
     let update = |spec| Action::Update { version: None, spec: alloc::boxed::Box::new(spec) };
     house.ask(1, "MX_1", update(spec(Some(small)))).unwrap();
-    let mix = house.mixes.mix(&"MX_1".into()).unwrap();
+    let mix = house.mixes.egress(&"MX_1".into()).unwrap();
     assert_eq!((mix.version, mix.spec.video), (2, Some(small)));
     let odd = VideoSpec { width: 641, ..small };
     let refused = house.ask(2, "MX_1", update(spec(Some(odd))));
@@ -177,7 +177,7 @@ fn size_and_rates_of_a_picture_change_while_a_mix_runs_but_not_whether_there_is_
 
 #[test]
 fn an_account_has_so_many_mixes_and_minutes() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     let named = |stream: &str, quota| {
         let stream = StreamNaming::Exactly(stream.into());
         Start { stream, quota, ..start("hall", "-") }
@@ -191,13 +191,13 @@ fn an_account_has_so_many_mixes_and_minutes() {
     let spent = Err(Reject::MinutesUsedUp { minutes: 2 });
     assert_eq!(house.start(120 * SECOND, "MX_3", named("c", one)), spent);
     let month = 31 * 24 * 3_600 * SECOND;
-    house.rooms = House::new().rooms;
+    house.rooms = TestState::new().rooms;
     house.start(month, "MX_3", named("c", one)).unwrap();
 }
 
 #[test]
 fn a_mix_that_nothing_comes_out_of_fails_after_an_hour() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     house.ask(ms(SILENT_MAX), "MX_1", Action::Expire).unwrap();
     assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::Failed));
@@ -209,7 +209,7 @@ fn a_mix_that_nothing_comes_out_of_fails_after_an_hour() {
 
 #[test]
 fn a_room_that_is_not_open_is_not_mixed() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     let missing = Err(Reject::RoomNotFound { room: "cellar".into() });
     assert_eq!(house.start(0, "MX_1", start("cellar", "s")), missing);
 }
@@ -219,16 +219,16 @@ fn file(name: &str, is_uploading: bool) -> File {
 }
 
 /// Reports a file; returns the resulting events and the file count.
-fn tell(house: &mut House, at: u64, was: &str, file: File) -> (Vec<EventKind>, usize) {
+fn tell(house: &mut TestState, at: u64, was: &str, file: File) -> (Vec<EventKind>, usize) {
     let file = alloc::boxed::Box::new(file);
     let events = house.ask(at, "MX_1", Action::File { was: was.into(), file }).unwrap();
     let whats = events.iter().map(|event| event.kind).collect();
-    (whats, house.mixes.mix(&"MX_1".into()).unwrap().outputs.files.len())
+    (whats, house.mixes.egress(&"MX_1".into()).unwrap().outputs.files.len())
 }
 
 #[test]
 fn a_recorded_mix_that_ended_is_settled_when_its_files_are_where_they_stay() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
     house.start(0, "MX_1", Start { spec, ..start("hall", "s") }).unwrap();
     house.ask(1, "MX_1", claim(2, None)).unwrap();
@@ -242,13 +242,13 @@ fn a_recorded_mix_that_ended_is_settled_when_its_files_are_where_they_stay() {
     };
     house.ask(5, "MX_1", filed(1, 1)).unwrap();
     assert_eq!(
-        house.mixes.mix(&"MX_1".into()).unwrap().outputs.waits,
+        house.mixes.egress(&"MX_1".into()).unwrap().outputs.waits,
         ended[0].egress.outputs.waits
     );
     house.ask(5, "MX_1", filed(2, 3)).unwrap();
     house.ask(5, "MX_1", filed(2, 3)).unwrap();
     assert_eq!(
-        house.mixes.mix(&"MX_1".into()).unwrap().outputs.thumbnails.count,
+        house.mixes.egress(&"MX_1".into()).unwrap().outputs.thumbnails.count,
         6,
         "each is counted once"
     );
@@ -259,7 +259,7 @@ fn a_recorded_mix_that_ended_is_settled_when_its_files_are_where_they_stay() {
 
 #[test]
 fn a_mix_waits_five_minutes_for_the_files_of_a_dead_node() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
     house.start(0, "MX_1", Start { spec, ..start("hall", "s") }).unwrap();
     house.ask(0, "MX_1", claim(2, None)).unwrap();
@@ -277,7 +277,7 @@ fn a_mix_waits_five_minutes_for_the_files_of_a_dead_node() {
 
 #[test]
 fn a_mix_of_an_earlier_program_is_read() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     let (row, head) = (house.mixes.row(&"MX_1".into()).unwrap(), house.mixes.head());
     // In layout 2 nothing was said of missing images: there are none. In layout 1 nothing of files
@@ -285,18 +285,18 @@ fn a_mix_of_an_earlier_program_is_read() {
     for (layout, lacks) in [(2, 1), (1, 6)] {
         let before = &row[1..row.len() - lacks];
         let row = [&[layout][..], before].concat();
-        let read = crate::live::Mixes::from_rows(LogTime(0), Some(&head), [row.as_slice()]);
+        let read = crate::egress::Egresses::from_rows(LogTime(0), Some(&head), [row.as_slice()]);
         assert_eq!(read.as_ref(), Ok(&house.mixes), "layout {layout}");
     }
 }
 
 #[test]
 fn pictures_that_a_holder_lacks_are_told_until_it_has_them_or_they_are_not_wanted() {
-    let mut house = House::new();
+    let mut house = TestState::new();
     let mut spec = EgressSpec::default();
     spec.canvas.backdrop = Some("hall.jpg".into());
     house.start(0, "MX_1", Start { spec: spec.clone(), ..start("hall", "s") }).unwrap();
-    let missing = |house: &House| house.mixes.mix(&"MX_1".into()).unwrap().missing.clone();
+    let missing = |house: &TestState| house.mixes.egress(&"MX_1".into()).unwrap().missing.clone();
     let miss = |epoch, name: &str| Action::MissingImages { epoch, images: vec![name.into()] };
     let mut epoch = 0;
     for (node, instead_of) in [(1, None), (2, Some(1))] {

@@ -12,7 +12,7 @@ use proto::{
     unit::Bitrate,
 };
 
-use crate::live::check;
+use crate::egress::check;
 
 const MINUTE: Duration = Duration::from_mins(1);
 

@@ -16,8 +16,8 @@ use proto::{
     time::LogTime,
 };
 
-use super::{House, reference::Reference};
-use crate::{live::Mixes, tests::make};
+use super::{TestState, reference::Reference};
+use crate::{egress::Egresses, tests::make};
 
 /// Something that is committed.
 #[derive(Clone, Debug)]
@@ -121,7 +121,7 @@ fn history() -> impl Strategy<Value = Vec<Step>> {
     })
 }
 
-impl House {
+impl TestState {
     fn apply(&mut self, (at, entry): &Step) -> Result<Vec<Event>, Reject> {
         // As the machine of the log does: one clock for both.
         let at = LogTime(*at).max(self.rooms.at()).max(self.mixes.at);
@@ -138,7 +138,7 @@ impl House {
     fn meant(&self, (at, entry): &Step) -> Step {
         let mut entry = entry.clone();
         if let Entry::Mix(Command { egress, action }) = &mut entry
-            && let Some(holder) = self.mixes.mix(egress).and_then(|mix| mix.holder)
+            && let Some(holder) = self.mixes.egress(egress).and_then(|mix| mix.holder)
             && let Action::Claim { instead_of: Some(epoch), .. }
             | Action::Release { epoch }
             | Action::Report { epoch, .. }
@@ -155,15 +155,15 @@ impl House {
     }
 }
 
-fn restored(mixes: &Mixes) -> Mixes {
-    let rows: Vec<Vec<u8>> = mixes.mixes().filter_map(|mix| mixes.row(&mix.id)).collect();
-    Mixes::from_rows(mixes.at, Some(&mixes.head()), rows.iter().map(Vec::as_slice)).unwrap()
+fn restored(mixes: &Egresses) -> Egresses {
+    let rows: Vec<Vec<u8>> = mixes.egresses().filter_map(|mix| mixes.row(&mix.id)).collect();
+    Egresses::from_rows(mixes.at, Some(&mixes.head()), rows.iter().map(Vec::as_slice)).unwrap()
 }
 
-fn assert_like_reference(mixes: &Mixes, reference: &Reference) {
-    assert_eq!(mixes.mixes().count(), reference.mixes.len(), "{mixes:?}");
+fn assert_like_reference(mixes: &Egresses, reference: &Reference) {
+    assert_eq!(mixes.egresses().count(), reference.mixes.len(), "{mixes:?}");
     for known in &reference.mixes {
-        let mix = mixes.mix(&known.id).unwrap();
+        let mix = mixes.egress(&known.id).unwrap();
         let holder = mix.holder.map(|holder| (holder.node.0, holder.epoch));
         let found = (&mix.room, &mix.stream, mix.version, mix.state, holder);
         let expected = (&known.room, &known.stream, known.version, known.state, known.holder);
@@ -176,7 +176,7 @@ proptest! {
 
     #[test]
     fn random_histories_end_where_the_reference_ends(steps in history()) {
-        let mut house = House::default();
+        let mut house = TestState::default();
         let mut reference = Reference::default();
         for step in &steps {
             let (step, open) = (&house.meant(step), house.open());
@@ -199,7 +199,7 @@ proptest! {
 
     #[test]
     fn events_alone_tell_the_whole_state(steps in history()) {
-        let mut house = House::default();
+        let mut house = TestState::default();
         let mut mirror: BTreeMap<EgressId, Egress> = BTreeMap::new();
         for step in &steps {
             for Event { kind, egress } in house.apply(&house.meant(step)).unwrap_or_default() {
@@ -219,13 +219,13 @@ proptest! {
                     }
                 }
             }
-            prop_assert!(mirror.values().eq(house.mixes.mixes()));
+            prop_assert!(mirror.values().eq(house.mixes.egresses()));
         }
     }
 
     #[test]
     fn a_refusal_and_a_repetition_change_nothing(steps in history()) {
-        let mut house = House::default();
+        let mut house = TestState::default();
         for step in steps.iter().filter(|step| matches!(step.1, Entry::Mix(_))) {
             let (step, before) = (&house.meant(step), house.mixes.clone());
             let first = house.apply(step);
@@ -234,7 +234,7 @@ proptest! {
             let second = house.apply(step);
             if first.is_err() || first == Ok(Vec::new()) {
                 prop_assert_eq!(&first, &second);
-                prop_assert_eq!(Mixes { at: after.at, ..before }, after);
+                prop_assert_eq!(Egresses { at: after.at, ..before }, after);
             } else {
                 prop_assert!(second.is_err() || second == Ok(Vec::new()), "{:?}: {:?}", step, second);
             }
@@ -243,7 +243,7 @@ proptest! {
 
     #[test]
     fn a_replica_that_is_restored_goes_on_like_the_others(steps in history(), cut in 0..120_usize) {
-        let (mut one, mut other) = (House::default(), House::default());
+        let (mut one, mut other) = (TestState::default(), TestState::default());
         for (index, step) in steps.iter().enumerate() {
             let step = &one.meant(step);
             prop_assert_eq!(one.apply(step), other.apply(step));
@@ -263,7 +263,7 @@ fn histories_reach_what_they_are_to_test() {
     let mut runner = TestRunner::new(config());
     let mut seen: BTreeMap<String, u32> = BTreeMap::new();
     for _ in 0..200 {
-        let mut house = House::default();
+        let mut house = TestState::default();
         for step in &history().new_tree(&mut runner).unwrap().current() {
             let result = house.apply(&house.meant(step));
             for event in result.iter().flatten() {

@@ -9,7 +9,7 @@ use proto::{
     id::{EgressId, NodeId},
 };
 
-use super::Mixes;
+use super::Egresses;
 
 /// What an egress that ends waits for.
 pub(super) fn waits(mix: &Egress) -> Option<PendingOutput> {
@@ -20,7 +20,7 @@ pub(super) fn waits(mix: &Egress) -> Option<PendingOutput> {
         .or_else(|| is_moving.then_some(PendingOutput::Store))
 }
 
-impl Mixes {
+impl Egresses {
     /// Records a file from any node: one that an earlier holder finishes late also belongs to this
     /// egress.
     pub(super) fn file(&mut self, id: &EgressId, was: &str, file: &File) -> Vec<Event> {
@@ -55,7 +55,7 @@ impl Mixes {
 
     /// `events` if the egress still waits for something; otherwise that it does not.
     fn settled(&mut self, id: &EgressId, events: Vec<Event>) -> Vec<Event> {
-        let is_settled = self.mixes.get(id).is_some_and(|mix| {
+        let is_settled = self.egresses.get(id).is_some_and(|mix| {
             let is_moving = mix.outputs.files.iter().any(|file| file.is_uploading);
             mix.outputs.waits == Some(PendingOutput::Store) && !is_moving
         });

@@ -10,7 +10,7 @@
 
 mod check;
 mod lease;
-mod made;
+mod outputs;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -42,14 +42,14 @@ use crate::Rooms;
 
 /// Every egress that runs, and those that ended recently.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Mixes {
+pub struct Egresses {
     /// The latest time something came with.
     at: LogTime,
     /// The last epoch that was given.
     epoch: u64,
     /// What accounts used of their minutes.
     used: BTreeMap<String, Usage>,
-    mixes: BTreeMap<EgressId, Egress>,
+    egresses: BTreeMap<EgressId, Egress>,
     index: Index,
 }
 
@@ -66,7 +66,7 @@ struct Index {
 
 type Outcome = Result<Vec<Event>, Reject>;
 
-impl Mixes {
+impl Egresses {
     /// Applies a committed command. `rooms` is the state of the rooms at this place of the log.
     ///
     /// # Errors
@@ -118,20 +118,20 @@ impl Mixes {
 
     /// An egress, running or ended recently.
     #[must_use]
-    pub fn mix(&self, id: &EgressId) -> Option<&Egress> {
-        self.mixes.get(id)
+    pub fn egress(&self, id: &EgressId) -> Option<&Egress> {
+        self.egresses.get(id)
     }
 
     /// Every egress, by id.
-    pub fn mixes(&self) -> impl Iterator<Item = &Egress> {
-        self.mixes.values()
+    pub fn egresses(&self) -> impl Iterator<Item = &Egress> {
+        self.egresses.values()
     }
 
     /// The egresses of a room, the oldest first.
     pub fn of_room(&self, room: &RoomName) -> impl DoubleEndedIterator<Item = &Egress> {
         let from = (room.clone(), LogTime(0), EgressId::from(""));
         let to = (room.clone(), LogTime(u64::MAX), EgressId::from(""));
-        self.index.rooms.range(from..to).filter_map(|(_, _, id)| self.mixes.get(id))
+        self.index.rooms.range(from..to).filter_map(|(_, _, id)| self.egresses.get(id))
     }
 
     /// The egresses about which [`Action::Expire`] does something at a time, the first to be due
@@ -141,11 +141,11 @@ impl Mixes {
     }
 
     fn known(&self, id: &EgressId) -> Result<&Egress, Reject> {
-        self.mixes.get(id).ok_or_else(|| Reject::EgressNotFound { egress: id.clone() })
+        self.egresses.get(id).ok_or_else(|| Reject::EgressNotFound { egress: id.clone() })
     }
 
     fn start(&mut self, id: &EgressId, start: &Start, rooms: &Rooms) -> Outcome {
-        if self.mixes.contains_key(id) {
+        if self.egresses.contains_key(id) {
             return Ok(Vec::new());
         }
         check::id(id.as_str())?;
@@ -155,8 +155,8 @@ impl Mixes {
             return Err(Reject::RoomNotFound { room: start.room.clone() });
         }
         let (stream, earlier) = self.name(start)?;
-        self.check_allowance(start)?;
-        if earlier.is_none() && self.mixes.len() >= EGRESSES_MAX {
+        self.check_quota(start)?;
+        if earlier.is_none() && self.egresses.len() >= EGRESSES_MAX {
             return Err(too_many(EGRESSES_MAX));
         }
         let forgotten = earlier.and_then(|earlier| self.forget(&earlier));
@@ -177,7 +177,7 @@ impl Mixes {
             missing: Vec::new(),
         };
         self.index.file(&egress);
-        self.mixes.insert(id.clone(), egress.clone());
+        self.egresses.insert(id.clone(), egress.clone());
         let forgotten = forgotten.map(|egress| Event { kind: EventKind::Forgotten, egress });
         Ok(forgotten.into_iter().chain([Event { kind: EventKind::Started, egress }]).collect())
     }
@@ -191,7 +191,8 @@ impl Mixes {
             }
         };
         check::stream(name)?;
-        let Some(earlier) = self.index.streams.get(name).and_then(|id| self.mixes.get(id)) else {
+        let Some(earlier) = self.index.streams.get(name).and_then(|id| self.egresses.get(id))
+        else {
             return Ok((name.clone(), None));
         };
         if earlier.runs() {
@@ -242,7 +243,7 @@ impl Mixes {
         (version, pushes): (u32, &[PushState]),
     ) -> Vec<Event> {
         let holds = |mix: &&Egress| mix.holder.is_some_and(|holder| holder.epoch == epoch);
-        if self.mixes.get(id).filter(|mix| mix.runs()).filter(holds).is_none() {
+        if self.egresses.get(id).filter(|mix| mix.runs()).filter(holds).is_none() {
             return Vec::new();
         }
         if health == EgressHealth::Failed {
@@ -278,7 +279,7 @@ impl Mixes {
 
     fn expire(&mut self, id: &EgressId) -> Vec<Event> {
         let Some(mix) =
-            self.mixes.get(id).filter(|mix| due_at(mix).is_some_and(|due| due <= self.at))
+            self.egresses.get(id).filter(|mix| due_at(mix).is_some_and(|due| due <= self.at))
         else {
             return Vec::new();
         };
@@ -300,7 +301,7 @@ impl Mixes {
     fn end(&mut self, id: &EgressId, reason: EndReason) -> Vec<Event> {
         let at = self.at;
         let mut events = self.change(id, |mix| {
-            mix.outputs.waits = made::waits(mix);
+            mix.outputs.waits = outputs::waits(mix);
             set_state(mix, EgressState::Ended(reason), at);
             mix.holder = None;
             mix.room_closed_at = None;
@@ -314,7 +315,7 @@ impl Mixes {
 
     /// Changes an egress and reindexes it; emits an event if it differs.
     fn change(&mut self, id: &EgressId, change: impl FnOnce(&mut Egress)) -> Vec<Event> {
-        let Some(mix) = self.mixes.get_mut(id) else { return Vec::new() };
+        let Some(mix) = self.egresses.get_mut(id) else { return Vec::new() };
         let before = mix.clone();
         change(mix);
         if *mix == before {
@@ -326,7 +327,7 @@ impl Mixes {
     }
 
     fn forget(&mut self, id: &EgressId) -> Option<Egress> {
-        let mix = self.mixes.remove(id)?;
+        let mix = self.egresses.remove(id)?;
         self.index.unfile(&mix);
         Some(mix)
     }
