@@ -13,16 +13,17 @@ use proto::im::{
 };
 
 use crate::{
-    asker::{Asker, existing},
-    check, key, profile, session,
+    actor::{VerifiedActor, existing},
+    check,
+    expiry::{self, ExpiryTask},
+    key, profile, session,
     tx::Tx,
-    wheel::{self, Task},
 };
 
 /// Applies an action to an account.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     user: &UserId,
     action: &AccountAction,
 ) -> Result<Reply, Reject> {
@@ -72,7 +73,7 @@ pub(crate) fn act(
 /// Makes several accounts.
 pub(crate) fn import(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     accounts: &[NewAccount],
 ) -> Result<Reply, Reject> {
     asker.backend_only()?;
@@ -134,7 +135,7 @@ fn set_state(tx: &mut Tx<'_>, user: &UserId, state: AccountState) -> Result<Repl
     if state == AccountState::Disabled {
         revoke(tx, user, &mut account, Keep::Nothing, SessionEnd::Disabled);
     } else {
-        tell_state(tx, user, &account);
+        emit_state(tx, user, &account);
     }
     tx.put(key::account(user), &account);
     tx.changed(user, Entity::Account);
@@ -149,7 +150,7 @@ fn delete(tx: &mut Tx<'_>, user: &UserId) -> Result<Reply, Reject> {
     tx.put(key::account(user), &account);
     tx.remove(key::credential(user));
     tx.remove(key::profile(user));
-    wheel::file(tx, tx.at, &Task::ForgetAccount(user.clone()));
+    expiry::schedule(tx, tx.at, &ExpiryTask::ForgetAccount(user.clone()));
     Ok(Reply::Done)
 }
 
@@ -181,11 +182,11 @@ fn set_rules(tx: &mut Tx<'_>, user: &UserId, rules: ContactRules) -> Result<Repl
 /// Voids all tokens and ends logins. The caller writes the account.
 fn revoke(tx: &mut Tx<'_>, user: &UserId, account: &mut Account, keep: Keep, why: SessionEnd) {
     account.epoch = account.epoch.wrapping_add(1);
-    tell_state(tx, user, account);
+    emit_state(tx, user, account);
     session::end_all(tx, user, account, keep, why);
 }
 
-fn tell_state(tx: &mut Tx<'_>, user: &UserId, account: &Account) {
+fn emit_state(tx: &mut Tx<'_>, user: &UserId, account: &Account) {
     let (state, epoch) = (account.state, account.epoch);
-    tx.tell(Event::AccountChanged { user: user.clone(), state, epoch });
+    tx.emit(Event::AccountChanged { user: user.clone(), state, epoch });
 }

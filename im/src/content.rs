@@ -55,7 +55,7 @@ fn bytes(content: &Content) -> usize {
     match content {
         Content::Text { text } => text.len(),
         Content::Image { file, preview } | Content::Video { file, preview, .. } => {
-            of_file(file) + of_picture(preview)
+            of_file(file) + of_preview(preview)
         }
         Content::Voice { file, .. } | Content::File { file } => of_file(file),
         // A location without a title is not empty.
@@ -73,6 +73,6 @@ const fn of_file(file: &File) -> usize {
     file.url.len() + file.name.len() + file.mime.len() + file.digest.len()
 }
 
-const fn of_picture(picture: &Preview) -> usize {
+const fn of_preview(picture: &Preview) -> usize {
     picture.thumbnail.len()
 }

@@ -11,10 +11,10 @@ use proto::im::{
     reject::{LimitKind, Part},
 };
 
-use crate::{asker::Asker, check, key, tx::Tx};
+use crate::{actor::VerifiedActor, check, key, tx::Tx};
 
 /// A conversation with one participant's part in it.
-struct Share<'a> {
+struct Participation<'a> {
     user: &'a UserId,
     conversation: &'a ConversationId,
     head: Head,
@@ -25,7 +25,7 @@ struct Share<'a> {
 /// Does what a user asks about a conversation of its.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     conversation: &ConversationId,
     action: &ConversationAction,
 ) -> Result<Reply, Reject> {
@@ -38,7 +38,7 @@ pub(crate) fn act(
     let (Some(head), Some(member), Some(own)) = found else {
         return Err(Reject::ConversationNotFound);
     };
-    let part = Share { user, conversation, head, member, own };
+    let part = Participation { user, conversation, head, member, own };
     match action {
         ConversationAction::Read { seq } => read(tx, part, *seq),
         ConversationAction::Delivered { seq } => delivered(tx, part, *seq),
@@ -49,7 +49,7 @@ pub(crate) fn act(
     }
 }
 
-fn read(tx: &mut Tx<'_>, mut part: Share<'_>, seq: Sequence) -> Result<Reply, Reject> {
+fn read(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Result<Reply, Reject> {
     if seq > part.head.head {
         return Err(Reject::MessageNotFound { seq });
     }
@@ -60,7 +60,7 @@ fn read(tx: &mut Tx<'_>, mut part: Share<'_>, seq: Sequence) -> Result<Reply, Re
 }
 
 /// Moves the read cursor forward; returns whether it moved.
-fn move_read(tx: &mut Tx<'_>, part: &mut Share<'_>, seq: Sequence) -> bool {
+fn move_read(tx: &mut Tx<'_>, part: &mut Participation<'_>, seq: Sequence) -> bool {
     if seq <= part.member.read {
         return false;
     }
@@ -81,9 +81,9 @@ fn counted_at(tx: &Tx<'_>, conversation: &ConversationId, head: &Head, seq: Sequ
     message.map_or(head.counted_before, |message| message.counted)
 }
 
-fn keep_cursors(tx: &mut Tx<'_>, part: &Share<'_>) {
+fn keep_cursors(tx: &mut Tx<'_>, part: &Participation<'_>) {
     tx.put(key::member(part.conversation, part.user), &part.member);
-    tx.tell(Event::Receipt {
+    tx.emit(Event::Receipt {
         conversation: part.conversation.clone(),
         user: part.user.clone(),
         read: part.member.read,
@@ -91,7 +91,7 @@ fn keep_cursors(tx: &mut Tx<'_>, part: &Share<'_>) {
     });
 }
 
-fn delivered(tx: &mut Tx<'_>, mut part: Share<'_>, seq: Sequence) -> Result<Reply, Reject> {
+fn delivered(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Result<Reply, Reject> {
     if seq > part.head.head {
         return Err(Reject::MessageNotFound { seq });
     }
@@ -102,7 +102,11 @@ fn delivered(tx: &mut Tx<'_>, mut part: Share<'_>, seq: Sequence) -> Result<Repl
     Ok(Reply::Done)
 }
 
-fn update(tx: &mut Tx<'_>, part: Share<'_>, change: &SettingsChange) -> Result<Reply, Reject> {
+fn update(
+    tx: &mut Tx<'_>,
+    part: Participation<'_>,
+    change: &SettingsChange,
+) -> Result<Reply, Reject> {
     let old = &part.own.settings;
     let settings = ConversationSettings {
         pinned: change.pinned.unwrap_or(old.pinned),
@@ -117,7 +121,7 @@ fn update(tx: &mut Tx<'_>, part: Share<'_>, change: &SettingsChange) -> Result<R
         return Ok(Reply::Done);
     }
     if settings.pinned && !old.pinned {
-        let pinned = tx.tally(part.user).pinned;
+        let pinned = tx.account_counts(part.user).pinned;
         check::room(LimitKind::PinnedConversations, pinned, PINNED_CONVERSATIONS_MAX)?;
     }
     count_pinned(tx, part.user, old.pinned, settings.pinned);
@@ -139,12 +143,12 @@ pub(crate) fn count_pinned(tx: &mut Tx<'_>, user: &UserId, before: bool, after: 
     }
 }
 
-fn keep(tx: &mut Tx<'_>, part: &Share<'_>, own: &UserConversation) {
+fn keep(tx: &mut Tx<'_>, part: &Participation<'_>, own: &UserConversation) {
     tx.put(key::own(part.user, part.conversation), own);
     tx.changed(part.user, Entity::Conversation(part.conversation.clone()));
 }
 
-fn clear(tx: &mut Tx<'_>, mut part: Share<'_>) -> Reply {
+fn clear(tx: &mut Tx<'_>, mut part: Participation<'_>) -> Reply {
     let head = part.head.head;
     let moved = move_read(tx, &mut part, head);
     if moved || part.own.cleared < head {
@@ -153,7 +157,7 @@ fn clear(tx: &mut Tx<'_>, mut part: Share<'_>) -> Reply {
     Reply::Done
 }
 
-fn hide(tx: &mut Tx<'_>, mut part: Share<'_>, and_clear: bool) -> Reply {
+fn hide(tx: &mut Tx<'_>, mut part: Participation<'_>, and_clear: bool) -> Reply {
     let head = part.head.head;
     let mut own = UserConversation { hidden: Some(head), ..part.own.clone() };
     own.settings.pinned = false;
@@ -171,7 +175,7 @@ fn hide(tx: &mut Tx<'_>, mut part: Share<'_>, and_clear: bool) -> Reply {
 
 fn hide_messages(
     tx: &mut Tx<'_>,
-    part: &Share<'_>,
+    part: &Participation<'_>,
     seqs: &BTreeSet<Sequence>,
 ) -> Result<Reply, Reject> {
     check::within(Part::List, seqs.len(), PAGE_MAX)?;

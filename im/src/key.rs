@@ -22,10 +22,10 @@ use proto::{
 };
 
 use crate::{
+    expiry::ExpiryTask,
     group::{Attributes, Counters},
-    keyed::Done,
-    live::LiveTally,
-    wheel::Task,
+    idempotency::CompletedRequest,
+    live_chat_lease::LeaseCount,
 };
 
 /// The tables. A letter is never used for another table.
@@ -161,7 +161,7 @@ pub(crate) fn device(user: &UserId, device: &DeviceId) -> Row<Device> {
     Key::of(table::DEVICE).user(user).text(device.as_str()).row()
 }
 
-pub(crate) fn tally(user: &UserId) -> Row<AccountCounts> {
+pub(crate) fn account_counts(user: &UserId) -> Row<AccountCounts> {
     Key::of(table::TALLY).user(user).row()
 }
 
@@ -212,7 +212,7 @@ pub(crate) fn live(room: &LiveChatId) -> Row<LiveChatLease> {
 }
 
 /// What is known of all live chats together.
-pub(crate) fn live_tally() -> Row<LiveTally> {
+pub(crate) fn lease_count() -> Row<LeaseCount> {
     Key::of(table::LIVE_TALLY).row()
 }
 
@@ -264,12 +264,12 @@ pub(crate) fn message(conversation: &ConversationId, seq: Sequence) -> Row<Messa
 }
 
 /// What was done for a client's key, in a bucket of time.
-pub(crate) fn done(
+pub(crate) fn completed_request(
     bucket: u64,
     conversation: &ConversationId,
     user: &UserId,
     key: ClientKey,
-) -> Row<Done> {
+) -> Row<CompletedRequest> {
     Key::of(table::DONE).number(bucket).conversation(conversation).user(user).raw(&key.0).row()
 }
 
@@ -322,7 +322,7 @@ pub(crate) fn mentions(conversation: &ConversationId, user: Option<&UserId>) -> 
 }
 
 /// Work that is due at a time.
-pub(crate) fn wheel(due: LogTime, task: &Task) -> Row<()> {
+pub(crate) fn expiry_task(due: LogTime, task: &ExpiryTask) -> Row<()> {
     Key::of(table::WHEEL).number(due.0).raw(&crate::tx::encode(task)).row()
 }
 

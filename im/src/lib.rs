@@ -77,23 +77,23 @@ extern crate alloc;
 extern crate std;
 
 mod account;
-mod asker;
+mod actor;
 mod check;
 mod content;
 mod conversation;
+mod expiry;
 mod group;
+mod idempotency;
 mod invariant;
 mod key;
-mod keyed;
-mod live;
+mod live_chat_lease;
 mod message;
+mod message_edit;
 mod profile;
 mod query;
 mod relation;
-mod revise;
 mod session;
 mod tx;
-mod wheel;
 
 use alloc::vec::Vec;
 
@@ -103,9 +103,9 @@ use proto::{
     time::LogTime,
 };
 
-use crate::{asker::Asker, tx::Tx};
+use crate::{actor::VerifiedActor, tx::Tx};
 pub use crate::{
-    invariant::{Broken, Rule, check_invariants},
+    invariant::{Rule, Violation, check_invariants},
     query::query,
 };
 
@@ -131,7 +131,7 @@ pub fn apply(
 }
 
 fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
-    let asker = Asker::new(tx, &command.actor)?;
+    let asker = VerifiedActor::new(tx, &command.actor)?;
     match &command.action {
         Action::Account { user, action } => account::act(tx, &asker, user, action),
         Action::ImportAccounts { accounts } => account::import(tx, &asker, accounts),
@@ -140,14 +140,14 @@ fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
         Action::Group { group, action } => group::act(tx, &asker, group, action),
         Action::Send(send) => message::send(tx, &asker, send),
         Action::Message { conversation, seq, action } => {
-            revise::act(tx, &asker, conversation, *seq, action)
+            message_edit::act(tx, &asker, conversation, *seq, action)
         }
         Action::Conversation { conversation, action } => {
             conversation::act(tx, &asker, conversation, action)
         }
         Action::Configure(settings) => configure(tx, &asker, settings),
-        Action::Live { room, action } => live::act(tx, &asker, room, action),
-        Action::Expire { rows } => wheel::expire(tx, &asker, *rows),
+        Action::Live { room, action } => live_chat_lease::act(tx, &asker, room, action),
+        Action::Expire { rows } => expiry::expire(tx, &asker, *rows),
         Action::ImportFriends { friends } => message::import::friends(tx, &asker, friends),
         Action::ImportGroups { groups } => message::import::groups(tx, &asker, groups),
         Action::ImportMessages { conversation, messages } => {
@@ -156,13 +156,13 @@ fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
     }
 }
 
-fn configure(tx: &mut Tx<'_>, asker: &Asker, settings: &Settings) -> Result<Reply, Reject> {
+fn configure(tx: &mut Tx<'_>, asker: &VerifiedActor, settings: &Settings) -> Result<Reply, Reject> {
     asker.backend_only()?;
     if tx::settings(tx).retention != settings.retention {
-        wheel::begin_retention_change(tx);
+        expiry::begin_retention_change(tx);
     }
     tx.put(key::settings(), settings);
-    tx.tell(Event::Configured);
+    tx.emit(Event::Configured);
     Ok(Reply::Done)
 }
 

@@ -8,7 +8,7 @@ use proto::im::{
     reject::{LimitKind, Part},
 };
 
-use crate::{asker::existing, check, key, tx::Tx};
+use crate::{actor::existing, check, key, tx::Tx};
 
 /// Refuses what is too long.
 pub(crate) fn check(profile: &Profile) -> Result<(), Reject> {
@@ -50,22 +50,22 @@ pub(crate) fn update(
 
 /// How close the viewer of a profile is to its owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Closeness {
+pub(crate) enum Relationship {
     Stranger,
     Friend,
     Owner,
 }
 
 /// The profile without what the viewer may not see.
-pub(crate) fn shown_to(mut profile: Profile, viewer: Closeness) -> Profile {
-    if viewer < Closeness::Friend {
+pub(crate) fn shown_to(mut profile: Profile, viewer: Relationship) -> Profile {
+    if viewer < Relationship::Friend {
         profile.birthday = 0;
     }
     profile.custom.retain(|_, field| {
         let needed = match field.visibility {
-            Visibility::Public => Closeness::Stranger,
-            Visibility::Friends => Closeness::Friend,
-            Visibility::Private => Closeness::Owner,
+            Visibility::Public => Relationship::Stranger,
+            Visibility::Friends => Relationship::Friend,
+            Visibility::Private => Relationship::Owner,
         };
         viewer >= needed
     });

@@ -15,7 +15,7 @@ use proto::{
 };
 
 use crate::{
-    asker::{active, existing},
+    actor::{active, existing},
     check,
     key::{self, table},
     tx::{self, Tx},
@@ -173,6 +173,6 @@ fn end(
     tx.remove(key::device(user, id));
     account.sessions.retain(|living| *living != session);
     let (user_told, device) = (user.clone(), id.clone());
-    tx.tell(Event::SessionEnded { user: user_told, device, session, reason });
+    tx.emit(Event::SessionEnded { user: user_told, device, session, reason });
     tx.changed(user, Entity::Device(id.clone()));
 }

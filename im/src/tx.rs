@@ -162,7 +162,7 @@ impl<'a> Tx<'a> {
     }
 
     /// Emits an event.
-    pub(crate) fn tell(&mut self, event: Event) {
+    pub(crate) fn emit(&mut self, event: Event) {
         self.events.push(event);
     }
 
@@ -173,15 +173,15 @@ impl<'a> Tx<'a> {
 
     /// Changes what is counted of an account.
     pub(crate) fn count(&mut self, user: &UserId, change: impl FnOnce(&mut AccountCounts)) {
-        let row = key::tally(user);
+        let row = key::account_counts(user);
         let mut tally = self.read(&row).unwrap_or_default();
         change(&mut tally);
         self.put(row, &tally);
     }
 
     /// What is counted of an account.
-    pub(crate) fn tally(&self, user: &UserId) -> AccountCounts {
-        self.read(&key::tally(user)).unwrap_or_default()
+    pub(crate) fn account_counts(&self, user: &UserId) -> AccountCounts {
+        self.read(&key::account_counts(user)).unwrap_or_default()
     }
 
     /// Writes into a user's change log that a thing of its has changed, and emits an event.
@@ -200,7 +200,7 @@ impl<'a> Tx<'a> {
             self.forget_oldest_change(user, &mut log);
         }
         self.put(head_row, &log);
-        self.tell(Event::Changed { user: user.clone(), user_seq: log.head, entity });
+        self.emit(Event::Changed { user: user.clone(), user_seq: log.head, entity });
     }
 
     /// Makes room in a user's change log. Devices behind the dropped entry need a full resync.

@@ -12,17 +12,18 @@ use proto::im::{
     reject::{LimitKind, Part},
 };
 
-use super::{Attributes, Counters, Open};
+use super::{Attributes, Counters, GroupContext};
 use crate::{
-    check, key,
-    keyed::{self, Done},
+    check,
+    idempotency::{self, CompletedRequest},
+    key,
     tx::Tx,
 };
 
 /// Changes an attribute, or removes it.
 pub(crate) fn set(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     name: &String,
     value: Option<&String>,
     expected: Option<u64>,
@@ -62,18 +63,18 @@ pub(crate) fn set(
 /// Adds to a counter, once for each key.
 pub(crate) fn count(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     name: &str,
     add: i64,
     client_key: ClientKey,
 ) -> Result<Reply, Reject> {
-    let user = open.asker.user()?;
+    let user = open.actor.user()?;
     open.members_only()?;
     check::filled(Part::Attribute, name.len(), KEY_BYTES_MAX)?;
-    match keyed::find(tx, &open.conversation, user, client_key) {
+    match idempotency::find(tx, &open.conversation, user, client_key) {
         None => {}
-        Some(Done::Counted { value }) => return Ok(Reply::Counter { value }),
-        Some(Done::Sent { .. }) => return Err(Reject::KeyUsed),
+        Some(CompletedRequest::Counted { value }) => return Ok(Reply::Counter { value }),
+        Some(CompletedRequest::Sent { .. }) => return Err(Reject::KeyUsed),
     }
     let row = key::counters(open.id);
     let mut counters: Counters = tx.read(&row).unwrap_or_default();
@@ -82,7 +83,13 @@ pub(crate) fn count(
     *counter = value;
     check::at_most(LimitKind::Attributes, counters.len(), COUNTERS_MAX)?;
     tx.put(row, &counters);
-    keyed::remember(tx, &open.conversation, user, client_key, &Done::Counted { value });
+    idempotency::remember(
+        tx,
+        &open.conversation,
+        user,
+        client_key,
+        &CompletedRequest::Counted { value },
+    );
     open.changed_key(tx, GroupPart::Counters, None, Some(name));
     Ok(Reply::Counter { value })
 }
@@ -90,7 +97,7 @@ pub(crate) fn count(
 /// Removes a counter. Administrators.
 pub(crate) fn remove_counter(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     name: &String,
 ) -> Result<Reply, Reject> {
     open.at_least(Role::Admin)?;

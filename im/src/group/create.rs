@@ -12,13 +12,13 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Open, info, join, policy};
-use crate::{asker::Asker, check, key, message, tx::Tx};
+use super::{GroupContext, info, join, policy};
+use crate::{actor::VerifiedActor, check, key, message, tx::Tx};
 
 /// Makes a group of the acting user's. The same request again is answered as done.
 pub(crate) fn create(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     id: &GroupId,
     new: &NewGroup,
 ) -> Result<Reply, Reject> {
@@ -34,25 +34,25 @@ pub(crate) fn create(
     }
     check::within(Part::List, new.members.len(), PAGE_MAX)?;
     let now = tx.at;
-    let mut open = found(tx, asker, id, new, now)?;
+    let mut open = create_with_owner(tx, asker, id, new, now)?;
     if open.policy.tips {
         let created = SystemMessage::Created { by: open.group.owner.clone() };
-        message::tip(tx, &open.conversation, &mut open.head, created);
+        message::append_system_message(tx, &open.conversation, &mut open.head, created);
     }
     let reply = join::admit_each(tx, &mut open, &new.members)?;
-    open.keep(tx);
+    open.save(tx);
     Ok(reply)
 }
 
 /// A group with its owner, who is in it since it was made. The caller keeps it.
-pub(super) fn found<'a>(
+pub(super) fn create_with_owner<'a>(
     tx: &mut Tx<'_>,
-    asker: &'a Asker,
+    actor: &'a VerifiedActor,
     id: &'a GroupId,
     new: &NewGroup,
     created_at: LogTime,
-) -> Result<Open<'a>, Reject> {
-    let owner = asker.user()?;
+) -> Result<GroupContext<'a>, Reject> {
+    let owner = actor.user()?;
     info::check(&new.info)?;
     let policy = policy::of(new.kind);
     let rules = policy.check_rules(new.rules.as_ref().unwrap_or(&policy.rules))?;
@@ -74,7 +74,7 @@ pub(super) fn found<'a>(
     let mut head = message::new_head(tx);
     head.counts = policy.counts;
     head.said_at = created_at;
-    let mut open = Open { asker, id, conversation, group, head, member: None, policy };
+    let mut open = GroupContext { actor, id, conversation, group, head, member: None, policy };
     info::apply_retention(tx, &mut open);
     join::admit_owner(tx, &mut open, owner, created_at)?;
     open.member =

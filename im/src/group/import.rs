@@ -10,18 +10,18 @@ use proto::im::{
     reject::{LimitKind, Part},
 };
 
-use super::{Open, create, join};
-use crate::{asker::Asker, check, key, message::import::past, tx::Tx};
+use super::{GroupContext, create, join};
+use crate::{actor::VerifiedActor, check, key, message::import::past, tx::Tx};
 
 /// Makes a group as it was, unless there is one of that id.
-pub(crate) fn bring(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
+pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
     if let Some(group) = tx.read(&key::group(&old.group)) {
         let taken = || Reject::GroupExists { group: old.group.clone() };
         return if group.dismissed_at.is_none() { Ok(ImportResult::Exists) } else { Err(taken()) };
     }
-    let asker = Asker::backend_for(tx, &old.owner)?;
+    let asker = VerifiedActor::backend_for(tx, &old.owner)?;
     let created_at = past(tx, old.created_at);
-    let mut open = create::found(tx, &asker, &old.group, &old.new, created_at)?;
+    let mut open = create::create_with_owner(tx, &asker, &old.group, &old.new, created_at)?;
     let new = |user| NewMember {
         user,
         role: Role::Member,
@@ -31,7 +31,7 @@ pub(crate) fn bring(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Rej
     };
     let members: Vec<NewMember> = old.new.members.iter().cloned().map(new).collect();
     let outcomes = admit(tx, &mut open, &members);
-    open.keep(tx);
+    open.save(tx);
     let failed = members.into_iter().zip(outcomes).filter_map(|(new, outcome)| match outcome {
         ImportResult::Refused(reject) => Some((new.user, reject)),
         _ => None,
@@ -43,15 +43,15 @@ pub(crate) fn bring(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Rej
 /// Brings members in as they were.
 pub(crate) fn members(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     members: &[NewMember],
 ) -> Result<Reply, Reject> {
-    open.asker.backend_only()?;
+    open.actor.backend_only()?;
     check::within(Part::List, members.len(), IMPORT_MAX)?;
     Ok(Reply::Imported(admit(tx, open, members)))
 }
 
-fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, members: &[NewMember]) -> Vec<ImportResult> {
+fn admit(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, members: &[NewMember]) -> Vec<ImportResult> {
     let mut came = Vec::new();
     let mut outcomes = Vec::with_capacity(members.len());
     for new in members {
@@ -67,12 +67,12 @@ fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, members: &[NewMember]) -> Vec<Imp
     if !came.is_empty() {
         open.head.version += 1;
         open.head.at = tx.at;
-        tx.tell(Event::Joined { group: open.id.clone(), users: came });
+        tx.emit(Event::Joined { group: open.id.clone(), users: came });
     }
     outcomes
 }
 
-fn admit_one(tx: &mut Tx<'_>, open: &mut Open<'_>, new: &NewMember) -> Result<(), Reject> {
+fn admit_one(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, new: &NewMember) -> Result<(), Reject> {
     join::check_invited(tx, open, &new.user)?;
     check::within(Part::Name, new.card.len(), LABEL_BYTES_MAX)?;
     match new.role {

@@ -15,11 +15,12 @@ use proto::{
     time::LogTime,
 };
 
-use super::Open;
+use super::GroupContext;
 use crate::{
-    check, key, message, tx,
+    check,
+    expiry::{self, ExpiryTask},
+    key, message, tx,
     tx::Tx,
-    wheel::{self, Task},
 };
 
 /// Refuses what is too long.
@@ -35,11 +36,11 @@ pub(crate) fn check(info: &GroupInfo) -> Result<(), Reject> {
 /// Updates the group profile.
 pub(crate) fn update(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     change: &GroupChange,
 ) -> Result<Reply, Reject> {
     open.editors_only()?;
-    let by = open.asker.by().cloned();
+    let by = open.actor.by().cloned();
     let mut info = open.group.info.clone();
     info.name = change.name.clone().unwrap_or(info.name);
     info.avatar = change.avatar.clone().unwrap_or(info.avatar);
@@ -58,10 +59,15 @@ pub(crate) fn update(
     open.changed(tx, GroupPart::Info, None);
     if open.policy.tips && renamed {
         let tip = SystemMessage::Renamed { name: open.group.info.name.clone(), by: by.clone() };
-        message::tip(tx, &open.conversation, &mut open.head, tip);
+        message::append_system_message(tx, &open.conversation, &mut open.head, tip);
     }
     if open.policy.tips && notice.is_some() {
-        message::tip(tx, &open.conversation, &mut open.head, SystemMessage::NoticeChanged { by });
+        message::append_system_message(
+            tx,
+            &open.conversation,
+            &mut open.head,
+            SystemMessage::NoticeChanged { by },
+        );
     }
     Ok(Reply::Done)
 }
@@ -69,7 +75,7 @@ pub(crate) fn update(
 /// Changes the rules.
 pub(crate) fn set_rules(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     rules: &GroupRules,
 ) -> Result<Reply, Reject> {
     open.at_least(Role::Owner)?;
@@ -83,22 +89,26 @@ pub(crate) fn set_rules(
 }
 
 /// Lets the head know how long messages are kept.
-pub(crate) fn apply_retention(tx: &mut Tx<'_>, open: &mut Open<'_>) {
+pub(crate) fn apply_retention(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) {
     let own = open.group.rules.retention;
     open.head.retention.own = own.is_some();
     open.head.retention.keep = own.or_else(|| tx::settings(tx).retention);
-    wheel::refile_trim(tx, &open.conversation, &mut open.head);
+    expiry::reschedule_trim(tx, &open.conversation, &mut open.head);
 }
 
 /// Mutes or unmutes all members except administrators.
-pub(crate) fn mute_all(tx: &mut Tx<'_>, open: &mut Open<'_>, on: bool) -> Result<Reply, Reject> {
+pub(crate) fn mute_all(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    on: bool,
+) -> Result<Reply, Reject> {
     open.at_least(Role::Admin)?;
     if open.head.muted != on {
         open.head.muted = on;
         open.changed(tx, GroupPart::Info, None);
         if open.policy.tips {
-            let by = open.asker.by().cloned();
-            message::tip(
+            let by = open.actor.by().cloned();
+            message::append_system_message(
                 tx,
                 &open.conversation,
                 &mut open.head,
@@ -110,25 +120,25 @@ pub(crate) fn mute_all(tx: &mut Tx<'_>, open: &mut Open<'_>, on: bool) -> Result
 }
 
 /// Dismisses the group at once; housekeeping purges its remaining rows.
-pub(crate) fn dismiss(tx: &mut Tx<'_>, open: &mut Open<'_>) -> Result<Reply, Reject> {
+pub(crate) fn dismiss(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<Reply, Reject> {
     open.at_least(Role::Owner)?;
     if !open.policy.owner_dismisses {
-        open.asker.backend_only()?;
+        open.actor.backend_only()?;
     }
     end(tx, open);
     Ok(Reply::Done)
 }
 
 /// Ends the group.
-pub(crate) fn end(tx: &mut Tx<'_>, open: &mut Open<'_>) {
+pub(crate) fn end(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) {
     let now: LogTime = tx.at;
     open.group.dismissed_at = Some(now);
     open.group.owner = None;
     open.group.info = GroupInfo::default();
     if let Some(due) = open.head.retention.due.take() {
-        wheel::unfile(tx, due, &Task::Trim { conversation: open.conversation.clone() });
+        expiry::unschedule(tx, due, &ExpiryTask::Trim { conversation: open.conversation.clone() });
     }
     tx.remove(key::head(&open.conversation));
-    wheel::file(tx, now, &Task::ForgetGroup(open.id.clone()));
-    tx.tell(Event::Dismissed { group: open.id.clone() });
+    expiry::schedule(tx, now, &ExpiryTask::ForgetGroup(open.id.clone()));
+    tx.emit(Event::Dismissed { group: open.id.clone() });
 }

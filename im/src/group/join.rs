@@ -18,20 +18,25 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Open, is_banned};
+use super::{GroupContext, is_banned};
 use crate::{
-    asker::{Asker, active},
-    check, key, message, relation,
+    actor::{VerifiedActor, active},
+    check,
+    expiry::{self, ExpiryTask},
+    key, message, relation,
     tx::{self, Tx},
-    wheel::{self, Task},
 };
 
 /// How many of those who came are named in the conversation.
 const NAMED_MAX: usize = 20;
 
 /// The acting user comes in, or asks to.
-pub(crate) fn join(tx: &mut Tx<'_>, open: &mut Open<'_>, words: &str) -> Result<Reply, Reject> {
-    let user = open.asker.user()?;
+pub(crate) fn join(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    words: &str,
+) -> Result<Reply, Reject> {
+    let user = open.actor.user()?;
     check::within(Part::Request, words.len(), REQUEST_BYTES_MAX)?;
     let is_in = Reply::Request(RequestOutcome::Accepted);
     if open.member.is_some() {
@@ -40,16 +45,16 @@ pub(crate) fn join(tx: &mut Tx<'_>, open: &mut Open<'_>, words: &str) -> Result<
     check_banned(tx, open, user)?;
     match open.group.rules.join {
         JoinRule::Free => {}
-        _ if open.asker.backend => {}
+        _ if open.actor.backend => {}
         JoinRule::Closed => return Err(Reject::JoinClosed),
         JoinRule::Approval => return ask(tx, open, user, words),
     }
-    check_place(tx, open, user)?;
+    check_capacity(tx, open, user)?;
     admit(tx, open, vec![user.clone()], None);
     Ok(is_in)
 }
 
-fn check_banned(tx: &Tx<'_>, open: &Open<'_>, user: &UserId) -> Result<(), Reject> {
+fn check_banned(tx: &Tx<'_>, open: &GroupContext<'_>, user: &UserId) -> Result<(), Reject> {
     match is_banned(tx, open.id, user) {
         Some(until) => Err(Reject::Banned { user: user.clone(), until }),
         None => Ok(()),
@@ -57,18 +62,23 @@ fn check_banned(tx: &Tx<'_>, open: &Open<'_>, user: &UserId) -> Result<(), Rejec
 }
 
 /// Refuses if group or user have no place for another.
-fn check_place(tx: &Tx<'_>, open: &Open<'_>, user: &UserId) -> Result<(), Reject> {
+fn check_capacity(tx: &Tx<'_>, open: &GroupContext<'_>, user: &UserId) -> Result<(), Reject> {
     check::room(LimitKind::Members, open.head.members, open.group.rules.members_max)?;
-    let tally = tx.tally(user);
+    let tally = tx.account_counts(user);
     check::room(LimitKind::Groups, tally.groups, GROUPS_MAX)?;
     check::room(LimitKind::Conversations, tally.conversations, CONVERSATIONS_MAX)
 }
 
-fn ask(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, words: &str) -> Result<Reply, Reject> {
+fn ask(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    user: &UserId,
+    words: &str,
+) -> Result<Reply, Reject> {
     let row = key::join_request(open.id, user);
-    let task = Task::JoinRequest { group: open.id.clone(), user: user.clone() };
+    let task = ExpiryTask::JoinRequest { group: open.id.clone(), user: user.clone() };
     match tx.read(&row) {
-        Some(before) => wheel::unfile(tx, before.expires_at, &task),
+        Some(before) => expiry::unschedule(tx, before.expires_at, &task),
         None => {
             check::room(LimitKind::Requests, open.head.waiting, JOIN_REQUESTS_MAX)?;
             open.head.waiting += 1;
@@ -76,20 +86,20 @@ fn ask(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, words: &str) -> Resu
     }
     let expires_at = tx.at + tx::settings(tx).request_lives;
     tx.put(row, &JoinRequest { message: String::from(words), at: tx.at, expires_at });
-    wheel::file(tx, expires_at, &task);
+    expiry::schedule(tx, expires_at, &task);
     tx.changed(user, Entity::JoinRequest(open.id.clone()));
     open.changed(tx, GroupPart::Requests, Some(user));
     Ok(Reply::Request(RequestOutcome::Waits))
 }
 
 /// Removes a request to join, if there is one, and emits an event; returns whether there was.
-pub(super) fn remove_request(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId) -> bool {
+pub(super) fn remove_request(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId) -> bool {
     let row = key::join_request(open.id, user);
     let Some(request) = tx.read(&row) else {
         return false;
     };
-    let task = Task::JoinRequest { group: open.id.clone(), user: user.clone() };
-    wheel::unfile(tx, request.expires_at, &task);
+    let task = ExpiryTask::JoinRequest { group: open.id.clone(), user: user.clone() };
+    expiry::unschedule(tx, request.expires_at, &task);
     tx.remove(row);
     open.head.waiting -= 1;
     tx.changed(user, Entity::JoinRequest(open.id.clone()));
@@ -99,23 +109,23 @@ pub(super) fn remove_request(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId
 
 /// A request to join ends without an answer.
 pub(crate) fn drop_request(tx: &mut Tx<'_>, group: &GroupId, user: &UserId) {
-    let asker = Asker::backend();
-    if let Ok(mut open) = Open::new(tx, &asker, group) {
+    let asker = VerifiedActor::backend();
+    if let Ok(mut open) = GroupContext::new(tx, &asker, group) {
         remove_request(tx, &mut open, user);
-        open.keep(tx);
+        open.save(tx);
     }
 }
 
 /// The acting user takes its request back.
-pub(crate) fn cancel(tx: &mut Tx<'_>, open: &mut Open<'_>) -> Result<Reply, Reject> {
-    let user = open.asker.user()?;
+pub(crate) fn cancel(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<Reply, Reject> {
+    let user = open.actor.user()?;
     if remove_request(tx, open, user) { Ok(Reply::Done) } else { Err(Reject::RequestNotFound) }
 }
 
 /// An administrator accepts or rejects a join request.
 pub(crate) fn answer(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     user: &UserId,
     accept: bool,
 ) -> Result<Reply, Reject> {
@@ -128,7 +138,7 @@ pub(crate) fn answer(
     if accept {
         active(tx, user)?;
         check_banned(tx, open, user)?;
-        check_place(tx, open, user)?;
+        check_capacity(tx, open, user)?;
         admit(tx, open, vec![user.clone()], None);
     } else {
         remove_request(tx, open, user);
@@ -139,14 +149,14 @@ pub(crate) fn answer(
 /// A member brings users in.
 pub(crate) fn invite(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     users: &BTreeSet<UserId>,
 ) -> Result<Reply, Reject> {
     open.members_only()?;
-    let limit = if open.asker.backend { IMPORT_MAX } else { PAGE_MAX };
+    let limit = if open.actor.backend { IMPORT_MAX } else { PAGE_MAX };
     check::within(Part::List, users.len(), limit)?;
     match open.group.rules.invite {
-        _ if open.asker.backend => {}
+        _ if open.actor.backend => {}
         InviteRule::Members => {}
         InviteRule::Admins => open.at_least(Role::Admin)?,
         InviteRule::Nobody => return Err(Reject::JoinClosed),
@@ -157,7 +167,7 @@ pub(crate) fn invite(
 /// Brings users in who can be; the others are named in the reply.
 pub(crate) fn admit_each(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     users: &BTreeSet<UserId>,
 ) -> Result<Reply, Reject> {
     let mut failed = Vec::new();
@@ -176,19 +186,23 @@ pub(crate) fn admit_each(
     }
     open.head.members = before;
     let done = u32::try_from(admitted.len()).unwrap_or(u32::MAX);
-    let inviter = open.asker.by().cloned();
+    let inviter = open.actor.by().cloned();
     admit(tx, open, admitted, inviter.as_ref());
     Ok(Reply::Members { done, failed })
 }
 
-pub(super) fn check_invited(tx: &Tx<'_>, open: &Open<'_>, user: &UserId) -> Result<(), Reject> {
+pub(super) fn check_invited(
+    tx: &Tx<'_>,
+    open: &GroupContext<'_>,
+    user: &UserId,
+) -> Result<(), Reject> {
     let rules = active(tx, user)?.rules;
     if tx.has(&key::member(&open.conversation, user)) {
         return Err(Reject::AlreadyMember { user: user.clone() });
     }
     check_banned(tx, open, user)?;
-    check_place(tx, open, user)?;
-    let Some(inviter) = open.asker.by().filter(|_| !open.asker.backend) else {
+    check_capacity(tx, open, user)?;
+    let Some(inviter) = open.actor.by().filter(|_| !open.actor.backend) else {
         return Ok(());
     };
     relation::check_blocks(tx, inviter, user)?;
@@ -203,19 +217,24 @@ pub(super) fn check_invited(tx: &Tx<'_>, open: &Open<'_>, user: &UserId) -> Resu
 /// The one who makes a group comes in.
 pub(crate) fn admit_owner(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     owner: &UserId,
     joined_at: LogTime,
 ) -> Result<(), Reject> {
-    check_place(tx, open, owner)?;
+    check_capacity(tx, open, owner)?;
     let member = Member { role: Role::Owner, joined_at, ..Member::default() };
     write_member(tx, open, owner, &Member { visible_from: Sequence(1), ..member });
-    tx.tell(Event::Joined { group: open.id.clone(), users: vec![owner.clone()] });
+    tx.emit(Event::Joined { group: open.id.clone(), users: vec![owner.clone()] });
     Ok(())
 }
 
 /// Writes members and announces their joining. All were validated before.
-fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, users: Vec<UserId>, inviter: Option<&UserId>) {
+fn admit(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    users: Vec<UserId>,
+    inviter: Option<&UserId>,
+) {
     if users.is_empty() {
         return;
     }
@@ -236,17 +255,22 @@ fn admit(tx: &mut Tx<'_>, open: &mut Open<'_>, users: Vec<UserId>, inviter: Opti
     }
     open.head.version += 1;
     open.head.at = tx.at;
-    tx.tell(Event::Joined { group: open.id.clone(), users: users.clone() });
+    tx.emit(Event::Joined { group: open.id.clone(), users: users.clone() });
     if open.policy.tips {
         let count = u32::try_from(users.len()).unwrap_or(u32::MAX);
         let named = users.into_iter().take(NAMED_MAX).collect();
         let joined = SystemMessage::Joined { users: named, count, by: inviter.cloned() };
-        message::tip(tx, &open.conversation, &mut open.head, joined);
+        message::append_system_message(tx, &open.conversation, &mut open.head, joined);
     }
 }
 
 /// Writes both indexes of a membership. A user who left while muted is still muted.
-pub(super) fn write_member(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, member: &Member) {
+pub(super) fn write_member(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    user: &UserId,
+    member: &Member,
+) {
     let mut muted_until = member.muted_until;
     let mute = key::mute(open.id, user);
     if let Some(until) = tx.read(&mute) {

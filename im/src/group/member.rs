@@ -19,7 +19,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Open, Rank, info};
+use super::{GroupContext, Rank, info};
 use crate::{check, conversation, key, message, tx::Tx};
 
 /// How many of those who were removed are named in the conversation.
@@ -32,38 +32,43 @@ pub(crate) fn is_banned(tx: &Tx<'_>, group: &GroupId, user: &UserId) -> Option<O
 }
 
 /// The acting user leaves.
-pub(crate) fn leave(tx: &mut Tx<'_>, open: &mut Open<'_>) -> Result<Reply, Reject> {
-    let user = open.asker.user()?.clone();
+pub(crate) fn leave(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<Reply, Reject> {
+    let user = open.actor.user()?.clone();
     let member = open.member_of(tx, &user)?;
     if member.role == Role::Owner && !open.policy.owner_may_leave {
         return Err(Reject::OwnerStays);
     }
     if open.policy.tips {
         let left = SystemMessage::Left { user: user.clone() };
-        message::tip(tx, &open.conversation, &mut open.head, left);
+        message::append_system_message(tx, &open.conversation, &mut open.head, left);
     }
-    take_out(tx, open, &user, &member);
-    tell_left(tx, open, vec![user], None);
+    remove_membership(tx, open, &user, &member);
+    emit_left(tx, open, vec![user], None);
     Ok(Reply::Done)
 }
 
 /// Announces departed members; a group left empty is dismissed.
-pub(crate) fn tell_left(
+pub(crate) fn emit_left(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     users: Vec<UserId>,
     by: Option<UserId>,
 ) {
     open.head.version += 1;
     open.head.at = tx.at;
-    tx.tell(Event::Left { group: open.id.clone(), users, by });
+    tx.emit(Event::Left { group: open.id.clone(), users, by });
     if open.head.members == 0 {
         info::end(tx, open);
     }
 }
 
 /// Removes both indexes of a membership. A mute holds until it ends, also for who comes in again.
-pub(crate) fn take_out(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, member: &Member) {
+pub(crate) fn remove_membership(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    user: &UserId,
+    member: &Member,
+) {
     remove_rows(tx, open.id, user);
     if member.muted_until > tx.at {
         tx.put(key::mute(open.id, user), &member.muted_until);
@@ -95,7 +100,7 @@ pub(crate) fn remove_rows(tx: &mut Tx<'_>, group: &GroupId, user: &UserId) {
 /// Removes members, and bans them if asked to.
 pub(crate) fn remove(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     users: &BTreeSet<UserId>,
     ban_until: Option<LogTime>,
 ) -> Result<Reply, Reject> {
@@ -109,14 +114,14 @@ pub(crate) fn remove(
                 failed.push((user.clone(), Reject::OwnerStays));
             }
             Ok(member) => {
-                take_out(tx, open, user, &member);
+                remove_membership(tx, open, user, &member);
                 removed.push(user.clone());
             }
             Err(reject) => failed.push((user.clone(), reject)),
         }
     }
     let done = u32::try_from(removed.len()).unwrap_or(u32::MAX);
-    let by = open.asker.by().cloned();
+    let by = open.actor.by().cloned();
     if let Some(until) = ban_until {
         let until = (until < LogTime(u64::MAX)).then_some(until);
         let ban = Ban { by: by.clone(), at: tx.at, until };
@@ -126,22 +131,22 @@ pub(crate) fn remove(
         if open.policy.tips {
             let users = removed.iter().take(NAMED_MAX).cloned().collect();
             let tip = SystemMessage::Removed { users, count: done, by: by.clone() };
-            message::tip(tx, &open.conversation, &mut open.head, tip);
+            message::append_system_message(tx, &open.conversation, &mut open.head, tip);
         }
-        tell_left(tx, open, removed, by);
+        emit_left(tx, open, removed, by);
     }
     Ok(Reply::Members { done, failed })
 }
 
 /// Whether the group would have no owner without this member, and must have one.
-fn is_only_owner(open: &Open<'_>, member: &Member) -> bool {
+fn is_only_owner(open: &GroupContext<'_>, member: &Member) -> bool {
     member.role == Role::Owner && !open.policy.owner_may_leave
 }
 
 /// Bans a user.
 pub(crate) fn ban(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     user: &UserId,
     until: Option<LogTime>,
 ) -> Result<Reply, Reject> {
@@ -149,8 +154,8 @@ pub(crate) fn ban(
     if tx.has(&key::member(&open.conversation, user)) {
         return Err(Reject::AlreadyMember { user: user.clone() });
     }
-    crate::asker::existing(tx, user)?;
-    let ban = Ban { by: open.asker.by().cloned(), at: tx.at, until };
+    crate::actor::existing(tx, user)?;
+    let ban = Ban { by: open.actor.by().cloned(), at: tx.at, until };
     let row = key::ban(open.id, user);
     let is_news = tx.read(&row).is_none_or(|before| before.until != until);
     if is_news {
@@ -161,7 +166,11 @@ pub(crate) fn ban(
 }
 
 /// Lifts a ban.
-pub(crate) fn unban(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId) -> Result<Reply, Reject> {
+pub(crate) fn unban(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    user: &UserId,
+) -> Result<Reply, Reject> {
     open.at_least(Role::Admin)?;
     let row = key::ban(open.id, user);
     if tx.has(&row) {
@@ -174,7 +183,7 @@ pub(crate) fn unban(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId) -> Resu
 /// Makes a member an administrator, or no longer.
 pub(crate) fn set_role(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     user: &UserId,
     role: Role,
 ) -> Result<Reply, Reject> {
@@ -200,24 +209,28 @@ pub(crate) fn set_role(
     open.changed(tx, GroupPart::Members, Some(user));
     if open.policy.tips {
         let tip = SystemMessage::RoleChanged { user: user.clone(), role };
-        message::tip(tx, &open.conversation, &mut open.head, tip);
+        message::append_system_message(tx, &open.conversation, &mut open.head, tip);
     }
     Ok(Reply::Done)
 }
 
 /// Gives the group to a member; the old owner stays as a member.
-pub(crate) fn transfer(tx: &mut Tx<'_>, open: &mut Open<'_>, to: &UserId) -> Result<Reply, Reject> {
+pub(crate) fn transfer(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    to: &UserId,
+) -> Result<Reply, Reject> {
     open.at_least(Role::Owner)?;
     open.member_of(tx, to)?;
     if open.group.owner.as_ref() == Some(to) {
         return Ok(Reply::Done);
     }
-    crown(tx, open, to);
+    set_owner(tx, open, to);
     Ok(Reply::Done)
 }
 
 /// Makes a member the owner.
-pub(crate) fn crown(tx: &mut Tx<'_>, open: &mut Open<'_>, to: &UserId) {
+pub(crate) fn set_owner(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, to: &UserId) {
     let conversation = open.conversation.clone();
     let row = |user: &UserId| key::member(&conversation, user);
     if let Some(mut heir) = tx.read(&row(to)) {
@@ -235,14 +248,14 @@ pub(crate) fn crown(tx: &mut Tx<'_>, open: &mut Open<'_>, to: &UserId) {
     open.changed(tx, GroupPart::Info, Some(to));
     if open.policy.tips {
         let tip = SystemMessage::OwnerChanged { to: to.clone() };
-        message::tip(tx, &open.conversation, &mut open.head, tip);
+        message::append_system_message(tx, &open.conversation, &mut open.head, tip);
     }
 }
 
 /// Mutes a member until a time. Also changes the mute of a user who left while muted.
 pub(crate) fn mute(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     user: &UserId,
     until: LogTime,
 ) -> Result<Reply, Reject> {
@@ -269,13 +282,13 @@ pub(crate) fn mute(
 /// Changes a member's card and fields.
 pub(crate) fn update(
     tx: &mut Tx<'_>,
-    open: &mut Open<'_>,
+    open: &mut GroupContext<'_>,
     user: &UserId,
     card: Option<&String>,
     custom: &BTreeMap<String, Option<String>>,
 ) -> Result<Reply, Reject> {
     open.members_only()?;
-    let is_own = open.asker.by() == Some(user) && open.rank() != Some(Rank::Backend);
+    let is_own = open.actor.by() == Some(user) && open.rank() != Some(Rank::Backend);
     let before = if is_own { open.member_of(tx, user)? } else { open.subordinate(tx, user)? };
     let mut member = before.clone();
     if let Some(card) = card {

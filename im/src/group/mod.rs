@@ -2,12 +2,12 @@
 
 mod attribute;
 mod create;
-pub(crate) mod forget;
 mod import;
 mod info;
 mod join;
 mod member;
 pub(crate) mod policy;
+pub(crate) mod purge;
 
 use alloc::{collections::BTreeMap, string::String};
 
@@ -17,8 +17,8 @@ use proto::im::{
 };
 
 use self::policy::Policy;
-pub(crate) use self::{import::bring, join::drop_request, member::is_banned};
-use crate::{asker::Asker, key, tx::Tx};
+pub(crate) use self::{import::import_group, join::drop_request, member::is_banned};
+use crate::{actor::VerifiedActor, key, tx::Tx};
 
 /// All attributes of a group: there are few.
 pub(crate) type Attributes = BTreeMap<String, Attribute>;
@@ -26,8 +26,8 @@ pub(crate) type Attributes = BTreeMap<String, Attribute>;
 pub(crate) type Counters = BTreeMap<String, i64>;
 
 /// A group that was not dismissed, and the caller acting on it.
-pub(crate) struct Open<'a> {
-    pub(crate) asker: &'a Asker,
+pub(crate) struct GroupContext<'a> {
+    pub(crate) actor: &'a VerifiedActor,
     pub(crate) id: &'a GroupId,
     pub(crate) conversation: ConversationId,
     pub(crate) group: Group,
@@ -40,20 +40,24 @@ pub(crate) struct Open<'a> {
 /// Applies an action to a group.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     id: &GroupId,
     action: &GroupAction,
 ) -> Result<Reply, Reject> {
     if let GroupAction::Create(new) = action {
         return create::create(tx, asker, id, new);
     }
-    let mut open = Open::new(tx, asker, id)?;
+    let mut open = GroupContext::new(tx, asker, id)?;
     let reply = on_open(tx, &mut open, action)?;
-    open.keep(tx);
+    open.save(tx);
     Ok(reply)
 }
 
-fn on_open(tx: &mut Tx<'_>, open: &mut Open<'_>, action: &GroupAction) -> Result<Reply, Reject> {
+fn on_open(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    action: &GroupAction,
+) -> Result<Reply, Reject> {
     match action {
         GroupAction::Create(_) => Err(Reject::GroupExists { group: open.id.clone() }),
         GroupAction::Update(change) => info::update(tx, open, change),
@@ -83,22 +87,26 @@ fn on_open(tx: &mut Tx<'_>, open: &mut Open<'_>, action: &GroupAction) -> Result
     }
 }
 
-impl<'a> Open<'a> {
+impl<'a> GroupContext<'a> {
     /// Reads a group.
-    pub(crate) fn new(tx: &Tx<'_>, asker: &'a Asker, id: &'a GroupId) -> Result<Self, Reject> {
+    pub(crate) fn new(
+        tx: &Tx<'_>,
+        actor: &'a VerifiedActor,
+        id: &'a GroupId,
+    ) -> Result<Self, Reject> {
         let conversation = ConversationId::Group(id.clone());
         let group = tx.read(&key::group(id)).filter(|group| group.dismissed_at.is_none());
         let head = tx.read(&key::head(&conversation));
         let (Some(group), Some(head)) = (group, head) else {
             return Err(Reject::GroupNotFound { group: id.clone() });
         };
-        let member = asker.by().and_then(|user| tx.read(&key::member(&conversation, user)));
+        let member = actor.by().and_then(|user| tx.read(&key::member(&conversation, user)));
         let policy = policy::of(group.kind);
-        Ok(Self { asker, id, conversation, group, head, member, policy })
+        Ok(Self { actor, id, conversation, group, head, member, policy })
     }
 
     /// Writes group and head, unless the group was dismissed.
-    pub(crate) fn keep(&self, tx: &mut Tx<'_>) {
+    pub(crate) fn save(&self, tx: &mut Tx<'_>) {
         tx.put(key::group(self.id), &self.group);
         if self.group.dismissed_at.is_none() {
             tx.put(key::head(&self.conversation), &self.head);
@@ -120,7 +128,7 @@ impl<'a> Open<'a> {
     ) {
         self.head.version += 1;
         self.head.at = tx.at;
-        tx.tell(Event::GroupChanged {
+        tx.emit(Event::GroupChanged {
             group: self.id.clone(),
             part,
             version: self.head.version,
@@ -131,7 +139,7 @@ impl<'a> Open<'a> {
 
     /// The caller's rank: the back end outranks all, non-members have none.
     pub(crate) fn rank(&self) -> Option<Rank> {
-        if self.asker.backend {
+        if self.actor.backend {
             return Some(Rank::Backend);
         }
         self.member.as_ref().map(|member| Rank::Of(member.role))
@@ -139,7 +147,7 @@ impl<'a> Open<'a> {
 
     /// Refuses who is neither a member nor the back end.
     pub(crate) fn members_only(&self) -> Result<(), Reject> {
-        match (self.rank(), self.asker.by()) {
+        match (self.rank(), self.actor.by()) {
             (Some(_), _) => Ok(()),
             (None, Some(user)) => Err(Reject::NotMember { user: user.clone() }),
             (None, None) => Err(Reject::NotPermitted),

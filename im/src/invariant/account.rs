@@ -13,16 +13,16 @@ use proto::{
     store::View,
 };
 
-use super::{Broken, Rule, all, hold};
+use super::{Rule, Violation, all, hold};
 use crate::{
+    expiry::ExpiryTask,
     key::{self, Rest, table},
     tx,
-    wheel::Task,
 };
 
 type Pairs<V> = BTreeMap<(UserId, UserId), V>;
 
-pub(super) fn check(view: &dyn View) -> Result<(), Broken> {
+pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
     let accounts: BTreeMap<UserId, Account> = all(view, table::ACCOUNT, |rest| rest.user())?;
     check_sessions(view, &accounts)?;
     let friends: Pairs<Friend> = pairs(view, table::FRIEND)?;
@@ -66,11 +66,14 @@ pub(super) fn check(view: &dyn View) -> Result<(), Broken> {
 }
 
 /// Rows by owner and peer.
-fn pairs<V: serde::de::DeserializeOwned>(view: &dyn View, table: u8) -> Result<Pairs<V>, Broken> {
+fn pairs<V: serde::de::DeserializeOwned>(
+    view: &dyn View,
+    table: u8,
+) -> Result<Pairs<V>, Violation> {
     all(view, table, |rest: &mut Rest<'_>| Some((rest.user()?, rest.user()?)))
 }
 
-fn check_sessions(view: &dyn View, accounts: &BTreeMap<UserId, Account>) -> Result<(), Broken> {
+fn check_sessions(view: &dyn View, accounts: &BTreeMap<UserId, Account>) -> Result<(), Violation> {
     let devices: BTreeMap<(UserId, DeviceId), Device> = all(view, table::DEVICE, |rest| {
         Some((rest.user()?, DeviceId::try_from(rest.text()?).ok()?))
     })?;
@@ -94,15 +97,15 @@ fn check_requests(
     view: &dyn View,
     asked: &Pairs<FriendRequest>,
     waiting: &Pairs<FriendRequest>,
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     for ((asker, peer), request) in asked {
         let other = waiting.get(&(peer.clone(), asker.clone()));
         let agree = other.is_some_and(|other| {
             let same = FriendRequest { remark: request.remark.clone(), ..other.clone() };
             same == *request
         });
-        let task = Task::FriendRequest { asker: asker.clone(), asked: peer.clone() };
-        let is_filed = view.get(key::wheel(request.expires_at, &task).bytes()).is_some();
+        let task = ExpiryTask::FriendRequest { asker: asker.clone(), asked: peer.clone() };
+        let is_filed = view.get(key::expiry_task(request.expires_at, &task).bytes()).is_some();
         let friends = view.get(key::friend(asker, peer).bytes()).is_some();
         hold(Rule::Requests, agree && is_filed && !friends, || {
             key::request_out(asker, peer).into_bytes()
@@ -117,7 +120,7 @@ fn check_mirror<V: PartialEq>(
     other: &Pairs<V>,
     rule: Rule,
     table: u8,
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     let agree = one.len() == other.len()
         && one.iter().all(|((a, b), row)| other.get(&(b.clone(), a.clone())) == Some(row));
     hold(rule, agree, || key::Key::of(table).bytes())
@@ -127,19 +130,19 @@ fn check_tallies(
     view: &dyn View,
     accounts: &BTreeMap<UserId, Account>,
     counted: &BTreeMap<UserId, AccountCounts>,
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     let kept: BTreeMap<UserId, AccountCounts> = all(view, table::TALLY, |rest| rest.user())?;
     for user in accounts.keys().chain(kept.keys()).chain(counted.keys()) {
         let of = |tallies: &BTreeMap<UserId, AccountCounts>| {
             tallies.get(user).copied().unwrap_or_default()
         };
         let holds = of(&kept) == of(counted) && accounts.contains_key(user);
-        hold(Rule::Tally, holds, || key::tally(user).into_bytes())?;
+        hold(Rule::Tally, holds, || key::account_counts(user).into_bytes())?;
     }
     Ok(())
 }
 
-fn check_change_logs(view: &dyn View) -> Result<(), Broken> {
+fn check_change_logs(view: &dyn View) -> Result<(), Violation> {
     let heads: BTreeMap<UserId, ChangeHead> = all(view, table::CHANGE_HEAD, |rest| rest.user())?;
     let rows: BTreeMap<(UserId, u64), Entity> =
         all(view, table::CHANGE, |rest| Some((rest.user()?, rest.number()?)))?;

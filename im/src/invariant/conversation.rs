@@ -15,15 +15,15 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Broken, Rule, all, hold};
+use super::{Rule, Violation, all, hold};
 use crate::{
+    idempotency::CompletedRequest,
     key::{self, Rest, table},
-    keyed::Done,
 };
 
 type Messages = BTreeMap<(ConversationId, u64), Message>;
 
-pub(super) fn check(view: &dyn View) -> Result<(), Broken> {
+pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
     let heads: BTreeMap<ConversationId, Head> = all(view, table::HEAD, |rest| rest.conversation())?;
     let messages: Messages = all(view, table::MESSAGE, in_conversation)?;
     let members: BTreeMap<(ConversationId, UserId), Member> =
@@ -60,7 +60,7 @@ fn check_messages(
     conversation: &ConversationId,
     head: &Head,
     messages: &[&Message],
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     let at = || key::head(conversation).into_bytes();
     let kept = head.head.next().0.checked_sub(head.first.0);
     let dense = (head.first.0..).zip(messages).all(|(seq, message)| message.seq.0 == seq);
@@ -81,7 +81,7 @@ fn check_cursors(
     user: &UserId,
     member: &Member,
     messages: &[&Message],
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     let at = || key::member(conversation, user).into_bytes();
     let in_order = member.read <= member.delivered && member.delivered <= head.head;
     hold(Rule::Cursors, in_order, at)?;
@@ -96,7 +96,7 @@ fn check_revisions(
     view: &dyn View,
     heads: &BTreeMap<ConversationId, Head>,
     messages: &Messages,
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     let rows: BTreeMap<(ConversationId, u64), Sequence> =
         all(view, table::REVISION, in_conversation)?;
     let rows = rows.iter().filter(|((conversation, _), _)| heads.contains_key(conversation));
@@ -123,17 +123,17 @@ fn check_keys(
     view: &dyn View,
     heads: &BTreeMap<ConversationId, Head>,
     messages: &Messages,
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     type Place = (u64, ConversationId, UserId, [u8; 16]);
     let parse = |rest: &mut Rest<'_>| -> Option<Place> {
         let (bucket, conversation, user) = (rest.number()?, rest.conversation()?, rest.user()?);
         let key = rest.take(16)?.try_into().ok()?;
         Some((bucket, conversation, user, key))
     };
-    let keys: BTreeMap<Place, Done> = all(view, table::DONE, parse)?;
+    let keys: BTreeMap<Place, CompletedRequest> = all(view, table::DONE, parse)?;
     let mut used: BTreeSet<(&ConversationId, Sequence)> = BTreeSet::new();
     for ((bucket, conversation, user, key), done) in &keys {
-        let Done::Sent { seq, at } = done else { continue };
+        let CompletedRequest::Sent { seq, at } = done else { continue };
         let Some(head) = heads.get(conversation) else { continue };
         let message = messages.get(&(conversation.clone(), seq.0));
         let is_it = message.map_or(*seq < head.first, |message| {
@@ -141,7 +141,7 @@ fn check_keys(
             of_sender && message.key == ClientKey(*key) && message.at == *at
         });
         hold(Rule::Keys, is_it && used.insert((conversation, *seq)), || {
-            key::done(*bucket, conversation, user, ClientKey(*key)).into_bytes()
+            key::completed_request(*bucket, conversation, user, ClientKey(*key)).into_bytes()
         })?;
     }
     Ok(())
@@ -151,7 +151,7 @@ fn check_extras(
     view: &dyn View,
     heads: &BTreeMap<ConversationId, Head>,
     messages: &Messages,
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     let pins: BTreeMap<(ConversationId, u64), Pin> = all(view, table::PIN, in_conversation)?;
     let edits: BTreeMap<(ConversationId, u64, u64), Edit> = all(view, table::EDIT, |rest| {
         Some((rest.conversation()?, rest.number()?, rest.number()?))

@@ -11,17 +11,17 @@ use proto::{
     store::View,
 };
 
-use super::{Broken, Rule, all, hold};
+use super::{Rule, Violation, all, hold};
 use crate::{
+    expiry::ExpiryTask,
     group::policy,
     key::{self, table},
     tx,
-    wheel::Task,
 };
 
 type Members = BTreeMap<(ConversationId, UserId), Member>;
 
-pub(super) fn check(view: &dyn View) -> Result<(), Broken> {
+pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
     let groups: BTreeMap<GroupId, Group> =
         all(view, table::GROUP, |rest| GroupId::try_from(rest.text()?).ok())?;
     let heads: BTreeMap<ConversationId, Head> = all(view, table::HEAD, |rest| rest.conversation())?;
@@ -58,7 +58,7 @@ pub(super) fn check(view: &dyn View) -> Result<(), Broken> {
     Ok(())
 }
 
-fn check_memberships(view: &dyn View, members: &Members) -> Result<(), Broken> {
+fn check_memberships(view: &dyn View, members: &Members) -> Result<(), Violation> {
     let own: BTreeMap<(UserId, ConversationId), UserConversation> =
         all(view, table::OWN, |rest| Some((rest.user()?, rest.conversation()?)))?;
     for (conversation, user) in members.keys() {
@@ -81,7 +81,7 @@ fn check_group(
     id: &GroupId,
     group: &Group,
     members: &Members,
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     let at = || key::group(id).into_bytes();
     let conversation = ConversationId::Group(id.clone());
     let head: Option<Head> = tx::read(view, &key::head(&conversation));
@@ -103,7 +103,7 @@ fn check_waiting(
     id: &GroupId,
     head: &Head,
     members: &Members,
-) -> Result<(), Broken> {
+) -> Result<(), Violation> {
     let conversation = ConversationId::Group(id.clone());
     let prefix = key::of_group(table::JOIN_REQUEST, id);
     let waiting = tx::rows(view, &prefix, usize::MAX, |rest| rest.user());
@@ -111,8 +111,8 @@ fn check_waiting(
     hold(Rule::Head, counted, || key::group(id).into_bytes())?;
     for (user, request) in waiting {
         let request: JoinRequest = request;
-        let task = Task::JoinRequest { group: id.clone(), user: user.clone() };
-        let is_filed = view.get(key::wheel(request.expires_at, &task).bytes()).is_some();
+        let task = ExpiryTask::JoinRequest { group: id.clone(), user: user.clone() };
+        let is_filed = view.get(key::expiry_task(request.expires_at, &task).bytes()).is_some();
         let is_member = members.contains_key(&(conversation.clone(), user.clone()));
         hold(Rule::Requests, is_filed && !is_member, || key::join_request(id, &user).into_bytes())?;
     }

@@ -4,7 +4,7 @@
 mod account;
 mod conversation;
 mod group;
-mod live;
+mod live_chat_lease;
 
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::fmt;
@@ -61,7 +61,7 @@ pub enum Rule {
 /// An invariant that does not hold.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{rule:?} is broken at {}", Bytes(.key))]
-pub struct Broken {
+pub struct Violation {
     /// Which rule.
     pub rule: Rule,
     /// The key, or prefix, of the rows where it shows.
@@ -84,16 +84,16 @@ impl fmt::Display for Bytes<'_> {
 ///
 /// # Panics
 /// When a row cannot be read: the replica is damaged.
-pub fn check_invariants(view: &dyn View) -> Result<(), Broken> {
+pub fn check_invariants(view: &dyn View) -> Result<(), Violation> {
     account::check(view)?;
     conversation::check(view)?;
     group::check(view)?;
-    live::check(view)
+    live_chat_lease::check(view)
 }
 
 /// Whether a rule holds at a key.
-fn hold(rule: Rule, holds: bool, key: impl FnOnce() -> Vec<u8>) -> Result<(), Broken> {
-    if holds { Ok(()) } else { Err(Broken { rule, key: key() }) }
+fn hold(rule: Rule, holds: bool, key: impl FnOnce() -> Vec<u8>) -> Result<(), Violation> {
+    if holds { Ok(()) } else { Err(Violation { rule, key: key() }) }
 }
 
 /// Every row of a table; a key that cannot be read is a broken invariant.
@@ -101,7 +101,7 @@ fn all<K: Ord, V: DeserializeOwned>(
     view: &dyn View,
     table: u8,
     parse: impl Fn(&mut Rest<'_>) -> Option<K>,
-) -> Result<BTreeMap<K, V>, Broken> {
+) -> Result<BTreeMap<K, V>, Violation> {
     let prefix = Key::of(table).bytes();
     let mut rows = BTreeMap::new();
     let mut unreadable = None;
@@ -120,6 +120,6 @@ fn all<K: Ord, V: DeserializeOwned>(
     });
     match unreadable {
         None => Ok(rows),
-        Some(key) => Err(Broken { rule: Rule::Filed, key }),
+        Some(key) => Err(Violation { rule: Rule::Filed, key }),
     }
 }

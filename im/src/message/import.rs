@@ -15,14 +15,13 @@ use proto::{
     time::LogTime,
 };
 
-use super::{bring, open_private, private_head};
+use super::{append_imported, open_private, private_head};
 use crate::{
-    asker::{Asker, existing},
-    check, content, group, key,
-    keyed::{self, Done},
-    relation,
+    actor::{VerifiedActor, existing},
+    check, content, expiry, group,
+    idempotency::{self, CompletedRequest},
+    key, relation,
     tx::Tx,
-    wheel,
 };
 
 /// An imported timestamp: capped at log time, and the current time if unknown.
@@ -37,7 +36,7 @@ fn outcome(done: Result<ImportResult, Reject>) -> ImportResult {
 /// Makes friends of pairs.
 pub(crate) fn friends(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     friends: &[NewFriendship],
 ) -> Result<Reply, Reject> {
     asker.backend_only()?;
@@ -57,16 +56,20 @@ fn friend(tx: &mut Tx<'_>, new: &NewFriendship) -> Result<ImportResult, Reject> 
     }
     let since = past(tx, new.since);
     let (one, other) = ((&new.user, &*new.remark), (&new.peer, &*new.peer_remark));
-    let made = relation::bring(tx, one, other, &new.source, since)?;
+    let made = relation::import_friendship(tx, one, other, &new.source, since)?;
     Ok(if made { ImportResult::Created } else { ImportResult::Exists })
 }
 
 /// Makes groups.
-pub(crate) fn groups(tx: &mut Tx<'_>, asker: &Asker, groups: &[OldGroup]) -> Result<Reply, Reject> {
+pub(crate) fn groups(
+    tx: &mut Tx<'_>,
+    asker: &VerifiedActor,
+    groups: &[OldGroup],
+) -> Result<Reply, Reject> {
     asker.backend_only()?;
     let rows = groups.iter().map(|old| old.new.members.len() + 1).sum();
     check::within(Part::List, rows, IMPORT_MAX)?;
-    Ok(Reply::Imported(groups.iter().map(|old| outcome(group::bring(tx, old))).collect()))
+    Ok(Reply::Imported(groups.iter().map(|old| outcome(group::import_group(tx, old))).collect()))
 }
 
 /// A conversation that messages are brought into.
@@ -102,7 +105,7 @@ impl<'a> Target<'a> {
 /// Appends messages to a conversation.
 pub(crate) fn messages(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     conversation: &ConversationId,
     messages: &[ImportedMessage],
 ) -> Result<Reply, Reject> {
@@ -114,7 +117,7 @@ pub(crate) fn messages(
     if target.head.head > before {
         read_by_both(tx, conversation, &target.head, before);
         // What came with its old time may be due before anything that was filed.
-        wheel::refile_trim(tx, conversation, &mut target.head);
+        expiry::reschedule_trim(tx, conversation, &mut target.head);
         tx.put(key::head(conversation), &target.head);
     }
     Ok(Reply::Imported(outcomes))
@@ -140,9 +143,11 @@ fn message(
     old: &ImportedMessage,
 ) -> Result<ImportResult, Reject> {
     let conversation = target.conversation;
-    match keyed::find(tx, conversation, &old.sender, old.key) {
-        Some(Done::Sent { seq, .. }) => return Ok(ImportResult::Placed { seq, known: true }),
-        Some(Done::Counted { .. }) => return Err(Reject::KeyUsed),
+    match idempotency::find(tx, conversation, &old.sender, old.key) {
+        Some(CompletedRequest::Sent { seq, .. }) => {
+            return Ok(ImportResult::Placed { seq, known: true });
+        }
+        Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
         None => {}
     }
     let sender = || Reject::AccountNotFound { user: old.sender.clone() };
@@ -178,8 +183,14 @@ fn message(
         content: old.content.clone(),
         options,
     };
-    let seq = bring(tx, &mut target.head, &old.sender, at, send);
-    keyed::remember(tx, conversation, &old.sender, old.key, &Done::Sent { seq, at });
+    let seq = append_imported(tx, &mut target.head, &old.sender, at, send);
+    idempotency::remember(
+        tx,
+        conversation,
+        &old.sender,
+        old.key,
+        &CompletedRequest::Sent { seq, at },
+    );
     target.last_at = at;
     Ok(ImportResult::Placed { seq, known: false })
 }

@@ -20,22 +20,24 @@ use proto::{
 };
 
 use crate::{
-    asker::Asker,
-    check, content, key,
-    keyed::{self, Done},
-    relation,
+    actor::VerifiedActor,
+    check, content,
+    expiry::{self, ExpiryTask},
+    idempotency::{self, CompletedRequest},
+    key, relation,
     tx::{self, Tx},
-    wheel::{self, Task},
 };
 
 /// Appends a user's message to the conversation.
-pub(crate) fn send(tx: &mut Tx<'_>, asker: &Asker, send: &Send) -> Result<Reply, Reject> {
+pub(crate) fn send(tx: &mut Tx<'_>, asker: &VerifiedActor, send: &Send) -> Result<Reply, Reject> {
     let user = asker.user()?;
     let conversation = &send.conversation;
-    match keyed::find(tx, conversation, user, send.key) {
+    match idempotency::find(tx, conversation, user, send.key) {
         None => {}
-        Some(Done::Sent { seq, at }) => return Ok(Reply::Sent { seq, at, duplicate: true }),
-        Some(Done::Counted { .. }) => return Err(Reject::KeyUsed),
+        Some(CompletedRequest::Sent { seq, at }) => {
+            return Ok(Reply::Sent { seq, at, duplicate: true });
+        }
+        Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
     }
     content::check(&send.content)?;
     content::check_options(&send.options)?;
@@ -50,9 +52,12 @@ pub(crate) fn send(tx: &mut Tx<'_>, asker: &Asker, send: &Send) -> Result<Reply,
         }
     }
     let seq = head.head.next();
-    file_mentions(tx, conversation, seq, &send.options);
-    let letter =
-        Letter { sender: Some(user.clone()), key: send.key, options: send.options.clone() };
+    index_mentions(tx, conversation, seq, &send.options);
+    let letter = MessageEnvelope {
+        sender: Some(user.clone()),
+        key: send.key,
+        options: send.options.clone(),
+    };
     append(tx, conversation, &mut head, letter, send.content.clone());
     tx.put(key::head(conversation), &head);
     if let Some(member) = &mut member {
@@ -63,7 +68,7 @@ pub(crate) fn send(tx: &mut Tx<'_>, asker: &Asker, send: &Send) -> Result<Reply,
         tx.put(key::member(conversation, user), member);
     }
     let at = tx.at;
-    keyed::remember(tx, conversation, user, send.key, &Done::Sent { seq, at });
+    idempotency::remember(tx, conversation, user, send.key, &CompletedRequest::Sent { seq, at });
     Ok(Reply::Sent { seq, at, duplicate: false })
 }
 
@@ -71,7 +76,7 @@ pub(crate) fn send(tx: &mut Tx<'_>, asker: &Asker, send: &Send) -> Result<Reply,
 /// was not.
 fn may_send_private(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     pair: &Pair,
     conversation: &ConversationId,
 ) -> Result<(Head, Option<Member>), Reject> {
@@ -89,7 +94,12 @@ fn may_send_private(
 }
 
 /// Whether the other one takes messages from the user.
-fn check_peer(tx: &Tx<'_>, asker: &Asker, user: &UserId, peer: &UserId) -> Result<(), Reject> {
+fn check_peer(
+    tx: &Tx<'_>,
+    asker: &VerifiedActor,
+    user: &UserId,
+    peer: &UserId,
+) -> Result<(), Reject> {
     let account = tx.account(peer).filter(|account| account.state != AccountState::Deleted);
     let account = account.ok_or_else(|| Reject::AccountNotFound { user: peer.clone() })?;
     if asker.backend {
@@ -114,7 +124,11 @@ fn open_private(
     since: LogTime,
 ) -> Result<Member, Reject> {
     for user in [pair.low(), pair.high()] {
-        check::room(LimitKind::Conversations, tx.tally(user).conversations, CONVERSATIONS_MAX)?;
+        check::room(
+            LimitKind::Conversations,
+            tx.account_counts(user).conversations,
+            CONVERSATIONS_MAX,
+        )?;
     }
     let member = Member { joined_at: since, visible_from: Sequence(1), ..Member::default() };
     for user in [pair.low(), pair.high()] {
@@ -144,7 +158,7 @@ pub(crate) fn new_head(tx: &Tx<'_>) -> Head {
 /// The head, and the sender's part, of a group that it may write to.
 fn may_send_group(
     tx: &Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     conversation: &ConversationId,
     options: &MessageOptions,
 ) -> Result<(Head, Option<Member>), Reject> {
@@ -161,7 +175,7 @@ fn may_send_group(
         return Ok((head, member));
     }
     let member: Member = member.ok_or_else(|| Reject::NotMember { user: user.clone() })?;
-    check_voice(tx, &head, &member)?;
+    check_not_muted(tx, &head, &member)?;
     if options.mentions.all && member.role == Role::Member && !is_private_group(tx, conversation) {
         return Err(Reject::NotPermitted);
     }
@@ -169,7 +183,7 @@ fn may_send_group(
 }
 
 /// Refuses who is muted.
-pub(crate) fn check_voice(tx: &Tx<'_>, head: &Head, member: &Member) -> Result<(), Reject> {
+pub(crate) fn check_not_muted(tx: &Tx<'_>, head: &Head, member: &Member) -> Result<(), Reject> {
     if member.muted_until > tx.at {
         return Err(Reject::Muted { until: member.muted_until });
     }
@@ -187,7 +201,7 @@ pub(crate) fn is_private_group(tx: &Tx<'_>, conversation: &ConversationId) -> bo
 }
 
 /// Indexes mentions by user. Private conversations have none.
-fn file_mentions(
+fn index_mentions(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
     seq: Sequence,
@@ -205,7 +219,7 @@ fn file_mentions(
 }
 
 /// What is on a message besides its content.
-pub(crate) struct Letter {
+pub(crate) struct MessageEnvelope {
     pub(crate) sender: Option<UserId>,
     pub(crate) key: ClientKey,
     pub(crate) options: MessageOptions,
@@ -216,7 +230,7 @@ pub(crate) fn append(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
     head: &mut Head,
-    letter: Letter,
+    letter: MessageEnvelope,
     content: Content,
 ) {
     let at = tx.at;
@@ -224,22 +238,27 @@ pub(crate) fn append(
     let message = place(tx, conversation, head, (letter, content), at);
     if let Some(ttl) = ttl {
         let seq = message.seq;
-        wheel::file(tx, at + ttl, &Task::Message { conversation: conversation.clone(), seq });
+        expiry::schedule(
+            tx,
+            at + ttl,
+            &ExpiryTask::Message { conversation: conversation.clone(), seq },
+        );
     }
-    wheel::begin_trim(tx, conversation, head);
-    tx.tell(Event::Message { conversation: conversation.clone(), message: Box::new(message) });
+    expiry::begin_trim(tx, conversation, head);
+    tx.emit(Event::Message { conversation: conversation.clone(), message: Box::new(message) });
 }
 
 /// Assigns an imported message the next sequence number, without an event. The caller writes the
 /// head and handles retention.
-pub(crate) fn bring(
+pub(crate) fn append_imported(
     tx: &mut Tx<'_>,
     head: &mut Head,
     sender: &UserId,
     at: LogTime,
     send: Send,
 ) -> Sequence {
-    let letter = Letter { sender: Some(sender.clone()), key: send.key, options: send.options };
+    let letter =
+        MessageEnvelope { sender: Some(sender.clone()), key: send.key, options: send.options };
     place(tx, &send.conversation, head, (letter, send.content), at).seq
 }
 
@@ -247,7 +266,7 @@ fn place(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
     head: &mut Head,
-    (letter, content): (Letter, Content),
+    (letter, content): (MessageEnvelope, Content),
     at: LogTime,
 ) -> Message {
     let seq = head.head.next();
@@ -277,13 +296,16 @@ fn place(
 }
 
 /// Posts a system message about a group event.
-pub(crate) fn tip(
+pub(crate) fn append_system_message(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
     head: &mut Head,
     tip: SystemMessage,
 ) {
-    let letter =
-        Letter { sender: None, key: ClientKey::default(), options: MessageOptions::default() };
+    let letter = MessageEnvelope {
+        sender: None,
+        key: ClientKey::default(),
+        options: MessageOptions::default(),
+    };
     append(tx, conversation, head, letter, Content::Tip(tip));
 }

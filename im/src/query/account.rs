@@ -12,9 +12,9 @@ use proto::im::{
 
 use super::Reader;
 use crate::{
-    asker, check,
+    actor, check,
     key::{self, Key, table},
-    profile::{self, Closeness},
+    profile::{self, Relationship},
     session,
 };
 
@@ -35,7 +35,7 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
             reader.backend_only()?;
             let account: Option<Account> = reader.read(&key::account(user));
             let good = account.as_ref().is_some_and(|account| {
-                let holds = asker::check_access(account, *session, *epoch).is_ok();
+                let holds = actor::check_access(account, *session, *epoch).is_ok();
                 account.state == AccountState::Active && holds
             });
             let state = account.as_ref().map(|account| account.state);
@@ -54,7 +54,7 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
         }
         QueryKind::Counts(user) => {
             reader.only(user)?;
-            Ok(Answer::Counts(reader.read(&key::tally(user)).unwrap_or_default()))
+            Ok(Answer::Counts(reader.read(&key::account_counts(user)).unwrap_or_default()))
         }
         QueryKind::Profiles(users) => {
             check::within(Part::List, users.len(), PAGE_MAX)?;
@@ -90,12 +90,12 @@ fn shown(reader: &Reader<'_>, user: &UserId) -> Option<ProfileView> {
     let account: Account = reader.read(&key::account(user))?;
     let stored: Profile = reader.read(&key::profile(user)).unwrap_or_default();
     let closeness = match reader.viewer {
-        None => Closeness::Owner,
-        Some(viewer) if viewer == user => Closeness::Owner,
+        None => Relationship::Owner,
+        Some(viewer) if viewer == user => Relationship::Owner,
         Some(viewer) if reader.view.get(key::friend(user, viewer).bytes()).is_some() => {
-            Closeness::Friend
+            Relationship::Friend
         }
-        Some(_) => Closeness::Stranger,
+        Some(_) => Relationship::Stranger,
     };
     let profile = profile::shown_to(stored, closeness);
     Some(ProfileView { user: user.clone(), state: account.state, profile })

@@ -22,39 +22,39 @@ use crate::{
 pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
     match ask {
         QueryKind::History { conversation, from, direction, limit } => {
-            let sight = Sight::new(reader, conversation)?;
+            let sight = VisibleRange::new(reader, conversation)?;
             Ok(Answer::History(sight.history(*from, *direction, *limit)))
         }
         QueryKind::Revisions { conversation, after, limit } => {
-            let sight = Sight::new(reader, conversation)?;
+            let sight = VisibleRange::new(reader, conversation)?;
             Ok(Answer::Revisions(sight.revisions(*after, *limit)))
         }
         QueryKind::Message(conversation, seq) => {
-            let sight = Sight::new(reader, conversation)?;
+            let sight = VisibleRange::new(reader, conversation)?;
             sight.message(*seq).map(Box::new).map(Answer::Message)
         }
         QueryKind::Edits(conversation, seq) => {
-            let sight = Sight::new(reader, conversation)?;
+            let sight = VisibleRange::new(reader, conversation)?;
             sight.message(*seq)?;
             let prefix = Key::of(table::EDIT).conversation(conversation).number(seq.0).bytes();
             let edits = tx::rows(reader.view, &prefix, EDITS_MAX.into(), |rest| rest.number());
             Ok(Answer::Edits(edits.into_iter().map(|(_, edit)| edit).collect()))
         }
         QueryKind::Reactions(conversation, seq, reaction, page) => {
-            let sight = Sight::new(reader, conversation)?;
+            let sight = VisibleRange::new(reader, conversation)?;
             sight.message(*seq)?;
             Ok(Answer::Reactions(sight.reactions(*seq, reaction, page)))
         }
         QueryKind::Receipts(conversation, seq) => {
-            let sight = Sight::new(reader, conversation)?;
+            let sight = VisibleRange::new(reader, conversation)?;
             sight.receipts(*seq).map(Answer::Receipts)
         }
         QueryKind::Cursors(conversation, page) => {
-            let sight = Sight::new(reader, conversation)?;
+            let sight = VisibleRange::new(reader, conversation)?;
             Ok(Answer::Cursors(sight.cursors(page)))
         }
         QueryKind::Pins(conversation) => {
-            Sight::new(reader, conversation)?;
+            VisibleRange::new(reader, conversation)?;
             let prefix = key::of_conversation(table::PIN, conversation);
             let sequence = |rest: &mut Rest<'_>| rest.number().map(Sequence);
             Ok(Answer::Pins(tx::rows(reader.view, &prefix, PINS_MAX, sequence)))
@@ -64,14 +64,14 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
 }
 
 /// What of a conversation the viewer can see.
-pub(super) struct Sight<'a> {
+pub(super) struct VisibleRange<'a> {
     reader: &'a Reader<'a>,
     pub(super) conversation: &'a ConversationId,
     head: Head,
     first: Sequence,
 }
 
-impl<'a> Sight<'a> {
+impl<'a> VisibleRange<'a> {
     pub(super) fn new(
         reader: &'a Reader<'a>,
         conversation: &'a ConversationId,

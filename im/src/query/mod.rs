@@ -22,8 +22,9 @@ use proto::{
 use serde::de::DeserializeOwned;
 
 use crate::{
+    expiry,
     key::{self, Rest},
-    tx, wheel,
+    tx,
 };
 
 /// Answers a query. `at` is the time now, as far as it is known; only what ends by itself depends
@@ -40,7 +41,7 @@ pub fn query(view: &dyn View, at: LogTime, query: &Query) -> Result<Answer, Reje
         QueryKind::Settings => Ok(Answer::Settings(tx::settings(view))),
         QueryKind::NextDue => {
             reader.backend_only()?;
-            Ok(Answer::NextDue(wheel::next_due(view)))
+            Ok(Answer::NextDue(expiry::next_due(view)))
         }
         QueryKind::LiveChat(room) => {
             reader.backend_only()?;

@@ -14,7 +14,7 @@ use proto::im::{
     reject::Part,
 };
 
-use super::{Reader, conversation, history::Sight};
+use super::{Reader, conversation, history::VisibleRange};
 use crate::check;
 
 /// A longer text counts as several messages.
@@ -29,7 +29,7 @@ pub(super) fn answer(reader: &Reader<'_>, search: &Search) -> Result<Answer, Rej
     reader.only(&search.user)?;
     check::filled(Part::Request, search.words.trim().len(), SEARCH_BYTES_MAX)?;
     let words = folded(&search.words);
-    let mut hunt = Hunt {
+    let mut hunt = SearchRun {
         search,
         words: words.split_whitespace().collect(),
         limit: search.limit.clamp(1, PAGE_MAX),
@@ -37,11 +37,11 @@ pub(super) fn answer(reader: &Reader<'_>, search: &Search) -> Result<Answer, Rej
         found: SearchResults::default(),
     };
     match &search.conversation {
-        Some(conversation) => hunt.through(&Sight::new(reader, conversation)?),
+        Some(conversation) => hunt.through(&VisibleRange::new(reader, conversation)?),
         None => {
             for conversation in conversations(reader, search) {
                 // The user may have been removed since: that conversation is skipped.
-                if let Ok(sight) = Sight::new(reader, &conversation) {
+                if let Ok(sight) = VisibleRange::new(reader, &conversation) {
                     hunt.through(&sight);
                 }
                 if hunt.found.next.is_some() {
@@ -65,7 +65,7 @@ fn conversations(reader: &Reader<'_>, search: &Search) -> Vec<ConversationId> {
 }
 
 /// One search at work.
-struct Hunt<'a> {
+struct SearchRun<'a> {
     search: &'a Search,
     words: Vec<&'a str>,
     limit: usize,
@@ -73,10 +73,10 @@ struct Hunt<'a> {
     found: SearchResults,
 }
 
-impl Hunt<'_> {
+impl SearchRun<'_> {
     /// Looks through a conversation, until it is at its end or this answer is: then `found.next` is
     /// set.
-    fn through(&mut self, sight: &Sight<'_>) {
+    fn through(&mut self, sight: &VisibleRange<'_>) {
         let after = self.search.after.as_ref();
         let after = after.filter(|after| after.conversation == *sight.conversation);
         let from = after.map_or(Sequence(0), |after| after.before.previous());

@@ -8,12 +8,12 @@ use proto::im::{
     relation::FriendGroups,
 };
 
-use crate::{asker::Asker, check, key, tx::Tx};
+use crate::{actor::VerifiedActor, check, key, tx::Tx};
 
 /// Applies an action to friend groups.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     action: &FriendGroupAction,
 ) -> Result<Reply, Reject> {
     let user = asker.user()?;

@@ -21,16 +21,17 @@ use proto::{
 };
 
 use crate::{
-    asker::{Asker, existing},
-    check, key,
+    actor::{VerifiedActor, existing},
+    check,
+    expiry::{self, ExpiryTask},
+    key,
     tx::{self, Tx},
-    wheel::{self, Task},
 };
 
 /// Does what a user asks about another.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     peer: &UserId,
     action: &RelationAction,
 ) -> Result<Reply, Reject> {
@@ -121,18 +122,22 @@ fn ask(
     words: FriendRequest,
 ) -> Result<Reply, Reject> {
     if !tx.has(&key::request_out(user, peer)) {
-        check::room(LimitKind::Requests, tx.tally(user).requests_out, REQUESTS_MAX)?;
-        check::room(LimitKind::Requests, tx.tally(peer).requests_in, REQUESTS_MAX)?;
+        check::room(LimitKind::Requests, tx.account_counts(user).requests_out, REQUESTS_MAX)?;
+        check::room(LimitKind::Requests, tx.account_counts(peer).requests_in, REQUESTS_MAX)?;
     }
     remove_request(tx, user, peer);
     let expires_at = tx.at + tx::settings(tx).request_lives;
     let request = FriendRequest { at: tx.at, expires_at, ..words };
     tx.put(key::request_out(user, peer), &request);
     tx.put(key::request_in(peer, user), &FriendRequest { remark: String::new(), ..request });
-    wheel::file(tx, expires_at, &Task::FriendRequest { asker: user.clone(), asked: peer.clone() });
+    expiry::schedule(
+        tx,
+        expires_at,
+        &ExpiryTask::FriendRequest { asker: user.clone(), asked: peer.clone() },
+    );
     tx.count(user, |tally| tally.requests_out += 1);
     tx.count(peer, |tally| tally.requests_in += 1);
-    tell_request(tx, user, peer);
+    emit_request(tx, user, peer);
     Ok(Reply::Request(RequestOutcome::Waits))
 }
 
@@ -141,8 +146,8 @@ fn remove_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) -> bool {
     let Some(request) = tx.read(&key::request_out(asker, asked)) else {
         return false;
     };
-    let task = Task::FriendRequest { asker: asker.clone(), asked: asked.clone() };
-    wheel::unfile(tx, request.expires_at, &task);
+    let task = ExpiryTask::FriendRequest { asker: asker.clone(), asked: asked.clone() };
+    expiry::unschedule(tx, request.expires_at, &task);
     tx.remove(key::request_out(asker, asked));
     tx.remove(key::request_in(asked, asker));
     tx.count(asker, |tally| tally.requests_out -= 1);
@@ -150,7 +155,7 @@ fn remove_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) -> bool {
     true
 }
 
-fn tell_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) {
+fn emit_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) {
     tx.changed(asker, Entity::RequestOut(asked.clone()));
     tx.changed(asked, Entity::RequestIn(asker.clone()));
 }
@@ -159,7 +164,7 @@ fn tell_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) {
 pub(crate) fn drop_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) -> bool {
     let was = remove_request(tx, asker, asked);
     if was {
-        tell_request(tx, asker, asked);
+        emit_request(tx, asker, asked);
     }
     was
 }
@@ -186,12 +191,12 @@ fn befriend(
     source: &str,
 ) -> Result<Reply, Reject> {
     let now = tx.at;
-    bring(tx, one, other, source, now)?;
+    import_friendship(tx, one, other, source, now)?;
     Ok(Reply::Request(RequestOutcome::Accepted))
 }
 
 /// Makes them friends since then; `false` if they are friends already.
-pub(crate) fn bring(
+pub(crate) fn import_friendship(
     tx: &mut Tx<'_>,
     one: (&UserId, &str),
     other: (&UserId, &str),
@@ -202,7 +207,7 @@ pub(crate) fn bring(
         return Ok(false);
     }
     for (user, _) in [one, other] {
-        check::room(LimitKind::Friends, tx.tally(user).friends, FRIENDS_MAX)?;
+        check::room(LimitKind::Friends, tx.account_counts(user).friends, FRIENDS_MAX)?;
     }
     drop_request(tx, one.0, other.0);
     drop_request(tx, other.0, one.0);
@@ -217,7 +222,7 @@ pub(crate) fn bring(
 }
 
 fn unfriend(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject> {
-    if part(tx, user, peer) {
+    if end_friendship(tx, user, peer) {
         Ok(Reply::Done)
     } else {
         Err(Reject::NotFriends { user: peer.clone() })
@@ -225,7 +230,7 @@ fn unfriend(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reje
 }
 
 /// Ends a friendship on both sides; returns whether there was one.
-pub(crate) fn part(tx: &mut Tx<'_>, one: &UserId, other: &UserId) -> bool {
+pub(crate) fn end_friendship(tx: &mut Tx<'_>, one: &UserId, other: &UserId) -> bool {
     if !are_friends(tx, one, other) {
         return false;
     }
@@ -272,7 +277,7 @@ fn block(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject>
     if tx.has(&row) {
         return Ok(Reply::Done);
     }
-    check::room(LimitKind::Blocks, tx.tally(user).blocks, BLOCKS_MAX)?;
+    check::room(LimitKind::Blocks, tx.account_counts(user).blocks, BLOCKS_MAX)?;
     tx.put(row, &Block { since: tx.at });
     tx.count(user, |tally| tally.blocks += 1);
     tx.changed(user, Entity::Block(peer.clone()));
@@ -299,7 +304,7 @@ fn follow(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject
         return Ok(Reply::Done);
     }
     check_blocks(tx, user, peer)?;
-    check::room(LimitKind::Follows, tx.tally(user).following, FOLLOWING_MAX)?;
+    check::room(LimitKind::Follows, tx.account_counts(user).following, FOLLOWING_MAX)?;
     let since: LogTime = tx.at;
     tx.put(key::following(user, peer), &Follow { since });
     tx.put(key::follower(peer, user), &Follow { since });

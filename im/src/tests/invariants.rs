@@ -68,7 +68,10 @@ fn a_row_that_is_changed_behind_its_back_is_found() {
                 account.sessions.push(SessionId(1));
             }),
         ),
-        (Rule::Tally, spoil(key::tally(&ada), |tally: &mut AccountCounts| tally.groups += 1)),
+        (
+            Rule::Tally,
+            spoil(key::account_counts(&ada), |tally: &mut AccountCounts| tally.groups += 1),
+        ),
         (
             Rule::ChangeLog,
             spoil(key::changed_at(&ada, &Entity::Account), |at: &mut UserSeq| {

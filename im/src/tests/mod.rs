@@ -6,7 +6,7 @@ mod groups;
 mod housekeeping;
 mod imports;
 mod invariants;
-mod live;
+mod live_chat_lease;
 mod make;
 mod messages;
 mod model;

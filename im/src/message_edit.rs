@@ -17,17 +17,17 @@ use proto::{
 };
 
 use crate::{
-    asker::Asker,
+    actor::VerifiedActor,
     check, content,
+    expiry::{self, ExpiryTask},
     key::{self, table},
     message,
     tx::{self, Tx},
-    wheel::{self, Task},
 };
 
 /// A message and who wants to change it.
-struct Case<'a> {
-    asker: &'a Asker,
+struct MessageChange<'a> {
+    asker: &'a VerifiedActor,
     conversation: &'a ConversationId,
     head: Head,
     member: Option<Member>,
@@ -37,7 +37,7 @@ struct Case<'a> {
 /// Applies an action to a message.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     conversation: &ConversationId,
     seq: Sequence,
     action: &MessageAction,
@@ -62,10 +62,10 @@ pub(crate) fn act(
 /// The message, if the caller can see it.
 fn case<'a>(
     tx: &Tx<'_>,
-    asker: &'a Asker,
+    asker: &'a VerifiedActor,
     conversation: &'a ConversationId,
     seq: Sequence,
-) -> Result<Case<'a>, Reject> {
+) -> Result<MessageChange<'a>, Reject> {
     let head: Head = tx.read(&key::head(conversation)).ok_or(Reject::ConversationNotFound)?;
     let member = asker.by().and_then(|user| tx.read(&key::member(conversation, user)));
     if !asker.backend {
@@ -76,10 +76,10 @@ fn case<'a>(
     }
     let message = tx.read(&key::message(conversation, seq));
     let message = message.ok_or(Reject::MessageNotFound { seq })?;
-    Ok(Case { asker, conversation, head, member, message })
+    Ok(MessageChange { asker, conversation, head, member, message })
 }
 
-impl Case<'_> {
+impl MessageChange<'_> {
     /// Whether the caller moderates the conversation.
     fn moderates(&self) -> bool {
         let is_admin = self.member.as_ref().is_some_and(|member| member.role >= Role::Admin);
@@ -137,10 +137,14 @@ pub(crate) fn revise(
     tx.put(key::revision(conversation, head.revision), &message.seq);
     tx.put(key::message(conversation, message.seq), &message);
     let (conversation, message) = (conversation.clone(), Box::new(message));
-    tx.tell(Event::MessageChanged { conversation, message });
+    tx.emit(Event::MessageChanged { conversation, message });
 }
 
-fn withdraw(tx: &mut Tx<'_>, case: &mut Case<'_>, how: RemovalReason) -> Result<bool, Reject> {
+fn withdraw(
+    tx: &mut Tx<'_>,
+    case: &mut MessageChange<'_>,
+    how: RemovalReason,
+) -> Result<bool, Reject> {
     let settings = tx::settings(tx);
     let within = match how {
         RemovalReason::Recalled => settings.recall_within,
@@ -184,16 +188,16 @@ pub(crate) fn empty(
     if !message.reactions.is_empty() {
         message.reactions.clear();
         let (conversation, seq) = (conversation.clone(), message.seq);
-        wheel::file(tx, tx.at, &Task::Reactions { conversation, seq });
+        expiry::schedule(tx, tx.at, &ExpiryTask::Reactions { conversation, seq });
     }
     if message.pinned {
         message.pinned = false;
         tx.remove(key::pin(conversation, message.seq));
-        tell_pins(tx, conversation, head);
+        emit_pins(tx, conversation, head);
     }
 }
 
-fn edit(tx: &mut Tx<'_>, case: &mut Case<'_>, new: &Content) -> Result<bool, Reject> {
+fn edit(tx: &mut Tx<'_>, case: &mut MessageChange<'_>, new: &Content) -> Result<bool, Reject> {
     case.check_author(tx.at, tx::settings(tx).edit_within)?;
     content::check(new)?;
     let before = case.content()?.clone();
@@ -204,7 +208,7 @@ fn edit(tx: &mut Tx<'_>, case: &mut Case<'_>, new: &Content) -> Result<bool, Rej
         return Err(Reject::ContentInvalid);
     }
     if let Some(member) = case.member.as_ref().filter(|_| !case.asker.backend) {
-        message::check_voice(tx, &case.head, member)?;
+        message::check_not_muted(tx, &case.head, member)?;
     }
     check::room(LimitKind::Edits, case.message.edits.into(), EDITS_MAX.into())?;
     let row = key::edit(case.conversation, case.message.seq, case.message.edits);
@@ -217,7 +221,7 @@ fn edit(tx: &mut Tx<'_>, case: &mut Case<'_>, new: &Content) -> Result<bool, Rej
 
 fn react(
     tx: &mut Tx<'_>,
-    case: &mut Case<'_>,
+    case: &mut MessageChange<'_>,
     reaction: &String,
     on: bool,
 ) -> Result<bool, Reject> {
@@ -256,7 +260,7 @@ fn react(
     Ok(true)
 }
 
-fn pin(tx: &mut Tx<'_>, case: &mut Case<'_>, on: bool) -> Result<bool, Reject> {
+fn pin(tx: &mut Tx<'_>, case: &mut MessageChange<'_>, on: bool) -> Result<bool, Reject> {
     let conversation = case.conversation;
     let is_open = conversation.group().is_none() || message::is_private_group(tx, conversation);
     if !case.moderates() && !is_open {
@@ -274,7 +278,7 @@ fn pin(tx: &mut Tx<'_>, case: &mut Case<'_>, on: bool) -> Result<bool, Reject> {
         tx.remove(row);
     }
     case.message.pinned = on;
-    tell_pins(tx, conversation, &mut case.head);
+    emit_pins(tx, conversation, &mut case.head);
     Ok(true)
 }
 
@@ -289,12 +293,12 @@ fn count_pins(tx: &Tx<'_>, conversation: &ConversationId) -> usize {
 }
 
 /// Pins of a group are part of it.
-fn tell_pins(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head) {
+fn emit_pins(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head) {
     let Some(group) = conversation.group() else {
         return;
     };
     head.version += 1;
     let (group, version) = (group.clone(), head.version);
     let part = GroupPart::Pins;
-    tx.tell(Event::GroupChanged { group, part, version, user: None, key: None });
+    tx.emit(Event::GroupChanged { group, part, version, user: None, key: None });
 }

@@ -22,7 +22,7 @@ use crate::{
 
 /// What was done for a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Done {
+pub(crate) enum CompletedRequest {
     /// A message was sent.
     Sent { seq: Sequence, at: LogTime },
     /// A counter was counted to this.
@@ -40,9 +40,9 @@ pub(crate) fn find(
     conversation: &ConversationId,
     user: &UserId,
     key: ClientKey,
-) -> Option<Done> {
+) -> Option<CompletedRequest> {
     let bucket = bucket(tx.at);
-    let look = |bucket| tx.read(&key::done(bucket, conversation, user, key));
+    let look = |bucket| tx.read(&key::completed_request(bucket, conversation, user, key));
     look(bucket).or_else(|| bucket.checked_sub(1).and_then(look))
 }
 
@@ -52,9 +52,9 @@ pub(crate) fn remember(
     conversation: &ConversationId,
     user: &UserId,
     key: ClientKey,
-    done: &Done,
+    done: &CompletedRequest,
 ) {
-    tx.put(key::done(bucket(tx.at), conversation, user, key), done);
+    tx.put(key::completed_request(bucket(tx.at), conversation, user, key), done);
 }
 
 /// When the keys of a bucket are forgotten.

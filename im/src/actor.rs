@@ -6,13 +6,13 @@ use crate::tx::Tx;
 
 /// The verified caller of a command.
 #[derive(Clone, Debug)]
-pub(crate) struct Asker {
+pub(crate) struct VerifiedActor {
     user: Option<UserId>,
     /// It is the application's back end: what users may not do is allowed.
     pub(crate) backend: bool,
 }
 
-impl Asker {
+impl VerifiedActor {
     /// Verifies the actor.
     pub(crate) fn new(tx: &Tx<'_>, actor: &Actor) -> Result<Self, Reject> {
         match actor {

@@ -8,11 +8,11 @@ use proto::{
 };
 
 use super::{
-    Open, info,
-    member::{crown, remove_rows, take_out, tell_left},
+    GroupContext, info,
+    member::{emit_left, remove_membership, remove_rows, set_owner},
 };
 use crate::{
-    asker::Asker,
+    actor::VerifiedActor,
     conversation,
     key::{self, Rest, table},
     relation,
@@ -89,7 +89,7 @@ pub(crate) fn account(tx: &mut Tx<'_>, user: &UserId, budget: usize) -> (usize, 
     let is_done = used < budget;
     if is_done {
         tx.remove(key::change_head(user));
-        tx.remove(key::tally(user));
+        tx.remove(key::account_counts(user));
     }
     (used, is_done)
 }
@@ -102,7 +102,7 @@ fn end_relations(tx: &mut Tx<'_>, user: &UserId, count: usize) -> usize {
         let peers = users(tx, &key::of_user(sort, user), count);
         for peer in &peers {
             match sort {
-                table::FRIEND => relation::part(tx, user, peer),
+                table::FRIEND => relation::end_friendship(tx, user, peer),
                 table::REQUEST_IN => relation::drop_request(tx, peer, user),
                 table::REQUEST_OUT => relation::drop_request(tx, user, peer),
                 table::FOLLOWING => {
@@ -135,26 +135,26 @@ fn end_conversation(
         tx.count(user, |tally| tally.conversations -= 1);
         return;
     };
-    let asker = Asker::backend();
-    let Ok(mut open) = Open::new(tx, &asker, id) else {
+    let asker = VerifiedActor::backend();
+    let Ok(mut open) = GroupContext::new(tx, &asker, id) else {
         remove_rows(tx, id, user);
         return;
     };
     if let Ok(member) = open.member_of(tx, user) {
         retire(tx, &mut open, user, member);
-        open.keep(tx);
+        open.save(tx);
     }
 }
 
 /// Takes a member out of a group that goes on with another owner, if it must have one.
-fn retire(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, mut member: Member) {
+fn retire(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, mut member: Member) {
     let needs_heir = member.role == Role::Owner && !open.policy.owner_may_leave;
-    if let Some(heir) = needs_heir.then(|| heir(tx, open, user)).flatten() {
-        crown(tx, open, &heir);
+    if let Some(heir) = needs_heir.then(|| next_owner(tx, open, user)).flatten() {
+        set_owner(tx, open, &heir);
         member.role = Role::Member;
     }
-    take_out(tx, open, user, &member);
-    tell_left(tx, open, vec![user.clone()], None);
+    remove_membership(tx, open, user, &member);
+    emit_left(tx, open, vec![user.clone()], None);
     if open.policy.owner_may_leave || open.group.owner.is_some() || open.head.members == 0 {
         return;
     }
@@ -162,7 +162,7 @@ fn retire(tx: &mut Tx<'_>, open: &mut Open<'_>, user: &UserId, mut member: Membe
 }
 
 /// The next owner: an administrator, or else a member, among the first members listed.
-fn heir(tx: &Tx<'_>, open: &Open<'_>, owner: &UserId) -> Option<UserId> {
+fn next_owner(tx: &Tx<'_>, open: &GroupContext<'_>, owner: &UserId) -> Option<UserId> {
     let prefix = key::of_conversation(table::MEMBER, &open.conversation);
     let mut members: Vec<(UserId, Member)> = tx::rows(tx, &prefix, HEIRS_MAX, |rest| rest.user());
     members.retain(|(user, _)| user != owner);

@@ -15,15 +15,15 @@ use proto::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    asker::Asker,
+    actor::VerifiedActor,
+    expiry::{self, ExpiryTask},
     key,
     tx::Tx,
-    wheel::{self, Task},
 };
 
 /// What is known of all leases together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct LiveTally {
+pub(crate) struct LeaseCount {
     /// How many there are.
     pub(crate) leases: u32,
     /// The last epoch that was given.
@@ -32,7 +32,7 @@ pub(crate) struct LiveTally {
 
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &Asker,
+    asker: &VerifiedActor,
     room: &LiveChatId,
     action: &LiveChatAction,
 ) -> Result<Reply, Reject> {
@@ -48,7 +48,7 @@ pub(crate) fn act(
                 let until = tx.at + LIVE_LEASE_KEPT;
                 let taken = LiveChatLease { holder: *holder, epoch, until, restrictions };
                 file(tx, room, due, &taken);
-                tx.tell(Event::LiveHeld { room: room.clone(), lease: taken });
+                tx.emit(Event::LiveHeld { room: room.clone(), lease: taken });
             }
         },
         LiveChatAction::Renew { holder, epoch } => {
@@ -69,14 +69,14 @@ pub(crate) fn act(
         }
         LiveChatAction::Restrict(restraint) => {
             if let Some(lease) = lease {
-                restrain(tx, room, lease, restraint)?;
+                restrict(tx, room, lease, restraint)?;
             }
         }
     }
     Ok(Reply::Live(tx.read(&key::live(room))))
 }
 
-fn restrain(
+fn restrict(
     tx: &mut Tx<'_>,
     room: &LiveChatId,
     mut lease: LiveChatLease,
@@ -98,7 +98,7 @@ fn restrain(
         lease.restrictions.push(restraint.clone());
     }
     tx.put(key::live(room), &lease);
-    tx.tell(Event::LiveHeld { room: room.clone(), lease });
+    tx.emit(Event::LiveHeld { room: room.clone(), lease });
     Ok(())
 }
 
@@ -111,7 +111,7 @@ pub(crate) fn expire(tx: &mut Tx<'_>, room: &LiveChatId) {
 }
 
 fn next_epoch(tx: &mut Tx<'_>, is_new: bool) -> Result<u64, Reject> {
-    let mut tally = tx.read(&key::live_tally()).unwrap_or_default();
+    let mut tally = tx.read(&key::lease_count()).unwrap_or_default();
     if is_new {
         if tally.leases >= LIVE_LEASES_MAX {
             let limit = LIVE_LEASES_MAX;
@@ -120,27 +120,27 @@ fn next_epoch(tx: &mut Tx<'_>, is_new: bool) -> Result<u64, Reject> {
         tally.leases += 1;
     }
     tally.epoch = tx.at.0.max(tally.epoch.saturating_add(1));
-    tx.put(key::live_tally(), &tally);
+    tx.put(key::lease_count(), &tally);
     Ok(tally.epoch)
 }
 
 fn file(tx: &mut Tx<'_>, room: &LiveChatId, before: Option<LogTime>, lease: &LiveChatLease) {
     unfile(tx, room, before);
-    wheel::file(tx, lease.until, &Task::LiveLease(room.clone()));
+    expiry::schedule(tx, lease.until, &ExpiryTask::LiveLease(room.clone()));
     tx.put(key::live(room), lease);
 }
 
 fn unfile(tx: &mut Tx<'_>, room: &LiveChatId, due: Option<LogTime>) {
     if let Some(due) = due {
-        wheel::unfile(tx, due, &Task::LiveLease(room.clone()));
+        expiry::unschedule(tx, due, &ExpiryTask::LiveLease(room.clone()));
     }
 }
 
 fn end(tx: &mut Tx<'_>, room: &LiveChatId, lease: &LiveChatLease, closed: bool) {
     unfile(tx, room, Some(lease.until));
     tx.remove(key::live(room));
-    let mut tally = tx.read(&key::live_tally()).unwrap_or_default();
+    let mut tally = tx.read(&key::lease_count()).unwrap_or_default();
     tally.leases = tally.leases.saturating_sub(1);
-    tx.put(key::live_tally(), &tally);
-    tx.tell(Event::LiveEnded { room: room.clone(), epoch: lease.epoch, closed });
+    tx.put(key::lease_count(), &tally);
+    tx.emit(Event::LiveEnded { room: room.clone(), epoch: lease.epoch, closed });
 }

@@ -14,16 +14,16 @@ use proto::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    asker::Asker,
-    group,
+    actor::VerifiedActor,
+    group, idempotency,
     key::{self, Key, Rest, table},
-    keyed, live, relation, revise,
+    live_chat_lease, message_edit, relation,
     tx::{self, Tx},
 };
 
 /// Something to be done. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Task {
+pub(crate) enum ExpiryTask {
     /// A friend request ends.
     FriendRequest { asker: UserId, asked: UserId },
     /// A request to join ends.
@@ -45,13 +45,13 @@ pub(crate) enum Task {
 }
 
 /// Schedules a task.
-pub(crate) fn file(tx: &mut Tx<'_>, due: LogTime, task: &Task) {
-    tx.put(key::wheel(due, task), &());
+pub(crate) fn schedule(tx: &mut Tx<'_>, due: LogTime, task: &ExpiryTask) {
+    tx.put(key::expiry_task(due, task), &());
 }
 
 /// Cancels a scheduled task.
-pub(crate) fn unfile(tx: &mut Tx<'_>, due: LogTime, task: &Task) {
-    tx.remove(key::wheel(due, task));
+pub(crate) fn unschedule(tx: &mut Tx<'_>, due: LogTime, task: &ExpiryTask) {
+    tx.remove(key::expiry_task(due, task));
 }
 
 /// When something is due next.
@@ -65,14 +65,14 @@ pub(crate) fn next_due(view: &dyn View) -> Option<LogTime> {
     let mut oldest = None;
     let prefix = Key::of(table::DONE).bytes();
     view.scan_prefix(&prefix, Direction::Up, &mut |key, _| {
-        oldest = Rest::of(key, &prefix).number().map(keyed::forgotten_at);
+        oldest = Rest::of(key, &prefix).number().map(idempotency::forgotten_at);
         ScanControl::Stop
     });
     first.into_iter().chain(oldest).min()
 }
 
 /// Does what is due, about `rows` rows of it.
-pub(crate) fn expire(tx: &mut Tx<'_>, asker: &Asker, rows: u32) -> Result<Reply, Reject> {
+pub(crate) fn expire(tx: &mut Tx<'_>, asker: &VerifiedActor, rows: u32) -> Result<Reply, Reject> {
     asker.backend_only()?;
     let budget = usize::try_from(rows).unwrap_or(EXPIRE_ROWS_MAX).clamp(1, EXPIRE_ROWS_MAX);
     let mut left = budget;
@@ -82,15 +82,15 @@ pub(crate) fn expire(tx: &mut Tx<'_>, asker: &Asker, rows: u32) -> Result<Reply,
         }
         let (used, finished) = work(tx, &task, left);
         if finished {
-            unfile(tx, due, &task);
+            unschedule(tx, due, &task);
         }
         left = left.saturating_sub(used.max(1));
     }
-    left = left.saturating_sub(keyed::forget(tx, left));
+    left = left.saturating_sub(idempotency::forget(tx, left));
     Ok(Reply::Expired { rows: u32::try_from(budget - left).unwrap_or(u32::MAX) })
 }
 
-fn due_tasks(tx: &Tx<'_>, limit: usize) -> Vec<(LogTime, Task)> {
+fn due_tasks(tx: &Tx<'_>, limit: usize) -> Vec<(LogTime, ExpiryTask)> {
     let prefix = Key::of(table::WHEEL).bytes();
     let end = Key::of(table::WHEEL).number(tx.at.0.saturating_add(1)).bytes();
     let mut tasks = Vec::new();
@@ -105,30 +105,30 @@ fn due_tasks(tx: &Tx<'_>, limit: usize) -> Vec<(LogTime, Task)> {
 }
 
 /// Works on a task; returns how many rows that took, and whether it is finished.
-fn work(tx: &mut Tx<'_>, task: &Task, budget: usize) -> (usize, bool) {
+fn work(tx: &mut Tx<'_>, task: &ExpiryTask, budget: usize) -> (usize, bool) {
     match task {
-        Task::FriendRequest { asker, asked } => {
+        ExpiryTask::FriendRequest { asker, asked } => {
             relation::drop_request(tx, asker, asked);
             (4, true)
         }
-        Task::JoinRequest { group, user } => {
+        ExpiryTask::JoinRequest { group, user } => {
             group::drop_request(tx, group, user);
             (4, true)
         }
-        Task::Message { conversation, seq } => {
+        ExpiryTask::Message { conversation, seq } => {
             end_message(tx, conversation, *seq);
             (4, true)
         }
-        Task::Trim { conversation } => trim(tx, conversation, budget),
-        Task::Reactions { conversation, seq } => {
+        ExpiryTask::Trim { conversation } => trim(tx, conversation, budget),
+        ExpiryTask::Reactions { conversation, seq } => {
             let used = remove_reactions(tx, conversation, *seq, budget);
             (used, used < budget)
         }
-        Task::ForgetAccount(user) => group::forget::account(tx, user, budget),
-        Task::ForgetGroup(group) => group::forget::group(tx, group, budget),
-        Task::Retention { after } => change_retention(tx, after.as_ref(), budget),
-        Task::LiveLease(room) => {
-            live::expire(tx, room);
+        ExpiryTask::ForgetAccount(user) => group::purge::account(tx, user, budget),
+        ExpiryTask::ForgetGroup(group) => group::purge::group(tx, group, budget),
+        ExpiryTask::Retention { after } => change_retention(tx, after.as_ref(), budget),
+        ExpiryTask::LiveLease(room) => {
+            live_chat_lease::expire(tx, room);
             (3, true)
         }
     }
@@ -142,8 +142,14 @@ fn end_message(tx: &mut Tx<'_>, conversation: &ConversationId, seq: Sequence) {
         return;
     };
     if matches!(message.body, Body::Content(_)) {
-        revise::empty(tx, conversation, &mut head, &mut message, (RemovalReason::Expired, None));
-        revise::revise(tx, conversation, &mut head, message);
+        message_edit::empty(
+            tx,
+            conversation,
+            &mut head,
+            &mut message,
+            (RemovalReason::Expired, None),
+        );
+        message_edit::revise(tx, conversation, &mut head, message);
         tx.put(key::head(conversation), &head);
     }
 }
@@ -164,21 +170,21 @@ pub(crate) fn begin_trim(tx: &mut Tx<'_>, conversation: &ConversationId, head: &
     if let (Some(keep), None) = (head.retention.keep, head.retention.due) {
         let due = tx.at + keep;
         head.retention.due = Some(due);
-        file(tx, due, &Task::Trim { conversation: conversation.clone() });
+        schedule(tx, due, &ExpiryTask::Trim { conversation: conversation.clone() });
     }
 }
 
 /// Reschedules a conversation's trim after its retention changed. The caller writes the head.
-pub(crate) fn refile_trim(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head) {
-    let task = Task::Trim { conversation: conversation.clone() };
+pub(crate) fn reschedule_trim(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head) {
+    let task = ExpiryTask::Trim { conversation: conversation.clone() };
     if let Some(due) = head.retention.due.take() {
-        unfile(tx, due, &task);
+        unschedule(tx, due, &task);
     }
     let oldest: Option<Message> = tx.read(&key::message(conversation, head.first));
     if let Some((keep, oldest)) = head.retention.keep.zip(oldest) {
         let due = oldest.at + keep;
         head.retention.due = Some(due);
-        file(tx, due, &task);
+        schedule(tx, due, &task);
     }
 }
 
@@ -206,10 +212,10 @@ fn trim(tx: &mut Tx<'_>, conversation: &ConversationId, budget: usize) -> (usize
         // What was unread may be gone: devices are to look at the head.
         head.at = tx.at;
         let (conversation, first) = (conversation.clone(), head.first);
-        tx.tell(Event::Trimmed { conversation, first });
+        tx.emit(Event::Trimmed { conversation, first });
     }
     if !out_of_budget {
-        refile_trim(tx, conversation, &mut head);
+        reschedule_trim(tx, conversation, &mut head);
     }
     tx.put(key::head(conversation), &head);
     (used, !out_of_budget)
@@ -256,7 +262,7 @@ fn remove_message(
 
 /// Starts applying a new retention to all conversations.
 pub(crate) fn begin_retention_change(tx: &mut Tx<'_>) {
-    file(tx, tx.at, &Task::Retention { after: None });
+    schedule(tx, tx.at, &ExpiryTask::Retention { after: None });
 }
 
 /// Applies the installation's retention to some conversations, and schedules the rest.
@@ -280,12 +286,12 @@ fn change_retention(
     for (conversation, mut head) in heads {
         if !head.retention.own && head.retention.keep != keep {
             head.retention.keep = keep;
-            refile_trim(tx, &conversation, &mut head);
+            reschedule_trim(tx, &conversation, &mut head);
             tx.put(key::head(&conversation), &head);
         }
     }
     if used >= budget && last.is_some() {
-        file(tx, tx.at, &Task::Retention { after: last });
+        schedule(tx, tx.at, &ExpiryTask::Retention { after: last });
     }
     (used, true)
 }
