@@ -17,7 +17,7 @@ use std::{
 
 use bytes::Bytes;
 use cluster::{
-    Config, Event, Events, Handle, Link, Machine, Member, Role, Start,
+    ClusterHandle, Config, Event, LinkConfig, LogEvents, Member, Role, Start, StateMachine,
     link::pki::{Authority, Identity},
     start,
 };
@@ -34,7 +34,7 @@ type Any = Box<dyn std::error::Error + Send + Sync>;
 /// that must be absent.
 struct Messages;
 
-impl Machine for Messages {
+impl StateMachine for Messages {
     type Outcome = u64;
 
     fn restore(&mut self, _view: &dyn View) {}
@@ -58,14 +58,14 @@ impl Machine for Messages {
 type Slots = Arc<Vec<Mutex<Option<oneshot::Sender<()>>>>>;
 
 struct Node {
-    handle: Handle,
+    handle: ClusterHandle,
     slots: Slots,
 }
 
 const WRITERS_MAX: usize = 1024;
 
-async fn collect(mut events: Events<u64>, slots: Slots) {
-    while let Some(round) = events.next_round().await {
+async fn collect(mut events: LogEvents<u64>, slots: Slots) {
+    while let Some(round) = events.next_batch().await {
         for event in round {
             let tag = match event {
                 Event::Applied(applied) => applied.tag,
@@ -102,7 +102,7 @@ async fn nodes(count: u16, dir: &std::path::Path) -> Result<Vec<Node>, Any> {
         let config = Config {
             member: member.clone(),
             start: if id == 1 { Start::Bootstrap } else { Start::Join },
-            link: Link::Quic { listen, identity: Box::new(identity) },
+            link: LinkConfig::Quic { listen, identity: Box::new(identity) },
             ..Config::alone(NodeId(id), dir.join(id.to_string()))
         };
         nodes.push(node(config).await?);

@@ -26,6 +26,6 @@ pub(crate) fn unix_ms() -> u64 {
 }
 
 /// The incarnation number, unique to this run of the node: nanoseconds since the Unix epoch.
-pub(crate) fn life() -> u64 {
+pub(crate) fn incarnation() -> u64 {
     u64::try_from(since_epoch().as_nanos()).unwrap_or(u64::MAX)
 }

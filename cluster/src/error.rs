@@ -6,7 +6,7 @@ use crate::{link::quic::QuicError, log::LogError, raft::Types, store::StoreError
 
 /// Why a command has no outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum ProposeError {
     /// It is larger than a command may be. Never send it again.
     #[error("the command has {bytes} bytes, more than {limit}")]
     TooLarge {
@@ -31,7 +31,7 @@ pub enum Refusal {
     Stopping,
 }
 
-impl Refusal {
+impl ProposeError {
     /// Whether the command is certainly in no log.
     #[must_use]
     pub const fn is_definite(self) -> bool {
@@ -84,7 +84,7 @@ pub enum StartError {
 }
 
 /// Formats an error with its chain of causes, the root cause last.
-pub(crate) fn whole(error: &dyn std::error::Error) -> String {
+pub(crate) fn error_chain(error: &dyn std::error::Error) -> String {
     let causes = std::iter::successors(error.source(), |cause| cause.source());
     causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
 }

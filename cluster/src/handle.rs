@@ -17,23 +17,23 @@ use tokio::{
 };
 
 use crate::{
-    Refusal, clock,
+    ProposeError, clock,
     link::{
         LinkError, Peers,
         channel::{Channel, ChannelError, Channels},
-        line::Line,
+        node_stream::NodeStream,
         wire::Service,
     },
-    links::{Links, node_id},
     log::Log,
-    log_time::LogClock,
+    log_time::ClusterClock,
     member::{Member, Role},
-    membership::{Administrator, Change, ChangeError},
-    pending::{Leadership, Pending, WEIGHT_MAX},
-    proposer::Proposed,
+    membership::{Change, ChangeError, MembershipManager},
+    pending_proposals::{Leadership, PendingProposals, WEIGHT_MAX},
+    proposer::QueuedCommand,
     raft::{Raft, machine, serve, snapshot::Snapshots, types::LogId},
-    seen::Seen,
+    rpc::{RpcClient, node_id},
     store::{Flusher, Store, StoreError},
+    watches::ClusterWatches,
 };
 
 /// The largest command.
@@ -45,34 +45,34 @@ const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(1);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Tasks and threads to stop at shutdown.
-pub(crate) struct Running {
+pub(crate) struct ClusterTasks {
     pub(crate) tasks: JoinSet<()>,
     pub(crate) applier: JoinHandle<()>,
     pub(crate) flusher: Flusher,
 }
 
-pub(crate) struct Shared {
+pub(crate) struct ClusterInner {
     pub(crate) node: NodeId,
     pub(crate) raft: Raft,
     pub(crate) log: Log,
     pub(crate) store: Store,
-    pub(crate) links: Arc<Links>,
+    pub(crate) links: Arc<RpcClient>,
     pub(crate) channels: Arc<Channels>,
-    pub(crate) pending: Arc<Pending>,
+    pub(crate) pending: Arc<PendingProposals>,
     pub(crate) propose_timeout: Duration,
-    pub(crate) seen: Seen,
-    pub(crate) administrator: Administrator,
+    pub(crate) seen: ClusterWatches,
+    pub(crate) administrator: MembershipManager,
     pub(crate) snapshots: Snapshots,
     pub(crate) stopping: AtomicBool,
-    pub(crate) running: Mutex<Option<Running>>,
-    pub(crate) clock: Arc<LogClock>,
+    pub(crate) running: Mutex<Option<ClusterTasks>>,
+    pub(crate) clock: Arc<ClusterClock>,
 }
 
 /// The cluster as one node sees it. Cheap to clone.
 #[derive(Clone)]
-pub struct Handle {
-    pub(crate) shared: Arc<Shared>,
-    pub(crate) proposals: mpsc::Sender<Proposed>,
+pub struct ClusterHandle {
+    pub(crate) shared: Arc<ClusterInner>,
+    pub(crate) proposals: mpsc::Sender<QueuedCommand>,
 }
 
 /// What a command weighs, see [`WEIGHT_MAX`].
@@ -80,19 +80,19 @@ fn weight(command: &Bytes) -> u32 {
     u32::try_from(command.len() / 1024).unwrap_or(u32::MAX).saturating_add(1)
 }
 
-impl Handle {
-    fn proposed(&self, tag: u64, command: Bytes) -> Result<(Proposed, u32), Refusal> {
+impl ClusterHandle {
+    fn proposed(&self, tag: u64, command: Bytes) -> Result<(QueuedCommand, u32), ProposeError> {
         if command.len() > COMMAND_BYTES_MAX {
-            return Err(Refusal::TooLarge { bytes: command.len(), limit: COMMAND_BYTES_MAX });
+            return Err(ProposeError::TooLarge { bytes: command.len(), limit: COMMAND_BYTES_MAX });
         }
         if self.shared.stopping.load(std::sync::atomic::Ordering::Acquire) {
-            return Err(Refusal::Stopping);
+            return Err(ProposeError::Stopping);
         }
         let weight = weight(&command);
         let at = clock::instant();
         let until = at + self.shared.propose_timeout;
         let size = usize::try_from(weight).unwrap_or(WEIGHT_MAX);
-        Ok((Proposed { tag, command, weight: size, at, until }, weight))
+        Ok((QueuedCommand { tag, command, weight: size, at, until }, weight))
     }
 
     /// Proposes a command under a tag of the caller's choice, waiting for room. The outcome comes
@@ -100,22 +100,22 @@ impl Handle {
     ///
     /// # Errors
     /// [`ProposeError::TooLarge`] or [`ProposeError::Stopping`]; no event follows.
-    pub async fn propose(&self, tag: u64, command: Bytes) -> Result<(), Refusal> {
+    pub async fn propose(&self, tag: u64, command: Bytes) -> Result<(), ProposeError> {
         let (proposed, weight) = self.proposed(tag, command)?;
         let room = self.shared.pending.room.acquire_many(weight).await;
-        room.map_err(|_| Refusal::Stopping)?.forget();
-        self.proposals.send(proposed).await.map_err(|_| Refusal::Stopping)
+        room.map_err(|_| ProposeError::Stopping)?.forget();
+        self.proposals.send(proposed).await.map_err(|_| ProposeError::Stopping)
     }
 
     /// Proposes a command if there is room for it.
     ///
     /// # Errors
     /// As [`ClusterHandle::propose`], and [`ProposeError::Overloaded`]; no event follows.
-    pub fn try_propose(&self, tag: u64, command: Bytes) -> Result<(), Refusal> {
+    pub fn try_propose(&self, tag: u64, command: Bytes) -> Result<(), ProposeError> {
         let (proposed, weight) = self.proposed(tag, command)?;
         let room = self.shared.pending.room.try_acquire_many(weight);
-        let room = room.map_err(|_| Refusal::Overloaded)?;
-        self.proposals.try_send(proposed).map_err(|_| Refusal::Overloaded)?;
+        let room = room.map_err(|_| ProposeError::Overloaded)?;
+        self.proposals.try_send(proposed).map_err(|_| ProposeError::Overloaded)?;
         room.forget();
         Ok(())
     }
@@ -133,13 +133,14 @@ impl Handle {
     ///
     /// # Errors
     /// [`ProposeError::NoLeader`]: no quorum confirmed a leader in time.
-    pub async fn linearizable(&self) -> Result<(), Refusal> {
+    pub async fn linearizable(&self) -> Result<(), ProposeError> {
         let until = clock::instant() + LEADER_WAIT;
-        let index = timeout_at(until, self.read_index()).await.map_err(|_| Refusal::NoLeader)??;
+        let index =
+            timeout_at(until, self.read_index()).await.map_err(|_| ProposeError::NoLeader)??;
         self.applied(index, until).await
     }
 
-    async fn read_index(&self) -> Result<u64, Refusal> {
+    async fn read_index(&self) -> Result<u64, ProposeError> {
         let mut leader = self.shared.seen.leader.clone();
         loop {
             let current = *leader.borrow_and_update();
@@ -165,13 +166,13 @@ impl Handle {
     ///
     /// # Errors
     /// [`ProposeError::NoLeader`] when it has not by then.
-    pub async fn applied(&self, index: u64, until: Instant) -> Result<(), Refusal> {
+    pub async fn applied(&self, index: u64, until: Instant) -> Result<(), ProposeError> {
         let mut applied = self.shared.seen.applied.clone();
         let reached = applied.wait_for(|applied| applied.is_some_and(|applied| applied >= index));
         match timeout_at(until, reached).await {
             Ok(Ok(_)) => Ok(()),
-            Ok(Err(_)) => Err(Refusal::Stopping),
-            Err(_) => Err(Refusal::NoLeader),
+            Ok(Err(_)) => Err(ProposeError::Stopping),
+            Err(_) => Err(ProposeError::NoLeader),
         }
     }
 
@@ -304,7 +305,7 @@ impl Handle {
 
     /// Messages that other nodes send on a channel; a later listener replaces an earlier one.
     #[must_use]
-    pub fn listen(&self, channel: Channel) -> mpsc::Receiver<(NodeId, Bytes)> {
+    pub fn subscribe_channel(&self, channel: Channel) -> mpsc::Receiver<(NodeId, Bytes)> {
         self.shared.channels.listen(channel)
     }
 
@@ -313,14 +314,18 @@ impl Handle {
     ///
     /// # Errors
     /// The node cannot be reached.
-    pub async fn call(&self, node: NodeId, channel: Channel) -> Result<Line, LinkError> {
-        self.shared.channels.call(node, channel).await
+    pub async fn open_stream(
+        &self,
+        node: NodeId,
+        channel: Channel,
+    ) -> Result<NodeStream, LinkError> {
+        self.shared.channels.open_stream(node, channel).await
     }
 
     /// Streams opened by other nodes; a later receiver replaces an earlier one.
     #[must_use]
-    pub fn lines(&self, channel: Channel) -> mpsc::Receiver<(NodeId, Line)> {
-        self.shared.channels.lines(channel)
+    pub fn incoming_streams(&self, channel: Channel) -> mpsc::Receiver<(NodeId, NodeStream)> {
+        self.shared.channels.incoming_streams(channel)
     }
 
     /// Writes a backup: the state as this node has applied it. Blocks; call it where blocking is
@@ -340,7 +345,7 @@ impl Handle {
 
     /// Purges the log up to the snapshot, including the entries normally kept for lagging
     /// followers.
-    pub async fn forget_log(&self) {
+    pub async fn purge_log(&self) {
         let kept = *self.shared.snapshots.subscribe().borrow();
         let Some(index) = kept else { return };
         let wait = self.shared.raft.wait(Some(LEADER_WAIT));
@@ -397,7 +402,7 @@ impl Handle {
         self.shared.channels.close();
         self.shared.links.transport.close().await;
         running.tasks.shutdown().await;
-        let Running { applier, flusher, .. } = running;
+        let ClusterTasks { applier, flusher, .. } = running;
         let store = self.shared.store.clone();
         let ended = tokio::task::spawn_blocking(move || {
             let _panicked = applier.join();
@@ -413,10 +418,10 @@ impl Handle {
 }
 
 /// Waits a little, or until another node leads.
-async fn pause(leader: &mut watch::Receiver<Option<Leadership>>) -> Result<(), Refusal> {
+async fn pause(leader: &mut watch::Receiver<Option<Leadership>>) -> Result<(), ProposeError> {
     let until = clock::instant() + Duration::from_millis(20);
     match timeout_at(until, leader.changed()).await {
-        Ok(Err(_)) => Err(Refusal::Stopping),
+        Ok(Err(_)) => Err(ProposeError::Stopping),
         Ok(Ok(())) | Err(_) => Ok(()),
     }
 }

@@ -30,20 +30,20 @@ mod error;
 mod file;
 mod handle;
 pub mod link;
-mod links;
 pub mod log;
 mod log_time;
 mod member;
 mod membership;
 mod owner;
-mod pending;
+mod pending_proposals;
 mod proposer;
 mod raft;
 mod report;
-mod seen;
+mod rpc;
 mod start;
 mod status;
 pub mod store;
+mod watches;
 
 use std::vec::IntoIter;
 
@@ -54,20 +54,20 @@ use proto::{
 use tokio::sync::mpsc;
 
 pub use self::{
-    error::{Refusal, StartError},
+    error::{ProposeError, StartError},
     file::free_bytes,
-    handle::{COMMAND_BYTES_MAX, Handle, LeaderChanges},
+    handle::{COMMAND_BYTES_MAX, ClusterHandle, LeaderChanges},
     member::{Member, Nodes, Role},
     membership::ChangeError,
-    pending::{WRITE_BOUNDS_US, WriteTimes},
+    pending_proposals::{WRITE_BOUNDS_US, WriteLatency},
     raft::Timing,
     report::FREE_BYTES_MIN,
-    start::{Config, Link, Start, restore, start, verify},
+    start::{Config, LinkConfig, Start, restore, start, verify},
     status::Status,
 };
 
 /// A state machine that every node runs alike.
-pub trait Machine: Send + 'static {
+pub trait StateMachine: Send + 'static {
     /// What applying a command gives, besides changed rows.
     type Outcome: Send + 'static;
 
@@ -88,7 +88,7 @@ pub trait Machine: Send + 'static {
 
 /// A command that was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Applied<O> {
+pub struct AppliedCommand<O> {
     /// The entry it was in. Several commands share one.
     pub index: u64,
     /// Log time: the leader's clock, never earlier than before.
@@ -103,13 +103,13 @@ pub struct Applied<O> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event<O> {
     /// A command was applied.
-    Applied(Applied<O>),
+    Applied(AppliedCommand<O>),
     /// A command that was proposed here has no outcome.
     Refused {
         /// The tag it was proposed under.
         tag: u64,
         /// Why, and what to do.
-        refusal: Refusal,
+        refusal: ProposeError,
     },
     /// The rows were replaced by those of a snapshot: commands in between are not shown. Read the
     /// state.
@@ -120,12 +120,12 @@ pub enum Event<O> {
 }
 
 /// The stream of events. A slow receiver applies backpressure to the apply thread.
-pub struct Events<O> {
+pub struct LogEvents<O> {
     rounds: mpsc::Receiver<Vec<Event<O>>>,
     round: IntoIter<Event<O>>,
 }
 
-impl<O> Events<O> {
+impl<O> LogEvents<O> {
     fn new(rounds: mpsc::Receiver<Vec<Event<O>>>) -> Self {
         Self { rounds, round: Vec::new().into_iter() }
     }
@@ -142,7 +142,7 @@ impl<O> Events<O> {
     }
 
     /// The next events of one round, at least one; `None` when the node has stopped.
-    pub async fn next_round(&mut self) -> Option<Vec<Event<O>>> {
+    pub async fn next_batch(&mut self) -> Option<Vec<Event<O>>> {
         let rest: Vec<_> = self.round.by_ref().collect();
         if rest.is_empty() { self.rounds.recv().await } else { Some(rest) }
     }

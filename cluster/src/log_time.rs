@@ -17,7 +17,7 @@ use futures_util::future::join_all;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{sync::Notify, time::sleep};
 
-use crate::{clock, link::wire::Service, links::Links, membership, raft::Raft};
+use crate::{clock, link::wire::Service, membership, raft::Raft, rpc::RpcClient};
 
 /// Clocks that differ by less agree, in milliseconds.
 const AGREE_MS: u64 = 1_000;
@@ -30,7 +30,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 /// The best estimate of the current time, in milliseconds.
 #[derive(Debug)]
-pub(crate) struct LogClock {
+pub(crate) struct ClusterClock {
     start: Instant,
     /// What is believed to have been the time since the Unix epoch at `start`.
     began: AtomicI64,
@@ -39,7 +39,7 @@ pub(crate) struct LogClock {
     doubted: Notify,
 }
 
-impl LogClock {
+impl ClusterClock {
     /// The machine's clock, until others were heard.
     pub(crate) fn new() -> Self {
         let (start, began) = (clock::monotonic(), signed(clock::unix_ms()));
@@ -64,7 +64,7 @@ impl LogClock {
     }
 
     /// Asks the others now and then, and when the own clock has jumped.
-    pub(crate) async fn keep(self: Arc<Self>, me: u64, raft: Raft, links: Arc<Links>) {
+    pub(crate) async fn run_sync(self: Arc<Self>, me: u64, raft: Raft, links: Arc<RpcClient>) {
         let mut peers = links.transport.peers();
         loop {
             let nodes =
@@ -89,7 +89,7 @@ impl LogClock {
     }
 
     /// When another node's clock says that this one started.
-    async fn ask(&self, links: &Links, node: u64) -> Option<i64> {
+    async fn ask(&self, links: &RpcClient, node: u64) -> Option<i64> {
         let before = self.running();
         let told: u64 = links.call(node, Service::Time, &(), ANSWER_WITHIN).await.ok()?;
         let between = before.saturating_add(self.running()) / 2;
@@ -98,7 +98,7 @@ impl LogClock {
 
     fn settle(&self, others: Vec<i64>) {
         let own = signed(clock::unix_ms()).saturating_sub(self.running());
-        let began = most_say(own, self.began.load(Ordering::Relaxed), others);
+        let began = majority_time(own, self.began.load(Ordering::Relaxed), others);
         self.began.store(began, Ordering::Relaxed);
         let ahead_ms = own.saturating_sub(began);
         match (self.is_wrong.swap(ahead_ms != 0, Ordering::Relaxed), ahead_ms != 0) {
@@ -114,7 +114,7 @@ impl LogClock {
 
 /// The median of the clocks; of two middle values, the one that agrees with the estimate `before`.
 /// Returns the local clock if it agrees with that median.
-fn most_say(own: i64, before: i64, mut all: Vec<i64>) -> i64 {
+fn majority_time(own: i64, before: i64, mut all: Vec<i64>) -> i64 {
     all.push(own);
     all.sort_unstable();
     let middle = |index: usize| all.get(index).copied().unwrap_or(own);
@@ -131,35 +131,35 @@ fn signed(ms: u64) -> i64 {
 mod tests {
     use std::sync::atomic::Ordering;
 
-    use super::{AGREE_MS, LogClock, most_say};
+    use super::{AGREE_MS, ClusterClock, majority_time};
 
     const HOUR: i64 = 3_600_000;
 
     #[test]
     fn one_clock_of_three_does_not_decide() {
         let right = 1_800_000_000_000;
-        assert_eq!(most_say(right + HOUR, right, vec![right, right + 3]), right + 3);
-        assert_eq!(most_say(right - HOUR, right, vec![right, right + 3]), right);
-        assert_eq!(most_say(right, right, vec![right + HOUR, right + 3]), right);
+        assert_eq!(majority_time(right + HOUR, right, vec![right, right + 3]), right + 3);
+        assert_eq!(majority_time(right - HOUR, right, vec![right, right + 3]), right);
+        assert_eq!(majority_time(right, right, vec![right + HOUR, right + 3]), right);
         // Also where it was wrong from the beginning.
-        assert_eq!(most_say(right + HOUR, right + HOUR, vec![right, right]), right);
+        assert_eq!(majority_time(right + HOUR, right + HOUR, vec![right, right]), right);
     }
 
     #[test]
     fn of_two_clocks_the_one_that_did_not_jump_is_believed() {
         let right = 1_800_000_000_000;
-        assert_eq!(most_say(right + HOUR, right, vec![right]), right);
-        assert_eq!(most_say(right, right, vec![right + HOUR]), right);
+        assert_eq!(majority_time(right + HOUR, right, vec![right]), right);
+        assert_eq!(majority_time(right, right, vec![right + HOUR]), right);
     }
 
     #[test]
     fn a_node_by_itself_has_its_own_clock_alone() {
-        assert_eq!(most_say(HOUR, 0, Vec::new()), HOUR);
+        assert_eq!(majority_time(HOUR, 0, Vec::new()), HOUR);
     }
 
     #[test]
     fn a_clock_that_jumped_is_not_followed() {
-        let clock = LogClock::new();
+        let clock = ClusterClock::new();
         let right = clock.now();
         assert!(right.abs_diff(crate::clock::unix_ms()) < AGREE_MS);
         // As if the machine's clock had gone an hour ahead.

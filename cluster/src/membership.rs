@@ -27,9 +27,9 @@ use tokio::{
 
 use crate::{
     clock,
-    links::node_id,
     member::{Member, Nodes, Role},
     raft::{Raft, Types, machine, types::StoredMembership},
+    rpc::node_id,
     store::Store,
 };
 
@@ -112,7 +112,7 @@ fn listed(nodes: &[u16]) -> String {
 
 /// Makes changes while this node leads.
 #[derive(Clone)]
-pub(crate) struct Administrator {
+pub(crate) struct MembershipManager {
     raft: Raft,
     store: Store,
     /// Held by the change that is being made.
@@ -163,7 +163,7 @@ fn refused(error: RaftError<Types, ClientWriteError<Types>>) -> ChangeError {
     }
 }
 
-impl Administrator {
+impl MembershipManager {
     pub(crate) fn new(raft: Raft, store: Store) -> Self {
         Self { raft, store, turn: Arc::default() }
     }
@@ -178,7 +178,7 @@ impl Administrator {
         match change {
             Change::Add { id, member, role } => self.add(id, member, role).await,
             Change::Remove { id } => self.remove(id).await,
-            Change::HandOver { from } => self.hand_over(from).await,
+            Change::HandOver { from } => self.transfer_leadership(from).await,
         }
     }
 
@@ -338,7 +338,7 @@ impl Administrator {
     }
 
     /// Hands leadership to the voter that has the most of the log, of those that are reached.
-    async fn hand_over(&self, from: u64) -> Result<(), ChangeError> {
+    async fn transfer_leadership(&self, from: u64) -> Result<(), ChangeError> {
         let until = clock::instant() + HEARD_WITHIN;
         let to = loop {
             let Some(reached) = self.reached(ANSWERED_WITHIN) else { return Ok(()) };

@@ -10,14 +10,14 @@ use tokio::{
 };
 
 use crate::{
-    Event, Refusal, clock,
+    Event, ProposeError, clock,
     link::{
-        Lane, LinkError,
+        ConnectionClass, LinkError,
         wire::{FrameReceiver, FrameSender, Service},
     },
-    links::Links,
-    pending::{Leadership, Pending, Proposal},
-    raft::Commands,
+    pending_proposals::{Leadership, PendingProposals, Proposal},
+    raft::CommandBatch,
+    rpc::RpcClient,
 };
 
 /// Commands in a batch, and their bytes.
@@ -40,7 +40,7 @@ const ROUTE_AGAIN_AFTER: Duration = Duration::from_millis(20);
 const SEND_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A command waiting to be batched.
-pub(crate) struct Proposed {
+pub(crate) struct QueuedCommand {
     pub(crate) tag: u64,
     pub(crate) command: Bytes,
     pub(crate) weight: usize,
@@ -49,7 +49,7 @@ pub(crate) struct Proposed {
 }
 
 /// An event from the receiving half of a route.
-enum Notice {
+enum RouteEvent {
     Refused { number: u64, route: u64 },
     Ended { route: u64 },
 }
@@ -69,9 +69,9 @@ impl Drop for Route {
 }
 
 pub(crate) struct Proposer<O> {
-    pub(crate) queue: mpsc::Receiver<Proposed>,
-    pub(crate) pending: Arc<Pending>,
-    pub(crate) links: Arc<Links>,
+    pub(crate) queue: mpsc::Receiver<QueuedCommand>,
+    pub(crate) pending: Arc<PendingProposals>,
+    pub(crate) links: Arc<RpcClient>,
     pub(crate) leader: watch::Receiver<Option<Leadership>>,
     pub(crate) events: mpsc::Sender<Vec<Event<O>>>,
 }
@@ -81,12 +81,12 @@ struct State {
     routes: u64,
     route: Option<Route>,
     route_after: Instant,
-    notices: mpsc::Sender<Notice>,
-    pace: Pace,
+    notices: mpsc::Sender<RouteEvent>,
+    pace: BatchPacing,
 }
 
 /// Pacing of batches. A caller that proposes one command at a time never waits.
-struct Pace {
+struct BatchPacing {
     /// When the last batch was made, and how many commands it had.
     made_at: Instant,
     commands: usize,
@@ -94,7 +94,7 @@ struct Pace {
     settled_at: Option<Instant>,
 }
 
-impl Pace {
+impl BatchPacing {
     const fn new(now: Instant) -> Self {
         Self { made_at: now, commands: 0, settled_at: Some(now) }
     }
@@ -122,7 +122,7 @@ impl<O: Send + 'static> Proposer<O> {
     pub(crate) async fn run(mut self) {
         let (notices, mut noticed) = mpsc::channel(64);
         let now = clock::instant();
-        let pace = Pace::new(now);
+        let pace = BatchPacing::new(now);
         let mut state =
             State { next_batch: 0, routes: 0, route: None, route_after: now, notices, pace };
         // Without other nodes a batch costs little more than a sync, which gathers by itself.
@@ -152,7 +152,7 @@ impl<O: Send + 'static> Proposer<O> {
     }
 
     /// Makes a batch of what is waiting.
-    fn gather(&mut self, state: &mut State, first: Proposed) {
+    fn gather(&mut self, state: &mut State, first: QueuedCommand) {
         let mut gathered = 0_usize;
         let mut waiting = Some(first);
         while let Some(first) = waiting.take() {
@@ -175,7 +175,7 @@ impl<O: Send + 'static> Proposer<O> {
             let number = state.next_batch;
             state.next_batch = number.saturating_add(1);
             gathered = gathered.saturating_add(tags.len());
-            let batch = Commands::encode(self.pending.origin(number), commands.iter());
+            let batch = CommandBatch::encode(self.pending.batch_id(number), commands.iter());
             self.pending.insert(number, Proposal { tags, batch, weight, at, until, sent: None });
         }
         state.pace.made(clock::instant(), gathered);
@@ -223,10 +223,10 @@ impl<O: Send + 'static> Proposer<O> {
         }
     }
 
-    fn notice(&self, state: &mut State, notice: &Notice) {
+    fn notice(&self, state: &mut State, notice: &RouteEvent) {
         let current = state.route.as_ref().map(|route| route.number);
         match notice {
-            Notice::Refused { number, route } => {
+            RouteEvent::Refused { number, route } => {
                 tracing::debug!(number, "the leader refused a batch");
                 if current == Some(*route)
                     && let Some(route) = &mut state.route
@@ -235,11 +235,11 @@ impl<O: Send + 'static> Proposer<O> {
                     tokio::spawn(sender.finish());
                 }
             }
-            Notice::Ended { route } if current == Some(*route) => {
+            RouteEvent::Ended { route } if current == Some(*route) => {
                 state.route = None;
                 state.route_after = clock::instant() + ROUTE_AGAIN_AFTER;
             }
-            Notice::Ended { .. } => {}
+            RouteEvent::Ended { .. } => {}
         }
     }
 
@@ -248,7 +248,8 @@ impl<O: Send + 'static> Proposer<O> {
         let refused: Vec<_> = expired
             .into_iter()
             .flat_map(|(tags, is_in_no_log)| {
-                let refusal = if is_in_no_log { Refusal::NoLeader } else { Refusal::Unknown };
+                let refusal =
+                    if is_in_no_log { ProposeError::NoLeader } else { ProposeError::Unknown };
                 tags.into_iter().map(move |tag| Event::Refused { tag, refusal })
             })
             .collect();
@@ -260,26 +261,27 @@ impl<O: Send + 'static> Proposer<O> {
 }
 
 async fn open(
-    links: &Links,
+    links: &RpcClient,
     leadership: Leadership,
 ) -> Result<(FrameSender, FrameReceiver), LinkError> {
-    let (mut sender, receiver) = links.begin(leadership.node, Lane::Main, Service::Propose).await?;
+    let (mut sender, receiver) =
+        links.begin(leadership.node, ConnectionClass::Main, Service::Propose).await?;
     sender.send_value(&leadership).await?;
     Ok((sender, receiver))
 }
 
 async fn read_refusals(
     mut receiver: FrameReceiver,
-    pending: Arc<Pending>,
+    pending: Arc<PendingProposals>,
     leadership: Leadership,
     route: u64,
-    notices: mpsc::Sender<Notice>,
+    notices: mpsc::Sender<RouteEvent>,
 ) {
     while let Ok(Some(number)) = receiver.receive_value::<u64>().await {
         pending.refused(number, leadership);
-        if notices.send(Notice::Refused { number, route }).await.is_err() {
+        if notices.send(RouteEvent::Refused { number, route }).await.is_err() {
             return;
         }
     }
-    let _gone = notices.send(Notice::Ended { route }).await;
+    let _gone = notices.send(RouteEvent::Ended { route }).await;
 }

@@ -18,12 +18,12 @@ use tokio::{
 use crate::{
     clock,
     file::free_bytes,
-    links::{Links, node_id},
     member::{Nodes, Role},
     membership,
-    pending::Leadership,
+    pending_proposals::Leadership,
     raft::Raft,
-    seen,
+    rpc::{RpcClient, node_id},
+    watches,
 };
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -263,7 +263,7 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
 pub(crate) async fn run(
     (me, dir): (NodeId, PathBuf),
     raft: Raft,
-    links: Arc<Links>,
+    links: Arc<RpcClient>,
     mut leader: watch::Receiver<Option<Leadership>>,
     confirmed: watch::Receiver<Option<Instant>>,
 ) {
@@ -271,7 +271,7 @@ pub(crate) async fn run(
     let mut reporter = Reporter::new(me, clock::instant());
     loop {
         let known = *leader.borrow_and_update();
-        let is_led = seen::is_led(u64::from(me.0), &raft, known, *confirmed.borrow());
+        let is_led = watches::has_leader(u64::from(me.0), &raft, known, *confirmed.borrow());
         let view = View {
             leader: known.filter(|_| is_led),
             nodes: membership::nodes(&raft.server_metrics().borrow_watched().membership_config),
@@ -279,7 +279,7 @@ pub(crate) async fn run(
             free_bytes: free_bytes(&dir).ok(),
         };
         for note in reporter.look(clock::instant(), &view) {
-            log(me, note, |node| links.transport.trouble(node).unwrap_or_default());
+            log(me, note, |node| links.transport.last_error(node).unwrap_or_default());
         }
         tokio::select! {
             () = sleep(LOOK_EVERY) => {}
@@ -299,7 +299,7 @@ mod tests {
     use crate::{
         clock,
         member::{Member, Role},
-        pending::Leadership,
+        pending_proposals::Leadership,
     };
 
     fn view(linked: &[u16], leader: Option<(u64, u64)>) -> View {

@@ -22,33 +22,33 @@ use tokio::{
 };
 
 use crate::{
-    Events, Machine, clock,
-    error::{StartError, whole},
-    handle::{Handle, Running, Shared},
+    LogEvents, StateMachine, clock,
+    error::{StartError, error_chain},
+    handle::{ClusterHandle, ClusterInner, ClusterTasks},
     link::{
-        Connect, Incoming, Transport, channel::Channels, memory::Hub, pki::Identity,
+        Connect, Incoming, Transport, channel::Channels, memory::MemoryNetwork, pki::Identity,
         quic::QuicTransport,
     },
-    links::{Links, node_id},
     log::{self, EntryId, Log, Vote},
-    log_time::LogClock,
+    log_time::ClusterClock,
     member::{Member, Role},
-    membership::{self, Administrator},
+    membership::{self, MembershipManager},
     owner,
-    pending::{Leadership, Pending, WEIGHT_MAX},
+    pending_proposals::{Leadership, PendingProposals, WEIGHT_MAX},
     proposer::Proposer,
     raft::{
         self, Raft, Timing,
         log_store::LogStore,
-        machine::{self, MachineHost, Surroundings},
+        machine::{self, ApplierParts, MachineHost},
         network::Network,
         serve::Server,
         snapshot::{Header, Snapshots},
         types::{StoredMembership, id_of},
     },
     report,
-    seen::{self, Seen},
+    rpc::{RpcClient, node_id},
     store::{self, Flusher, Store},
+    watches::{self, ClusterWatches},
 };
 
 /// Maximum number of queued event batches; beyond it the apply thread blocks.
@@ -69,7 +69,7 @@ pub enum Start {
 
 /// How nodes reach each other.
 #[derive(Clone)]
-pub enum Link {
+pub enum LinkConfig {
     /// Not at all: a single node.
     Alone,
     /// Over QUIC.
@@ -80,7 +80,7 @@ pub enum Link {
         identity: Box<Identity>,
     },
     /// In memory, for tests.
-    Memory(Hub),
+    Memory(MemoryNetwork),
     /// By other means, for simulations.
     Through(Arc<dyn Connect>),
 }
@@ -97,7 +97,7 @@ pub struct Config {
     /// Where it comes from.
     pub start: Start,
     /// How nodes reach each other.
-    pub link: Link,
+    pub link: LinkConfig,
     /// How quickly a dead leader is replaced.
     pub timing: Timing,
     /// A command without an outcome by then is refused or unknown.
@@ -119,7 +119,7 @@ impl Config {
             dir,
             member: Member::default(),
             start: Start::Bootstrap,
-            link: Link::Alone,
+            link: LinkConfig::Alone,
             timing: Timing::default(),
             propose_timeout: Duration::from_secs(5),
             snapshot_after_bytes: 1 << 30,
@@ -130,7 +130,7 @@ impl Config {
 }
 
 /// What is open on disk.
-struct Opened {
+struct OpenStores {
     log: Log,
     store: Store,
     snapshots: Snapshots,
@@ -138,7 +138,7 @@ struct Opened {
     is_remade: bool,
 }
 
-fn open(config: &Config) -> Result<Opened, StartError> {
+fn open(config: &Config) -> Result<OpenStores, StartError> {
     // The log's lock keeps a second process out of everything.
     let log = Log::open(&config.dir.join("log"), config.log)?;
     let (store, damage) = Store::open(&config.dir.join("store"), config.store)?;
@@ -162,7 +162,7 @@ fn open(config: &Config) -> Result<Opened, StartError> {
             "row store is empty; rebuilding it from snapshot and log before serving"
         );
     }
-    Ok(Opened { log, store, snapshots, is_remade })
+    Ok(OpenStores { log, store, snapshots, is_remade })
 }
 
 fn only_member(header: &Header) -> Option<NodeId> {
@@ -172,29 +172,29 @@ fn only_member(header: &Header) -> Option<NodeId> {
 
 fn connect(config: &Config) -> Result<(Arc<dyn Transport>, Incoming), StartError> {
     Ok(match &config.link {
-        Link::Alone => {
-            let (transport, incoming) = Hub::default().connect(config.node);
+        LinkConfig::Alone => {
+            let (transport, incoming) = MemoryNetwork::default().connect(config.node);
             (Arc::new(transport), incoming)
         }
-        Link::Memory(hub) => {
+        LinkConfig::Memory(hub) => {
             let (transport, incoming) = hub.connect(config.node);
             (Arc::new(transport), incoming)
         }
-        Link::Through(means) => means.connect(config.node),
-        Link::Quic { listen, identity } => {
+        LinkConfig::Through(means) => means.connect(config.node),
+        LinkConfig::Quic { listen, identity } => {
             let (transport, incoming) = QuicTransport::listen(config.node, *listen, identity)?;
             (Arc::new(transport), incoming)
         }
     })
 }
 
-async fn open_off_the_reactor(config: Config) -> Result<Opened, StartError> {
+async fn open_off_the_reactor(config: Config) -> Result<OpenStores, StartError> {
     tokio::task::spawn_blocking(move || open(&config)).await.map_err(io::Error::other)?
 }
 
 fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flusher> {
     store.start_flusher(move |error| {
-        let error = whole(&error);
+        let error = error_chain(&error);
         tracing::error!(error, "row store write failed; stopping the node");
         failed.send_replace(true);
     })
@@ -203,7 +203,7 @@ fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flush
 /// Reads the log and brings the machine to what was committed; nothing runs yet.
 async fn build_raft(
     config: &Config,
-    links: &Arc<Links>,
+    links: &Arc<RpcClient>,
     log: &Log,
     host: MachineHost,
 ) -> Result<Raft, StartError> {
@@ -218,20 +218,21 @@ async fn build_raft(
 ///
 /// # Errors
 /// [`StartError`].
-pub async fn start<M: Machine>(
+pub async fn start<M: StateMachine>(
     config: Config,
     machine: M,
-) -> Result<(Handle, Events<M::Outcome>), StartError> {
-    let Opened { log, store, snapshots, is_remade } = open_off_the_reactor(config.clone()).await?;
+) -> Result<(ClusterHandle, LogEvents<M::Outcome>), StartError> {
+    let OpenStores { log, store, snapshots, is_remade } =
+        open_off_the_reactor(config.clone()).await?;
     let (transport, incoming) = connect(&config)?;
-    let links = Arc::new(Links { transport });
+    let links = Arc::new(RpcClient { transport });
     let channels = Arc::new(Channels::new(Arc::clone(&links)));
-    let pending = Arc::new(Pending::new(config.node.0, clock::life()));
+    let pending = Arc::new(PendingProposals::new(config.node.0, clock::incarnation()));
     let (events, received) = mpsc::channel(EVENTS_MAX);
     let (applied, applied_seen) = watch::channel(None);
     let (failed, failed_seen) = watch::channel(false);
     let live = Arc::new(AtomicBool::new(false));
-    let surroundings = Surroundings {
+    let surroundings = ApplierParts {
         store: store.clone(),
         snapshots: snapshots.clone(),
         pending: Arc::clone(&pending),
@@ -257,9 +258,9 @@ pub async fn start<M: Machine>(
     tasks.spawn(proposer.run());
     tasks.spawn(Arc::clone(&channels).follow(links.transport.peers()));
     tasks.spawn(watch_for_failure(raft.clone(), failed));
-    tasks.spawn(keep(raft.clone(), log.clone(), config.snapshot_after_bytes));
-    let clock = Arc::new(LogClock::new());
-    let administrator = Administrator::new(raft.clone(), store.clone());
+    tasks.spawn(run_compaction(raft.clone(), log.clone(), config.snapshot_after_bytes));
+    let clock = Arc::new(ClusterClock::new());
+    let administrator = MembershipManager::new(raft.clone(), store.clone());
     tasks.spawn(administrator.clone().finish_changes());
     let server = Server {
         raft: raft.clone(),
@@ -271,8 +272,8 @@ pub async fn start<M: Machine>(
     };
     tasks.spawn(server.run(incoming));
     let me = u64::from(config.node.0);
-    tasks.spawn(Arc::clone(&clock).keep(me, raft.clone(), Arc::clone(&links)));
-    let shared = Shared {
+    tasks.spawn(Arc::clone(&clock).run_sync(me, raft.clone(), Arc::clone(&links)));
+    let shared = ClusterInner {
         node: config.node,
         raft,
         log,
@@ -285,21 +286,21 @@ pub async fn start<M: Machine>(
         administrator,
         snapshots,
         stopping: AtomicBool::new(false),
-        running: Mutex::new(Some(Running { tasks, applier, flusher })),
+        running: Mutex::new(Some(ClusterTasks { tasks, applier, flusher })),
         clock,
     };
-    let handle = Handle { shared: Arc::new(shared), proposals };
+    let handle = ClusterHandle { shared: Arc::new(shared), proposals };
     begin(&handle, &config).await?;
-    Ok((handle, Events::new(received)))
+    Ok((handle, LogEvents::new(received)))
 }
 
 /// Starts the tasks that track and log leadership.
 fn observe(
     tasks: &mut JoinSet<()>,
-    (raft, links): (&Raft, &Arc<Links>),
+    (raft, links): (&Raft, &Arc<RpcClient>),
     config: &Config,
     (applied, failed): (watch::Receiver<Option<u64>>, watch::Receiver<bool>),
-) -> Seen {
+) -> ClusterWatches {
     let (leader_out, leader) = watch::channel(None);
     let (confirmed_out, confirmed) = watch::channel(None);
     let leader_changes = Arc::new(AtomicU64::new(0));
@@ -307,7 +308,7 @@ fn observe(
     let (raft, links) = (raft.clone(), Arc::clone(links));
     tasks.spawn(follow(raft.clone(), Arc::clone(&links), leader_out, changes));
     let me = u64::from(config.node.0);
-    tasks.spawn(seen::confirm(me, Arc::clone(&links), leader.clone(), confirmed_out));
+    tasks.spawn(watches::confirm(me, Arc::clone(&links), leader.clone(), confirmed_out));
     tasks.spawn(report::run(
         (config.node, config.dir.clone()),
         raft,
@@ -315,11 +316,11 @@ fn observe(
         leader.clone(),
         confirmed.clone(),
     ));
-    Seen { applied, leader, confirmed, failed, leader_changes }
+    ClusterWatches { applied, leader, confirmed, failed, leader_changes }
 }
 
 /// A first node makes its cluster; a node that is the only voter leads at once.
-async fn begin(handle: &Handle, config: &Config) -> Result<(), StartError> {
+async fn begin(handle: &ClusterHandle, config: &Config) -> Result<(), StartError> {
     let raft = &handle.shared.raft;
     let id = u64::from(config.node.0);
     if raft.is_initialized().await? {
@@ -335,13 +336,13 @@ async fn begin(handle: &Handle, config: &Config) -> Result<(), StartError> {
         return Ok(());
     }
     handle.linearizable().await.map_err(|_| StartError::NoLeader)?;
-    tell_address(handle, config).await;
+    announce_address(handle, config).await;
     Ok(())
 }
 
 /// The only voter says where it is found: it may have been a node by itself until now, without
 /// links and without an address, and those who join must reach it.
-async fn tell_address(handle: &Handle, config: &Config) {
+async fn announce_address(handle: &ClusterHandle, config: &Config) {
     let member = config.member.clone();
     let status = handle.status();
     let known = status.nodes.get(&config.node).map(|(known, _)| known);
@@ -356,7 +357,7 @@ async fn tell_address(handle: &Handle, config: &Config) {
 /// Passes membership changes to the transport, and publishes leader changes.
 async fn follow(
     raft: Raft,
-    links: Arc<Links>,
+    links: Arc<RpcClient>,
     leader: watch::Sender<Option<Leadership>>,
     changes: Arc<AtomicU64>,
 ) {
@@ -406,7 +407,7 @@ async fn watch_for_failure(raft: Raft, failed: watch::Sender<bool>) {
 }
 
 /// Takes a snapshot when the log has grown, and has a log at rest say how far it is committed.
-async fn keep(raft: Raft, log: Log, after_bytes: u64) {
+async fn run_compaction(raft: Raft, log: Log, after_bytes: u64) {
     let mut ticks = interval(KEEP_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let held = log.disk_bytes();
@@ -419,7 +420,7 @@ async fn keep(raft: Raft, log: Log, after_bytes: u64) {
             noted = committed;
             log.write_committed();
         }
-        let written = log.figures().bytes;
+        let written = log.stats().bytes;
         if written >= until {
             until = written.saturating_add(after_bytes);
             if raft.trigger().snapshot().await.is_err() {
@@ -499,7 +500,7 @@ fn is_member(header: &Header, id: u64) -> bool {
 /// It is damaged or cut.
 pub fn verify(backup: &Path) -> Result<Option<u64>, StartError> {
     let file = BufReader::new(File::open(backup)?);
-    let (mut reader, header) = store::frame::FrameReader::begin::<Header>(file)?;
+    let (mut reader, header) = store::row_file::FrameReader::begin::<Header>(file)?;
     while reader.rows()?.is_some() {}
     Ok(header.last.map(|last| last.index))
 }

@@ -4,7 +4,8 @@ use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
 
 use crate::{
-    Handle, links::node_id, log::LogFigures, member::Nodes, membership, pending::WriteTimes,
+    ClusterHandle, log::WalStats, member::Nodes, membership, pending_proposals::WriteLatency,
+    rpc::node_id,
 };
 
 /// The status of this node and its cluster.
@@ -37,32 +38,32 @@ pub struct Status {
     /// Bytes of the log and of the store, on disk.
     pub disk_bytes: (u64, u64),
     /// What the log has written.
-    pub log: LogFigures,
+    pub log: WalStats,
     /// How long commands of this node took.
-    pub writes: WriteTimes,
+    pub writes: WriteLatency,
     /// Messages between nodes that were dropped here.
     pub messages_dropped: u64,
 }
 
-impl Handle {
+impl ClusterHandle {
     /// Whether a change that is proposed now may be expected to be made: a majority follows the
     /// leader that this node knows, or did within the last two seconds.
     #[must_use]
-    pub fn is_led(&self) -> bool {
-        self.shared.seen.is_led(u64::from(self.shared.node.0), &self.shared.raft)
+    pub fn has_leader(&self) -> bool {
+        self.shared.seen.has_leader(u64::from(self.shared.node.0), &self.shared.raft)
     }
 
     /// Why a node is not reached, as far as that is known.
     #[must_use]
-    pub fn trouble(&self, node: NodeId) -> Option<String> {
-        self.shared.links.transport.trouble(node)
+    pub fn last_link_error(&self, node: NodeId) -> Option<String> {
+        self.shared.links.transport.last_error(node)
     }
 
     /// The current status.
     #[must_use]
     pub fn status(&self) -> Status {
         let shared = &self.shared;
-        let is_led = self.is_led();
+        let is_led = self.has_leader();
         let metrics = shared.raft.metrics();
         let metrics = metrics.borrow_watched();
         Status {
@@ -78,7 +79,7 @@ impl Handle {
             applied: *shared.seen.applied.borrow(),
             snapshot: metrics.snapshot.map(|id| id.index),
             disk_bytes: (shared.log.disk_bytes(), shared.store.disk_bytes()),
-            log: shared.log.figures(),
+            log: shared.log.stats(),
             writes: shared.pending.times.read(),
             messages_dropped: shared.channels.dropped(),
         }

@@ -15,7 +15,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{delete, get, post},
 };
-use cluster::{ChangeError, Handle, Member, Role, link::Peers};
+use cluster::{ChangeError, ClusterHandle, Member, Role, link::Peers};
 use gateway::{
     Error,
     auth::{AuthError, Keys},
@@ -36,7 +36,7 @@ const PIECE_BYTES: usize = 1 << 18;
 const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
 
 struct Admin {
-    log: Handle,
+    log: ClusterHandle,
     /// Where a backup lies while it is sent.
     data: PathBuf,
     keys: Keys,
@@ -128,7 +128,12 @@ pub(crate) struct VoterChange {
 }
 
 /// The routes. `warnings` are those of the configuration.
-pub(crate) fn router(log: Handle, data: PathBuf, keys: Keys, warnings: Vec<String>) -> Router {
+pub(crate) fn router(
+    log: ClusterHandle,
+    data: PathBuf,
+    keys: Keys,
+    warnings: Vec<String>,
+) -> Router {
     Router::new()
         .route("/v1/nodes", get(nodes).post(add))
         .route("/v1/nodes/drain", post(drain))
@@ -203,7 +208,7 @@ async fn nodes(State(admin): Shared, headers: HeaderMap) -> Result<Json<Status>,
             role: role.to_string(),
             leads: status.leader == Some(id),
             linked,
-            trouble: admin.log.trouble(id).filter(|_| !linked),
+            trouble: admin.log.last_link_error(id).filter(|_| !linked),
         }
     };
     Ok(Json(Status {

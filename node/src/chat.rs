@@ -12,7 +12,7 @@ use std::{
 
 use bytes::Bytes;
 use cluster::{
-    Handle, Role,
+    ClusterHandle, Role,
     link::{Peers, channel::Channel},
 };
 use gateway::im::port::{Answered, Back, ChangeBack, Notice, Refused, Relay, Request};
@@ -77,7 +77,7 @@ impl Ledger {
 
 /// Starts chat's tasks. They end when the gateway closes its queues and the log stops.
 pub(crate) fn start(
-    log: &Handle,
+    log: &ClusterHandle,
     requests: mpsc::Receiver<Request>,
     news: mpsc::Receiver<Vec<ChatNews>>,
     notices: mpsc::Sender<Notice>,
@@ -85,11 +85,11 @@ pub(crate) fn start(
     let waiting = Waiting::default();
     tokio::spawn(ask(log.clone(), requests, waiting.clone()));
     tokio::spawn(tell(news, notices.clone(), waiting));
-    tokio::spawn(pass_on(log.clone(), log.listen(SOFT), notices));
+    tokio::spawn(pass_on(log.clone(), log.subscribe_channel(SOFT), notices));
     tokio::spawn(keep_house(log.clone()));
 }
 
-async fn ask(log: Handle, mut requests: mpsc::Receiver<Request>, waiting: Waiting) {
+async fn ask(log: ClusterHandle, mut requests: mpsc::Receiver<Request>, waiting: Waiting) {
     let reads = Arc::new(Semaphore::new(READS_MAX));
     while let Some(request) = requests.recv().await {
         match request {
@@ -103,7 +103,7 @@ async fn ask(log: Handle, mut requests: mpsc::Receiver<Request>, waiting: Waitin
                 Ok(permit) => read(log.clone(), *query, back, permit),
                 Err(_) => {
                     metrics::counter!("stoa_im_reads_refused_total").increment(1);
-                    let _ = back.send(Err(refused(&cluster::Refusal::Overloaded)));
+                    let _ = back.send(Err(refused(&cluster::ProposeError::Overloaded)));
                 }
             },
             Request::Relay(relay) => send(&log, relay),
@@ -111,21 +111,21 @@ async fn ask(log: Handle, mut requests: mpsc::Receiver<Request>, waiting: Waitin
     }
 }
 
-fn propose(log: &Handle, tag: u64, command: Command) -> Result<(), cluster::Refusal> {
+fn propose(log: &ClusterHandle, tag: u64, command: Command) -> Result<(), cluster::ProposeError> {
     // Encoding a command cannot fail.
-    let entry = machine::chat_entry(command).map_err(|_| cluster::Refusal::Stopping)?;
+    let entry = machine::chat_entry(command).map_err(|_| cluster::ProposeError::Stopping)?;
     log.try_propose(journal::chat_tag(tag), Bytes::from(entry))
 }
 
-fn refused(refusal: &cluster::Refusal) -> Refused {
+fn refused(refusal: &cluster::ProposeError) -> Refused {
     match refusal {
-        cluster::Refusal::Unknown => Refused::Unknown,
+        cluster::ProposeError::Unknown => Refused::Unknown,
         refusal => Refused::Refusal(journal::refusal(refusal)),
     }
 }
 
 /// Reading may wait for a disk: it happens beside the tasks that must not.
-fn read(log: Handle, query: Query, back: Back<Box<Answer>>, permit: OwnedSemaphorePermit) {
+fn read(log: ClusterHandle, query: Query, back: Back<Box<Answer>>, permit: OwnedSemaphorePermit) {
     tokio::task::spawn_blocking(move || {
         let _held = permit;
         let now = log.now();
@@ -134,7 +134,7 @@ fn read(log: Handle, query: Query, back: Back<Box<Answer>>, permit: OwnedSemapho
             Ok(answer) => answer.map(Box::new).map_err(Refused::from),
             Err(error) => {
                 tracing::error!(%error, "chat state is unreadable");
-                Err(refused(&cluster::Refusal::Stopping))
+                Err(refused(&cluster::ProposeError::Stopping))
             }
         };
         // The caller may be gone.
@@ -142,7 +142,7 @@ fn read(log: Handle, query: Query, back: Back<Box<Answer>>, permit: OwnedSemapho
     });
 }
 
-fn send(log: &Handle, relay: Relay) {
+fn send(log: &ClusterHandle, relay: Relay) {
     let me = log.node();
     let to: Vec<NodeId> = match relay.to {
         Some(node) => vec![node],
@@ -200,7 +200,7 @@ fn notice_of(round: Vec<ChatNews>, ledger: &mut Ledger) -> Option<Notice> {
 
 /// Soft state of other nodes, and when they come and go.
 async fn pass_on(
-    log: Handle,
+    log: ClusterHandle,
     mut frames: mpsc::Receiver<(NodeId, Bytes)>,
     notices: mpsc::Sender<Notice>,
 ) {
@@ -236,7 +236,7 @@ async fn pass_on(
     }
 }
 
-fn quorum_news(known: &mut bool, log: &Handle, peers: &Peers) -> Option<Notice> {
+fn quorum_news(known: &mut bool, log: &ClusterHandle, peers: &Peers) -> Option<Notice> {
     let nodes = log.status().nodes;
     let voters = nodes.iter().filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| *node);
     let has_quorum = has_quorum(voters, log.node(), peers);
@@ -266,7 +266,7 @@ fn link_news(known: &mut Peers, seen: Peers) -> Vec<Notice> {
 }
 
 /// Proposes expiry commands when due, while this node is the leader.
-async fn keep_house(log: Handle) {
+async fn keep_house(log: ClusterHandle) {
     let mut every = tokio::time::interval(EXPIRE_EVERY);
     every.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut failed = log.failed();
@@ -290,7 +290,7 @@ async fn keep_house(log: Handle) {
 /// Never registered in [`PendingReplies`].
 const HOUSEKEEPING: u64 = u64::MAX >> 1;
 
-fn is_due(log: &Handle, now: LogTime) -> bool {
+fn is_due(log: &ClusterHandle, now: LogTime) -> bool {
     let query = Query { viewer: None, kind: QueryKind::NextDue };
     let answer = log.read(|view| im::query(view, now, &query));
     matches!(answer, Ok(Ok(Answer::NextDue(Some(due)))) if due <= now)

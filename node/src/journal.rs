@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use cluster::{Event, Events, Handle, Link, Member, Start, link::pki::Identity};
+use cluster::{ClusterHandle, Event, LinkConfig, LogEvents, Member, Start, link::pki::Identity};
 use gateway::node::Refusal;
 use proto::{
     error::{ErrorCode, Retry},
@@ -67,7 +67,7 @@ pub(crate) enum ChatNews {
         /// The tag it was proposed under.
         tag: u64,
         /// The reason.
-        refusal: cluster::Refusal,
+        refusal: cluster::ProposeError,
     },
     /// The rows were replaced.
     Restored,
@@ -81,7 +81,7 @@ pub(crate) const fn chat_tag(count: u64) -> u64 {
 /// A started log and what comes out of it.
 pub(crate) struct Journal {
     /// The node's cluster.
-    pub(crate) log: Handle,
+    pub(crate) log: ClusterHandle,
     /// For the control loop.
     pub(crate) rooms: mpsc::Receiver<RoomNews>,
     /// For chat, in batches.
@@ -122,7 +122,7 @@ pub(crate) fn config(config: &Config) -> anyhow::Result<cluster::Config> {
     Ok(cluster::Config {
         member: member(config),
         start: if config.cluster.join { Start::Join } else { Start::Bootstrap },
-        link: Link::Quic { listen, identity: Box::new(identity) },
+        link: LinkConfig::Quic { listen, identity: Box::new(identity) },
         ..alone
     })
 }
@@ -137,11 +137,11 @@ pub(crate) fn member(config: &Config) -> Member {
 }
 
 async fn sort(
-    mut events: Events<Outcome>,
+    mut events: LogEvents<Outcome>,
     rooms: mpsc::Sender<RoomNews>,
     chat: mpsc::Sender<Vec<ChatNews>>,
 ) {
-    while let Some(round) = events.next_round().await {
+    while let Some(round) = events.next_batch().await {
         let mut for_chat = Vec::new();
         for event in round {
             let Some(news) = sort_one(event, &mut for_chat) else { continue };
@@ -186,20 +186,20 @@ fn sort_one(event: Event<Outcome>, for_chat: &mut Vec<ChatNews>) -> Option<RoomN
 }
 
 /// Converts a proposal error into a gateway error.
-pub(crate) fn refusal(refusal: &cluster::Refusal) -> Refusal {
+pub(crate) fn refusal(refusal: &cluster::ProposeError) -> Refusal {
     let code = match refusal {
-        cluster::Refusal::TooLarge { .. } => ErrorCode::RequestTooLarge,
-        cluster::Refusal::Stopping => ErrorCode::NodeDraining,
-        cluster::Refusal::NoLeader => ErrorCode::NoLeader,
-        cluster::Refusal::Unknown => ErrorCode::OutcomeUnknown,
-        cluster::Refusal::Overloaded => ErrorCode::NodeOverloaded,
+        cluster::ProposeError::TooLarge { .. } => ErrorCode::RequestTooLarge,
+        cluster::ProposeError::Stopping => ErrorCode::NodeDraining,
+        cluster::ProposeError::NoLeader => ErrorCode::NoLeader,
+        cluster::ProposeError::Unknown => ErrorCode::OutcomeUnknown,
+        cluster::ProposeError::Overloaded => ErrorCode::NodeOverloaded,
     };
     let retry = match refusal {
-        cluster::Refusal::TooLarge { .. } => Retry::Never,
-        cluster::Refusal::Stopping
-        | cluster::Refusal::NoLeader
-        | cluster::Refusal::Unknown
-        | cluster::Refusal::Overloaded => Retry::After(RETRY_AFTER),
+        cluster::ProposeError::TooLarge { .. } => Retry::Never,
+        cluster::ProposeError::Stopping
+        | cluster::ProposeError::NoLeader
+        | cluster::ProposeError::Unknown
+        | cluster::ProposeError::Overloaded => Retry::After(RETRY_AFTER),
     };
     Refusal { code, message: refusal.to_string(), retry }
 }

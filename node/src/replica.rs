@@ -113,7 +113,7 @@ pub(crate) trait Replica {
 
 /// The rooms and egresses of the log.
 pub(crate) struct Replicated {
-    log: cluster::Handle,
+    log: cluster::ClusterHandle,
     news: mpsc::Receiver<RoomNews>,
     /// Commands that did not get as far as the log.
     refused: VecDeque<(Ticket, Refusal)>,
@@ -127,7 +127,7 @@ impl Replicated {
     /// # Errors
     /// The stored rows are damaged or do not read.
     pub(crate) fn follow(
-        log: cluster::Handle,
+        log: cluster::ClusterHandle,
         news: mpsc::Receiver<RoomNews>,
     ) -> anyhow::Result<Self> {
         let venue = log.read(|view| Venue::read(view))??;
@@ -166,7 +166,7 @@ impl Replicated {
     fn propose(&mut self, ticket: Ticket, entry: postcard::Result<Vec<u8>>) {
         let proposed = match entry {
             Ok(entry) => self.log.try_propose(ticket.0, Bytes::from(entry)),
-            Err(_) => Err(cluster::Refusal::Stopping),
+            Err(_) => Err(cluster::ProposeError::Stopping),
         };
         if let Err(refusal) = proposed {
             self.refused.push_back((ticket, journal::refusal(&refusal)));
@@ -246,7 +246,7 @@ impl Replica for Replicated {
     }
 
     fn is_led(&self) -> bool {
-        self.log.is_led()
+        self.log.has_leader()
     }
 
     fn leads(&self) -> bool {

@@ -131,7 +131,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
 }
 
 /// The gateway's clock: log time, so that one wrong clock expires no tokens.
-fn clock(log: cluster::Handle) -> Clock {
+fn clock(log: cluster::ClusterHandle) -> Clock {
     Clock::new(move || log.now())
 }
 
@@ -143,7 +143,7 @@ fn webhooks(doors: &gateway::Config, clock: &Clock) -> anyhow::Result<Webhooks> 
 /// Admin and stream routes, and stream files. Also starts the non-HTTP stream listeners.
 async fn routes(
     config: &Config,
-    log: &cluster::Handle,
+    log: &cluster::ClusterHandle,
     origin: Origin,
     (webhooks, asks): (&Webhooks, mpsc::Sender<Ask>),
 ) -> anyhow::Result<(axum::Router, gateway::files::Files)> {
@@ -162,7 +162,7 @@ async fn finish(recordings: &Recordings, webhooks: &Webhooks) {
     webhooks.drain(WEBHOOKS_WITHIN).await;
 }
 
-async fn shut(log: &cluster::Handle) {
+async fn shut(log: &cluster::ClusterHandle) {
     if let Err(error) = log.shutdown().await {
         tracing::error!(%error, "the log did not close cleanly; the next start repairs it");
     }
@@ -176,7 +176,7 @@ async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
 fn start_chat(
     config: im::Config,
     gateway: &Gateway,
-    (log, news): (&cluster::Handle, mpsc::Receiver<Vec<ChatNews>>),
+    (log, news): (&cluster::ClusterHandle, mpsc::Receiver<Vec<ChatNews>>),
     webhooks: &Webhooks,
 ) -> Chat {
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
@@ -188,7 +188,7 @@ fn start_chat(
     chat
 }
 
-fn chat_config(config: &Config, log: &cluster::Handle) -> im::Config {
+fn chat_config(config: &Config, log: &cluster::ClusterHandle) -> im::Config {
     let secret = if config.chat.secret.is_empty() {
         // One configured key is one text; whatever it is, every node of the cluster has it.
         let keys: String =
@@ -340,7 +340,7 @@ async fn until_stopped(
     config: &Config,
     gateway: &Gateway,
     census: watch::Receiver<Census>,
-    log: &cluster::Handle,
+    log: &cluster::ClusterHandle,
 ) -> anyhow::Result<()> {
     let mut failed = log.failed();
     tokio::select! {
@@ -352,7 +352,7 @@ async fn until_stopped(
 }
 
 /// Transfers leadership, so that stopping this node needs no election timeout.
-async fn hand_over(log: &cluster::Handle) {
+async fn hand_over(log: &cluster::ClusterHandle) {
     let status = log.status();
     // Without a majority, and after its removal, there is nothing to hand over.
     if status.nodes.len() < 2 || status.leader.is_none() {

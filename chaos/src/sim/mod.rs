@@ -23,7 +23,7 @@ use std::{
     time::Duration,
 };
 
-use cluster::{Config, Link, Member, Role, Start, log};
+use cluster::{Config, LinkConfig, Member, Role, Start, log};
 use proto::id::NodeId;
 use tempfile::TempDir;
 use tokio::{
@@ -244,7 +244,7 @@ async fn run_node(world: &Shared, id: u16, start: Start) -> Result<(), Fault> {
     let config = Config {
         member: member(id),
         start,
-        link: Link::Through(Arc::new(net)),
+        link: LinkConfig::Through(Arc::new(net)),
         propose_timeout: Duration::from_secs(3),
         snapshot_after_bytes: SNAPSHOT_AFTER_BYTES,
         log: log::Options { segment_bytes: SEGMENT_BYTES, recent_bytes: RECENT_BYTES },

@@ -160,7 +160,7 @@ impl Nemesis {
         self.saw("compacted");
         let forgotten = async {
             node.handle.compact().await;
-            node.handle.forget_log().await;
+            node.handle.purge_log().await;
         };
         let _late = timeout(CHANGE_WITHIN, forgotten).await;
     }

@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use cluster::link::{Connect, Incoming, Lane, LinkError, Peers, Stream, Transport};
+use cluster::link::{Connect, ConnectionClass, Incoming, LinkError, Peers, Stream, Transport};
 use futures_util::future::{BoxFuture, try_join};
 use proto::id::NodeId;
 use tokio::{
@@ -201,7 +201,7 @@ struct Port {
 }
 
 impl Transport for Port {
-    fn open(&self, node: NodeId, _: Lane) -> BoxFuture<'_, Result<Stream, LinkError>> {
+    fn open(&self, node: NodeId, _: ConnectionClass) -> BoxFuture<'_, Result<Stream, LinkError>> {
         Box::pin(self.net.open(self.end, node))
     }
 

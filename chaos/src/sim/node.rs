@@ -11,7 +11,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use cluster::{Config, Event, Events, Handle, Machine, Refusal, start};
+use cluster::{ClusterHandle, Config, Event, LogEvents, ProposeError, StateMachine, start};
 use proto::{
     store::{Batch, Direction, ScanControl, View, space},
     time::LogTime,
@@ -46,7 +46,7 @@ fn list(view: &dyn View) -> Vec<String> {
     rows
 }
 
-impl Machine for List {
+impl StateMachine for List {
     type Outcome = u64;
 
     fn restore(&mut self, view: &dyn View) {
@@ -60,7 +60,7 @@ impl Machine for List {
     }
 }
 
-type Waiting = BTreeMap<u64, oneshot::Sender<Result<u64, Refusal>>>;
+type Waiting = BTreeMap<u64, oneshot::Sender<Result<u64, ProposeError>>>;
 
 #[derive(Default)]
 struct Heard {
@@ -77,7 +77,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// One incarnation of a node. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Node {
-    pub(super) handle: Handle,
+    pub(super) handle: ClusterHandle,
     heard: Arc<Heard>,
     collector: Arc<JoinHandle<()>>,
 }
@@ -100,7 +100,7 @@ impl Node {
         locked(&self.heard.waiting).insert(tag, sender);
         let proposed = self.handle.propose(tag, Bytes::from(words)).await;
         let outcome = match proposed {
-            Ok(()) => outcome.await.unwrap_or(Err(Refusal::Unknown)),
+            Ok(()) => outcome.await.unwrap_or(Err(ProposeError::Unknown)),
             Err(refusal) => Err(refusal),
         };
         match outcome {
@@ -167,7 +167,7 @@ impl Node {
     }
 }
 
-async fn collect(mut events: Events<u64>, heard: Arc<Heard>) {
+async fn collect(mut events: LogEvents<u64>, heard: Arc<Heard>) {
     let mut next: Option<u64> = None;
     while let Some(event) = events.next().await {
         let (tag, outcome) = match event {

@@ -14,16 +14,16 @@ use proto::id::NodeId;
 use tokio::sync::{mpsc, watch};
 
 use super::{
-    Lane, LinkError, Peers,
-    line::Line,
+    ConnectionClass, LinkError, Peers,
+    node_stream::NodeStream,
     wire::{FrameReceiver, Service},
 };
-use crate::links::Links;
+use crate::rpc::RpcClient;
 
 /// Messages that wait for one node, or for one listener here.
 const WAITING_MAX: usize = 4096;
 /// Maximum number of incoming streams not yet accepted.
-const LINES_MAX: usize = 64;
+const INCOMING_STREAMS_MAX: usize = 64;
 /// The largest message.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
 
@@ -43,25 +43,25 @@ pub enum ChannelError {
 }
 
 #[derive(Default)]
-struct Ends {
+struct ChannelQueues {
     outgoing: BTreeMap<NodeId, mpsc::Sender<(Channel, Bytes)>>,
     listeners: BTreeMap<Channel, mpsc::Sender<(NodeId, Bytes)>>,
-    takers: BTreeMap<Channel, mpsc::Sender<(NodeId, Line)>>,
+    takers: BTreeMap<Channel, mpsc::Sender<(NodeId, NodeStream)>>,
 }
 
 /// The channels of this node.
 pub(crate) struct Channels {
-    links: Arc<Links>,
-    ends: Mutex<Ends>,
+    links: Arc<RpcClient>,
+    ends: Mutex<ChannelQueues>,
     dropped: AtomicU64,
 }
 
 impl Channels {
-    pub(crate) fn new(links: Arc<Links>) -> Self {
+    pub(crate) fn new(links: Arc<RpcClient>) -> Self {
         Self { links, ends: Mutex::default(), dropped: AtomicU64::new(0) }
     }
 
-    fn ends(&self) -> MutexGuard<'_, Ends> {
+    fn ends(&self) -> MutexGuard<'_, ChannelQueues> {
         self.ends.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -105,7 +105,8 @@ impl Channels {
 
     /// Sends one node's queue over one stream. Ends with the stream; the next message restarts it.
     async fn deliver(self: Arc<Self>, node: NodeId, mut waiting: mpsc::Receiver<(Channel, Bytes)>) {
-        let begun = self.links.begin(u64::from(node.0), Lane::Main, Service::Channel).await;
+        let begun =
+            self.links.begin(u64::from(node.0), ConnectionClass::Main, Service::Channel).await;
         let Ok((mut sender, _receiver)) = begun else {
             waiting.close();
             while waiting.recv().await.is_some() {
@@ -159,22 +160,34 @@ impl Channels {
     }
 
     /// Streams that other nodes open from now on.
-    pub(crate) fn lines(&self, channel: Channel) -> mpsc::Receiver<(NodeId, Line)> {
-        let (sender, receiver) = mpsc::channel(LINES_MAX);
+    pub(crate) fn incoming_streams(
+        &self,
+        channel: Channel,
+    ) -> mpsc::Receiver<(NodeId, NodeStream)> {
+        let (sender, receiver) = mpsc::channel(INCOMING_STREAMS_MAX);
         self.ends().takers.insert(channel, sender);
         receiver
     }
 
     /// Opens a stream to a channel's receiver on another node.
-    pub(crate) async fn call(&self, node: NodeId, channel: Channel) -> Result<Line, LinkError> {
-        let begun = self.links.begin(u64::from(node.0), Lane::Bulk, Service::Line).await?;
-        let mut line = Line::new(begun);
+    pub(crate) async fn open_stream(
+        &self,
+        node: NodeId,
+        channel: Channel,
+    ) -> Result<NodeStream, LinkError> {
+        let begun =
+            self.links.begin(u64::from(node.0), ConnectionClass::Bulk, Service::Line).await?;
+        let mut line = NodeStream::new(begun);
         line.send(&channel.0).await?;
         Ok(line)
     }
 
     /// Passes an incoming stream to its channel's receiver, or closes it if there is none.
-    pub(crate) async fn put_through(&self, from: NodeId, mut line: Line) -> Result<(), LinkError> {
+    pub(crate) async fn dispatch_stream(
+        &self,
+        from: NodeId,
+        mut line: NodeStream,
+    ) -> Result<(), LinkError> {
         let Some(channel) = line.receive().await?.map(Channel) else { return Ok(()) };
         let taker = self.ends().takers.get(&channel).cloned();
         if taker.is_none_or(|taker| taker.try_send((from, line)).is_err()) {
@@ -185,6 +198,6 @@ impl Channels {
 
     /// Lets streams to other nodes end.
     pub(crate) fn close(&self) {
-        *self.ends() = Ends::default();
+        *self.ends() = ChannelQueues::default();
     }
 }

@@ -13,7 +13,7 @@ use tokio::{
     sync::{mpsc, watch},
 };
 
-use super::{INCOMING_MAX, Incoming, Lane, LinkError, Peers, Stream, Transport};
+use super::{ConnectionClass, INCOMING_MAX, Incoming, LinkError, Peers, Stream, Transport};
 
 /// What a stream in memory holds before its writer waits.
 const STREAM_BYTES: usize = 1 << 20;
@@ -28,7 +28,7 @@ struct Nodes {
 }
 
 impl Nodes {
-    fn tell(&self) {
+    fn publish_peers(&self) {
         let there =
             |node: &NodeId| !self.cut_off.contains(node) && self.incoming.contains_key(node);
         for (me, peers) in &self.peers {
@@ -46,11 +46,11 @@ impl Nodes {
 
 /// A network of nodes in one process.
 #[derive(Clone, Default)]
-pub struct Hub {
+pub struct MemoryNetwork {
     nodes: Arc<Mutex<Nodes>>,
 }
 
-impl Hub {
+impl MemoryNetwork {
     fn nodes(&self) -> MutexGuard<'_, Nodes> {
         self.nodes.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -64,7 +64,7 @@ impl Hub {
         *nodes.lives.entry(node).or_default() += 1;
         let (peers, seen) = watch::channel(Peers::new());
         nodes.peers.insert(node, peers);
-        nodes.tell();
+        nodes.publish_peers();
         drop(nodes);
         (MemoryTransport { hub: self.clone(), node, peers: seen }, incoming)
     }
@@ -77,13 +77,13 @@ impl Hub {
         } else {
             nodes.cut_off.remove(&node);
         }
-        nodes.tell();
+        nodes.publish_peers();
     }
 }
 
 /// One node's end of a [`MemoryNetwork`].
 pub struct MemoryTransport {
-    hub: Hub,
+    hub: MemoryNetwork,
     node: NodeId,
     peers: watch::Receiver<Peers>,
 }
@@ -99,7 +99,11 @@ pub(super) fn pair() -> (Stream, Stream) {
 }
 
 impl Transport for MemoryTransport {
-    fn open(&self, node: NodeId, _lane: Lane) -> BoxFuture<'_, Result<Stream, LinkError>> {
+    fn open(
+        &self,
+        node: NodeId,
+        _lane: ConnectionClass,
+    ) -> BoxFuture<'_, Result<Stream, LinkError>> {
         Box::pin(async move {
             let unreachable = || LinkError::Unreachable { node, reason: "cut off".into() };
             let sender = {
@@ -126,7 +130,7 @@ impl Transport for MemoryTransport {
         Box::pin(async move {
             let mut nodes = self.hub.nodes();
             nodes.incoming.remove(&self.node);
-            nodes.tell();
+            nodes.publish_peers();
         })
     }
 }

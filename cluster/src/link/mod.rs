@@ -2,11 +2,11 @@
 //! memory.
 
 pub mod channel;
-pub mod line;
+mod failures;
 pub mod memory;
+pub mod node_stream;
 pub mod pki;
 pub mod quic;
-mod refused;
 pub(crate) mod wire;
 
 use std::{collections::BTreeMap, io, sync::Arc};
@@ -23,7 +23,7 @@ pub(crate) const INCOMING_MAX: usize = 1024;
 
 /// Which connection a stream goes over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Lane {
+pub enum ConnectionClass {
     /// Everything that must be quick.
     Main,
     /// Snapshots and media, which would hold up the others.
@@ -70,7 +70,8 @@ pub type Peers = BTreeMap<NodeId, u64>;
 /// Opens streams to nodes, by whatever means.
 pub trait Transport: Send + Sync + 'static {
     /// Opens a stream to a node; a node reaches itself, too.
-    fn open(&self, node: NodeId, lane: Lane) -> BoxFuture<'_, Result<Stream, LinkError>>;
+    fn open(&self, node: NodeId, lane: ConnectionClass)
+    -> BoxFuture<'_, Result<Stream, LinkError>>;
 
     /// Says where nodes are, and thereby who may connect. Empty means that this is not known yet.
     fn set_nodes(&self, nodes: BTreeMap<NodeId, String>);
@@ -79,7 +80,7 @@ pub trait Transport: Send + Sync + 'static {
     fn peers(&self) -> watch::Receiver<Peers>;
 
     /// Why a node was not reached the last time, if the transport knows.
-    fn trouble(&self, _node: NodeId) -> Option<String> {
+    fn last_error(&self, _node: NodeId) -> Option<String> {
         None
     }
 

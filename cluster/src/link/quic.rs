@@ -32,8 +32,9 @@ use tokio::{
 };
 
 use super::{
-    INCOMING_MAX, Incoming, Lane, LinkError, Peers, Stream, Transport, memory, pki,
-    refused::{Refusals, Troubles, reason},
+    ConnectionClass, INCOMING_MAX, Incoming, LinkError, Peers, Stream, Transport,
+    failures::{DialFailures, Refusals, reason},
+    memory, pki,
 };
 use crate::clock;
 
@@ -77,7 +78,7 @@ fn certificates<E: std::error::Error + Send + Sync + 'static>(error: E) -> QuicE
 }
 
 /// Held while dialling.
-type Turn = Arc<tokio::sync::Mutex<()>>;
+type DialPermit = Arc<tokio::sync::Mutex<()>>;
 
 struct Links {
     me: NodeId,
@@ -86,20 +87,20 @@ struct Links {
     client: ClientConfig,
     incoming: mpsc::Sender<(NodeId, Stream)>,
     nodes: Mutex<BTreeMap<NodeId, String>>,
-    connections: Mutex<BTreeMap<(NodeId, Lane), Connection>>,
+    connections: Mutex<BTreeMap<(NodeId, ConnectionClass), Connection>>,
     /// One node is dialled once at a time; one that does not answer holds up no other.
-    dialling: Mutex<BTreeMap<(NodeId, Lane), Turn>>,
+    dialling: Mutex<BTreeMap<(NodeId, ConnectionClass), DialPermit>>,
     up: watch::Sender<Peers>,
     /// Connections that live, of each node.
-    lives: Mutex<Lives>,
+    lives: Mutex<LiveConnections>,
     /// Nodes that were not reached.
-    troubles: Mutex<Troubles>,
+    troubles: Mutex<DialFailures>,
     refusals: Mutex<Refusals>,
 }
 
 /// Connections to nodes that live, so that the last one's end is noticed.
 #[derive(Default)]
-struct Lives {
+struct LiveConnections {
     begun: u64,
     of: BTreeMap<NodeId, usize>,
 }
@@ -143,7 +144,7 @@ impl QuicTransport {
             refusals: Mutex::default(),
         });
         tokio::spawn(Arc::clone(&links).accept(endpoint));
-        tokio::spawn(keep_linked(Arc::downgrade(&links)));
+        tokio::spawn(maintain_mesh(Arc::downgrade(&links)));
         Ok((Self { links, address }, incoming))
     }
 
@@ -204,7 +205,7 @@ fn transport_config() -> TransportConfig {
 
 /// Links nodes that have nothing to say to each other as well: each must notice when another is
 /// gone.
-async fn keep_linked(links: Weak<Links>) {
+async fn maintain_mesh(links: Weak<Links>) {
     loop {
         sleep(MESH_EVERY).await;
         let Some(links) = links.upgrade() else { return };
@@ -227,16 +228,16 @@ async fn keep_linked(links: Weak<Links>) {
                     sleep(MESH_EVERY).await;
                 }
                 // A node that is down: the next round dials again.
-                let _unreachable = links.connect(node, Lane::Main).await;
+                let _unreachable = links.connect(node, ConnectionClass::Main).await;
             });
         }
     }
 }
 
 /// The first bytes of a connection: who dials, and for which lane.
-fn hello(me: NodeId, lane: Lane) -> [u8; 3] {
+fn hello(me: NodeId, lane: ConnectionClass) -> [u8; 3] {
     let [low, high] = me.0.to_le_bytes();
-    [low, high, u8::from(lane == Lane::Bulk)]
+    [low, high, u8::from(lane == ConnectionClass::Bulk)]
 }
 
 impl Links {
@@ -266,7 +267,7 @@ impl Links {
     async fn greet(
         &self,
         dialled: quinn::Incoming,
-    ) -> Result<(NodeId, Lane, Connection), (String, bool)> {
+    ) -> Result<(NodeId, ConnectionClass, Connection), (String, bool)> {
         let connection = dialled.await.map_err(|error| (reason(&error), true))?;
         let refuse = |reason: &'static str| {
             connection.close(VarInt::from_u32(1), reason.as_bytes());
@@ -279,7 +280,7 @@ impl Links {
         is_said.map_err(|_| ("peer sent no node id".to_owned(), true))?;
         let [low, high, bulk] = said;
         let node = NodeId(u16::from_le_bytes([low, high]));
-        let lane = if bulk == 1 { Lane::Bulk } else { Lane::Main };
+        let lane = if bulk == 1 { ConnectionClass::Bulk } else { ConnectionClass::Main };
         if !is_certified(&connection, node) {
             return Err(refuse("its certificate is another node's"));
         }
@@ -292,9 +293,9 @@ impl Links {
     }
 
     /// Takes streams of a connection until it ends. The newest connection is the one used.
-    async fn serve(self: Arc<Self>, node: NodeId, lane: Lane, connection: Connection) {
+    async fn serve(self: Arc<Self>, node: NodeId, lane: ConnectionClass, connection: Connection) {
         lock(&self.connections).insert((node, lane), connection.clone());
-        if lane == Lane::Main {
+        if lane == ConnectionClass::Main {
             self.count(node, true);
         }
         while let Ok((writing, reading)) = connection.accept_bi().await {
@@ -303,7 +304,7 @@ impl Links {
                 break;
             }
         }
-        if lane == Lane::Main {
+        if lane == ConnectionClass::Main {
             self.count(node, false);
         }
     }
@@ -325,7 +326,7 @@ impl Links {
         });
     }
 
-    fn alive(&self, key: (NodeId, Lane)) -> Option<Connection> {
+    fn alive(&self, key: (NodeId, ConnectionClass)) -> Option<Connection> {
         let mut connections = lock(&self.connections);
         let connection = connections.get(&key)?;
         if connection.close_reason().is_none() {
@@ -335,7 +336,11 @@ impl Links {
         None
     }
 
-    async fn connect(self: &Arc<Self>, node: NodeId, lane: Lane) -> Result<Connection, LinkError> {
+    async fn connect(
+        self: &Arc<Self>,
+        node: NodeId,
+        lane: ConnectionClass,
+    ) -> Result<Connection, LinkError> {
         if let Some(connection) = self.alive((node, lane)) {
             return Ok(connection);
         }
@@ -363,7 +368,12 @@ impl Links {
     }
 
     /// As [`Self::serve`], and notices when the other node did not want the connection.
-    async fn serve_dialled(self: Arc<Self>, node: NodeId, lane: Lane, connection: Connection) {
+    async fn serve_dialled(
+        self: Arc<Self>,
+        node: NodeId,
+        lane: ConnectionClass,
+        connection: Connection,
+    ) {
         let began = clock::instant();
         let was_refused = lock(&self.troubles).is_refused(node);
         // It would count as a link for a moment each time it is refused again.
@@ -380,7 +390,12 @@ impl Links {
         }
     }
 
-    async fn dial(&self, node: NodeId, lane: Lane, address: &str) -> Result<Connection, String> {
+    async fn dial(
+        &self,
+        node: NodeId,
+        lane: ConnectionClass,
+        address: &str,
+    ) -> Result<Connection, String> {
         let resolved = tokio::net::lookup_host(address).await.map_err(|error| error.to_string())?;
         let mut reason = "the address does not resolve".to_owned();
         for address in resolved {
@@ -395,7 +410,7 @@ impl Links {
     async fn dial_address(
         &self,
         node: NodeId,
-        lane: Lane,
+        lane: ConnectionClass,
         address: SocketAddr,
     ) -> Result<Connection, String> {
         let name = pki::node_name(node);
@@ -431,7 +446,11 @@ fn is_certified(connection: &Connection, node: NodeId) -> bool {
 }
 
 impl Transport for QuicTransport {
-    fn open(&self, node: NodeId, lane: Lane) -> BoxFuture<'_, Result<Stream, LinkError>> {
+    fn open(
+        &self,
+        node: NodeId,
+        lane: ConnectionClass,
+    ) -> BoxFuture<'_, Result<Stream, LinkError>> {
         Box::pin(async move {
             let unreachable = |reason: String| LinkError::Unreachable { node, reason };
             if node == self.links.me {
@@ -467,7 +486,7 @@ impl Transport for QuicTransport {
         self.links.up.subscribe()
     }
 
-    fn trouble(&self, node: NodeId) -> Option<String> {
+    fn last_error(&self, node: NodeId) -> Option<String> {
         lock(&self.links.troubles).last(node)
     }
 

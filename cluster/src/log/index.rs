@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, fs::File, io, path::PathBuf, sync::Arc};
 
-use super::{Entry, EntryId, LogFigures, Vote};
+use super::{Entry, EntryId, Vote, WalStats};
 
 /// An entry in memory and the append that brought it, counted from 1.
 struct Recent {
@@ -25,7 +25,7 @@ impl SegmentIndex {
     }
 }
 
-pub(super) enum Place {
+pub(super) enum EntryLocation {
     Absent,
     Memory(Entry),
     Disk { file: Arc<File>, offset: u32 },
@@ -39,7 +39,7 @@ pub(super) struct Index {
     pub(super) committed: Option<EntryId>,
     pub(super) purged: Option<EntryId>,
     pub(super) last: Option<EntryId>,
-    pub(super) figures: LogFigures,
+    pub(super) figures: WalStats,
     pub(super) segments: VecDeque<SegmentIndex>,
     recent: VecDeque<Recent>,
     recent_bytes: usize,
@@ -91,28 +91,34 @@ impl Index {
         self.recent.front().map(|recent| recent.entry.id.index)
     }
 
-    pub(super) fn place(&self, index: u64) -> Place {
+    pub(super) fn locate(&self, index: u64) -> EntryLocation {
         if self.last.is_none_or(|last| index > last.index)
             || self.purged.is_some_and(|purged| index <= purged.index)
         {
-            return Place::Absent;
+            return EntryLocation::Absent;
         }
         if let Some(first) = self.recent_first().filter(|first| *first <= index) {
             return usize::try_from(index - first)
                 .ok()
                 .and_then(|at| self.recent.get(at))
-                .map_or(Place::Absent, |recent| Place::Memory(recent.entry.clone()));
+                .map_or(EntryLocation::Absent, |recent| {
+                    EntryLocation::Memory(recent.entry.clone())
+                });
         }
         // The last segment that reaches so far: earlier ones hold smaller indexes.
         for segment in self.segments.iter().rev() {
             if segment.first <= index && index < segment.end() {
                 let at = usize::try_from(index - segment.first).ok();
-                return at.and_then(|at| segment.offsets.get(at)).map_or(Place::Absent, |offset| {
-                    Place::Disk { file: Arc::clone(&segment.file), offset: *offset }
-                });
+                return at.and_then(|at| segment.offsets.get(at)).map_or(
+                    EntryLocation::Absent,
+                    |offset| EntryLocation::Disk {
+                        file: Arc::clone(&segment.file),
+                        offset: *offset,
+                    },
+                );
             }
         }
-        Place::Absent
+        EntryLocation::Absent
     }
 
     /// Notes where an entry was written, in the last segment.

@@ -6,13 +6,13 @@
 //! would be lost silently. After a failed write or fsync the log accepts nothing more: the disk's
 //! contents are unknown.
 
-mod committer;
 mod index;
 mod record;
 mod recover;
 mod segment;
 #[cfg(test)]
 mod tests;
+mod wal_writer;
 
 use std::{
     fs, io,
@@ -26,7 +26,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use self::{committer::Committer, index::Index};
+use self::{index::Index, wal_writer::WalWriter};
 
 /// Requests that wait for the writer before `append` waits too.
 const REQUESTS_MAX: usize = 4096;
@@ -128,20 +128,20 @@ pub enum LogError {
 }
 
 /// Called when a request is durable, or has failed.
-pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
+pub type DurableCallback = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 pub(crate) enum Request {
-    Append { entries: Vec<Entry>, done: Done },
-    Vote { vote: Vote, done: Done },
+    Append { entries: Vec<Entry>, done: DurableCallback },
+    Vote { vote: Vote, done: DurableCallback },
     Committed,
-    Truncate { since: u64, last: Option<EntryId>, done: Done },
-    Purge { upto: EntryId, done: Done },
-    Close { done: Done },
+    Truncate { since: u64, last: Option<EntryId>, done: DurableCallback },
+    Purge { upto: EntryId, done: DurableCallback },
+    Close { done: DurableCallback },
 }
 
 /// Write counters, for metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LogFigures {
+pub struct WalStats {
     /// Entries made durable.
     pub entries: u64,
     /// Syncs of a segment.
@@ -150,11 +150,11 @@ pub struct LogFigures {
     pub bytes: u64,
 }
 
-pub(crate) struct Shared {
+pub(crate) struct LogInner {
     index: Mutex<Index>,
 }
 
-impl Shared {
+impl LogInner {
     /// A panic while the index was locked leaves it whole: every change is a few assignments.
     fn index(&self) -> MutexGuard<'_, Index> {
         self.index.lock().unwrap_or_else(PoisonError::into_inner)
@@ -164,7 +164,7 @@ impl Shared {
 /// The log. One writer at a time must call the writing methods; readers may be many.
 #[derive(Clone)]
 pub struct Log {
-    shared: Arc<Shared>,
+    shared: Arc<LogInner>,
     requests: mpsc::Sender<Request>,
 }
 
@@ -178,9 +178,9 @@ impl Log {
         fs::create_dir_all(dir).map_err(at)?;
         let lock = segment::lock(dir)?;
         let (index, writer) = recover::recover(dir, options)?;
-        let shared = Arc::new(Shared { index: Mutex::new(index) });
+        let shared = Arc::new(LogInner { index: Mutex::new(index) });
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
-        let committer = Committer::new(Arc::clone(&shared), queue, writer, lock);
+        let committer = WalWriter::new(Arc::clone(&shared), queue, writer, lock);
         thread::Builder::new().name("log".into()).spawn(move || committer.run()).map_err(at)?;
         Ok(Self { shared, requests })
     }
@@ -190,7 +190,7 @@ impl Log {
     ///
     /// # Errors
     /// The writer has stopped, or the entries do not follow the last one.
-    pub async fn append(&self, entries: Vec<Entry>, done: Done) -> io::Result<()> {
+    pub async fn append(&self, entries: Vec<Entry>, done: DurableCallback) -> io::Result<()> {
         let place = self.requests.reserve().await.map_err(stopped)?;
         self.shared.index().append(&entries)?;
         place.send(Request::Append { entries, done });
@@ -201,7 +201,7 @@ impl Log {
     ///
     /// # Errors
     /// The writer has stopped.
-    pub async fn save_vote(&self, vote: Vote, done: Done) -> io::Result<()> {
+    pub async fn save_vote(&self, vote: Vote, done: DurableCallback) -> io::Result<()> {
         let place = self.requests.reserve().await.map_err(stopped)?;
         self.shared.index().vote = Some(vote);
         place.send(Request::Vote { vote, done });
@@ -225,7 +225,12 @@ impl Log {
     ///
     /// # Errors
     /// The writer has stopped.
-    pub async fn truncate(&self, since: u64, last: Option<EntryId>, done: Done) -> io::Result<()> {
+    pub async fn truncate(
+        &self,
+        since: u64,
+        last: Option<EntryId>,
+        done: DurableCallback,
+    ) -> io::Result<()> {
         let place = self.requests.reserve().await.map_err(stopped)?;
         let last = self.shared.index().truncate(since, last);
         place.send(Request::Truncate { since, last, done });
@@ -237,7 +242,7 @@ impl Log {
     ///
     /// # Errors
     /// The writer has stopped.
-    pub async fn purge(&self, upto: EntryId, done: Done) -> io::Result<()> {
+    pub async fn purge(&self, upto: EntryId, done: DurableCallback) -> io::Result<()> {
         let place = self.requests.reserve().await.map_err(stopped)?;
         self.shared.index().purge(upto);
         place.send(Request::Purge { upto, done });
@@ -248,7 +253,7 @@ impl Log {
     ///
     /// # Errors
     /// The writer has stopped before.
-    pub async fn close(&self, done: Done) -> io::Result<()> {
+    pub async fn close(&self, done: DurableCallback) -> io::Result<()> {
         self.requests.send(Request::Close { done }).await.map_err(stopped)
     }
 
@@ -256,7 +261,7 @@ impl Log {
     ///
     /// # Errors
     /// The writer has stopped.
-    pub fn blocking_save_vote(&self, vote: Vote, done: Done) -> io::Result<()> {
+    pub fn blocking_save_vote(&self, vote: Vote, done: DurableCallback) -> io::Result<()> {
         self.shared.index().vote = Some(vote);
         self.requests.blocking_send(Request::Vote { vote, done }).map_err(stopped)
     }
@@ -265,7 +270,7 @@ impl Log {
     ///
     /// # Errors
     /// The writer has stopped before.
-    pub fn blocking_close(&self, done: Done) -> io::Result<()> {
+    pub fn blocking_close(&self, done: DurableCallback) -> io::Result<()> {
         self.requests.blocking_send(Request::Close { done }).map_err(stopped)
     }
 
@@ -278,11 +283,13 @@ impl Log {
         let mut entries = Vec::new();
         let mut bytes = 0_usize;
         for index in range {
-            let place = self.shared.index().place(index);
+            let place = self.shared.index().locate(index);
             let entry = match place {
-                index::Place::Absent => break,
-                index::Place::Memory(entry) => entry,
-                index::Place::Disk { file, offset } => segment::read_entry(&file, offset, index)?,
+                index::EntryLocation::Absent => break,
+                index::EntryLocation::Memory(entry) => entry,
+                index::EntryLocation::Disk { file, offset } => {
+                    segment::read_entry(&file, offset, index)?
+                }
             };
             bytes = bytes.saturating_add(entry.payload.len());
             entries.push(entry);
@@ -342,7 +349,7 @@ impl Log {
 
     /// What was written since the log was opened.
     #[must_use]
-    pub fn figures(&self) -> LogFigures {
+    pub fn stats(&self) -> WalStats {
         self.shared.index().figures
     }
 }

@@ -47,7 +47,7 @@ impl Kind {
 
 /// What stands at a position of a segment.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Found<'a> {
+pub(crate) enum RecordAt<'a> {
     Record(Record<'a>),
     /// Space that was never written.
     Empty,
@@ -98,11 +98,11 @@ impl Vote {
 }
 
 /// Reads what stands at the start of `bytes`.
-pub(crate) fn decode(bytes: &[u8]) -> Found<'_> {
+pub(crate) fn decode(bytes: &[u8]) -> RecordAt<'_> {
     if bytes.iter().take(HEADER_BYTES).all(|byte| *byte == 0) {
-        return Found::Empty;
+        return RecordAt::Empty;
     }
-    record(bytes).map_or(Found::Damage, Found::Record)
+    record(bytes).map_or(RecordAt::Damage, RecordAt::Record)
 }
 
 /// Finds a record behind damage that proves the damaged place was durable: its offset.

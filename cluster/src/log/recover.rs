@@ -4,10 +4,10 @@ use std::{collections::VecDeque, fs, path::Path};
 
 use super::{
     LogError, Options, Vote,
-    committer::Writer,
     index::{Index, SegmentIndex},
-    record::{self, Found, Kind, Record},
+    record::{self, Kind, Record, RecordAt},
     segment::{self, Head, Segment},
+    wal_writer::Writer,
 };
 use crate::file::sync_dir;
 
@@ -15,7 +15,7 @@ use crate::file::sync_dir;
 pub(super) fn recover(dir: &Path, options: Options) -> Result<(Index, Writer), LogError> {
     let at = |source| LogError::Io { path: dir.to_owned(), source };
     let mut numbers = segment::list(dir).map_err(at)?;
-    remove_unborn(dir, &mut numbers)?;
+    remove_incomplete_segment(dir, &mut numbers)?;
     let mut replay = Replay::default();
     let mut open = None;
     for (place, number) in numbers.iter().enumerate() {
@@ -56,13 +56,13 @@ pub(super) fn listed(segment: &Segment) -> SegmentIndex {
 }
 
 /// A segment whose first record was not finished holds nothing: the node died while it was made.
-fn remove_unborn(dir: &Path, numbers: &mut Vec<u64>) -> Result<(), LogError> {
+fn remove_incomplete_segment(dir: &Path, numbers: &mut Vec<u64>) -> Result<(), LogError> {
     let Some(last) = numbers.last().copied() else { return Ok(()) };
     let path = segment::path(dir, last);
     let at = |source| LogError::Io { path: path.clone(), source };
     let (_, bytes) = segment::read_whole(&path).map_err(at)?;
     let has_head = matches!(
-        record::decode(&bytes), Found::Record(record) if record.kind == Kind::Head
+        record::decode(&bytes), RecordAt::Record(record) if record.kind == Kind::Head
     );
     if has_head {
         return Ok(());
@@ -131,10 +131,10 @@ impl Replay {
         segment: &mut Segment,
     ) -> Result<bool, LogError> {
         while segment.position < bytes.len() {
-            match bytes.get(segment.position..).map_or(Found::Empty, record::decode) {
-                Found::Empty => return Ok(false),
-                Found::Damage => return Ok(true),
-                Found::Record(record) => {
+            match bytes.get(segment.position..).map_or(RecordAt::Empty, record::decode) {
+                RecordAt::Empty => return Ok(false),
+                RecordAt::Damage => return Ok(true),
+                RecordAt::Record(record) => {
                     let begins = segment.position == 0;
                     if begins != (record.kind == Kind::Head)
                         || !self.record(&record, is_first, segment.position)

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Entry, EntryId, EntryKind, LogError, Vote,
-    record::{self, Found, HEADER_BYTES, Kind, PAYLOAD_BYTES_MAX, Record},
+    record::{self, HEADER_BYTES, Kind, PAYLOAD_BYTES_MAX, Record, RecordAt},
 };
 use crate::file::sync_dir;
 
@@ -134,7 +134,7 @@ pub(super) fn read_entry(file: &File, offset: u32, index: u64) -> io::Result<Ent
     bytes.resize(HEADER_BYTES.saturating_add(length), 0);
     let payload = bytes.get_mut(HEADER_BYTES..).ok_or_else(damaged)?;
     file.read_exact_at(payload, u64::from(offset).saturating_add(HEADER_BYTES as u64))?;
-    let Found::Record(record) = record::decode(&bytes) else { return Err(damaged()) };
+    let RecordAt::Record(record) = record::decode(&bytes) else { return Err(damaged()) };
     let kind = entry_kind(record.kind).filter(|_| record.id.index == index).ok_or_else(damaged)?;
     let id = record.id;
     Ok(Entry { id, kind, payload: Bytes::from(bytes).slice(HEADER_BYTES..) })

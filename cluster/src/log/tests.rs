@@ -14,7 +14,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use tempfile::TempDir;
 
-use super::{Done, Entry, EntryId, EntryKind, Log, LogError, Options, Vote};
+use super::{DurableCallback, Entry, EntryId, EntryKind, Log, LogError, Options, Vote};
 
 const SMALL: Options = Options { segment_bytes: 4096, recent_bytes: 512 };
 
@@ -22,7 +22,7 @@ fn block_on<T>(future: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(future)
 }
 
-fn done() -> (Done, Receiver<io::Result<()>>) {
+fn done() -> (DurableCallback, Receiver<io::Result<()>>) {
     let (sender, receiver) = sync_channel(1);
     (Box::new(move |outcome| sender.send(outcome).unwrap()), receiver)
 }
@@ -328,7 +328,7 @@ fn callbacks_come_in_the_order_of_the_requests_and_share_syncs() {
     block_on(async {
         for index in 0..500 {
             let order = Arc::clone(&order);
-            let done: Done = Box::new(move |outcome| {
+            let done: DurableCallback = Box::new(move |outcome| {
                 outcome.unwrap();
                 order.lock().unwrap().push(index);
             });
@@ -338,7 +338,7 @@ fn callbacks_come_in_the_order_of_the_requests_and_share_syncs() {
     });
     outcome.recv().unwrap().unwrap();
     assert_eq!(*order.lock().unwrap(), (0..500).collect::<Vec<u64>>());
-    let figures = log.figures();
+    let figures = log.stats();
     assert_eq!(figures.entries, 500);
     assert!(figures.syncs < 400, "{figures:?}");
 }

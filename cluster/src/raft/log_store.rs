@@ -12,7 +12,7 @@ use super::types::{
     LogId, RaftEntry, RaftVote, Types, id_of, log_id_of, raft_entry, raft_vote, stored_entry,
     stored_vote,
 };
-use crate::log::{Done, Log};
+use crate::log::{DurableCallback, Log};
 
 /// What one read for replication gathers.
 const READ_BYTES_MAX: usize = 2 << 20;
@@ -43,9 +43,9 @@ impl LogStore {
 }
 
 /// A callback that a task can wait for.
-fn waited() -> (Done, impl Future<Output = io::Result<()>>) {
+fn waited() -> (DurableCallback, impl Future<Output = io::Result<()>>) {
     let (sender, receiver) = oneshot::channel();
-    let done: Done = Box::new(move |outcome| {
+    let done: DurableCallback = Box::new(move |outcome| {
         // The receiver is gone: the node is stopping.
         let _gone = sender.send(outcome);
     });

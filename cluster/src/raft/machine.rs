@@ -24,13 +24,13 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
     snapshot::{Builder, Header, SnapshotFile, Snapshots},
-    types::{self, Commands, LogId, RaftEntry, SnapshotMeta, StoredMembership, Types},
+    types::{self, CommandBatch, LogId, RaftEntry, SnapshotMeta, StoredMembership, Types},
 };
 use crate::{
-    Applied, Event, Machine,
+    AppliedCommand, Event, StateMachine,
     member::Member,
-    pending::{Leadership, Pending},
-    store::{Draft, Store, StoreError},
+    pending_proposals::{Leadership, PendingProposals},
+    store::{Store, StoreError, WriteBatch},
 };
 
 const APPLIED_KEY: &[u8] = &[space::CLUSTER, b'a'];
@@ -90,7 +90,7 @@ fn used_key(node: u64) -> Vec<u8> {
     [USED_PREFIX, &node.to_be_bytes()].concat()
 }
 
-enum Work {
+enum ApplierTask {
     Apply { entries: Vec<RaftEntry>, done: oneshot::Sender<io::Result<()>> },
     Install { file: SnapshotFile, done: oneshot::Sender<io::Result<()>> },
 }
@@ -108,17 +108,17 @@ impl Position {
 
 /// openraft's side: hands work to the thread.
 pub(crate) struct MachineHost {
-    work: mpsc::Sender<Work>,
+    work: mpsc::Sender<ApplierTask>,
     position: Arc<Position>,
     store: Store,
     snapshots: Snapshots,
 }
 
 /// What the applying thread is made of, beside the machine.
-pub(crate) struct Surroundings<O> {
+pub(crate) struct ApplierParts<O> {
     pub(crate) store: Store,
     pub(crate) snapshots: Snapshots,
-    pub(crate) pending: Arc<Pending>,
+    pub(crate) pending: Arc<PendingProposals>,
     pub(crate) events: mpsc::Sender<Vec<Event<O>>>,
     /// The index that was applied last.
     pub(crate) applied: watch::Sender<Option<u64>>,
@@ -126,16 +126,16 @@ pub(crate) struct Surroundings<O> {
     pub(crate) live: Arc<AtomicBool>,
 }
 
-struct Applier<M: Machine> {
+struct Applier<M: StateMachine> {
     machine: M,
-    around: Surroundings<M::Outcome>,
+    around: ApplierParts<M::Outcome>,
     position: Arc<Position>,
 }
 
 /// Starts the applying thread.
-pub(crate) fn start<M: Machine>(
+pub(crate) fn start<M: StateMachine>(
     machine: M,
-    around: Surroundings<M::Outcome>,
+    around: ApplierParts<M::Outcome>,
 ) -> Result<(MachineHost, JoinHandle<()>), StoreError> {
     let header = around.store.read(header)?;
     let position = Arc::new(Position { header: Mutex::new(header) });
@@ -152,15 +152,15 @@ pub(crate) fn start<M: Machine>(
     Ok((host, thread))
 }
 
-impl<M: Machine> Applier<M> {
-    fn run(mut self, mut queue: mpsc::Receiver<Work>) {
+impl<M: StateMachine> Applier<M> {
+    fn run(mut self, mut queue: mpsc::Receiver<ApplierTask>) {
         while let Some(work) = queue.blocking_recv() {
             // openraft waits for each answer unless it is shutting down.
             let _gone = match work {
-                Work::Apply { entries, done } => {
+                ApplierTask::Apply { entries, done } => {
                     done.send(self.apply(entries).map_err(io::Error::other))
                 }
-                Work::Install { file, done } => {
+                ApplierTask::Install { file, done } => {
                     done.send(self.install(&file).map_err(io::Error::other))
                 }
             };
@@ -207,7 +207,7 @@ impl<M: Machine> Applier<M> {
         *position.get() = header;
         around.applied.send_replace(index);
         if let Some(LeaderId { term, node_id: node }) = leader {
-            around.pending.led_by(Leadership { term, node });
+            around.pending.on_leader_change(Leadership { term, node });
         }
         if live && !events.is_empty() {
             // The receiver is gone: the node is stopping.
@@ -234,33 +234,33 @@ impl<M: Machine> Applier<M> {
 }
 
 /// Runs one entry's commands over what earlier ones of the round have written.
-fn run_commands<M: Machine>(
+fn run_commands<M: StateMachine>(
     machine: &mut M,
-    (draft, events): (&mut Draft<'_>, &mut Vec<Event<M::Outcome>>),
+    (draft, events): (&mut WriteBatch<'_>, &mut Vec<Event<M::Outcome>>),
     (index, at): (u64, LogTime),
-    commands: &Commands,
-    pending: Option<&Pending>,
+    commands: &CommandBatch,
+    pending: Option<&PendingProposals>,
 ) {
-    let Some((origin, commands)) = Commands::decode(&commands.batch) else {
+    let Some((origin, commands)) = CommandBatch::decode(&commands.batch) else {
         // Only a program error makes such an entry, and every node skips it alike.
         tracing::error!(index, "log entry is unreadable");
         return;
     };
-    let tags = pending.and_then(|pending| pending.settle(origin)).unwrap_or_default();
+    let tags = pending.and_then(|pending| pending.complete(origin)).unwrap_or_default();
     let mut tags = tags.into_iter();
     events.reserve(commands.len());
     for command in commands {
         let mut batch = Batch::new();
         let outcome = machine.apply(draft, at, command, &mut batch);
         draft.take(batch);
-        events.push(Event::Applied(Applied { index, at, tag: tags.next(), outcome }));
+        events.push(Event::Applied(AppliedCommand { index, at, tag: tags.next(), outcome }));
     }
 }
 
 impl MachineHost {
     async fn work(
         &self,
-        work: impl FnOnce(oneshot::Sender<io::Result<()>>) -> Work,
+        work: impl FnOnce(oneshot::Sender<io::Result<()>>) -> ApplierTask,
     ) -> io::Result<()> {
         let stopped = || io::Error::other("the applying thread has stopped");
         let (done, outcome) = oneshot::channel();
@@ -293,9 +293,9 @@ impl RaftStateMachine<Types> for MachineHost {
                 round.push(entry);
                 responders.extend(responder);
             }
-            self.work(|done| Work::Apply { entries: round, done }).await?;
+            self.work(|done| ApplierTask::Apply { entries: round, done }).await?;
             for responder in responders {
-                responder.send(types::Applied);
+                responder.send(types::EmptyResponse);
             }
         }
         Ok(())
@@ -314,7 +314,7 @@ impl RaftStateMachine<Types> for MachineHost {
         _meta: &SnapshotMeta,
         snapshot: SnapshotFile,
     ) -> Result<(), io::Error> {
-        self.work(|done| Work::Install { file: snapshot, done }).await
+        self.work(|done| ApplierTask::Install { file: snapshot, done }).await
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<RaftSnapshot>, io::Error> {

@@ -11,7 +11,7 @@ pub(crate) mod types;
 
 use std::{sync::Arc, time::Duration};
 
-pub(crate) use self::types::{Commands, Origin, Types};
+pub(crate) use self::types::{BatchId, CommandBatch, Types};
 
 /// The consensus of this node.
 pub(crate) type Raft = openraft::Raft<Types, machine::MachineHost>;

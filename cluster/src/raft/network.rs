@@ -20,9 +20,9 @@ use super::{
     types::{RaftVote, Types},
 };
 use crate::{
-    link::{Lane, LinkError, wire::Service},
-    links::Links,
+    link::{ConnectionClass, LinkError, wire::Service},
     member::Member,
+    rpc::RpcClient,
 };
 
 /// Snapshots are sent in pieces of this size.
@@ -38,12 +38,12 @@ type CommittedLeader = openraft::type_config::alias::CommittedLeaderIdOf<Types>;
 
 /// Makes clients.
 pub(crate) struct Network {
-    pub(crate) links: Arc<Links>,
+    pub(crate) links: Arc<RpcClient>,
 }
 
 /// Speaks to one node.
 pub(crate) struct Client {
-    links: Arc<Links>,
+    links: Arc<RpcClient>,
     target: u64,
 }
 
@@ -94,7 +94,7 @@ impl Client {
     ) -> Result<SnapshotResponse<Types>, LinkError> {
         let mut file = File::open(&file.path).await?;
         let (mut sender, mut receiver) =
-            self.links.begin(self.target, Lane::Bulk, Service::Snapshot).await?;
+            self.links.begin(self.target, ConnectionClass::Bulk, Service::Snapshot).await?;
         sender.send_value(&vote).await?;
         let mut piece = vec![0; PIECE_BYTES];
         loop {
@@ -134,7 +134,7 @@ impl RaftNetworkV2<Types> for Client {
         S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
-            let begun = self.links.begin(self.target, Lane::Main, Service::Append);
+            let begun = self.links.begin(self.target, ConnectionClass::Main, Service::Append);
             let begun = timeout(OPEN_TIMEOUT, begun).await.unwrap_or(Err(LinkError::Timeout));
             let (mut sender, receiver) = begun.map_err(rpc_error)?;
             let mut input = input;

@@ -29,20 +29,20 @@ use tokio::{
 use super::{
     Raft,
     snapshot::{Header, SnapshotFile, Snapshots},
-    types::{Commands, RaftVote, Types},
+    types::{CommandBatch, RaftVote, Types},
 };
 use crate::{
     clock,
     link::{
         Incoming, LinkError, Stream,
         channel::Channels,
-        line::Line,
+        node_stream::NodeStream,
         wire::{self, FrameReceiver, FrameSender, Service},
     },
-    log_time::LogClock,
-    membership::{self, Administrator},
-    pending::Leadership,
-    store::frame::FrameReader,
+    log_time::ClusterClock,
+    membership::{self, MembershipManager},
+    pending_proposals::Leadership,
+    store::row_file::FrameReader,
 };
 
 /// Frames read ahead of what consensus has taken.
@@ -56,9 +56,9 @@ pub(crate) struct Server {
     pub(crate) raft: Raft,
     pub(crate) snapshots: Snapshots,
     pub(crate) channels: Arc<Channels>,
-    pub(crate) administrator: Administrator,
+    pub(crate) administrator: MembershipManager,
     pub(crate) received: Arc<AtomicU64>,
-    pub(crate) clock: Arc<LogClock>,
+    pub(crate) clock: Arc<ClusterClock>,
 }
 
 impl Server {
@@ -93,7 +93,10 @@ impl Server {
             Service::Snapshot => return self.snapshot(sender, receiver).await,
             Service::Channel => return self.channels.serve(from, receiver).await,
             Service::Line => {
-                return self.channels.put_through(from, Line::new((sender, receiver))).await;
+                return self
+                    .channels
+                    .dispatch_stream(from, NodeStream::new((sender, receiver)))
+                    .await;
             }
             Service::Vote => {
                 let Some(asked) = receiver.receive_value().await? else { return Ok(()) };
@@ -193,7 +196,7 @@ impl Server {
                         continue;
                     }
                     let (responder, answer) = ProgressResponder::complete_only();
-                    let commands = Commands { at: self.clock.now(), batch };
+                    let commands = CommandBatch { at: self.clock.now(), batch };
                     let written = self.raft.write(commands).with_leader(leader);
                     let written = written.responder(responder).await;
                     written.map_err(|error| std::io::Error::other(error.to_string()))?;

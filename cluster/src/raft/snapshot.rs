@@ -19,7 +19,7 @@ use super::{
 use crate::{
     file::rename_durably,
     member::Member,
-    store::{Store, StoreError, frame::FrameReader},
+    store::{Store, StoreError, row_file::FrameReader},
 };
 
 /// What stands at the front of a snapshot.

@@ -17,21 +17,21 @@ use tokio::sync::{mpsc, watch};
 
 use super::{
     log_store::LogStore,
-    machine::{self, MachineHost, Surroundings},
+    machine::{self, ApplierParts, MachineHost},
     snapshot::Snapshots,
-    types::{Commands, Origin, Types},
+    types::{BatchId, CommandBatch, Types},
 };
 use crate::{
-    Config, Link, Machine, Member, Role, Start,
-    link::memory::Hub,
+    Config, LinkConfig, Member, Role, Start, StateMachine,
+    link::memory::MemoryNetwork,
     log::{self, Log},
-    pending::Pending,
+    pending_proposals::PendingProposals,
     store::{self, Store},
 };
 
 struct Nothing;
 
-impl Machine for Nothing {
+impl StateMachine for Nothing {
     type Outcome = ();
 
     fn restore(&mut self, _view: &dyn View) {}
@@ -49,10 +49,10 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
         let store = store::Options::default();
         let (store, _) = Store::open(&dir.path().join("store"), store).unwrap();
         let (events, _) = mpsc::channel(1);
-        let surroundings = Surroundings {
+        let surroundings = ApplierParts {
             store,
             snapshots: Snapshots::open(&dir.path().join("snapshot")).unwrap(),
-            pending: Arc::new(Pending::new(0, 0)),
+            pending: Arc::new(PendingProposals::new(0, 0)),
             events,
             applied: watch::channel(None).0,
             live: Arc::default(),
@@ -69,25 +69,28 @@ async fn the_log_and_the_machine_do_what_openraft_expects() {
 
 #[test]
 fn a_batch_reads_back_and_a_cut_one_does_not() {
-    let origin = Origin { node: 3, life: 5, batch: 7 };
+    let origin = BatchId { node: 3, incarnation: 5, batch: 7 };
     let commands: [Bytes; 3] = [vec![1; 9].into(), vec![].into(), vec![2; 300].into()];
-    let batch = Commands::encode(origin, commands.iter());
-    assert_eq!(Commands::decode(&batch), Some((origin, commands.iter().map(|c| &c[..]).collect())));
+    let batch = CommandBatch::encode(origin, commands.iter());
+    assert_eq!(
+        CommandBatch::decode(&batch),
+        Some((origin, commands.iter().map(|c| &c[..]).collect()))
+    );
     let whole = [18, 31, 35, batch.len()];
     for length in 0..batch.len() {
-        let decoded = Commands::decode(&batch[..length]);
+        let decoded = CommandBatch::decode(&batch[..length]);
         assert_eq!(decoded.is_some(), whole.contains(&length), "cut to {length}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_change_of_voters_that_was_left_half_made_is_finished() {
-    let (dir, hub) = (tempfile::tempdir().unwrap(), Hub::default());
+    let (dir, hub) = (tempfile::tempdir().unwrap(), MemoryNetwork::default());
     let mut nodes = Vec::new();
     for id in 1..=3 {
         let alone = Config::alone(NodeId(id), dir.path().join(id.to_string()));
         let start = if id == 1 { Start::Bootstrap } else { Start::Join };
-        let config = Config { start, link: Link::Memory(hub.clone()), ..alone };
+        let config = Config { start, link: LinkConfig::Memory(hub.clone()), ..alone };
         nodes.push(crate::start(config, Nothing).await.unwrap().0);
         if id > 1 {
             nodes[0].add(NodeId(id), Member::default(), Role::Voter).await.unwrap();

@@ -14,8 +14,8 @@ use crate::{
 openraft::declare_raft_types!(
     /// The types of our log.
     pub(crate) Types:
-        D = Commands,
-        R = Applied,
+        D = CommandBatch,
+        R = EmptyResponse,
         NodeId = u64,
         Node = Member,
 );
@@ -29,19 +29,19 @@ type LeaderId = leader_id_adv::LeaderId<u64, u64>;
 
 /// Answers go out by the local log, so consensus carries none.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(crate) struct Applied;
+pub(crate) struct EmptyResponse;
 
 /// A batch's proposing node, that node's incarnation, and the batch number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Origin {
+pub(crate) struct BatchId {
     pub(crate) node: u16,
-    pub(crate) life: u64,
+    pub(crate) incarnation: u64,
     pub(crate) batch: u64,
 }
 
 /// One entry's commands: the batch of one proposer, with the leader's time.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Commands {
+pub(crate) struct CommandBatch {
     /// Milliseconds since the Unix epoch by the leader's clock; clamped when applied.
     pub(crate) at: u64,
     /// As [`CommandBatch::encode`] writes it: read only by who applies it.
@@ -50,16 +50,16 @@ pub(crate) struct Commands {
 
 const ORIGIN_BYTES: usize = 18;
 
-impl Commands {
+impl CommandBatch {
     /// The proposer's part: where it comes from, then each command with its length.
     pub(crate) fn encode<'a>(
-        origin: Origin,
+        origin: BatchId,
         commands: impl Iterator<Item = &'a Bytes> + Clone,
     ) -> Bytes {
         let size = commands.clone().map(|command| command.len().saturating_add(4)).sum::<usize>();
         let mut bytes = BytesMut::with_capacity(size.saturating_add(ORIGIN_BYTES));
         bytes.put_u16_le(origin.node);
-        bytes.put_u64_le(origin.life);
+        bytes.put_u64_le(origin.incarnation);
         bytes.put_u64_le(origin.batch);
         for command in commands {
             bytes.put_u32_le(u32::try_from(command.len()).unwrap_or(u32::MAX));
@@ -69,13 +69,13 @@ impl Commands {
     }
 
     /// Where a batch comes from, and its commands; `None` when it is cut.
-    pub(crate) fn decode(mut batch: &[u8]) -> Option<(Origin, Vec<&[u8]>)> {
+    pub(crate) fn decode(mut batch: &[u8]) -> Option<(BatchId, Vec<&[u8]>)> {
         if batch.len() < ORIGIN_BYTES {
             return None;
         }
-        let origin = Origin {
+        let origin = BatchId {
             node: batch.get_u16_le(),
-            life: batch.get_u64_le(),
+            incarnation: batch.get_u64_le(),
             batch: batch.get_u64_le(),
         };
         let mut commands = Vec::new();
@@ -89,13 +89,13 @@ impl Commands {
     }
 }
 
-impl fmt::Debug for Commands {
+impl fmt::Debug for CommandBatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "commands of {} bytes at {}", self.batch.len(), self.at)
     }
 }
 
-impl fmt::Display for Commands {
+impl fmt::Display for CommandBatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(self, f)
     }
@@ -128,7 +128,7 @@ pub(crate) fn stored_entry(entry: RaftEntry) -> postcard::Result<Entry> {
         EntryPayload::Membership(membership) => {
             (EntryKind::Membership, postcard::to_stdvec(&membership)?.into())
         }
-        EntryPayload::Normal(Commands { at, batch }) => {
+        EntryPayload::Normal(CommandBatch { at, batch }) => {
             let mut bytes = BytesMut::with_capacity(batch.len().saturating_add(8));
             bytes.put_u64_le(at);
             bytes.put_slice(&batch);
@@ -145,7 +145,7 @@ pub(crate) fn raft_entry(mut entry: Entry) -> postcard::Result<RaftEntry> {
         EntryKind::Normal => {
             let at = entry.payload.try_get_u64_le();
             let at = at.map_err(|_| postcard::Error::DeserializeUnexpectedEnd)?;
-            EntryPayload::Normal(Commands { at, batch: entry.payload })
+            EntryPayload::Normal(CommandBatch { at, batch: entry.payload })
         }
     };
     Ok(RaftEntry { log_id: log_id_of(entry.id), payload })

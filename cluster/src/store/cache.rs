@@ -33,9 +33,9 @@ impl<'a> Key<'a> {
 
 /// A hasher for keys that are hashes already.
 #[derive(Default)]
-pub(super) struct Same(u64);
+pub(super) struct IdentityHasher(u64);
 
-impl Hasher for Same {
+impl Hasher for IdentityHasher {
     fn finish(&self) -> u64 {
         self.0
     }
@@ -48,7 +48,7 @@ impl Hasher for Same {
 }
 
 /// Rows by the hash of their key: of two with one hash, the later is kept.
-type Generation = HashMap<u64, Row, BuildHasherDefault<Same>>;
+type Generation = HashMap<u64, Row, BuildHasherDefault<IdentityHasher>>;
 
 /// Key and value are contiguous, so that one CPU cache miss fetches both.
 struct Row {

@@ -9,9 +9,9 @@ use std::{
 
 use super::{
     FORMAT, FORMAT_KEY, StoreError,
-    changes::Changes,
-    frame::{FrameReader, FrameWriter},
-    rows::{Change, Rows, SledRows, bring},
+    memtable_rows::Memtable,
+    row_file::{FrameReader, FrameWriter},
+    rows::{Change, Rows, SledRows, import_rows},
 };
 use crate::file::{rename_durably, sync_dir, write_durably};
 
@@ -39,7 +39,7 @@ pub(super) fn set_current(dir: &Path, number: u64) -> io::Result<()> {
 }
 
 /// Makes an empty generation that is not the current one.
-pub(super) fn begin_generation(
+pub(super) fn create_empty_generation(
     dir: &Path,
     number: u64,
     cache: u64,
@@ -56,8 +56,8 @@ pub(super) fn create_generation(
     number: u64,
     cache: u64,
 ) -> Result<SledRows, StoreError> {
-    let rows = begin_generation(dir, number, cache)?;
-    bring(&rows, &[(FORMAT_KEY, Some(FORMAT))])?;
+    let rows = create_empty_generation(dir, number, cache)?;
+    import_rows(&rows, &[(FORMAT_KEY, Some(FORMAT))])?;
     rows.sync()?;
     set_current(dir, number)?;
     Ok(rows)
@@ -75,7 +75,7 @@ pub(super) fn open_generation(dir: &Path, number: u64, cache: u64) -> Result<Sle
         while let Some(some) = reader.rows()? {
             let changes: Vec<Change<'_>> =
                 some.iter().map(|(key, value)| (key.as_slice(), value.as_deref())).collect();
-            bring(&rows, &changes)?;
+            import_rows(&rows, &changes)?;
         }
         rows.sync()?;
         fs::remove_file(&redo)?;
@@ -87,7 +87,7 @@ pub(super) fn open_generation(dir: &Path, number: u64, cache: u64) -> Result<Sle
 }
 
 /// Keeps one corrupt generation for inspection.
-pub(super) fn put_aside(dir: &Path, number: u64) -> io::Result<()> {
+pub(super) fn quarantine(dir: &Path, number: u64) -> io::Result<()> {
     let aside = dir.join("damaged");
     if aside.exists() {
         fs::remove_dir_all(&aside)?;
@@ -123,7 +123,7 @@ pub(super) fn remove_others(dir: &Path, number: u64) -> io::Result<()> {
 /// then the disk has what was written: much of it at once would keep the log waiting.
 pub(super) fn write_redo(
     path: &Path,
-    table: &Changes,
+    table: &Memtable,
     piece_rows: usize,
     mut rest: impl FnMut(),
 ) -> io::Result<()> {

@@ -7,15 +7,15 @@
 //! rows are derived data: they can be deleted at any time and are rebuilt from snapshot and log.
 
 mod block;
+mod bloom;
 mod cache;
-mod changes;
-mod copy;
-mod filter;
-pub(crate) mod frame;
+mod export;
+mod flush_schedule;
 mod generation;
-mod pace;
+mod memtable;
+mod memtable_rows;
+pub(crate) mod row_file;
 mod rows;
-mod table;
 #[cfg(test)]
 mod tests;
 
@@ -33,17 +33,17 @@ use std::{
 
 use proto::store::{Batch, View, space};
 
-pub(crate) use self::table::Draft;
+pub(crate) use self::memtable::WriteBatch;
 use self::{
     cache::Cache,
-    changes::Changes,
+    flush_schedule::{FlushPauses, FlushState},
     generation::{
-        create_generation, current, open_generation, put_aside, redo_path, remove_others,
+        create_generation, current, open_generation, quarantine, redo_path, remove_others,
         write_redo,
     },
-    pace::{Breaks, Pace},
+    memtable::{Memtables, MemtablesView},
+    memtable_rows::Memtable,
     rows::{Change, MemoryRows, Rows},
-    table::{Tables, TablesView},
 };
 use crate::file::write_durably;
 
@@ -117,14 +117,14 @@ impl StoreError {
 struct Unreadable(StoreError);
 
 struct Inner {
-    tables: RwLock<Tables>,
+    tables: RwLock<Memtables>,
     cache: Cache,
     /// Memory of the round before.
-    spare: Mutex<Changes>,
+    spare: Mutex<Memtable>,
     options: Options,
     /// Held while flushing, or while reading only the disk.
     disk: Mutex<Disk>,
-    pace: Mutex<Pace>,
+    pace: Mutex<FlushState>,
     paced: Condvar,
     failed: AtomicBool,
 }
@@ -176,7 +176,7 @@ impl Store {
             Ok(rows) => (rows, generation, None),
             Err(error) if error.is_lock() => return Err(error),
             Err(error) => {
-                put_aside(dir, generation)?;
+                quarantine(dir, generation)?;
                 let next = generation.saturating_add(1);
                 (create_generation(dir, next, options.sled_bytes)?, next, Some(error))
             }
@@ -191,7 +191,7 @@ impl Store {
 
     fn new(rows: Arc<dyn Rows>, disk: Disk, options: Options) -> Self {
         let inner = Inner {
-            tables: RwLock::new(Tables::new(rows)),
+            tables: RwLock::new(Memtables::new(rows)),
             cache: Cache::new(options.cache_bytes),
             spare: Mutex::default(),
             options,
@@ -225,12 +225,12 @@ impl Store {
         self.look(|view| look(&view))
     }
 
-    fn look<T>(&self, look: impl FnOnce(TablesView<'_>) -> T) -> Result<T, StoreError> {
+    fn look<T>(&self, look: impl FnOnce(MemtablesView<'_>) -> T) -> Result<T, StoreError> {
         self.check()?;
         let tables = self.inner.tables.read().unwrap_or_else(PoisonError::into_inner);
         // Again with the tables in hand: those of a store that was closed meanwhile are empty.
         self.check()?;
-        let view = TablesView { tables: &tables, cache: &self.inner.cache };
+        let view = MemtablesView { tables: &tables, cache: &self.inner.cache };
         let seen = caught(|| look(view));
         if seen.is_err() {
             drop(tables);
@@ -244,7 +244,7 @@ impl Store {
     /// # Errors
     /// The store failed before.
     pub fn commit(&self, batch: Batch) -> Result<(), StoreError> {
-        let mut changes = Changes::default();
+        let mut changes = Memtable::default();
         changes.take(batch);
         self.merge(&changes)
     }
@@ -253,11 +253,11 @@ impl Store {
     /// fails.
     pub(crate) fn change<T>(
         &self,
-        work: impl FnOnce(&mut Draft<'_>) -> Result<T, StoreError>,
+        work: impl FnOnce(&mut WriteBatch<'_>) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
         let spare = std::mem::take(&mut *lock(&self.inner.spare));
         let (mut changes, done) = self.look(|view| {
-            let mut draft = Draft::new(view, spare);
+            let mut draft = WriteBatch::new(view, spare);
             let done = work(&mut draft);
             (draft.finish(), done)
         })?;
@@ -269,7 +269,7 @@ impl Store {
     }
 
     /// Waits when far more was applied than the disk has taken.
-    fn merge(&self, changes: &Changes) -> Result<(), StoreError> {
+    fn merge(&self, changes: &Memtable) -> Result<(), StoreError> {
         let bytes = {
             let mut tables = self.inner.tables.write().unwrap_or_else(PoisonError::into_inner);
             tables.merge(changes, &self.inner.cache)
@@ -346,7 +346,7 @@ impl Store {
         let pieces = frozen.len().div_ceil(WRITE_ROWS).saturating_mul(2);
         let pieces = pieces.saturating_add(frozen.pieces());
         let pieces = u32::try_from(pieces).unwrap_or(u32::MAX);
-        let mut breaks = Breaks::new((&self.inner.pace, &self.inner.paced), time, pieces);
+        let mut breaks = FlushPauses::new((&self.inner.pace, &self.inner.paced), time, pieces);
         if let Some(redo) = &redo {
             write_redo(redo, &frozen, WRITE_ROWS, || breaks.take())?;
         }
@@ -365,7 +365,7 @@ impl Store {
             fs::remove_file(redo)?;
         }
         self.inner.tables.write().unwrap_or_else(PoisonError::into_inner).thaw();
-        for piece in Arc::into_inner(frozen).into_iter().flat_map(Changes::into_pieces) {
+        for piece in Arc::into_inner(frozen).into_iter().flat_map(Memtable::into_pieces) {
             drop(piece);
             breaks.take();
         }
@@ -408,7 +408,8 @@ impl Store {
     pub(crate) fn close(&self) {
         self.inner.failed.store(true, Ordering::Release);
         let nothing: Arc<dyn Rows> = Arc::new(MemoryRows::default());
-        *self.inner.tables.write().unwrap_or_else(PoisonError::into_inner) = Tables::new(nothing);
+        *self.inner.tables.write().unwrap_or_else(PoisonError::into_inner) =
+            Memtables::new(nothing);
     }
 
     /// Notes that the rows must be rebuilt at the next start.

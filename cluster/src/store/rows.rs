@@ -20,8 +20,8 @@ use proto::store::{Batch, Direction, Memory, ScanControl, View};
 use super::{
     StoreError,
     block::{self, Reader},
+    bloom::BloomFilter,
     cache::Key,
-    filter::Filter,
 };
 
 /// First byte of the keys of blocks; the block of this alone holds what lies before every other.
@@ -57,7 +57,7 @@ pub(super) trait Rows: Send + Sync {
 }
 
 /// Writes rows that come from elsewhere than the tables.
-pub(super) fn bring(rows: &dyn Rows, changes: &[Change<'_>]) -> Result<(), StoreError> {
+pub(super) fn import_rows(rows: &dyn Rows, changes: &[Change<'_>]) -> Result<(), StoreError> {
     let there = changes.iter().filter(|(_, value)| value.is_some());
     there.for_each(|(key, _)| rows.expect(Key::new(key)));
     rows.write(changes)
@@ -67,7 +67,7 @@ pub(super) fn bring(rows: &dyn Rows, changes: &[Change<'_>]) -> Result<(), Store
 pub(super) struct SledRows {
     db: sled::Db,
     dir: PathBuf,
-    filter: Arc<Filter>,
+    filter: Arc<BloomFilter>,
     reader: Option<FilterReader>,
 }
 
@@ -114,7 +114,7 @@ impl SledRows {
 
     fn with(db: sled::Db, dir: &Path) -> Result<Self, StoreError> {
         let is_empty = guarded(|| Ok(db.is_empty()))?;
-        let filter = Arc::new(Filter::new(is_empty));
+        let filter = Arc::new(BloomFilter::new(is_empty));
         let reader =
             if is_empty { None } else { Some(FilterReader::start(&db, Arc::clone(&filter))?) };
         Ok(Self { db, dir: dir.to_owned(), filter, reader })
@@ -171,7 +171,7 @@ impl SledRows {
 }
 
 impl FilterReader {
-    fn start(db: &sled::Db, filter: Arc<Filter>) -> Result<Self, StoreError> {
+    fn start(db: &sled::Db, filter: Arc<BloomFilter>) -> Result<Self, StoreError> {
         let stop = Arc::new(AtomicBool::new(false));
         let (db, stops) = (db.clone(), Arc::clone(&stop));
         let read = move || {

@@ -7,8 +7,8 @@ use proto::store::{Batch, Direction, Memory, ScanControl, View};
 
 use super::{
     Options, Store,
-    changes::Changes,
     generation::{generation_path, redo_path, write_redo},
+    memtable_rows::Memtable,
 };
 
 fn row(number: u8) -> Vec<u8> {
@@ -118,9 +118,9 @@ fn a_flush_that_was_cut_off_is_finished_at_the_next_start() {
     store.flush().unwrap();
     drop(store);
     let rest = batch(&[(1, None), (2, Some(20)), (3, Some(30))]);
-    let mut changes = Changes::default();
+    let mut changes = Memtable::default();
     changes.take(rest);
-    changes.put_in_order();
+    changes.sort();
     write_redo(&redo_path(dir.path(), 0), &changes, 2, || ()).unwrap();
     let store = open(dir.path());
     let mut model = Memory::default();

@@ -13,7 +13,8 @@ use std::{
 
 use bytes::Bytes;
 use cluster::{
-    Config, Event, Events, Handle, Link, Machine, Member, Refusal, Role, Start,
+    ClusterHandle, Config, Event, LinkConfig, LogEvents, Member, ProposeError, Role, Start,
+    StateMachine,
     link::pki::{Authority, Identity},
     log, start,
 };
@@ -54,7 +55,7 @@ pub(crate) fn list(view: &dyn View) -> Vec<Vec<u8>> {
     rows
 }
 
-impl Machine for List {
+impl StateMachine for List {
     type Outcome = u64;
 
     fn restore(&mut self, view: &dyn View) {
@@ -69,12 +70,12 @@ impl Machine for List {
     }
 }
 
-type Waiting = Arc<Mutex<BTreeMap<u64, oneshot::Sender<Result<u64, Refusal>>>>>;
+type Waiting = Arc<Mutex<BTreeMap<u64, oneshot::Sender<Result<u64, ProposeError>>>>>;
 
 /// A running node and the callers waiting for its outcomes.
 #[derive(Clone)]
 pub(crate) struct Node {
-    pub(crate) handle: Handle,
+    pub(crate) handle: ClusterHandle,
     waiting: Waiting,
     tags: Arc<AtomicU64>,
     /// Commands seen as events, in order.
@@ -100,7 +101,7 @@ pub(crate) async fn run(config: Config) -> Node {
 }
 
 async fn collect(
-    mut events: Events<u64>,
+    mut events: LogEvents<u64>,
     waiting: Waiting,
     seen: Arc<Mutex<Vec<u64>>>,
     restored: watch::Sender<u64>,
@@ -127,7 +128,7 @@ async fn collect(
 impl Node {
     /// Proposes a command and waits for its outcome. A node that is killed answers as one that does
     /// not know.
-    pub(crate) async fn append(&self, command: String) -> Result<u64, Refusal> {
+    pub(crate) async fn append(&self, command: String) -> Result<u64, ProposeError> {
         let tag = self.tags.fetch_add(1, Ordering::Relaxed);
         let (sender, outcome) = oneshot::channel();
         self.waiting.lock().unwrap().insert(tag, sender);
@@ -135,7 +136,7 @@ impl Node {
             self.waiting.lock().unwrap().remove(&tag);
             return Err(refusal);
         }
-        timeout(PATIENCE, outcome).await.unwrap().unwrap_or(Err(Refusal::Unknown))
+        timeout(PATIENCE, outcome).await.unwrap().unwrap_or(Err(ProposeError::Unknown))
     }
 
     pub(crate) fn list(&self) -> Vec<String> {
@@ -199,7 +200,7 @@ impl Site {
         Config {
             member: self.member(id),
             start,
-            link: Link::Quic { listen: self.address(id), identity },
+            link: LinkConfig::Quic { listen: self.address(id), identity },
             log: log::Options { segment_bytes: 64 << 10, recent_bytes: 16 << 10 },
             // A busy machine may need several elections; what is tested is not how long they take.
             propose_timeout: PROPOSE_WITHIN,

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use cluster::{COMMAND_BYTES_MAX, Config, Refusal};
+use cluster::{COMMAND_BYTES_MAX, Config, ProposeError};
 use proto::id::NodeId;
 
 use crate::harness::{agree, check, run, write};
@@ -65,8 +65,8 @@ async fn a_command_that_is_too_large_is_refused_and_the_largest_is_not() {
     let node = run(Config::alone(NodeId(0), dir.path().to_owned())).await;
     let refused = node.append("x".repeat(COMMAND_BYTES_MAX + 1)).await;
     let (bytes, limit) = (COMMAND_BYTES_MAX + 1, COMMAND_BYTES_MAX);
-    assert_eq!(refused, Err(Refusal::TooLarge { bytes, limit }));
+    assert_eq!(refused, Err(ProposeError::TooLarge { bytes, limit }));
     assert_eq!(node.append("y".repeat(COMMAND_BYTES_MAX)).await, Ok(0));
     node.handle.shutdown().await.unwrap();
-    assert_eq!(node.append("z".into()).await, Err(Refusal::Stopping));
+    assert_eq!(node.append("z".into()).await, Err(ProposeError::Stopping));
 }

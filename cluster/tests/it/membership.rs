@@ -1,7 +1,7 @@
 //! Tests of membership changes.
 
 use bytes::Bytes;
-use cluster::{ChangeError, Config, Link, Role, Start, link::channel::Channel};
+use cluster::{ChangeError, Config, LinkConfig, Role, Start, link::channel::Channel};
 use proto::id::NodeId;
 use tokio::time::timeout;
 
@@ -64,8 +64,8 @@ async fn a_node_of_another_authority_or_under_anothers_name_is_not_let_in() {
     let stranger = Site::new();
     for (id, identity) in [(4, stranger.identity(4)), (6, site.identity(5))] {
         let config = site.config(id, Start::Join);
-        let Link::Quic { listen, .. } = config.link else { panic!("no address") };
-        let link = Link::Quic { listen, identity: Box::new(identity) };
+        let LinkConfig::Quic { listen, .. } = config.link else { panic!("no address") };
+        let link = LinkConfig::Quic { listen, identity: Box::new(identity) };
         let joining = run(Config { link, ..config }).await;
         let added = nodes[0].handle.add(NodeId(id), site.member(id), Role::Learner);
         let added = timeout(std::time::Duration::from_secs(2), added).await;
@@ -81,7 +81,7 @@ async fn channels_carry_messages_in_order_to_a_node_and_to_itself() {
     let site = Site::new();
     let nodes = site.cluster(2).await;
     for to in [0, 1] {
-        let mut messages = nodes[to].handle.listen(Channel(7));
+        let mut messages = nodes[to].handle.subscribe_channel(Channel(7));
         for number in 0..100_u8 {
             let message = Bytes::from(vec![number]);
             nodes[0].handle.send(nodes[to].handle.node(), Channel(7), message).unwrap();

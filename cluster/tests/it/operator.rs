@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cluster::{ChangeError, Config, Refusal, Role, Start, StartError, start};
+use cluster::{ChangeError, Config, ProposeError, Role, Start, StartError, start};
 use proto::id::NodeId;
 use tokio::time::{interval, timeout};
 
@@ -55,7 +55,7 @@ async fn a_leader_can_be_removed_through_any_node() {
     let all = write(nodes[0].clone(), "after".into(), 5).await;
     check(&agree(&nodes.iter().collect::<Vec<_>>()).await, &all);
     assert_eq!(nodes[0].handle.status().nodes.len(), 2);
-    until("the removed node to know that nobody follows it", || !leader.handle.is_led()).await;
+    until("the removed node to know that nobody follows it", || !leader.handle.has_leader()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -67,13 +67,13 @@ async fn a_follower_without_a_majority_says_that_nobody_leads_also_after_a_resta
     for node in nodes {
         node.kill().await;
     }
-    until("the loss to be noticed", || !last.handle.is_led()).await;
+    until("the loss to be noticed", || !last.handle.has_leader()).await;
     assert_eq!(last.handle.status().leader, None);
     let id = last.handle.node().0;
     last.kill().await;
     let again = site.run(id, Start::Join).await;
-    assert_eq!(again.handle.linearizable().await, Err(Refusal::NoLeader));
-    assert!(!again.handle.is_led());
+    assert_eq!(again.handle.linearizable().await, Err(ProposeError::NoLeader));
+    assert!(!again.handle.has_leader());
     assert_eq!(again.handle.status().leader, None);
 }
 

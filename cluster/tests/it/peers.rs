@@ -39,7 +39,7 @@ async fn a_node_that_came_back_hears_what_is_sent_once_its_link_is_up() {
     nodes[0].handle.send(NodeId(2), Channel(9), "to nobody".into()).unwrap();
     nodes.pop().unwrap().kill().await;
     let back = site.run(2, Start::Join).await;
-    let mut heard = back.handle.listen(Channel(9));
+    let mut heard = back.handle.subscribe_channel(Channel(9));
     let mut peers = nodes[0].handle.peers();
     loop {
         let up = timeout(PATIENCE, peers.wait_for(|peers| !peers.is_empty())).await;
@@ -70,8 +70,8 @@ async fn who_looks_late_is_told_of_the_links_that_are_up() {
 async fn a_line_carries_all_messages_both_ways_until_an_end_is_dropped() {
     let site = Site::new();
     let nodes = site.cluster(2).await;
-    let mut lines = nodes[1].handle.lines(Channel(9));
-    let mut near = nodes[0].handle.call(NodeId(2), Channel(9)).await.unwrap();
+    let mut lines = nodes[1].handle.incoming_streams(Channel(9));
+    let mut near = nodes[0].handle.open_stream(NodeId(2), Channel(9)).await.unwrap();
     let (from, mut far) = timeout(PATIENCE, lines.recv()).await.unwrap().unwrap();
     assert_eq!(from, NodeId(1));
     // More than the network and both nodes hold: who sends has to wait.

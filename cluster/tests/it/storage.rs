@@ -48,7 +48,7 @@ async fn a_node_that_is_far_behind_catches_up_by_snapshot() {
     let before = *snapshots.borrow_and_update();
     first.handle.compact().await;
     snapshots.wait_for(|index| *index != before).await.unwrap();
-    first.handle.forget_log().await;
+    first.handle.purge_log().await;
     let late = site.run(2, Start::Join).await;
     first.handle.add(NodeId(2), site.member(2), Role::Voter).await.unwrap();
     check(&agree(&[&first, &late]).await, &all);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cluster::{Config, Refusal, Start};
+use cluster::{Config, ProposeError, Start};
 use proto::id::NodeId;
 
 use crate::harness::{Site, agree, check, run, write};
@@ -103,8 +103,8 @@ async fn without_a_quorum_commands_end_and_none_is_acknowledged() {
     nodes.pop().unwrap().kill().await;
     nodes.pop().unwrap().kill().await;
     let refused = last.append("lost".into()).await;
-    assert!(matches!(refused, Err(Refusal::NoLeader | Refusal::Unknown)), "{refused:?}");
-    assert_eq!(last.handle.linearizable().await, Err(Refusal::NoLeader));
+    assert!(matches!(refused, Err(ProposeError::NoLeader | ProposeError::Unknown)), "{refused:?}");
+    assert_eq!(last.handle.linearizable().await, Err(ProposeError::NoLeader));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -113,7 +113,7 @@ async fn a_node_that_waits_to_join_refuses_for_certain() {
     let config =
         Config { propose_timeout: Duration::from_millis(200), ..site.config(9, Start::Join) };
     let node = run(config).await;
-    assert_eq!(node.append("early".into()).await, Err(Refusal::NoLeader));
+    assert_eq!(node.append("early".into()).await, Err(ProposeError::NoLeader));
     assert_eq!(node.handle.leader(), None);
     assert_eq!(node.handle.node(), NodeId(9));
 }

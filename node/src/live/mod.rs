@@ -13,7 +13,7 @@ use std::time::Duration;
 use anyhow::Context;
 use aws_lc_rs::digest;
 use axum::Router;
-use cluster::Handle;
+use cluster::ClusterHandle;
 use gateway::{
     auth::Keys,
     files::{Answer, Files},
@@ -107,7 +107,7 @@ impl Origin {
     ///
     /// # Errors
     /// The folder of recordings cannot be used, or names cannot be like that.
-    pub(crate) async fn start(config: &Config, log: &Handle) -> anyhow::Result<Self> {
+    pub(crate) async fn start(config: &Config, log: &ClusterHandle) -> anyhow::Result<Self> {
         let gate = Gate {
             push: rules(config, &config.live.push, "push"),
             play: rules(config, &config.live.play, "play"),

@@ -1,16 +1,16 @@
 //! This node's public address, for file URLs that other nodes hand out.
 
-use cluster::Handle;
+use cluster::ClusterHandle;
 
 /// This node's address for clients.
 pub(super) struct Place {
     configured: String,
-    log: Handle,
+    log: ClusterHandle,
 }
 
 impl Place {
     /// Uses the configured address, or else the one given when the node was added to the cluster.
-    pub(super) fn new(configured: &str, log: &Handle) -> Self {
+    pub(super) fn new(configured: &str, log: &ClusterHandle) -> Self {
         Self { configured: configured.to_owned(), log: log.clone() }
     }
 

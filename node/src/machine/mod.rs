@@ -90,7 +90,7 @@ impl House {
     }
 }
 
-impl cluster::Machine for House {
+impl cluster::StateMachine for House {
     type Outcome = Outcome;
 
     #[expect(clippy::panic, reason = "a replica whose rows are damaged must not go on")]

@@ -1,6 +1,6 @@
 //! Tests of the replicated state machine.
 
-use cluster::Machine as _;
+use cluster::StateMachine as _;
 use proto::{
     egress,
     id::RoomName,

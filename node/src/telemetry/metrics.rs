@@ -24,7 +24,7 @@ pub(crate) struct Figures {
     recorder: PrometheusHandle,
     shards: Vec<ShardHandle>,
     gauges: watch::Receiver<Census>,
-    log: cluster::Handle,
+    log: cluster::ClusterHandle,
     /// The data folder.
     data: PathBuf,
     /// Seconds since the Unix epoch.
@@ -39,7 +39,7 @@ impl Figures {
     pub(crate) fn start(
         shards: Vec<ShardHandle>,
         gauges: watch::Receiver<Census>,
-        log: cluster::Handle,
+        log: cluster::ClusterHandle,
         data: PathBuf,
     ) -> anyhow::Result<Self> {
         let recorder = PrometheusBuilder::new().install_recorder()?;

@@ -14,8 +14,8 @@ use std::{
 
 use bytes::Bytes;
 use cluster::{
-    Handle,
-    link::{LinkError, Peers, channel::Channel, line::Line},
+    ClusterHandle,
+    link::{LinkError, Peers, channel::Channel, node_stream::NodeStream},
 };
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
@@ -69,12 +69,12 @@ struct Arrived {
 }
 
 /// Connects the control loop with those of the other nodes.
-pub(crate) fn connect(log: &Handle, channel: Channel) -> Across {
+pub(crate) fn connect(log: &ClusterHandle, channel: Channel) -> Across {
     let (out, frames) = mpsc::channel(WAITING_MAX);
     let (taken, incoming) = mpsc::channel(WAITING_MAX);
     let ways = Ways::default();
-    tokio::spawn(hear_old(log.listen(channel), taken.clone()));
-    tokio::spawn(accept(log.lines(channel), ways.clone(), taken));
+    tokio::spawn(hear_old(log.subscribe_channel(channel), taken.clone()));
+    tokio::spawn(accept(log.incoming_streams(channel), ways.clone(), taken));
     tokio::spawn(follow(log.clone(), channel, ways.clone()));
     tokio::spawn(send(log.clone(), channel, (ways, frames)));
     Across { peers: log.peers(), out, incoming }
@@ -94,7 +94,7 @@ async fn hear_old(
 
 /// Sends what the control loop has for other nodes.
 async fn send(
-    log: Handle,
+    log: ClusterHandle,
     channel: Channel,
     (ways, mut frames): (Ways, mpsc::Receiver<(NodeId, Bytes)>),
 ) {
@@ -110,7 +110,7 @@ async fn send(
 }
 
 /// Keeps a stream open to every linked node.
-async fn follow(log: Handle, channel: Channel, ways: Ways) {
+async fn follow(log: ClusterHandle, channel: Channel, ways: Ways) {
     let mut peers = log.peers();
     loop {
         let seen = peers.borrow_and_update().clone();
@@ -125,14 +125,14 @@ async fn follow(log: Handle, channel: Channel, ways: Ways) {
 
 /// Sends to one node while its link is up.
 async fn speak(
-    log: Handle,
+    log: ClusterHandle,
     (node, channel): (NodeId, Channel),
     ways: Ways,
     mut queue: mpsc::Receiver<(u64, Bytes)>,
 ) {
     let arrived = ways.arrived(node);
     while !queue.is_closed() {
-        if let Ok(line) = log.call(node, channel).await
+        if let Ok(line) = log.open_stream(node, channel).await
             && say(line, &mut queue, &arrived).await.is_ok()
         {
             return;
@@ -144,7 +144,7 @@ async fn speak(
 
 /// Returns when nothing more will come.
 async fn say(
-    mut line: Line,
+    mut line: NodeStream,
     queue: &mut mpsc::Receiver<(u64, Bytes)>,
     arrived: &Arrived,
 ) -> Result<(), LinkError> {
@@ -162,7 +162,7 @@ async fn say(
 
 /// Accepts streams from other nodes.
 async fn accept(
-    mut lines: mpsc::Receiver<(NodeId, Line)>,
+    mut lines: mpsc::Receiver<(NodeId, NodeStream)>,
     ways: Ways,
     taken: mpsc::Sender<(NodeId, Bytes)>,
 ) {
@@ -171,7 +171,11 @@ async fn accept(
     }
 }
 
-async fn hear(node: NodeId, mut line: Line, (ways, taken): (Ways, mpsc::Sender<(NodeId, Bytes)>)) {
+async fn hear(
+    node: NodeId,
+    mut line: NodeStream,
+    (ways, taken): (Ways, mpsc::Sender<(NodeId, Bytes)>),
+) {
     let arrived = ways.arrived(node);
     *lock(&ways.0).heard.entry(node).or_default() += 1;
     while let Ok(Some(said)) = line.receive::<Said>().await {

@@ -12,8 +12,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 use bytes::Bytes;
 use cluster::{
-    Handle,
-    link::{LinkError, Peers, channel::Channel, line::Line},
+    ClusterHandle,
+    link::{LinkError, Peers, channel::Channel, node_stream::NodeStream},
 };
 use live_core::log::Fresh;
 use live_origin::{
@@ -50,15 +50,15 @@ enum Said {
 }
 
 /// Serves streams of this node to others, and those of others here.
-pub(crate) fn start(log: &Handle, hub: &Hub) {
+pub(crate) fn start(log: &ClusterHandle, hub: &Hub) {
     tokio::spawn(tell(log.clone(), hub.clone()));
-    tokio::spawn(hear(log.listen(LIVE), log.peers(), hub.clone()));
-    tokio::spawn(serve(log.lines(LIVE), hub.clone()));
+    tokio::spawn(hear(log.subscribe_channel(LIVE), log.peers(), hub.clone()));
+    tokio::spawn(serve(log.incoming_streams(LIVE), hub.clone()));
     tokio::spawn(fetch_all(log.clone(), hub.fetches()));
 }
 
 /// Announces this node's streams to the others.
-async fn tell(log: Handle, hub: Hub) {
+async fn tell(log: ClusterHandle, hub: Hub) {
     let (mut changes, mut peers) = (hub.changes(), log.peers());
     let mut again = interval(TELLS_EVERY);
     again.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -87,7 +87,7 @@ fn told_of(hub: &Hub) -> Vec<StreamName> {
     streams
 }
 
-fn send(log: &Handle, peers: &Peers, streams: &[StreamName]) {
+fn send(log: &ClusterHandle, peers: &Peers, streams: &[StreamName]) {
     // Names can always be written.
     let Ok(frame) = postcard::to_stdvec(streams) else { return };
     let frame = Bytes::from(frame);
@@ -148,7 +148,7 @@ fn places(known: &BTreeMap<NodeId, Vec<StreamName>>) -> BTreeMap<StreamName, Nod
 }
 
 /// Sends streams to nodes that ask for them.
-async fn serve(mut lines: mpsc::Receiver<(NodeId, Line)>, hub: Hub) {
+async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, hub: Hub) {
     while let Some((node, line)) = lines.recv().await {
         let hub = hub.clone();
         tokio::spawn(async move {
@@ -160,7 +160,7 @@ async fn serve(mut lines: mpsc::Receiver<(NodeId, Line)>, hub: Hub) {
 }
 
 /// Sends one stream until it ends, or is not sent to this node any more.
-async fn give(hub: &Hub, mut line: Line) -> Result<(), LinkError> {
+async fn give(hub: &Hub, mut line: NodeStream) -> Result<(), LinkError> {
     let Some(stream) = line.receive::<StreamName>().await? else { return Ok(()) };
     let mut changes = hub.changes();
     if hub.publisher_of(&stream).is_some()
@@ -185,7 +185,7 @@ async fn give(hub: &Hub, mut line: Line) -> Result<(), LinkError> {
 }
 
 /// Fetches what is wanted here. The hub sees to it that there are not too many.
-async fn fetch_all(log: Handle, mut fetches: mpsc::Receiver<Fetch>) {
+async fn fetch_all(log: ClusterHandle, mut fetches: mpsc::Receiver<Fetch>) {
     while let Some(fetch) = fetches.recv().await {
         let log = log.clone();
         tokio::spawn(async move {
@@ -198,8 +198,8 @@ async fn fetch_all(log: Handle, mut fetches: mpsc::Receiver<Fetch>) {
 }
 
 /// Fetches one stream until it ends, is sent to this node, or has had no viewers for a while.
-async fn take(log: &Handle, Fetch { from, into }: Fetch) -> Result<(), LinkError> {
-    let mut line = log.call(from, LIVE).await?;
+async fn take(log: &ClusterHandle, Fetch { from, into }: Fetch) -> Result<(), LinkError> {
+    let mut line = log.open_stream(from, LIVE).await?;
     line.send(into.name()).await?;
     let mut watched_at = Instant::now();
     while let Some(said) = line.receive().await? {

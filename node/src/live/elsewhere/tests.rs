@@ -48,7 +48,7 @@ impl Pair {
         let (there, here) = (Hub::new(hub::Config::default()), Hub::new(hub::Config::default()));
         let (told, frames) = mpsc::channel(8);
         let (peers, seen) = watch::channel(Peers::from([(NODE, 1)]));
-        tokio::spawn(serve(journal.log.lines(LIVE), there.clone()));
+        tokio::spawn(serve(journal.log.incoming_streams(LIVE), there.clone()));
         tokio::spawn(fetch_all(journal.log.clone(), here.fetches()));
         tokio::spawn(hear(frames, seen, here.clone()));
         Self { there, here, told, _peers: peers, _journal: journal, _data: data }

@@ -4,10 +4,10 @@
 //! a round at a time: searching a large table for each key's position took two fifths of the apply
 //! time.
 
-mod order;
+mod arena;
+mod sorted_runs;
 #[cfg(test)]
 mod tests;
-mod text;
 
 use std::{
     collections::{HashMap, hash_map::Entry},
@@ -17,11 +17,11 @@ use std::{
 use proto::store::{Batch, Direction};
 
 use self::{
-    order::Order,
-    text::{Text, Texts},
+    arena::{Arena, ArenaSlice},
+    sorted_runs::SortedRuns,
 };
 use super::{
-    cache::{Key, Same},
+    cache::{IdentityHasher, Key},
     rows::Change,
 };
 
@@ -33,22 +33,22 @@ const ROW_OVERHEAD: usize = 128;
 /// A changed row; without a value it is removed.
 struct Row {
     hash: u64,
-    key: Text,
-    value: Option<Text>,
+    key: ArenaSlice,
+    value: Option<ArenaSlice>,
 }
 
 /// Changed rows, each key once.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(super) struct Memtable {
     /// Where the row with a hash is. Of two keys with one hash the later is under the next number
     /// that is free.
-    places: HashMap<u64, usize, BuildHasherDefault<Same>>,
+    places: HashMap<u64, usize, BuildHasherDefault<IdentityHasher>>,
     pieces: Vec<Vec<Row>>,
-    texts: Texts,
-    order: Order,
+    texts: Arena,
+    order: SortedRuns,
 }
 
-impl Changes {
+impl Memtable {
     /// What became of a row, if it changed: removed, or its new value.
     pub(super) fn change(&self, key: Key<'_>) -> Option<Option<&[u8]>> {
         let mut hash = key.hash;
@@ -95,7 +95,7 @@ impl Changes {
     }
 
     /// Every change in insertion order.
-    pub(super) fn as_they_came(&self) -> impl Iterator<Item = (Key<'_>, Option<&[u8]>)> {
+    pub(super) fn iter_unsorted(&self) -> impl Iterator<Item = (Key<'_>, Option<&[u8]>)> {
         self.pieces.iter().flatten().map(|row| {
             let key = Key { bytes: self.texts.bytes_of(row.key), hash: row.hash };
             (key, row.value.map(|value| self.texts.bytes_of(value)))
@@ -108,16 +108,16 @@ impl Changes {
         self.pieces.truncate(1);
         self.pieces.first_mut().into_iter().for_each(Vec::clear);
         self.texts.clear();
-        self.order = Order::default();
+        self.order = SortedRuns::default();
     }
 
     /// Whether every key is in its place for [`Self::range`].
-    pub(super) const fn is_in_order(&self) -> bool {
+    pub(super) const fn is_sorted(&self) -> bool {
         self.order.is_complete()
     }
 
     /// Puts new keys in order.
-    pub(super) fn put_in_order(&mut self) {
+    pub(super) fn sort(&mut self) {
         let new = self.order.missing();
         let keys = new
             .filter_map(|place| Some((self.texts.bytes_of(row(&self.pieces, place)?.key), place)));

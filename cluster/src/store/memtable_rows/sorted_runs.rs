@@ -7,8 +7,8 @@ use proto::store::Direction;
 
 /// Row indexes (0, 1, 2 and so on) sorted by key.
 #[derive(Default)]
-pub(super) struct Order {
-    runs: Vec<Run>,
+pub(super) struct SortedRuns {
+    runs: Vec<SortedRun>,
     /// The number of sorted rows.
     inserted: usize,
     /// The total number of rows.
@@ -16,7 +16,7 @@ pub(super) struct Order {
 }
 
 #[derive(Default)]
-struct Run {
+struct SortedRun {
     keys: Vec<u8>,
     slots: Vec<Slot>,
 }
@@ -26,7 +26,7 @@ struct Slot {
     place: usize,
 }
 
-impl Run {
+impl SortedRun {
     fn with_capacity(slots: usize, bytes: usize) -> Self {
         Self { keys: Vec::with_capacity(bytes), slots: Vec::with_capacity(slots) }
     }
@@ -64,7 +64,7 @@ impl Run {
 
 /// What is left of a run.
 struct Cursor<'a> {
-    run: &'a Run,
+    run: &'a SortedRun,
     slots: &'a [Slot],
     direction: Direction,
 }
@@ -105,7 +105,7 @@ fn first<'a>(sources: &mut [Cursor<'a>]) -> Option<(&'a [u8], usize)> {
     Some(next)
 }
 
-impl Order {
+impl SortedRuns {
     /// Counts one more row.
     pub(super) const fn expect(&mut self) {
         self.expected = self.expected.saturating_add(1);
@@ -132,13 +132,14 @@ impl Order {
             return;
         }
         keys.sort_unstable();
-        let mut run = Run::with_capacity(keys.len(), keys.iter().map(|(key, _)| key.len()).sum());
+        let mut run =
+            SortedRun::with_capacity(keys.len(), keys.iter().map(|(key, _)| key.len()).sum());
         keys.iter().for_each(|(key, place)| run.push(key, *place));
         self.inserted = self.expected;
         // So there are usually about as many runs as the number of keys has binary digits, and no
         // key is merged more often.
         while let Some(last) = self.runs.pop_if(|last| last.slots.len() <= run.slots.len()) {
-            run = Run::merge(&last, &run);
+            run = SortedRun::merge(&last, &run);
         }
         self.runs.push(run);
     }

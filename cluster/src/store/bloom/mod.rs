@@ -18,12 +18,12 @@ const WORDS: usize = 1 << 21;
 const LINE_WORDS: usize = 8;
 
 /// The filter of one generation of rows.
-pub(super) struct Filter {
+pub(super) struct BloomFilter {
     words: Vec<AtomicU64>,
     is_complete: AtomicBool,
 }
 
-impl Filter {
+impl BloomFilter {
     /// A filter of nothing; complete when there are no rows yet.
     pub(super) fn new(is_complete: bool) -> Self {
         let mut words = Vec::new();

@@ -11,7 +11,7 @@ use crate::clock;
 
 /// State shared by the flush thread and its waiters.
 #[derive(Default)]
-pub(super) struct Pace {
+pub(super) struct FlushState {
     /// A flush is wanted now.
     pub(super) wanted: bool,
     pub(super) stop: bool,
@@ -24,16 +24,20 @@ pub(super) struct Pace {
 }
 
 /// Breaks between the pieces of a flush.
-pub(super) struct Breaks<'a> {
-    pace: (&'a Mutex<Pace>, &'a Condvar),
+pub(super) struct FlushPauses<'a> {
+    pace: (&'a Mutex<FlushState>, &'a Condvar),
     begun: Instant,
     each: Duration,
     taken: u32,
 }
 
-impl<'a> Breaks<'a> {
+impl<'a> FlushPauses<'a> {
     /// Spreads so many pieces over some time.
-    pub(super) fn new(pace: (&'a Mutex<Pace>, &'a Condvar), time: Duration, pieces: u32) -> Self {
+    pub(super) fn new(
+        pace: (&'a Mutex<FlushState>, &'a Condvar),
+        time: Duration,
+        pieces: u32,
+    ) -> Self {
         Self { pace, begun: clock::instant(), each: time / pieces.max(1), taken: 0 }
     }
 
@@ -46,7 +50,7 @@ impl<'a> Breaks<'a> {
             return;
         }
         let (pace, changed) = self.pace;
-        let goes_on = |pace: &mut Pace| !pace.stop && !pace.is_full && pace.hurried_by == 0;
+        let goes_on = |pace: &mut FlushState| !pace.stop && !pace.is_full && pace.hurried_by == 0;
         let pace = pace.lock().unwrap_or_else(PoisonError::into_inner);
         let _waited = changed.wait_timeout_while(pace, wait, goes_on);
     }

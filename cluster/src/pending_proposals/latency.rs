@@ -14,7 +14,7 @@ pub const WRITE_BOUNDS_US: [u64; 12] = [
 
 /// How long commands took.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct WriteTimes {
+pub struct WriteLatency {
     /// Commands in each bucket of [`WRITE_BOUNDS_US`] and beyond, each counted once.
     pub buckets: [u64; WRITE_BOUNDS_US.len() + 1],
     /// All of their times, in microseconds.
@@ -22,12 +22,12 @@ pub struct WriteTimes {
 }
 
 #[derive(Default)]
-pub(crate) struct Times {
+pub(crate) struct LatencyHistogram {
     buckets: [AtomicU64; WRITE_BOUNDS_US.len() + 1],
     sum_us: AtomicU64,
 }
 
-impl Times {
+impl LatencyHistogram {
     pub(super) fn record(&self, took: Duration, commands: usize) {
         let took_us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         let commands = u64::try_from(commands).unwrap_or(u64::MAX);
@@ -38,8 +38,8 @@ impl Times {
         self.sum_us.fetch_add(took_us.saturating_mul(commands), Ordering::Relaxed);
     }
 
-    pub(crate) fn read(&self) -> WriteTimes {
+    pub(crate) fn read(&self) -> WriteLatency {
         let buckets = self.buckets.each_ref().map(|bucket| bucket.load(Ordering::Relaxed));
-        WriteTimes { buckets, sum_us: self.sum_us.load(Ordering::Relaxed) }
+        WriteLatency { buckets, sum_us: self.sum_us.load(Ordering::Relaxed) }
     }
 }

@@ -7,12 +7,12 @@ use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
 
 use crate::link::{
-    Lane, LinkError, Transport,
+    ConnectionClass, LinkError, Transport,
     wire::{self, FrameReceiver, FrameSender, Service},
 };
 
 /// The transport with our frames on it.
-pub(crate) struct Links {
+pub(crate) struct RpcClient {
     pub(crate) transport: Arc<dyn Transport>,
 }
 
@@ -21,12 +21,12 @@ pub(crate) fn node_id(id: u64) -> NodeId {
     NodeId(u16::try_from(id).unwrap_or(u16::MAX))
 }
 
-impl Links {
+impl RpcClient {
     /// Begins a stream for a service.
     pub(crate) async fn begin(
         &self,
         node: u64,
-        lane: Lane,
+        lane: ConnectionClass,
         service: Service,
     ) -> Result<(FrameSender, FrameReceiver), LinkError> {
         wire::begin(self.transport.open(node_id(node), lane).await?, service).await
@@ -41,7 +41,8 @@ impl Links {
         patience: Duration,
     ) -> Result<A, LinkError> {
         let asked = async {
-            let (mut sender, mut receiver) = self.begin(node, Lane::Main, service).await?;
+            let (mut sender, mut receiver) =
+                self.begin(node, ConnectionClass::Main, service).await?;
             sender.send_value(question).await?;
             let answer = receiver.receive_value().await?;
             answer.ok_or_else(|| std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into())

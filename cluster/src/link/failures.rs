@@ -8,7 +8,7 @@ use quinn::ConnectionError;
 use tokio::time::Instant;
 
 /// The same refusal has a line this often.
-const LINE_EVERY: Duration = Duration::from_secs(60);
+const LOG_EVERY: Duration = Duration::from_secs(60);
 /// Maximum number of distinct addresses and reasons counted.
 const COUNTED_MAX: usize = 256;
 /// A node that did not answer is dialled again after this long..
@@ -59,7 +59,7 @@ impl Refusals {
     ) -> Option<u32> {
         if self.counted.len() >= COUNTED_MAX {
             self.counted
-                .retain(|_, count| count.said_at.is_some_and(|said_at| now < said_at + LINE_EVERY));
+                .retain(|_, count| count.said_at.is_some_and(|said_at| now < said_at + LOG_EVERY));
         }
         if self.counted.len() >= COUNTED_MAX {
             return None;
@@ -69,7 +69,7 @@ impl Refusals {
         count.refusals = count.refusals.saturating_add(1);
         let is_due = match count.said_at {
             None => !may_pass || count.refusals > 2,
-            Some(said_at) => now >= said_at + LINE_EVERY,
+            Some(said_at) => now >= said_at + LOG_EVERY,
         };
         is_due.then(|| {
             count.said_at = Some(now);
@@ -79,7 +79,7 @@ impl Refusals {
 }
 
 /// Why a node could not be reached, and when it is dialled again.
-struct Trouble {
+struct DialFailure {
     reason: String,
     again_at: Instant,
     /// It answered, and did not want the connection.
@@ -88,21 +88,21 @@ struct Trouble {
 
 /// Nodes that could not be reached.
 #[derive(Default)]
-pub(super) struct Troubles {
-    of: BTreeMap<NodeId, Trouble>,
+pub(super) struct DialFailures {
+    of: BTreeMap<NodeId, DialFailure>,
 }
 
-impl Troubles {
+impl DialFailures {
     /// A node was not reached.
     pub(super) fn note(&mut self, now: Instant, node: NodeId, reason: String) {
         let again_at = now + AGAIN_AFTER;
-        self.of.insert(node, Trouble { reason, again_at, is_refusal: false });
+        self.of.insert(node, DialFailure { reason, again_at, is_refusal: false });
     }
 
     /// A node found out who dialled, and hung up.
     pub(super) fn refused(&mut self, now: Instant, node: NodeId, reason: String) {
         let again_at = now + REFUSED_AGAIN_AFTER;
-        self.of.insert(node, Trouble { reason, again_at, is_refusal: true });
+        self.of.insert(node, DialFailure { reason, again_at, is_refusal: true });
     }
 
     /// Whether a node refused the last connection: the next one is none before it has lasted.

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 
 use super::{
-    Done, Entry, EntryId, Options, Request, Shared, Vote,
+    DurableCallback, Entry, EntryId, LogInner, Options, Request, Vote,
     record::{HEADER_BYTES, Kind, Record},
     recover,
     segment::{self, Head, Segment},
@@ -59,13 +59,13 @@ struct Group {
     requests: usize,
     steps: Vec<Step>,
     bytes: usize,
-    callbacks: Vec<Done>,
+    callbacks: Vec<DurableCallback>,
     must_sync: bool,
     closes: bool,
 }
 
-pub(super) struct Committer {
-    shared: Arc<Shared>,
+pub(super) struct WalWriter {
+    shared: Arc<LogInner>,
     queue: mpsc::Receiver<Request>,
     writer: Writer,
     /// Where a group's records are put together. Kept: fresh memory of this size costs more than
@@ -74,9 +74,9 @@ pub(super) struct Committer {
     _lock: File,
 }
 
-impl Committer {
+impl WalWriter {
     pub(super) const fn new(
-        shared: Arc<Shared>,
+        shared: Arc<LogInner>,
         queue: mpsc::Receiver<Request>,
         writer: Writer,
         lock: File,
@@ -106,7 +106,7 @@ impl Committer {
     }
 
     /// Fails the pending requests and all later ones, until the queue closes.
-    fn fail(mut self, callbacks: Vec<Done>, error: &io::Error) {
+    fn fail(mut self, callbacks: Vec<DurableCallback>, error: &io::Error) {
         let failed = || Err(io::Error::new(error.kind(), error.to_string()));
         callbacks.into_iter().for_each(|done| done(failed()));
         self.queue.close();
@@ -272,7 +272,7 @@ impl Group {
         self.steps.push(Step::Record { kind, id, payload });
     }
 
-    fn durably(&mut self, done: Done) {
+    fn durably(&mut self, done: DurableCallback) {
         self.must_sync = true;
         self.callbacks.push(done);
     }

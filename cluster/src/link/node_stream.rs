@@ -9,12 +9,12 @@ use super::{
 };
 
 /// One end of a stream. Dropping it closes both directions.
-pub struct Line {
+pub struct NodeStream {
     sender: FrameSender,
     receiver: FrameReceiver,
 }
 
-impl Line {
+impl NodeStream {
     pub(crate) fn new((sender, receiver): (FrameSender, FrameReceiver)) -> Self {
         Self { sender, receiver }
     }

@@ -14,7 +14,9 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use crate::{clock, link::wire::Service, links::Links, pending::Leadership, raft::Raft};
+use crate::{
+    clock, link::wire::Service, pending_proposals::Leadership, raft::Raft, rpc::RpcClient,
+};
 
 /// A leader without the answer of a majority for this long is cut off: several elections fit into
 /// it.
@@ -24,7 +26,7 @@ const ASK_EVERY: Duration = Duration::from_millis(500);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 /// The latest of everything that changes.
-pub(crate) struct Seen {
+pub(crate) struct ClusterWatches {
     /// The index that was applied last.
     pub(crate) applied: watch::Receiver<Option<u64>>,
     /// The winner of the last known election. A dead leader stays here until another wins.
@@ -37,10 +39,10 @@ pub(crate) struct Seen {
     pub(crate) leader_changes: Arc<AtomicU64>,
 }
 
-impl Seen {
+impl ClusterWatches {
     /// Whether a majority follows the leader that this node knows.
-    pub(crate) fn is_led(&self, me: u64, raft: &Raft) -> bool {
-        is_led(me, raft, *self.leader.borrow(), *self.confirmed.borrow())
+    pub(crate) fn has_leader(&self, me: u64, raft: &Raft) -> bool {
+        has_leader(me, raft, *self.leader.borrow(), *self.confirmed.borrow())
     }
 
     pub(crate) fn leader_changes(&self) -> u64 {
@@ -48,7 +50,7 @@ impl Seen {
     }
 }
 
-pub(crate) fn is_led(
+pub(crate) fn has_leader(
     me: u64,
     raft: &Raft,
     leader: Option<Leadership>,
@@ -77,7 +79,7 @@ fn leads_a_majority(raft: &Raft) -> bool {
 /// one that died is not noticed where no majority is left to elect another.
 pub(crate) async fn confirm(
     me: u64,
-    links: Arc<Links>,
+    links: Arc<RpcClient>,
     mut leader: watch::Receiver<Option<Leadership>>,
     confirmed: watch::Sender<Option<Instant>>,
 ) {

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Leadership, Pending, Proposal, WEIGHT_MAX};
+use super::{Leadership, PendingProposals, Proposal, WEIGHT_MAX};
 use crate::clock;
 
 const FIRST: Leadership = Leadership { term: 1, node: 1 };
 const SECOND: Leadership = Leadership { term: 2, node: 2 };
 
-fn pending(batches: u64) -> Pending {
-    let pending = Pending::new(7, 9);
+fn pending(batches: u64) -> PendingProposals {
+    let pending = PendingProposals::new(7, 9);
     for number in 0..batches {
         pending.room.try_acquire().unwrap().forget();
         let at = clock::instant();
@@ -23,7 +23,7 @@ fn pending(batches: u64) -> Pending {
     pending
 }
 
-fn next(pending: &Pending, leadership: Leadership) -> Option<u64> {
+fn next(pending: &PendingProposals, leadership: Leadership) -> Option<u64> {
     pending.next_for(leadership, 9).map(|(number, _)| number)
 }
 
@@ -33,7 +33,7 @@ fn batches_go_out_in_order_and_no_more_than_allowed() {
     assert_eq!(pending.next_for(FIRST, 2).unwrap().0, 0);
     assert_eq!(pending.next_for(FIRST, 2).unwrap().0, 1);
     assert_eq!(pending.next_for(FIRST, 2), None);
-    assert_eq!(pending.settle(pending.origin(0)), Some(vec![0]));
+    assert_eq!(pending.complete(pending.batch_id(0)), Some(vec![0]));
     assert_eq!(pending.next_for(FIRST, 2).unwrap().0, 2);
 }
 
@@ -43,10 +43,10 @@ fn nothing_goes_to_a_new_leader_before_it_is_known_what_the_old_one_left() {
     assert_eq!(next(&pending, FIRST), Some(0));
     assert_eq!(next(&pending, FIRST), Some(1));
     assert_eq!(next(&pending, SECOND), None);
-    pending.led_by(FIRST);
+    pending.on_leader_change(FIRST);
     assert_eq!(next(&pending, SECOND), None, "an entry of the same leadership proves nothing");
-    assert_eq!(pending.settle(pending.origin(0)), Some(vec![0]));
-    pending.led_by(SECOND);
+    assert_eq!(pending.complete(pending.batch_id(0)), Some(vec![0]));
+    pending.on_leader_change(SECOND);
     assert_eq!(next(&pending, SECOND), Some(1), "it is lost for certain and goes again");
     assert_eq!(next(&pending, SECOND), Some(2));
 }
@@ -68,25 +68,25 @@ fn what_expires_unsent_is_certain_and_what_was_sent_is_not() {
     let later = clock::instant() + Duration::from_secs(60);
     assert_eq!(pending.expire(clock::instant()), []);
     assert_eq!(pending.expire(later), [(vec![0], false), (vec![1], true)]);
-    assert_eq!(pending.settle(pending.origin(0)), None, "a tag has one outcome");
+    assert_eq!(pending.complete(pending.batch_id(0)), None, "a tag has one outcome");
     assert_eq!(pending.room.available_permits(), WEIGHT_MAX);
 }
 
 #[test]
 fn batches_of_other_nodes_and_other_lives_are_not_ours() {
     let pending = pending(1);
-    for other in [Pending::new(7, 8), Pending::new(6, 9)] {
-        assert_eq!(pending.settle(other.origin(0)), None);
+    for other in [PendingProposals::new(7, 8), PendingProposals::new(6, 9)] {
+        assert_eq!(pending.complete(other.batch_id(0)), None);
     }
-    assert_eq!(pending.settle(pending.origin(0)), Some(vec![0]));
+    assert_eq!(pending.complete(pending.batch_id(0)), Some(vec![0]));
 }
 
 #[test]
 fn the_time_that_commands_took_is_counted_once_for_each() {
     let pending = pending(3);
-    pending.settle(pending.origin(0));
-    pending.settle(pending.origin(0));
-    pending.settle(pending.origin(2));
+    pending.complete(pending.batch_id(0));
+    pending.complete(pending.batch_id(0));
+    pending.complete(pending.batch_id(2));
     let times = pending.times.read();
     assert_eq!(times.buckets.iter().sum::<u64>(), 2);
 }

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use proto::store::{Batch, Direction};
 
-use super::{Changes, Key};
+use super::{Key, Memtable};
 
 fn key(number: u16) -> Vec<u8> {
     // Some keys are the beginning of others.
@@ -22,7 +22,7 @@ proptest! {
         from in 0_u16..600,
         to in 0_u16..600,
     ) {
-        let (mut changes, mut model) = (Changes::default(), Batch::new());
+        let (mut changes, mut model) = (Memtable::default(), Batch::new());
         for (step, is_asked) in steps {
             let mut batch = Batch::new();
             for (number, value) in step {
@@ -34,12 +34,12 @@ proptest! {
             changes.take(batch.clone());
             model.merge(batch);
             if is_asked {
-                changes.put_in_order();
+                changes.sort();
                 prop_assert!(changes.iter().eq(model.iter()));
             }
         }
-        changes.put_in_order();
-        prop_assert!(changes.is_in_order());
+        changes.sort();
+        prop_assert!(changes.is_sorted());
         prop_assert_eq!(changes.len(), model.len());
         let (from, to) = (key(from), key(to));
         prop_assert!(changes.range(&from, Some(&to), Direction::Up).eq(model.range(&from, &to)));
@@ -49,13 +49,13 @@ proptest! {
             let key = key(number);
             prop_assert_eq!(changes.change(Key::new(&key)), model.change(&key));
         }
-        prop_assert_eq!(changes.as_they_came().count(), model.len());
+        prop_assert_eq!(changes.iter_unsorted().count(), model.len());
     }
 }
 
 #[test]
 fn keys_with_one_hash_are_different_rows() {
-    let mut changes = Changes::default();
+    let mut changes = Memtable::default();
     for (key, hash) in [(b"a", u64::MAX), (b"b", u64::MAX), (b"c", 0), (b"b", u64::MAX)] {
         let value = u8::try_from(changes.len()).unwrap();
         changes.put(Key { bytes: key, hash }, Some(&[value]));
@@ -71,7 +71,7 @@ fn keys_with_one_hash_are_different_rows() {
 
 #[test]
 fn a_row_that_is_replaced_takes_no_more_unless_it_has_grown() {
-    let mut changes = Changes::default();
+    let mut changes = Memtable::default();
     let mut put = |bytes: usize| {
         let mut batch = Batch::new();
         batch.put(b"row".to_vec(), vec![0; bytes]);
@@ -85,18 +85,18 @@ fn a_row_that_is_replaced_takes_no_more_unless_it_has_grown() {
 
 #[test]
 fn what_was_cleared_shows_nothing_of_what_it_held() {
-    let mut changes = Changes::default();
+    let mut changes = Memtable::default();
     let batch = |keys: [&[u8]; 2]| {
         let mut batch = Batch::new();
         keys.into_iter().for_each(|key| batch.put(key.to_vec(), key.to_vec()));
         batch
     };
     changes.take(batch([b"a", b"b"]));
-    changes.put_in_order();
+    changes.sort();
     changes.clear();
-    assert!(changes.is_empty() && changes.is_in_order());
+    assert!(changes.is_empty() && changes.is_sorted());
     changes.take(batch([b"b", b"c"]));
-    changes.put_in_order();
+    changes.sort();
     let shown: Vec<_> = changes.iter().map(|(key, _)| key).collect();
     assert_eq!(shown, [b"b", b"c"]);
     assert_eq!(changes.change(Key::new(b"a")), None);

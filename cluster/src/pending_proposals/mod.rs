@@ -4,9 +4,9 @@
 //! later leadership is applied here, an unapplied batch of an earlier one never will be, and can
 //! safely be resent.
 
+mod latency;
 #[cfg(test)]
 mod tests;
-mod times;
 
 use std::{
     collections::BTreeMap,
@@ -20,9 +20,9 @@ use tokio::{
     time::Instant,
 };
 
-use self::times::Times;
-pub use self::times::{WRITE_BOUNDS_US, WriteTimes};
-use crate::{clock, raft::Origin};
+use self::latency::LatencyHistogram;
+pub use self::latency::{WRITE_BOUNDS_US, WriteLatency};
+use crate::{clock, raft::BatchId};
 
 /// What proposals without an outcome may weigh; a command weighs one and its KiB.
 pub(crate) const WEIGHT_MAX: usize = 65_536;
@@ -48,30 +48,30 @@ pub(crate) struct Proposal {
 }
 
 /// The pending proposals of this incarnation, by number.
-pub(crate) struct Pending {
+pub(crate) struct PendingProposals {
     node: u16,
-    life: u64,
+    incarnation: u64,
     proposals: Mutex<BTreeMap<u64, Proposal>>,
     pub(crate) room: Semaphore,
-    pub(crate) times: Times,
+    pub(crate) times: LatencyHistogram,
     /// Signals that a proposal completed or may be resent.
     pub(crate) changed: Notify,
 }
 
-impl Pending {
-    pub(crate) fn new(node: u16, life: u64) -> Self {
+impl PendingProposals {
+    pub(crate) fn new(node: u16, incarnation: u64) -> Self {
         Self {
             node,
-            life,
+            incarnation,
             proposals: Mutex::default(),
             room: Semaphore::new(WEIGHT_MAX),
-            times: Times::default(),
+            times: LatencyHistogram::default(),
             changed: Notify::new(),
         }
     }
 
-    pub(crate) const fn origin(&self, batch: u64) -> Origin {
-        Origin { node: self.node, life: self.life, batch }
+    pub(crate) const fn batch_id(&self, batch: u64) -> BatchId {
+        BatchId { node: self.node, incarnation: self.incarnation, batch }
     }
 
     fn get(&self) -> MutexGuard<'_, BTreeMap<u64, Proposal>> {
@@ -84,8 +84,8 @@ impl Pending {
 
     /// Completes a proposal; returns its tags unless it is already complete or belongs to another
     /// node or incarnation.
-    pub(crate) fn settle(&self, origin: Origin) -> Option<Vec<u64>> {
-        if origin.node != self.node || origin.life != self.life {
+    pub(crate) fn complete(&self, origin: BatchId) -> Option<Vec<u64>> {
+        if origin.node != self.node || origin.incarnation != self.incarnation {
             return None;
         }
         let proposal = self.get().remove(&origin.batch)?;
@@ -98,7 +98,7 @@ impl Pending {
 
     /// An entry of `leadership` was applied: what was sent to earlier leaders and is not applied is
     /// lost.
-    pub(crate) fn led_by(&self, leadership: Leadership) {
+    pub(crate) fn on_leader_change(&self, leadership: Leadership) {
         let mut lost = false;
         for proposal in self.get().values_mut() {
             if proposal.sent.is_some_and(|sent| sent < leadership) {

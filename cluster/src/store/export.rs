@@ -12,10 +12,10 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
     FORMAT, FORMAT_KEY, Store, StoreError, caught,
-    frame::{FrameReader, FrameWriter},
-    generation::{begin_generation, generation_path, redo_path, set_current},
-    rows::{Change, MemoryRows, Rows, bring},
-    table::{RowsView, Tables},
+    generation::{create_empty_generation, generation_path, redo_path, set_current},
+    memtable::{Memtables, RowsView},
+    row_file::{FrameReader, FrameWriter},
+    rows::{Change, MemoryRows, Rows, import_rows},
 };
 
 /// A snapshot that is written looks this often whether too much gathers behind it.
@@ -93,22 +93,24 @@ impl Store {
         let (mut reader, header) = FrameReader::begin(from)?;
         let next = disk.generation.saturating_add(1);
         let rows: Arc<dyn Rows> = match &disk.dir {
-            Some(dir) => Arc::new(begin_generation(dir, next, self.inner.options.sled_bytes)?),
+            Some(dir) => {
+                Arc::new(create_empty_generation(dir, next, self.inner.options.sled_bytes)?)
+            }
             None => Arc::new(MemoryRows::default()),
         };
         while let Some(some) = reader.rows()? {
             let changes: Vec<Change<'_>> =
                 some.iter().map(|(key, value)| (key.as_slice(), value.as_deref())).collect();
-            bring(&*rows, &changes)?;
+            import_rows(&*rows, &changes)?;
         }
-        bring(&*rows, &[(FORMAT_KEY, Some(FORMAT))])?;
+        import_rows(&*rows, &[(FORMAT_KEY, Some(FORMAT))])?;
         rows.sync()?;
         if let Some(dir) = &disk.dir {
             set_current(dir, next)?;
         }
         let mut tables = self.inner.tables.write().unwrap_or_else(PoisonError::into_inner);
         self.inner.cache.clear();
-        *tables = Tables::new(rows);
+        *tables = Memtables::new(rows);
         drop(tables);
         if let Some(dir) = &disk.dir {
             // What stays is removed when the store is next opened.

@@ -10,7 +10,7 @@ const FIRST_BYTES: usize = 16 << 10;
 
 /// The location of a byte string in the arena.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Text {
+pub(super) struct ArenaSlice {
     piece: u32,
     begin: u32,
     length: u32,
@@ -18,7 +18,7 @@ pub(super) struct Text {
     room: u32,
 }
 
-impl Text {
+impl ArenaSlice {
     /// Bytes.
     pub(super) const fn len(self) -> usize {
         self.length as usize
@@ -27,7 +27,7 @@ impl Text {
 
 /// An arena of byte strings.
 #[derive(Default)]
-pub(super) struct Texts {
+pub(super) struct Arena {
     pieces: Vec<Vec<u8>>,
     /// What all of them take.
     bytes: usize,
@@ -41,14 +41,14 @@ fn small(number: usize) -> u32 {
     number
 }
 
-impl Texts {
+impl Arena {
     /// Copies bytes into the arena.
-    pub(super) fn add(&mut self, bytes: &[u8]) -> Text {
+    pub(super) fn add(&mut self, bytes: &[u8]) -> ArenaSlice {
         self.add_with_room(bytes, bytes.len())
     }
 
     /// Replaces a slice's bytes.
-    pub(super) fn replace(&mut self, text: Text, bytes: &[u8]) -> Text {
+    pub(super) fn replace(&mut self, text: ArenaSlice, bytes: &[u8]) -> ArenaSlice {
         if bytes.len() > text.room as usize {
             // What grows once grows again, and what it leaves behind stays until all is forgotten.
             return self.add_with_room(bytes, bytes.len().saturating_add(bytes.len() / 2));
@@ -59,11 +59,11 @@ impl Texts {
         if let Some(place) = place {
             place.copy_from_slice(bytes);
         }
-        Text { length: small(bytes.len()), ..text }
+        ArenaSlice { length: small(bytes.len()), ..text }
     }
 
     /// The bytes of a slice of this arena.
-    pub(super) fn bytes_of(&self, text: Text) -> &[u8] {
+    pub(super) fn bytes_of(&self, text: ArenaSlice) -> &[u8] {
         let begin = text.begin as usize;
         let piece = self.pieces.get(text.piece as usize);
         piece
@@ -97,7 +97,7 @@ impl Texts {
         self.pieces.into_iter()
     }
 
-    fn add_with_room(&mut self, bytes: &[u8], room: usize) -> Text {
+    fn add_with_room(&mut self, bytes: &[u8], room: usize) -> ArenaSlice {
         let is_free = |piece: &Vec<u8>| piece.capacity().saturating_sub(piece.len()) >= room;
         if !self.pieces.last().is_some_and(is_free) {
             let next = self
@@ -115,17 +115,17 @@ impl Texts {
         });
         self.bytes = self.bytes.saturating_add(room);
         let (piece, begin) = (small(number), small(begin));
-        Text { piece, begin, length: small(bytes.len()), room: small(room) }
+        ArenaSlice { piece, begin, length: small(bytes.len()), room: small(room) }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{FIRST_BYTES, PIECE_BYTES, Texts};
+    use super::{Arena, FIRST_BYTES, PIECE_BYTES};
 
     #[test]
     fn a_text_keeps_its_bytes_whatever_comes_and_goes_beside_it() {
-        let mut texts = Texts::default();
+        let mut texts = Arena::default();
         let bytes = |number: usize| vec![u8::try_from(number % 251).unwrap(); number % 97];
         let mut all: Vec<_> = (0..20_000).map(|number| texts.add(&bytes(number))).collect();
         for number in (0..all.len()).step_by(3) {
@@ -139,7 +139,7 @@ mod tests {
 
     #[test]
     fn a_text_that_grows_again_and_again_leaves_little_behind() {
-        let mut texts = Texts::default();
+        let mut texts = Arena::default();
         let mut text = texts.add(&[]);
         for length in 0..100_000 {
             text = texts.replace(text, &vec![1; length]);
@@ -149,7 +149,7 @@ mod tests {
 
     #[test]
     fn memory_is_kept_for_the_next_round_unless_it_was_for_something_unusual() {
-        let mut texts = Texts::default();
+        let mut texts = Arena::default();
         texts.add(&[0; FIRST_BYTES]);
         texts.add(&[0; 1]);
         texts.clear();

@@ -7,28 +7,28 @@ use proto::store::{Batch, Direction, ScanControl, View, scan_with};
 use super::{
     StoreError, Unreadable,
     cache::{Cache, Key},
-    changes::Changes,
+    memtable_rows::Memtable,
     rows::Rows,
 };
 
 /// `active` hides `frozen` hides `rows`.
-pub(super) struct Tables {
+pub(super) struct Memtables {
     pub(super) rows: Arc<dyn Rows>,
-    active: Changes,
-    frozen: Option<Arc<Changes>>,
+    active: Memtable,
+    frozen: Option<Arc<Memtable>>,
 }
 
-impl Tables {
+impl Memtables {
     pub(super) fn new(rows: Arc<dyn Rows>) -> Self {
-        Self { rows, active: Changes::default(), frozen: None }
+        Self { rows, active: Memtable::default(), frozen: None }
     }
 
     /// Merges changes; returns the memtables' size.
     ///
     /// Bloom filter and cache are updated while readers are excluded, so they always agree with the
     /// memtables.
-    pub(super) fn merge(&mut self, changes: &Changes, cache: &Cache) -> usize {
-        for (key, value) in changes.as_they_came() {
+    pub(super) fn merge(&mut self, changes: &Memtable, cache: &Cache) -> usize {
+        for (key, value) in changes.iter_unsorted() {
             // A row that was there was expected before.
             let was_there = cache.refresh(key, value);
             if value.is_some() && !was_there {
@@ -36,7 +36,7 @@ impl Tables {
             }
             self.active.put(key, value);
         }
-        self.active.put_in_order();
+        self.active.sort();
         self.bytes()
     }
 
@@ -46,7 +46,7 @@ impl Tables {
     }
 
     /// Sets the active table aside for flushing.
-    pub(super) fn freeze(&mut self) -> Option<Arc<Changes>> {
+    pub(super) fn freeze(&mut self) -> Option<Arc<Memtable>> {
         if self.active.is_empty() {
             return None;
         }
@@ -62,8 +62,8 @@ impl Tables {
 }
 
 /// One state: the tables cannot change while it is held.
-pub(super) struct TablesView<'a> {
-    pub(super) tables: &'a Tables,
+pub(super) struct MemtablesView<'a> {
+    pub(super) tables: &'a Memtables,
     pub(super) cache: &'a Cache,
 }
 
@@ -97,9 +97,9 @@ impl View for RowsView<'_> {
     }
 }
 
-impl TablesView<'_> {
+impl MemtablesView<'_> {
     fn find(&self, key: Key<'_>) -> Option<Vec<u8>> {
-        let Tables { active, frozen, rows } = self.tables;
+        let Memtables { active, frozen, rows } = self.tables;
         // Each step is a CPU cache miss, so the one most likely to decide comes first.
         let is_likely_absent = self.cache.is_likely_absent(key);
         if is_likely_absent && rows.is_absent(key) {
@@ -125,7 +125,7 @@ impl TablesView<'_> {
     }
 }
 
-impl View for TablesView<'_> {
+impl View for MemtablesView<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
         self.find(Key::new(key))
     }
@@ -137,25 +137,27 @@ impl View for TablesView<'_> {
         direction: Direction,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
-        let Tables { active, frozen, rows } = self.tables;
+        let Memtables { active, frozen, rows } = self.tables;
         let rows = RowsView(&**rows);
         match frozen {
             Some(frozen) => {
-                let base = Changed { base: &rows, changes: frozen };
-                Changed { base: &base, changes: active }.scan(from, to, direction, visit);
+                let base = MemtableOverlay { base: &rows, changes: frozen };
+                MemtableOverlay { base: &base, changes: active }.scan(from, to, direction, visit);
             }
-            None => Changed { base: &rows, changes: active }.scan(from, to, direction, visit),
+            None => {
+                MemtableOverlay { base: &rows, changes: active }.scan(from, to, direction, visit)
+            }
         }
     }
 }
 
 /// Rows with changes on top of them, for scans.
-struct Changed<'a, V> {
+struct MemtableOverlay<'a, V> {
     base: &'a V,
-    changes: &'a Changes,
+    changes: &'a Memtable,
 }
 
-impl<V: View> View for Changed<'_, V> {
+impl<V: View> View for MemtableOverlay<'_, V> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
         match self.changes.change(Key::new(key)) {
             Some(change) => change.map(<[u8]>::to_vec),
@@ -176,15 +178,15 @@ impl<V: View> View for Changed<'_, V> {
 }
 
 /// A round of changes that is being made: shows what there will be when it is committed.
-pub(crate) struct Draft<'a> {
-    below: TablesView<'a>,
+pub(crate) struct WriteBatch<'a> {
+    below: MemtablesView<'a>,
     /// Sorted lazily on a scan, which few commands do.
-    changes: RefCell<Changes>,
+    changes: RefCell<Memtable>,
 }
 
-impl<'a> Draft<'a> {
+impl<'a> WriteBatch<'a> {
     /// Begins with `spare`, which holds nothing but memory.
-    pub(super) fn new(below: TablesView<'a>, spare: Changes) -> Self {
+    pub(super) fn new(below: MemtablesView<'a>, spare: Memtable) -> Self {
         Self { below, changes: RefCell::new(spare) }
     }
 
@@ -193,12 +195,12 @@ impl<'a> Draft<'a> {
         self.changes.get_mut().take(batch);
     }
 
-    pub(super) fn finish(self) -> Changes {
+    pub(super) fn finish(self) -> Memtable {
         self.changes.into_inner()
     }
 }
 
-impl View for Draft<'_> {
+impl View for WriteBatch<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
         let key = Key::new(key);
         match self.changes.borrow().change(key) {
@@ -215,11 +217,11 @@ impl View for Draft<'_> {
         visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
         // The visitor may scan too; all keys are sorted by then.
-        let is_in_order = self.changes.borrow().is_in_order();
+        let is_in_order = self.changes.borrow().is_sorted();
         if !is_in_order {
-            self.changes.borrow_mut().put_in_order();
+            self.changes.borrow_mut().sort();
         }
-        Changed { base: &self.below, changes: &self.changes.borrow() }
+        MemtableOverlay { base: &self.below, changes: &self.changes.borrow() }
             .scan(from, to, direction, visit);
     }
 }
