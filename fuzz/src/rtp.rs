@@ -10,10 +10,10 @@ use proto::{
 use sfu_rtp::{
     fec,
     inbound::{
-        Directory, EncodingId, Inbound, Media, Payload, PayloadTypes, Place, Refused, Resends,
-        Role, SOURCES_MAX,
+        EncodingId, Inbound, MediaPacket, NackSupport, Payload, PayloadTypes, ReceiveError, Role,
+        SOURCES_MAX, SsrcResolver, SsrcRoute,
     },
-    packet::{ExtensionIds, Extensions, Fixed, Header, Templates, write_header},
+    packet::{ExtensionIds, Extensions, FixedHeader, Header, Templates, write_header},
     red,
     rtcp::{self, Packet, Writer},
     srtp::{self, Profile},
@@ -45,7 +45,7 @@ pub fn header(data: &[u8]) {
     let Ok(header) = Header::read(data) else { return };
     assert!(header.len <= data.len(), "the header is longer than its packet");
     let extensions = header.extensions(&IDS);
-    let fixed = Fixed {
+    let fixed = FixedHeader {
         payload_type: header.payload_type,
         marker: header.marker,
         seq: header.seq,
@@ -136,13 +136,13 @@ pub fn redundancy(data: &[u8]) {
 
 /// Media and FEC packets in any order: a byte says which, the next how long it is.
 pub fn parity(mut data: &[u8]) {
-    let mut decoder = fec::Decoder::default();
+    let mut decoder = fec::FecDecoder::default();
     while !data.is_empty() {
         let [kind, len] = take(&mut data);
         let (bytes, rest) = data.split_at(usize::from(len).min(data.len()));
         data = rest;
         if kind % 3 == 0 {
-            let _ = decoder.on_parity(bytes);
+            let _ = decoder.on_fec(bytes);
         } else {
             decoder.on_packet(bytes, &IDS);
         }
@@ -158,11 +158,11 @@ pub fn parity(mut data: &[u8]) {
 /// Every source has a place; one in four repairs.
 pub(crate) struct Anywhere;
 
-impl Directory for Anywhere {
-    fn place(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<Place> {
+impl SsrcResolver for Anywhere {
+    fn resolve(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<SsrcRoute> {
         let role = if ssrc.0 % 4 == 3 { Role::Repair } else { Role::Media };
         let encoding = EncodingId(u16::try_from(ssrc.0 / 4 % 8).unwrap_or(0));
-        (ssrc.0 != 255).then_some(Place { encoding, role })
+        (ssrc.0 != 255).then_some(SsrcRoute { encoding, role })
     }
 }
 
@@ -170,13 +170,21 @@ pub(crate) fn payload_types() -> PayloadTypes {
     let mut types = PayloadTypes::default();
     types.set(
         0,
-        Payload::Media { kind: MediaKind::Video, clock_hz: 90_000, resends: Resends::Said },
+        Payload::Media {
+            kind: MediaKind::Video,
+            clock_hz: 90_000,
+            nack_support: NackSupport::Signalled,
+        },
     );
     types.set(1, Payload::Rtx { original: 0 });
     types.set(2, Payload::Red { primary: 3 });
     types.set(
         3,
-        Payload::Media { kind: MediaKind::Audio, clock_hz: 48_000, resends: Resends::Said },
+        Payload::Media {
+            kind: MediaKind::Audio,
+            clock_hz: 48_000,
+            nack_support: NackSupport::Signalled,
+        },
     );
     types.set(4, Payload::Fec);
     types.set(5, Payload::Rtx { original: 2 });
@@ -190,7 +198,7 @@ pub fn receiver(mut data: &[u8]) {
     let (opener, _) = srtp::derive(Profile::AeadAes128Gcm, &material, false).expect("keys");
     let (_, sealer) = srtp::derive(Profile::AeadAes128Gcm, &material, true).expect("keys");
     let mut inbound = Inbound::new();
-    inbound.agree(payload_types(), IDS);
+    inbound.set_negotiated(payload_types(), IDS);
     let mut now = Instant(0);
     let mut numbers = [0_u64; 256];
     let mut taken = HashSet::new();
@@ -213,7 +221,7 @@ pub fn receiver(mut data: &[u8]) {
         packet.extend_from_slice(body);
         let Ok(header_len) = Header::read(&packet).map(|header| header.len) else { continue };
         sealer.seal_rtp(&mut packet, 0, header_len, SeqNo(*number)).expect("a sealed packet");
-        let mut take = |media: Media<'_>| {
+        let mut take = |media: MediaPacket<'_>| {
             assert!(
                 taken.insert((media.encoding, media.ssrc, media.seq)),
                 "taken twice: {media:?}"
@@ -221,7 +229,7 @@ pub fn receiver(mut data: &[u8]) {
         };
         let came = inbound.handle_rtp(now, &opener, &mut packet, &mut Anywhere, &mut take);
         // Its sequence number may be too far off to infer the rollover counter.
-        assert!(!matches!(came, Err(Refused::NoKeys)));
+        assert!(!matches!(came, Err(ReceiveError::NoKeys)));
         if inbound.due_at().is_some_and(|due| due <= now) {
             let mut out = Vec::new();
             inbound.feedback(now, Ssrc(1), &mut out);

@@ -7,10 +7,10 @@ use proto::{
     time::Instant,
 };
 use sfu_rtp::{
-    inbound::Media,
-    packet::{Extensions, Fixed, write_header},
+    inbound::MediaPacket,
+    packet::{Extensions, FixedHeader, write_header},
     rtcp::Writer,
-    session::{Config, Session},
+    session::{Config, RtpSession},
     srtp::{Opener, Profile, Sealer, derive},
 };
 
@@ -41,7 +41,7 @@ struct Sealed {
 
 /// The server's end of a connection, and what it took.
 struct House {
-    session: Session,
+    session: RtpSession,
     now: Instant,
     key: Option<usize>,
     taken: HashSet<(Ssrc, SeqNo)>,
@@ -54,7 +54,7 @@ impl House {
             self.session.handle_rtcp(self.now, &mut bytes).is_ok()
         } else {
             let taken = &mut self.taken;
-            let mut take = |media: Media<'_>| {
+            let mut take = |media: MediaPacket<'_>| {
                 assert!(taken.insert((media.ssrc, media.seq)), "taken twice: {media:?}");
             };
             self.session.handle_rtp(self.now, &mut bytes, &mut Anywhere, &mut take).is_ok()
@@ -68,9 +68,9 @@ impl House {
 /// For each step: new keys for the server, or a datagram sealed with some, new or from before.
 pub fn changes(mut data: &[u8]) {
     let config = Config { ssrc: Ssrc(1), ntp_at_zero: 0, start: None };
-    let session = Session::new(config, Instant(0));
+    let session = RtpSession::new(config, Instant(0));
     let mut house = House { session, now: Instant(0), key: None, taken: HashSet::new() };
-    house.session.inbound.agree(payload_types(), IDS);
+    house.session.inbound.set_negotiated(payload_types(), IDS);
     let mut clients: Vec<Sealer> = (0..KEYS).map(|number| keys(number, true).1).collect();
     let mut sent: Vec<Sealed> = Vec::new();
     while !data.is_empty() {
@@ -81,7 +81,7 @@ pub fn changes(mut data: &[u8]) {
         match what % 8 {
             0 => {
                 let (opener, sealer) = keys(key, false);
-                house.session.secure(opener, sealer);
+                house.session.set_keys(opener, sealer);
                 house.key = Some(key);
                 // SRTCP indexes restart with new keys.
                 sent.iter_mut().filter(|sealed| sealed.is_report).for_each(|s| s.counted = false);
@@ -101,7 +101,8 @@ pub fn changes(mut data: &[u8]) {
             _ => {
                 let seq = u16::from_be_bytes([high % 4, low]);
                 let time = RtpTime(u32::from(seq) * 3_000);
-                let fixed = Fixed { payload_type: 0, marker: false, seq, time, ssrc: Ssrc(0) };
+                let fixed =
+                    FixedHeader { payload_type: 0, marker: false, seq, time, ssrc: Ssrc(0) };
                 let len = write_header(&mut bytes, &fixed, &IDS, &Extensions::default());
                 bytes.extend_from_slice(b"picture");
                 let number = SeqNo(u64::from(seq));

@@ -73,7 +73,7 @@ impl House {
 #[must_use]
 pub fn run(path: &Path, video: Bitrate) -> Outcome {
     let Some(mut watch) = Watch::new(Instant(0), path) else { return Outcome::default() };
-    watch.session.aim(video.percent(150), video.percent(200));
+    watch.session.target_rates(video.percent(150), video.percent(200));
     let (next, numbers, parts) = ([0; 2], [0; 2], 0);
     let (wants_key, key_at) = (true, Instant(0));
     let mut house = House { watch, video, next, numbers, parts, wants_key, key_at };

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use proto::{time::Instant, unit::Bitrate};
 use sfu_rtp::{
-    congestion::{Config, Estimator, Pacer, Sent},
+    congestion::{Config, Estimator, Pacer, SentPacket},
     twcc::Report,
 };
 
@@ -152,7 +152,7 @@ impl Flow {
         let estimate = self.estimator.estimate();
         let rate = match &self.demand {
             Demand::Elastic(most) => {
-                self.estimator.aim(*most, *most);
+                self.estimator.target_rates(*most, *most);
                 estimate.min(*most)
             }
             Demand::Layers(layers) => {
@@ -172,7 +172,7 @@ impl Flow {
                     self.fits_since = None;
                 }
                 let top = layers.last().copied().unwrap_or(Bitrate::ZERO);
-                self.estimator.aim(next.unwrap_or(top).percent(120), top.percent(120));
+                self.estimator.target_rates(next.unwrap_or(top).percent(120), top.percent(120));
                 rate(self.layer)
             }
         };
@@ -213,7 +213,7 @@ impl Flow {
             let size = usize::try_from(bytes).unwrap_or(0);
             let probe = self.pacer.active_probe();
             let bytes_u16 = u16::try_from(bytes).unwrap_or(u16::MAX);
-            self.estimator.on_sent(Sent { seq: self.seq, at: now, bytes: bytes_u16, probe });
+            self.estimator.on_sent(SentPacket { seq: self.seq, at: now, bytes: bytes_u16, probe });
             self.pacer.on_sent(now, size);
             self.sums.sent += bytes;
             match link.send(now, size) {

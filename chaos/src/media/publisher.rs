@@ -10,7 +10,7 @@ use proto::{
     unit::Bitrate,
 };
 use sfu_rtp::{
-    packet::{ExtensionIds, Extensions, Fixed, write_header},
+    packet::{ExtensionIds, Extensions, FixedHeader, write_header},
     red, rtcp,
     srtp::{Opener, Sealer},
 };
@@ -211,7 +211,7 @@ impl Publisher {
     ) {
         let ssrc = SOURCES.get(from).copied().unwrap_or(Ssrc(0));
         let wire = u16::try_from(seq & 0xffff).unwrap_or(0);
-        let fixed = Fixed { payload_type, marker, seq: wire, time, ssrc };
+        let fixed = FixedHeader { payload_type, marker, seq: wire, time, ssrc };
         let extensions =
             Extensions { transport_seq: Some(self.transport), ..Extensions::default() };
         self.transport = self.transport.wrapping_add(1);

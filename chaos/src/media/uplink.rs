@@ -9,7 +9,10 @@ use proto::{
     unit::Bitrate,
 };
 use sfu_rtp::{
-    inbound::{Directory, EncodingId, Inbound, Media, Payload, PayloadTypes, Place, Resends, Role},
+    inbound::{
+        EncodingId, Inbound, MediaPacket, NackSupport, Payload, PayloadTypes, Role, SsrcResolver,
+        SsrcRoute,
+    },
     packet::Extensions,
     session::Event,
     srtp::{Opener, Profile, Sealer, derive},
@@ -40,7 +43,8 @@ pub fn keys() -> [(Opener, Sealer); 2] {
 #[must_use]
 pub fn payloads() -> PayloadTypes {
     let mut payloads = PayloadTypes::default();
-    let media = |kind, clock_hz| Payload::Media { kind, clock_hz, resends: Resends::Said };
+    let media =
+        |kind, clock_hz| Payload::Media { kind, clock_hz, nack_support: NackSupport::Signalled };
     payloads.set(OPUS, media(MediaKind::Audio, 48_000));
     payloads.set(RED, Payload::Red { primary: OPUS });
     payloads.set(VIDEO, media(MediaKind::Video, 90_000));
@@ -50,11 +54,11 @@ pub fn payloads() -> PayloadTypes {
 
 struct Sections;
 
-impl Directory for Sections {
-    fn place(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<Place> {
+impl SsrcResolver for Sections {
+    fn resolve(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<SsrcRoute> {
         let nth = SOURCES.iter().position(|source| *source == ssrc)?;
         let role = if nth == 2 { Role::Repair } else { Role::Media };
-        Some(Place { encoding: EncodingId(u16::from(nth > 0)), role })
+        Some(SsrcRoute { encoding: EncodingId(u16::from(nth > 0)), role })
     }
 }
 
@@ -117,12 +121,12 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
     let [client, (opener, mut sealer)] = keys();
     let next_door = Path { terms: NEXT_DOOR, seed: path.seed };
     let Some(mut watch) = Watch::new(Instant(0), &next_door) else { return Outcome::default() };
-    watch.session.aim(video.percent(150), video.percent(200));
+    watch.session.target_rates(video.percent(150), video.percent(200));
     let mut publisher = Publisher::new(client, video, path.round_trip());
     let [mut up, mut down] = path.links();
     let (mut rising, mut falling) = (Way::default(), Way::default());
     let mut inbound = Inbound::new();
-    inbound.agree(payloads(), IDS);
+    inbound.set_negotiated(payloads(), IDS);
     let mut out = Vec::new();
     let (mut now, mut key_at) = (Instant(0), Instant(0));
     while now < Instant(0) + CALL {
@@ -134,9 +138,9 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
             publisher.on_rtcp(now, &mut asked, &mut rise);
         }
         while let Some(mut datagram) = rising.receive(now) {
-            let mut take = |media: Media<'_>| {
+            let mut take = |media: MediaPacket<'_>| {
                 let stream = if media.encoding == EncodingId(0) { SOUND } else { PICTURES };
-                let Media { seq, time, marker, payload, .. } = media;
+                let MediaPacket { seq, time, marker, payload, .. } = media;
                 watch.send(now, stream, Stamp { seq, time, marker }, &Arc::from(payload));
             };
             let _repeated =

@@ -9,8 +9,8 @@ use proto::{
     unit::Bitrate,
 };
 use sfu_rtp::{
-    outbound::{Carried, Content, Datagrams, Packet, Patch, Spec, StreamId},
-    session::{Config, Event, Session, is_rtcp},
+    outbound::{Content, Datagrams, ForwardedExtensions, Packet, Patch, Spec, StreamId},
+    session::{Config, Event, RtpSession, is_rtcp},
 };
 
 use super::{
@@ -74,7 +74,7 @@ pub struct Passed {
 /// One client of the SFU.
 pub struct Watch {
     /// The SFU's engine.
-    pub session: Session,
+    pub session: RtpSession,
     /// The viewer's playout.
     pub audience: Audience,
     wire: Wire,
@@ -96,13 +96,13 @@ impl Watch {
     pub fn new(now: Instant, path: &Path) -> Option<Self> {
         let [client, (opener, sealer)] = keys();
         let config = Config { ssrc: Ssrc(1), ntp_at_zero: 5 << 32, start: Some(START) };
-        let mut session = Session::new(config, now);
-        session.secure(opener, sealer);
+        let mut session = RtpSession::new(config, now);
+        session.set_keys(opener, sealer);
         let [audio, pictures, repair] = SOURCES;
         let (kind, mid) = (MediaKind::Audio, Mid::new("0")?);
-        let audio = Spec { ssrc: audio, repair: None, parity: None, kind, mid, ids: IDS };
+        let audio = Spec { ssrc: audio, rtx: None, fec: None, kind, mid, ids: IDS };
         let kind = MediaKind::Video;
-        let pictures = Spec { ssrc: pictures, repair: Some(repair), kind, ..audio.clone() };
+        let pictures = Spec { ssrc: pictures, rtx: Some(repair), kind, ..audio.clone() };
         session.outbound.open(SOUND, audio);
         session.outbound.open(PICTURES, pictures);
         Some(Self {
@@ -125,7 +125,7 @@ impl Watch {
         let is_video = stream == PICTURES;
         let packet = Packet {
             payload_type: if is_video { VIDEO } else { OPUS },
-            repair_type: is_video.then_some(RTX),
+            rtx_type: is_video.then_some(RTX),
             red_type: (!is_video).then_some(RED),
             seq: place.seq,
             time: place.time,
@@ -135,7 +135,7 @@ impl Watch {
             live_at: now,
             content: &Arc::new(Content {
                 payload: Arc::clone(payload),
-                carried: Carried::default(),
+                extensions: ForwardedExtensions::default(),
             }),
             patch: Patch::NONE,
         };

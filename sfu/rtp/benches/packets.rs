@@ -19,8 +19,11 @@ use proto::{
     time::Instant,
 };
 use sfu_rtp::{
-    inbound::{Directory, EncodingId, Inbound, Media, Payload, PayloadTypes, Place, Resends, Role},
-    packet::{AudioLevel, ExtensionIds, Extensions, Fixed, Header, write_header},
+    inbound::{
+        EncodingId, Inbound, MediaPacket, NackSupport, Payload, PayloadTypes, Role, SsrcResolver,
+        SsrcRoute,
+    },
+    packet::{AudioLevel, ExtensionIds, Extensions, FixedHeader, Header, write_header},
     red,
     srtp::{Opener, Profile, Sealer, derive},
 };
@@ -52,9 +55,9 @@ const AUDIO_RED: u8 = 63;
 
 struct One;
 
-impl Directory for One {
-    fn place(&mut self, _: Ssrc, _: u8, _: &Extensions<'_>) -> Option<Place> {
-        Some(Place { encoding: EncodingId(0), role: Role::Media })
+impl SsrcResolver for One {
+    fn resolve(&mut self, _: Ssrc, _: u8, _: &Extensions<'_>) -> Option<SsrcRoute> {
+        Some(SsrcRoute { encoding: EncodingId(0), role: Role::Media })
     }
 }
 
@@ -115,7 +118,7 @@ fn write(out: &mut Vec<u8>, payload_type: u8, number: u64, payload: &[u8]) -> us
     let [.., high, low] = number.to_be_bytes();
     let seq = u16::from_be_bytes([high, low]);
     let time = RtpTime(u32::try_from(number * 960).unwrap_or(0));
-    let fixed = Fixed { payload_type, marker: false, seq, time, ssrc: Ssrc(9) };
+    let fixed = FixedHeader { payload_type, marker: false, seq, time, ssrc: Ssrc(9) };
     let extensions = Extensions {
         transport_seq: Some(seq),
         mid: Some("0"),
@@ -185,15 +188,23 @@ fn receiving(what: &str, payload_type: u8, payload: &[u8], loss: u64) {
     let mut types = PayloadTypes::default();
     types.set(
         VIDEO,
-        Payload::Media { kind: MediaKind::Video, clock_hz: 90_000, resends: Resends::Said },
+        Payload::Media {
+            kind: MediaKind::Video,
+            clock_hz: 90_000,
+            nack_support: NackSupport::Signalled,
+        },
     );
     types.set(
         AUDIO,
-        Payload::Media { kind: MediaKind::Audio, clock_hz: 48_000, resends: Resends::Never },
+        Payload::Media {
+            kind: MediaKind::Audio,
+            clock_hz: 48_000,
+            nack_support: NackSupport::Never,
+        },
     );
     types.set(AUDIO_RED, Payload::Red { primary: AUDIO });
     let mut inbound = Inbound::new();
-    inbound.agree(types, IDS);
+    inbound.set_negotiated(types, IDS);
     let mut packets = buffers();
     let mut feedback = Vec::with_capacity(100_000);
     let mut score = Score::new();
@@ -208,7 +219,7 @@ fn receiving(what: &str, payload_type: u8, payload: &[u8], loss: u64) {
                     continue;
                 }
                 let now = Instant(number * 1_000);
-                let mut take = |media: Media<'_>| {
+                let mut take = |media: MediaPacket<'_>| {
                     black_box(media);
                 };
                 let taken = inbound.handle_rtp(now, &opener, packet, &mut One, &mut take);

@@ -200,7 +200,7 @@ impl Room {
                 }
                 Output::Recall { slot, quality, .. } => recalls.push((slot, quality)),
                 Output::Bitrates { minimum, desired, .. } => {
-                    self.watch.session.aim(minimum, desired);
+                    self.watch.session.target_rates(minimum, desired);
                 }
                 _ => {}
             }

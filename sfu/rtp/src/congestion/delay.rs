@@ -39,7 +39,7 @@ struct Group {
 
 /// Queuing delay: one-way delay above the base delay.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Delay {
+pub(super) struct QueueDelay {
     newest: Option<Group>,
     before: Option<Group>,
     /// Since when the delay has only fallen, faster than a queue drains.
@@ -52,7 +52,7 @@ pub(super) struct Delay {
     was_held: bool,
 }
 
-impl Delay {
+impl QueueDelay {
     /// Records an arrival; `arrived_us` is of the receiver's clock. `fastest`: packets sent in a
     /// second cannot leave a queue in fewer thousandths of one.
     pub(super) fn on_arrival(&mut self, sent_at: Instant, arrived_us: i64, fastest: i64) {
@@ -63,7 +63,7 @@ impl Delay {
         if self.newest.is_some_and(is_set) {
             *self = Self::default();
         }
-        self.on_way(sent_at.0 / EPOCH_US, way_us);
+        self.on_one_way_delay(sent_at.0 / EPOCH_US, way_us);
         let number = sent_at.0 / GROUP_US;
         let group = Group { number, sent_us, way_us };
         let same = match self.newest {
@@ -93,7 +93,7 @@ impl Delay {
     }
 
     /// The base delay has risen: earlier minima no longer apply.
-    pub(super) fn on_longer_way(&mut self) {
+    pub(super) fn reset_base_delay(&mut self) {
         let way_us = self.newest.map(|newest| newest.way_us);
         self.epochs = [None; EPOCHS];
         if let Some(place) = self.epochs.get_mut(slot(self.epoch)) {
@@ -144,7 +144,7 @@ impl Delay {
         self.epochs.iter().flatten().min().copied()
     }
 
-    fn on_way(&mut self, epoch: u64, way_us: i64) {
+    fn on_one_way_delay(&mut self, epoch: u64, way_us: i64) {
         if epoch > self.epoch + EPOCHS as u64 {
             self.epochs = [None; EPOCHS];
             self.epoch = epoch;

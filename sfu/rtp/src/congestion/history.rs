@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use proto::time::Instant;
 
-use super::Sent;
+use super::SentPacket;
 use crate::twcc::Report;
 
 /// Packets remembered at most, 8 s of a thousand a second. Older ones are forgotten unclassified.
@@ -24,7 +24,7 @@ const GRACE_HALVED_AFTER: Duration = Duration::from_secs(10);
 
 /// Delivery status of a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fate {
+enum PacketFate {
     /// No feedback yet: it is in flight, or the feedback was lost.
     Unknown,
     /// Reported missing; it may have been reordered.
@@ -47,18 +47,18 @@ pub(super) struct Packet {
     pub(super) is_resent: bool,
     /// It was retransmitted before any feedback: whether the original was lost is unknown.
     is_unclear: bool,
-    fate: Fate,
+    fate: PacketFate,
 }
 
 impl Packet {
     const fn has_come(&self) -> bool {
-        matches!(self.fate, Fate::Arrived | Fate::Repaired)
+        matches!(self.fate, PacketFate::Arrived | PacketFate::Repaired)
     }
 }
 
 /// New feedback on a packet.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct News {
+pub(super) struct PacketFeedback {
     pub(super) packet: Packet,
     /// This is the first feedback on it.
     pub(super) is_first: bool,
@@ -66,7 +66,7 @@ pub(super) struct News {
 
 /// Counts of received and lost packets since they were last taken.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Tally {
+pub(crate) struct LossCount {
     pub(crate) arrived: u32,
     /// Declared lost, and those of them that came after all.
     pub(crate) lost: u32,
@@ -79,7 +79,7 @@ pub(crate) struct Tally {
 
 /// The packets in flight, by their numbers.
 #[derive(Debug, Default)]
-pub(super) struct History {
+pub(super) struct FeedbackHistory {
     packets: VecDeque<Packet>,
     /// Number of the first that is remembered.
     first: u64,
@@ -90,12 +90,12 @@ pub(super) struct History {
     /// How long reordered packets are waited for; learned from those that came.
     grace: Duration,
     graced_at: Instant,
-    tally: Tally,
+    tally: LossCount,
 }
 
-impl History {
+impl FeedbackHistory {
     /// Records a sent packet. Numbers must increase; a gap restarts the history.
-    pub(super) fn push(&mut self, sent: Sent) {
+    pub(super) fn push(&mut self, sent: SentPacket) {
         let next = self.next();
         if self.packets.is_empty() || sent.seq > next {
             self.packets.clear();
@@ -104,8 +104,8 @@ impl History {
         } else if sent.seq < next {
             return;
         }
-        let Sent { at, bytes, probe, .. } = sent;
-        let (is_resent, is_unclear, fate) = (false, false, Fate::Unknown);
+        let SentPacket { at, bytes, probe, .. } = sent;
+        let (is_resent, is_unclear, fate) = (false, false, PacketFate::Unknown);
         self.packets.push_back(Packet { at, bytes, probe, is_resent, is_unclear, fate });
         while self.packets.len() > IN_FLIGHT_MAX
             || self.packets.front().is_some_and(|packet| packet.at + KEPT_FOR < at)
@@ -115,50 +115,61 @@ impl History {
     }
 
     /// Records that a packet was retransmitted under the number it had.
-    pub(super) fn on_resent(&mut self, seq: u64) {
+    pub(super) fn on_retransmitted(&mut self, seq: u64) {
         if let Some(packet) = self.get_mut(seq) {
             packet.is_resent = true;
-            packet.is_unclear |= packet.fate == Fate::Unknown;
+            packet.is_unclear |= packet.fate == PacketFate::Unknown;
         }
     }
 
     /// Records a report. Returns the packet if the report is new information; adds its number to
     /// `lost` if nothing needs to be waited for.
-    pub(super) fn on_report(&mut self, report: &Report, lost: &mut Vec<u64>) -> Option<News> {
+    pub(super) fn on_report(
+        &mut self,
+        report: &Report,
+        lost: &mut Vec<u64>,
+    ) -> Option<PacketFeedback> {
         let is_decided = report.seq < self.decided;
         let newest = self.newest;
         let packet = self.get_mut(report.seq)?;
         let was = packet.fate;
         packet.fate = match (was, report.arrived_us) {
-            (Fate::Arrived | Fate::Repaired, _) | (Fate::Missing | Fate::Lost, None) => {
+            (PacketFate::Arrived | PacketFate::Repaired, _)
+            | (PacketFate::Missing | PacketFate::Lost, None) => {
                 return None;
             }
-            (Fate::Unknown, None) if is_decided => Fate::Lost,
-            (Fate::Unknown, None) => Fate::Missing,
-            (Fate::Missing | Fate::Lost, Some(_)) if packet.is_resent => Fate::Repaired,
-            (Fate::Unknown | Fate::Missing | Fate::Lost, Some(_)) => Fate::Arrived,
+            (PacketFate::Unknown, None) if is_decided => PacketFate::Lost,
+            (PacketFate::Unknown, None) => PacketFate::Missing,
+            (PacketFate::Missing | PacketFate::Lost, Some(_)) if packet.is_resent => {
+                PacketFate::Repaired
+            }
+            (PacketFate::Unknown | PacketFate::Missing | PacketFate::Lost, Some(_)) => {
+                PacketFate::Arrived
+            }
         };
         let packet = *packet;
         match packet.fate {
-            Fate::Lost => {
+            PacketFate::Lost => {
                 self.tally.lost += u32::from(!packet.is_unclear);
                 lost.push(report.seq);
             }
-            Fate::Arrived => {
+            PacketFate::Arrived => {
                 if newest.is_none_or(|(seq, _)| seq < report.seq) {
                     self.newest = Some((report.seq, packet.at));
                 }
-                if let (Fate::Missing | Fate::Lost, Some((_, overtaken_by))) = (was, newest) {
-                    self.on_overtaken(overtaken_by.since(packet.at), overtaken_by);
+                if let (PacketFate::Missing | PacketFate::Lost, Some((_, overtaken_by))) =
+                    (was, newest)
+                {
+                    self.on_reordered(overtaken_by.since(packet.at), overtaken_by);
                 }
                 if is_decided && !packet.is_unclear {
                     self.tally.arrived += 1;
-                    self.tally.found += u32::from(was == Fate::Lost);
+                    self.tally.found += u32::from(was == PacketFate::Lost);
                 }
             }
-            Fate::Unknown | Fate::Missing | Fate::Repaired => {}
+            PacketFate::Unknown | PacketFate::Missing | PacketFate::Repaired => {}
         }
-        Some(News { packet, is_first: was == Fate::Unknown })
+        Some(PacketFeedback { packet, is_first: was == PacketFate::Unknown })
     }
 
     /// Classifies the packets whose grace period is over; appends the numbers of those declared
@@ -181,15 +192,15 @@ impl History {
             let (bytes, at) = (u64::from(packet.bytes), packet.at);
             let counts = u32::from(!packet.is_unclear);
             match packet.fate {
-                Fate::Missing => {
-                    packet.fate = Fate::Lost;
+                PacketFate::Missing => {
+                    packet.fate = PacketFate::Lost;
                     self.tally.lost += counts;
                     lost.push(seq);
                 }
-                Fate::Arrived => self.tally.arrived += counts,
+                PacketFate::Arrived => self.tally.arrived += counts,
                 // It needs no retransmission, but the path lost it.
-                Fate::Repaired => self.tally.lost += counts,
-                Fate::Unknown | Fate::Lost => {}
+                PacketFate::Repaired => self.tally.lost += counts,
+                PacketFate::Unknown | PacketFate::Lost => {}
             }
             self.tally.bytes += bytes;
             self.tally.up_to = at;
@@ -201,7 +212,7 @@ impl History {
     }
 
     /// Loss counts since the last call.
-    pub(super) fn take_tally(&mut self) -> Tally {
+    pub(super) fn take_loss_count(&mut self) -> LossCount {
         core::mem::take(&mut self.tally)
     }
 
@@ -212,10 +223,10 @@ impl History {
 
     /// Whether a packet is in flight without feedback.
     pub(super) fn is_waiting(&self) -> bool {
-        self.packets.back().is_some_and(|packet| packet.fate == Fate::Unknown)
+        self.packets.back().is_some_and(|packet| packet.fate == PacketFate::Unknown)
     }
 
-    fn on_overtaken(&mut self, by: Duration, at: Instant) {
+    fn on_reordered(&mut self, by: Duration, at: Instant) {
         let wanted = (by + by / 4).min(GRACE_MAX);
         if wanted >= self.grace / 2 {
             self.graced_at = at;

@@ -4,7 +4,7 @@ use core::time::Duration;
 
 use proto::{time::Instant, unit::Bitrate};
 
-use super::history::Tally;
+use super::history::LossCount;
 
 /// Buckets of a [`SendRate`] meter.
 const BUCKETS: usize = 8;
@@ -13,13 +13,13 @@ const BUCKET_US: u64 = 125_000;
 
 /// The rate at which packets are handed to the network, over the last second.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Sending {
+pub(super) struct SendRate {
     buckets: [u32; BUCKETS],
     newest: u64,
     began: Option<u64>,
 }
 
-impl Sending {
+impl SendRate {
     pub(super) fn on_sent(&mut self, at: Instant, bytes: u16) {
         let bucket = at.0 / BUCKET_US;
         self.began.get_or_insert(bucket);
@@ -69,13 +69,13 @@ const CLOCK_BACK_MAX_US: i64 = 3_000_000;
 /// The rate at which packets arrive, by the receiver's clock. Time of which no report came is left
 /// out, so that lost reports make no difference.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Delivery {
+pub(super) struct DeliveryRate {
     latest: Option<i64>,
     /// Bytes and microseconds, the older half first.
     halves: [(u64, u64); 2],
 }
 
-impl Delivery {
+impl DeliveryRate {
     /// Records the next packet. `follows`: its predecessor was reported, too.
     pub(super) fn on_packet(&mut self, arrived_us: Option<i64>, bytes: u16, follows: bool) {
         if !follows {
@@ -116,29 +116,29 @@ const STEP: Duration = Duration::from_millis(250);
 
 /// The share of packets that were lost, in permille, over about a second.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Losses {
-    steps: [Tally; STEPS],
+pub(super) struct LossRate {
+    steps: [LossCount; STEPS],
     began: Instant,
 }
 
-impl Losses {
-    pub(super) fn add(&mut self, now: Instant, tally: Tally) {
+impl LossRate {
+    pub(super) fn add(&mut self, now: Instant, tally: LossCount) {
         if now.since(self.began) >= STEP {
             self.began = now;
             self.steps.rotate_right(1);
-            self.steps[0] = Tally::default();
+            self.steps[0] = LossCount::default();
         }
         self.steps[0].add(tally);
     }
 
     pub(super) fn permille(&self) -> u32 {
-        let mut all = Tally::default();
+        let mut all = LossCount::default();
         self.steps.iter().for_each(|step| all.add(*step));
         all.permille()
     }
 }
 
-impl Tally {
+impl LossCount {
     pub(super) fn add(&mut self, other: Self) {
         self.arrived += other.arrived;
         self.lost += other.lost;

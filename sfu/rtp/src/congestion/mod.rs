@@ -13,14 +13,14 @@
 //! `rate_control` the delay-based rate; `loss_based` the loss-based bound; `probe` probe
 //! scheduling, `probe_result` evaluation; `pacer`.
 
-mod burst;
-mod control;
 mod delay;
 mod history;
-mod loss;
+mod loss_based;
 mod meter;
 mod pacer;
 mod probe;
+mod probe_result;
+mod rate_control;
 #[cfg(test)]
 mod tests;
 
@@ -29,14 +29,14 @@ use core::time::Duration;
 use proto::{time::Instant, unit::Bitrate};
 
 use self::{
-    burst::Outcome,
-    control::{Control, View},
-    delay::Delay,
-    history::History,
-    meter::{Delivery, Losses, Sending},
-    probe::{Prober, Way},
+    delay::QueueDelay,
+    history::FeedbackHistory,
+    meter::{DeliveryRate, LossRate, SendRate},
+    probe::{ProbeConditions, Prober},
+    probe_result::ProbeResult,
+    rate_control::{DelayBasedControl, FeedbackSummary},
 };
-pub(crate) use self::{history::Tally, loss::Judge};
+pub(crate) use self::{history::LossCount, loss_based::LossBasedControl};
 pub use self::{pacer::Pacer, probe::Probe};
 use crate::twcc::Report;
 
@@ -51,7 +51,7 @@ const SILENCE: Duration = Duration::from_secs(1);
 const QUEUE_LOSES: Duration = Duration::from_millis(50);
 
 /// Demand counts as new when the target rises above this percentage of the previous one.
-const AIM_JUMP_PERCENT: u64 = 125;
+const TARGET_JUMP_PERCENT: u64 = 125;
 
 /// Where an estimate begins and between which rates it stays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +66,7 @@ pub struct Config {
 
 /// A packet that was handed to the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Sent {
+pub struct SentPacket {
     /// Transport-wide number, extended: it rises by one from packet to packet.
     pub seq: u64,
     /// When it left.
@@ -81,31 +81,31 @@ pub struct Sent {
 #[derive(Debug)]
 pub struct Estimator {
     config: Config,
-    history: History,
-    sending: Sending,
-    delivery: Delivery,
-    losses: Losses,
-    delay: Delay,
-    control: Control,
-    judge: Judge,
+    history: FeedbackHistory,
+    send_rate: SendRate,
+    delivery: DeliveryRate,
+    losses: LossRate,
+    delay: QueueDelay,
+    control: DelayBasedControl,
+    judge: LossBasedControl,
     prober: Prober,
     round_trip: Option<Duration>,
     /// The newest packet covered by feedback.
-    told: u64,
-    aim: Aim,
-    hearing: Hearing,
+    newest_reported: u64,
+    target_rates: TargetRate,
+    hearing: ReceiverReports,
 }
 
 /// Target rates.
 #[derive(Clone, Copy, Debug, Default)]
-struct Aim {
+struct TargetRate {
     minimum: Bitrate,
     desired: Bitrate,
 }
 
 /// When the client last sent feedback, and its reports other than TWCC.
 #[derive(Clone, Copy, Debug)]
-struct Hearing {
+struct ReceiverReports {
     at: Instant,
     /// How often the estimate is halved because of silence.
     halvings: u32,
@@ -119,28 +119,28 @@ impl Estimator {
     pub fn new(config: Config, now: Instant) -> Self {
         Self {
             config,
-            history: History::default(),
-            sending: Sending::default(),
-            delivery: Delivery::default(),
-            losses: Losses::default(),
-            delay: Delay::default(),
-            control: Control::new(config, now),
-            judge: Judge::new(now),
+            history: FeedbackHistory::default(),
+            send_rate: SendRate::default(),
+            delivery: DeliveryRate::default(),
+            losses: LossRate::default(),
+            delay: QueueDelay::default(),
+            control: DelayBasedControl::new(config, now),
+            judge: LossBasedControl::new(now),
             prober: Prober::new(now),
             round_trip: None,
-            told: 0,
-            aim: Aim::default(),
-            hearing: Hearing { at: now, halvings: 0, has_reports: false, remb: None },
+            newest_reported: 0,
+            target_rates: TargetRate::default(),
+            hearing: ReceiverReports { at: now, halvings: 0, has_reports: false, remb: None },
         }
     }
 
     /// Records a packet that left. Hot path.
-    pub fn on_sent(&mut self, sent: Sent) {
+    pub fn on_sent(&mut self, sent: SentPacket) {
         if !self.history.is_waiting() {
             // Silence is counted from the first packet that could have been answered.
             self.hearing.at = self.hearing.at.max(sent.at);
         }
-        self.sending.on_sent(sent.at, sent.bytes);
+        self.send_rate.on_sent(sent.at, sent.bytes);
         if sent.probe.is_some() {
             self.prober.on_sent(&sent);
         }
@@ -149,8 +149,8 @@ impl Estimator {
 
     /// Records a retransmission under the same transport-wide number. Its arrival is a sample of
     /// neither reordering nor delay.
-    pub fn on_resent(&mut self, seq: u64) {
-        self.history.on_resent(seq);
+    pub fn on_retransmitted(&mut self, seq: u64) {
+        self.history.on_retransmitted(seq);
     }
 
     /// Records the client's feedback, in sequence order. Appends to `lost` the numbers newly
@@ -161,14 +161,14 @@ impl Estimator {
         let mut has_news = false;
         let mut proof = None;
         for report in reports {
-            let follows = report.seq == self.told + 1;
-            let is_newest = report.seq > self.told;
+            let follows = report.seq == self.newest_reported + 1;
+            let is_newest = report.seq > self.newest_reported;
             let Some(news) = self.history.on_report(report, lost) else { continue };
             let packet = news.packet;
             has_news = true;
             let arrived_us = report.arrived_us.filter(|_| !packet.is_resent);
             if is_newest {
-                self.told = report.seq;
+                self.newest_reported = report.seq;
                 self.delivery.on_packet(arrived_us, packet.bytes, follows);
             }
             if packet.is_resent {
@@ -187,9 +187,9 @@ impl Estimator {
         self.hearing.at = now;
         self.hearing.halvings = 0;
         self.hearing.has_reports = true;
-        self.view(now);
+        self.update_estimate(now);
         if let Some(burst) = proof {
-            self.on_probed(now, burst.outcome(self.judge.usual()));
+            self.on_probed(now, burst.outcome(self.judge.baseline_loss()));
         }
     }
 
@@ -206,15 +206,17 @@ impl Estimator {
 
     /// Sets the rate that would let the next layer start, and the rate of all wanted layers. While
     /// the estimate is lower, probes look for more.
-    pub fn aim(&mut self, minimum: Bitrate, desired: Bitrate) {
-        let aim = Aim { minimum, desired: desired.max(minimum) };
+    pub fn target_rates(&mut self, minimum: Bitrate, desired: Bitrate) {
+        let aim = TargetRate { minimum, desired: desired.max(minimum) };
         // A new layer is a jump; retransmission overhead fluctuates, and is no reason to probe at
         // once.
-        let is_jump = |new: Bitrate, old: Bitrate| new > old.percent(AIM_JUMP_PERCENT);
-        if is_jump(aim.desired, self.aim.desired) || is_jump(aim.minimum, self.aim.minimum) {
+        let is_jump = |new: Bitrate, old: Bitrate| new > old.percent(TARGET_JUMP_PERCENT);
+        if is_jump(aim.desired, self.target_rates.desired)
+            || is_jump(aim.minimum, self.target_rates.minimum)
+        {
             self.prober.hurry();
         }
-        self.aim = aim;
+        self.target_rates = aim;
     }
 
     /// The allowed send rate, including retransmissions and padding.
@@ -242,8 +244,8 @@ impl Estimator {
 
     /// Send rate over the last second.
     #[must_use]
-    pub fn sending(&self, now: Instant) -> Bitrate {
-        self.sending.rate(now)
+    pub fn send_rate(&self, now: Instant) -> Bitrate {
+        self.send_rate.rate(now)
     }
 
     /// The share of packets that get lost, smoothed over about a second.
@@ -257,7 +259,7 @@ impl Estimator {
     /// are too many.
     #[must_use]
     pub fn is_congested(&self) -> bool {
-        self.control.is_relieving() || self.judge.is_trying()
+        self.control.is_draining() || self.judge.is_trying()
     }
 
     /// The last measured round trip.
@@ -273,9 +275,9 @@ impl Estimator {
             self.hearing.at = now;
         }
         if self.wants_more() {
-            let way = Way {
-                minimum: self.aim.minimum,
-                wanted: self.aim.desired,
+            let way = ProbeConditions {
+                minimum: self.target_rates.minimum,
+                wanted: self.target_rates.desired,
                 usual: self.losses.permille(),
                 held: self.delay.held(),
             };
@@ -297,53 +299,54 @@ impl Estimator {
     }
 
     /// Judges what the reports showed.
-    fn view(&mut self, now: Instant) {
-        let tally = self.history.take_tally();
+    fn update_estimate(&mut self, now: Instant) {
+        let tally = self.history.take_loss_count();
         self.losses.add(now, tally);
-        let sent = self.sending.rate(now);
+        let sent = self.send_rate.rate(now);
         let Some(queue) = self.delay.queue() else { return };
-        self.judge.on_tally(tally, queue >= QUEUE_LOSES.max(self.delay.held()));
-        let arriving = u64::from(1000 - self.judge.usual().min(self.losses.permille()).min(900));
+        self.judge.on_loss_count(tally, queue >= QUEUE_LOSES.max(self.delay.held()));
+        let arriving =
+            u64::from(1000 - self.judge.baseline_loss().min(self.losses.permille()).min(900));
         let delivered = self.delivery.rate().unwrap_or(sent);
-        let view = View {
+        let view = FeedbackSummary {
             queue,
             held: self.delay.held(),
             was_held: self.delay.take_was_held(),
             delivered: Bitrate::from_bps(delivered.as_bps().saturating_mul(1000) / arriving),
             sent,
-            wanted: self.aim.desired,
+            wanted: self.target_rates.desired,
             is_lossy: self.judge.is_lossy(),
-            loses: self.losses.permille() > self.judge.usual(),
+            loses: self.losses.permille() > self.judge.baseline_loss(),
         };
-        self.control.on_view(now, &view);
-        if self.control.take_is_longer_way() {
-            self.delay.on_longer_way();
+        self.control.on_feedback(now, &view);
+        if self.control.take_base_delay_rose() {
+            self.delay.reset_base_delay();
         }
     }
 
     /// Thousandths of their time in which packets could leave a queue at thrice the estimate.
     fn fastest(&self, now: Instant) -> i64 {
-        let sent = self.sending.rate(now).as_bps() * 1000;
+        let sent = self.send_rate.rate(now).as_bps() * 1000;
         let share = sent.checked_div(3 * self.control.estimate().as_bps()).unwrap_or(0);
         i64::try_from(share.clamp(5, 100)).unwrap_or(0)
     }
 
-    fn on_probed(&mut self, now: Instant, outcome: Outcome) {
-        let Outcome::Carries(rate) = outcome else {
+    fn on_probed(&mut self, now: Instant, outcome: ProbeResult) {
+        let ProbeResult::Carries(rate) = outcome else {
             self.prober.repeat(now);
             return;
         };
         let before = self.estimate();
-        self.control.on_proof(now, rate, self.delay.held());
-        self.judge.on_proof(rate);
+        self.control.on_probe_result(now, rate, self.delay.held());
+        self.judge.on_probe_result(rate);
         if self.estimate() > before.percent(130) {
             self.prober.go_on(now);
         }
     }
 
     fn wants_more(&self) -> bool {
-        let is_clear = !self.control.is_pressed() && !self.judge.is_trying();
-        is_clear && self.hearing.halvings == 0 && self.estimate() < self.aim.desired
+        let is_clear = !self.control.is_overusing() && !self.judge.is_trying();
+        is_clear && self.hearing.halvings == 0 && self.estimate() < self.target_rates.desired
     }
 
     fn silent_at(&self) -> Instant {

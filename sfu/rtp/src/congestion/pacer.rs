@@ -39,7 +39,7 @@ const PROBE_FOR_MAX: Duration = Duration::from_millis(500);
 
 /// A probe that is being sent.
 #[derive(Clone, Copy, Debug)]
-struct Running {
+struct ActiveProbe {
     probe: Probe,
     since: Instant,
     packets: u16,
@@ -55,7 +55,7 @@ pub struct Pacer {
     paid_at: Instant,
     /// A run has begun and may go on until it is paid for.
     is_open: bool,
-    running: Option<Running>,
+    running: Option<ActiveProbe>,
 }
 
 impl Pacer {
@@ -119,7 +119,7 @@ impl Pacer {
 
     /// Begins a probe. One that is running is given up.
     pub fn probe(&mut self, now: Instant, probe: Probe) {
-        self.running = Some(Running { probe, since: now, packets: 0, bytes: 0 });
+        self.running = Some(ActiveProbe { probe, since: now, packets: 0, bytes: 0 });
         self.paid_at = now;
         self.is_open = true;
     }
@@ -136,19 +136,19 @@ impl Pacer {
         if !self.may_send(now) {
             return 0;
         }
-        let Some(Running { probe, packets, bytes, .. }) = self.running else { return 0 };
+        let Some(ActiveProbe { probe, packets, bytes, .. }) = self.running else { return 0 };
         let left = probe.bytes.saturating_sub(bytes);
         let whole = u32::from(probe.packets.saturating_sub(packets)).min(1) * 200;
         usize::try_from(left.max(whole)).unwrap_or(0)
     }
 
     /// Ends the probe that is running, if one is: what it lacks cannot be sent.
-    pub const fn give_up_probe(&mut self) {
+    pub const fn abort_probe(&mut self) {
         self.running = None;
     }
 
     fn end_probe(&mut self, now: Instant) {
-        let is_over = self.running.is_some_and(|Running { probe, since, packets, bytes }| {
+        let is_over = self.running.is_some_and(|ActiveProbe { probe, since, packets, bytes }| {
             (packets >= probe.packets && bytes >= probe.bytes) || now.since(since) > PROBE_FOR_MAX
         });
         if is_over {

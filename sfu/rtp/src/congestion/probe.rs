@@ -4,7 +4,7 @@ use core::time::Duration;
 
 use proto::{time::Instant, unit::Bitrate};
 
-use super::{Sent, burst::Burst, history::News};
+use super::{SentPacket, history::PacketFeedback, probe_result::ProbeCluster};
 
 /// A probe lasts so long. Longer measures better and makes a longer queue where the path carries no
 /// more.
@@ -56,7 +56,7 @@ pub struct Probe {
 
 /// Demand and path conditions that size a probe.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Way {
+pub(super) struct ProbeConditions {
     /// What the next layer and all that is wanted would take.
     pub(super) minimum: Bitrate,
     pub(super) wanted: Bitrate,
@@ -77,7 +77,7 @@ pub(super) struct Prober {
     /// The last one is paid for after this time.
     paid_after: Duration,
     pending: Option<Probe>,
-    burst: Option<Burst>,
+    burst: Option<ProbeCluster>,
 }
 
 impl Prober {
@@ -106,7 +106,7 @@ impl Prober {
     }
 
     /// Begins a probe if it is time.
-    pub(super) fn begin(&mut self, now: Instant, estimate: Bitrate, way: &Way) {
+    pub(super) fn begin(&mut self, now: Instant, estimate: Bitrate, way: &ProbeConditions) {
         if self.burst.is_some_and(|burst| now.since(burst.began) >= HEARD_AFTER_MAX) {
             self.burst = None;
             self.pending = None;
@@ -136,7 +136,7 @@ impl Prober {
         self.is_first = false;
         self.began = Some(now);
         self.pending = Some(probe);
-        self.burst = Some(Burst::new(probe, now));
+        self.burst = Some(ProbeCluster::new(probe, now));
     }
 
     pub(super) fn poll(&mut self) -> Option<Probe> {
@@ -144,7 +144,7 @@ impl Prober {
     }
 
     /// Records a packet that left.
-    pub(super) fn on_sent(&mut self, sent: &Sent) {
+    pub(super) fn on_sent(&mut self, sent: &SentPacket) {
         if let Some(burst) = self.burst.as_mut().filter(|burst| sent.probe == Some(burst.id())) {
             burst.on_sent(sent);
         }
@@ -154,14 +154,14 @@ impl Prober {
     /// be reported.
     pub(super) fn on_packet(
         &mut self,
-        news: &News,
+        news: &PacketFeedback,
         arrived_us: Option<i64>,
         grace: Duration,
-    ) -> Option<Burst> {
+    ) -> Option<ProbeCluster> {
         let burst = self.burst.as_mut()?;
         let packet = &news.packet;
         if packet.probe == Some(burst.id()) {
-            burst.on_told(packet.at, news.is_first, arrived_us);
+            burst.on_feedback(packet.at, news.is_first, arrived_us);
             return None;
         }
         let told_by = burst.ended_at().map_or(burst.began + SENT_IN, |last| last + grace);

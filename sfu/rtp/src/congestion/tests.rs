@@ -5,7 +5,9 @@ use core::time::Duration;
 use proptest::prelude::*;
 use proto::{time::Instant, unit::Bitrate};
 
-use super::{Config, Estimator, Pacer, Probe, Sent, history::Tally, loss::Judge};
+use super::{
+    Config, Estimator, Pacer, Probe, SentPacket, history::LossCount, loss_based::LossBasedControl,
+};
 use crate::twcc::Report;
 
 const CONFIG: Config = Config {
@@ -22,7 +24,7 @@ fn ms(ms: u64) -> Instant {
 fn sent(packets: u64) -> Estimator {
     let mut estimator = Estimator::new(CONFIG, ms(0));
     for seq in 1..=packets {
-        estimator.on_sent(Sent { seq, at: ms(seq * 10), bytes: 1_000, probe: None });
+        estimator.on_sent(SentPacket { seq, at: ms(seq * 10), bytes: 1_000, probe: None });
     }
     estimator
 }
@@ -69,7 +71,7 @@ fn a_packet_that_was_sent_again_under_its_number_was_not_overtaken() {
     let mut estimator = sent(30);
     let mut lost = Vec::new();
     estimator.on_feedback(ms(100), &[arrived(1), missing(2), arrived(3), arrived(8)], &mut lost);
-    estimator.on_resent(2);
+    estimator.on_retransmitted(2);
     estimator.on_feedback(ms(150), &[arrived(2), missing(9), arrived(10)], &mut lost);
     assert_eq!(lost, [2, 9], "nobody waits for what is lost");
     assert!((estimator.loss() - 2.0 / 5.0).abs() < 0.01, "{}", estimator.loss());
@@ -79,7 +81,7 @@ fn a_packet_that_was_sent_again_under_its_number_was_not_overtaken() {
 fn a_packet_that_was_sent_again_before_anything_was_told_of_it_says_nothing_of_losses() {
     let mut estimator = sent(30);
     let mut lost = Vec::new();
-    [2, 4].into_iter().for_each(|seq| estimator.on_resent(seq));
+    [2, 4].into_iter().for_each(|seq| estimator.on_retransmitted(seq));
     let told = [arrived(1), arrived(2), missing(3), missing(4), arrived(5), arrived(8)];
     estimator.on_feedback(ms(100), &told, &mut lost);
     assert_eq!(lost, [3, 4], "both are repaired");
@@ -184,13 +186,13 @@ proptest! {
         is_near in any::<bool>(),
     ) {
         let mut estimator = Estimator::new(CONFIG, ms(0));
-        estimator.aim(Bitrate::from_kbps(500), Bitrate::from_kbps(5_000));
+        estimator.target_rates(Bitrate::from_kbps(500), Bitrate::from_kbps(5_000));
         let mut lost = Vec::new();
         let mut now = ms(0);
         for (nth, (seq, arrived_us, passed)) in (1..).zip(reports) {
             now = now + Duration::from_millis(passed);
             let probe = estimator.poll_probe().map(|probe| probe.id);
-            estimator.on_sent(Sent { seq: nth, at: now, bytes: 1_200, probe });
+            estimator.on_sent(SentPacket { seq: nth, at: now, bytes: 1_200, probe });
             let arrived_us = arrived_us.map(|us| if is_near { us % 1_000_000 } else { us });
             estimator.on_feedback(now, &[Report { seq, arrived_us }], &mut lost);
             estimator.handle_timeout(now);
@@ -206,28 +208,28 @@ proptest! {
 }
 
 /// Runs controller steps of 50 packets each, with the given loss in permille.
-fn lose(judge: &mut Judge, now: &mut Instant, (kbps, permille): (u64, u32), steps: u64) {
+fn lose(judge: &mut LossBasedControl, now: &mut Instant, (kbps, permille): (u64, u32), steps: u64) {
     for _ in 0..steps {
         *now = *now + Duration::from_millis(250);
         let (arrived, lost) = ((1_000 - permille) / 20, permille / 20);
         let bytes = kbps * 125 / 4;
-        judge.on_tally(Tally { arrived, lost, found: 0, bytes, up_to: *now }, false);
+        judge.on_loss_count(LossCount { arrived, lost, found: 0, bytes, up_to: *now }, false);
     }
 }
 
 #[test]
 fn a_sender_hears_of_all_losses_where_fewer_get_lost_when_it_sends_less() {
     for (lost_then, said_max) in [(300, Some(100)), (20, None)] {
-        let (mut judge, mut now) = (Judge::new(Instant(0)), Instant(0));
+        let (mut judge, mut now) = (LossBasedControl::new(Instant(0)), Instant(0));
         lose(&mut judge, &mut now, (1_200, 20), 20);
         lose(&mut judge, &mut now, (1_200, 300), 4);
         assert!(judge.is_trying());
-        assert_eq!(judge.said_max(), Some(100));
+        assert_eq!(judge.reported_loss_max(), Some(100));
         lose(&mut judge, &mut now, (1_200, 300), 4);
-        assert_eq!(judge.said_max(), Some(200), "it does not send less");
+        assert_eq!(judge.reported_loss_max(), Some(200), "it does not send less");
         lose(&mut judge, &mut now, (800, lost_then), 6);
         assert!(!judge.is_trying());
-        assert_eq!(judge.said_max(), said_max);
+        assert_eq!(judge.reported_loss_max(), said_max);
     }
 }
 
@@ -236,7 +238,7 @@ fn a_sender_hears_of_all_losses_where_fewer_get_lost_when_it_sends_less() {
 #[test]
 fn a_bound_found_in_a_lucky_moment_goes_when_as_much_gets_lost_below_it() {
     for kbps in [300_u64, 700] {
-        let (mut judge, mut now) = (Judge::new(Instant(0)), Instant(0));
+        let (mut judge, mut now) = (LossBasedControl::new(Instant(0)), Instant(0));
         lose(&mut judge, &mut now, (1_200, 20), 20);
         lose(&mut judge, &mut now, (1_200, 600), 4);
         assert!(judge.is_trying());

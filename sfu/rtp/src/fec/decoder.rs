@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::{Cover, PACKET_MAX, Sum};
+use super::{PACKET_MAX, ProtectedPackets, XorSum};
 use crate::packet::{ExtensionIds, Header, Malformed};
 
 /// Media packets kept for recovery: twice the span of one FEC packet.
@@ -13,17 +13,17 @@ const WAITING_MAX: usize = 48;
 
 /// Recovers packets of one SSRC from FEC and recent media packets.
 #[derive(Debug)]
-pub struct Decoder {
+pub struct FecDecoder {
     /// By number; an empty one did not come.
     kept: Vec<(u16, Vec<u8>)>,
-    pub(super) waiting: VecDeque<(Cover, Sum)>,
+    pub(super) waiting: VecDeque<(ProtectedPackets, XorSum)>,
     /// Spare sums, for reuse.
-    free: Vec<Sum>,
+    free: Vec<XorSum>,
     /// The last recovered packet.
     back: Vec<u8>,
 }
 
-impl Default for Decoder {
+impl Default for FecDecoder {
     fn default() -> Self {
         Self {
             kept: vec![(0, Vec::new()); KEPT],
@@ -34,7 +34,7 @@ impl Default for Decoder {
     }
 }
 
-impl Decoder {
+impl FecDecoder {
     /// Keeps a packet of the SSRC, decrypted.
     pub fn on_packet(&mut self, packet: &[u8], ids: &ExtensionIds) {
         let Ok(header) = Header::read(packet) else { return };
@@ -43,7 +43,7 @@ impl Decoder {
         }
         self.keep(header.seq, packet);
         let Some((_, kept)) = self.kept.get_mut(usize::from(header.seq) % KEPT) else { return };
-        header.each_late(ids, |late| kept.get_mut(late).unwrap_or_default().fill(0));
+        header.each_mutable_extension(ids, |late| kept.get_mut(late).unwrap_or_default().fill(0));
     }
 
     fn keep(&mut self, seq: u16, packet: &[u8]) {
@@ -58,8 +58,8 @@ impl Decoder {
     ///
     /// # Errors
     /// [`Malformed`] when it is cut off, or of a kind that browsers do not send.
-    pub fn on_parity(&mut self, payload: &[u8]) -> Result<(), Malformed> {
-        let (head, cover, body) = Cover::read(payload)?;
+    pub fn on_fec(&mut self, payload: &[u8]) -> Result<(), Malformed> {
+        let (head, cover, body) = ProtectedPackets::read(payload)?;
         if body.len() > PACKET_MAX {
             return Err(Malformed);
         }
@@ -107,7 +107,7 @@ impl Decoder {
     }
 
     /// Makes a packet of what is left of a sum; `false` when it cannot be one.
-    fn rebuild(&mut self, cover: &Cover, seq: u16, sum: &Sum) -> bool {
+    fn rebuild(&mut self, cover: &ProtectedPackets, seq: u16, sum: &XorSum) -> bool {
         let [first, second, high, low, time @ ..] = sum.head;
         let len = usize::from(u16::from_be_bytes([high, low]));
         let Some(body) = sum.body.get(..len) else { return false };

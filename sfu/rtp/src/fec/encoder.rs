@@ -2,24 +2,24 @@
 
 use proto::media::{RtpTime, Ssrc};
 
-use super::{Cover, FIXED_LEN, PACKET_MAX, SPAN_MAX, Sum, add};
+use super::{FIXED_LEN, PACKET_MAX, ProtectedPackets, SPAN_MAX, XorSum, add};
 use crate::packet::{ExtensionIds, Header};
 
 /// XORs packets of one SSRC until the FEC packet is written.
 #[derive(Debug, Default)]
-pub struct Encoder {
-    sum: Sum,
-    cover: Option<Cover>,
+pub struct FecEncoder {
+    sum: XorSum,
+    cover: Option<ProtectedPackets>,
     packets: u16,
     time: RtpTime,
 }
 
-impl Encoder {
+impl FecEncoder {
     /// Covers a whole packet, before it is sealed. `false`: it is too long, or does not fit with
     /// those before, and is not covered.
     pub fn add(&mut self, packet: &[u8], ids: &ExtensionIds) -> bool {
         let Ok(header) = Header::read(packet) else { return false };
-        let first = Cover { ssrc: header.ssrc, base: header.seq, mask: 0 };
+        let first = ProtectedPackets { ssrc: header.ssrc, base: header.seq, mask: 0 };
         let cover = self.cover.get_or_insert(first);
         let ahead = header.seq.wrapping_sub(cover.base);
         let bit = 1_u128.checked_shl(127 - u32::from(ahead.min(127))).unwrap_or(0);
@@ -34,7 +34,7 @@ impl Encoder {
         self.packets += 1;
         self.time = header.time;
         self.sum.add(packet);
-        header.each_late(ids, |late| {
+        header.each_mutable_extension(ids, |late| {
             let sum = self.sum.body.get_mut(late.start - FIXED_LEN..late.end - FIXED_LEN);
             add(sum.unwrap_or_default(), packet.get(late).unwrap_or_default());
         });

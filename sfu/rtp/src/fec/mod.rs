@@ -10,7 +10,7 @@ mod encoder;
 
 use proto::media::Ssrc;
 
-pub use self::{decoder::Decoder, encoder::Encoder};
+pub use self::{decoder::FecDecoder, encoder::FecEncoder};
 use crate::packet::{Malformed, be16, be32};
 
 /// Maximum span of one FEC packet, from first to last protected packet, including gaps.
@@ -27,14 +27,14 @@ const FIXED_LEN: usize = 12;
 
 /// The XOR of several packets.
 #[derive(Clone, Debug, Default)]
-struct Sum {
+struct XorSum {
     /// Of the first two bytes, of the lengths without the fixed header, and of the times.
     head: [u8; 8],
     /// Of all after the fixed header.
     body: Vec<u8>,
 }
 
-impl Sum {
+impl XorSum {
     /// Adds a packet, or takes it away again.
     fn add(&mut self, packet: &[u8]) {
         let Some((fixed, body)) = packet.split_first_chunk::<FIXED_LEN>() else { return };
@@ -60,7 +60,7 @@ fn add(to: &mut [u8], bytes: &[u8]) {
 
 /// The packets that an FEC packet protects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Cover {
+struct ProtectedPackets {
     ssrc: Ssrc,
     /// The number that the mask counts from.
     base: u16,
@@ -68,7 +68,7 @@ struct Cover {
     mask: u128,
 }
 
-impl Cover {
+impl ProtectedPackets {
     /// Reads the header of an FEC packet; returns the head of its sum, what it covers, and the rest
     /// of the sum.
     fn read(payload: &[u8]) -> Result<(&[u8; 8], Self, &[u8]), Malformed> {

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use proto::media::RtpTime;
 
 use super::*;
-use crate::packet::{ExtensionIds, Extensions, Fixed, Header, write_header};
+use crate::packet::{ExtensionIds, Extensions, FixedHeader, Header, write_header};
 
 const IDS: ExtensionIds = ExtensionIds {
     audio_level: 0,
@@ -21,7 +21,7 @@ const IDS: ExtensionIds = ExtensionIds {
 
 /// A packet as it leaves, or with `transport_seq` zero as FEC covers it.
 fn packet(seq: u16, payload: &[u8], transport_seq: u16) -> Vec<u8> {
-    let fixed = Fixed {
+    let fixed = FixedHeader {
         payload_type: 96,
         marker: seq.is_multiple_of(3),
         seq,
@@ -52,33 +52,33 @@ fn masks_are_written_as_libwebrtc_reads_them() {
         ),
     ];
     for (mask, expected) in cases {
-        let cover = Cover { ssrc: Ssrc(1), base: 0xaabb, mask };
+        let cover = ProtectedPackets { ssrc: Ssrc(1), base: 0xaabb, mask };
         let mut out = vec![0; 8];
         cover.write(&mut out);
         assert_eq!(out[8..18], [1, 0, 0, 0, 0, 0, 0, 1, 0xaa, 0xbb]);
         assert_eq!(&out[18..], expected);
-        let (_, read, body) = Cover::read(&out).unwrap();
+        let (_, read, body) = ProtectedPackets::read(&out).unwrap();
         assert_eq!((read, body), (cover, &[][..]));
     }
 }
 
 #[test]
 fn parity_of_other_kinds_is_refused() {
-    let mut encoder = Encoder::default();
+    let mut encoder = FecEncoder::default();
     assert!(encoder.add(&packet(1, b"x", 1), &IDS));
     let mut parity = Vec::new();
     encoder.write(&mut parity);
     for (at, value) in [(0, 0x80), (0, 0x40), (8, 2)] {
         let mut other = parity.clone();
         other[at] = value;
-        assert_eq!(Decoder::default().on_parity(&other), Err(Malformed));
+        assert_eq!(FecDecoder::default().on_fec(&other), Err(Malformed));
     }
-    assert_eq!(Decoder::default().on_parity(&parity[..19]), Err(Malformed));
+    assert_eq!(FecDecoder::default().on_fec(&parity[..19]), Err(Malformed));
 }
 
 #[test]
 fn only_packets_of_one_source_that_lie_near_are_covered() {
-    let mut encoder = Encoder::default();
+    let mut encoder = FecEncoder::default();
     assert!(encoder.add(&packet(65_530, b"x", 1), &IDS));
     assert!(!encoder.add(&packet(65_530, b"x", 1), &IDS));
     assert!(!encoder.add(&packet(65_529, b"x", 1), &IDS));
@@ -97,11 +97,11 @@ proptest! {
         lost in any::<u64>(),
         parity_first in any::<bool>(),
     ) {
-        let mut decoder = Decoder::default();
+        let mut decoder = FecDecoder::default();
         let mut expected = Vec::new();
         let mut came = Vec::new();
         for (at, payloads) in payloads.chunks(row).enumerate() {
-            let mut encoder = Encoder::default();
+            let mut encoder = FecEncoder::default();
             let mut arrives = Vec::new();
             for (within, payload) in payloads.iter().enumerate() {
                 let seq = first.wrapping_add(u16::try_from(at * row + within).unwrap());
@@ -114,14 +114,14 @@ proptest! {
             let mut parity = Vec::new();
             encoder.write(&mut parity);
             if parity_first {
-                decoder.on_parity(&parity).unwrap();
+                decoder.on_fec(&parity).unwrap();
             }
             for sent in &arrives {
                 decoder.on_packet(sent, &IDS);
                 came.extend(decoder.recover().map(<[u8]>::to_vec));
             }
             if !parity_first {
-                decoder.on_parity(&parity).unwrap();
+                decoder.on_fec(&parity).unwrap();
             }
             came.extend(decoder.recover().map(<[u8]>::to_vec));
             prop_assert!(decoder.waiting.is_empty());
@@ -134,7 +134,7 @@ proptest! {
         mut payloads in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..60), 0..80),
         first in any::<u16>(),
     ) {
-        let mut decoder = Decoder::default();
+        let mut decoder = FecDecoder::default();
         for (at, payload) in payloads.iter_mut().enumerate() {
             if let Some([head, .., count]) = payload.get_mut(..9) {
                 *head &= 0x3f;
@@ -142,7 +142,7 @@ proptest! {
             }
             let seq = first.wrapping_add(u16::try_from(at).unwrap());
             decoder.on_packet(&packet(seq, payload, 0), &IDS);
-            let _ = decoder.on_parity(payload);
+            let _ = decoder.on_fec(payload);
             prop_assert!(decoder.waiting.len() <= 48);
             while let Some(back) = decoder.recover() {
                 prop_assert!(Header::read(back).is_ok());

@@ -6,9 +6,9 @@ use proto::{media::Ssrc, time::Instant};
 
 use super::Inbound;
 use crate::{
-    congestion::{Judge, Tally},
+    congestion::{LossBasedControl, LossCount},
     rtcp::{BLOCKS_MAX, Writer},
-    twcc::Fates,
+    twcc::ArrivalCounts,
 };
 
 /// Between receiver reports: as libwebrtc for video, and twice as often where many of them get
@@ -26,7 +26,7 @@ const SAMPLE_MIN: u64 = 10;
 const ROUND_TRIP: Duration = Duration::from_millis(100);
 
 /// Minimum interval between NACKs for one packet.
-const ASK_EVERY_MIN: Duration = Duration::from_millis(10);
+const NACK_INTERVAL_MIN: Duration = Duration::from_millis(10);
 
 /// Number of NACK responses whose minimum delay gives the round-trip time.
 const ANSWERS: u8 = 16;
@@ -35,11 +35,11 @@ const ANSWERS: u8 = 16;
 const KEYFRAME_COPIES_MAX: u32 = 4;
 
 /// Number of reports for which an externally measured round trip overrides our own.
-const TOLD: u8 = 10;
+const EXTERNAL_RTT_REPORTS: u8 = 10;
 
 /// Round-trip time and loss of the path to the sender.
 #[derive(Debug, Default)]
-pub(super) struct Link {
+pub(super) struct PathStats {
     round_trip: Option<Duration>,
     told: u8,
     /// The shortest time to an answer, of so many.
@@ -47,16 +47,16 @@ pub(super) struct Link {
     answered: u8,
     /// Lost packets of 1024, smoothed.
     loss: u64,
-    answers: Answers,
+    answers: RetransmitResponse,
     /// Packets expected and received when it was measured.
     counted: (u64, u64),
     measured_at: Instant,
 }
 
-impl Link {
+impl PathStats {
     pub(super) fn set_round_trip(&mut self, rtt: Duration) {
         self.round_trip = Some(rtt);
-        self.told = TOLD;
+        self.told = EXTERNAL_RTT_REPORTS;
     }
 
     /// Takes the time from the first request for a packet to its answer. Where requests or answers
@@ -104,26 +104,26 @@ impl Link {
 
     /// Interval between NACKs for one packet. A little more than a round trip, since a browser
     /// ignores what comes sooner.
-    pub(super) fn ask_every(&self) -> Duration {
+    pub(super) fn nack_interval(&self) -> Duration {
         let rtt = self.round_trip.unwrap_or(ROUND_TRIP);
         let answered = rtt + rtt / 8 + Duration::from_millis(2);
-        (answered / self.copies()).max(ASK_EVERY_MIN)
+        (answered / self.copies()).max(NACK_INTERVAL_MIN)
     }
 
     /// Records a retransmission, and whether the packet had already arrived.
-    pub(super) const fn on_resent(&mut self, was_needless: bool) {
+    pub(super) const fn on_retransmitted(&mut self, was_needless: bool) {
         self.answers.note(was_needless);
     }
 }
 
 /// Whether the sender answers each request, however close they are: then copies cost it dearly.
 #[derive(Debug, Default)]
-struct Answers {
+struct RetransmitResponse {
     useful: u32,
     needless: u32,
 }
 
-impl Answers {
+impl RetransmitResponse {
     const fn note(&mut self, was_needless: bool) {
         *(if was_needless { &mut self.needless } else { &mut self.useful }) += 1;
         if self.useful + self.needless > 128 {
@@ -181,36 +181,36 @@ impl Inbound {
         if is_due(self.reports.due) {
             self.report(now, sender, out);
         }
-        let (every, copies) = (self.link.ask_every(), self.link.copies());
+        let (every, copies) = (self.link.nack_interval(), self.link.copies());
         for source in self.sources.iter_mut().filter(|source| source.is_current) {
             let Some(track) = &mut source.track else { continue };
             track.missing.expire(now, &mut self.stats);
             if is_due(track.missing.due_at()) {
                 self.numbers.clear();
-                track.missing.ask(now, every, &mut self.numbers);
+                track.missing.collect_nacks(now, every, &mut self.numbers);
                 self.stats.nacks += u64::try_from(self.numbers.len()).unwrap_or(0);
                 Writer::new(out).nack(sender, source.ssrc, self.numbers.iter().copied());
             }
             if is_due(track.keyframe.due_at()) {
                 Writer::new(out).pli(sender, source.ssrc);
-                track.keyframe.on_asked(now, copies.min(KEYFRAME_COPIES_MAX));
+                track.keyframe.on_request_sent(now, copies.min(KEYFRAME_COPIES_MAX));
             }
         }
         if is_due(self.arrivals.due_at()) {
             self.arrivals.write(now, sender, self.heard.unwrap_or(sender), out);
-            self.judge(now);
+            self.classify_loss(now);
         }
     }
 
     /// Classifies loss. Browsers treat any loss as congestion: at 20 % they send a tenth of the
     /// link's capacity. So loss that persists at a lower rate is not reported to them.
-    fn judge(&mut self, now: Instant) {
-        let Fates { arrived, lost, found, bytes } = self.arrivals.take_fates();
+    fn classify_loss(&mut self, now: Instant) {
+        let ArrivalCounts { arrived, lost, found, bytes } = self.arrivals.take_counts();
         let sent = bytes * u64::from(arrived + lost) / u64::from(arrived.max(1));
-        let tally = Tally { arrived, lost, found, bytes: sent, up_to: now };
-        let judge = self.losses.get_or_insert_with(|| Judge::new(now));
-        judge.on_tally(tally, false);
-        self.arrivals.excuse(judge.usual(), judge.said_max());
+        let tally = LossCount { arrived, lost, found, bytes: sent, up_to: now };
+        let judge = self.losses.get_or_insert_with(|| LossBasedControl::new(now));
+        judge.on_loss_count(tally, false);
+        self.arrivals.mask_loss(judge.baseline_loss(), judge.reported_loss_max());
     }
 
     fn measure(&mut self, now: Instant) {

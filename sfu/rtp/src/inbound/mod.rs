@@ -4,15 +4,15 @@
 //! before a packet is authenticated.
 
 mod feedback;
-mod missing;
+mod nack;
 mod payload;
-mod place;
 mod reception;
-mod repair;
-mod source;
+mod replay_window;
+mod rtx;
+mod ssrc;
+mod ssrc_map;
 mod stats;
 mod track;
-mod window;
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -23,18 +23,18 @@ use proto::{
 use thiserror::Error;
 
 use self::{
-    feedback::{Link, Reports},
-    missing::Via,
-    source::Source,
-    track::Track,
+    feedback::{PathStats, Reports},
+    nack::RecoveryMethod,
+    ssrc::SsrcState,
+    track::ReceiveTrack,
 };
 pub use self::{
-    payload::{Payload, PayloadTypes, Resends},
-    place::{Directory, EncodingId, Place, Role},
-    stats::{Repaired, Stats},
+    payload::{NackSupport, Payload, PayloadTypes},
+    ssrc_map::{EncodingId, Role, SsrcResolver, SsrcRoute},
+    stats::{RecoveryCounts, Stats},
 };
 use crate::{
-    congestion::Judge,
+    congestion::LossBasedControl,
     packet::{ExtensionIds, Extensions, Header, Malformed, extend16},
     red,
     rtcp::{Block, SenderInfo},
@@ -57,7 +57,7 @@ const AHEAD_MAX: u64 = 1_000;
 
 /// One media packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Media<'p> {
+pub struct MediaPacket<'p> {
     /// Its encoding.
     pub encoding: EncodingId,
     /// Its SSRC; a new one has its own sequence numbers and timestamps.
@@ -83,7 +83,7 @@ pub struct Media<'p> {
 
 /// Why a datagram was not taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum Refused {
+pub enum ReceiveError {
     /// The handshake is not over.
     #[error("SRTP keys are not established yet")]
     NoKeys,
@@ -92,10 +92,10 @@ pub enum Refused {
     Malformed(#[from] Malformed),
     /// It failed SRTP authentication.
     #[error(transparent)]
-    Sealed(#[from] srtp::Refused),
+    Srtp(#[from] srtp::SrtpError),
     /// It is a duplicate.
     #[error("duplicate packet")]
-    Repeated,
+    Duplicate,
     /// It is older than the replay window.
     #[error("packet is older than the replay window")]
     Late,
@@ -104,7 +104,7 @@ pub enum Refused {
     Jumped,
     /// Nothing was negotiated that its SSRC or payload type belongs to.
     #[error("SSRC or payload type was not negotiated")]
-    Unplaced,
+    Unroutable,
     /// Another SSRC is bound to its encoding.
     #[error("another SSRC is bound to this encoding")]
     Superseded,
@@ -115,15 +115,15 @@ pub enum Refused {
 pub struct Inbound {
     payloads: PayloadTypes,
     ids: ExtensionIds,
-    sources: Vec<Source>,
+    sources: Vec<SsrcState>,
     /// Evicted SSRCs, each with its next sequence number.
     retired: VecDeque<(Ssrc, u64)>,
     /// The SSRC of the last packet.
     heard: Option<Ssrc>,
     arrivals: Arrivals,
     /// `None` until something was reported.
-    losses: Option<Judge>,
-    link: Link,
+    losses: Option<LossBasedControl>,
+    link: PathStats,
     reports: Reports,
     stats: Stats,
     /// Reused buffers.
@@ -132,7 +132,7 @@ pub struct Inbound {
 }
 
 /// A packet whose wrappers are taken off one by one.
-struct Received<'p> {
+struct ReceivedPacket<'p> {
     payload_type: u8,
     marker: bool,
     time: RtpTime,
@@ -148,10 +148,10 @@ impl Inbound {
     }
 
     /// Applies the negotiated parameters. SSRC routes are resolved again.
-    pub fn agree(&mut self, payloads: PayloadTypes, ids: ExtensionIds) {
+    pub fn set_negotiated(&mut self, payloads: PayloadTypes, ids: ExtensionIds) {
         self.payloads = payloads;
         self.ids = ids;
-        self.sources.iter_mut().for_each(|source| source.is_settled = false);
+        self.sources.iter_mut().for_each(|source| source.is_resolved = false);
     }
 
     /// Decrypts and parses one SRTP datagram in place, and calls `take` for each media packet that
@@ -164,9 +164,9 @@ impl Inbound {
         now: Instant,
         opener: &Opener,
         datagram: &mut [u8],
-        directory: &mut impl Directory,
-        take: &mut impl FnMut(Media<'_>),
-    ) -> Result<(), Refused> {
+        directory: &mut impl SsrcResolver,
+        take: &mut impl FnMut(MediaPacket<'_>),
+    ) -> Result<(), ReceiveError> {
         let header = Header::read(datagram)?;
         let (ssrc, header_len, bytes) = (header.ssrc, header.len, datagram.len());
         let known = self.sources.iter().position(|source| source.ssrc == ssrc);
@@ -185,24 +185,24 @@ impl Inbound {
         }
         self.heard = Some(ssrc);
         let at = known.unwrap_or_else(|| self.add(now, ssrc, number));
-        let source = self.sources.get_mut(at).ok_or(Refused::Unplaced)?;
+        let source = self.sources.get_mut(at).ok_or(ReceiveError::Unroutable)?;
         source.admit(now, number, &mut self.stats)?;
         self.reports.on_packet(now, self.link.copies());
-        if !source.is_settled {
-            let place = directory.place(ssrc, header.payload_type, &extensions);
-            self.settle(at, place);
+        if !source.is_resolved {
+            let place = directory.resolve(ssrc, header.payload_type, &extensions);
+            self.set_route(at, place);
         }
-        let received = Received {
+        let received = ReceivedPacket {
             payload_type: header.payload_type,
             marker: header.marker,
             time: header.time,
             extensions,
             payload: unpad(packet, &header)?,
         };
-        let place = self.place(now, at)?;
+        let place = self.route(now, at)?;
         match (place.role, self.payloads.get(header.payload_type)) {
             (Role::Media, Some(Payload::Media { .. } | Payload::Red { .. })) => {
-                self.on_media(now, at, (number, Via::Wire), &received, take)?;
+                self.on_media(now, at, (number, RecoveryMethod::Wire), &received, take)?;
                 if let Some(decoder) = self.track(at).and_then(|track| track.fec.as_mut()) {
                     decoder.on_packet(packet, &ids);
                     self.recover(now, at, take);
@@ -210,16 +210,16 @@ impl Inbound {
                 Ok(())
             }
             (Role::Repair, Some(Payload::Rtx { original })) => {
-                self.on_resent(now, place.encoding, original, received, take)
+                self.on_rtx(now, place.encoding, original, received, take)
             }
             (Role::Repair, Some(Payload::Fec)) => {
-                let at = self.position(place.encoding).ok_or(Refused::Unplaced)?;
-                let track = self.track(at).ok_or(Refused::Unplaced)?;
-                track.fec.get_or_insert_default().on_parity(received.payload)?;
+                let at = self.position(place.encoding).ok_or(ReceiveError::Unroutable)?;
+                let track = self.track(at).ok_or(ReceiveError::Unroutable)?;
+                track.fec.get_or_insert_default().on_fec(received.payload)?;
                 self.recover(now, at, take);
                 Ok(())
             }
-            _ => Err(Refused::Unplaced),
+            _ => Err(ReceiveError::Unroutable),
         }
     }
 
@@ -231,9 +231,9 @@ impl Inbound {
 
     /// The extended number of an SSRC's first packet: rollover count 0, unless the SSRC was known
     /// before.
-    fn first_number(&self, ssrc: Ssrc, seq: u16) -> Result<u64, Refused> {
+    fn first_number(&self, ssrc: Ssrc, seq: u16) -> Result<u64, ReceiveError> {
         let Some(next) = self.retired_at(ssrc) else { return Ok(u64::from(seq)) };
-        extend16(next, seq).filter(|number| *number >= next).ok_or(Refused::Late)
+        extend16(next, seq).filter(|number| *number >= next).ok_or(ReceiveError::Late)
     }
 
     /// Adds an SSRC; returns its index.
@@ -250,22 +250,22 @@ impl Inbound {
                 self.retired.push_back((source.ssrc, source.next()));
             }
         }
-        self.sources.push(Source::new(now, ssrc, number, floor));
+        self.sources.push(SsrcState::new(now, ssrc, number, floor));
         self.sources.len() - 1
     }
 
     /// Sets an SSRC's route. Senders include mid and rid only until they know that these arrived
     /// (RFC 8843 section 15): an SSRC that is resolved again without them keeps its route.
-    fn settle(&mut self, at: usize, place: Option<Place>) {
+    fn set_route(&mut self, at: usize, place: Option<SsrcRoute>) {
         let Some(source) = self.sources.get_mut(at) else { return };
-        let place = place.or(source.place);
-        source.is_settled = place.is_some();
-        if source.place != place {
+        let place = place.or(source.route);
+        source.is_resolved = place.is_some();
+        if source.route != place {
             // Packets delivered on the previous route are not delivered again.
-            if source.place.is_some() {
+            if source.route.is_some() {
                 source.floor = source.next().saturating_sub(1);
             }
-            source.place = place;
+            source.route = place;
             source.track = None;
             self.promote(at);
         }
@@ -273,12 +273,12 @@ impl Inbound {
 
     /// Makes an SSRC the current one of its route, superseding any other media SSRC there.
     fn promote(&mut self, at: usize) {
-        let place = self.sources.get(at).and_then(|source| source.place);
+        let place = self.sources.get(at).and_then(|source| source.route);
         let media = place.filter(|place| place.role == Role::Media);
         for (other, source) in self.sources.iter_mut().enumerate() {
             if other == at {
                 source.is_current = true;
-            } else if media.is_some() && source.place == media && source.is_current {
+            } else if media.is_some() && source.route == media && source.is_current {
                 source.is_current = false;
                 if let Some(track) = &mut source.track {
                     track.missing.clear(&mut self.stats);
@@ -288,13 +288,13 @@ impl Inbound {
     }
 
     /// The route of an SSRC whose packet arrived.
-    fn place(&mut self, now: Instant, at: usize) -> Result<Place, Refused> {
-        let source = self.sources.get(at).ok_or(Refused::Unplaced)?;
-        let place = source.place.ok_or(Refused::Unplaced)?;
+    fn route(&mut self, now: Instant, at: usize) -> Result<SsrcRoute, ReceiveError> {
+        let source = self.sources.get(at).ok_or(ReceiveError::Unroutable)?;
+        let place = source.route.ok_or(ReceiveError::Unroutable)?;
         if !source.is_current {
             let holder = self.current(place.encoding).map(|holder| holder.last_at);
             if holder.is_some_and(|last_at| now.since(last_at) < SUPERSEDED_FOR) {
-                return Err(Refused::Superseded);
+                return Err(ReceiveError::Superseded);
             }
             self.promote(at);
         }
@@ -302,16 +302,16 @@ impl Inbound {
     }
 
     /// The media SSRC of an encoding.
-    fn current(&self, encoding: EncodingId) -> Option<&Source> {
+    fn current(&self, encoding: EncodingId) -> Option<&SsrcState> {
         self.sources.get(self.position(encoding)?)
     }
 
     fn position(&self, encoding: EncodingId) -> Option<usize> {
-        let place = Some(Place { encoding, role: Role::Media });
-        self.sources.iter().position(|source| source.is_current && source.place == place)
+        let place = Some(SsrcRoute { encoding, role: Role::Media });
+        self.sources.iter().position(|source| source.is_current && source.route == place)
     }
 
-    fn track(&mut self, at: usize) -> Option<&mut Track> {
+    fn track(&mut self, at: usize) -> Option<&mut ReceiveTrack> {
         self.sources.get_mut(at)?.track.as_mut()
     }
 
@@ -319,27 +319,28 @@ impl Inbound {
         &mut self,
         now: Instant,
         at: usize,
-        (number, via): (u64, Via),
-        packet: &Received<'_>,
-        take: &mut impl FnMut(Media<'_>),
-    ) -> Result<(), Refused> {
+        (number, via): (u64, RecoveryMethod),
+        packet: &ReceivedPacket<'_>,
+        take: &mut impl FnMut(MediaPacket<'_>),
+    ) -> Result<(), ReceiveError> {
         let (payload_type, blocks) = match self.payloads.get(packet.payload_type) {
             Some(Payload::Red { primary }) if packet.payload.is_empty() => (primary, None),
             Some(Payload::Red { primary }) => (primary, Some(red::read(packet.payload)?)),
             _ => (packet.payload_type, None),
         };
-        let (kind, hz, resends) = self.payloads.media(payload_type).ok_or(Refused::Unplaced)?;
-        let source = self.sources.get_mut(at).ok_or(Refused::Unplaced)?;
-        let encoding = source.place.ok_or(Refused::Unplaced)?.encoding;
-        if via == Via::Wire {
+        let (kind, hz, resends) =
+            self.payloads.media(payload_type).ok_or(ReceiveError::Unroutable)?;
+        let source = self.sources.get_mut(at).ok_or(ReceiveError::Unroutable)?;
+        let encoding = source.route.ok_or(ReceiveError::Unroutable)?.encoding;
+        if via == RecoveryMethod::Wire {
             source.reception.on_time(now, packet.time, hz);
         }
         let floor = source.floor;
-        let track = source.track.get_or_insert_with(|| Track::new(now, kind, number, floor));
-        (track.kind, track.missing.resends) = (kind, resends);
+        let track = source.track.get_or_insert_with(|| ReceiveTrack::new(now, kind, number, floor));
+        (track.kind, track.missing.nack_support) = (kind, resends);
         let arrival = track.arrive(now, number, via, &mut self.stats);
         track.on_time(number, packet.time);
-        let mut media = Media {
+        let mut media = MediaPacket {
             encoding,
             ssrc: source.ssrc,
             seq: SeqNo(number),
@@ -360,10 +361,10 @@ impl Inbound {
             let older = track.older(number, block.ticks_back, repeated - at);
             let Some(older) = older.filter(|older| track.missing.has(*older)) else { continue };
             if block.payload_type == payload_type
-                && track.arrive(now, older, Via::Red, &mut self.stats).is_some()
+                && track.arrive(now, older, RecoveryMethod::Red, &mut self.stats).is_some()
             {
                 self.stats.packets += 1;
-                take(Media {
+                take(MediaPacket {
                     seq: SeqNo(older),
                     time: RtpTime(packet.time.0.wrapping_sub(block.ticks_back)),
                     marker: false,
@@ -402,7 +403,7 @@ impl Inbound {
     /// Requests a key frame; `false` when nothing of the encoding ever came.
     pub fn request_keyframe(&mut self, encoding: EncodingId) -> bool {
         let track = self.position(encoding).and_then(|at| self.track(at));
-        track.map(Track::want_keyframe).is_some()
+        track.map(ReceiveTrack::want_keyframe).is_some()
     }
 
     /// Statistics since the last call.

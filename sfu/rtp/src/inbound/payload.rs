@@ -12,7 +12,7 @@ pub enum Payload {
         /// Ticks of its clock in a second.
         clock_hz: u32,
         /// Whether the peer answers NACKs.
-        resends: Resends,
+        nack_support: NackSupport,
     },
     /// A retransmission with its own sequence number (RFC 4588).
     Rtx {
@@ -30,15 +30,15 @@ pub enum Payload {
 
 /// Whether a peer answers generic NACK (RFC 4585 section 6.2.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Resends {
+pub enum NackSupport {
     /// It does not.
     #[default]
     Never,
     /// Not signalled in its SDP. Chromium retransmits audio when the answer asks for it, but never
     /// offers to: NACKs are sent until they go unanswered.
-    Unsaid,
+    Unsignalled,
     /// Signalled in its SDP.
-    Said,
+    Signalled,
 }
 
 /// The payload types of one connection.
@@ -66,9 +66,9 @@ impl PayloadTypes {
     }
 
     /// Kind, clock rate and NACK support of a media payload type; `None` for wrappers.
-    pub(super) fn media(&self, payload_type: u8) -> Option<(MediaKind, u32, Resends)> {
+    pub(super) fn media(&self, payload_type: u8) -> Option<(MediaKind, u32, NackSupport)> {
         match self.get(payload_type)? {
-            Payload::Media { kind, clock_hz, resends } => Some((kind, clock_hz, resends)),
+            Payload::Media { kind, clock_hz, nack_support } => Some((kind, clock_hz, nack_support)),
             Payload::Rtx { .. } | Payload::Red { .. } | Payload::Fec => None,
         }
     }

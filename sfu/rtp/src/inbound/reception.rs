@@ -20,14 +20,14 @@ pub(super) struct Reception {
     reported: (u64, u64),
     /// Something came since the last report.
     pub(super) is_heard: bool,
-    clock: Clock,
+    clock: JitterMeter,
     /// The last sender report, and when it came.
     pub(super) sender: Option<(SenderInfo, Instant)>,
 }
 
 /// Interarrival jitter.
 #[derive(Debug, Default)]
-struct Clock {
+struct JitterMeter {
     hz: u32,
     /// Time of the last packet, and how long it took by both clocks.
     last: Option<(RtpTime, u32)>,
@@ -60,7 +60,7 @@ impl Reception {
         let [_, _, _, _, ticks @ ..] = ticks.to_be_bytes();
         let transit = u32::from_be_bytes(ticks).wrapping_sub(time.0);
         if clock.hz != hz {
-            *clock = Clock { hz, last: None, jitter: 0 };
+            *clock = JitterMeter { hz, last: None, jitter: 0 };
         }
         if let Some((last, before)) = clock.last {
             if last == time {

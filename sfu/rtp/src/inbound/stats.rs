@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// Recovered packets, by method.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Repaired {
+pub struct RecoveryCounts {
     /// Retransmitted.
     pub rtx: u64,
     /// Recovered from redundancy in later packets.
@@ -25,9 +25,9 @@ pub struct Stats {
     /// NACKed packets, counting repeats.
     pub nacks: u64,
     /// Packets that were repaired.
-    pub repaired: Repaired,
+    pub repaired: RecoveryCounts,
     /// Duplicates: packets that arrived by more than one method.
-    pub repeated: u64,
+    pub duplicates: u64,
     /// The largest interarrival jitter of any SSRC (RFC 3550 section 6.4.1).
     pub jitter: Duration,
 }

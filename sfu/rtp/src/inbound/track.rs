@@ -9,10 +9,10 @@ use proto::{
 
 use super::{
     Stats,
-    missing::{Closed, Missing, Via},
-    window::{Seen, Window},
+    nack::{NackTracker, Recovery, RecoveryMethod},
+    replay_window::{PacketStatus, ReplayWindow},
 };
-use crate::fec::Decoder;
+use crate::fec::FecDecoder;
 
 /// After silence this long, with as many packets missing, nothing is NACKed: a key frame is here
 /// before them.
@@ -27,29 +27,29 @@ const COPY_AFTER: Duration = Duration::from_millis(25);
 const TICKS_MAX: u32 = 5_760;
 
 #[derive(Debug)]
-pub(super) struct Track {
+pub(super) struct ReceiveTrack {
     pub(super) kind: MediaKind,
-    have: Window,
-    pub(super) missing: Missing,
+    have: ReplayWindow,
+    pub(super) missing: NackTracker,
     /// When the last packet came.
     pub(super) last_at: Instant,
-    pub(super) keyframe: Keyframe,
+    pub(super) keyframe: PendingKeyframeRequest,
     /// Keeps packets once FEC for them has come.
-    pub(super) fec: Option<Box<Decoder>>,
+    pub(super) fec: Option<Box<FecDecoder>>,
     /// The newest packet, and the ticks from one to the next.
     newest: (u64, RtpTime),
     ticks: Option<u32>,
 }
 
-impl Track {
+impl ReceiveTrack {
     /// A track that begins at `number`; nothing below `floor` is taken.
     pub(super) fn new(now: Instant, kind: MediaKind, number: u64, floor: u64) -> Self {
         Self {
             kind,
-            have: Window::starting_at(number, floor),
-            missing: Missing::default(),
+            have: ReplayWindow::starting_at(number, floor),
+            missing: NackTracker::default(),
             last_at: now,
-            keyframe: Keyframe::default(),
+            keyframe: PendingKeyframeRequest::default(),
             fec: None,
             newest: (number, RtpTime(0)),
             ticks: None,
@@ -73,11 +73,11 @@ impl Track {
         &mut self,
         now: Instant,
         number: u64,
-        via: Via,
+        via: RecoveryMethod,
         stats: &mut Stats,
-    ) -> Option<Closed> {
-        let closed = match self.have.look(number) {
-            Seen::Ahead => {
+    ) -> Option<Recovery> {
+        let closed = match self.have.status(number) {
+            PacketStatus::Ahead => {
                 let gap = self.next()..number;
                 let len = number - self.next();
                 if len > OUTAGE_PACKETS && now.since(self.last_at) > OUTAGE {
@@ -88,17 +88,17 @@ impl Track {
                 } else {
                     self.missing.open(now, gap, stats);
                 }
-                Closed { was_repaired: via != Via::Wire, round_trip: None }
+                Recovery { was_repaired: via != RecoveryMethod::Wire, round_trip: None }
             }
-            Seen::Not => self.missing.close(now, number, via, stats),
-            Seen::Before => {
-                stats.repeated += 1;
-                if via == Via::Wire {
+            PacketStatus::Missing => self.missing.close(now, number, via, stats),
+            PacketStatus::Duplicate => {
+                stats.duplicates += 1;
+                if via == RecoveryMethod::Wire {
                     self.missing.on_needless_repair();
                 }
                 return None;
             }
-            Seen::Old => return None,
+            PacketStatus::Old => return None,
         };
         self.have.note(number);
         self.last_at = now;
@@ -136,21 +136,21 @@ impl Track {
 
 /// A request for a key frame that waits to be sent.
 #[derive(Debug, Default)]
-pub(super) struct Keyframe {
+pub(super) struct PendingKeyframeRequest {
     due: Option<Instant>,
     /// Copies that went out.
     asked: u32,
     last_at: Option<Instant>,
 }
 
-impl Keyframe {
+impl PendingKeyframeRequest {
     pub(super) fn due_at(&self) -> Option<Instant> {
         let free_at = self.last_at.filter(|_| self.asked == 0).map(|at| at + KEYFRAME_EVERY);
         self.due.map(|due| due.max(free_at.unwrap_or(due)))
     }
 
     /// Notes that one of `copies` requests went out.
-    pub(super) fn on_asked(&mut self, now: Instant, copies: u32) {
+    pub(super) fn on_request_sent(&mut self, now: Instant, copies: u32) {
         self.asked += 1;
         self.last_at = Some(now);
         self.due = (self.asked < copies).then(|| now + COPY_AFTER);

@@ -3,23 +3,24 @@
 use proto::media::SeqNo;
 
 use super::{
-    Datagrams, Exit, StreamId, low_bits, sent,
-    shelf::{Shelf, Weigh},
+    Datagrams, SendContext, StreamId,
+    chunked_ring::{ChunkedRing, HeapSize},
+    low_bits, sent,
 };
 
 /// Chunks of numbers remembered at most: three seconds of 2700 packets a second.
-const PIECES_MAX: usize = 128;
+const CHUNKS_MAX: usize = 128;
 
 /// A packet in flight.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Flight {
+pub(super) struct InFlightPacket {
     pub(super) stream: StreamId,
     /// The low 16 bits of the packet's number on its stream.
     pub(super) low: u16,
-    pub(super) freight: Freight,
+    pub(super) content: InFlightContent,
 }
 
-impl Weigh for Flight {
+impl HeapSize for InFlightPacket {
     fn bytes(&self) -> usize {
         0
     }
@@ -27,30 +28,30 @@ impl Weigh for Flight {
 
 /// The purpose of a packet in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Freight {
+pub(super) enum InFlightContent {
     /// Media, sent for the first time.
     Media,
     /// A retransmission.
-    Repair,
+    Retransmission,
     /// FEC; never retransmitted.
-    Parity,
+    Fec,
 }
 
 /// Packets by transport-wide number, as many as may still get feedback.
 #[derive(Debug)]
-pub(super) struct Flights {
-    sent: Shelf<Flight, PIECES_MAX>,
+pub(super) struct InFlightPackets {
+    sent: ChunkedRing<InFlightPacket, CHUNKS_MAX>,
     /// Counts from 1: 0 is no packet.
     next: u64,
 }
 
-impl Default for Flights {
+impl Default for InFlightPackets {
     fn default() -> Self {
-        Self { sent: Shelf::default(), next: 1 }
+        Self { sent: ChunkedRing::default(), next: 1 }
     }
 }
 
-impl Flights {
+impl InFlightPackets {
     /// The number the next packet will carry.
     #[expect(clippy::cast_possible_truncation, reason = "the low 16 bits are what is carried")]
     pub(super) const fn next(&self) -> u16 {
@@ -64,12 +65,12 @@ impl Flights {
 
     /// Notes that the datagram that begins at `start` left, under a number of its own if it is
     /// `counted`.
-    pub(super) fn depart<D: Datagrams>(
+    pub(super) fn on_sent<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
+        exit: &mut SendContext<'_, D>,
         start: usize,
         (stream, seq): (StreamId, SeqNo),
-        freight: Freight,
+        content: InFlightContent,
         counted: bool,
     ) {
         let now = exit.now;
@@ -82,13 +83,13 @@ impl Flights {
             }
         }
         if counted {
-            self.sent.put(now, self.next, Flight { stream, low: low_bits(seq), freight });
+            self.sent.put(now, self.next, InFlightPacket { stream, low: low_bits(seq), content });
             self.next += 1;
         }
     }
 
     /// The packet that carried a number.
-    pub(super) fn get(&mut self, number: u64) -> Option<Flight> {
+    pub(super) fn get(&mut self, number: u64) -> Option<InFlightPacket> {
         self.sent.get_mut(number).copied()
     }
 }

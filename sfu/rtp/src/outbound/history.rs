@@ -9,12 +9,12 @@ use proto::{
 
 use super::{
     Content, Packet, Patch,
-    moment::Moment,
-    shelf::{Shelf, Weigh},
+    chunked_ring::{ChunkedRing, HeapSize},
+    compact_instant::CompactInstant,
 };
 
 /// Chunks of packets kept at most: three seconds of 2700 packets a second.
-const PIECES_MAX: usize = 128;
+const CHUNKS_MAX: usize = 128;
 
 /// Bytes of packets kept at most: three seconds of 8 Mbit/s. The payloads are shared among
 /// subscribers.
@@ -26,14 +26,14 @@ const KEPT_FOR: Duration = Duration::from_secs(3);
 /// The data needed to retransmit a packet. The content is shared among subscribers. Each subscriber
 /// keeps a thousand of these for each camera: every byte counts.
 #[derive(Clone, Debug)]
-pub(super) struct Kept {
+pub(super) struct StoredPacket {
     pub(super) time: RtpTime,
     /// When it was last sent.
-    pub(super) sent_at: Moment,
+    pub(super) sent_at: CompactInstant,
     pub(super) content: Arc<Content>,
     pub(super) patch: Patch,
     pub(super) payload_type: u8,
-    pub(super) repair_type: Option<NonZeroU8>,
+    pub(super) rtx_type: Option<NonZeroU8>,
     pub(super) marker: bool,
     /// Other frames depend on it.
     pub(super) is_base: bool,
@@ -43,15 +43,15 @@ pub(super) struct Kept {
     pub(super) missed: u8,
 }
 
-impl Kept {
+impl StoredPacket {
     pub(super) fn of(now: Instant, packet: &Packet<'_>) -> Self {
         Self {
             time: packet.time,
-            sent_at: Moment::of(now),
+            sent_at: CompactInstant::of(now),
             content: Arc::clone(packet.content),
             patch: packet.patch,
             payload_type: packet.payload_type,
-            repair_type: packet.repair_type.and_then(NonZeroU8::new),
+            rtx_type: packet.rtx_type.and_then(NonZeroU8::new),
             marker: packet.marker,
             is_base: packet.is_base,
             arrived: false,
@@ -60,7 +60,7 @@ impl Kept {
     }
 }
 
-impl Weigh for Kept {
+impl HeapSize for StoredPacket {
     fn bytes(&self) -> usize {
         self.content.payload.len() + size_of::<Self>()
     }
@@ -68,34 +68,34 @@ impl Weigh for Kept {
 
 /// The packets of one stream.
 #[derive(Debug, Default)]
-pub(super) struct History {
-    packets: Shelf<Kept, PIECES_MAX, BYTES_MAX>,
+pub(super) struct PacketHistory {
+    packets: ChunkedRing<StoredPacket, CHUNKS_MAX, BYTES_MAX>,
     newest: Option<(Instant, SeqNo)>,
     /// The newest packet when all others were let go.
     rested: Option<SeqNo>,
 }
 
-impl History {
+impl PacketHistory {
     /// Keeps a packet.
-    pub(super) fn keep(&mut self, now: Instant, seq: SeqNo, kept: Kept) {
+    pub(super) fn store(&mut self, now: Instant, seq: SeqNo, kept: StoredPacket) {
         if self.newest.is_none_or(|(_, newest)| newest < seq) {
             self.newest = Some((now, seq));
         }
         self.packets.put(now, seq.0, kept);
     }
 
-    pub(super) fn get_mut(&mut self, seq: SeqNo) -> Option<&mut Kept> {
+    pub(super) fn get_mut(&mut self, seq: SeqNo) -> Option<&mut StoredPacket> {
         self.packets.get_mut(seq.0)
     }
 
     /// Takes a packet out.
-    pub(super) fn take(&mut self, seq: SeqNo) -> Option<Kept> {
+    pub(super) fn take(&mut self, seq: SeqNo) -> Option<StoredPacket> {
         self.packets.take(seq.0)
     }
 
     /// Drops all but the newest packet once they have expired: on an idle stream nothing else
     /// evicts them.
-    pub(super) fn rest(&mut self, now: Instant) {
+    pub(super) fn expire(&mut self, now: Instant) {
         let Some((at, seq)) = self.newest.filter(|(at, _)| now.since(*at) >= KEPT_FOR) else {
             return;
         };
@@ -104,7 +104,7 @@ impl History {
             let newest = self.take(seq);
             self.packets.clear();
             if let Some(newest) = newest {
-                self.keep(at, seq, newest);
+                self.store(at, seq, newest);
             }
         }
     }

@@ -7,22 +7,22 @@
 //!
 //! Hot path: [`Outbound::send`].
 
+mod chunked_ring;
+mod compact_instant;
+mod fec;
 mod flight;
 mod history;
-mod lateness;
-mod moment;
-mod parity;
 mod patch;
 mod path;
 mod playout;
-mod repair;
 mod report;
-mod shelf;
+mod retransmit;
 mod stream;
+mod upstream_delay;
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
-pub use parity::ParitySpec;
+pub use fec::FecConfig;
 pub use patch::Patch;
 pub use path::Path;
 use proto::{
@@ -31,16 +31,16 @@ use proto::{
 };
 
 use self::{
-    flight::{Flights, Freight},
-    history::Kept,
-    moment::Moment,
+    compact_instant::CompactInstant,
+    flight::{InFlightContent, InFlightPackets},
+    history::StoredPacket,
     path::AHEAD_SPACING,
-    repair::{Reason, Repairs, Spent},
+    retransmit::{Reason, Retransmissions, RetransmitRate},
     stream::Stream,
 };
 use crate::{
-    congestion::{Estimator, Pacer, Sent},
-    packet::{AudioLevel, ExtensionIds, Extensions, Fixed, write_header},
+    congestion::{Estimator, Pacer, SentPacket},
+    packet::{AudioLevel, ExtensionIds, Extensions, FixedHeader, write_header},
     srtp::Sealer,
 };
 
@@ -63,9 +63,9 @@ pub struct Spec {
     /// Its SSRC.
     pub ssrc: Ssrc,
     /// Its RTX SSRC (RFC 4588), if negotiated.
-    pub repair: Option<Ssrc>,
+    pub rtx: Option<Ssrc>,
     /// Its FEC parameters, if negotiated.
-    pub parity: Option<ParitySpec>,
+    pub fec: Option<FecConfig>,
     /// Audio or video.
     pub kind: MediaKind,
     /// Its media section.
@@ -80,12 +80,12 @@ pub struct Content {
     /// The payload as it came.
     pub payload: Arc<[u8]>,
     /// Forwarded header extensions.
-    pub carried: Carried,
+    pub extensions: ForwardedExtensions,
 }
 
 /// Header extension values forwarded from the publisher to all subscribers.
 #[derive(Clone, Debug, Default)]
-pub struct Carried {
+pub struct ForwardedExtensions {
     /// Audio level (RFC 6464).
     pub audio_level: Option<AudioLevel>,
     /// Video orientation (3GPP TS 26.114 section 7.4.5).
@@ -124,7 +124,7 @@ pub struct Packet<'a> {
     /// Payload type of its codec on this stream.
     pub payload_type: u8,
     /// RTX payload type.
-    pub repair_type: Option<u8>,
+    pub rtx_type: Option<u8>,
     /// RED payload type (RFC 2198), for audio.
     pub red_type: Option<u8>,
     /// Extended sequence number; the first of a stream is below 65536.
@@ -154,27 +154,27 @@ pub trait Datagrams {
 }
 
 /// Context for sending: current time, SRTP keys, output buffer and congestion control.
-pub struct Exit<'a, D> {
+pub struct SendContext<'a, D> {
     /// The current time.
     pub now: Instant,
     /// The keys.
     pub sealer: &'a Sealer,
     /// Congestion control, if enabled.
-    pub control: Option<&'a mut Control>,
+    pub control: Option<&'a mut CongestionControl>,
     /// Where datagrams go.
     pub out: &'a mut D,
 }
 
 /// Congestion control of the path.
 #[derive(Debug)]
-pub struct Control {
+pub struct CongestionControl {
     /// The bandwidth estimator.
     pub estimator: Estimator,
     /// The pacer.
     pub pacer: Pacer,
 }
 
-impl<D> Exit<'_, D> {
+impl<D> SendContext<'_, D> {
     fn may_send(&mut self) -> bool {
         self.control.as_mut().is_none_or(|control| control.pacer.may_send(self.now))
     }
@@ -182,7 +182,7 @@ impl<D> Exit<'_, D> {
 
 /// A packet could not be sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unsent {
+pub enum SendError {
     /// There is no such stream.
     #[error("there is no such stream")]
     NoStream,
@@ -198,19 +198,19 @@ pub enum Unsent {
 #[derive(Debug, Default)]
 pub struct Outbound {
     streams: Vec<Option<Stream>>,
-    flights: Flights,
+    flights: InFlightPackets,
     /// Packets that wait for the pacer, in order.
     queue: VecDeque<(StreamId, SeqNo)>,
-    repairs: Repairs,
+    repairs: Retransmissions,
     /// What was last known of the path.
     path: Path,
     /// Extra copies of each audio packet where RED is unavailable.
     sound_copies: u32,
     /// Proactive copies of each video packet, sent before any loss is reported.
     copies_ahead: u32,
-    spent: Spent,
+    spent: RetransmitRate,
     /// Packets the client NACKed since the count was last taken.
-    asked: u64,
+    nack_count: u64,
 }
 
 impl Outbound {
@@ -228,7 +228,7 @@ impl Outbound {
             Some(stream) if stream.spec.ssrc == spec.ssrc => stream.spec = spec,
             place => {
                 let stream = place.insert(Stream::new(spec));
-                stream.protect(self.path.parity_every());
+                stream.protect(self.path.fec_group_size());
                 // What waits is of the former stream: under its numbers, packets of this one would
                 // be sealed twice.
                 self.queue.retain(|(waiting, _)| *waiting != id);
@@ -246,7 +246,7 @@ impl Outbound {
     /// The stream with this media or RTX SSRC.
     #[must_use]
     pub fn find(&self, ssrc: Ssrc) -> Option<StreamId> {
-        let is = |stream: &Stream| stream.spec.ssrc == ssrc || stream.spec.repair == Some(ssrc);
+        let is = |stream: &Stream| stream.spec.ssrc == ssrc || stream.spec.rtx == Some(ssrc);
         let index = self.streams.iter().position(|stream| stream.as_ref().is_some_and(is))?;
         u16::try_from(index).ok().map(StreamId)
     }
@@ -259,21 +259,21 @@ impl Outbound {
             |stream: &Stream| stream.history.newest().is_some_and(|(at, _)| now.since(at) < LIVELY);
         let is_shown = self.streams.iter().flatten().any(shows);
         self.sound_copies = if is_shown { path.sound_copies() } else { 0 };
-        self.copies_ahead = path.copies_ahead();
+        self.copies_ahead = path.proactive_copies();
         for stream in self.streams.iter_mut().flatten() {
-            stream.protect(path.parity_every());
-            stream.playout.follow(now, path, stream.lateness.spread());
+            stream.protect(path.fec_group_size());
+            stream.playout.follow(now, path, stream.upstream_delay.spread());
         }
     }
 
     /// Drops expired packets of idle streams.
     pub fn forget(&mut self, now: Instant) {
-        self.streams.iter_mut().flatten().for_each(|stream| stream.history.rest(now));
+        self.streams.iter_mut().flatten().for_each(|stream| stream.history.expire(now));
     }
 
     /// How many packets the client NACKed since the last call.
-    pub const fn take_asked(&mut self) -> u64 {
-        std::mem::replace(&mut self.asked, 0)
+    pub const fn take_nack_count(&mut self) -> u64 {
+        std::mem::replace(&mut self.nack_count, 0)
     }
 
     /// Sends a packet, now or when the path may take it. Audio does not wait.
@@ -282,43 +282,43 @@ impl Outbound {
     /// See [`SendError`].
     pub fn send<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
+        exit: &mut SendContext<'_, D>,
         id: StreamId,
         packet: &Packet<'_>,
-    ) -> Result<(), Unsent> {
+    ) -> Result<(), SendError> {
         let place = self.streams.get_mut(usize::from(id.0));
-        let stream = place.and_then(Option::as_mut).ok_or(Unsent::NoStream)?;
+        let stream = place.and_then(Option::as_mut).ok_or(SendError::NoStream)?;
         stream.observe(exit.now, packet);
         if stream.spec.kind == MediaKind::Audio {
-            stream.send_sound(exit, &mut self.flights, id, packet, self.path.repeated())?;
+            stream.send_sound(exit, &mut self.flights, id, packet, self.path.red_depth())?;
             if packet.red_type.is_none() {
                 let (copies, spacing) = (self.sound_copies, self.path.spacing());
                 self.repairs.push_copies(exit.now + spacing, (id, packet.seq), copies, spacing);
             }
             return Ok(());
         }
-        let kept = Kept::of(exit.now, packet);
+        let kept = StoredPacket::of(exit.now, packet);
         if self.queue.is_empty() && exit.may_send() {
             stream.write(exit, &mut self.flights, (id, packet.seq), &kept)?;
-            self.spent.add(stream.send_parity(exit, &mut self.flights, id, packet.seq));
+            self.spent.add(stream.send_fec(exit, &mut self.flights, id, packet.seq));
         } else if self.queue.len() < QUEUE_MAX {
             self.queue.push_back((id, packet.seq));
         } else {
-            return Err(Unsent::QueueFull);
+            return Err(SendError::QueueFull);
         }
-        stream.history.keep(exit.now, packet.seq, kept);
+        stream.history.store(exit.now, packet.seq, kept);
         let (packet, copies) = ((id, packet.seq), self.copies_ahead);
         self.repairs.push_copies(exit.now + AHEAD_SPACING, packet, copies, AHEAD_SPACING);
         Ok(())
     }
 
     /// Sends queued packets as the pacer allows: retransmissions first, as they are the oldest.
-    pub fn flush<D: Datagrams>(&mut self, exit: &mut Exit<'_, D>) {
+    pub fn flush<D: Datagrams>(&mut self, exit: &mut SendContext<'_, D>) {
         while !self.is_idle(exit.now) && exit.may_send() {
             if let Some((id, seq, reason)) = self.repairs.pop(exit.now) {
                 match reason {
-                    Reason::Missed => _ = self.resend(exit, id, seq),
-                    Reason::Doubt => self.doubt(exit, id, seq),
+                    Reason::Missed => _ = self.retransmit(exit, id, seq),
+                    Reason::Unacknowledged => self.assume_lost(exit, id, seq),
                 }
             } else if let Some((id, seq)) = self.queue.pop_front() {
                 self.send_queued(exit, id, seq);
@@ -331,21 +331,26 @@ impl Outbound {
         self.queue.is_empty() && self.repairs.next_at().is_none_or(|at| at > now)
     }
 
-    fn send_queued<D: Datagrams>(&mut self, exit: &mut Exit<'_, D>, id: StreamId, seq: SeqNo) {
+    fn send_queued<D: Datagrams>(
+        &mut self,
+        exit: &mut SendContext<'_, D>,
+        id: StreamId,
+        seq: SeqNo,
+    ) {
         let place = self.streams.get_mut(usize::from(id.0));
         let Some(stream) = place.and_then(Option::as_mut) else { return };
         // The entry leaves the history while it is written, and comes back with the time it really
         // left.
         let Some(mut kept) = stream.history.take(seq) else { return };
-        kept.sent_at = Moment::of(exit.now);
+        kept.sent_at = CompactInstant::of(exit.now);
         // One that cannot be sealed is as good as lost: the client asks for it.
         let _ = stream.write(exit, &mut self.flights, (id, seq), &kept);
-        self.spent.add(stream.send_parity(exit, &mut self.flights, id, seq));
-        stream.history.keep(exit.now, seq, kept);
+        self.spent.add(stream.send_fec(exit, &mut self.flights, id, seq));
+        stream.history.store(exit.now, seq, kept);
     }
 
     /// Pads a probe with retransmissions of recent packets, which may also recover losses.
-    fn pad<D: Datagrams>(&mut self, exit: &mut Exit<'_, D>) {
+    fn pad<D: Datagrams>(&mut self, exit: &mut SendContext<'_, D>) {
         while self.is_idle(exit.now) {
             let now = exit.now;
             let wanted = exit.control.as_mut().map_or(0, |control| control.pacer.padding(now));
@@ -353,10 +358,10 @@ impl Outbound {
                 return;
             }
             let Some((id, seq)) = self.newest() else { return };
-            if !self.fill(exit, id, seq) {
+            if !self.send_as_padding(exit, id, seq) {
                 // Tried again at once, it would go no better.
                 if let Some(control) = &mut exit.control {
-                    control.pacer.give_up_probe();
+                    control.pacer.abort_probe();
                 }
                 return;
             }
@@ -366,7 +371,7 @@ impl Outbound {
     /// The packet sent last of those that can be retransmitted as padding.
     fn newest(&self) -> Option<(StreamId, SeqNo)> {
         let newest = self.streams.iter().enumerate().filter_map(|(index, stream)| {
-            let stream = stream.as_ref().filter(|stream| stream.spec.repair.is_some())?;
+            let stream = stream.as_ref().filter(|stream| stream.spec.rtx.is_some())?;
             Some((stream.history.newest()?, u16::try_from(index).ok().map(StreamId)?))
         });
         newest.max().map(|((_, seq), id)| (id, seq))
@@ -374,7 +379,7 @@ impl Outbound {
 
     /// When [`Self::flush`] has something to do.
     #[must_use]
-    pub fn due_at(&self, now: Instant, control: Option<&Control>) -> Option<Instant> {
+    pub fn due_at(&self, now: Instant, control: Option<&CongestionControl>) -> Option<Instant> {
         let repair = self.repairs.next_at();
         // A probe goes on with padding where there is nothing else to send.
         let probes = control.is_some_and(|control| control.pacer.active_probe().is_some());
@@ -389,13 +394,13 @@ impl Stream {
     /// Writes a packet for the first time.
     fn write<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
-        flights: &mut Flights,
+        exit: &mut SendContext<'_, D>,
+        flights: &mut InFlightPackets,
         (id, seq): (StreamId, SeqNo),
-        kept: &Kept,
-    ) -> Result<(), Unsent> {
-        let capture_time = kept.content.carried.abs_capture_time.as_ref();
-        let playout_delay = self.playout.say(exit.now, kept.time);
+        kept: &StoredPacket,
+    ) -> Result<(), SendError> {
+        let capture_time = kept.content.extensions.abs_capture_time.as_ref();
+        let playout_delay = self.playout.next_extension(exit.now, kept.time);
         let extensions = Extensions {
             abs_capture_time: capture_time.map(CaptureTime::as_slice),
             playout_delay,
@@ -404,7 +409,7 @@ impl Stream {
         // A retransmission carries none of these.
         let is_plain =
             extensions.mid.is_none() && capture_time.is_none() && playout_delay.is_none();
-        let fixed = Fixed {
+        let fixed = FixedHeader {
             payload_type: kept.payload_type,
             marker: kept.marker,
             seq: low_bits(seq),
@@ -417,12 +422,12 @@ impl Stream {
         let payload_at = buffer.len();
         buffer.extend_from_slice(&kept.content.payload);
         kept.patch.apply(buffer, payload_at);
-        if let Some(parity) = self.parity.as_mut().filter(|_| is_plain) {
+        if let Some(parity) = self.fec.as_mut().filter(|_| is_plain) {
             let packet = buffer.get(start..).unwrap_or_default();
             parity.cover(packet, &self.spec.ids, kept.is_base, kept.marker);
         }
         seal(exit, start, header_len, seq)?;
-        flights.depart(exit, start, (id, seq), Freight::Media, self.is_counted());
+        flights.on_sent(exit, start, (id, seq), InFlightContent::Media, self.has_transport_seq());
         exit.out.cut(start);
         Ok(())
     }
@@ -430,15 +435,15 @@ impl Stream {
 
 /// Seals the datagram that begins at `start`; one that cannot be sealed is taken back.
 fn seal<D: Datagrams>(
-    exit: &mut Exit<'_, D>,
+    exit: &mut SendContext<'_, D>,
     start: usize,
     header_len: usize,
     index: SeqNo,
-) -> Result<(), Unsent> {
+) -> Result<(), SendError> {
     let sealed = exit.sealer.seal_rtp(exit.out.bytes(), start, header_len, index);
     if sealed.is_err() {
         exit.out.bytes().truncate(start);
-        return Err(Unsent::Sealing);
+        return Err(SendError::Sealing);
     }
     Ok(())
 }
@@ -450,8 +455,8 @@ const fn low_bits(seq: SeqNo) -> u16 {
 }
 
 /// What was sent, for the estimator.
-fn sent(seq: u64, at: Instant, bytes: usize, probe: Option<u16>) -> Sent {
-    Sent { seq, at, bytes: u16::try_from(bytes).unwrap_or(u16::MAX), probe }
+fn sent(seq: u64, at: Instant, bytes: usize, probe: Option<u16>) -> SentPacket {
+    SentPacket { seq, at, bytes: u16::try_from(bytes).unwrap_or(u16::MAX), probe }
 }
 
 #[cfg(test)]

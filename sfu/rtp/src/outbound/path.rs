@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::{playout::DELAY_MAX, stream::REPEATED_MAX};
+use super::{playout::DELAY_MAX, stream::RED_DEPTH_MAX};
 
 /// Copies of one retransmission lie this far apart, as a share of the round trip and in bounds:
 /// losses come in bursts.
@@ -46,7 +46,7 @@ impl Path {
 
     /// Proactive copies of each video packet, for paths where a NACK takes longer than viewers
     /// wait.
-    pub(super) fn copies_ahead(&self) -> u32 {
+    pub(super) fn proactive_copies(&self) -> u32 {
         match self.loss {
             _ if self.is_congested || self.repairs_take() <= DELAY_MAX => 0,
             loss if loss < 0.15 => 2,
@@ -56,13 +56,13 @@ impl Path {
     }
 
     /// The time by which feedback on a packet has arrived, unless it was lost.
-    pub(super) fn answered_after(&self) -> Duration {
+    pub(super) fn feedback_timeout(&self) -> Duration {
         self.round_trip + FEEDBACK_EVERY
     }
 
     /// Video packets per FEC packet; half as many for packets that others depend on. Under heavy
     /// loss a group usually loses two, and copies work better.
-    pub(super) const fn parity_every(&self) -> Option<u16> {
+    pub(super) const fn fec_group_size(&self) -> Option<u16> {
         match self.loss {
             _ if self.is_congested => None,
             loss if loss < 0.01 => None,
@@ -75,19 +75,19 @@ impl Path {
 
     /// RED depth: earlier packets repeated in each audio packet.
     #[must_use]
-    pub const fn repeated(&self) -> usize {
+    pub const fn red_depth(&self) -> usize {
         match self.loss {
             loss if loss < 0.02 => 0,
             loss if loss < 0.08 => 1,
             loss if loss < 0.20 || self.is_congested => 2,
             loss if loss < 0.45 => 4,
-            _ => REPEATED_MAX,
+            _ => RED_DEPTH_MAX,
         }
     }
 
     /// Extra copies of each audio packet for clients without RED (Firefox).
     pub(super) fn sound_copies(&self) -> u32 {
-        if self.is_congested { 0 } else { u32::try_from(self.repeated()).unwrap_or(0) }
+        if self.is_congested { 0 } else { u32::try_from(self.red_depth()).unwrap_or(0) }
     }
 
     /// How far apart copies are sent.

@@ -19,7 +19,7 @@ const WAIT_MAX: u16 = 1_000;
 const SHORTER_AFTER: Duration = Duration::from_secs(10);
 
 /// Browsers keep the last value: it is repeated at this interval so that one copy arrives.
-const SAID_EVERY: Duration = Duration::from_millis(200);
+const SIGNAL_EVERY: Duration = Duration::from_millis(200);
 
 impl Path {
     /// Time that retransmission takes: rounds of NACKs, each less likely to succeed as loss grows.
@@ -37,19 +37,19 @@ impl Path {
 
 /// The delay of one stream.
 #[derive(Debug, Default)]
-pub(super) struct Playout {
+pub(super) struct PlayoutDelay {
     delay: Duration,
     /// When it was last needed.
     needed_at: Instant,
     /// A non-zero delay was signalled once, so a return to zero must be signalled too.
-    is_told: bool,
+    is_signalled: bool,
     /// When it is next signalled.
-    say_at: Instant,
+    signal_at: Instant,
     /// The frame that was sent last.
-    picture: Option<RtpTime>,
+    frame: Option<RtpTime>,
 }
 
-impl Playout {
+impl PlayoutDelay {
     /// Follows the path, and by how much some packets come later than others before they are sent.
     pub(super) fn follow(&mut self, now: Instant, path: &Path, spread: Duration) {
         let wanted = (path.repairs_take() + spread).min(DELAY_MAX);
@@ -59,20 +59,20 @@ impl Playout {
             self.needed_at = now;
         }
         if is_short || !is_needed && now.since(self.needed_at) >= SHORTER_AFTER {
-            (self.delay, self.needed_at, self.is_told) = (wanted, now, true);
-            self.say_at = now;
+            (self.delay, self.needed_at, self.is_signalled) = (wanted, now, true);
+            self.signal_at = now;
         }
     }
 
     /// The extension value for the next packet, in units of 10 ms
     /// (<http://www.webrtc.org/experiments/rtp-hdrext/playout-delay>): browsers look at the first
     /// of each frame. Nothing while no delay was ever needed.
-    pub(super) fn say(&mut self, now: Instant, picture: RtpTime) -> Option<(u16, u16)> {
-        let is_first = self.picture.replace(picture) != Some(picture);
-        if !is_first || !self.is_told || now < self.say_at {
+    pub(super) fn next_extension(&mut self, now: Instant, picture: RtpTime) -> Option<(u16, u16)> {
+        let is_first = self.frame.replace(picture) != Some(picture);
+        if !is_first || !self.is_signalled || now < self.signal_at {
             return None;
         }
-        self.say_at = now + SAID_EVERY;
+        self.signal_at = now + SIGNAL_EVERY;
         let units = u16::try_from(self.delay.as_millis() / 10).unwrap_or(WAIT_MAX);
         Some((units, WAIT_MAX))
     }

@@ -11,58 +11,58 @@ use proto::{
 };
 
 use super::{
-    Carried, Datagrams, Exit, Packet, Spec, StreamId, Unsent,
-    flight::{Flights, Freight},
-    history::{History, Kept},
-    lateness::Lateness,
+    Datagrams, ForwardedExtensions, Packet, SendContext, SendError, Spec, StreamId,
+    compact_instant::CompactInstant,
+    fec::FecStage,
+    flight::{InFlightContent, InFlightPackets},
+    history::{PacketHistory, StoredPacket},
     low_bits,
-    moment::Moment,
-    parity::Parity,
-    playout::Playout,
+    playout::PlayoutDelay,
     report::Report,
     seal,
+    upstream_delay::UpstreamDelay,
 };
 use crate::{
-    packet::{Extensions, Fixed, write_header},
+    packet::{Extensions, FixedHeader, write_header},
     red,
 };
 
 /// Audio packets kept for retransmission: 1.3 s at 20 ms.
-const SOUNDS_MAX: usize = 64;
+const AUDIO_HISTORY_MAX: usize = 64;
 
 /// Earlier packets that one audio packet repeats at most.
-pub(super) const REPEATED_MAX: usize = 8;
+pub(super) const RED_DEPTH_MAX: usize = 8;
 
 /// Total payload of one RED packet: with headers it fits every path's MTU. Larger packets are lost,
 /// not fragmented.
-const REPEATING_BYTES_MAX: usize = 1_100;
+const RED_BYTES_MAX: usize = 1_100;
 
 /// An audio packet as it was sent.
 #[derive(Debug, Default)]
-struct Sound {
+struct SentAudio {
     seq: SeqNo,
     /// The transport-wide number that it carries, if it carries one.
     number: Option<u64>,
     sealed: Vec<u8>,
-    sent_at: Moment,
+    sent_at: CompactInstant,
 }
 
 /// A stream and what is remembered of it.
 #[derive(Debug)]
 pub(super) struct Stream {
     pub(super) spec: Spec,
-    pub(super) history: History,
+    pub(super) history: PacketHistory,
     pub(super) report: Report,
     /// Next RTX sequence number.
-    pub(super) repair_seq: SeqNo,
+    pub(super) rtx_seq: SeqNo,
     /// Next FEC sequence number.
-    pub(super) parity_seq: SeqNo,
-    pub(super) parity: Option<Box<Parity>>,
-    pub(super) playout: Playout,
-    pub(super) lateness: Lateness,
+    pub(super) fec_seq: SeqNo,
+    pub(super) fec: Option<Box<FecStage>>,
+    pub(super) playout: PlayoutDelay,
+    pub(super) upstream_delay: UpstreamDelay,
     /// The client has reported on the stream: it knows to which section it belongs.
     pub(super) is_known: bool,
-    sounds: Vec<Sound>,
+    sounds: Vec<SentAudio>,
     sounds_newest: SeqNo,
     /// The latest audio packets, newest last, for RED.
     latest: VecDeque<(RtpTime, Arc<[u8]>)>,
@@ -72,13 +72,13 @@ impl Stream {
     pub(super) fn new(spec: Spec) -> Self {
         Self {
             spec,
-            history: History::default(),
+            history: PacketHistory::default(),
             report: Report::default(),
-            repair_seq: SeqNo(1),
-            parity_seq: SeqNo(1),
-            parity: None,
-            playout: Playout::default(),
-            lateness: Lateness::default(),
+            rtx_seq: SeqNo(1),
+            fec_seq: SeqNo(1),
+            fec: None,
+            playout: PlayoutDelay::default(),
+            upstream_delay: UpstreamDelay::default(),
             is_known: false,
             sounds: Vec::new(),
             sounds_newest: SeqNo(0),
@@ -87,24 +87,28 @@ impl Stream {
     }
 
     /// Whether its packets carry transport-wide numbers.
-    pub(super) const fn is_counted(&self) -> bool {
+    pub(super) const fn has_transport_seq(&self) -> bool {
         self.spec.ids.transport_seq != 0
     }
 
     pub(super) fn observe(&mut self, now: Instant, packet: &Packet<'_>) {
         let late_us = self.report.on_packet(now, packet);
         if self.spec.kind == MediaKind::Video {
-            self.lateness.note(packet.time, late_us);
+            self.upstream_delay.note(packet.time, late_us);
         }
     }
 
     /// The extensions that a packet has each time it is written.
-    pub(super) fn extensions<'a>(&'a self, kept: &'a Kept, flights: &Flights) -> Extensions<'a> {
+    pub(super) fn extensions<'a>(
+        &'a self,
+        kept: &'a StoredPacket,
+        flights: &InFlightPackets,
+    ) -> Extensions<'a> {
         Extensions {
-            transport_seq: self.is_counted().then(|| flights.next()),
+            transport_seq: self.has_transport_seq().then(|| flights.next()),
             mid: (!self.is_known).then(|| self.spec.mid.as_str()),
-            video_orientation: kept.content.carried.video_orientation,
-            dependency_descriptor: kept.content.carried.dependency_descriptor.as_deref(),
+            video_orientation: kept.content.extensions.video_orientation,
+            dependency_descriptor: kept.content.extensions.dependency_descriptor.as_deref(),
             ..Extensions::default()
         }
     }
@@ -112,22 +116,22 @@ impl Stream {
     /// Sends an audio packet at once, with as many earlier ones in it as the path calls for.
     pub(super) fn send_sound<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
-        flights: &mut Flights,
+        exit: &mut SendContext<'_, D>,
+        flights: &mut InFlightPackets,
         id: StreamId,
         packet: &Packet<'_>,
         repeated: usize,
-    ) -> Result<(), Unsent> {
+    ) -> Result<(), SendError> {
         let repeats = packet.red_type.filter(|_| repeated > 0 && !self.latest.is_empty());
-        let Carried { audio_level, abs_capture_time, .. } = &packet.content.carried;
+        let ForwardedExtensions { audio_level, abs_capture_time, .. } = &packet.content.extensions;
         let extensions = Extensions {
             audio_level: *audio_level,
             abs_capture_time: abs_capture_time.as_ref().map(super::CaptureTime::as_slice),
-            transport_seq: self.is_counted().then(|| flights.next()),
+            transport_seq: self.has_transport_seq().then(|| flights.next()),
             mid: (!self.is_known).then(|| self.spec.mid.as_str()),
             ..Extensions::default()
         };
-        let fixed = Fixed {
+        let fixed = FixedHeader {
             payload_type: repeats.unwrap_or(packet.payload_type),
             marker: packet.marker,
             seq: low_bits(packet.seq),
@@ -137,21 +141,27 @@ impl Stream {
         let start = exit.out.bytes().len();
         let header_len = write_header(exit.out.bytes(), &fixed, &self.spec.ids, &extensions);
         if repeats.is_some() {
-            self.write_repeating(exit.out.bytes(), packet, repeated);
+            self.write_red(exit.out.bytes(), packet, repeated);
         } else {
             exit.out.bytes().extend_from_slice(&packet.content.payload);
         }
         seal(exit, start, header_len, packet.seq)?;
-        let number = self.is_counted().then(|| flights.newest() + 1);
+        let number = self.has_transport_seq().then(|| flights.newest() + 1);
         self.keep_sound(exit, start, packet, number);
-        flights.depart(exit, start, (id, packet.seq), Freight::Media, self.is_counted());
+        flights.on_sent(
+            exit,
+            start,
+            (id, packet.seq),
+            InFlightContent::Media,
+            self.has_transport_seq(),
+        );
         exit.out.cut(start);
         Ok(())
     }
 
-    fn write_repeating(&self, out: &mut Vec<u8>, packet: &Packet<'_>, repeated: usize) {
+    fn write_red(&self, out: &mut Vec<u8>, packet: &Packet<'_>, repeated: usize) {
         let payload = &packet.content.payload;
-        let mut room = REPEATING_BYTES_MAX.saturating_sub(payload.len());
+        let mut room = RED_BYTES_MAX.saturating_sub(payload.len());
         let newest = self.latest.iter().rev().take(repeated);
         let fitting = newest.take_while(|(_, payload)| {
             let left = room.checked_sub(payload.len());
@@ -170,22 +180,23 @@ impl Stream {
     /// would use a nonce twice (RFC 7714 section 8.2).
     fn keep_sound<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
+        exit: &mut SendContext<'_, D>,
         start: usize,
         packet: &Packet<'_>,
         number: Option<u64>,
     ) {
-        if self.latest.len() >= REPEATED_MAX {
+        if self.latest.len() >= RED_DEPTH_MAX {
             self.latest.pop_front();
         }
         self.latest.push_back((packet.time, Arc::clone(&packet.content.payload)));
         let index = sound_index(packet.seq);
         if self.sounds.len() <= index {
-            self.sounds.resize_with(index + 1, Sound::default);
+            self.sounds.resize_with(index + 1, SentAudio::default);
         }
         let sealed = exit.out.bytes().get(start..).unwrap_or_default();
         let Some(place) = self.sounds.get_mut(index) else { return };
-        (place.seq, place.number, place.sent_at) = (packet.seq, number, Moment::of(exit.now));
+        (place.seq, place.number, place.sent_at) =
+            (packet.seq, number, CompactInstant::of(exit.now));
         place.sealed.clear();
         place.sealed.extend_from_slice(sealed);
         self.sounds_newest = self.sounds_newest.max(packet.seq);
@@ -201,7 +212,7 @@ impl Stream {
     }
 
     /// When an audio packet was last sent, if it is kept.
-    pub(super) fn sound_sent_at(&mut self, seq: SeqNo) -> Option<&mut Moment> {
+    pub(super) fn sound_sent_at(&mut self, seq: SeqNo) -> Option<&mut CompactInstant> {
         let sound = self.sounds.get_mut(sound_index(seq))?;
         (sound.seq == seq && !sound.sealed.is_empty()).then_some(&mut sound.sent_at)
     }
@@ -213,12 +224,12 @@ impl Stream {
     }
 
     /// Its RTX SSRC.
-    pub(super) const fn repair(&self) -> Option<Ssrc> {
-        self.spec.repair
+    pub(super) const fn rtx_ssrc(&self) -> Option<Ssrc> {
+        self.spec.rtx
     }
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "only bits below the ring's length are kept")]
 const fn sound_index(seq: SeqNo) -> usize {
-    seq.0 as usize % SOUNDS_MAX
+    seq.0 as usize % AUDIO_HISTORY_MAX
 }

@@ -5,12 +5,12 @@ use std::time::Duration;
 use proto::unit::Bitrate;
 
 use super::{
-    flight::{Flight, Flights, Freight},
-    history::{History, Kept},
-    moment::Moment,
-    playout::Playout,
+    chunked_ring::{ChunkedRing, HeapSize},
+    compact_instant::CompactInstant,
+    flight::{InFlightContent, InFlightPacket, InFlightPackets},
+    history::{PacketHistory, StoredPacket},
+    playout::PlayoutDelay,
     report::Report,
-    shelf::{Shelf, Weigh},
     *,
 };
 use crate::{
@@ -20,13 +20,13 @@ use crate::{
 };
 
 fn content(len: usize) -> Arc<Content> {
-    Arc::new(Content { payload: vec![7; len].into(), carried: Carried::default() })
+    Arc::new(Content { payload: vec![7; len].into(), extensions: ForwardedExtensions::default() })
 }
 
 fn packet(seq: u64, at: Instant, content: &Arc<Content>) -> Packet<'_> {
     Packet {
         payload_type: 96,
-        repair_type: Some(97),
+        rtx_type: Some(97),
         red_type: None,
         seq: SeqNo(seq),
         time: RtpTime(u32::try_from(at.0 * 9 / 100).unwrap()),
@@ -54,10 +54,10 @@ fn a_patch_writes_a_few_bytes_and_no_more() {
 #[test]
 fn history_grows_with_the_rate_and_forgets_what_is_old() {
     let content = content(10);
-    let mut history = History::default();
+    let mut history = PacketHistory::default();
     for seq in 0..3000_u64 {
         let now = Instant(seq * 2_000);
-        history.keep(now, SeqNo(seq), Kept::of(now, &packet(seq, now, &content)));
+        history.store(now, SeqNo(seq), StoredPacket::of(now, &packet(seq, now, &content)));
     }
     assert_eq!(history.newest().unwrap().1, SeqNo(2999));
     for seq in 1500..3000 {
@@ -72,14 +72,14 @@ fn history_grows_with_the_rate_and_forgets_what_is_old() {
 #[test]
 fn a_stream_on_which_nothing_follows_keeps_only_its_newest_packet() {
     let content = content(10);
-    let mut history = History::default();
+    let mut history = PacketHistory::default();
     for seq in 0..200_u64 {
         let now = Instant(seq * 2_000);
-        history.keep(now, SeqNo(seq), Kept::of(now, &packet(seq, now, &content)));
+        history.store(now, SeqNo(seq), StoredPacket::of(now, &packet(seq, now, &content)));
     }
-    history.rest(Instant(2_000_000));
+    history.expire(Instant(2_000_000));
     assert!(history.get_mut(SeqNo(100)).is_some(), "it can still be asked for");
-    history.rest(Instant(4_000_000));
+    history.expire(Instant(4_000_000));
     assert!(history.get_mut(SeqNo(199)).is_some() && history.get_mut(SeqNo(198)).is_none());
     assert_eq!(Arc::strong_count(&content), 2);
 }
@@ -90,7 +90,7 @@ fn reports_follow_the_packet_that_was_least_delayed() {
     let mut outbound = Outbound::default();
     let ids = ExtensionIds::default();
     let mid = Mid::new("0").unwrap();
-    let spec = Spec { ssrc: Ssrc(5), repair: None, parity: None, kind: MediaKind::Video, mid, ids };
+    let spec = Spec { ssrc: Ssrc(5), rtx: None, fec: None, kind: MediaKind::Video, mid, ids };
     outbound.open(StreamId(0), spec);
     let report: &mut Report = &mut outbound.streams[0].as_mut().unwrap().report;
     for nth in 0..100_u64 {
@@ -118,20 +118,20 @@ fn reports_follow_the_packet_that_was_least_delayed() {
 #[test]
 fn copies_are_made_for_losses_and_not_into_a_queue() {
     let path = |loss, is_congested| Path { loss, is_congested, ..Path::default() };
-    assert_eq!(path(0.0, false).repeated(), 0);
-    assert_eq!(path(0.4, false).repeated(), 4);
-    assert_eq!(path(0.4, true).repeated(), 2);
-    assert_eq!(path(0.7, false).repeated(), 8);
+    assert_eq!(path(0.0, false).red_depth(), 0);
+    assert_eq!(path(0.4, false).red_depth(), 4);
+    assert_eq!(path(0.4, true).red_depth(), 2);
+    assert_eq!(path(0.7, false).red_depth(), 8);
 }
 
 #[test]
 fn pictures_are_played_later_where_repairs_take_time_and_sooner_only_after_a_while() {
     let path = |loss| Path { loss, round_trip: Duration::from_millis(100), is_congested: false };
-    let mut playout = Playout::default();
+    let mut playout = PlayoutDelay::default();
     let mut said = |seconds: u32, loss| {
         let at = Instant(u64::from(seconds) * 1_000_000);
         playout.follow(at, &path(loss), Duration::ZERO);
-        playout.say(at, RtpTime(seconds))
+        playout.next_extension(at, RtpTime(seconds))
     };
     assert_eq!(said(1, 0.0), None, "a clean path needs no words");
     assert_eq!(said(2, 0.4), Some((65, 1_000)));
@@ -143,31 +143,31 @@ fn pictures_are_played_later_where_repairs_take_time_and_sooner_only_after_a_whi
 #[test]
 fn the_delay_is_said_by_first_packets_of_pictures_now_and_then() {
     let ms = |ms: u64| Instant(ms * 1_000);
-    let mut playout = Playout::default();
-    assert_eq!(playout.say(ms(0), RtpTime(1)), None);
+    let mut playout = PlayoutDelay::default();
+    assert_eq!(playout.next_extension(ms(0), RtpTime(1)), None);
     let round_trip = Duration::from_millis(100);
     let path = Path { loss: 0.4, round_trip, is_congested: false };
     playout.follow(ms(1), &path, Duration::ZERO);
-    assert_eq!(playout.say(ms(1), RtpTime(1)), None, "its picture has begun");
-    assert!(playout.say(ms(40), RtpTime(2)).is_some());
-    assert_eq!(playout.say(ms(80), RtpTime(3)), None, "it was said just before");
-    assert!(playout.say(ms(240), RtpTime(4)).is_some());
+    assert_eq!(playout.next_extension(ms(1), RtpTime(1)), None, "its picture has begun");
+    assert!(playout.next_extension(ms(40), RtpTime(2)).is_some());
+    assert_eq!(playout.next_extension(ms(80), RtpTime(3)), None, "it was said just before");
+    assert!(playout.next_extension(ms(240), RtpTime(4)).is_some());
 }
 
 #[test]
 fn pictures_are_played_later_where_their_publishers_way_needs_repairs() {
-    let mut playout = Playout::default();
+    let mut playout = PlayoutDelay::default();
     playout.follow(Instant(1), &Path::default(), Duration::from_millis(270));
-    assert_eq!(playout.say(Instant(1), RtpTime(1)), Some((27, 1_000)));
+    assert_eq!(playout.next_extension(Instant(1), RtpTime(1)), Some((27, 1_000)));
 }
 
 #[test]
 fn parity_is_for_some_loss_and_neither_for_much_nor_for_a_queue() {
     let path = |loss, is_congested| Path { loss, is_congested, ..Path::default() };
     let [clean, some, much] = [0.0, 0.05, 0.4].map(|loss| path(loss, false));
-    assert!(clean.parity_every().is_none() && some.parity_every().is_some());
-    assert!(much.parity_every().is_none());
-    assert!(path(0.05, true).parity_every().is_none());
+    assert!(clean.fec_group_size().is_none() && some.fec_group_size().is_some());
+    assert!(much.fec_group_size().is_none());
+    assert!(path(0.05, true).fec_group_size().is_none());
 }
 
 /// Datagrams one after the other, with their ends.
@@ -186,12 +186,12 @@ impl Datagrams for Wire {
 
 #[test]
 fn what_is_kept_by_the_thousand_is_small() {
-    assert!(size_of::<Option<Kept>>() <= 32, "{}", size_of::<Option<Kept>>());
-    assert!(size_of::<Option<Flight>>() <= 6, "{}", size_of::<Option<Flight>>());
+    assert!(size_of::<Option<StoredPacket>>() <= 32, "{}", size_of::<Option<StoredPacket>>());
+    assert!(size_of::<Option<InFlightPacket>>() <= 6, "{}", size_of::<Option<InFlightPacket>>());
 }
 
 /// A number that says how heavy it is.
-impl Weigh for u64 {
+impl HeapSize for u64 {
     fn bytes(&self) -> usize {
         usize::try_from(*self % 1_000).unwrap()
     }
@@ -199,7 +199,7 @@ impl Weigh for u64 {
 
 #[test]
 fn a_shelf_holds_so_many_bytes_and_not_much_more() {
-    let mut shelf = Shelf::<u64, 100, 10_000>::default();
+    let mut shelf = ChunkedRing::<u64, 100, 10_000>::default();
     let now = Instant(1_000_000);
     (0..1_000).for_each(|number| shelf.put(now, number, 100));
     let held = (0..1_000).filter(|number| shelf.get_mut(*number).is_some()).count();
@@ -217,11 +217,11 @@ fn three_seconds_are_kept_of_small_packets_as_of_large_ones() {
     for (bytes, every_us) in [(250, 500), (1_150, 2_300)] {
         // Both are 4 Mbit/s.
         let content = content(bytes);
-        let mut history = History::default();
+        let mut history = PacketHistory::default();
         let packets = 10_000_000 / every_us;
         for seq in 0..packets {
             let now = Instant(seq * every_us);
-            history.keep(now, SeqNo(seq), Kept::of(now, &packet(seq, now, &content)));
+            history.store(now, SeqNo(seq), StoredPacket::of(now, &packet(seq, now, &content)));
         }
         let oldest = packets - 2_990_000 / every_us;
         assert!((oldest..packets).all(|seq| history.get_mut(SeqNo(seq)).is_some()), "{bytes}");
@@ -231,8 +231,8 @@ fn three_seconds_are_kept_of_small_packets_as_of_large_ones() {
 
 #[test]
 fn a_shelf_holds_what_came_lately_and_gives_memory_back() {
-    let mut shelf = Shelf::<u64, 8>::default();
-    let put = |shelf: &mut Shelf<u64, 8>, at_ms: u64, number| {
+    let mut shelf = ChunkedRing::<u64, 8>::default();
+    let put = |shelf: &mut ChunkedRing<u64, 8>, at_ms: u64, number| {
         shelf.put(Instant(at_ms * 1_000), number, number);
     };
     (1_000..1_400).for_each(|number| put(&mut shelf, number, number));
@@ -252,7 +252,7 @@ fn a_shelf_holds_what_came_lately_and_gives_memory_back() {
 #[test]
 fn a_moment_knows_its_age_over_the_end_of_its_numbers() {
     let end = Instant(64 << 32);
-    let moment = Moment::of(end - Duration::from_secs(1));
+    let moment = CompactInstant::of(end - Duration::from_secs(1));
     let age = moment.age(end + Duration::from_secs(1));
     assert!(age.abs_diff(Duration::from_secs(2)) < Duration::from_millis(1), "{age:?}");
     assert_eq!(moment.age(end - Duration::from_secs(2)), Duration::ZERO);
@@ -262,11 +262,11 @@ fn a_moment_knows_its_age_over_the_end_of_its_numbers() {
 fn numbers_of_transport_are_found_again_however_many_fly() {
     let (_, sealer) = derive(Profile::AeadAes128Gcm, &[1; 56], false).unwrap();
     let mut wire = Wire::default();
-    let mut flights = Flights::default();
+    let mut flights = InFlightPackets::default();
     for nth in 0..2000_u64 {
         let now = Instant(nth * 1_000);
-        let mut exit = Exit { now, sealer: &sealer, control: None, out: &mut wire };
-        flights.depart(&mut exit, 0, (StreamId(3), SeqNo(nth)), Freight::Media, true);
+        let mut exit = SendContext { now, sealer: &sealer, control: None, out: &mut wire };
+        flights.on_sent(&mut exit, 0, (StreamId(3), SeqNo(nth)), InFlightContent::Media, true);
     }
     assert_eq!(flights.newest(), 2000);
     assert!((1..=2000).all(|number| u64::from(flights.get(number).unwrap().low) == number - 1));
@@ -280,18 +280,17 @@ fn a_probe_goes_on_with_padding_where_nothing_else_is_to_be_sent() {
     let (kind, mid) = (MediaKind::Video, Mid::new("0").unwrap());
     let ids = ExtensionIds { transport_seq: 3, ..ExtensionIds::default() };
     let mut outbound = Outbound::default();
-    outbound.open(
-        StreamId(0),
-        Spec { ssrc: Ssrc(5), repair: Some(Ssrc(6)), parity: None, kind, mid, ids },
-    );
+    outbound
+        .open(StreamId(0), Spec { ssrc: Ssrc(5), rtx: Some(Ssrc(6)), fec: None, kind, mid, ids });
     let mut now = Instant(1_000_000);
     let [min, start, max] = [100, 1_000, 20_000].map(Bitrate::from_kbps);
-    let mut control = Control {
+    let mut control = CongestionControl {
         estimator: Estimator::new(Config { start, min, max }, now),
         pacer: Pacer::new(start, now),
     };
     let mut wire = Wire::default();
-    let mut exit = Exit { now, sealer: &sealer, control: Some(&mut control), out: &mut wire };
+    let mut exit =
+        SendContext { now, sealer: &sealer, control: Some(&mut control), out: &mut wire };
     outbound.send(&mut exit, StreamId(0), &packet(1, now, &content)).unwrap();
     assert_eq!(outbound.due_at(now, Some(&control)), None);
     let rate = Bitrate::from_kbps(9_000);
@@ -299,7 +298,7 @@ fn a_probe_goes_on_with_padding_where_nothing_else_is_to_be_sent() {
     while let Some(due) = outbound.due_at(now, Some(&control)) {
         now = now.max(due);
         let control = Some(&mut control);
-        outbound.flush(&mut Exit { now, sealer: &sealer, control, out: &mut wire });
+        outbound.flush(&mut SendContext { now, sealer: &sealer, control, out: &mut wire });
     }
     let took = now.since(Instant(1_000_000));
     assert!(wire.1.len() >= 20 && took < Duration::from_millis(25), "{} in {took:?}", wire.1.len());
@@ -312,14 +311,14 @@ fn what_was_repaired_is_sent_again_until_somebody_says_that_it_came() {
     let (_, sealer) = derive(Profile::AeadAes128Gcm, &[1; 56], false).unwrap();
     let (kind, mid) = (MediaKind::Video, Mid::new("0").unwrap());
     let ids = ExtensionIds { transport_seq: 3, ..ExtensionIds::default() };
-    let spec = Spec { ssrc: Ssrc(5), repair: Some(Ssrc(6)), parity: None, kind, mid, ids };
+    let spec = Spec { ssrc: Ssrc(5), rtx: Some(Ssrc(6)), fec: None, kind, mid, ids };
     let mut outbound = Outbound::default();
     outbound.open(StreamId(0), spec);
     let path = Path { round_trip: Duration::from_millis(100), loss: 0.4, ..Path::default() };
     let mut wire = Wire::default();
     let mut now = Instant(1_000_000);
     outbound.adapt(now, &path);
-    let mut exit = Exit { now, sealer: &sealer, control: None, out: &mut wire };
+    let mut exit = SendContext { now, sealer: &sealer, control: None, out: &mut wire };
     outbound.send(&mut exit, StreamId(0), &packet(1, now, &content)).unwrap();
     now = now + path.round_trip;
     outbound.on_nack(now, StreamId(0), 1, &path);
@@ -327,14 +326,19 @@ fn what_was_repaired_is_sent_again_until_somebody_says_that_it_came() {
         let before = wire.1.len();
         while let Some(due) = outbound.due_at(now, None).filter(|due| *due <= end) {
             now = now.max(due);
-            outbound.flush(&mut Exit { now, sealer: &sealer, control: None, out: &mut wire });
+            outbound.flush(&mut SendContext {
+                now,
+                sealer: &sealer,
+                control: None,
+                out: &mut wire,
+            });
         }
         wire.1.len() - before
     };
     assert_eq!(sent_until(&mut outbound, Instant(1_200_000)), 3, "copies");
     let again = sent_until(&mut outbound, Instant(2_200_000));
     assert!((4..=5).contains(&again), "{again} in a second, each once a round trip and a report");
-    outbound.on_fate(Instant(2_200_000), outbound.newest_number(), true, &path);
+    outbound.on_packet_feedback(Instant(2_200_000), outbound.newest_number(), true, &path);
     assert_eq!(sent_until(&mut outbound, Instant(4_000_000)), 0);
     assert_eq!(outbound.due_at(Instant(4_000_000), None), None);
 }
@@ -348,11 +352,11 @@ fn sound_is_sent_in_copies_to_who_takes_no_earlier_sound_while_pictures_show_the
         let mut outbound = Outbound::default();
         for (id, kind) in [(0, MediaKind::Video), (1, MediaKind::Audio)] {
             let ssrc = Ssrc(u32::from(id) + 5);
-            outbound.open(StreamId(id), Spec { ssrc, repair: None, parity: None, kind, mid, ids });
+            outbound.open(StreamId(id), Spec { ssrc, rtx: None, fec: None, kind, mid, ids });
         }
         let mut now = Instant(1_000_000);
         let mut wire = Wire::default();
-        let mut exit = Exit { now, sealer: &sealer, control: None, out: &mut wire };
+        let mut exit = SendContext { now, sealer: &sealer, control: None, out: &mut wire };
         if has_pictures {
             outbound.send(&mut exit, StreamId(0), &packet(1, now, &content)).unwrap();
         }
@@ -363,7 +367,12 @@ fn sound_is_sent_in_copies_to_who_takes_no_earlier_sound_while_pictures_show_the
         outbound.send(&mut exit, StreamId(1), &sound).unwrap();
         while let Some(due) = outbound.due_at(now, None) {
             now = now.max(due);
-            outbound.flush(&mut Exit { now, sealer: &sealer, control: None, out: &mut wire });
+            outbound.flush(&mut SendContext {
+                now,
+                sealer: &sealer,
+                control: None,
+                out: &mut wire,
+            });
         }
         wire.1.len() - before
     };

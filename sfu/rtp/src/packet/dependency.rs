@@ -11,7 +11,7 @@ const TARGETS_MAX: usize = 32;
 
 /// Where a packet stands among the layers of its stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct LayerIndex {
     /// First packet of a frame, which is one spatial layer of a temporal unit.
     pub starts: bool,
     /// Last packet of a frame.
@@ -42,7 +42,7 @@ struct Template {
 impl Templates {
     /// Reads a packet's descriptor, and the structure if one came with it. `None`, and nothing
     /// changes: it is cut, or needs a structure that did not come.
-    pub fn read(&mut self, descriptor: &[u8]) -> Option<Place> {
+    pub fn read(&mut self, descriptor: &[u8]) -> Option<LayerIndex> {
         let mut bits = Bits::new(descriptor);
         let (starts, ends) = (bits.bit()?, bits.bit()?);
         let (id, _frame) = (bits.byte(6)?, bits.skip(16)?);
@@ -61,7 +61,13 @@ impl Templates {
         if let Some(fresh) = fresh {
             *self = fresh;
         }
-        Some(Place { starts, ends, spatial, temporal, switch_up: switch_up && !has_own_targets })
+        Some(LayerIndex {
+            starts,
+            ends,
+            spatial,
+            temporal,
+            switch_up: switch_up && !has_own_targets,
+        })
     }
 
     fn template(&self, id: u8) -> Option<Template> {

@@ -12,7 +12,7 @@ use thiserror::Error;
 
 use self::extensions::{Elements, ONE_BYTE, TWO_BYTE};
 pub use self::{
-    dependency::{Place, Templates},
+    dependency::{LayerIndex, Templates},
     extensions::{AudioLevel, ExtensionIds, Extensions},
 };
 
@@ -112,7 +112,11 @@ impl<'p> Header<'p> {
 
     /// Calls `found` with the byte range of each extension written at send time: transport-wide
     /// sequence number and send time. FEC excludes them.
-    pub(crate) fn each_late(&self, ids: &ExtensionIds, mut found: impl FnMut(Range<usize>)) {
+    pub(crate) fn each_mutable_extension(
+        &self,
+        ids: &ExtensionIds,
+        mut found: impl FnMut(Range<usize>),
+    ) {
         let mut elements = Elements::new(self.profile, self.elements);
         while let Some((id, element)) = elements.next() {
             if id == ids.transport_seq || id == ids.abs_send_time {
@@ -125,7 +129,7 @@ impl<'p> Header<'p> {
 
 /// The fixed fields of a header that is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Fixed {
+pub struct FixedHeader {
     /// Payload type, 0..=127.
     pub payload_type: u8,
     /// Last packet of a frame, or first after silence.
@@ -144,7 +148,7 @@ pub struct Fixed {
 /// it, else the long one for all of them: a packet never mixes both.
 pub fn write_header(
     out: &mut Vec<u8>,
-    fixed: &Fixed,
+    fixed: &FixedHeader,
     ids: &ExtensionIds,
     extensions: &Extensions<'_>,
 ) -> usize {

@@ -17,8 +17,8 @@ const IDS: ExtensionIds = ExtensionIds {
     abs_send_time: 14,
 };
 
-const FIXED: Fixed =
-    Fixed { payload_type: 96, marker: true, seq: 0x0102, time: RtpTime(3), ssrc: Ssrc(4) };
+const FIXED: FixedHeader =
+    FixedHeader { payload_type: 96, marker: true, seq: 0x0102, time: RtpTime(3), ssrc: Ssrc(4) };
 
 #[test]
 fn a_packet_of_a_browser_is_understood() {
@@ -102,14 +102,14 @@ proptest! {
             playout_delay: numbers.map(|n| (n.2, n.3)),
             abs_send_time: numbers.map(|n| n.4),
         };
-        let fixed = Fixed { payload_type, marker, seq, time: RtpTime(time), ssrc: Ssrc(ssrc) };
+        let fixed = FixedHeader { payload_type, marker, seq, time: RtpTime(time), ssrc: Ssrc(ssrc) };
         let mut out = Vec::new();
         let len = write_header(&mut out, &fixed, &ids, &extensions);
         prop_assert_eq!(len, out.len());
         out.extend_from_slice(b"payload");
         let header = Header::read(&out).unwrap();
         prop_assert_eq!(header.len, len);
-        let read = Fixed {
+        let read = FixedHeader {
             payload_type: header.payload_type,
             marker: header.marker,
             seq: header.seq,

@@ -9,7 +9,7 @@ mod write;
 use proto::media::{RtpTime, Ssrc};
 
 pub use self::{
-    read::{Blocks, Lost, Packet, Reader, Ssrcs, Targets, read},
+    read::{Blocks, FirEntries, NackItems, Packet, Reader, Ssrcs, read},
     write::Writer,
 };
 
@@ -19,14 +19,14 @@ pub const BLOCKS_MAX: usize = 31;
 /// Types of packets.
 const SENDER_REPORT: u8 = 200;
 const RECEIVER_REPORT: u8 = 201;
-const DESCRIPTION: u8 = 202;
+const SDES: u8 = 202;
 const GOODBYE: u8 = 203;
 pub(crate) const TRANSPORT_FEEDBACK: u8 = 205;
 const PAYLOAD_FEEDBACK: u8 = 206;
 
 /// Transport-layer feedback formats: generic NACK and TWCC.
 const NACK: u8 = 1;
-pub(crate) const ARRIVALS: u8 = 15;
+pub(crate) const TWCC: u8 = 15;
 
 /// Payload-specific feedback formats: PLI, FIR and application-defined.
 const PLI: u8 = 1;

@@ -6,8 +6,8 @@ use proto::{
 };
 
 use super::{
-    APPLICATION, ARRIVALS, Block, FIR, GOODBYE, NACK, PAYLOAD_FEEDBACK, PLI, RECEIVER_REPORT, REMB,
-    SENDER_REPORT, SenderInfo, TRANSPORT_FEEDBACK,
+    APPLICATION, Block, FIR, GOODBYE, NACK, PAYLOAD_FEEDBACK, PLI, RECEIVER_REPORT, REMB,
+    SENDER_REPORT, SenderInfo, TRANSPORT_FEEDBACK, TWCC,
 };
 use crate::{
     packet::{Malformed, be16, be32},
@@ -43,7 +43,7 @@ pub enum Packet<'p> {
         /// The SSRC they are of.
         media: Ssrc,
         /// Their numbers.
-        lost: Lost<'p>,
+        lost: NackItems<'p>,
     },
     /// Picture loss indication: the decoder needs a key frame.
     Pli {
@@ -53,7 +53,7 @@ pub enum Packet<'p> {
     /// Full intra request: a request for key frames.
     Fir {
         /// The SSRCs that should send them.
-        media: Targets<'p>,
+        media: FirEntries<'p>,
     },
     /// TWCC feedback.
     Transport(Feedback<'p>),
@@ -163,11 +163,11 @@ fn chunks(body: &[u8], start: usize, count: u8) -> Result<&[[u8; BLOCK_LEN]], Ma
 fn read_feedback(kind: Kind, media: Ssrc, body: &[u8]) -> Result<Packet<'_>, Malformed> {
     match kind {
         (NACK, TRANSPORT_FEEDBACK) => {
-            Ok(Packet::Nack { media, lost: Lost { rest: body, first: 0, bits: 0 } })
+            Ok(Packet::Nack { media, lost: NackItems { rest: body, first: 0, bits: 0 } })
         }
-        (ARRIVALS, TRANSPORT_FEEDBACK) => Feedback::read(media, body).map(Packet::Transport),
+        (TWCC, TRANSPORT_FEEDBACK) => Feedback::read(media, body).map(Packet::Transport),
         (PLI, PAYLOAD_FEEDBACK) => Ok(Packet::Pli { media }),
-        (FIR, PAYLOAD_FEEDBACK) => Ok(Packet::Fir { media: Targets(body) }),
+        (FIR, PAYLOAD_FEEDBACK) => Ok(Packet::Fir { media: FirEntries(body) }),
         (APPLICATION, PAYLOAD_FEEDBACK) if body.starts_with(REMB) => {
             let rate = be32(body, 4).ok_or(Malformed)?;
             let (exponent, mantissa) = (rate >> 18 & 0x3f, u64::from(rate & 0x3_ffff));
@@ -219,9 +219,9 @@ impl Iterator for Ssrcs<'_> {
 
 /// The SSRCs of a FIR; each entry also has a request number, which no known sender needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Targets<'p>(&'p [u8]);
+pub struct FirEntries<'p>(&'p [u8]);
 
-impl Iterator for Targets<'_> {
+impl Iterator for FirEntries<'_> {
     type Item = Ssrc;
 
     fn next(&mut self) -> Option<Ssrc> {
@@ -233,14 +233,14 @@ impl Iterator for Targets<'_> {
 
 /// NACKed sequence numbers: at most 17 for each four bytes (RFC 4585 section 6.2.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Lost<'p> {
+pub struct NackItems<'p> {
     rest: &'p [u8],
     first: u16,
     /// Bit `n`: `first + n` is asked for and was not returned yet.
     bits: u32,
 }
 
-impl Iterator for Lost<'_> {
+impl Iterator for NackItems<'_> {
     type Item = u16;
 
     fn next(&mut self) -> Option<u16> {

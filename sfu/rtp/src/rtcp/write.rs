@@ -3,8 +3,8 @@
 use proto::{media::Ssrc, unit::Bitrate};
 
 use super::{
-    APPLICATION, BLOCKS_MAX, Block, DESCRIPTION, FIR, GOODBYE, NACK, PAYLOAD_FEEDBACK, PLI,
-    RECEIVER_REPORT, REMB, SENDER_REPORT, SenderInfo, TRANSPORT_FEEDBACK,
+    APPLICATION, BLOCKS_MAX, Block, FIR, GOODBYE, NACK, PAYLOAD_FEEDBACK, PLI, RECEIVER_REPORT,
+    REMB, SDES, SENDER_REPORT, SenderInfo, TRANSPORT_FEEDBACK,
 };
 
 /// Pairs of number and bit mask in one request: with its header it stays below 1100 bytes, and so
@@ -77,7 +77,7 @@ impl<'b> Writer<'b> {
 
     /// Writes the name that ties SSRCs together; at most 255 bytes of it (RFC 3550 section 6.5.1).
     pub fn sdes_cname(&mut self, ssrc: Ssrc, name: &str) {
-        self.packet(1, DESCRIPTION, |out| {
+        self.packet(1, SDES, |out| {
             let name = name.as_bytes();
             let name = name.get(..255).unwrap_or(name);
             out.extend_from_slice(&ssrc.0.to_be_bytes());

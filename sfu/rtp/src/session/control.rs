@@ -14,7 +14,7 @@ const NEWEST_PERCENT: f32 = 30.0;
 const ROUND_TRIP_FIRST: Duration = Duration::from_millis(20);
 
 /// Smallest change of the estimate that is reported, in percent.
-const NEWS_PERCENT: u64 = 3;
+const SIGNIFICANT_PERCENT: u64 = 3;
 
 /// All of what is sent, in the unit in which the share of media is kept.
 const ALL: u64 = 1_000_000;
@@ -27,12 +27,12 @@ const SHARE_MIN: u64 = ALL / 20;
 
 /// How much of what is sent is media. Repairs take the rest, and will take as much of more.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Share {
+pub(super) struct MediaShare {
     media: u64,
     looked_at: Instant,
 }
 
-impl Share {
+impl MediaShare {
     pub(super) const fn new(now: Instant) -> Self {
         Self { media: ALL, looked_at: now }
     }
@@ -60,13 +60,13 @@ impl Share {
 
 /// Running means of a connection.
 #[derive(Debug, Default)]
-pub(super) struct Meter {
+pub(super) struct ConnectionStats {
     round_trip: Option<Duration>,
     loss: f32,
     told: Option<Bitrate>,
 }
 
-impl Meter {
+impl ConnectionStats {
     /// Takes a report block; `ntp` is now.
     pub(super) fn on_block(&mut self, ntp: u64, block: &Block) {
         let newest = f32::from(block.fraction_lost) / 256.0;
@@ -99,9 +99,10 @@ impl Meter {
     }
 
     /// Whether a rate changed enough to be reported; if so, records it as reported.
-    pub(super) fn is_news(&mut self, rate: Bitrate) -> bool {
+    pub(super) fn is_significant(&mut self, rate: Bitrate) -> bool {
         let near = |told: Bitrate| {
-            let (low, high) = (told.percent(100 - NEWS_PERCENT), told.percent(100 + NEWS_PERCENT));
+            let (low, high) =
+                (told.percent(100 - SIGNIFICANT_PERCENT), told.percent(100 + SIGNIFICANT_PERCENT));
             (low..=high).contains(&rate)
         };
         let is_news = !self.told.is_some_and(near);

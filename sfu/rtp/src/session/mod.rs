@@ -10,11 +10,13 @@ use std::{collections::VecDeque, time::Duration};
 
 use proto::{media::Ssrc, time::Instant, unit::Bitrate};
 
-use self::control::{Meter, Share};
+use self::control::{ConnectionStats, MediaShare};
 use crate::{
     congestion::{Config as CongestionConfig, Estimator, Pacer},
-    inbound::{Directory, Inbound, Media, Refused, Repaired},
-    outbound::{Control, Datagrams, Exit, Outbound, Packet, Path, StreamId, Unsent},
+    inbound::{Inbound, MediaPacket, ReceiveError, RecoveryCounts, SsrcResolver},
+    outbound::{
+        CongestionControl, Datagrams, Outbound, Packet, Path, SendContext, SendError, StreamId,
+    },
     packet,
     rtcp::{self, Block, Writer},
     srtp::{Opener, Sealer},
@@ -63,45 +65,48 @@ pub struct Health {
     /// Packets we NACKed, and packets the client NACKed.
     pub nacks: (u64, u64),
     /// Packets of the client that were lost and recovered.
-    pub repaired: Repaired,
+    pub repaired: RecoveryCounts,
     /// Retransmissions dropped because their queue was full.
     pub dropped: u64,
 }
 
 /// RTP and RTCP of one connection.
 #[derive(Debug)]
-pub struct Session {
+pub struct RtpSession {
     config: Config,
     keys: Option<(Opener, Sealer)>,
     /// What the client sends.
     pub inbound: Inbound,
     /// What the client receives.
     pub outbound: Outbound,
-    control: Option<Control>,
+    control: Option<CongestionControl>,
     /// Rates to sustain, and that everything wanted would take.
-    aim: (Bitrate, Bitrate),
+    target_rates: (Bitrate, Bitrate),
     reader: Reader,
-    meter: Meter,
-    share: Share,
+    meter: ConnectionStats,
+    share: MediaShare,
     events: VecDeque<Event>,
-    scratch: Scratch,
+    scratch: ReusedBuffers,
 }
 
 /// Reused buffers.
 #[derive(Debug, Default)]
-struct Scratch {
+struct ReusedBuffers {
     reports: Vec<Report>,
     lost: Vec<u64>,
     rtcp: Vec<u8>,
 }
 
-impl Session {
+impl RtpSession {
     /// A session without keys: nothing is understood or sent yet.
     #[must_use]
     pub fn new(config: Config, now: Instant) -> Self {
         let control = config.start.map(|start| {
             let rates = CongestionConfig { start, min: RATE_MIN, max: RATE_MAX };
-            Control { estimator: Estimator::new(rates, now), pacer: Pacer::new(start, now) }
+            CongestionControl {
+                estimator: Estimator::new(rates, now),
+                pacer: Pacer::new(start, now),
+            }
         });
         Self {
             config,
@@ -109,17 +114,17 @@ impl Session {
             inbound: Inbound::new(),
             outbound: Outbound::default(),
             control,
-            aim: (Bitrate::ZERO, Bitrate::ZERO),
+            target_rates: (Bitrate::ZERO, Bitrate::ZERO),
             reader: Reader::default(),
-            meter: Meter::default(),
-            share: Share::new(now),
+            meter: ConnectionStats::default(),
+            share: MediaShare::new(now),
             events: VecDeque::new(),
-            scratch: Scratch::default(),
+            scratch: ReusedBuffers::default(),
         }
     }
 
     /// Takes the keys of the handshake.
-    pub fn secure(&mut self, opener: Opener, sealer: Sealer) {
+    pub fn set_keys(&mut self, opener: Opener, sealer: Sealer) {
         self.keys = Some((opener, sealer));
     }
 
@@ -138,10 +143,10 @@ impl Session {
         &mut self,
         now: Instant,
         datagram: &mut [u8],
-        directory: &mut impl Directory,
-        take: &mut impl FnMut(Media<'_>),
-    ) -> Result<(), Refused> {
-        let (opener, _) = self.keys.as_ref().ok_or(Refused::NoKeys)?;
+        directory: &mut impl SsrcResolver,
+        take: &mut impl FnMut(MediaPacket<'_>),
+    ) -> Result<(), ReceiveError> {
+        let (opener, _) = self.keys.as_ref().ok_or(ReceiveError::NoKeys)?;
         self.inbound.handle_rtp(now, opener, datagram, directory, take)
     }
 
@@ -149,15 +154,15 @@ impl Session {
     ///
     /// # Errors
     /// See [`ReceiveError`]; nothing has changed then.
-    pub fn handle_rtcp(&mut self, now: Instant, datagram: &mut [u8]) -> Result<(), Refused> {
-        let (opener, _) = self.keys.as_mut().ok_or(Refused::NoKeys)?;
-        let end = opener.open_rtcp(datagram).map_err(Refused::Sealed)?;
+    pub fn handle_rtcp(&mut self, now: Instant, datagram: &mut [u8]) -> Result<(), ReceiveError> {
+        let (opener, _) = self.keys.as_mut().ok_or(ReceiveError::NoKeys)?;
+        let end = opener.open_rtcp(datagram).map_err(ReceiveError::Srtp)?;
         let compound = datagram.get(..end).unwrap_or_default();
         for packet in rtcp::read(compound) {
             self.on_packet(now, &packet);
         }
         self.outbound.adapt(now, &self.path());
-        self.tell_estimate(now);
+        self.report_estimate(now);
         Ok(())
     }
 
@@ -214,7 +219,7 @@ impl Session {
     }
 
     fn on_transport(&mut self, now: Instant, feedback: &crate::twcc::Feedback<'_>) {
-        let Scratch { reports, lost, .. } = &mut self.scratch;
+        let ReusedBuffers { reports, lost, .. } = &mut self.scratch;
         reports.clear();
         lost.clear();
         if self.reader.read(feedback, self.outbound.newest_number(), reports).is_err() {
@@ -224,10 +229,10 @@ impl Session {
         control.estimator.on_feedback(now, reports, lost);
         let path = self.meter.path(Some(&control.estimator));
         for report in reports.iter().filter(|report| report.arrived_us.is_some()) {
-            self.outbound.on_fate(now, report.seq, true, &path);
+            self.outbound.on_packet_feedback(now, report.seq, true, &path);
         }
         for number in lost.iter() {
-            self.outbound.on_fate(now, *number, false, &path);
+            self.outbound.on_packet_feedback(now, *number, false, &path);
         }
     }
 
@@ -253,15 +258,15 @@ impl Session {
         stream: StreamId,
         packet: &Packet<'_>,
         out: &mut D,
-    ) -> Result<(), Unsent> {
-        let (_, sealer) = self.keys.as_ref().ok_or(Unsent::Sealing)?;
-        let mut exit = Exit { now, sealer, control: self.control.as_mut(), out };
+    ) -> Result<(), SendError> {
+        let (_, sealer) = self.keys.as_ref().ok_or(SendError::Sealing)?;
+        let mut exit = SendContext { now, sealer, control: self.control.as_mut(), out };
         self.outbound.send(&mut exit, stream, packet)
     }
 
     /// Sets the estimator's targets: a rate to sustain, and the rate of all wanted layers.
-    pub const fn aim(&mut self, minimum: Bitrate, desired: Bitrate) {
-        self.aim = (minimum, desired);
+    pub const fn target_rates(&mut self, minimum: Bitrate, desired: Bitrate) {
+        self.target_rates = (minimum, desired);
     }
 
     /// Sends what the pacer allows, and writes the reports that are due.
@@ -272,8 +277,9 @@ impl Session {
         if let Some(control) = &mut self.control {
             control.estimator.handle_timeout(now);
             // Retransmissions need bandwidth on top of the demand.
-            let [minimum, desired] = [self.aim.0, self.aim.1].map(|rate| self.share.all_for(rate));
-            control.estimator.aim(minimum, desired);
+            let [minimum, desired] =
+                [self.target_rates.0, self.target_rates.1].map(|rate| self.share.all_for(rate));
+            control.estimator.target_rates(minimum, desired);
             control.pacer.set_capacity(control.estimator.capacity());
             control.pacer.set_rate(control.estimator.estimate());
             if let Some(probe) = control.estimator.poll_probe() {
@@ -281,11 +287,11 @@ impl Session {
             }
         }
         if let Some((_, sealer)) = &self.keys {
-            let mut exit = Exit { now, sealer, control: self.control.as_mut(), out };
+            let mut exit = SendContext { now, sealer, control: self.control.as_mut(), out };
             self.outbound.flush(&mut exit);
         }
         self.report(now, out);
-        self.tell_estimate(now);
+        self.report_estimate(now);
     }
 
     fn report<D: Datagrams>(&mut self, now: Instant, out: &mut D) {
@@ -317,15 +323,15 @@ impl Session {
         self.config.ntp_at_zero.wrapping_add(u64::try_from(fraction).unwrap_or(0))
     }
 
-    fn tell_estimate(&mut self, now: Instant) {
+    fn report_estimate(&mut self, now: Instant) {
         let Some(control) = &self.control else { return };
         if !control.estimator.is_congested() {
             // What a queue lost is repaired once: it says nothing of what the path takes.
-            let sent = control.estimator.sending(now);
+            let sent = control.estimator.send_rate(now);
             self.share.follow(now, sent, self.outbound.repair_rate(now));
         }
         let rate = self.share.media_in(control.estimator.estimate()).max(RATE_MIN);
-        if self.meter.is_news(rate) {
+        if self.meter.is_significant(rate) {
             self.events.retain(|event| !matches!(event, Event::Estimate(_)));
             self.push(Event::Estimate(rate));
         }
@@ -363,7 +369,7 @@ impl Session {
             round_trip: self.meter.round_trip(),
             loss: path.loss.max(uplink).clamp(0.0, 1.0),
             lost: inbound.lost,
-            nacks: (inbound.nacks, self.outbound.take_asked()),
+            nacks: (inbound.nacks, self.outbound.take_nack_count()),
             repaired: inbound.repaired,
             dropped: self.outbound.take_dropped(),
         }
@@ -376,7 +382,7 @@ fn split(compound: &[u8]) -> Option<(&[u8], &[u8])> {
     let (mut end, mut has_arrivals) = (0, false);
     while let Some([first, kind, high, low]) = compound.get(end..end + 4) {
         let len = 4 * (usize::from(u16::from_be_bytes([*high, *low])) + 1);
-        let are_arrivals = *kind == rtcp::TRANSPORT_FEEDBACK && first & 0x1f == rtcp::ARRIVALS;
+        let are_arrivals = *kind == rtcp::TRANSPORT_FEEDBACK && first & 0x1f == rtcp::TWCC;
         if end > 0 && (end + len > DATAGRAM_MAX || are_arrivals && has_arrivals) {
             break;
         }

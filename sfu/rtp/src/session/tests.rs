@@ -9,8 +9,8 @@ use proto::{
 
 use super::*;
 use crate::{
-    inbound::{EncodingId, Payload, PayloadTypes, Place, Resends, Role},
-    outbound::{Carried, Content, ParitySpec, Patch, Spec},
+    inbound::{EncodingId, NackSupport, Payload, PayloadTypes, Role, SsrcRoute},
+    outbound::{Content, FecConfig, ForwardedExtensions, Patch, Spec},
     packet::{ExtensionIds, Extensions, Header},
     srtp::{Profile, derive},
 };
@@ -52,12 +52,12 @@ impl Datagrams for Wire {
 
 struct Sources;
 
-impl Directory for Sources {
-    fn place(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<Place> {
+impl SsrcResolver for Sources {
+    fn resolve(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<SsrcRoute> {
         match ssrc {
-            VIDEO => Some(Place { encoding: EncodingId(0), role: Role::Media }),
-            REPAIR | PARITY => Some(Place { encoding: EncodingId(0), role: Role::Repair }),
-            AUDIO => Some(Place { encoding: EncodingId(1), role: Role::Media }),
+            VIDEO => Some(SsrcRoute { encoding: EncodingId(0), role: Role::Media }),
+            REPAIR | PARITY => Some(SsrcRoute { encoding: EncodingId(0), role: Role::Repair }),
+            AUDIO => Some(SsrcRoute { encoding: EncodingId(1), role: Role::Media }),
             _ => None,
         }
     }
@@ -68,8 +68,8 @@ type Arrived = BTreeMap<(u16, u64), (Instant, Vec<u8>)>;
 
 struct World {
     now: Instant,
-    ours: Session,
-    theirs: Session,
+    ours: RtpSession,
+    theirs: RtpSession,
     /// Datagrams in flight: to the client or to us.
     flying: Vec<(Instant, bool, Vec<u8>)>,
     arrived: Arrived,
@@ -78,26 +78,34 @@ struct World {
     dropped: u64,
 }
 
-fn session(is_client: bool) -> Session {
+fn session(is_client: bool) -> RtpSession {
     let material: Vec<u8> = (0..88).collect();
     let config =
         Config { ssrc: Ssrc(1), ntp_at_zero: 5 << 32, start: Some(Bitrate::from_kbps(3000)) };
-    let mut session = Session::new(config, Instant(0));
+    let mut session = RtpSession::new(config, Instant(0));
     let (opener, sealer) = derive(Profile::AeadAes256Gcm, &material, is_client).unwrap();
-    session.secure(opener, sealer);
+    session.set_keys(opener, sealer);
     let mut types = PayloadTypes::default();
     types.set(
         96,
-        Payload::Media { kind: MediaKind::Video, clock_hz: 90_000, resends: Resends::Said },
+        Payload::Media {
+            kind: MediaKind::Video,
+            clock_hz: 90_000,
+            nack_support: NackSupport::Signalled,
+        },
     );
     types.set(97, Payload::Rtx { original: 96 });
     types.set(49, Payload::Fec);
     types.set(
         111,
-        Payload::Media { kind: MediaKind::Audio, clock_hz: 48_000, resends: Resends::Said },
+        Payload::Media {
+            kind: MediaKind::Audio,
+            clock_hz: 48_000,
+            nack_support: NackSupport::Signalled,
+        },
     );
     types.set(63, Payload::Red { primary: 111 });
-    session.inbound.agree(types, IDS);
+    session.inbound.set_negotiated(types, IDS);
     session
 }
 
@@ -105,12 +113,11 @@ impl World {
     fn new() -> Self {
         let mut ours = session(false);
         let mid = Mid::new("0").unwrap();
-        let (ssrc, repair, kind) = (VIDEO, Some(REPAIR), MediaKind::Video);
-        let parity = Some(ParitySpec { ssrc: PARITY, payload_type: 49 });
-        let video = Spec { ssrc, repair, parity, kind, mid, ids: IDS };
+        let (ssrc, rtx, kind) = (VIDEO, Some(REPAIR), MediaKind::Video);
+        let fec = Some(FecConfig { ssrc: PARITY, payload_type: 49 });
+        let video = Spec { ssrc, rtx, fec, kind, mid, ids: IDS };
         ours.outbound.open(StreamId(0), video.clone());
-        let audio =
-            Spec { ssrc: AUDIO, repair: None, parity: None, kind: MediaKind::Audio, ..video };
+        let audio = Spec { ssrc: AUDIO, rtx: None, fec: None, kind: MediaKind::Audio, ..video };
         ours.outbound.open(StreamId(1), audio);
         Self {
             now: Instant(1_000_000),
@@ -126,10 +133,10 @@ impl World {
     fn send(&mut self, stream: u16, seq: u64, lose: &mut impl FnMut() -> bool) {
         let is_video = stream == 0;
         let payload = vec![u8::try_from(seq % 256).unwrap(); if is_video { 1100 } else { 80 }];
-        let carried = Carried::default();
+        let extensions = ForwardedExtensions::default();
         let packet = Packet {
             payload_type: if is_video { 96 } else { 111 },
-            repair_type: is_video.then_some(97),
+            rtx_type: is_video.then_some(97),
             red_type: (!is_video).then_some(63),
             seq: SeqNo(seq),
             time: RtpTime(u32::try_from(seq).unwrap() * if is_video { 450 } else { 960 }),
@@ -137,7 +144,7 @@ impl World {
             is_base: true,
             clock_hz: if is_video { 90_000 } else { 48_000 },
             live_at: self.now,
-            content: &Arc::new(Content { payload: payload.into(), carried }),
+            content: &Arc::new(Content { payload: payload.into(), extensions }),
             patch: Patch::NONE.with(0, 0xaa).unwrap(),
         };
         let mut wire = Wire::default();
@@ -172,14 +179,14 @@ impl World {
                 continue;
             }
             let arrived = &mut self.arrived;
-            let mut take = |media: Media<'_>| {
+            let mut take = |media: MediaPacket<'_>| {
                 let key = (media.encoding.0, media.seq.0);
                 let known = arrived.insert(key, (now, media.payload.to_vec()));
                 assert_eq!(known, None, "a packet came twice");
             };
             match session.handle_rtp(now, &mut datagram, &mut Sources, &mut take) {
                 // Audio that was retransmitted in copies.
-                Ok(()) | Err(Refused::Repeated) => {}
+                Ok(()) | Err(ReceiveError::Duplicate) => {}
                 Err(refused) => panic!("{refused}"),
             }
         }

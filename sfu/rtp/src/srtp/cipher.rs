@@ -12,7 +12,7 @@ use aws_lc_rs::{
     iv::FixedLength,
 };
 
-use super::{BadKeys, Profile, RTCP_CLEAR_LEN, Refused};
+use super::{BadKeys, Profile, RTCP_CLEAR_LEN, SrtpError};
 
 /// Bytes of HMAC-SHA1 that are sent.
 const SHORT_TAG_LEN: usize = 10;
@@ -114,8 +114,8 @@ impl Cipher {
         header_len: usize,
         ssrc: u32,
         index: u64,
-    ) -> Result<Tag, Refused> {
-        let (header, payload) = packet.split_at_mut_checked(header_len).ok_or(Refused::Short)?;
+    ) -> Result<Tag, SrtpError> {
+        let (header, payload) = packet.split_at_mut_checked(header_len).ok_or(SrtpError::Short)?;
         match self {
             Self::Gcm(gcm) => gcm.seal(header, payload, nonce_of(ssrc, index)),
             Self::Counter(counter) => {
@@ -131,13 +131,13 @@ impl Cipher {
         header_len: usize,
         ssrc: u32,
         index: u64,
-    ) -> Result<usize, Refused> {
-        let end = packet.len().checked_sub(self.tag_len()).ok_or(Refused::Short)?;
-        let (packet, tag) = packet.split_at_mut_checked(end).ok_or(Refused::Short)?;
+    ) -> Result<usize, SrtpError> {
+        let end = packet.len().checked_sub(self.tag_len()).ok_or(SrtpError::Short)?;
+        let (packet, tag) = packet.split_at_mut_checked(end).ok_or(SrtpError::Short)?;
         if let Self::Counter(counter) = self {
             counter.verify(packet, &rollovers(index), tag)?;
         }
-        let (header, payload) = packet.split_at_mut_checked(header_len).ok_or(Refused::Short)?;
+        let (header, payload) = packet.split_at_mut_checked(header_len).ok_or(SrtpError::Short)?;
         match self {
             Self::Gcm(gcm) => gcm.open(header, payload, tag, nonce_of(ssrc, index))?,
             Self::Counter(counter) => counter.crypt(payload, nonce_of(ssrc, index))?,
@@ -152,9 +152,9 @@ impl Cipher {
         ssrc: u32,
         index: u32,
         word: [u8; 4],
-    ) -> Result<Tag, Refused> {
+    ) -> Result<Tag, SrtpError> {
         let nonce = nonce_of(ssrc, u64::from(index));
-        let (header, body) = packet.split_first_chunk_mut().ok_or(Refused::Short)?;
+        let (header, body) = packet.split_first_chunk_mut().ok_or(SrtpError::Short)?;
         match self {
             Self::Gcm(gcm) => gcm.seal(&rtcp_aad(header, word), body, nonce),
             Self::Counter(counter) => {
@@ -171,32 +171,32 @@ impl Cipher {
         end: usize,
         is_encrypted: bool,
         (ssrc, index, word): (u32, u32, [u8; 4]),
-    ) -> Result<usize, Refused> {
+    ) -> Result<usize, SrtpError> {
         let nonce = nonce_of(ssrc, u64::from(index));
-        let (rest, after) = packet.split_at_mut_checked(end).ok_or(Refused::Short)?;
+        let (rest, after) = packet.split_at_mut_checked(end).ok_or(SrtpError::Short)?;
         match self {
             Self::Gcm(gcm) => {
                 let (packet, tag) =
-                    rest.split_last_chunk_mut::<GCM_TAG_LEN>().ok_or(Refused::Short)?;
+                    rest.split_last_chunk_mut::<GCM_TAG_LEN>().ok_or(SrtpError::Short)?;
                 let len = packet.len();
-                let (header, body) = packet.split_first_chunk_mut().ok_or(Refused::Short)?;
+                let (header, body) = packet.split_first_chunk_mut().ok_or(SrtpError::Short)?;
                 if is_encrypted {
                     gcm.open(&rtcp_aad(header, word), body, tag, nonce)?;
                 } else {
                     // Everything is authenticated and nothing encrypted: the tag makes room for the
                     // word, which belongs to it.
                     let sent = *tag;
-                    tag.first_chunk_mut().map(|start| *start = word).ok_or(Refused::Short)?;
-                    let all = rest.get(..len + word.len()).ok_or(Refused::Short)?;
+                    tag.first_chunk_mut().map(|start| *start = word).ok_or(SrtpError::Short)?;
+                    let all = rest.get(..len + word.len()).ok_or(SrtpError::Short)?;
                     gcm.open(all, &mut [], &sent, nonce)?;
                 }
                 Ok(len)
             }
             Self::Counter(counter) => {
-                let tag = after.get(word.len()..).ok_or(Refused::Short)?;
+                let tag = after.get(word.len()..).ok_or(SrtpError::Short)?;
                 counter.verify(rest, &word, tag)?;
                 let (_, body) =
-                    rest.split_first_chunk_mut::<RTCP_CLEAR_LEN>().ok_or(Refused::Short)?;
+                    rest.split_first_chunk_mut::<RTCP_CLEAR_LEN>().ok_or(SrtpError::Short)?;
                 if is_encrypted {
                     counter.crypt(body, nonce)?;
                 }
@@ -239,10 +239,10 @@ impl Gcm {
         Nonce::assume_unique_for_key(nonce)
     }
 
-    fn seal(&self, clear: &[u8], payload: &mut [u8], nonce: u128) -> Result<Tag, Refused> {
+    fn seal(&self, clear: &[u8], payload: &mut [u8], nonce: u128) -> Result<Tag, SrtpError> {
         let sealed =
             self.key.seal_in_place_separate_tag(self.nonce(nonce), Aad::from(clear), payload);
-        sealed.map(Tag::Gcm).map_err(|_| Refused::Exhausted)
+        sealed.map(Tag::Gcm).map_err(|_| SrtpError::Exhausted)
     }
 
     fn open(
@@ -251,10 +251,10 @@ impl Gcm {
         payload: &mut [u8],
         tag: &[u8],
         nonce: u128,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), SrtpError> {
         let opened =
             self.key.open_in_place_separate_tag(self.nonce(nonce), Aad::from(clear), tag, payload);
-        opened.map(|_| ()).map_err(|_| Refused::Forged)
+        opened.map(|_| ()).map_err(|_| SrtpError::Forged)
     }
 }
 
@@ -274,10 +274,10 @@ impl Counter {
     }
 
     /// Encrypts or decrypts: both are the same.
-    fn crypt(&self, payload: &mut [u8], nonce: u128) -> Result<(), Refused> {
+    fn crypt(&self, payload: &mut [u8], nonce: u128) -> Result<(), SrtpError> {
         let start = (nonce ^ self.salt) << 16;
         let start = EncryptionContext::Iv128(FixedLength::from(start.to_be_bytes()));
-        self.key.less_safe_encrypt(payload, start).map(|_| ()).map_err(|_| Refused::Exhausted)
+        self.key.less_safe_encrypt(payload, start).map(|_| ()).map_err(|_| SrtpError::Exhausted)
     }
 
     fn tag(&self, packet: &[u8], more: &[u8; 4]) -> [u8; SHORT_TAG_LEN] {
@@ -288,7 +288,7 @@ impl Counter {
         tag.as_ref().first_chunk().copied().unwrap_or_default()
     }
 
-    fn verify(&self, packet: &[u8], more: &[u8; 4], tag: &[u8]) -> Result<(), Refused> {
-        verify_slices_are_equal(&self.tag(packet, more), tag).map_err(|_| Refused::Forged)
+    fn verify(&self, packet: &[u8], more: &[u8; 4], tag: &[u8]) -> Result<(), SrtpError> {
+        verify_slices_are_equal(&self.tag(packet, more), tag).map_err(|_| SrtpError::Forged)
     }
 }

@@ -70,7 +70,7 @@ pub struct BadKeys;
 
 /// Why a packet was neither sealed nor opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum Refused {
+pub enum SrtpError {
     /// It is shorter than what every packet of its kind has.
     #[error("the packet is too short")]
     Short,
@@ -79,7 +79,7 @@ pub enum Refused {
     Forged,
     /// It is a replay, or older than the replay window.
     #[error("duplicate packet")]
-    Repeated,
+    Replayed,
     /// Its sequence number does not match the packet index: it could not be decrypted.
     #[error("sequence number does not match the packet index")]
     Misnumbered,
@@ -146,15 +146,15 @@ impl Sealer {
         start: usize,
         header_len: usize,
         index: SeqNo,
-    ) -> Result<(), Refused> {
-        let packet = buffer.get_mut(start..).ok_or(Refused::Short)?;
-        let ssrc = be32(packet, 8).ok_or(Refused::Short)?;
+    ) -> Result<(), SrtpError> {
+        let packet = buffer.get_mut(start..).ok_or(SrtpError::Short)?;
+        let ssrc = be32(packet, 8).ok_or(SrtpError::Short)?;
         let [_, _, _, _, _, _, high, low] = index.0.to_be_bytes();
         if index.0 > INDEX_MAX {
-            return Err(Refused::Exhausted);
+            return Err(SrtpError::Exhausted);
         }
         if packet.get(2..4) != Some([high, low].as_slice()) {
-            return Err(Refused::Misnumbered);
+            return Err(SrtpError::Misnumbered);
         }
         let tag = self.rtp.seal_rtp(packet, header_len, ssrc, index.0)?;
         buffer.extend_from_slice(tag.as_ref());
@@ -166,11 +166,11 @@ impl Sealer {
     ///
     /// # Errors
     /// [`SrtpError::Short`] without a header, [`SrtpError::Exhausted`] after 2^31 packets.
-    pub fn seal_rtcp(&mut self, buffer: &mut Vec<u8>, start: usize) -> Result<(), Refused> {
-        let packet = buffer.get_mut(start..).ok_or(Refused::Short)?;
-        let ssrc = be32(packet, 4).ok_or(Refused::Short)?;
+    pub fn seal_rtcp(&mut self, buffer: &mut Vec<u8>, start: usize) -> Result<(), SrtpError> {
+        let packet = buffer.get_mut(start..).ok_or(SrtpError::Short)?;
+        let ssrc = be32(packet, 4).ok_or(SrtpError::Short)?;
         if self.rtcp_index >= RTCP_INDEX_MAX {
-            return Err(Refused::Exhausted);
+            return Err(SrtpError::Exhausted);
         }
         self.rtcp_index += 1;
         let word = (RTCP_IS_ENCRYPTED | self.rtcp_index).to_be_bytes();
@@ -209,10 +209,10 @@ impl Opener {
         packet: &mut [u8],
         header_len: usize,
         index: SeqNo,
-    ) -> Result<usize, Refused> {
-        let ssrc = be32(packet, 8).ok_or(Refused::Short)?;
+    ) -> Result<usize, SrtpError> {
+        let ssrc = be32(packet, 8).ok_or(SrtpError::Short)?;
         if index.0 > INDEX_MAX {
-            return Err(Refused::Exhausted);
+            return Err(SrtpError::Exhausted);
         }
         self.rtp.open_rtp(packet, header_len, ssrc, index.0)
     }
@@ -222,8 +222,8 @@ impl Opener {
     /// # Errors
     /// [`SrtpError::Short`], [`SrtpError::Forged`], and [`SrtpError::Replayed`] when it came
     /// before.
-    pub fn open_rtcp(&mut self, packet: &mut [u8]) -> Result<usize, Refused> {
-        let ssrc = be32(packet, 4).ok_or(Refused::Short)?;
+    pub fn open_rtcp(&mut self, packet: &mut [u8]) -> Result<usize, SrtpError> {
+        let ssrc = be32(packet, 4).ok_or(SrtpError::Short)?;
         let (end, word) = match &self.rtcp {
             Cipher::Gcm(_) => {
                 packet.split_last_chunk::<4>().map(|(body, word)| (body.len(), *word))
@@ -233,11 +233,11 @@ impl Opener {
                 .checked_sub(self.rtcp.tag_len() + 4)
                 .and_then(|at| be32(packet, at).map(|word| (at, word.to_be_bytes()))),
         }
-        .ok_or(Refused::Short)?;
+        .ok_or(SrtpError::Short)?;
         let value = u32::from_be_bytes(word);
         let index = value & !RTCP_IS_ENCRYPTED;
         if !self.replays.is_new(ssrc, index) {
-            return Err(Refused::Repeated);
+            return Err(SrtpError::Replayed);
         }
         let is_encrypted = value & RTCP_IS_ENCRYPTED != 0;
         let len = self.rtcp.open_rtcp(packet, end, is_encrypted, (ssrc, index, word))?;

@@ -162,7 +162,7 @@ fn a_report_is_taken_once_and_in_any_order() {
             // window.
             let is_known = age < 2 || age - age % 2 < 128;
             assert_eq!(opener.open_rtcp(&mut report.clone()).is_ok(), is_known, "{age}");
-            assert_eq!(opener.open_rtcp(&mut report.clone()), Err(Refused::Repeated));
+            assert_eq!(opener.open_rtcp(&mut report.clone()), Err(SrtpError::Replayed));
         }
     }
 }
@@ -171,16 +171,16 @@ fn a_report_is_taken_once_and_in_any_order() {
 fn a_key_that_is_used_up_seals_nothing() {
     let (mut sealer, _) = pair(Profile::AeadAes128Gcm);
     sealer.rtcp_index = RTCP_INDEX_MAX;
-    assert_eq!(sealer.seal_rtcp(&mut rtcp(1), 0), Err(Refused::Exhausted));
+    assert_eq!(sealer.seal_rtcp(&mut rtcp(1), 0), Err(SrtpError::Exhausted));
     let sealed = sealer.seal_rtp(&mut rtp(0, b"x"), 0, 12, SeqNo(INDEX_MAX + 1));
-    assert_eq!(sealed, Err(Refused::Exhausted));
+    assert_eq!(sealed, Err(SrtpError::Exhausted));
 }
 
 #[test]
 fn a_header_with_another_number_is_not_sealed() {
     let (sealer, _) = pair(Profile::AeadAes128Gcm);
     let mut packet = rtp(7, b"x");
-    assert_eq!(sealer.seal_rtp(&mut packet, 0, 12, SeqNo(8)), Err(Refused::Misnumbered));
+    assert_eq!(sealer.seal_rtp(&mut packet, 0, 12, SeqNo(8)), Err(SrtpError::Misnumbered));
     assert_eq!(packet, rtp(7, b"x"));
 }
 
@@ -203,9 +203,9 @@ proptest! {
         let mut sealed = buffer.split_off(before);
         let mut changed = sealed.clone();
         changed[at.index(sealed.len())] ^= 1_u8 << bit;
-        prop_assert_eq!(opener.open_rtp(&mut changed, 12, SeqNo(index)), Err(Refused::Forged));
+        prop_assert_eq!(opener.open_rtp(&mut changed, 12, SeqNo(index)), Err(SrtpError::Forged));
         let other = SeqNo(index ^ 0x1_0000);
-        prop_assert_eq!(opener.open_rtp(&mut sealed.clone(), 12, other), Err(Refused::Forged));
+        prop_assert_eq!(opener.open_rtp(&mut sealed.clone(), 12, other), Err(SrtpError::Forged));
         prop_assert_eq!(opener.open_rtp(&mut sealed, 12, SeqNo(index)), Ok(plain.len()));
         prop_assert_eq!(&sealed[..plain.len()], &plain[..]);
 

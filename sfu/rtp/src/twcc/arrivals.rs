@@ -31,7 +31,7 @@ const OVERHEAD: usize = 48;
 
 /// Markers for a packet that did not arrive, and for one whose loss is also masked.
 const ABSENT: Instant = Instant(u64::MAX);
-const EXCUSED: Instant = Instant(u64::MAX - 1);
+const MASKED: Instant = Instant(u64::MAX - 1);
 
 /// Loss is masked at the baseline rate; this much credit, in thousandths of a packet, may
 /// accumulate for bursts.
@@ -57,19 +57,19 @@ pub struct Arrivals {
     number: u8,
     statuses: Vec<u8>,
     /// Loss that is left out of feedback, in permille of all packets, and the remaining credit.
-    excused: u32,
+    masked: u32,
     credit: u32,
     /// Limit on reported loss, if any, in permille of all packets, and the remaining credit.
-    said_max: Option<u32>,
+    reported_loss_max: Option<u32>,
     sayable: u32,
     /// What became of packets below this is counted.
     counted: u64,
-    fates: Fates,
+    fates: ArrivalCounts,
 }
 
 /// Counts of received and lost packets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Fates {
+pub(crate) struct ArrivalCounts {
     pub(crate) arrived: u32,
     /// Declared lost, and those of them that came after all.
     pub(crate) lost: u32,
@@ -96,7 +96,7 @@ impl Arrivals {
             return;
         }
         let place = self.place(number);
-        let Some(time) = self.times.get_mut(place).filter(|time| **time >= EXCUSED) else { return };
+        let Some(time) = self.times.get_mut(place).filter(|time| **time >= MASKED) else { return };
         *time = now;
         self.fates.arrived += 1;
         self.fates.found += u32::from(number < self.counted);
@@ -116,22 +116,22 @@ impl Arrivals {
 
     /// When the packet of a number within the register came.
     fn time(&self, number: u64) -> Option<Instant> {
-        self.times.get(self.place(number)).copied().filter(|time| *time < EXCUSED)
+        self.times.get(self.place(number)).copied().filter(|time| *time < MASKED)
     }
 
-    fn is_excused(&self, number: u64) -> bool {
-        self.times.get(self.place(number)) == Some(&EXCUSED)
+    fn is_masked(&self, number: u64) -> bool {
+        self.times.get(self.place(number)) == Some(&MASKED)
     }
 
     /// Sets how much loss is left out of feedback and how much is reported at most, both in
     /// permille of all packets. The sender counts an omitted packet as neither lost nor delivered;
     /// it can still be NACKed.
-    pub(crate) const fn excuse(&mut self, permille: u32, said_max: Option<u32>) {
-        (self.excused, self.said_max) = (permille, said_max);
+    pub(crate) const fn mask_loss(&mut self, permille: u32, said_max: Option<u32>) {
+        (self.masked, self.reported_loss_max) = (permille, said_max);
     }
 
     /// Packet counts since the last call.
-    pub(crate) fn take_fates(&mut self) -> Fates {
+    pub(crate) fn take_counts(&mut self) -> ArrivalCounts {
         std::mem::take(&mut self.fates)
     }
 
@@ -141,14 +141,14 @@ impl Arrivals {
         let mut missing = 0;
         let oldest = (self.newest + 1).saturating_sub(self.len());
         for number in self.counted.max(oldest)..=self.newest {
-            self.credit = (self.credit + self.excused).min(CREDIT_MAX);
-            self.sayable = (self.sayable + self.said_max.unwrap_or(1_000)).min(CREDIT_MAX);
+            self.credit = (self.credit + self.masked).min(CREDIT_MAX);
+            self.sayable = (self.sayable + self.reported_loss_max.unwrap_or(1_000)).min(CREDIT_MAX);
             if self.time(number).is_none() {
                 missing += 1;
                 continue;
             }
             let usual = missing.min(self.credit / 1_000);
-            let excused = match self.said_max {
+            let excused = match self.reported_loss_max {
                 Some(_) => usual.max(missing.saturating_sub(self.sayable / 1_000)),
                 None => usual,
             };
@@ -157,7 +157,7 @@ impl Arrivals {
             for lost in gap..gap + u64::from(excused) {
                 let place = self.place(lost);
                 if let Some(time) = self.times.get_mut(place) {
-                    *time = EXCUSED;
+                    *time = MASKED;
                 }
             }
             self.credit -= usual * 1_000;
@@ -214,12 +214,12 @@ impl Arrivals {
         let mut statuses = std::mem::take(&mut self.statuses);
         let mut datagrams = 0;
         while self.next <= self.newest {
-            if self.is_excused(self.next) {
+            if self.is_masked(self.next) {
                 self.next += 1;
                 continue;
             }
             let mut said = self.next..=self.newest;
-            let to = said.find(|number| self.is_excused(*number)).map_or(self.newest, |at| at - 1);
+            let to = said.find(|number| self.is_masked(*number)).map_or(self.newest, |at| at - 1);
             let span = Span { from: self.next, to, number: self.number };
             datagrams += 1;
             let time = |number| self.time(number);

@@ -10,8 +10,8 @@ mod write;
 
 use proto::media::Ssrc;
 
+pub(crate) use self::arrivals::ArrivalCounts;
 pub use self::arrivals::Arrivals;
-pub(crate) use self::arrivals::Fates;
 use crate::packet::{Malformed, be16, be32, extend16};
 
 /// Numbers behind the newest that reports are made of: more than a sender remembers. It bounds what

@@ -140,7 +140,7 @@ fn feedback_is_as_frequent_as_its_share_allows() {
 /// that every received packet is reported.
 fn heard(excused: u32, said_max: Option<u32>, is_lost: fn(u64) -> bool) -> (usize, usize) {
     let (mut arrivals, mut reader) = (Arrivals::default(), Reader::default());
-    arrivals.excuse(excused, said_max);
+    arrivals.mask_loss(excused, said_max);
     let mut out = Vec::new();
     let mut reports = Vec::new();
     for seq in 0..400_u64 {
@@ -184,7 +184,7 @@ fn of_uncommon_losses_no_more_are_said_than_may_be() {
 #[test]
 fn an_excused_packet_that_comes_after_all_is_reported() {
     let (mut arrivals, mut reader) = (Arrivals::default(), Reader::default());
-    arrivals.excuse(1_000, None);
+    arrivals.mask_loss(1_000, None);
     for seq in [1, 2, 4, 5] {
         arrivals.on_packet(Instant(u64::from(seq) * MS), seq, 1_000);
     }

@@ -3,7 +3,7 @@
 use proto::{media::Ssrc, time::Instant};
 
 use super::{HEADER_LEN, LARGE, LOST, REFERENCE_TICKS, SMALL, TICK_US};
-use crate::rtcp::{ARRIVALS, TRANSPORT_FEEDBACK};
+use crate::rtcp::{TRANSPORT_FEEDBACK, TWCC};
 
 /// A feedback packet stays below this: it shares a datagram with other reports.
 const BYTES_MAX: usize = 1_100;
@@ -37,7 +37,7 @@ pub(super) fn write_feedback(
     let ticks = |at: Instant| i64::try_from(at.0).unwrap_or(i64::MAX) / TICK_US;
     let first = (span.from..=span.to).find_map(&time).map_or(0, ticks);
     let reference = first / REFERENCE_TICKS;
-    out.extend_from_slice(&[0x80 | ARRIVALS, TRANSPORT_FEEDBACK, 0, 0]);
+    out.extend_from_slice(&[0x80 | TWCC, TRANSPORT_FEEDBACK, 0, 0]);
     out.extend_from_slice(&sender.0.to_be_bytes());
     out.extend_from_slice(&media.0.to_be_bytes());
     let [.., s0, s1] = span.from.to_be_bytes();

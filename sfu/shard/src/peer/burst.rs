@@ -9,8 +9,8 @@ use proto::{
 };
 use sfu_core::input::{Packet, Picture, SenderClock};
 use sfu_rtp::{
-    inbound::{EncodingId, Media},
-    outbound::{Carried, Content},
+    inbound::{EncodingId, MediaPacket},
+    outbound::{Content, ForwardedExtensions},
     packet::Templates,
 };
 
@@ -44,7 +44,7 @@ impl BurstPacket {
         (track, quality): (TrackKey, Quality),
         codec: Codec,
         arrived_at: Instant,
-        media: &Media<'_>,
+        media: &MediaPacket<'_>,
         templates: &mut BTreeMap<EncodingId, Templates>,
     ) -> Self {
         let (mut picture, places) = packet::read(codec, media.payload);
@@ -69,8 +69,8 @@ impl BurstPacket {
             audio_level: media.extensions.audio_level.map(|level| level.level),
             sender_clock,
         };
-        let carried = extension::carried(codec, &media.extensions);
-        let content = Arc::new(Content { payload: Arc::from(media.payload), carried });
+        let extensions = extension::carried(codec, &media.extensions);
+        let content = Arc::new(Content { payload: Arc::from(media.payload), extensions });
         Self { track, quality, packet, live_at: arrived_at, content, places }
     }
 
@@ -93,7 +93,8 @@ impl BurstPacket {
             audio_level: None,
             sender_clock: Some(SenderClock { wallclock_us: live_at.0, time: fed.time }),
         };
-        let content = Arc::new(Content { payload: fed.payload, carried: Carried::default() });
+        let content =
+            Arc::new(Content { payload: fed.payload, extensions: ForwardedExtensions::default() });
         Self { track, quality, packet, live_at, content, places }
     }
 

@@ -13,7 +13,7 @@ use proto::{
     time::Instant,
     unit::Bitrate,
 };
-use sfu_rtp::session::{self, Session};
+use sfu_rtp::session::{self, RtpSession};
 use str0m::{
     Candidate, Event, IceConnectionState, Input, Output, Rtc,
     net::{Protocol, Receive},
@@ -94,7 +94,7 @@ pub(crate) struct Held {
 /// One connection.
 pub(crate) struct Connection {
     pub(super) rtc: Rtc,
-    pub(super) session: Session,
+    pub(super) session: RtpSession,
     pub(super) keys: Arc<Keys>,
     pub(super) slot: usize,
     /// Index of the peer it belongs to.
@@ -155,7 +155,7 @@ impl Connection {
         };
         Self {
             rtc,
-            session: Session::new(media, now.us),
+            session: RtpSession::new(media, now.us),
             keys,
             slot,
             owner,
@@ -400,7 +400,7 @@ impl Connection {
                 // The client's certificate was checked; from here on the keys are those of the
                 // client.
                 if let Some((opener, sealer)) = self.keys.take() {
-                    self.session.secure(opener, sealer);
+                    self.session.set_keys(opener, sealer);
                 }
                 self.on_path(self.session.is_secure(), sink);
             }

@@ -11,8 +11,8 @@ use sfu_core::{
     output::{Forward, Rewrite},
 };
 use sfu_rtp::{
-    outbound::{Datagrams, Packet, ParitySpec, Patch, Spec, StreamId, Unsent},
-    session::Session,
+    outbound::{Datagrams, FecConfig, Packet, Patch, SendError, Spec, StreamId},
+    session::RtpSession,
 };
 use str0m::Rtc;
 
@@ -204,7 +204,7 @@ impl Downlink {
     }
 
     /// Updates the send parameters after a negotiation.
-    pub(super) fn wire(&mut self, rtc: &mut Rtc, session: &mut Session) {
+    pub(super) fn wire(&mut self, rtc: &mut Rtc, session: &mut RtpSession) {
         for (index, section) in self.sections.iter_mut().enumerate() {
             let Some(id) = stream_id(index) else { return };
             section.live = !section.closed;
@@ -233,7 +233,7 @@ impl Downlink {
     /// Writes a packet to a section; it leaves at once, or as soon as the path takes it.
     pub(super) fn write(
         &mut self,
-        session: &mut Session,
+        session: &mut RtpSession,
         now: Instant,
         (section, forward): (usize, &Forward),
         source: &BurstPacket,
@@ -257,7 +257,7 @@ impl Downlink {
         };
         let packet = Packet {
             payload_type: types.media,
-            repair_type: types.repair,
+            rtx_type: types.repair,
             red_type: types.red,
             seq,
             time,
@@ -269,8 +269,8 @@ impl Downlink {
             patch,
         };
         session.send(now, id, &packet, out).map_err(|unsent| match unsent {
-            Unsent::NoStream | Unsent::Sealing => Drop::NoSection,
-            Unsent::QueueFull => Drop::PathFull,
+            SendError::NoStream | SendError::Sealing => Drop::NoSection,
+            SendError::QueueFull => Drop::PathFull,
         })
     }
 
@@ -301,10 +301,10 @@ fn spec(rtc: &mut Rtc, section: &Section) -> Option<Spec> {
     let mut direct = rtc.direct_api();
     let stream = direct.stream_tx_by_mid(section.mid, None)?;
     let ssrc = Ssrc(*stream.ssrc());
-    let repair = stream.rtx().map(|ssrc| Ssrc(*ssrc));
-    let of = |payload_type| ParitySpec { ssrc: sdp::parity_source(ssrc), payload_type };
-    let parity = section.parity.filter(|_| repair.is_some()).map(of);
-    Some(Spec { ssrc, repair, parity, kind: section.kind, mid: section.name, ids })
+    let rtx = stream.rtx().map(|ssrc| Ssrc(*ssrc));
+    let of = |payload_type| FecConfig { ssrc: sdp::parity_source(ssrc), payload_type };
+    let fec = section.parity.filter(|_| rtx.is_some()).map(of);
+    Some(Spec { ssrc, rtx, fec, kind: section.kind, mid: section.name, ids })
 }
 
 const fn index(codec: Codec) -> usize {

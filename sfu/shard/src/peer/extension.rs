@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use proto::media::Codec;
 use sfu_rtp::{
-    outbound::{CaptureTime, Carried},
+    outbound::{CaptureTime, ForwardedExtensions},
     packet::{ExtensionIds, Extensions},
 };
 use str0m::rtp::{Extension, ExtensionMap, ExtensionSerializer, ExtensionValues};
@@ -100,12 +100,12 @@ pub(super) const fn joined(a: ExtensionIds, b: ExtensionIds) -> ExtensionIds {
 /// is the whole track (layers of AV1 within a stream); with simulcast the numbers would jump back
 /// when the encoding changes. VP9 says the same in its payload descriptor, which is still true when
 /// layers are left out.
-pub(super) fn carried(codec: Codec, values: &Extensions<'_>) -> Carried {
+pub(super) fn carried(codec: Codec, values: &Extensions<'_>) -> ForwardedExtensions {
     let dependency_descriptor = match codec {
         Codec::Av1 => values.dependency_descriptor.map(Arc::from),
         Codec::Opus | Codec::OpusRed | Codec::Vp8 | Codec::Vp9 | Codec::H264 => None,
     };
-    Carried {
+    ForwardedExtensions {
         audio_level: values.audio_level,
         video_orientation: values.video_orientation,
         abs_capture_time: values.abs_capture_time.and_then(CaptureTime::new),

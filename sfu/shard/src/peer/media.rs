@@ -5,7 +5,7 @@ use std::mem;
 use proto::{id::TrackKey, media::Quality, time::Instant, unit::Bitrate};
 use sfu_core::output::Forward;
 use sfu_rtp::{
-    inbound::{Media, Refused},
+    inbound::{MediaPacket, ReceiveError},
     session,
 };
 
@@ -32,13 +32,18 @@ impl Connection {
             Ok(()) => {}
             // Packets that are retransmitted may come more than once. They are not opened, and so
             // prove nothing of where they come from.
-            Err(Refused::Repeated | Refused::Late) => {
+            Err(ReceiveError::Duplicate | ReceiveError::Late) => {
                 return sink.counters.drop_one(Drop::Repeated);
             }
-            Err(Refused::Unplaced | Refused::Superseded) => {
+            Err(ReceiveError::Unroutable | ReceiveError::Superseded) => {
                 sink.counters.drop_one(Drop::UnknownEncoding);
             }
-            Err(Refused::NoKeys | Refused::Malformed(_) | Refused::Sealed(_) | Refused::Jumped) => {
+            Err(
+                ReceiveError::NoKeys
+                | ReceiveError::Malformed(_)
+                | ReceiveError::Srtp(_)
+                | ReceiveError::Jumped,
+            ) => {
                 return sink.counters.drop_one(Drop::Unsealed);
             }
         }
@@ -52,13 +57,13 @@ impl Connection {
         self.on_session(sink);
     }
 
-    fn on_rtp(&mut self, bytes: &mut [u8], sink: &mut Sink<'_>) -> Result<(), Refused> {
+    fn on_rtp(&mut self, bytes: &mut [u8], sink: &mut Sink<'_>) -> Result<(), ReceiveError> {
         let now = sink.now.us;
         let before = sink.incoming.packets.len();
         let mut templates = mem::take(&mut self.uplink.templates);
         let (uplink, counters) = (&self.uplink, sink.counters);
         let incoming = &mut sink.incoming.packets;
-        let mut take = |media: Media<'_>| {
+        let mut take = |media: MediaPacket<'_>| {
             let to = match uplink.target(media.encoding) {
                 Ok(to) => to,
                 Err(Unplaced::Unbound) => return counters.drop_one(Drop::UnboundMid),
@@ -146,7 +151,7 @@ impl Connection {
 
     /// Sets the estimator's target rates.
     pub(crate) fn aim(&mut self, minimum: Bitrate, desired: Bitrate, sink: &mut Sink<'_>) {
-        self.session.aim(minimum, desired);
+        self.session.target_rates(minimum, desired);
         self.flush_media(sink);
     }
 }

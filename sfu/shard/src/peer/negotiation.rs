@@ -76,7 +76,7 @@ impl Connection {
         waiting.retain(|(kind, occupant)| !self.downlink.assign(*kind, occupant.clone(), false));
         self.described(now);
         let (payload_types, ids) = self.uplink.renew(&self.rtc, &lines, sdp);
-        self.session.inbound.agree(payload_types, ids);
+        self.session.inbound.set_negotiated(payload_types, ids);
         self.downlink.mark_told();
         self.downlink.wire(&mut self.rtc, &mut self.session);
         let mut preferred = sdp::preferred(sdp, wished);

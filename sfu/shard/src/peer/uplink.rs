@@ -8,7 +8,7 @@ use proto::{
     media::{Codec, Mid, Quality, Ssrc},
 };
 use sfu_rtp::{
-    inbound::{Directory, EncodingId, Payload, PayloadTypes, Place, Resends, Role},
+    inbound::{EncodingId, NackSupport, Payload, PayloadTypes, Role, SsrcResolver, SsrcRoute},
     packet::{ExtensionIds, Extensions, Templates},
 };
 use str0m::{Rtc, media::Rids};
@@ -132,8 +132,12 @@ impl Uplink {
                 *place = Some(codec);
             }
             let (kind, clock_hz) = (codec.kind(), codec.clock_hz());
-            let resends = if resent.contains(&pt) { Resends::Said } else { Resends::Unsaid };
-            types.set(pt, Payload::Media { kind, clock_hz, resends });
+            let nack_support = if resent.contains(&pt) {
+                NackSupport::Signalled
+            } else {
+                NackSupport::Unsignalled
+            };
+            types.set(pt, Payload::Media { kind, clock_hz, nack_support });
             if let Some(repair) = params.resend() {
                 types.set(*repair, Payload::Rtx { original: pt });
             }
@@ -250,16 +254,16 @@ impl Uplink {
 /// Resolves SSRCs for the RTP engine while it handles packets.
 pub(super) struct Sources<'a>(pub(super) &'a Uplink);
 
-impl Directory for Sources<'_> {
-    fn place(
+impl SsrcResolver for Sources<'_> {
+    fn resolve(
         &mut self,
         ssrc: Ssrc,
         payload_type: u8,
         extensions: &Extensions<'_>,
-    ) -> Option<Place> {
+    ) -> Option<SsrcRoute> {
         let (section, place, role) = self.0.find(ssrc, payload_type, extensions)?;
         let index = section.index * ENCODINGS_EACH + place.min(ENCODINGS_EACH - 1);
-        Some(Place { encoding: EncodingId(u16::try_from(index).ok()?), role })
+        Some(SsrcRoute { encoding: EncodingId(u16::try_from(index).ok()?), role })
     }
 }
 

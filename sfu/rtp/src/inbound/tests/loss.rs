@@ -22,7 +22,7 @@ fn red(call: &mut Call, number: u64, depth: u64) -> Vec<u8> {
 #[test]
 fn lost_audio_is_repaired_by_what_follows_and_never_asked_for() {
     let mut call = Call::new();
-    call.inbound.agree(payload_types(Resends::Said), IDS);
+    call.inbound.set_negotiated(payload_types(NackSupport::Signalled), IDS);
     for number in [10, 11, 12, 15, 16, 20] {
         let packet = red(&mut call, number, 2);
         call.deliver(packet).unwrap();
@@ -38,7 +38,7 @@ fn lost_audio_is_repaired_by_what_follows_and_never_asked_for() {
 fn lost_video_is_repaired_by_parity() {
     let mut call = Call::new();
     for row in 0..6_u64 {
-        let mut encoder = crate::fec::Encoder::default();
+        let mut encoder = crate::fec::FecEncoder::default();
         for number in row * 5..row * 5 + 5 {
             let payload = number.to_be_bytes();
             let (mut packet, len) = call.plain(CAMERA, VIDEO, number, &payload);
@@ -63,10 +63,10 @@ fn lost_video_is_repaired_by_parity() {
 
 #[test]
 fn audio_is_asked_for_only_where_the_peer_may_send_it_again() {
-    for resends in [Resends::Never, Resends::Unsaid, Resends::Said] {
-        let agreed = resends != Resends::Never;
+    for resends in [NackSupport::Never, NackSupport::Unsignalled, NackSupport::Signalled] {
+        let agreed = resends != NackSupport::Never;
         let mut call = Call::new();
-        call.inbound.agree(payload_types(resends), IDS);
+        call.inbound.set_negotiated(payload_types(resends), IDS);
         for number in [10, 12] {
             let packet = call.packet(MICROPHONE, AUDIO, number, b"x");
             call.deliver(packet).unwrap();
@@ -82,9 +82,9 @@ fn audio_is_asked_for_only_where_the_peer_may_send_it_again() {
 
 #[test]
 fn who_did_not_offer_to_send_sound_again_is_asked_until_nothing_comes_of_it() {
-    for (resends, is_asked) in [(Resends::Unsaid, false), (Resends::Said, true)] {
+    for (resends, is_asked) in [(NackSupport::Unsignalled, false), (NackSupport::Signalled, true)] {
         let mut call = Call::new();
-        call.inbound.agree(payload_types(resends), IDS);
+        call.inbound.set_negotiated(payload_types(resends), IDS);
         let (mut first, mut last) = (0, 0);
         // Every other packet is lost, for six seconds; each is asked for and none comes.
         for number in (10..310).step_by(2) {
@@ -146,7 +146,7 @@ fn run(seed: u64, count: u64, loss: u64, jitter: u64, start: u64) -> (Call, Vec<
         }
         while let Some(first) = on_the_way.first_entry().filter(|entry| entry.key().0 <= ms) {
             let refused = call.deliver(first.remove());
-            assert!(matches!(refused, Ok(()) | Err(Refused::Repeated)), "{refused:?}");
+            assert!(matches!(refused, Ok(()) | Err(ReceiveError::Duplicate)), "{refused:?}");
         }
         if call.inbound.due_at().is_some_and(|due| due <= call.now) {
             let asked = nacks(&call.feedback());
@@ -188,9 +188,9 @@ fn a_source_that_made_room_cannot_be_played_again() {
         call.now = call.now + MS;
         let ssrc = Ssrc(1_000 + u32::try_from(ssrc).unwrap());
         let packet = call.packet(ssrc, VIDEO, 1, b"x");
-        assert_eq!(call.deliver(packet), Err(Refused::Unplaced));
+        assert_eq!(call.deliver(packet), Err(ReceiveError::Unroutable));
     }
-    assert!(old.into_iter().all(|packet| call.deliver(packet) == Err(Refused::Late)));
+    assert!(old.into_iter().all(|packet| call.deliver(packet) == Err(ReceiveError::Late)));
     call.deliver_video([65_540]);
     assert_eq!(call.numbers(), (65_530..=65_540).collect::<Vec<_>>());
 }

@@ -6,7 +6,7 @@ use proto::media::MediaKind;
 
 use super::*;
 use crate::{
-    packet::{Fixed, low16, write_header},
+    packet::{FixedHeader, low16, write_header},
     rtcp::{self, Packet},
     srtp::{Profile, Sealer, derive},
 };
@@ -39,10 +39,10 @@ const IDS: ExtensionIds = ExtensionIds {
 /// SSRCs below 200 are of the camera, odd ones repair it.
 struct Sections;
 
-impl Directory for Sections {
-    fn place(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<Place> {
+impl SsrcResolver for Sections {
+    fn resolve(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<SsrcRoute> {
         let role = if ssrc.0.is_multiple_of(2) { Role::Media } else { Role::Repair };
-        (ssrc.0 < 300).then_some(Place { encoding: EncodingId(u16::from(ssrc.0 >= 200)), role })
+        (ssrc.0 < 300).then_some(SsrcRoute { encoding: EncodingId(u16::from(ssrc.0 >= 200)), role })
     }
 }
 
@@ -66,10 +66,10 @@ struct Call {
     taken: Vec<Taken>,
 }
 
-fn payload_types(of_sound: Resends) -> PayloadTypes {
+fn payload_types(of_sound: NackSupport) -> PayloadTypes {
     let mut types = PayloadTypes::default();
-    let media = |kind, clock_hz, resends| Payload::Media { kind, clock_hz, resends };
-    types.set(VIDEO, media(MediaKind::Video, 90_000, Resends::Said));
+    let media = |kind, clock_hz, nack_support| Payload::Media { kind, clock_hz, nack_support };
+    types.set(VIDEO, media(MediaKind::Video, 90_000, NackSupport::Signalled));
     types.set(VIDEO_RTX, Payload::Rtx { original: VIDEO });
     types.set(VIDEO_FEC, Payload::Fec);
     types.set(AUDIO, media(MediaKind::Audio, 48_000, of_sound));
@@ -84,7 +84,7 @@ impl Call {
         let (_, sealer) = derive(profile, &material, true).unwrap();
         let (opener, _) = derive(profile, &material, false).unwrap();
         let mut inbound = Inbound::new();
-        inbound.agree(payload_types(Resends::Never), IDS);
+        inbound.set_negotiated(payload_types(NackSupport::Never), IDS);
         let now = Instant(1_000_000);
         Self { sealer, opener, inbound, now, transport_seq: 0, rtx_seq: 0, taken: Vec::new() }
     }
@@ -106,7 +106,7 @@ impl Call {
     ) -> (Vec<u8>, usize) {
         let [_, _, _, _, ticks @ ..] = (number * 960).to_be_bytes();
         let time = RtpTime(u32::from_be_bytes(ticks));
-        let fixed = Fixed { payload_type, marker: false, seq: low16(number), time, ssrc };
+        let fixed = FixedHeader { payload_type, marker: false, seq: low16(number), time, ssrc };
         self.transport_seq = self.transport_seq.wrapping_add(1);
         let extensions =
             Extensions { transport_seq: Some(self.transport_seq), ..Extensions::default() };
@@ -127,10 +127,10 @@ impl Call {
         self.packet(CAMERA_RTX, VIDEO_RTX, self.rtx_seq, &payload)
     }
 
-    fn deliver(&mut self, mut datagram: Vec<u8>) -> Result<(), Refused> {
+    fn deliver(&mut self, mut datagram: Vec<u8>) -> Result<(), ReceiveError> {
         let taken = &mut self.taken;
-        let mut take = |media: Media<'_>| {
-            let Media { ssrc, seq, payload, repaired, .. } = media;
+        let mut take = |media: MediaPacket<'_>| {
+            let MediaPacket { ssrc, seq, payload, repaired, .. } = media;
             taken.push(Taken { ssrc, seq: seq.0, payload: payload.to_vec(), repaired });
         };
         self.inbound.handle_rtp(self.now, &self.opener, &mut datagram, &mut Sections, &mut take)
@@ -200,13 +200,13 @@ fn forged_and_repeated_packets_change_nothing() {
     let packet = call.video(10);
     let mut forged = packet.clone();
     forged[20] ^= 1;
-    assert_eq!(call.deliver(forged.clone()), Err(Refused::Sealed(srtp::Refused::Forged)));
+    assert_eq!(call.deliver(forged.clone()), Err(ReceiveError::Srtp(srtp::SrtpError::Forged)));
     assert!(call.inbound.sources.is_empty() && call.inbound.due_at().is_none());
     call.deliver(packet.clone()).unwrap();
-    assert_eq!(call.deliver(packet), Err(Refused::Repeated));
+    assert_eq!(call.deliver(packet), Err(ReceiveError::Duplicate));
     // A number far ahead would look like a jump, if it were true.
     forged[2..4].copy_from_slice(&9_000_u16.to_be_bytes());
-    assert_eq!(call.deliver(forged), Err(Refused::Sealed(srtp::Refused::Forged)));
+    assert_eq!(call.deliver(forged), Err(ReceiveError::Srtp(srtp::SrtpError::Forged)));
     call.deliver_video([11]);
     assert_eq!(call.numbers(), [10, 11]);
 }
@@ -227,9 +227,9 @@ fn a_lost_packet_is_asked_for_at_once_and_taken_once() {
     assert!(call.taken[3].repaired && call.taken[3].ssrc == CAMERA);
     assert_eq!(call.taken[3].payload, 12_u64.to_be_bytes());
     let stats = call.inbound.take_stats();
-    let repaired = Repaired { rtx: 1, ..Repaired::default() };
+    let repaired = RecoveryCounts { rtx: 1, ..RecoveryCounts::default() };
     assert_eq!((stats.packets, stats.missed, stats.lost, stats.nacks), (4, 1, 0, 1));
-    assert_eq!((stats.repaired, stats.repeated), (repaired, 2));
+    assert_eq!((stats.repaired, stats.duplicates), (repaired, 2));
     assert_eq!(call.asked(5_000 * MS), []);
 }
 
@@ -286,7 +286,7 @@ fn a_new_source_takes_the_place_of_the_old_one() {
     let old = call.video(13);
     let new = call.packet(Ssrc(102), VIDEO, 71, b"new");
     call.deliver(new).unwrap();
-    assert_eq!(call.deliver(old), Err(Refused::Superseded));
+    assert_eq!(call.deliver(old), Err(ReceiveError::Superseded));
     // It comes back when the other is silent.
     call.now = call.now + 600 * MS;
     call.deliver_video([14]);
@@ -298,11 +298,11 @@ fn a_jump_of_numbers_needs_a_second_packet() {
     let mut call = Call::new();
     call.deliver_video([10, 11]);
     let far = call.video(9_000);
-    assert_eq!(call.deliver(far.clone()), Err(Refused::Jumped));
-    assert_eq!(call.deliver(far), Err(Refused::Jumped));
+    assert_eq!(call.deliver(far.clone()), Err(ReceiveError::Jumped));
+    assert_eq!(call.deliver(far), Err(ReceiveError::Jumped));
     call.deliver_video([12, 13]);
     let far = call.video(20_000);
-    assert_eq!(call.deliver(far), Err(Refused::Jumped));
+    assert_eq!(call.deliver(far), Err(ReceiveError::Jumped));
     call.deliver_video([20_001, 20_002]);
     assert_eq!(call.numbers(), [10, 11, 12, 13, 20_001, 20_002]);
     let feedback = call.feedback();
@@ -315,9 +315,9 @@ fn nothing_is_taken_twice_because_numbers_jumped() {
     let old = call.video(10);
     call.deliver(old.clone()).unwrap();
     let far = call.video(5_000);
-    assert_eq!(call.deliver(far), Err(Refused::Jumped));
+    assert_eq!(call.deliver(far), Err(ReceiveError::Jumped));
     call.deliver_video([5_001]);
-    assert_eq!(call.deliver(old), Err(Refused::Repeated));
+    assert_eq!(call.deliver(old), Err(ReceiveError::Duplicate));
     let resent = call.resent(10);
     call.deliver(resent).unwrap();
     assert_eq!(call.numbers(), [10, 5_001]);
@@ -372,10 +372,10 @@ fn padding_takes_a_number_but_is_no_media() {
 fn a_source_without_a_place_is_asked_for_again() {
     let mut call = Call::new();
     let packet = call.packet(Ssrc(400), VIDEO, 65_535, b"x");
-    assert_eq!(call.deliver(packet), Err(Refused::Unplaced));
+    assert_eq!(call.deliver(packet), Err(ReceiveError::Unroutable));
     // Its numbers are known nevertheless, or this one could not be opened.
     let packet = call.packet(Ssrc(400), VIDEO, 65_536, b"x");
-    assert_eq!(call.deliver(packet), Err(Refused::Unplaced));
+    assert_eq!(call.deliver(packet), Err(ReceiveError::Unroutable));
     assert!(call.inbound.due_at().is_some(), "its arrival is reported");
 }
 

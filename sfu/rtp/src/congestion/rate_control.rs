@@ -52,7 +52,7 @@ const PACKET_BITS: u64 = 9_600;
 
 /// Delay, rates and loss derived from feedback.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct View {
+pub(super) struct FeedbackSummary {
     /// The queue that the newest packets met.
     pub(super) queue: Duration,
     /// Delays up to this are no queue.
@@ -72,7 +72,7 @@ pub(super) struct View {
 
 /// A queue that is being drained.
 #[derive(Clone, Copy, Debug)]
-struct Relief {
+struct QueueDrain {
     /// The estimate and the send rate before draining.
     before: Bitrate,
     sent: Bitrate,
@@ -93,14 +93,14 @@ enum Phase {
     /// No queue worth mentioning.
     Steady,
     /// There is a queue; it may go by itself.
-    Pressed { since: Instant, queue: Duration },
+    Overusing { since: Instant, queue: Duration },
     /// The rate is reduced to drain the queue.
-    Relieving(Relief),
+    Draining(QueueDrain),
 }
 
 /// Whether probes are trusted. They measure link capacity, not what competing flows leave.
 #[derive(Clone, Copy, Debug)]
-struct Trust {
+struct ProbeTrust {
     /// When the last probe raised the estimate, and the send rate before the first did.
     raised: Option<(Instant, Bitrate)>,
     from: Instant,
@@ -110,7 +110,7 @@ struct Trust {
     lost_for: Duration,
 }
 
-impl Trust {
+impl ProbeTrust {
     /// A queue built up: a recent probe overestimated.
     fn on_queue(&mut self, now: Instant, sent: Bitrate, share: u32) {
         match self.raised.take() {
@@ -128,7 +128,7 @@ impl Trust {
 
 /// The delay-based controller.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Control {
+pub(super) struct DelayBasedControl {
     estimate: Bitrate,
     phase: Phase,
     /// What the path carried when there was a queue.
@@ -139,10 +139,10 @@ pub(super) struct Control {
     /// Link capacity found by probes, regardless of competing flows.
     link: Bitrate,
     bounds: (Bitrate, Bitrate),
-    trust: Trust,
+    trust: ProbeTrust,
 }
 
-impl Control {
+impl DelayBasedControl {
     pub(super) fn new(config: Config, now: Instant) -> Self {
         Self {
             estimate: config.start.clamp(config.min, config.max.max(config.min)),
@@ -153,7 +153,7 @@ impl Control {
             viewed_at: now,
             sent: Bitrate::ZERO,
             bounds: (config.min, config.max.max(config.min)),
-            trust: Trust {
+            trust: ProbeTrust {
                 raised: None,
                 from: now,
                 too_much: Bitrate::ZERO,
@@ -170,31 +170,31 @@ impl Control {
     /// delivers: retransmissions of its drops would keep it full.
     pub(super) const fn capacity(&self) -> Option<Bitrate> {
         match self.phase {
-            Phase::Relieving(relief) => Some(relief.capacity.percent(75)),
-            Phase::Steady | Phase::Pressed { .. } => self.ceiling,
+            Phase::Draining(relief) => Some(relief.capacity.percent(75)),
+            Phase::Steady | Phase::Overusing { .. } => self.ceiling,
         }
     }
 
     /// Whether the base delay was found to have risen since the last call.
-    pub(super) const fn take_is_longer_way(&mut self) -> bool {
+    pub(super) const fn take_base_delay_rose(&mut self) -> bool {
         core::mem::replace(&mut self.is_longer_way, false)
     }
 
     /// Whether there is a queue.
-    pub(super) const fn is_pressed(&self) -> bool {
+    pub(super) const fn is_overusing(&self) -> bool {
         !matches!(self.phase, Phase::Steady)
     }
 
     /// Whether less is to be sent because of a queue.
-    pub(super) const fn is_relieving(&self) -> bool {
-        matches!(self.phase, Phase::Relieving(_))
+    pub(super) const fn is_draining(&self) -> bool {
+        matches!(self.phase, Phase::Draining(_))
     }
 
     /// A probe succeeded at this rate. It is trusted, unless the path has delay spikes (`held`) or
     /// an earlier probe overestimated: then the estimate stays just above the observed capacity.
-    pub(super) fn on_proof(&mut self, now: Instant, rate: Bitrate, held: Duration) {
+    pub(super) fn on_probe_result(&mut self, now: Instant, rate: Bitrate, held: Duration) {
         self.link = rate.max(self.link.percent(95));
-        if self.is_pressed() || rate <= self.estimate {
+        if self.is_overusing() || rate <= self.estimate {
             return;
         }
         let rate = match self.ceiling {
@@ -216,7 +216,7 @@ impl Control {
     }
 
     /// Records what a feedback shows.
-    pub(super) fn on_view(&mut self, now: Instant, view: &View) {
+    pub(super) fn on_feedback(&mut self, now: Instant, view: &FeedbackSummary) {
         let passed = now.since(self.viewed_at).min(Duration::from_millis(250));
         self.viewed_at = now;
         self.sent = view.sent;
@@ -231,35 +231,35 @@ impl Control {
                 }
                 Phase::Steady
             }
-            Phase::Steady if is_overloaded => self.relieve(now, view, view.queue),
-            Phase::Steady => Phase::Pressed { since: now, queue: view.queue },
-            Phase::Pressed { .. } if view.queue <= long => Phase::Steady,
-            Phase::Pressed { since, queue } => {
+            Phase::Steady if is_overloaded => self.start_drain(now, view, view.queue),
+            Phase::Steady => Phase::Overusing { since: now, queue: view.queue },
+            Phase::Overusing { .. } if view.queue <= long => Phase::Steady,
+            Phase::Overusing { since, queue } => {
                 if !view.was_held && !is_small {
                     self.carried(view);
                 }
                 let patience = if is_small { PATIENCE * 4 } else { PATIENCE };
                 let is_staying = now.since(since) >= patience && view.queue >= queue;
                 if is_staying || is_overloaded {
-                    self.relieve(now, view, queue)
+                    self.start_drain(now, view, queue)
                 } else {
-                    Phase::Pressed { since, queue }
+                    Phase::Overusing { since, queue }
                 }
             }
-            Phase::Relieving(relief) => self.on_relief(passed, view, relief, short),
+            Phase::Draining(relief) => self.on_drain(passed, view, relief, short),
         };
     }
 
     /// There is a queue, so the delivery rate is the path's capacity. It carries no more, but the
     /// rate in use does get through.
-    fn carried(&mut self, view: &View) {
+    fn carried(&mut self, view: &FeedbackSummary) {
         let carried = view.delivered.max(view.sent);
         self.ceiling = Some(carried);
         self.set(self.estimate.min(carried));
     }
 
     /// The queue that stops growth, and the one that is acted upon.
-    fn thresholds(&self, view: &View) -> (Duration, Duration) {
+    fn thresholds(&self, view: &FeedbackSummary) -> (Duration, Duration) {
         let packet = Duration::from_micros(
             (PACKET_BITS * 1_000_000).checked_div(self.estimate.as_bps()).unwrap_or(0),
         )
@@ -267,9 +267,9 @@ impl Control {
         (SHORT.max(packet * 2).max(view.held / 2), LONG.max(packet * 3).max(view.held))
     }
 
-    fn relieve(&mut self, now: Instant, view: &View, first: Duration) -> Phase {
+    fn start_drain(&mut self, now: Instant, view: &FeedbackSummary, first: Duration) -> Phase {
         self.trust.on_queue(now, view.sent, self.share(view.sent));
-        let relief = Relief {
+        let relief = QueueDrain {
             before: self.estimate,
             sent: view.sent,
             capacity: view.delivered,
@@ -280,14 +280,14 @@ impl Control {
             emptied: Duration::ZERO,
         };
         self.set(relief.before.min(emptying(relief.capacity, view.queue)));
-        Phase::Relieving(relief)
+        Phase::Draining(relief)
     }
 
-    fn on_relief(
+    fn on_drain(
         &mut self,
         passed: Duration,
-        view: &View,
-        mut relief: Relief,
+        view: &FeedbackSummary,
+        mut relief: QueueDrain,
         short: Duration,
     ) -> Phase {
         if view.was_held {
@@ -325,7 +325,7 @@ impl Control {
         }
         relief.capacity = relief.capacity.percent(75) + view.delivered.percent(25);
         self.set(relief.before.min(emptying(relief.capacity, view.queue)));
-        Phase::Relieving(relief)
+        Phase::Draining(relief)
     }
 
     /// Share of the link in use, in permille. A flow with most of it backs off, one with little may
@@ -336,7 +336,7 @@ impl Control {
     }
 
     /// Lets the estimate rise, if it is made use of: what was not tried is not known.
-    fn grow(&mut self, passed: Duration, view: &View) {
+    fn grow(&mut self, passed: Duration, view: &FeedbackSummary) {
         let tried = view.delivered.max(view.sent);
         let is_enough = self.estimate >= tried.percent(150).min(view.wanted.percent(110));
         if is_enough || view.sent < self.estimate.percent(70) {

@@ -9,9 +9,9 @@ const STEP_US: u64 = 64;
 
 /// A recent instant, with a resolution of 64 microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Moment(u32);
+pub(super) struct CompactInstant(u32);
 
-impl Moment {
+impl CompactInstant {
     #[expect(clippy::cast_possible_truncation, reason = "it wraps")]
     pub(super) const fn of(at: Instant) -> Self {
         Self((at.0 / STEP_US) as u32)

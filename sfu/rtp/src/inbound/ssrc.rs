@@ -3,10 +3,10 @@
 use proto::{media::Ssrc, time::Instant};
 
 use super::{
-    Place, Refused, Stats,
+    ReceiveError, SsrcRoute, Stats,
     reception::Reception,
-    track::Track,
-    window::{Seen, Window},
+    replay_window::{PacketStatus, ReplayWindow},
+    track::ReceiveTrack,
 };
 use crate::packet::extend16;
 
@@ -18,11 +18,11 @@ const JUMP_MAX: u64 = 3_000;
 const PROOF: u64 = 64;
 
 #[derive(Debug)]
-pub(super) struct Source {
+pub(super) struct SsrcState {
     pub(super) ssrc: Ssrc,
-    pub(super) place: Option<Place>,
+    pub(super) route: Option<SsrcRoute>,
     /// The route was resolved since the last negotiation.
-    pub(super) is_settled: bool,
+    pub(super) is_resolved: bool,
     /// No other SSRC has superseded it.
     pub(super) is_current: bool,
     /// When its last packet came.
@@ -30,24 +30,24 @@ pub(super) struct Source {
     /// Below this nothing is taken.
     pub(super) floor: u64,
     /// Numbers that came on the wire: none is taken twice.
-    wire: Window,
+    wire: ReplayWindow,
     jumped: Option<u64>,
     pub(super) reception: Reception,
     /// Only of media.
-    pub(super) track: Option<Track>,
+    pub(super) track: Option<ReceiveTrack>,
 }
 
-impl Source {
+impl SsrcState {
     /// An SSRC whose first packet has `number`; what lies below `floor` came already.
     pub(super) fn new(now: Instant, ssrc: Ssrc, number: u64, floor: u64) -> Self {
         Self {
             ssrc,
-            place: None,
-            is_settled: false,
+            route: None,
+            is_resolved: false,
             is_current: true,
             last_at: now,
             floor,
-            wire: Window::starting_at(number, floor),
+            wire: ReplayWindow::starting_at(number, floor),
             jumped: None,
             reception: Reception::starting_at(number),
             track: None,
@@ -55,12 +55,12 @@ impl Source {
     }
 
     /// The extended number that `seq` most likely stands for (RFC 3711 section 3.3.1).
-    pub(super) fn number(&self, seq: u16) -> Result<u64, Refused> {
-        let number = extend16(self.wire.next(), seq).ok_or(Refused::Late)?;
-        match self.wire.look(number) {
-            Seen::Ahead | Seen::Not => Ok(number),
-            Seen::Before => Err(Refused::Repeated),
-            Seen::Old => Err(Refused::Late),
+    pub(super) fn number(&self, seq: u16) -> Result<u64, ReceiveError> {
+        let number = extend16(self.wire.next(), seq).ok_or(ReceiveError::Late)?;
+        match self.wire.status(number) {
+            PacketStatus::Ahead | PacketStatus::Missing => Ok(number),
+            PacketStatus::Duplicate => Err(ReceiveError::Duplicate),
+            PacketStatus::Old => Err(ReceiveError::Late),
         }
     }
 
@@ -75,12 +75,12 @@ impl Source {
         now: Instant,
         number: u64,
         stats: &mut Stats,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), ReceiveError> {
         self.last_at = now;
         if number > self.wire.next() + JUMP_MAX {
             let before = self.jumped.replace(number);
             let before = before.filter(|at| *at != number && at.abs_diff(number) <= PROOF);
-            let start = before.ok_or(Refused::Jumped)?.min(number);
+            let start = before.ok_or(ReceiveError::Jumped)?.min(number);
             self.wire.advance(start);
             self.reception.restart(start);
             if let Some(track) = &mut self.track {

@@ -19,34 +19,34 @@ const EXPERIENCE_MIN: u16 = 50;
 const LATER_ONE_IN: u16 = 200;
 
 /// Browsers tolerate this much by default.
-const BORNE: Duration = Duration::from_millis(100);
+const TOLERATED: Duration = Duration::from_millis(100);
 
 /// Histogram of the upstream delay of a stream's frames.
 #[derive(Clone, Debug)]
-pub(super) struct Lateness {
+pub(super) struct UpstreamDelay {
     /// Frames by how late their last packet was.
     counts: [u16; STEPS],
     all: u16,
     /// The frame of the last packet, and how late it is up to now.
-    picture: Option<RtpTime>,
+    frame: Option<RtpTime>,
     late_us: i64,
 }
 
-impl Default for Lateness {
+impl Default for UpstreamDelay {
     fn default() -> Self {
-        Self { counts: [0; STEPS], all: 0, picture: None, late_us: 0 }
+        Self { counts: [0; STEPS], all: 0, frame: None, late_us: 0 }
     }
 }
 
-impl Lateness {
+impl UpstreamDelay {
     /// Records a packet of a frame that came so many microseconds later than the fastest.
     pub(super) fn note(&mut self, picture: RtpTime, late_us: i64) {
-        if self.picture == Some(picture) {
+        if self.frame == Some(picture) {
             self.late_us = self.late_us.max(late_us);
             return;
         }
         let before = std::mem::replace(&mut self.late_us, late_us);
-        if self.picture.replace(picture).is_some() {
+        if self.frame.replace(picture).is_some() {
             self.count(before);
         }
     }
@@ -78,7 +78,7 @@ impl Lateness {
         };
         let steps = up_to(self.all - self.all / LATER_ONE_IN - 1) - up_to(self.all / 2);
         let spread = Duration::from_micros(steps * STEP_US.unsigned_abs());
-        if spread > BORNE { spread } else { Duration::ZERO }
+        if spread > TOLERATED { spread } else { Duration::ZERO }
     }
 }
 
@@ -88,7 +88,7 @@ mod tests {
 
     #[test]
     fn what_a_few_repairs_took_is_seen_and_forgotten() {
-        let mut lateness = Lateness::default();
+        let mut lateness = UpstreamDelay::default();
         let mut time = 0;
         // Frames of seven packets, of which the last is late.
         let mut come = |count: u32, late: fn(u32) -> i64| {

@@ -8,20 +8,20 @@ const WORDS: usize = 128;
 
 /// Status of a sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Seen {
+pub(super) enum PacketStatus {
     /// Newer than all received.
     Ahead,
     /// Within the window, and not received.
-    Not,
+    Missing,
     /// Already received.
-    Before,
+    Duplicate,
     /// Older than the window.
     Old,
 }
 
 /// A bit for each of the latest [`WINDOW`] numbers.
 #[derive(Debug)]
-pub(super) struct Window {
+pub(super) struct ReplayWindow {
     /// One after the highest that came.
     next: u64,
     /// Below this all is too old.
@@ -29,7 +29,7 @@ pub(super) struct Window {
     words: Box<[u64; WORDS]>,
 }
 
-impl Window {
+impl ReplayWindow {
     /// A window in which nothing came, and `number` is expected; below `floor` nothing is taken.
     pub(super) fn starting_at(number: u64, floor: u64) -> Self {
         Self { next: number, floor, words: Box::new([0; WORDS]) }
@@ -46,17 +46,17 @@ impl Window {
         (u16::from_be_bytes([high, low]) as usize % WORDS, 1 << (number % 64))
     }
 
-    pub(super) fn look(&self, number: u64) -> Seen {
+    pub(super) fn status(&self, number: u64) -> PacketStatus {
         let Some(age) = self.next.checked_sub(number).filter(|age| *age > 0) else {
-            return Seen::Ahead;
+            return PacketStatus::Ahead;
         };
         let (word, bit) = Self::place(number);
         if age > WINDOW || number < self.floor {
-            Seen::Old
+            PacketStatus::Old
         } else if self.words.get(word).is_some_and(|word| word & bit != 0) {
-            Seen::Before
+            PacketStatus::Duplicate
         } else {
-            Seen::Not
+            PacketStatus::Missing
         }
     }
 

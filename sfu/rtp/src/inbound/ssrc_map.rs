@@ -19,7 +19,7 @@ pub enum Role {
 
 /// The encoding and role of an SSRC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct SsrcRoute {
     /// The encoding.
     pub encoding: EncodingId,
     /// Media or repair stream.
@@ -27,9 +27,13 @@ pub struct Place {
 }
 
 /// Resolves SSRCs to routes from the negotiated SDP.
-pub trait Directory {
+pub trait SsrcResolver {
     /// The route of an SSRC, from the header of one of its packets. Called until there is one, and
     /// again after each negotiation.
-    fn place(&mut self, ssrc: Ssrc, payload_type: u8, extensions: &Extensions<'_>)
-    -> Option<Place>;
+    fn resolve(
+        &mut self,
+        ssrc: Ssrc,
+        payload_type: u8,
+        extensions: &Extensions<'_>,
+    ) -> Option<SsrcRoute>;
 }

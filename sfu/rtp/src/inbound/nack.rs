@@ -8,18 +8,18 @@ use std::{collections::VecDeque, ops::Range, time::Duration};
 
 use proto::time::Instant;
 
-use super::{Resends, Stats};
+use super::{NackSupport, Stats};
 use crate::packet::low16;
 
 /// How long a packet is NACKed: later it is too old to play.
-const USABLE: Duration = Duration::from_secs(3);
+const NACK_AGE_MAX: Duration = Duration::from_secs(3);
 
 /// Packets that are missed at once, at most: three seconds of 1000 a second at 60 % loss. Beyond
 /// them the oldest is given up.
 const GAPS_MAX: usize = 2_048;
 
 /// Maximum sequence numbers in one batch of NACKs.
-const ASKED_MAX: usize = 1_024;
+const NACKS_MAX: usize = 1_024;
 
 /// A sender that did not signal NACK support is no longer NACKed after this many unanswered packets
 /// in a row. At 40 % loss both ways, one that does retransmit would have to fail on each of them
@@ -27,11 +27,11 @@ const ASKED_MAX: usize = 1_024;
 const UNANSWERED_MAX: u16 = 32;
 
 /// NACKs are batched for this long after the previous ones.
-const ASK_EVERY: Duration = Duration::from_millis(5);
+const NACK_BATCH_INTERVAL: Duration = Duration::from_millis(5);
 
 /// How a packet was received or recovered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Via {
+pub(super) enum RecoveryMethod {
     /// As the original transmission.
     Wire,
     /// Retransmitted.
@@ -43,7 +43,7 @@ pub(super) enum Via {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Gap {
+struct MissingPacket {
     number: u64,
     since: Instant,
     next_at: Instant,
@@ -56,7 +56,7 @@ struct Gap {
 
 /// How a missing packet arrived.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Closed {
+pub(super) struct Recovery {
     /// It was recovered, not merely late.
     pub(super) was_repaired: bool,
     /// From the first request to the answer.
@@ -65,21 +65,21 @@ pub(super) struct Closed {
 
 /// The missing packets of one SSRC, by number.
 #[derive(Debug, Default)]
-pub(super) struct Missing {
-    gaps: VecDeque<Gap>,
+pub(super) struct NackTracker {
+    gaps: VecDeque<MissingPacket>,
     /// Nothing is due before.
     due: Option<Instant>,
     asked_at: Instant,
     reorder: Reorder,
     /// Whether the peer answers NACKs.
-    pub(super) resends: Resends,
+    pub(super) nack_support: NackSupport,
     /// Packets NACKed in vain since the last answer.
     unanswered: u16,
     /// Retransmissions use RTX, so a packet in its original form was merely late.
     pub(super) has_rtx: bool,
 }
 
-impl Missing {
+impl NackTracker {
     /// Notes that `numbers`, all after those noted before, did not come.
     pub(super) fn open(&mut self, now: Instant, numbers: Range<u64>, stats: &mut Stats) {
         if numbers.is_empty() {
@@ -92,7 +92,14 @@ impl Missing {
             }
             let (tries, is_closed) = (0, false);
             let asked_at = Instant(0);
-            self.gaps.push_back(Gap { number, since: now, next_at, asked_at, tries, is_closed });
+            self.gaps.push_back(MissingPacket {
+                number,
+                since: now,
+                next_at,
+                asked_at,
+                tries,
+                is_closed,
+            });
         }
         self.due = Some(self.due.map_or(next_at, |due| due.min(next_at)));
     }
@@ -118,12 +125,16 @@ impl Missing {
 
     /// Gives up packets that are too old to use.
     pub(super) fn expire(&mut self, now: Instant, stats: &mut Stats) {
-        while self.gaps.front().is_some_and(|gap| gap.is_closed || now.since(gap.since) > USABLE) {
+        while self
+            .gaps
+            .front()
+            .is_some_and(|gap| gap.is_closed || now.since(gap.since) > NACK_AGE_MAX)
+        {
             self.give_up_first(stats);
         }
     }
 
-    fn find(&mut self, number: u64) -> Option<&mut Gap> {
+    fn find(&mut self, number: u64) -> Option<&mut MissingPacket> {
         let at = self.gaps.binary_search_by_key(&number, |gap| gap.number).ok()?;
         self.gaps.get_mut(at).filter(|gap| !gap.is_closed)
     }
@@ -138,34 +149,35 @@ impl Missing {
         &mut self,
         now: Instant,
         number: u64,
-        via: Via,
+        via: RecoveryMethod,
         stats: &mut Stats,
-    ) -> Closed {
+    ) -> Recovery {
         let has_rtx = self.has_rtx;
-        let Some(gap) = self.find(number) else { return Closed::default() };
+        let Some(gap) = self.find(number) else { return Recovery::default() };
         gap.is_closed = true;
         let gap = *gap;
-        let is_resent = via == Via::Rtx || via == Via::Wire && !has_rtx && gap.tries > 0;
+        let is_resent =
+            via == RecoveryMethod::Rtx || via == RecoveryMethod::Wire && !has_rtx && gap.tries > 0;
         let round_trip = (is_resent && gap.tries > 0).then(|| now.since(gap.asked_at));
         if is_resent {
             self.unanswered = 0;
         }
         match via {
-            Via::Wire if !is_resent => {
+            RecoveryMethod::Wire if !is_resent => {
                 self.reorder.note_late(now.since(gap.since));
-                return Closed::default();
+                return Recovery::default();
             }
-            Via::Wire | Via::Rtx => stats.repaired.rtx += 1,
-            Via::Red => stats.repaired.red += 1,
-            Via::Fec => stats.repaired.fec += 1,
+            RecoveryMethod::Wire | RecoveryMethod::Rtx => stats.repaired.rtx += 1,
+            RecoveryMethod::Red => stats.repaired.red += 1,
+            RecoveryMethod::Fec => stats.repaired.fec += 1,
         }
         stats.missed += 1;
         self.reorder.note_lost();
-        Closed { was_repaired: true, round_trip }
+        Recovery { was_repaired: true, round_trip }
     }
 
     /// Whether a packet was NACKed recently.
-    pub(super) fn was_asked(&self, number: u64) -> bool {
+    pub(super) fn was_nacked(&self, number: u64) -> bool {
         let at = self.gaps.binary_search_by_key(&number, |gap| gap.number);
         at.ok().and_then(|at| self.gaps.get(at)).is_some_and(|gap| gap.tries > 0)
     }
@@ -177,22 +189,22 @@ impl Missing {
 
     /// When the next NACK is due; `None` while nothing is missing or the peer does not retransmit.
     pub(super) fn due_at(&self) -> Option<Instant> {
-        self.due.filter(|_| self.can_ask()).map(|due| due.max(self.asked_at + ASK_EVERY))
+        self.due.filter(|_| self.can_nack()).map(|due| due.max(self.asked_at + NACK_BATCH_INTERVAL))
     }
 
-    const fn can_ask(&self) -> bool {
-        match self.resends {
-            Resends::Never => false,
-            Resends::Unsaid => self.unanswered < UNANSWERED_MAX,
-            Resends::Said => true,
+    const fn can_nack(&self) -> bool {
+        match self.nack_support {
+            NackSupport::Never => false,
+            NackSupport::Unsignalled => self.unanswered < UNANSWERED_MAX,
+            NackSupport::Signalled => true,
         }
     }
 
     /// Appends the sequence numbers to NACK at `now`; each is repeated at intervals of `every`.
-    pub(super) fn ask(&mut self, now: Instant, every: Duration, numbers: &mut Vec<u16>) {
+    pub(super) fn collect_nacks(&mut self, now: Instant, every: Duration, numbers: &mut Vec<u16>) {
         self.due = None;
         for gap in self.gaps.iter_mut().filter(|gap| !gap.is_closed) {
-            if gap.next_at <= now && numbers.len() < ASKED_MAX {
+            if gap.next_at <= now && numbers.len() < NACKS_MAX {
                 numbers.push(low16(gap.number));
                 if gap.tries == 0 {
                     gap.asked_at = now;

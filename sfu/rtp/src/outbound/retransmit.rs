@@ -9,17 +9,16 @@ use proto::{
 };
 
 use super::{
-    Datagrams, Exit, Outbound, Path, StreamId,
-    flight::{Flights, Freight},
-    low_bits,
-    moment::Moment,
-    seal,
+    Datagrams, Outbound, Path, SendContext, StreamId,
+    compact_instant::CompactInstant,
+    flight::{InFlightContent, InFlightPackets},
+    low_bits, seal,
     stream::Stream,
 };
-use crate::packet::{Fixed, write_header};
+use crate::packet::{FixedHeader, write_header};
 
 /// Retransmissions that wait at most; a client that asks for more than this at once asks again.
-const REPAIRS_MAX: usize = 4096;
+const RETRANSMISSIONS_MAX: usize = 4096;
 
 /// The rate of retransmissions is measured over this time.
 const SPENT_OVER: Duration = Duration::from_millis(500);
@@ -30,20 +29,20 @@ pub(super) enum Reason {
     /// It was missed.
     Missed,
     /// An earlier retransmission was not acknowledged.
-    Doubt,
+    Unacknowledged,
 }
 
 /// Retransmissions by the time they are due.
 #[derive(Debug, Default)]
-pub(super) struct Repairs {
+pub(super) struct Retransmissions {
     due: BinaryHeap<Reverse<(Instant, StreamId, SeqNo, Reason)>>,
     /// Retransmissions that found no room.
     dropped: u64,
 }
 
-impl Repairs {
+impl Retransmissions {
     fn push(&mut self, at: Instant, (id, seq): (StreamId, SeqNo), reason: Reason) {
-        if self.due.len() < REPAIRS_MAX {
+        if self.due.len() < RETRANSMISSIONS_MAX {
             self.due.push(Reverse((at, id, seq, reason)));
         } else {
             self.dropped += 1;
@@ -73,13 +72,13 @@ impl Repairs {
 
 /// The rate of retransmissions over the last half seconds.
 #[derive(Debug, Default)]
-pub(super) struct Spent {
+pub(super) struct RetransmitRate {
     bytes: u64,
     since: Instant,
     rate: Bitrate,
 }
 
-impl Spent {
+impl RetransmitRate {
     pub(super) const fn add(&mut self, bytes: u64) {
         self.bytes += bytes;
     }
@@ -98,7 +97,7 @@ impl Spent {
 impl Outbound {
     /// Handles a NACK for a stream's packet, given its 16-bit sequence number.
     pub fn on_nack(&mut self, now: Instant, id: StreamId, low: u16, path: &Path) {
-        self.asked += 1;
+        self.nack_count += 1;
         let stream = self.streams.get(usize::from(id.0)).and_then(Option::as_ref);
         if let Some(seq) = stream.and_then(|stream| stream.extend(low)) {
             self.miss(now, id, seq, path);
@@ -107,15 +106,16 @@ impl Outbound {
 
     /// Handles transport feedback on a packet. A lost one is retransmitted before the client NACKs
     /// it; a recovered one is not retransmitted.
-    pub fn on_fate(&mut self, now: Instant, number: u64, arrived: bool, path: &Path) {
-        let flight = self.flights.get(number).filter(|flight| flight.freight != Freight::Parity);
+    pub fn on_packet_feedback(&mut self, now: Instant, number: u64, arrived: bool, path: &Path) {
+        let flight =
+            self.flights.get(number).filter(|flight| flight.content != InFlightContent::Fec);
         let Some(flight) = flight else { return };
         let place = self.streams.get_mut(usize::from(flight.stream.0));
         let Some(stream) = place.and_then(Option::as_mut) else { return };
         let Some(seq) = stream.extend(flight.low) else { return };
         if !arrived {
             self.miss(now, flight.stream, seq, path);
-        } else if (flight.freight == Freight::Repair || self.copies_ahead > 0)
+        } else if (flight.content == InFlightContent::Retransmission || self.copies_ahead > 0)
             && let Some(kept) = stream.history.get_mut(seq)
         {
             kept.arrived = true;
@@ -143,46 +143,51 @@ impl Outbound {
         let Some(stream) = place.and_then(Option::as_mut) else { return };
         // The client cannot yet know of packets sent within the last round trip; a tenth of it is
         // left to jitter.
-        let is_known = |at: Moment| at.age(now) * 10 >= path.round_trip * 9;
+        let is_known = |at: CompactInstant| at.age(now) * 10 >= path.round_trip * 9;
         if stream.spec.kind == MediaKind::Audio {
             if let Some(sent_at) = stream.sound_sent_at(seq).filter(|at| is_known(**at)) {
-                *sent_at = Moment::of(now);
+                *sent_at = CompactInstant::of(now);
                 // RED repeats it as well: copies would only take bandwidth from video.
                 self.repairs.push(now, (id, seq), Reason::Missed);
             }
             return;
         }
-        let is_counted = stream.is_counted();
+        let is_counted = stream.has_transport_seq();
         let kept = stream.history.get_mut(seq).filter(|kept| !kept.arrived);
         let Some(kept) = kept.filter(|kept| is_known(kept.sent_at)) else { return };
-        kept.sent_at = Moment::of(now);
+        kept.sent_at = CompactInstant::of(now);
         self.repairs.push_copies(now, (id, seq), path.copies(kept.missed), path.spacing());
         if kept.missed == 0 && is_counted {
-            self.repairs.push(now + path.answered_after(), (id, seq), Reason::Doubt);
+            self.repairs.push(now + path.feedback_timeout(), (id, seq), Reason::Unacknowledged);
         }
         kept.missed = kept.missed.saturating_add(1);
     }
 
     /// Repeats a retransmission that is still unacknowledged: feedback is lost too, and browsers
     /// stop after ten NACKs. Continues until the packet is acknowledged or expires.
-    pub(super) fn doubt<D: Datagrams>(&mut self, exit: &mut Exit<'_, D>, id: StreamId, seq: SeqNo) {
+    pub(super) fn assume_lost<D: Datagrams>(
+        &mut self,
+        exit: &mut SendContext<'_, D>,
+        id: StreamId,
+        seq: SeqNo,
+    ) {
         let place = self.streams.get_mut(usize::from(id.0)).and_then(Option::as_mut);
         let kept = place.and_then(|stream| stream.history.get_mut(seq));
         let Some(sent_at) = kept.filter(|kept| !kept.arrived).map(|kept| kept.sent_at) else {
             return;
         };
-        let answered_after = self.path.answered_after();
+        let answered_after = self.path.feedback_timeout();
         if sent_at.age(exit.now) * 10 >= answered_after * 9 {
-            self.resend(exit, id, seq);
+            self.retransmit(exit, id, seq);
         }
-        self.repairs.push(exit.now + answered_after, (id, seq), Reason::Doubt);
+        self.repairs.push(exit.now + answered_after, (id, seq), Reason::Unacknowledged);
     }
 
     /// Resends a packet as probe padding, even if the client has it; `false` if that is impossible.
     /// It does not count as repair overhead against the media rate.
-    pub(super) fn fill<D: Datagrams>(
+    pub(super) fn send_as_padding<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
+        exit: &mut SendContext<'_, D>,
         id: StreamId,
         seq: SeqNo,
     ) -> bool {
@@ -191,15 +196,15 @@ impl Outbound {
             kept.arrived = false;
         }
         let spent = self.spent.bytes;
-        let is_sent = self.resend(exit, id, seq);
+        let is_sent = self.retransmit(exit, id, seq);
         self.spent.bytes = spent;
         is_sent
     }
 
     /// Retransmits a packet; `false` if that is impossible.
-    pub(super) fn resend<D: Datagrams>(
+    pub(super) fn retransmit<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
+        exit: &mut SendContext<'_, D>,
         id: StreamId,
         seq: SeqNo,
     ) -> bool {
@@ -209,21 +214,21 @@ impl Outbound {
         if let Some((sealed, number)) = stream.sealed_sound(seq) {
             exit.out.bytes().extend_from_slice(sealed);
             if let (Some(control), Some(number)) = (&mut exit.control, number) {
-                control.estimator.on_resent(number);
+                control.estimator.on_retransmitted(number);
             }
             // It carries the transport-wide number it had.
-            self.flights.depart(exit, start, (id, seq), Freight::Repair, false);
+            self.flights.on_sent(exit, start, (id, seq), InFlightContent::Retransmission, false);
         } else {
-            let Some(header_len) = stream.write_repair(exit, &self.flights, seq) else {
+            let Some(header_len) = stream.write_rtx(exit, &self.flights, seq) else {
                 return false;
             };
-            let index = stream.repair_seq;
-            stream.repair_seq.0 += 1;
+            let index = stream.rtx_seq;
+            stream.rtx_seq.0 += 1;
             if seal(exit, start, header_len, index).is_err() {
                 return false;
             }
-            let counted = stream.is_counted();
-            self.flights.depart(exit, start, (id, seq), Freight::Repair, counted);
+            let counted = stream.has_transport_seq();
+            self.flights.on_sent(exit, start, (id, seq), InFlightContent::Retransmission, counted);
         }
         let bytes = (exit.out.bytes().len() - start) as u64;
         exit.out.cut(start);
@@ -235,19 +240,19 @@ impl Outbound {
 impl Stream {
     /// Writes a packet as RTX (RFC 4588 section 4); returns the length of the header. `None`: it is
     /// gone, it has arrived, or the client has not negotiated RTX.
-    fn write_repair<D: Datagrams>(
+    fn write_rtx<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
-        flights: &Flights,
+        exit: &mut SendContext<'_, D>,
+        flights: &InFlightPackets,
         seq: SeqNo,
     ) -> Option<usize> {
-        let ssrc = self.repair()?;
-        let number = self.repair_seq;
+        let ssrc = self.rtx_ssrc()?;
+        let number = self.rtx_seq;
         let kept = self.history.get_mut(seq).filter(|kept| !kept.arrived)?;
-        kept.sent_at = Moment::of(exit.now);
+        kept.sent_at = CompactInstant::of(exit.now);
         let kept = kept.clone();
-        let fixed = Fixed {
-            payload_type: kept.repair_type?.get(),
+        let fixed = FixedHeader {
+            payload_type: kept.rtx_type?.get(),
             marker: kept.marker,
             seq: low_bits(number),
             time: kept.time,

@@ -4,7 +4,7 @@ use core::time::Duration;
 
 use proto::{time::Instant, unit::Bitrate};
 
-use super::{Probe, Sent};
+use super::{Probe, SentPacket};
 
 /// Minimum number of received packets for a result.
 const ARRIVED_MIN: i64 = 4;
@@ -24,7 +24,7 @@ const ARRIVES_IN_MAX_US: i64 = 10_000_000;
 
 /// The result of a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(super) enum ProbeResult {
     /// The path carries this rate at least.
     Carries(Bitrate),
     /// Inconclusive.
@@ -33,7 +33,7 @@ pub(super) enum Outcome {
 
 /// A probe cluster that is being sent or awaits feedback.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Burst {
+pub(super) struct ProbeCluster {
     probe: Probe,
     pub(super) began: Instant,
     /// When the first and the last packet left.
@@ -42,14 +42,14 @@ pub(super) struct Burst {
     bytes: u64,
     bytes_last: u64,
     /// Packets covered by feedback.
-    told: i64,
-    line: Line,
+    reported: i64,
+    line: Regression,
 }
 
 /// Linear regression of arrival times on send times, as sums. Its slope is how much slower packets
 /// came than they were sent; some lost or late ones hardly move it.
 #[derive(Clone, Copy, Debug, Default)]
-struct Line {
+struct Regression {
     points: i64,
     first_arrived_us: i64,
     sent: i64,
@@ -58,10 +58,10 @@ struct Line {
     sent_arrived: i64,
 }
 
-impl Burst {
+impl ProbeCluster {
     pub(super) fn new(probe: Probe, began: Instant) -> Self {
-        let line = Line::default();
-        Self { probe, began, sent: None, bytes: 0, bytes_last: 0, told: 0, line }
+        let line = Regression::default();
+        Self { probe, began, sent: None, bytes: 0, bytes_last: 0, reported: 0, line }
     }
 
     pub(super) const fn id(&self) -> u16 {
@@ -74,7 +74,7 @@ impl Burst {
     }
 
     /// Records one of its packets that left.
-    pub(super) fn on_sent(&mut self, sent: &Sent) {
+    pub(super) fn on_sent(&mut self, sent: &SentPacket) {
         let bytes = u64::from(sent.bytes);
         let (first, last) = self.sent.unwrap_or((sent.at, sent.at));
         self.bytes_last = if sent.at > last { bytes } else { self.bytes_last + bytes };
@@ -83,9 +83,14 @@ impl Burst {
     }
 
     /// Records feedback on one of its packets.
-    pub(super) fn on_told(&mut self, sent_at: Instant, is_first: bool, arrived_us: Option<i64>) {
+    pub(super) fn on_feedback(
+        &mut self,
+        sent_at: Instant,
+        is_first: bool,
+        arrived_us: Option<i64>,
+    ) {
         let Some((began, _)) = self.sent else { return };
-        self.told += i64::from(is_first);
+        self.reported += i64::from(is_first);
         if let Some(arrived_us) = arrived_us {
             let sent_us = i64::try_from(micros(sent_at.since(began))).unwrap_or(0);
             self.line.add(sent_us, arrived_us);
@@ -93,32 +98,32 @@ impl Burst {
     }
 
     /// The probe's result. `usual`: baseline loss in permille.
-    pub(super) fn outcome(&self, usual: u32) -> Outcome {
+    pub(super) fn outcome(&self, usual: u32) -> ProbeResult {
         let (Some((first, last)), Some((came, left))) = (self.sent, self.line.slope()) else {
-            return Outcome::Unclear;
+            return ProbeResult::Unclear;
         };
         let took = last.since(first);
         if came < left / 2 && micros(took) < HELD_UP_MAX_US {
             // Something held them up and let them go at once: that is not the path's capacity.
-            return Outcome::Unclear;
+            return ProbeResult::Unclear;
         }
         let sent = Bitrate::from_bytes(self.bytes - self.bytes_last, took).min(self.probe.rate);
         // With high baseline loss, losses among so few packets are not significant.
-        let arrived = self.line.points.min(self.told);
-        let (arrived, told) = if usual >= LOSSY { (1, 1) } else { (arrived, self.told.max(1)) };
+        let arrived = self.line.points.min(self.reported);
+        let (arrived, told) = if usual >= LOSSY { (1, 1) } else { (arrived, self.reported.max(1)) };
         let carried = i128::from(sent.as_bps()) * i128::from(left) / i128::from(came.max(left));
         let carried = carried * i128::from(arrived) / i128::from(told);
         let carried = Bitrate::from_bps(u64::try_from(carried).unwrap_or(0));
         let is_full = carried < sent.percent(90);
         if !is_full && sent < self.probe.rate.percent(SLOW_PERCENT) {
             // There was too little to send: its delivery proves nothing new.
-            return Outcome::Unclear;
+            return ProbeResult::Unclear;
         }
-        Outcome::Carries(if is_full { carried.percent(95) } else { carried })
+        ProbeResult::Carries(if is_full { carried.percent(95) } else { carried })
     }
 }
 
-impl Line {
+impl Regression {
     fn add(&mut self, sent: i64, arrived_us: i64) {
         if self.points == 0 {
             self.first_arrived_us = arrived_us;

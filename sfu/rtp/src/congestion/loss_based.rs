@@ -11,7 +11,7 @@ use core::time::Duration;
 
 use proto::{time::Instant, unit::Bitrate};
 
-use super::history::Tally;
+use super::history::LossCount;
 
 /// The loss is judged over steps of at least this time and these packets.
 const STEP: Duration = Duration::from_millis(250);
@@ -38,7 +38,7 @@ const TRIAL_FOR: Duration = Duration::from_millis(750);
 const TRIAL_MAX: Duration = Duration::from_secs(3);
 
 /// Loss reported to a sender, in permille; doubled if it has not reduced its rate after this time.
-const SAID_MAX: u32 = 100;
+const REPORTED_LOSS_MAX: u32 = 100;
 const HINTED_FOR: Duration = Duration::from_secs(1);
 
 /// Growth of a bound in a step, in percent.
@@ -49,17 +49,17 @@ const BOUND_GROWTH: u64 = 2;
 struct Step {
     took: Duration,
     rate: Bitrate,
-    tally: Tally,
+    tally: LossCount,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Trial {
+struct LossTrial {
     /// Loss in permille and send rate before the trial.
     lost: u32,
     sent: Bitrate,
     bound: Bitrate,
     /// Loss counts since the rate was reduced, and their duration.
-    tally: Tally,
+    tally: LossCount,
     less_for: Duration,
     /// Time spent waiting for the send rate to fall.
     waited: Duration,
@@ -70,17 +70,17 @@ enum Phase {
     /// Loss is independent of the send rate.
     Free,
     /// Less is sent, to see whether less gets lost.
-    Trying(Trial),
+    Trying(LossTrial),
     /// Traffic above this rate is lost; with the observed loss in permille.
     Bound(Bitrate, u32),
 }
 
 /// The loss-based controller.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Judge {
+pub(crate) struct LossBasedControl {
     phase: Phase,
     /// Baseline loss in permille, independent of the send rate.
-    usual: u32,
+    baseline_loss: u32,
     /// Nothing is known of the path.
     is_new: bool,
     /// The last trial found a bound.
@@ -90,21 +90,21 @@ pub(crate) struct Judge {
     spread: u32,
     /// Steps in a row that clearly lost more.
     more_for: u32,
-    step: Tally,
+    step: LossCount,
     step_from: Instant,
 }
 
-impl Judge {
+impl LossBasedControl {
     pub(crate) fn new(now: Instant) -> Self {
         Self {
             phase: Phase::Free,
-            usual: 0,
+            baseline_loss: 0,
             is_new: true,
             is_narrow: false,
             last: 0,
             spread: 0,
             more_for: 0,
-            step: Tally::default(),
+            step: LossCount::default(),
             step_from: now,
         }
     }
@@ -113,24 +113,26 @@ impl Judge {
     pub(super) const fn bound(&self) -> Option<Bitrate> {
         match self.phase {
             Phase::Free => None,
-            Phase::Trying(Trial { bound, .. }) | Phase::Bound(bound, _) => Some(bound),
+            Phase::Trying(LossTrial { bound, .. }) | Phase::Bound(bound, _) => Some(bound),
         }
     }
 
     /// Baseline loss in permille, independent of the send rate.
-    pub(crate) const fn usual(&self) -> u32 {
-        self.usual
+    pub(crate) const fn baseline_loss(&self) -> u32 {
+        self.baseline_loss
     }
 
     /// Maximum loss reported to a sender, in permille. `None`: all loss is reported.
     ///
     /// Browsers treat any loss as congestion and are slow to recover. While the cause is unknown,
     /// only enough loss is reported to make them send a little less.
-    pub(crate) fn said_max(&self) -> Option<u32> {
+    pub(crate) fn reported_loss_max(&self) -> Option<u32> {
         match self.phase {
             _ if self.is_narrow => None,
-            Phase::Trying(Trial { waited, .. }) if waited >= HINTED_FOR => Some(SAID_MAX * 2),
-            _ => Some(SAID_MAX),
+            Phase::Trying(LossTrial { waited, .. }) if waited >= HINTED_FOR => {
+                Some(REPORTED_LOSS_MAX * 2)
+            }
+            _ => Some(REPORTED_LOSS_MAX),
         }
     }
 
@@ -141,18 +143,18 @@ impl Judge {
 
     /// Whether the last step lost clearly more than is usual.
     pub(super) fn is_lossy(&self) -> bool {
-        self.last > self.usual + EXCESS_MIN.max(self.spread * 2)
+        self.last > self.baseline_loss + EXCESS_MIN.max(self.spread * 2)
     }
 
     /// A probe succeeded at this rate without unusual loss.
-    pub(super) fn on_proof(&mut self, rate: Bitrate) {
+    pub(super) fn on_probe_result(&mut self, rate: Bitrate) {
         if let Phase::Bound(bound, _) = &mut self.phase {
             *bound = (*bound).max(rate);
         }
     }
 
     /// Records loss counts. `has_queue`: losses are those of a queue that is being drained.
-    pub(crate) fn on_tally(&mut self, tally: Tally, has_queue: bool) {
+    pub(crate) fn on_loss_count(&mut self, tally: LossCount, has_queue: bool) {
         self.step.add(tally);
         let took = self.step.up_to.since(self.step_from);
         if took < STEP || self.step.packets() < STEP_PACKETS_MIN {
@@ -171,29 +173,30 @@ impl Judge {
             return;
         }
         if step.rate < TRIED_MIN && !self.is_trying() {
-            self.usual = if self.is_new { lost } else { u32::midpoint(self.usual, lost) };
+            self.baseline_loss =
+                if self.is_new { lost } else { u32::midpoint(self.baseline_loss, lost) };
             self.is_new = false;
             self.more_for = 0;
-            self.doubt();
+            self.recheck_bound();
             return;
         }
         self.spread = (self.spread * 7 + lost.abs_diff(before)) / 8;
-        let clear = self.usual + self.clear_excess(&step);
+        let clear = self.baseline_loss + self.clear_excess(&step);
         if lost <= clear {
             self.more_for = 0;
-            self.get_used_to(lost);
+            self.update_baseline(lost);
         } else {
             self.more_for += 1;
         }
         self.judge(&step, u32::midpoint(lost, before));
-        self.doubt();
+        self.recheck_bound();
     }
 
     /// A trial in a lucky moment finds a bound where there is none: if much gets lost below it as
     /// well, it was not the rate.
-    fn doubt(&mut self) {
+    fn recheck_bound(&mut self) {
         if let Phase::Bound(_, lost) = self.phase
-            && self.usual > lost / 2
+            && self.baseline_loss > lost / 2
         {
             (self.phase, self.is_narrow) = (Phase::Free, false);
         }
@@ -203,12 +206,12 @@ impl Judge {
         let is_more = self.more_for >= STEPS_MIN;
         self.phase = match self.phase {
             Phase::Free | Phase::Bound(..) if is_more => {
-                let kept = u64::from(1000 - lost.saturating_sub(self.usual).min(900));
+                let kept = u64::from(1000 - lost.saturating_sub(self.baseline_loss).min(900));
                 let bound =
                     Bitrate::from_bps(step.rate.as_bps() * kept / 1000).percent(TRIED_PERCENT);
                 let (less_for, waited) = (Duration::ZERO, Duration::ZERO);
-                let tally = Tally::default();
-                Phase::Trying(Trial { lost, sent: step.rate, bound, tally, less_for, waited })
+                let tally = LossCount::default();
+                Phase::Trying(LossTrial { lost, sent: step.rate, bound, tally, less_for, waited })
             }
             Phase::Free => Phase::Free,
             Phase::Bound(bound, _) if bound > step.rate.percent(300) => Phase::Free,
@@ -217,8 +220,8 @@ impl Judge {
         };
     }
 
-    fn on_trial(&mut self, mut trial: Trial, step: &Step) -> Phase {
-        let excess = trial.lost.saturating_sub(self.usual);
+    fn on_trial(&mut self, mut trial: LossTrial, step: &Step) -> Phase {
+        let excess = trial.lost.saturating_sub(self.baseline_loss);
         let less = u64::from(1000 - excess / 2);
         if step.rate.as_bps() > trial.sent.as_bps() * less / 1000 {
             trial.waited += step.took;
@@ -231,32 +234,35 @@ impl Judge {
         let lost = trial.tally.permille();
         if trial.less_for >= TRIAL_SETTLES + TRIAL_FOR {
             self.more_for = 0;
-            self.is_narrow = lost.saturating_sub(self.usual) < excess / 2;
+            self.is_narrow = lost.saturating_sub(self.baseline_loss) < excess / 2;
             if self.is_narrow {
                 return Phase::Bound(trial.bound, trial.lost);
             }
-            self.usual = lost;
+            self.baseline_loss = lost;
             return Phase::Free;
         }
         if trial.waited >= TRIAL_MAX {
             self.more_for = 0;
-            self.usual = self.last;
+            self.baseline_loss = self.last;
             return Phase::Free;
         }
         Phase::Trying(trial)
     }
 
     /// Follows slowly, or a rate that creeps up would make its own losses usual.
-    fn get_used_to(&mut self, lost: u32) {
-        let step = 1 + lost.abs_diff(self.usual) / 64;
-        self.usual =
-            if lost > self.usual { self.usual + step } else { self.usual.saturating_sub(step) };
+    fn update_baseline(&mut self, lost: u32) {
+        let step = 1 + lost.abs_diff(self.baseline_loss) / 64;
+        self.baseline_loss = if lost > self.baseline_loss {
+            self.baseline_loss + step
+        } else {
+            self.baseline_loss.saturating_sub(step)
+        };
     }
 
     /// Loss above the baseline, in permille, that cannot be chance: three deviations of so few
     /// packets, or what is common here.
     fn clear_excess(&self, step: &Step) -> u32 {
-        let share = step.tally.permille().max(self.usual).min(1000);
+        let share = step.tally.permille().max(self.baseline_loss).min(1000);
         let deviation = (share * (1000 - share) / step.tally.packets().max(1)).isqrt();
         EXCESS_MIN.max(deviation * 3).max(self.spread * 2)
     }

@@ -8,19 +8,19 @@
 use proto::media::{SeqNo, Ssrc};
 
 use super::{
-    Datagrams, Exit, StreamId,
-    flight::{Flights, Freight},
+    Datagrams, SendContext, StreamId,
+    flight::{InFlightContent, InFlightPackets},
     low_bits, seal,
     stream::Stream,
 };
 use crate::{
-    fec::Encoder,
-    packet::{ExtensionIds, Extensions, Fixed, write_header},
+    fec::FecEncoder,
+    packet::{ExtensionIds, Extensions, FixedHeader, write_header},
 };
 
 /// FEC send parameters, if negotiated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ParitySpec {
+pub struct FecConfig {
     /// Its SSRC.
     pub ssrc: Ssrc,
     /// Its payload type.
@@ -29,8 +29,8 @@ pub struct ParitySpec {
 
 /// The FEC of one stream, while it is of use.
 #[derive(Debug)]
-pub(super) struct Parity {
-    encoder: Encoder,
+pub(super) struct FecStage {
+    encoder: FecEncoder,
     /// Media packets per FEC packet.
     every: u16,
     /// Weighted count of the protected packets: those that others depend on count twice.
@@ -39,7 +39,7 @@ pub(super) struct Parity {
     is_whole: bool,
 }
 
-impl Parity {
+impl FecStage {
     /// Covers a packet that was written and not sealed yet.
     pub(super) fn cover(&mut self, packet: &[u8], ids: &ExtensionIds, is_base: bool, marker: bool) {
         if self.encoder.add(packet, ids) {
@@ -58,31 +58,31 @@ impl Parity {
 impl Stream {
     /// Sets the number of media packets per FEC packet; `None` disables FEC.
     pub(super) fn protect(&mut self, every: Option<u16>) {
-        match (every.filter(|_| self.spec.parity.is_some()), &mut self.parity) {
+        match (every.filter(|_| self.spec.fec.is_some()), &mut self.fec) {
             (None, parity) => *parity = None,
             (Some(every), Some(parity)) => parity.every = every,
             (Some(every), parity) => {
-                let encoder = Encoder::default();
-                *parity = Some(Box::new(Parity { encoder, every, weight: 0, is_whole: false }));
+                let encoder = FecEncoder::default();
+                *parity = Some(Box::new(FecStage { encoder, every, weight: 0, is_whole: false }));
             }
         }
     }
 
     /// Sends the FEC that is due, if any; returns its bytes.
-    pub(super) fn send_parity<D: Datagrams>(
+    pub(super) fn send_fec<D: Datagrams>(
         &mut self,
-        exit: &mut Exit<'_, D>,
-        flights: &mut Flights,
+        exit: &mut SendContext<'_, D>,
+        flights: &mut InFlightPackets,
         id: StreamId,
         last: SeqNo,
     ) -> u64 {
-        let counted = self.is_counted();
-        let Some(parity) = self.parity.as_mut().filter(|parity| parity.is_due()) else { return 0 };
-        let Some(spec) = self.spec.parity else { return 0 };
-        let fixed = Fixed {
+        let counted = self.has_transport_seq();
+        let Some(parity) = self.fec.as_mut().filter(|parity| parity.is_due()) else { return 0 };
+        let Some(spec) = self.spec.fec else { return 0 };
+        let fixed = FixedHeader {
             payload_type: spec.payload_type,
             marker: false,
-            seq: low_bits(self.parity_seq),
+            seq: low_bits(self.fec_seq),
             time: parity.encoder.time(),
             ssrc: spec.ssrc,
         };
@@ -92,12 +92,12 @@ impl Stream {
         let header_len = write_header(exit.out.bytes(), &fixed, &self.spec.ids, &extensions);
         parity.encoder.write(exit.out.bytes());
         parity.weight = 0;
-        let index = self.parity_seq;
-        self.parity_seq.0 += 1;
+        let index = self.fec_seq;
+        self.fec_seq.0 += 1;
         if seal(exit, start, header_len, index).is_err() {
             return 0;
         }
-        flights.depart(exit, start, (id, last), Freight::Parity, counted);
+        flights.on_sent(exit, start, (id, last), InFlightContent::Fec, counted);
         let bytes = exit.out.bytes().len() - start;
         exit.out.cut(start);
         bytes as u64
