@@ -10,7 +10,7 @@ use proto::{
     unit::Bitrate,
 };
 use sfu_core::{
-    BURST_MAX, Config, Core, Input, Layer, LinkId, Output, Packet, Picture, PictureId, SlotId,
+    BURST_MAX, Config, Core, FrameInfo, Input, Layer, LinkId, Output, Packet, PictureId, SlotId,
     SubscriberId, Track, Vp8, Vp9,
 };
 
@@ -146,7 +146,7 @@ impl World {
             marker: choices.below(3) == 0,
             codec,
             payload_len: u16::from(choices.byte()) * 5,
-            picture: picture(codec, choices),
+            frame: picture(codec, choices),
             audio_level: (codec == Codec::Opus).then(|| choices.byte() & 0x7f),
             sender_clock: None,
         };
@@ -243,7 +243,7 @@ fn estimate(choices: &mut Choices<'_>) -> Option<Bitrate> {
     (choices.below(8) != 0).then(|| Bitrate::from_kbps(u64::from(choices.byte()) * 40))
 }
 
-fn picture(codec: Codec, choices: &mut Choices<'_>) -> Picture {
+fn picture(codec: Codec, choices: &mut Choices<'_>) -> FrameInfo {
     let flags = choices.byte();
     let id = u16::from(choices.byte());
     let picture_id = match flags & 3 {
@@ -254,7 +254,7 @@ fn picture(codec: Codec, choices: &mut Choices<'_>) -> Picture {
     let tl0 = (flags & 4 != 0).then_some((id & 0xff) as u8);
     let keyframe = flags & 8 != 0;
     match codec {
-        Codec::Vp8 => Picture::Vp8(Vp8 {
+        Codec::Vp8 => FrameInfo::Vp8(Vp8 {
             keyframe,
             start: keyframe || flags & 16 != 0,
             picture_id,
@@ -275,11 +275,11 @@ fn picture(codec: Codec, choices: &mut Choices<'_>) -> Picture {
             };
             match codec {
                 // Its descriptor is missing, as those of H.264 always are.
-                Codec::Av1 if more & 0x80 != 0 => Picture::Opaque { keyframe },
-                Codec::Av1 => Picture::Av1(layer),
-                _ => Picture::Vp9(Vp9 { layer, picture_id, tl0 }),
+                Codec::Av1 if more & 0x80 != 0 => FrameInfo::Opaque { keyframe },
+                Codec::Av1 => FrameInfo::Av1(layer),
+                _ => FrameInfo::Vp9(Vp9 { layer, picture_id, tl0 }),
             }
         }
-        _ => Picture::Opaque { keyframe: keyframe || codec == Codec::Opus },
+        _ => FrameInfo::Opaque { keyframe: keyframe || codec == Codec::Opus },
     }
 }

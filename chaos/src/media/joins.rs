@@ -10,7 +10,7 @@ use proto::{
     time::Instant,
     unit::Bitrate,
 };
-use sfu_core::{Config, Core, Input, Output, Packet, Picture, SlotId, SubscriberId, Track};
+use sfu_core::{Config, Core, FrameInfo, Input, Output, Packet, SlotId, SubscriberId, Track};
 
 use super::playout::FRAME_US;
 use crate::dice::Dice;
@@ -145,7 +145,7 @@ impl Scene {
                     marker: nth + 1 == count,
                     codec: Codec::H264,
                     payload_len: BYTES,
-                    picture: Picture::Opaque { keyframe: is_key && nth == 0 },
+                    frame: FrameInfo::Opaque { keyframe: is_key && nth == 0 },
                     audio_level: None,
                     sender_clock: None,
                 };
@@ -204,14 +204,14 @@ impl Scene {
                         asked.get_or_insert(self.now + self.half_way);
                     }
                 }
-                Output::Recall { slot, quality, .. } => recalls.push((slot, quality)),
+                Output::ReplayGop { slot, quality, .. } => recalls.push((slot, quality)),
                 _ => {}
             }
         }
         for (slot, quality) in recalls {
             let kept = self.kept.get(quality.index()).filter(|_| self.keeps);
             let packets = kept.cloned().unwrap_or_default();
-            self.put(Input::Recalled { slot, quality, packets: &packets });
+            self.put(Input::CachedGop { slot, quality, packets: &packets });
         }
     }
 }

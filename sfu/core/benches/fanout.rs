@@ -16,7 +16,7 @@ use proto::{
     time::Instant,
 };
 use sfu_core::{
-    Config, Core, Input, Output, Packet, Picture, PictureId, SlotId, SubscriberId, Track, Vp8,
+    Config, Core, FrameInfo, Input, Output, Packet, PictureId, SlotId, SubscriberId, Track, Vp8,
 };
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 
@@ -129,7 +129,7 @@ fn packet(now: Instant, round: u64, nth: u64) -> Packet {
         marker: nth + 1 == PACKETS,
         codec: Codec::Vp8,
         payload_len: 1_188,
-        picture: Picture::Vp8(Vp8 {
+        frame: FrameInfo::Vp8(Vp8 {
             keyframe: round == 0,
             start: nth == 0,
             picture_id: Some(PictureId::Long(u16::try_from(round % 32_768).unwrap_or(0))),

@@ -11,12 +11,12 @@ use core::time::Duration;
 use proto::{id::TrackKey, media::Quality, time::Instant, unit::Bitrate};
 
 use crate::{
-    allocate::Wish,
+    allocator::Demand,
     fanout::{Burst, Relayed},
     input::{Input, LinkId, SlotId, SubscriberId, Track},
-    keyframe::Need,
+    keyframe::KeyframeDemand,
     output::{Forward, Output, Reason},
-    settle::{ESTIMATE_EVERY, SETTLE_EVERY},
+    reallocate::{ESTIMATE_EVERY, REALLOCATE_EVERY},
     slot::{Slot, SubscriberState},
     table::Table,
     track::TrackState,
@@ -46,7 +46,7 @@ pub struct Stats {
     /// Packets beyond [`crate::BURST_MAX`], dropped.
     pub burst_overflows: u64,
     /// Packets dropped as duplicates or as too old to check.
-    pub repeated: u64,
+    pub duplicates: u64,
     /// Inputs that named a track, slot or subscriber that does not exist or is out of range.
     pub unknown: u64,
 }
@@ -80,9 +80,9 @@ pub(crate) struct Todo {
     /// Subscribers whose bandwidth is to be allocated.
     pub(crate) dirty: Vec<u32>,
     /// Tracks with a pending key frame request.
-    pub(crate) asking: Vec<u32>,
+    pub(crate) keyframe_requests: Vec<u32>,
     /// Empty; kept for its memory.
-    pub(crate) wishes: Vec<Wish>,
+    pub(crate) demands: Vec<Demand>,
 }
 
 /// When something must be done without an input; `None`: nothing is pending.
@@ -138,7 +138,7 @@ impl Core {
             Input::Rtp { track, quality, packet } => self.on_rtp(track, quality, packet),
             Input::AddTrack { track, spec } => self.on_add_track(track, &spec),
             Input::RemoveTrack { track } => self.on_remove_track(track),
-            Input::Heard { track, at } => {
+            Input::PublisherActivity { track, at } => {
                 let track = self.keys.get(&track).and_then(|id| self.tracks.get_mut(*id));
                 if let Some(track) = track {
                     track.heard_at = Some(at);
@@ -146,9 +146,9 @@ impl Core {
             }
             Input::Mute { track, muted } => self.on_mute(track, muted),
             Input::AddSubscriber { subscriber } => self.on_add_subscriber(subscriber),
-            Input::KeepPictures { subscriber } => {
+            Input::NeverPauseVideo { subscriber } => {
                 if let Some(state) = self.subscribers.get_mut(subscriber.0) {
-                    state.keeps_pictures = true;
+                    state.never_pause_video = true;
                     self.touch(subscriber.0);
                 }
             }
@@ -165,23 +165,23 @@ impl Core {
                 state.view = settings;
                 let (subscriber, track) = (state.subscriber, state.track);
                 self.touch(subscriber);
-                self.say_wanted(track);
+                self.report_wanted_layers(track);
             }
             Input::Link { link, track, quality_max } => self.on_link(link, track, quality_max),
             Input::Estimate { subscriber, estimate } => self.on_estimate(subscriber, estimate),
-            Input::Recalled { slot, quality, packets } => {
-                self.on_recalled(slot, quality, packets);
+            Input::CachedGop { slot, quality, packets } => {
+                self.on_cached_gop(slot, quality, packets);
             }
             Input::KeyframeRequest { slot } => {
                 if let Some(state) = self.slots.get(slot.0)
                     && let Some(quality) = state.switch.current()
                 {
-                    self.need_keyframe(state.track, quality, Need::Viewer);
+                    self.need_keyframe(state.track, quality, KeyframeDemand::Viewer);
                 }
             }
             Input::LinkKeyframeRequest { track, quality } => {
                 if let Some(id) = self.keys.get(&track).copied() {
-                    self.need_keyframe(id, quality, Need::Viewer);
+                    self.need_keyframe(id, quality, KeyframeDemand::Viewer);
                 }
             }
             Input::Timeout => self.on_timeout(),
@@ -194,7 +194,7 @@ impl Core {
             match self.drain {
                 Drain::Fresh => {
                     self.forwards.clear();
-                    self.settle();
+                    self.reallocate();
                     self.address_burst();
                     self.drain = Drain::Forwards(0);
                 }
@@ -214,7 +214,7 @@ impl Core {
                     self.relays.clear();
                     self.end_burst();
                     if self.due.keyframe_at.is_some_and(|at| at <= self.now) {
-                        self.ask_keyframes();
+                        self.request_keyframes();
                     }
                     self.drain = Drain::Events;
                 }
@@ -245,7 +245,7 @@ impl Core {
 
     fn on_timeout(&mut self) {
         if self.due.speakers_at.is_some_and(|at| at <= self.now) {
-            self.judge_speakers();
+            self.detect_speakers();
         }
         if self.due.tick_at.is_some_and(|at| at <= self.now) {
             self.tick();
@@ -260,7 +260,7 @@ impl Core {
                 track.announce(spec);
             }
             self.touch_track(id);
-            self.say_wanted(id);
+            self.report_wanted_layers(id);
             return;
         }
         let id = self.tracks.vacant();
@@ -280,7 +280,7 @@ impl Core {
             return;
         };
         self.end_speech(key, &mut track);
-        self.todo.asking.retain(|asking| *asking != id);
+        self.todo.keyframe_requests.retain(|asking| *asking != id);
         for slot in track.slots {
             self.forget_slot(slot);
         }
@@ -295,7 +295,7 @@ impl Core {
             return;
         };
         track.muted = muted;
-        if muted && track.loudness.silence() {
+        if muted && track.audio_level.silence() {
             self.events.push_back(Output::Speaker { track: key, eighths: 0, active: false });
         }
         self.touch_track(id);
@@ -343,7 +343,7 @@ impl Core {
         track.slots.push(slot.0);
         state.slots.push(slot.0);
         self.touch(subscriber.0);
-        self.say_wanted(id);
+        self.report_wanted_layers(id);
     }
 
     fn on_unsubscribe(&mut self, slot: SlotId) {
@@ -354,7 +354,7 @@ impl Core {
         if let Some(state) = self.tracks.get_mut(track) {
             state.slots.retain(|other| *other != slot.0);
         }
-        self.say_wanted(track);
+        self.report_wanted_layers(track);
     }
 
     /// Removes a slot and its subscriber's knowledge of it; returns its track.
@@ -379,7 +379,7 @@ impl Core {
         if let Some(quality) = quality_max {
             track.links.push((link, quality));
         }
-        self.say_wanted(id);
+        self.report_wanted_layers(id);
     }
 
     fn on_estimate(&mut self, subscriber: SubscriberId, estimate: Option<Bitrate>) {
@@ -393,19 +393,19 @@ impl Core {
             (_, None) => false,
         };
         state.estimate = estimate;
-        let rested = state.shared_at.is_none_or(|at| self.now.since(at) >= ESTIMATE_EVERY);
+        let rested = state.allocated_at.is_none_or(|at| self.now.since(at) >= ESTIMATE_EVERY);
         if less || rested {
             self.touch(subscriber.0);
         }
     }
 
     fn end_speech(&mut self, key: TrackKey, track: &mut TrackState) {
-        if track.loudness.silence() {
+        if track.audio_level.silence() {
             self.events.push_back(Output::Speaker { track: key, eighths: 0, active: false });
         }
     }
 
     fn start_ticking(&mut self) {
-        self.due.tick_at.get_or_insert(self.now + SETTLE_EVERY);
+        self.due.tick_at.get_or_insert(self.now + REALLOCATE_EVERY);
     }
 }

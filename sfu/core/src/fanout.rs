@@ -13,10 +13,10 @@ use proto::{
 use crate::{
     BURST_MAX,
     engine::Core,
+    gop_cache::CachedGop,
     input::{LinkId, Packet, SlotId, SubscriberId},
-    keyframe::Need,
+    keyframe::KeyframeDemand,
     output::Forward,
-    recall::Since,
     rewrite::{Clocks, Origin},
     slot::Slot,
     speaker,
@@ -67,26 +67,26 @@ impl Core {
         }
         let before = flow.generation;
         let arrival = flow.arrive(packet);
-        if arrival == Arrival::Repeated {
-            self.stats.repeated += 1;
+        if arrival == Arrival::Duplicate {
+            self.stats.duplicates += 1;
             return;
         }
         let (generation, mut changes) = (flow.generation, flow.grows);
         let starts = arrival == Arrival::Newest && packet.starts_keyframe();
         if starts {
-            track.asking.at_mut(quality).need = Need::Nobody;
-            flow.since_keyframe = (track.kind == MediaKind::Video).then(|| Since::keyframe(packet));
-        } else if let Some(since) = &mut flow.since_keyframe {
+            track.asking.at_mut(quality).need = KeyframeDemand::None;
+            flow.gop = (track.kind == MediaKind::Video).then(|| CachedGop::keyframe(packet));
+        } else if let Some(since) = &mut flow.gop {
             since.add(packet);
         }
         if track.muted || (generation != before && !starts) {
             // Muted media must not be replayed later, and restarted sequence numbers are a new
             // stream.
-            flow.since_keyframe = None;
+            flow.gop = None;
         }
         if track.kind == MediaKind::Audio
             && !track.muted
-            && speaker::hear(track, &self.config, packet.audio_level)
+            && speaker::on_level(track, &self.config, packet.audio_level)
             && self.due.speakers_at.is_none()
         {
             self.due.speakers_at = Some(speaker::window_end(self.now));
@@ -204,7 +204,7 @@ impl Core {
         }
         let (track, waits_for) = (slot.track, slot.switch.waits_for());
         if let Some(quality) = waits_for.filter(|_| waits_for != waited_for) {
-            self.need_keyframe(track, quality, Need::Slot);
+            self.need_keyframe(track, quality, KeyframeDemand::Slot);
         }
     }
 }

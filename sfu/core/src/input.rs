@@ -47,7 +47,7 @@ pub enum Input<'a> {
     },
     /// When any packet last arrived from a track's publisher. Reported periodically for timeout
     /// detection; tracks for which it is never reported are not monitored.
-    Heard {
+    PublisherActivity {
         /// The track.
         track: TrackKey,
         /// Time of the last activity.
@@ -67,7 +67,7 @@ pub enum Input<'a> {
     },
     /// The subscriber prefers late video to none: its lowest encodings are forwarded even without
     /// bandwidth for them.
-    KeepPictures {
+    NeverPauseVideo {
         /// The subscriber.
         subscriber: SubscriberId,
     },
@@ -116,7 +116,7 @@ pub enum Input<'a> {
     /// The response to [`crate::Output::ReplayGop`]: an encoding's cached packets since its last
     /// key frame, in sequence order, as if they all arrived now. If empty, or not a key frame and
     /// its successors, a new key frame is requested.
-    Recalled {
+    CachedGop {
         /// The slot.
         slot: SlotId,
         /// The encoding.
@@ -171,7 +171,7 @@ pub struct Packet {
     /// Payload length in bytes.
     pub payload_len: u16,
     /// Frame information from the payload descriptor.
-    pub picture: Picture,
+    pub frame: FrameInfo,
     /// Audio level (RFC 6464), 0..=127 in -dBov, 127 is silence.
     pub audio_level: Option<u8>,
     /// Latest sender report of this encoding, if one came.
@@ -185,10 +185,10 @@ impl Packet {
         if self.payload_len == 0 {
             return false;
         }
-        match self.picture {
-            Picture::Opaque { keyframe } => keyframe,
-            Picture::Vp8(vp8) => vp8.keyframe && vp8.start,
-            Picture::Vp9(Vp9 { layer, .. }) | Picture::Av1(layer) => layer.keyframe,
+        match self.frame {
+            FrameInfo::Opaque { keyframe } => keyframe,
+            FrameInfo::Vp8(vp8) => vp8.keyframe && vp8.start,
+            FrameInfo::Vp9(Vp9 { layer, .. }) | FrameInfo::Av1(layer) => layer.keyframe,
         }
     }
 }
@@ -204,7 +204,7 @@ pub struct SenderClock {
 
 /// Frame information from the payload descriptor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Picture {
+pub enum FrameInfo {
     /// Audio, or a codec whose descriptor is not rewritten.
     Opaque {
         /// First packet of a key frame. Always true for audio.
@@ -219,7 +219,7 @@ pub enum Picture {
     Av1(Layer),
 }
 
-impl Picture {
+impl FrameInfo {
     /// The packet's SVC layer; `None`: the codec has no spatial layers, or the packet does not
     /// signal one.
     #[must_use]

@@ -9,32 +9,32 @@ use crate::{engine::Core, output::Output};
 
 /// Requests for one encoding are at least this far apart. Closer ones cost the publisher bandwidth
 /// for every viewer's impatience, sparser ones are felt when a request or its key frame is lost.
-pub(crate) const ASK_EVERY: Duration = Duration::from_millis(500);
+pub(crate) const REQUEST_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The interval while all waiting slots already receive a lower layer: viewers join one after the
 /// other, and each key frame costs all the others bandwidth.
-const ASK_CLIMBING_EVERY: Duration = Duration::from_secs(1);
+const UPGRADE_REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The spacing for an encoding of which nothing has arrived for a while.
-const ASK_SILENT_EVERY: Duration = Duration::from_secs(3);
+const SILENT_REQUEST_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Nothing arrived for this long: the encoding is silent.
 const SILENT_AFTER: Duration = Duration::from_secs(5);
 
 /// Key frame request state of one encoding.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Asking {
-    pub(crate) need: Need,
+pub(crate) struct KeyframeRequest {
+    pub(crate) need: KeyframeDemand,
     /// Time of the last request; `None`: never.
     asked_at: Option<Instant>,
 }
 
 /// Why a key frame is needed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Need {
+pub(crate) enum KeyframeDemand {
     /// None is needed.
     #[default]
-    Nobody,
+    None,
     /// A viewer cannot decode: requested once.
     Viewer,
     /// A slot waits to start or switch: requested until it arrives.
@@ -43,7 +43,7 @@ pub(crate) enum Need {
 
 impl Core {
     /// A key frame is needed.
-    pub(crate) fn need_keyframe(&mut self, track: u32, quality: Quality, need: Need) {
+    pub(crate) fn need_keyframe(&mut self, track: u32, quality: Quality, need: KeyframeDemand) {
         let Some(state) = self.tracks.get_mut(track) else {
             return;
         };
@@ -51,49 +51,51 @@ impl Core {
             return;
         }
         let asking = state.asking.at_mut(quality);
-        if asking.need != Need::Slot {
+        if asking.need != KeyframeDemand::Slot {
             asking.need = need;
         }
         self.due.keyframe_at = Some(self.now);
-        if !self.todo.asking.contains(&track) {
-            self.todo.asking.push(track);
+        if !self.todo.keyframe_requests.contains(&track) {
+            self.todo.keyframe_requests.push(track);
         }
     }
 
     /// Emits the requests that are due and schedules the next.
-    pub(crate) fn ask_keyframes(&mut self) {
+    pub(crate) fn request_keyframes(&mut self) {
         self.due.keyframe_at = None;
-        let mut asking = core::mem::take(&mut self.todo.asking);
-        asking.retain(|track| self.ask_keyframes_of(*track));
-        self.todo.asking = asking;
+        let mut asking = core::mem::take(&mut self.todo.keyframe_requests);
+        asking.retain(|track| self.request_keyframes_of(*track));
+        self.todo.keyframe_requests = asking;
     }
 
     /// Returns whether the track still has pending requests.
-    fn ask_keyframes_of(&mut self, id: u32) -> bool {
+    fn request_keyframes_of(&mut self, id: u32) -> bool {
         let now = self.now;
         let mut remains = false;
         for quality in Quality::ALL {
             let Some(track) = self.tracks.get(id) else {
                 return false;
             };
-            let Asking { need, asked_at } = *track.asking.at(quality);
+            let KeyframeRequest { need, asked_at } = *track.asking.at(quality);
             let slots = &self.slots;
             let waiting = || {
                 let slots = track.slots.iter().filter_map(|slot| slots.get(*slot));
                 slots.filter(|slot| slot.switch.waits_for() == Some(quality))
             };
-            let is_pointless = need == Need::Slot && waiting().next().is_none();
-            if need == Need::Nobody || track.muted || is_pointless {
-                self.set_need(id, quality, Need::Nobody);
+            let is_pointless = need == KeyframeDemand::Slot && waiting().next().is_none();
+            if need == KeyframeDemand::None || track.muted || is_pointless {
+                self.set_need(id, quality, KeyframeDemand::None);
                 continue;
             }
             let flow = track.encodings.at(quality).flow.as_ref();
             let silent = flow.is_none_or(|flow| now.since(flow.last_at) >= SILENT_AFTER);
-            let is_climbing = || waiting().all(|slot| slot.switch.is_climbing());
+            let is_climbing = || waiting().all(|slot| slot.switch.is_upgrading());
             let every = match need {
-                _ if silent => ASK_SILENT_EVERY,
-                Need::Slot if is_climbing() => ASK_CLIMBING_EVERY,
-                Need::Slot | Need::Viewer | Need::Nobody => ASK_EVERY,
+                _ if silent => SILENT_REQUEST_INTERVAL,
+                KeyframeDemand::Slot if is_climbing() => UPGRADE_REQUEST_INTERVAL,
+                KeyframeDemand::Slot | KeyframeDemand::Viewer | KeyframeDemand::None => {
+                    REQUEST_INTERVAL
+                }
             };
             let due_at = asked_at.map_or(now, |at| at + every);
             if due_at > now {
@@ -104,12 +106,16 @@ impl Core {
             }
             let key = track.key;
             self.events.push_back(Output::RequestKeyframe { track: key, quality });
-            remains |= need == Need::Slot;
+            remains |= need == KeyframeDemand::Slot;
             if let Some(track) = self.tracks.get_mut(id) {
-                let need = if need == Need::Slot { Need::Slot } else { Need::Nobody };
-                *track.asking.at_mut(quality) = Asking { need, asked_at: Some(now) };
+                let need = if need == KeyframeDemand::Slot {
+                    KeyframeDemand::Slot
+                } else {
+                    KeyframeDemand::None
+                };
+                *track.asking.at_mut(quality) = KeyframeRequest { need, asked_at: Some(now) };
             }
-            if need == Need::Slot {
+            if need == KeyframeDemand::Slot {
                 let next = now + every;
                 self.due.keyframe_at = Some(self.due.keyframe_at.map_or(next, |at| at.min(next)));
             }
@@ -117,7 +123,7 @@ impl Core {
         remains
     }
 
-    fn set_need(&mut self, track: u32, quality: Quality, need: Need) {
+    fn set_need(&mut self, track: u32, quality: Quality, need: KeyframeDemand) {
         if let Some(track) = self.tracks.get_mut(track) {
             track.asking.at_mut(quality).need = need;
         }

@@ -40,32 +40,32 @@
 #![no_std]
 extern crate alloc;
 
-mod allocate;
+mod allocator;
 mod engine;
 mod fanout;
+mod gop_cache;
 pub mod input;
 mod keyframe;
-mod knock;
 pub mod output;
+mod probe_request;
 mod rate;
-mod recall;
+mod reallocate;
 mod rewrite;
-mod settle;
-mod silence;
-mod sizes;
 mod slot;
 mod speaker;
+mod svc;
 mod switcher;
 mod table;
 mod track;
+mod track_timeout;
 
 pub use engine::{Config, Core, Stats};
+pub use gop_cache::GOP_AGE_MAX;
 pub use input::{
-    Input, Layer, LinkId, Packet, Picture, PictureId, SenderClock, SlotId, SubscriberId, Track,
+    FrameInfo, Input, Layer, LinkId, Packet, PictureId, SenderClock, SlotId, SubscriberId, Track,
     Vp8, Vp9,
 };
 pub use output::{Forward, Output, Reason, Rewrite};
-pub use recall::RECALL_FOR;
 pub use switcher::SWITCH_AFTER_MAX;
 
 /// How many packets may be handed in before the outputs are drained.

@@ -23,7 +23,7 @@ pub enum Output {
         packet: u16,
     },
     /// Pass in an encoding's cached GOP as [`crate::Input::CachedGop`], before any other input.
-    Recall {
+    ReplayGop {
         /// The slot.
         slot: SlotId,
         /// The track.
@@ -46,7 +46,7 @@ pub enum Output {
         paused: bool,
     },
     /// The encodings of a track wanted by this core's slots and links changed.
-    Wanted {
+    WantedLayers {
         /// The track.
         track: TrackKey,
         /// The highest wanted; `None`: none is wanted.
@@ -62,7 +62,7 @@ pub enum Output {
         desired: Bitrate,
     },
     /// A track that should be sending timed out, or resumed.
-    Silence {
+    TrackTimeout {
         /// The track.
         track: TrackKey,
         /// Whether it has timed out.
@@ -119,7 +119,7 @@ pub enum Rewrite {
     /// The payload goes out as it came.
     None,
     /// VP8 or VP9 descriptor fields; each has the width it came with.
-    Picture {
+    Descriptor {
         /// New picture id, if the descriptor has one.
         picture_id: Option<PictureId>,
         /// New TL0PICIDX, if the descriptor has one.

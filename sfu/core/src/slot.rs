@@ -5,7 +5,9 @@ use core::time::Duration;
 
 use proto::{media::ViewSettings, time::Instant, unit::Bitrate};
 
-use crate::{allocate::Grant, knock::Knock, rewrite::Rewriter, switcher::Switch};
+use crate::{
+    allocator::Allocation, probe_request::ProbeRequest, rewrite::Rewriter, switcher::Switch,
+};
 
 /// One subscription.
 #[derive(Debug)]
@@ -16,17 +18,17 @@ pub(crate) struct Slot {
     pub(crate) switch: Switch,
     pub(crate) rewriter: Rewriter,
     pub(crate) view: ViewSettings,
-    pub(crate) grant: Grant,
-    pub(crate) climb: Climb,
+    pub(crate) allocation: Allocation,
+    pub(crate) upgrade: UpgradeTimer,
     /// Bandwidth shortage for the lowest encoding.
-    pub(crate) shortage: Shortage,
+    pub(crate) shortage: ShortageTimer,
     /// Small bandwidth deficit for the previous allocation.
-    pub(crate) strain: Shortage,
+    pub(crate) overshoot: ShortageTimer,
 }
 
 /// Whether bandwidth has been missing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Shortage {
+pub(crate) enum ShortageTimer {
     /// It is there.
     #[default]
     None,
@@ -34,8 +36,8 @@ pub(crate) enum Shortage {
     Since(Instant),
 }
 
-impl Shortage {
-    pub(crate) const fn on_share(self, now: Instant, is_short: bool) -> Self {
+impl ShortageTimer {
+    pub(crate) const fn on_allocation(self, now: Instant, is_short: bool) -> Self {
         match (is_short, self) {
             (false, _) => Self::None,
             (true, Self::None) => Self::Since(now),
@@ -54,7 +56,7 @@ impl Shortage {
 
 /// How long there has been headroom for an upgrade.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Climb {
+pub(crate) enum UpgradeTimer {
     /// There is none.
     #[default]
     Level,
@@ -70,13 +72,13 @@ pub(crate) struct SubscriberState {
     pub(crate) burst: Vec<u32>,
     pub(crate) estimate: Option<Bitrate>,
     /// Its video is never paused for lack of bandwidth.
-    pub(crate) keeps_pictures: bool,
-    pub(crate) said: Option<(Bitrate, Bitrate)>,
-    pub(crate) knock: Knock,
+    pub(crate) never_pause_video: bool,
+    pub(crate) reported: Option<(Bitrate, Bitrate)>,
+    pub(crate) probe_request: ProbeRequest,
     /// Bytes recently replayed to it from the GOP cache, and when.
-    pub(crate) recalled: (u64, Instant),
+    pub(crate) replayed: (u64, Instant),
     /// When its bandwidth was last allocated.
-    pub(crate) shared_at: Option<Instant>,
+    pub(crate) allocated_at: Option<Instant>,
     /// It is queued for reallocation.
     pub(crate) dirty: bool,
 }
@@ -93,10 +95,10 @@ impl Slot {
             switch: Switch::Paused,
             rewriter: Rewriter::new(u16::try_from(first).unwrap_or(1)),
             view: ViewSettings::default(),
-            grant: Grant::Idle,
-            climb: Climb::Level,
-            shortage: Shortage::None,
-            strain: Shortage::None,
+            allocation: Allocation::Idle,
+            upgrade: UpgradeTimer::Level,
+            shortage: ShortageTimer::None,
+            overshoot: ShortageTimer::None,
         }
     }
 }

@@ -13,14 +13,14 @@ use proto::{
 };
 
 use crate::{
-    input::{self, LinkId, Packet, Picture, SenderClock, Vp9},
-    keyframe::Asking,
+    gop_cache::CachedGop,
+    input::{self, FrameInfo, LinkId, Packet, SenderClock, Vp9},
+    keyframe::KeyframeRequest,
     rate::RateMeter,
-    recall::Since,
-    silence::{Signs, Silence},
-    sizes::Sizes,
-    speaker::Loudness,
+    speaker::AudioLevelAverage,
+    svc::SpatialLayers,
     table::PerQuality,
+    track_timeout::{TrackActivity, TrackTimeout},
 };
 
 /// An encoding that is silent this long while another one flows is dead.
@@ -59,12 +59,12 @@ pub(crate) struct TrackState {
     pub(crate) links: Vec<(LinkId, Quality)>,
     /// Its packets in the burst, in order.
     pub(crate) burst: Vec<Entry>,
-    pub(crate) asking: PerQuality<Asking>,
-    pub(crate) wanted: Wanted,
-    pub(crate) loudness: Loudness,
+    pub(crate) asking: PerQuality<KeyframeRequest>,
+    pub(crate) wanted: WantedLayers,
+    pub(crate) audio_level: AudioLevelAverage,
     /// When anything last came from its publisher; `None`: not monitored.
     pub(crate) heard_at: Option<Instant>,
-    pub(crate) silence: Silence,
+    pub(crate) timeout: TrackTimeout,
 }
 
 /// A packet of the burst, small enough to be looked at once per slot.
@@ -90,10 +90,10 @@ impl TrackState {
             links: Vec::new(),
             burst: Vec::new(),
             asking: PerQuality::default(),
-            wanted: Wanted::Unsaid { since: now },
-            loudness: Loudness::default(),
+            wanted: WantedLayers::Unreported { since: now },
+            audio_level: AudioLevelAverage::default(),
             heard_at: None,
-            silence: Silence::default(),
+            timeout: TrackTimeout::default(),
         };
         track.announce(spec);
         track
@@ -111,19 +111,19 @@ impl TrackState {
     }
 
     /// Checks whether the track timed out or resumed; returns the new state if it changed.
-    pub(crate) fn look(&mut self, now: Instant, silent_after: Duration) -> Option<bool> {
+    pub(crate) fn check_timeout(&mut self, now: Instant, silent_after: Duration) -> Option<bool> {
         let heard_at = self.heard_at?;
         let packets = self.encodings.iter().filter_map(|(_, e)| Some(e.flow.as_ref()?.last_at));
         let is_camera = self.kind == MediaKind::Video && self.source == Source::Camera;
-        let signs = Signs {
+        let signs = TrackActivity {
             heard_at,
             packet_at: packets.max(),
             muted: self.muted,
             is_steady: is_camera && self.wanted.is_any(),
         };
-        let was_told = self.silence.is_told();
-        self.silence = self.silence.on_look(now, silent_after, &signs);
-        Some(self.silence.is_told()).filter(|is_told| *is_told != was_told)
+        let was_told = self.timeout.is_timed_out();
+        self.timeout = self.timeout.on_check(now, silent_after, &signs);
+        Some(self.timeout.is_timed_out()).filter(|is_told| *is_told != was_told)
     }
 
     /// Whether an encoding can be forwarded: it flows, or nothing flows and it may come.
@@ -217,10 +217,10 @@ pub(crate) struct Flow {
     pub(crate) is_left_out: bool,
     pub(crate) clock: Option<SenderClock>,
     /// `None` before the first key frame, and for audio.
-    pub(crate) since_keyframe: Option<Since>,
+    pub(crate) gop: Option<CachedGop>,
     pub(crate) rate: RateMeter,
     /// `None` until more than one spatial layer arrived.
-    pub(crate) sizes: Option<Box<Sizes>>,
+    pub(crate) spatial_layers: Option<Box<SpatialLayers>>,
     /// The last packet was of a higher spatial layer than seen recently.
     pub(crate) grows: bool,
     /// Bytes and frames by temporal layer.
@@ -238,7 +238,7 @@ pub(crate) enum Arrival {
     /// It arrived out of order.
     Late,
     /// It was seen before, or is too old to check.
-    Repeated,
+    Duplicate,
 }
 
 impl Flow {
@@ -252,9 +252,9 @@ impl Flow {
             overtaken: 0,
             is_left_out: false,
             clock: None,
-            since_keyframe: None,
+            gop: None,
             rate: RateMeter::default(),
-            sizes: None,
+            spatial_layers: None,
             grows: false,
             layers: <[(RateMeter, RateMeter); TEMPORAL_LAYERS]>::default(),
             smoothed: Bitrate::ZERO,
@@ -270,7 +270,7 @@ impl Flow {
     /// Records a packet.
     pub(crate) fn arrive(&mut self, packet: &Packet) -> Arrival {
         let arrival = self.place(packet.seq.0);
-        if arrival == Arrival::Repeated {
+        if arrival == Arrival::Duplicate {
             return arrival;
         }
         self.last_at = self.last_at.max(packet.arrived_at);
@@ -278,13 +278,13 @@ impl Flow {
         self.clock = packet.sender_clock.or(self.clock);
         let bytes = u32::from(packet.payload_len) + 12;
         self.rate.add(packet.arrived_at, bytes);
-        match packet.picture {
-            Picture::Opaque { .. } => {}
-            Picture::Vp8(vp8) => self.measure(packet, vp8.temporal.unwrap_or(0), vp8.start),
-            Picture::Vp9(Vp9 { layer, .. }) | Picture::Av1(layer) => {
+        match packet.frame {
+            FrameInfo::Opaque { .. } => {}
+            FrameInfo::Vp8(vp8) => self.measure(packet, vp8.temporal.unwrap_or(0), vp8.start),
+            FrameInfo::Vp9(Vp9 { layer, .. }) | FrameInfo::Av1(layer) => {
                 self.measure(packet, layer.temporal, layer.start);
-                if layer.spatial > 0 || self.sizes.is_some() {
-                    let sizes = self.sizes.get_or_insert_default();
+                if layer.spatial > 0 || self.spatial_layers.is_some() {
+                    let sizes = self.spatial_layers.get_or_insert_default();
                     self.grows = sizes.add(packet.arrived_at, layer.spatial, bytes);
                 }
             }
@@ -309,7 +309,7 @@ impl Flow {
         } else {
             self.smoothed - (self.smoothed - measured).percent(25)
         };
-        if let Some(sizes) = &mut self.sizes {
+        if let Some(sizes) = &mut self.spatial_layers {
             sizes.smooth(now);
         }
         let (mut bytes, mut pictures) = (0, 0);
@@ -339,13 +339,13 @@ impl Flow {
             }
             self.newest = seq;
         } else if ahead.unsigned_abs() >= REORDER_MAX {
-            return Arrival::Repeated;
+            return Arrival::Duplicate;
         }
         let (word, bit) = self.cell(seq);
         let repeated = *word & bit != 0;
         *word |= bit;
         match (repeated, ahead > 0) {
-            (true, _) => Arrival::Repeated,
+            (true, _) => Arrival::Duplicate,
             (false, true) => Arrival::Newest,
             (false, false) => Arrival::Late,
         }
@@ -363,36 +363,38 @@ impl Flow {
 
 /// Reporting state of a track's wanted encodings (dynacast).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Wanted {
+pub(crate) enum WantedLayers {
     /// Nothing yet: the publisher sends all.
-    Unsaid { since: Instant },
+    Unreported { since: Instant },
     /// This is wanted.
-    Said { max: Option<Quality> },
+    Reported { max: Option<Quality> },
     /// Reported, but less has been wanted for a while.
     Falling { max: Option<Quality>, since: Instant },
 }
 
-impl Wanted {
+impl WantedLayers {
     /// Whether the publisher has to send anything, according to the last report.
     const fn is_any(self) -> bool {
         match self {
-            Self::Unsaid { .. } => true,
-            Self::Said { max } | Self::Falling { max, .. } => max.is_some(),
+            Self::Unreported { .. } => true,
+            Self::Reported { max } | Self::Falling { max, .. } => max.is_some(),
         }
     }
 
     /// Returns the state after `want` was found, and whether `want` is to be reported.
     pub(crate) fn on_want(self, now: Instant, want: Option<Quality>) -> (Self, bool) {
-        let said = (Self::Said { max: want }, true);
+        let said = (Self::Reported { max: want }, true);
         match self {
-            Self::Unsaid { since } if want.is_some() || now.since(since) >= UNWANTED_AFTER => said,
-            Self::Said { max } | Self::Falling { max, .. } if want > max => said,
-            Self::Said { max } | Self::Falling { max, .. } if want == max => {
-                (Self::Said { max }, false)
+            Self::Unreported { since } if want.is_some() || now.since(since) >= UNWANTED_AFTER => {
+                said
             }
-            Self::Said { max } => (Self::Falling { max, since: now }, false),
+            Self::Reported { max } | Self::Falling { max, .. } if want > max => said,
+            Self::Reported { max } | Self::Falling { max, .. } if want == max => {
+                (Self::Reported { max }, false)
+            }
+            Self::Reported { max } => (Self::Falling { max, since: now }, false),
             Self::Falling { since, .. } if now.since(since) >= UNWANTED_AFTER => said,
-            Self::Unsaid { .. } | Self::Falling { .. } => (self, false),
+            Self::Unreported { .. } | Self::Falling { .. } => (self, false),
         }
     }
 }

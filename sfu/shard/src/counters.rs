@@ -261,7 +261,7 @@ impl Counters {
 
     /// Adds what the core left out since the last time.
     pub(crate) fn note_core(&self, stats: &sfu_core::Stats) {
-        self.drop_many(Drop::Repeated, stats.repeated);
+        self.drop_many(Drop::Repeated, stats.duplicates);
         self.drop_many(Drop::BurstFull, stats.burst_overflows);
         self.drop_many(Drop::UnknownName, stats.unknown);
     }

@@ -10,7 +10,7 @@ use proto::{
     time::Instant,
     unit::Bitrate,
 };
-use sfu_core::{Config, Core, Input, Output, Packet, Picture, SlotId, SubscriberId, Track};
+use sfu_core::{Config, Core, FrameInfo, Input, Output, Packet, SlotId, SubscriberId, Track};
 use sfu_rtp::session::Event;
 
 use super::Tenant;
@@ -166,7 +166,7 @@ impl Room {
             marker,
             codec: if is_sound { Codec::Opus } else { Codec::H264 },
             payload_len: u16::try_from(payload.len()).unwrap_or(u16::MAX),
-            picture: Picture::Opaque { keyframe },
+            frame: FrameInfo::Opaque { keyframe },
             audio_level: is_sound.then_some(30),
             sender_clock: None,
         };
@@ -198,7 +198,7 @@ impl Room {
                 Output::RequestKeyframe { .. } => {
                     self.asked.get_or_insert(now + ASKED_IN);
                 }
-                Output::Recall { slot, quality, .. } => recalls.push((slot, quality)),
+                Output::ReplayGop { slot, quality, .. } => recalls.push((slot, quality)),
                 Output::Bitrates { minimum, desired, .. } => {
                     self.watch.session.target_rates(minimum, desired);
                 }
@@ -208,7 +208,7 @@ impl Room {
         self.burst.clear();
         for (slot, quality) in recalls {
             // Nothing is kept: a key frame is asked for.
-            self.put(now, Input::Recalled { slot, quality, packets: &[] });
+            self.put(now, Input::CachedGop { slot, quality, packets: &[] });
         }
     }
 }

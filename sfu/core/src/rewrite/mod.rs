@@ -3,24 +3,24 @@
 //! Hot path: constant work per packet, no allocation in steady state.
 
 mod gapless;
-mod layers;
-mod picture;
+mod layer_filter;
+mod picture_id;
 
 use core::time::Duration;
 
-pub(crate) use layers::{SPATIAL_ALL, TEMPORAL_ALL, Top};
+pub(crate) use layer_filter::{MaxLayers, SPATIAL_ALL, TEMPORAL_ALL};
 use proto::{
     media::{MediaKind, Quality, RtpTime, SeqNo},
     time::Instant,
 };
 
 use crate::{
-    input::{Packet, Picture, PictureId, SenderClock},
+    input::{FrameInfo, Packet, PictureId, SenderClock},
     output::Rewrite,
     rewrite::{
         gapless::Gapless,
-        layers::Layers,
-        picture::{PictureIds, Wrapping},
+        layer_filter::LayerFilter,
+        picture_id::{PictureIdMap, Wrapping},
     },
 };
 
@@ -45,7 +45,7 @@ pub(crate) struct Clocks {
 
 /// A packet's rewritten fields for the subscriber.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Numbers {
+pub(crate) struct RewrittenFields {
     pub(crate) seq: SeqNo,
     pub(crate) time: RtpTime,
     /// Last forwarded packet of the frame.
@@ -60,8 +60,8 @@ pub(crate) struct Rewriter {
     origin: Option<Origin>,
     seq: Gapless,
     time: TimeMap,
-    layers: Layers,
-    pictures: PictureIds,
+    layers: LayerFilter,
+    pictures: PictureIdMap,
     tl0: Wrapping,
     key_index: Wrapping,
 }
@@ -74,8 +74,8 @@ impl Rewriter {
             origin: None,
             seq: Gapless::starting_at(first as u64),
             time: TimeMap { shift: 0, last: RtpTime(0), last_at: Instant(0), slip: 0 },
-            layers: Layers::new(),
-            pictures: PictureIds::new(),
+            layers: LayerFilter::new(),
+            pictures: PictureIdMap::new(),
             tl0: Wrapping::new(0xff),
             key_index: Wrapping::new(0x1f),
         }
@@ -86,8 +86,8 @@ impl Rewriter {
     }
 
     /// Chooses the highest layers to forward. It takes effect with a frame's start.
-    pub(crate) const fn aim(&mut self, top: Top) {
-        self.layers.aim(top);
+    pub(crate) const fn set_target(&mut self, top: MaxLayers) {
+        self.layers.set_target(top);
     }
 
     /// Whether a higher spatial layer is wanted of the stream that is forwarded, which begins with
@@ -113,14 +113,14 @@ impl Rewriter {
     }
 
     /// Maps a packet of the current origin; `None` when it is not to be forwarded.
-    pub(crate) fn map(&mut self, packet: &Packet) -> Option<Numbers> {
+    pub(crate) fn map(&mut self, packet: &Packet) -> Option<RewrittenFields> {
         if packet.payload_len == 0 {
             // Padding: it probed the publisher's path, not the viewer's.
             self.seq.skip(packet.seq.0);
             return None;
         }
         let mut marker = packet.marker;
-        if let Some(layer) = packet.picture.layer() {
+        if let Some(layer) = packet.frame.layer() {
             if !self.layers.wants(packet.time, layer) {
                 // Frame numbering is preserved: frames refer to their dependencies by distance (RFC
                 // 9628 section 4.2; AV1 RTP specification 1.0 A.3).
@@ -129,9 +129,9 @@ impl Rewriter {
             }
             marker |= self.layers.cuts_after(packet.time, layer);
         }
-        let rewrite = match packet.picture {
-            Picture::Opaque { .. } | Picture::Av1(_) => Rewrite::None,
-            Picture::Vp8(vp8) => {
+        let rewrite = match packet.frame {
+            FrameInfo::Opaque { .. } | FrameInfo::Av1(_) => Rewrite::None,
+            FrameInfo::Vp8(vp8) => {
                 if !self.layers.wants_vp8(packet.time, &vp8) {
                     self.seq.skip(packet.seq.0);
                     if let Some(id) = vp8.picture_id {
@@ -141,10 +141,10 @@ impl Rewriter {
                 }
                 self.fields(vp8.picture_id, vp8.tl0, vp8.key_index)?
             }
-            Picture::Vp9(vp9) => self.fields(vp9.picture_id, vp9.tl0, None)?,
+            FrameInfo::Vp9(vp9) => self.fields(vp9.picture_id, vp9.tl0, None)?,
         };
         let seq = SeqNo(self.seq.pass(packet.seq.0)?);
-        Some(Numbers { seq, time: self.time.pass(packet), marker, rewrite })
+        Some(RewrittenFields { seq, time: self.time.pass(packet), marker, rewrite })
     }
 
     fn fields(
@@ -157,7 +157,7 @@ impl Rewriter {
             Some(id) => Some(self.pictures.pass(id)?),
             None => None,
         };
-        Some(Rewrite::Picture {
+        Some(Rewrite::Descriptor {
             picture_id,
             tl0: tl0.map(|value| self.tl0.pass(value)),
             key_index: key_index.map(|value| self.key_index.pass(value)),

@@ -31,7 +31,7 @@ fn numbers_older_than_what_is_remembered_are_refused() {
 
 #[test]
 fn picture_ids_go_on_over_a_change_of_source_and_keep_their_width() {
-    let mut ids = PictureIds::new();
+    let mut ids = PictureIdMap::new();
     assert_eq!(ids.pass(PictureId::Long(32_767)), Some(PictureId::Long(1)));
     assert_eq!(ids.pass(PictureId::Long(0)), Some(PictureId::Long(2)));
     ids.skip(PictureId::Long(1));

@@ -33,7 +33,7 @@ const EIGHTHS: [u32; 7] = [18, 12, 8, 6, 4, 2, 1];
 
 /// The average audio level of one track.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Loudness {
+pub(crate) struct AudioLevelAverage {
     packets: u32,
     loud: u32,
     /// Sum of the levels of loud packets, -dBov.
@@ -50,7 +50,7 @@ enum Voice {
     Speaking { level: u32, eighths: u8, quiet: u8 },
 }
 
-impl Loudness {
+impl AudioLevelAverage {
     /// Counts a packet's level.
     pub(crate) fn add(&mut self, level: u8, threshold: u8) {
         self.packets = self.packets.saturating_add(1);
@@ -88,7 +88,7 @@ impl Loudness {
             }
         };
         (self.packets, self.loud, self.levels) = (0, 0, 0);
-        (said(before) != said(self.voice)).then(|| said(self.voice))
+        (reported_state(before) != reported_state(self.voice)).then(|| reported_state(self.voice))
     }
 
     /// Ends speech at once; returns whether there was any.
@@ -99,7 +99,7 @@ impl Loudness {
     }
 }
 
-const fn said(voice: Voice) -> (u8, bool) {
+const fn reported_state(voice: Voice) -> (u8, bool) {
     match voice {
         Voice::Silent => (0, false),
         Voice::Speaking { eighths, .. } => (eighths, true),
@@ -112,23 +112,23 @@ fn eighths(level: u32) -> u8 {
 
 impl Core {
     /// Ends a window on every track that is judged here.
-    pub(crate) fn judge_speakers(&mut self) {
+    pub(crate) fn detect_speakers(&mut self) {
         for (_, track) in self.tracks.iter_mut() {
-            if let Some((eighths, active)) = track.loudness.end_window() {
+            if let Some((eighths, active)) = track.audio_level.end_window() {
                 self.events.push_back(Output::Speaker { track: track.key, eighths, active });
             }
         }
-        let pending = self.tracks.iter().any(|(_, track)| track.loudness.is_pending());
+        let pending = self.tracks.iter().any(|(_, track)| track.audio_level.is_pending());
         self.due.speakers_at = pending.then(|| self.now + WINDOW);
     }
 }
 
 /// Takes an audio packet's level into account; returns whether a window must end some time.
-pub(crate) fn hear(track: &mut TrackState, config: &Config, level: Option<u8>) -> bool {
+pub(crate) fn on_level(track: &mut TrackState, config: &Config, level: Option<u8>) -> bool {
     let Some(level) = level.filter(|_| track.home) else {
         return false;
     };
-    track.loudness.add(level, config.speaking_level_max);
+    track.audio_level.add(level, config.speaking_level_max);
     true
 }
 

@@ -13,7 +13,7 @@ fn eighths_follow_the_amplitude() {
 
 #[test]
 fn a_window_of_loud_packets_begins_speech_and_two_quiet_ones_end_it() {
-    let mut loudness = Loudness::default();
+    let mut loudness = AudioLevelAverage::default();
     (0..20).for_each(|_| loudness.add(20, 35));
     assert_eq!(loudness.end_window(), Some((1, true)));
     assert_eq!(loudness.end_window(), None);

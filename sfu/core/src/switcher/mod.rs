@@ -81,7 +81,7 @@ impl Switch {
     }
 
     /// Whether a lower encoding is forwarded until the wanted one arrives.
-    pub(crate) fn is_climbing(self) -> bool {
+    pub(crate) fn is_upgrading(self) -> bool {
         matches!(self, Self::Switching { from, to, .. } if to > from)
     }
 

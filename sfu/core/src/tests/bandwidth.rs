@@ -70,7 +70,7 @@ fn the_way_up_waits_for_lasting_headroom() {
 #[test]
 fn who_would_rather_have_pictures_late_than_none_keeps_the_smallest() {
     let mut world = World::with_camera();
-    world.put(Input::KeepPictures { subscriber: ADA });
+    world.put(Input::NeverPauseVideo { subscriber: ADA });
     let mut senders = Sender::simulcast(CAMERA);
     play(&mut world, &mut senders, Duration::from_secs(3));
     world.estimate(ADA, 40);

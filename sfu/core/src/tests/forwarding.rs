@@ -182,7 +182,7 @@ fn padding_is_left_out_without_a_gap() {
     packets.extend(sender.frame(world.now, true));
     packets.extend(sender.frame(world.now + FRAME, false));
     packets[1].2.payload_len = 0;
-    packets[1].2.picture = Picture::Opaque { keyframe: false };
+    packets[1].2.frame = FrameInfo::Opaque { keyframe: false };
     let sent = forwards(&world.burst(&packets));
     assert_eq!(sent.len(), 2);
     assert_eq!(sent[1].seq.0, sent[0].seq.0 + 1);
@@ -216,7 +216,7 @@ fn late_packets_from_before_the_switch_are_dropped_and_others_keep_their_place()
     let late = forwards(&world.burst(&[before[1], key[1], key[1]]));
     assert_eq!(late.len(), 1);
     assert_eq!(late[0].seq.0, sent[0].seq.0 + 1);
-    assert_eq!(world.core.take_stats().repeated, 1);
+    assert_eq!(world.core.take_stats().duplicates, 1);
 }
 
 #[test]
@@ -288,7 +288,7 @@ fn upper_temporal_layers_are_left_out_without_a_gap() {
 }
 
 fn picture_id(forward: &Forward) -> u16 {
-    let Rewrite::Picture { picture_id: Some(PictureId::Long(id)), .. } = forward.rewrite else {
+    let Rewrite::Descriptor { picture_id: Some(PictureId::Long(id)), .. } = forward.rewrite else {
         unreachable!()
     };
     id
@@ -363,7 +363,7 @@ fn a_speaker_who_sends_nothing_any_more_is_ended() {
 
 fn wanted(outputs: &[Output]) -> Vec<Option<Quality>> {
     let change = |output: &Output| match output {
-        Output::Wanted { quality_max, .. } => Some(*quality_max),
+        Output::WantedLayers { quality_max, .. } => Some(*quality_max),
         _ => None,
     };
     outputs.iter().filter_map(change).collect()

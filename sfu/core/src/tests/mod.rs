@@ -2,10 +2,10 @@
 
 mod bandwidth;
 mod forwarding;
+mod gop_cache;
 mod random;
-mod recall;
-mod silence;
-mod sizes;
+mod svc;
+mod track_timeout;
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -58,11 +58,11 @@ impl World {
         loop {
             match self.core.poll_output() {
                 Output::Timeout(..) => return outputs,
-                Output::Recall { slot, quality, .. } if !self.recalls => {
+                Output::ReplayGop { slot, quality, .. } if !self.recalls => {
                     // The core must be drained before it takes this input.
                     outputs.extend(self.drain());
                     self.core
-                        .handle_input(self.now, Input::Recalled { slot, quality, packets: &[] });
+                        .handle_input(self.now, Input::CachedGop { slot, quality, packets: &[] });
                 }
                 output => outputs.push(output),
             }
@@ -215,7 +215,7 @@ impl Sender {
         (0..self.packets)
             .map(|nth| {
                 self.seq += 1;
-                let picture = Picture::Vp8(Vp8 {
+                let picture = FrameInfo::Vp8(Vp8 {
                     keyframe,
                     start: nth == 0,
                     picture_id: Some(PictureId::Long(self.picture)),
@@ -231,7 +231,7 @@ impl Sender {
                     marker: nth + 1 == self.packets,
                     codec: Codec::Vp8,
                     payload_len: self.bytes,
-                    picture,
+                    frame: picture,
                     audio_level: None,
                     sender_clock: self.reports.then_some(clock),
                 };
@@ -249,7 +249,7 @@ pub(crate) fn voice(at: Instant, seq: u64, level: u8) -> (TrackKey, Quality, Pac
         marker: false,
         codec: Codec::Opus,
         payload_len: 80,
-        picture: Picture::Opaque { keyframe: true },
+        frame: FrameInfo::Opaque { keyframe: true },
         audio_level: Some(level),
         sender_clock: None,
     };

@@ -99,13 +99,13 @@ fn run(steps: &[Step], temporal: bool, reports: bool) -> Run {
 /// Picture id of a forward.
 fn picture(forward: &Forward) -> u16 {
     match forward.rewrite {
-        Rewrite::Picture { picture_id: Some(PictureId::Long(id)), .. } => id,
+        Rewrite::Descriptor { picture_id: Some(PictureId::Long(id)), .. } => id,
         _ => unreachable!(),
     }
 }
 
 fn starts(packet: &Packet) -> bool {
-    matches!(packet.picture, Picture::Vp8(vp8) if vp8.keyframe && vp8.start)
+    matches!(packet.frame, FrameInfo::Vp8(vp8) if vp8.keyframe && vp8.start)
 }
 
 /// Runs of forwards between changes of encoding (or restarts after a pause cannot be distinguished:

@@ -324,7 +324,7 @@ impl Shard {
     fn keep_pictures(&mut self, peer: PeerId) {
         let peer = self.peer_index(peer).and_then(|index| self.peers.get(index));
         if let Some(Ok(subscriber)) = peer.map(|peer| u32::try_from(peer.downlink())) {
-            self.tell(Input::KeepPictures { subscriber: SubscriberId(subscriber) });
+            self.tell(Input::NeverPauseVideo { subscriber: SubscriberId(subscriber) });
         }
     }
 

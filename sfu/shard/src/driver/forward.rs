@@ -136,7 +136,7 @@ impl Shard {
                     None => self.media.taps.take(link, source),
                 }
             }
-            Output::Recall { slot, track, quality } => {
+            Output::ReplayGop { slot, track, quality } => {
                 self.work.recalls.push((slot, track, quality));
             }
             Output::RequestKeyframe { track, quality } => match self.origin(track) {
@@ -150,7 +150,7 @@ impl Shard {
                 None => {}
             },
             Output::StreamState { slot, paused } => self.on_stream_state(slot, paused),
-            Output::Wanted { track, quality_max } => match self.origin(track) {
+            Output::WantedLayers { track, quality_max } => match self.origin(track) {
                 Some(Origin::Connection(_) | Origin::Feed) => {
                     self.event(Event::Wanted { track, quality_max });
                 }
@@ -168,7 +168,7 @@ impl Shard {
                     });
                 }
             }
-            Output::Silence { track, is_silent } => {
+            Output::TrackTimeout { track, is_silent } => {
                 self.event(Event::Silence { track, is_silent });
             }
             Output::Speaker { track, eighths, active } => {

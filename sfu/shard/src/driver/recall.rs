@@ -9,7 +9,7 @@ use proto::{
     time::Instant,
 };
 use sfu_core::{
-    BURST_MAX, RECALL_FOR,
+    BURST_MAX, GOP_AGE_MAX,
     input::{Input, Packet, SlotId},
 };
 
@@ -37,7 +37,7 @@ impl Recent {
             return;
         };
         let age = packet.packet.arrived_at.since(first.packet.arrived_at);
-        if age > RECALL_FOR || kept.len() >= BURST_MAX {
+        if age > GOP_AGE_MAX || kept.len() >= BURST_MAX {
             // Its memory goes, too: the next key frame may be an hour away.
             *kept = Vec::new();
         } else {
@@ -49,7 +49,7 @@ impl Recent {
     /// last packets came.
     pub(super) fn rest(&mut self, now: Instant) {
         self.packets.retain(|_, kept| {
-            kept.last().is_some_and(|last| now.since(last.packet.arrived_at) <= RECALL_FOR)
+            kept.last().is_some_and(|last| now.since(last.packet.arrived_at) <= GOP_AGE_MAX)
         });
     }
 
@@ -83,7 +83,7 @@ impl Shard {
         let recalled = self.media.recent.take(track, quality, self.now.us);
         let packets: Vec<Packet> = recalled.packets.iter().map(|packet| packet.packet).collect();
         let current = std::mem::replace(&mut self.media.burst, recalled);
-        let input = Input::Recalled { slot, quality, packets: &packets };
+        let input = Input::CachedGop { slot, quality, packets: &packets };
         self.media.core.handle_input(self.now.us, input);
         self.drain();
         self.media.burst = current;

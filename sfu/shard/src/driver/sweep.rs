@@ -93,7 +93,7 @@ impl Shard {
             connection.published().into_iter().map(move |track| (track, at))
         });
         for (track, at) in heard.collect::<Vec<_>>() {
-            self.tell(Input::Heard { track, at });
+            self.tell(Input::PublisherActivity { track, at });
         }
     }
 

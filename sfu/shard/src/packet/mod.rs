@@ -1,7 +1,7 @@
 //! Payload descriptor parsers of the video codecs: key frames and layers. Bounded and pure.
 
 use proto::media::Codec;
-use sfu_core::input::{Layer, Picture, PictureId, Vp8, Vp9};
+use sfu_core::input::{FrameInfo, Layer, PictureId, Vp8, Vp9};
 use sfu_rtp::{outbound::Patch, packet::Templates};
 
 /// NAL unit types of H.264 (RFC 6184 section 5.2): sequence parameter set, and the two wrappers in
@@ -16,23 +16,23 @@ const NALS_MAX: usize = 32;
 /// Reads what the core needs to know of a payload. What cannot be read is opaque and starts
 /// nothing.
 #[must_use]
-pub fn picture(codec: Codec, payload: &[u8]) -> Picture {
+pub fn picture(codec: Codec, payload: &[u8]) -> FrameInfo {
     read(codec, payload).0
 }
 
 /// Reads what the core needs to know of a payload, and where the fields lie that are rewritten for
 /// each subscriber.
 #[must_use]
-pub fn read(codec: Codec, payload: &[u8]) -> (Picture, Places) {
-    let opaque = |keyframe| (Picture::Opaque { keyframe }, Places::default());
+pub fn read(codec: Codec, payload: &[u8]) -> (FrameInfo, Places) {
+    let opaque = |keyframe| (FrameInfo::Opaque { keyframe }, Places::default());
     match codec {
         Codec::Opus | Codec::OpusRed => opaque(true),
         Codec::Vp8 => match vp8(payload) {
-            Some((vp8, places)) => (Picture::Vp8(vp8), places),
+            Some((vp8, places)) => (FrameInfo::Vp8(vp8), places),
             None => opaque(false),
         },
         Codec::Vp9 => match vp9(payload) {
-            Some((vp9, places)) => (Picture::Vp9(vp9), places),
+            Some((vp9, places)) => (FrameInfo::Vp9(vp9), places),
             None => opaque(false),
         },
         Codec::H264 => opaque(starts_h264_keyframe(payload)),

@@ -7,7 +7,7 @@ use proto::{
     media::{Codec, Quality},
     time::Instant,
 };
-use sfu_core::input::{Packet, Picture, SenderClock};
+use sfu_core::input::{FrameInfo, Packet, SenderClock};
 use sfu_rtp::{
     inbound::{EncodingId, MediaPacket},
     outbound::{Content, ForwardedExtensions},
@@ -47,14 +47,14 @@ impl BurstPacket {
         media: &MediaPacket<'_>,
         templates: &mut BTreeMap<EncodingId, Templates>,
     ) -> Self {
-        let (mut picture, places) = packet::read(codec, media.payload);
+        let (mut frame, places) = packet::read(codec, media.payload);
         if codec == Codec::Av1
-            && let Picture::Opaque { keyframe } = picture
+            && let FrameInfo::Opaque { keyframe } = frame
             && let Some(descriptor) = media.extensions.dependency_descriptor
         {
             let templates = templates.entry(media.encoding).or_default();
             let layer = packet::av1_layer(templates, descriptor, keyframe);
-            picture = layer.map_or(picture, Picture::Av1);
+            frame = layer.map_or(frame, FrameInfo::Av1);
         }
         let sender_clock =
             media.sender_clock.map(|(wallclock_us, time)| SenderClock { wallclock_us, time });
@@ -65,7 +65,7 @@ impl BurstPacket {
             marker: media.marker,
             codec,
             payload_len: u16::try_from(media.payload.len()).unwrap_or(u16::MAX),
-            picture,
+            frame,
             audio_level: media.extensions.audio_level.map(|level| level.level),
             sender_clock,
         };
@@ -81,7 +81,7 @@ impl BurstPacket {
         (track, quality): (TrackKey, Quality),
         fed: FeedPacket,
     ) -> Self {
-        let (picture, places) = packet::read(fed.codec, &fed.payload);
+        let (frame, places) = packet::read(fed.codec, &fed.payload);
         let packet = Packet {
             arrived_at: now,
             seq: fed.seq,
@@ -89,7 +89,7 @@ impl BurstPacket {
             marker: fed.marker,
             codec: fed.codec,
             payload_len: u16::try_from(fed.payload.len()).unwrap_or(u16::MAX),
-            picture,
+            frame,
             audio_level: None,
             sender_clock: Some(SenderClock { wallclock_us: live_at.0, time: fed.time }),
         };

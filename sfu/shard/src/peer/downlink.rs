@@ -7,7 +7,7 @@ use proto::{
     time::Instant,
 };
 use sfu_core::{
-    input::{Picture, Vp9},
+    input::{FrameInfo, Vp9},
     output::{Forward, Rewrite},
 };
 use sfu_rtp::{
@@ -251,7 +251,7 @@ impl Downlink {
         let (seq, time) = mapped.ok_or(Drop::Rewrite)?;
         let patch = match forward.rewrite {
             Rewrite::None => Patch::NONE,
-            Rewrite::Picture { picture_id, tl0, key_index } => {
+            Rewrite::Descriptor { picture_id, tl0, key_index } => {
                 source.places.patch(picture_id, tl0, key_index).ok_or(Drop::Rewrite)?
             }
         };
@@ -262,7 +262,7 @@ impl Downlink {
             seq,
             time,
             marker: forward.marker,
-            is_base: is_base(&source.packet.picture),
+            is_base: is_base(&source.packet.frame),
             clock_hz: codec.clock_hz(),
             live_at: source.live_at,
             content: &source.content,
@@ -282,11 +282,11 @@ impl Downlink {
 }
 
 /// Whether later frames depend on this one; assumed when the descriptor does not say.
-const fn is_base(picture: &Picture) -> bool {
+const fn is_base(picture: &FrameInfo) -> bool {
     match picture {
-        Picture::Opaque { .. } => true,
-        Picture::Vp8(vp8) => matches!(vp8.temporal, None | Some(0)),
-        Picture::Vp9(Vp9 { layer, .. }) | Picture::Av1(layer) => layer.temporal == 0,
+        FrameInfo::Opaque { .. } => true,
+        FrameInfo::Vp8(vp8) => matches!(vp8.temporal, None | Some(0)),
+        FrameInfo::Vp9(Vp9 { layer, .. }) | FrameInfo::Av1(layer) => layer.temporal == 0,
     }
 }
 

@@ -13,7 +13,7 @@ use proto::{media::Quality, unit::Bitrate};
 pub(crate) const HEADROOM_PERCENT: u64 = 112;
 
 /// How long the headroom must have been there.
-pub(crate) const CLIMB_AFTER: Duration = Duration::from_millis(1_500);
+pub(crate) const UPGRADE_AFTER: Duration = Duration::from_millis(1_500);
 
 /// How long the smallest encoding flows although there seems to be no bandwidth for it. Estimators
 /// dive for a moment when a connection or a track starts, and only media that flows lets them rise
@@ -26,14 +26,14 @@ pub(crate) const HOLD_AFTER: Duration = Duration::from_millis(1_000);
 
 /// The deficit tolerated meanwhile, in percent of the rate in use; the queue grows by that much for
 /// that long.
-const STRAIN_PERCENT: u64 = 15;
+const OVERSHOOT_PERCENT: u64 = 15;
 
 /// Steps of one slot: four temporal layers of the smallest encoding and two more encodings.
-pub(crate) const RUNGS_MAX: usize = 6;
+pub(crate) const STEPS_MAX: usize = 6;
 
 /// The layers allocated to a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Grant {
+pub(crate) enum Allocation {
     /// Nothing is wanted.
     Idle,
     /// Something is wanted and there is no bandwidth for it.
@@ -44,7 +44,7 @@ pub(crate) enum Grant {
 
 /// One step of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Rung {
+pub(crate) struct LayerStep {
     pub(crate) quality: Quality,
     pub(crate) temporal: u8,
     pub(crate) rate: Bitrate,
@@ -52,28 +52,28 @@ pub(crate) struct Rung {
 
 /// The steps of a slot, smallest first.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Rungs {
-    rungs: [Option<Rung>; RUNGS_MAX],
+pub(crate) struct LayerSteps {
+    rungs: [Option<LayerStep>; STEPS_MAX],
     len: usize,
 }
 
-impl Rungs {
-    pub(crate) fn push(&mut self, rung: Rung) {
+impl LayerSteps {
+    pub(crate) fn push(&mut self, rung: LayerStep) {
         if let Some(place) = self.rungs.get_mut(self.len) {
             *place = Some(rung);
             self.len += 1;
         }
     }
 
-    pub(crate) fn get(&self, index: usize) -> Option<Rung> {
+    pub(crate) fn get(&self, index: usize) -> Option<LayerStep> {
         self.rungs.get(index).copied().flatten()
     }
 
-    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = Rung> {
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = LayerStep> {
         self.rungs.into_iter().flatten()
     }
 
-    pub(crate) fn top(&self) -> Option<Rung> {
+    pub(crate) fn top(&self) -> Option<LayerStep> {
         self.get(self.len.checked_sub(1)?)
     }
 
@@ -84,7 +84,7 @@ impl Rungs {
 
 /// A slot's previous allocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Held {
+pub(crate) enum PreviousAllocation {
     /// It is new: it need not wait to start.
     Fresh,
     /// It was paused for lack of bandwidth.
@@ -95,48 +95,52 @@ pub(crate) enum Held {
 
 /// One slot's bandwidth demand, and the allocator's result for it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Wish {
+pub(crate) struct Demand {
     pub(crate) slot: u32,
     /// Larger goes first.
     pub(crate) class: u64,
     /// Within a class, larger goes first.
     pub(crate) pixels: u64,
-    pub(crate) rungs: Rungs,
-    pub(crate) held: Held,
+    pub(crate) steps: LayerSteps,
+    pub(crate) previous: PreviousAllocation,
     /// Headroom has been there long enough.
     pub(crate) ready: bool,
     /// A shortage has not lasted for [`PAUSE_AFTER`] yet: the first step is kept although it does
     /// not fit.
-    pub(crate) patient: bool,
+    pub(crate) in_grace_period: bool,
     /// A small deficit has not lasted for [`HOLD_AFTER`] yet: the previous allocation is kept.
     pub(crate) holds: bool,
     /// The bitrate of all wanted layers.
     pub(crate) desired: Bitrate,
     /// Result: the step; `None`: paused.
-    pub(crate) rung: Option<usize>,
+    pub(crate) step: Option<usize>,
     /// Result: there is headroom for more, but not yet for long enough.
-    pub(crate) climbing: bool,
+    pub(crate) upgrade_pending: bool,
     /// Result: the first step does not fit.
     pub(crate) short: bool,
     /// Result: the previous allocation slightly exceeds the budget.
-    pub(crate) strained: bool,
+    pub(crate) overshoots: bool,
 }
 
-impl Wish {
+impl Demand {
     /// The same for a viewer whose video is never paused: shortage does not count, however long it
     /// lasts.
-    pub(crate) fn kept(self) -> Self {
-        let held = if self.held == Held::Starved { Held::Fresh } else { self.held };
-        Self { patient: true, held, ..self }
+    pub(crate) fn never_paused(self) -> Self {
+        let previous = if self.previous == PreviousAllocation::Starved {
+            PreviousAllocation::Fresh
+        } else {
+            self.previous
+        };
+        Self { in_grace_period: true, previous, ..self }
     }
 
     fn rate(&self) -> u64 {
-        self.rung.map_or(0, |rung| self.rungs.rate(rung))
+        self.step.map_or(0, |rung| self.steps.rate(rung))
     }
 
     /// Returns the rate of the next step up, if there is one.
     pub(crate) fn next_rate(&self) -> Option<Bitrate> {
-        self.rungs.get(self.rung.map_or(0, |rung| rung + 1)).map(|rung| rung.rate)
+        self.steps.get(self.step.map_or(0, |rung| rung + 1)).map(|rung| rung.rate)
     }
 
     /// Returns the rate of the result.
@@ -146,32 +150,32 @@ impl Wish {
 }
 
 /// Allocates `budget` (`None`: unlimited) among the demands; sorts them and writes their results.
-pub(crate) fn share(budget: Option<Bitrate>, wishes: &mut [Wish]) {
+pub(crate) fn allocate(budget: Option<Bitrate>, wishes: &mut [Demand]) {
     wishes.sort_unstable_by_key(|wish| {
         (core::cmp::Reverse(wish.class), core::cmp::Reverse(wish.pixels), wish.slot)
     });
     let Some(budget) = budget else {
         for wish in wishes {
-            wish.rung = wish.rungs.len.checked_sub(1);
-            wish.climbing = false;
+            wish.step = wish.steps.len.checked_sub(1);
+            wish.upgrade_pending = false;
             wish.short = false;
-            wish.strained = false;
+            wish.overshoots = false;
         }
         return;
     };
-    let mut purse = Purse { budget: budget.as_bps(), used: 0 };
+    let mut purse = Budget { budget: budget.as_bps(), used: 0 };
     start(&mut purse, wishes);
     for class in wishes.chunk_by_mut(|a, b| a.class == b.class) {
         while raise(&mut purse, class) {}
     }
 }
 
-struct Purse {
+struct Budget {
     budget: u64,
     used: u64,
 }
 
-impl Purse {
+impl Budget {
     fn after(&self, gives: u64, takes: u64) -> u64 {
         self.used.saturating_sub(gives).saturating_add(takes)
     }
@@ -181,7 +185,7 @@ impl Purse {
     }
 
     fn nearly_fits(&self, after: u64) -> bool {
-        after.saturating_mul(100 - STRAIN_PERCENT) / 100 <= self.budget
+        after.saturating_mul(100 - OVERSHOOT_PERCENT) / 100 <= self.budget
     }
 
     fn fits_with_headroom(&self, after: u64) -> bool {
@@ -190,30 +194,30 @@ impl Purse {
 }
 
 /// Gives every slot the first step. Where it does not fit, lower classes get nothing either.
-fn start(purse: &mut Purse, wishes: &mut [Wish]) {
+fn start(purse: &mut Budget, wishes: &mut [Demand]) {
     let mut blocked = None;
     for wish in wishes {
-        wish.rung = None;
-        wish.climbing = false;
+        wish.step = None;
+        wish.upgrade_pending = false;
         wish.short = false;
-        wish.strained = false;
+        wish.overshoots = false;
         if blocked.is_some_and(|class| wish.class < class) {
             continue;
         }
-        let after = purse.after(0, wish.rungs.rate(0));
-        let may = match wish.held {
-            Held::Fresh | Held::At(_) => {
+        let after = purse.after(0, wish.steps.rate(0));
+        let may = match wish.previous {
+            PreviousAllocation::Fresh | PreviousAllocation::At(_) => {
                 wish.short = !purse.fits(after);
-                !wish.short || wish.patient
+                !wish.short || wish.in_grace_period
             }
-            Held::Starved => {
+            PreviousAllocation::Starved => {
                 let fits = purse.fits_with_headroom(after);
-                wish.climbing = fits && !wish.ready;
+                wish.upgrade_pending = fits && !wish.ready;
                 fits && wish.ready
             }
         };
         if may {
-            wish.rung = Some(0);
+            wish.step = Some(0);
             purse.used = after;
         } else {
             blocked = Some(wish.class);
@@ -222,30 +226,30 @@ fn start(purse: &mut Purse, wishes: &mut [Wish]) {
 }
 
 /// Raises each of a class by one step where it fits; returns whether any was raised.
-fn raise(purse: &mut Purse, class: &mut [Wish]) -> bool {
+fn raise(purse: &mut Budget, class: &mut [Demand]) -> bool {
     let mut raised = false;
     for wish in class {
-        let Some(next) = wish.rung.map(|rung| rung + 1).filter(|next| *next < wish.rungs.len)
+        let Some(next) = wish.step.map(|rung| rung + 1).filter(|next| *next < wish.steps.len)
         else {
             continue;
         };
-        let after = purse.after(wish.rate(), wish.rungs.rate(next));
-        let may = match wish.held {
-            Held::At(held) if next <= held => {
+        let after = purse.after(wish.rate(), wish.steps.rate(next));
+        let may = match wish.previous {
+            PreviousAllocation::At(held) if next <= held => {
                 let fits = purse.fits(after);
                 let is_strained = !fits && purse.nearly_fits(after);
-                wish.strained |= is_strained;
+                wish.overshoots |= is_strained;
                 fits || is_strained && wish.holds
             }
-            Held::At(_) | Held::Starved => {
+            PreviousAllocation::At(_) | PreviousAllocation::Starved => {
                 let fits = purse.fits_with_headroom(after);
-                wish.climbing |= fits && !wish.ready;
+                wish.upgrade_pending |= fits && !wish.ready;
                 fits && wish.ready
             }
-            Held::Fresh => purse.fits_with_headroom(after),
+            PreviousAllocation::Fresh => purse.fits_with_headroom(after),
         };
         if may {
-            wish.rung = Some(next);
+            wish.step = Some(next);
             purse.used = after;
             raised = true;
         }

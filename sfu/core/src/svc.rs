@@ -17,22 +17,22 @@ use crate::{
 };
 
 /// Spatial layers that are distinguished, one for each quality. Browsers send no more.
-const SIZES: usize = Quality::ALL.len();
+const SPATIAL_LAYERS: usize = Quality::ALL.len();
 
 /// Measured rates of each spatial layer.
 #[derive(Debug, Default)]
-pub(crate) struct Sizes {
-    rates: [RateMeter; SIZES],
+pub(crate) struct SpatialLayers {
+    rates: [RateMeter; SPATIAL_LAYERS],
     /// The highest layer seen recently.
     top: usize,
     /// As of the last tick: bytes of the last second up to each spatial layer.
-    up_to: [u64; SIZES],
+    up_to: [u64; SPATIAL_LAYERS],
 }
 
-impl Sizes {
+impl SpatialLayers {
     /// Records a packet; `true`: its spatial layer was not seen recently.
     pub(crate) fn add(&mut self, now: Instant, spatial: u8, bytes: u32) -> bool {
-        let size = usize::from(spatial).min(SIZES - 1);
+        let size = usize::from(spatial).min(SPATIAL_LAYERS - 1);
         if let Some(rate) = self.rates.get_mut(size) {
             rate.add(now, bytes);
         }
@@ -66,16 +66,16 @@ impl Sizes {
 
 impl TrackState {
     /// The encoding that carries several spatial layers; `None` when each resolution has its own.
-    fn carrier(&self) -> Option<(Quality, &EncodingState, &Sizes)> {
+    fn svc_encoding(&self) -> Option<(Quality, &EncodingState, &SpatialLayers)> {
         self.encodings.iter().find_map(|(quality, encoding)| {
-            let sizes = encoding.flow.as_ref()?.sizes.as_deref()?;
+            let sizes = encoding.flow.as_ref()?.spatial_layers.as_deref()?;
             (sizes.top > 0).then_some((quality, encoding, sizes))
         })
     }
 
     /// Whether a resolution can be forwarded.
     pub(crate) fn has(&self, now: Instant, size: Quality) -> bool {
-        match self.carrier() {
+        match self.svc_encoding() {
             Some((carrier, _, sizes)) => size.index() <= sizes.top && self.is_usable(now, carrier),
             None => self.is_usable(now, size),
         }
@@ -83,7 +83,7 @@ impl TrackState {
 
     /// The encoding that carries a resolution, and that resolution's bitrate.
     pub(crate) fn supply(&self, now: Instant, size: Quality) -> (&EncodingState, Bitrate) {
-        if let Some((carrier, encoding, sizes)) = self.carrier() {
+        if let Some((carrier, encoding, sizes)) = self.svc_encoding() {
             return (encoding, sizes.part(encoding.bitrate(now, carrier), size));
         }
         let encoding = self.encodings.at(size);
@@ -92,7 +92,7 @@ impl TrackState {
 
     /// The encoding to forward for a resolution, and its highest spatial layer to forward.
     pub(crate) fn source_of(&self, size: Quality, view: &ViewSettings) -> (Quality, u8) {
-        let Some((carrier, _, sizes)) = self.carrier() else { return (size, SPATIAL_ALL) };
+        let Some((carrier, _, sizes)) = self.svc_encoding() else { return (size, SPATIAL_ALL) };
         // A viewer of the highest available layer gets higher ones as soon as they appear, if it
         // wants them.
         let is_largest = size.index() >= sizes.top;

@@ -8,22 +8,22 @@ use proto::{
 };
 
 use crate::{
-    allocate::{
-        self, CLIMB_AFTER, Grant, HEADROOM_PERCENT, HOLD_AFTER, Held, PAUSE_AFTER, Rung, Rungs,
-        Wish,
+    allocator::{
+        self, Allocation, Demand, HEADROOM_PERCENT, HOLD_AFTER, LayerStep, LayerSteps, PAUSE_AFTER,
+        PreviousAllocation, UPGRADE_AFTER,
     },
     engine::Core,
     input::{SlotId, SubscriberId},
-    keyframe::Need,
+    keyframe::KeyframeDemand,
     output::Output,
-    rewrite::{SPATIAL_ALL, TEMPORAL_ALL, Top},
-    slot::{Climb, Slot},
+    rewrite::{MaxLayers, SPATIAL_ALL, TEMPORAL_ALL},
+    slot::{Slot, UpgradeTimer},
     switcher::Switch,
     track::{EncodingState, TrackState},
 };
 
 /// Rates, dead encodings, timeouts and allocations are re-evaluated this often.
-pub(crate) const SETTLE_EVERY: Duration = Duration::from_millis(500);
+pub(crate) const REALLOCATE_EVERY: Duration = Duration::from_millis(500);
 
 /// Estimates are acted on at most this often, unless they are below what is used.
 pub(crate) const ESTIMATE_EVERY: Duration = Duration::from_millis(100);
@@ -70,9 +70,9 @@ impl Core {
                     flow.smooth(now);
                 }
             }
-            if let Some(is_silent) = track.look(now, self.config.silent_after) {
+            if let Some(is_silent) = track.check_timeout(now, self.config.silent_after) {
                 let track = track.key;
-                self.events.push_back(Output::Silence { track, is_silent });
+                self.events.push_back(Output::TrackTimeout { track, is_silent });
             }
         }
         for (_, slot) in self.slots.iter_mut() {
@@ -84,30 +84,30 @@ impl Core {
             self.todo.dirty.push(id);
         }
         for track in 0..self.tracks.end() {
-            self.say_wanted(track);
+            self.report_wanted_layers(track);
         }
         let idle = self.tracks.is_empty() && self.subscribers.is_empty();
-        self.due.tick_at = (!idle).then(|| now + SETTLE_EVERY);
+        self.due.tick_at = (!idle).then(|| now + REALLOCATE_EVERY);
     }
 
     /// Reallocates for the marked subscribers. Runs before the burst is served, so that the key
     /// frame with which an encoding appears already completes a switch to it.
-    pub(crate) fn settle(&mut self) {
+    pub(crate) fn reallocate(&mut self) {
         while let Some(track) = self.todo.appeared.pop() {
             self.touch_track(track);
         }
         while let Some((track, quality)) = self.todo.restarted.pop() {
-            self.need_keyframe(track, quality, Need::Viewer);
+            self.need_keyframe(track, quality, KeyframeDemand::Viewer);
         }
         let mut dirty = core::mem::take(&mut self.todo.dirty);
         for subscriber in dirty.drain(..) {
-            self.share_out(subscriber);
+            self.allocate_subscriber(subscriber);
         }
         self.todo.dirty = dirty;
     }
 
     /// Reports a track's wanted layers, if they changed.
-    pub(crate) fn say_wanted(&mut self, id: u32) {
+    pub(crate) fn report_wanted_layers(&mut self, id: u32) {
         let Some(track) = self.tracks.get(id) else {
             return;
         };
@@ -120,7 +120,7 @@ impl Core {
             .max();
         let by_links = track.links.iter().map(|(_, quality)| *quality).max();
         // Viewers hide a timed-out track: without demand, no packet would show that it has resumed.
-        let to_know = track.silence.is_told().then_some(Quality::Low);
+        let to_know = track.timeout.is_timed_out().then_some(Quality::Low);
         let want = by_slots.max(by_links).max(to_know);
         let (wanted, say) = track.wanted.on_want(self.now, want);
         let key = track.key;
@@ -128,21 +128,21 @@ impl Core {
             track.wanted = wanted;
         }
         if say {
-            self.events.push_back(Output::Wanted { track: key, quality_max: want });
+            self.events.push_back(Output::WantedLayers { track: key, quality_max: want });
         }
     }
 
-    fn share_out(&mut self, id: u32) {
+    fn allocate_subscriber(&mut self, id: u32) {
         let now = self.now;
-        let mut wishes = core::mem::take(&mut self.todo.wishes);
+        let mut wishes = core::mem::take(&mut self.todo.demands);
         wishes.clear();
         let Some(subscriber) = self.subscribers.get_mut(id) else {
-            self.todo.wishes = wishes;
+            self.todo.demands = wishes;
             return;
         };
         subscriber.dirty = false;
-        subscriber.shared_at = Some(now);
-        let (estimate, keeps_pictures) = (subscriber.estimate, subscriber.keeps_pictures);
+        subscriber.allocated_at = Some(now);
+        let (estimate, keeps_pictures) = (subscriber.estimate, subscriber.never_pause_video);
         let slots = core::mem::take(&mut subscriber.slots);
         let mut audio = Bitrate::ZERO;
         for slot_id in &slots {
@@ -153,7 +153,7 @@ impl Core {
                 continue;
             };
             if track.muted || slot.view.disabled {
-                self.give(*slot_id, Grant::Idle);
+                self.set_allocation(*slot_id, Allocation::Idle);
             } else if track.kind == MediaKind::Audio {
                 audio = audio
                     + track
@@ -162,22 +162,25 @@ impl Core {
                         .filter_map(|(_, e)| Some(e.flow.as_ref()?.smoothed))
                         .sum();
                 let quality = self.audio_quality(slot);
-                self.give(*slot_id, Grant::Granted { quality, temporal: TEMPORAL_ALL });
+                self.set_allocation(
+                    *slot_id,
+                    Allocation::Granted { quality, temporal: TEMPORAL_ALL },
+                );
             } else {
-                let wish = self.wish(*slot_id, slot, track);
-                wishes.push(if keeps_pictures { wish.kept() } else { wish });
+                let wish = self.demand(*slot_id, slot, track);
+                wishes.push(if keeps_pictures { wish.never_paused() } else { wish });
             }
         }
         if let Some(subscriber) = self.subscribers.get_mut(id) {
             subscriber.slots = slots;
         }
         let budget = estimate.map(|rate| rate.percent(100 - RESERVE_PERCENT) - audio);
-        allocate::share(budget, &mut wishes);
+        allocator::allocate(budget, &mut wishes);
         for wish in &wishes {
-            self.fulfil(wish);
+            self.apply_result(wish);
         }
-        self.say_bitrates(id, audio, &wishes);
-        self.todo.wishes = wishes;
+        self.report_bitrates(id, audio, &wishes);
+        self.todo.demands = wishes;
     }
 
     fn audio_quality(&self, slot: &Slot) -> Quality {
@@ -188,18 +191,18 @@ impl Core {
         usable.unwrap_or(Quality::Low)
     }
 
-    fn wish(&self, id: u32, slot: &Slot, track: &TrackState) -> Wish {
+    fn demand(&self, id: u32, slot: &Slot, track: &TrackState) -> Demand {
         let now = self.now;
         let cap = track.covering(slot.view.size, slot.view.quality_max);
-        let rungs = self.rungs(slot, track, cap);
-        let held = match slot.grant {
-            Grant::Idle => Held::Fresh,
-            Grant::Starved => Held::Starved,
-            Grant::Granted { quality, temporal } => {
-                let below = rungs
+        let steps = self.layer_steps(slot, track, cap);
+        let previous = match slot.allocation {
+            Allocation::Idle => PreviousAllocation::Fresh,
+            Allocation::Starved => PreviousAllocation::Starved,
+            Allocation::Granted { quality, temporal } => {
+                let below = steps
                     .iter()
                     .take_while(|rung| (rung.quality, rung.temporal) <= (quality, temporal));
-                Held::At(below.count().saturating_sub(1))
+                PreviousAllocation::At(below.count().saturating_sub(1))
             }
         };
         let desired = track
@@ -208,32 +211,32 @@ impl Core {
             .rev()
             .find(|(quality, e)| *quality <= cap && (e.announced.is_some() || e.flow.is_some()))
             .map_or_else(
-                || rungs.top().map_or(Bitrate::ZERO, |rung| rung.rate),
+                || steps.top().map_or(Bitrate::ZERO, |rung| rung.rate),
                 |(quality, _)| track.supply(now, quality).1,
             );
         let (width, height) = slot.view.size.unwrap_or((0, 0));
-        Wish {
+        Demand {
             slot: id,
             class: class(slot, track),
             pixels: u64::from(width) * u64::from(height),
-            rungs,
-            held,
-            ready: matches!(slot.climb, Climb::Since(at) if now.since(at) >= CLIMB_AFTER),
-            patient: slot.shortage.is_within(now, PAUSE_AFTER),
-            holds: slot.strain.is_within(now, HOLD_AFTER),
+            steps,
+            previous,
+            ready: matches!(slot.upgrade, UpgradeTimer::Since(at) if now.since(at) >= UPGRADE_AFTER),
+            in_grace_period: slot.shortage.is_within(now, PAUSE_AFTER),
+            holds: slot.overshoot.is_within(now, HOLD_AFTER),
             desired,
-            rung: None,
-            climbing: false,
+            step: None,
+            upgrade_pending: false,
             short: false,
-            strained: false,
+            overshoots: false,
         }
     }
 
     /// The steps that a slot may take: temporal layers of the smallest encoding, then the larger
     /// encodings.
-    fn rungs(&self, slot: &Slot, track: &TrackState, cap: Quality) -> Rungs {
+    fn layer_steps(&self, slot: &Slot, track: &TrackState, cap: Quality) -> LayerSteps {
         let now = self.now;
-        let mut rungs = Rungs::default();
+        let mut rungs = LayerSteps::default();
         let usable = |quality: &Quality| track.has(now, *quality);
         let below = Quality::ALL.into_iter().filter(|quality| *quality <= cap).filter(usable);
         let none_below = below.clone().next().is_none();
@@ -244,54 +247,54 @@ impl Core {
             if nth == 0 {
                 for layer in 0..fps_layer.min(top_layer(encoding)) {
                     let rate = layer_rate(encoding, rate, layer);
-                    rungs.push(Rung { quality, temporal: layer, rate });
+                    rungs.push(LayerStep { quality, temporal: layer, rate });
                 }
             }
             let rate = layer_rate(encoding, rate, fps_layer);
-            rungs.push(Rung { quality, temporal: fps_layer, rate });
+            rungs.push(LayerStep { quality, temporal: fps_layer, rate });
         }
         if rungs.top().is_none() {
             let rate = track.encodings.at(cap).bitrate(now, cap);
-            rungs.push(Rung { quality: cap, temporal: TEMPORAL_ALL, rate });
+            rungs.push(LayerStep { quality: cap, temporal: TEMPORAL_ALL, rate });
         }
         rungs
     }
 
-    fn fulfil(&mut self, wish: &Wish) {
+    fn apply_result(&mut self, wish: &Demand) {
         let grant =
-            wish.rung.and_then(|rung| wish.rungs.get(rung)).map_or(Grant::Starved, |rung| {
-                Grant::Granted { quality: rung.quality, temporal: rung.temporal }
+            wish.step.and_then(|rung| wish.steps.get(rung)).map_or(Allocation::Starved, |rung| {
+                Allocation::Granted { quality: rung.quality, temporal: rung.temporal }
             });
         let now = self.now;
         if let Some(slot) = self.slots.get_mut(wish.slot) {
-            slot.climb = match (wish.climbing, slot.climb) {
-                (false, _) => Climb::Level,
-                (true, Climb::Level) => Climb::Since(now),
-                (true, since @ Climb::Since(_)) => since,
+            slot.upgrade = match (wish.upgrade_pending, slot.upgrade) {
+                (false, _) => UpgradeTimer::Level,
+                (true, UpgradeTimer::Level) => UpgradeTimer::Since(now),
+                (true, since @ UpgradeTimer::Since(_)) => since,
             };
-            slot.shortage = slot.shortage.on_share(now, wish.short);
-            slot.strain = slot.strain.on_share(now, wish.strained);
+            slot.shortage = slot.shortage.on_allocation(now, wish.short);
+            slot.overshoot = slot.overshoot.on_allocation(now, wish.overshoots);
         }
-        self.give(wish.slot, grant);
+        self.set_allocation(wish.slot, grant);
     }
 
     /// Sets a slot's allocation and starts its layer switch.
-    fn give(&mut self, id: u32, grant: Grant) {
+    fn set_allocation(&mut self, id: u32, grant: Allocation) {
         let Some(slot) = self.slots.get_mut(id) else {
             return;
         };
-        let starved = (slot.grant == Grant::Starved, grant == Grant::Starved);
+        let starved = (slot.allocation == Allocation::Starved, grant == Allocation::Starved);
         if starved.0 != starved.1 {
             self.events.push_back(Output::StreamState { slot: SlotId(id), paused: starved.1 });
         }
-        slot.grant = grant;
+        slot.allocation = grant;
         let target = match grant {
-            Grant::Idle | Grant::Starved => None,
-            Grant::Granted { quality, temporal } => {
+            Allocation::Idle | Allocation::Starved => None,
+            Allocation::Granted { quality, temporal } => {
                 let track = self.tracks.get(slot.track);
                 let (encoding, spatial) = track
                     .map_or((quality, SPATIAL_ALL), |track| track.source_of(quality, &slot.view));
-                slot.rewriter.aim(Top { spatial, temporal });
+                slot.rewriter.set_target(MaxLayers { spatial, temporal });
                 Some(encoding)
             }
         };
@@ -302,18 +305,18 @@ impl Core {
         let Some(quality) = switch.waits_for().filter(|_| switch != before) else {
             // Requested again each time until it arrives, throttled like other requests.
             if let Some(quality) = larger {
-                self.need_keyframe(track, quality, Need::Viewer);
+                self.need_keyframe(track, quality, KeyframeDemand::Viewer);
             }
             return;
         };
         let is_dark = matches!(switch, Switch::Starting { .. });
-        if !is_dark || self.recall(id, quality) != Some(quality) {
-            self.need_keyframe(track, quality, Need::Slot);
+        if !is_dark || self.replay_gop(id, quality) != Some(quality) {
+            self.need_keyframe(track, quality, KeyframeDemand::Slot);
         }
     }
 
-    fn say_bitrates(&mut self, id: u32, audio: Bitrate, wishes: &[Wish]) {
-        let used: Bitrate = wishes.iter().map(Wish::granted).sum();
+    fn report_bitrates(&mut self, id: u32, audio: Bitrate, wishes: &[Demand]) {
+        let used: Bitrate = wishes.iter().map(Demand::granted).sum();
         let desired = audio + wishes.iter().map(|wish| wish.desired).sum();
         let step = wishes.iter().find_map(|wish| Some(wish.next_rate()? - wish.granted()));
         let minimum = step.map_or(used, |step| (used + step).percent(HEADROOM_PERCENT)) + audio;
@@ -326,14 +329,18 @@ impl Core {
         let Some(subscriber) = self.subscribers.get_mut(id) else {
             return;
         };
-        subscriber.knock = subscriber.knock.on_share(self.now, short);
+        subscriber.probe_request = subscriber.probe_request.on_allocation(self.now, short);
         let lowered = scaled(used + audio);
-        let (minimum, desired) =
-            if subscriber.knock.is_lowered() { (lowered, lowered) } else { (minimum, desired) };
-        let same =
-            subscriber.said.is_some_and(|said| close(said.0, minimum) && close(said.1, desired));
+        let (minimum, desired) = if subscriber.probe_request.is_lowered() {
+            (lowered, lowered)
+        } else {
+            (minimum, desired)
+        };
+        let same = subscriber
+            .reported
+            .is_some_and(|said| close(said.0, minimum) && close(said.1, desired));
         if !same {
-            subscriber.said = Some((minimum, desired));
+            subscriber.reported = Some((minimum, desired));
             let subscriber = SubscriberId(id);
             self.events.push_back(Output::Bitrates { subscriber, minimum, desired });
         }

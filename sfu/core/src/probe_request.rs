@@ -22,23 +22,23 @@ const LOWERED_FOR: Duration = Duration::from_millis(200);
 
 /// Probe request state of one subscriber.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Knock {
+pub(crate) enum ProbeRequest {
     /// It gets what it wants.
     #[default]
-    Content,
+    Satisfied,
     /// It is short; the next attempt is made then.
     Waiting { until: Instant, every: Duration },
     /// Its demand is low until then.
     Lowered { until: Instant, every: Duration },
 }
 
-impl Knock {
+impl ProbeRequest {
     /// Returns the state after an allocation; `short`: the demand was not met.
     #[must_use]
-    pub(crate) fn on_share(self, now: Instant, short: bool) -> Self {
+    pub(crate) fn on_allocation(self, now: Instant, short: bool) -> Self {
         match self {
-            _ if !short => Self::Content,
-            Self::Content => Self::Waiting { until: now + FIRST_AFTER, every: FIRST_AFTER },
+            _ if !short => Self::Satisfied,
+            Self::Satisfied => Self::Waiting { until: now + FIRST_AFTER, every: FIRST_AFTER },
             Self::Waiting { until, every } if until <= now => {
                 Self::Lowered { until: now + LOWERED_FOR, every }
             }

@@ -15,7 +15,7 @@ use crate::{
     BURST_MAX,
     engine::Core,
     input::{Packet, SlotId},
-    keyframe::Need,
+    keyframe::KeyframeDemand,
     output::Output,
     switcher::Switch,
     track::{DEAD_AFTER, Entry, Flow},
@@ -23,7 +23,7 @@ use crate::{
 
 /// How long a GOP is cached after its key frame. A longer one takes more time to decode than
 /// requesting a new key frame.
-pub const RECALL_FOR: Duration = Duration::from_secs(2);
+pub const GOP_AGE_MAX: Duration = Duration::from_secs(2);
 
 /// A GOP that takes longer than this to send arrives no sooner than a new key frame.
 const ARRIVES_IN: Duration = Duration::from_millis(400);
@@ -32,18 +32,18 @@ const ARRIVES_IN: Duration = Duration::from_millis(400);
 const BYTES_UNMEASURED: u64 = 64_000;
 
 /// Compression factor for replayed timestamps. Frames stay at least half a millisecond apart.
-const PRESSED: u32 = 32;
+const TIME_COMPRESSION: u32 = 32;
 
 /// Summary of an encoding's packets since its last key frame began.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Since {
+pub(crate) struct CachedGop {
     first: u64,
     began_at: Instant,
     packets: u64,
     bytes: u64,
 }
 
-impl Since {
+impl CachedGop {
     /// A key frame begins with this packet.
     pub(crate) fn keyframe(packet: &Packet) -> Self {
         let bytes = u64::from(packet.payload_len);
@@ -61,8 +61,8 @@ impl Since {
 
 impl Flow {
     /// Whether the cached GOP is complete, fresh, and quick to send behind `ahead` other bytes.
-    fn is_recallable(&self, now: Instant, estimate: Option<Bitrate>, ahead: u64) -> bool {
-        let Some(since) = self.since_keyframe else { return false };
+    fn is_replayable(&self, now: Instant, estimate: Option<Bitrate>, ahead: u64) -> bool {
+        let Some(since) = self.gop else { return false };
         let bytes = since.bytes + ahead;
         let is_soon_sent = estimate.map_or(bytes <= BYTES_UNMEASURED, |rate| {
             Bitrate::from_bytes(bytes, ARRIVES_IN) <= rate
@@ -71,7 +71,7 @@ impl Flow {
             // Restarted sequence numbers may precede it.
             && self.newest().checked_sub(since.first) == Some(since.packets - 1)
             && since.packets <= BURST_MAX as u64
-            && self.last_at.since(since.began_at) <= RECALL_FOR
+            && self.last_at.since(since.began_at) <= GOP_AGE_MAX
             // A frame of a camera that was paused since may be an hour old.
             && now.since(self.last_at) < DEAD_AFTER
     }
@@ -80,27 +80,27 @@ impl Flow {
 impl Core {
     /// Requests a GOP replay for a slot that waits for its first frame of `to`; returns the
     /// replayed encoding, if any.
-    pub(crate) fn recall(&mut self, id: u32, to: Quality) -> Option<Quality> {
+    pub(crate) fn replay_gop(&mut self, id: u32, to: Quality) -> Option<Quality> {
         let slot = self.slots.get(id)?;
         let track = self.tracks.get(slot.track)?;
         let subscriber = self.subscribers.get_mut(slot.subscriber)?;
-        let (bytes, at) = subscriber.recalled;
+        let (bytes, at) = subscriber.replayed;
         // A viewer that subscribes to many cameras at once would get all their key frames at once.
         let ahead = if self.now.since(at) < ARRIVES_IN { bytes } else { 0 };
         let (now, estimate) = (self.now, subscriber.estimate);
         let mut fitting = track.encodings.iter().rev().filter(|(quality, _)| *quality <= to);
         let (quality, bytes) = fitting.find_map(|(quality, encoding)| {
             let flow = encoding.flow.as_deref()?;
-            let is_recallable = flow.is_recallable(now, estimate, ahead);
-            Some((quality, flow.since_keyframe.filter(|_| is_recallable)?.bytes))
+            let is_recallable = flow.is_replayable(now, estimate, ahead);
+            Some((quality, flow.gop.filter(|_| is_recallable)?.bytes))
         })?;
-        subscriber.recalled = (ahead + bytes, now);
-        self.events.push_back(Output::Recall { slot: SlotId(id), track: track.key, quality });
+        subscriber.replayed = (ahead + bytes, now);
+        self.events.push_back(Output::ReplayGop { slot: SlotId(id), track: track.key, quality });
         Some(quality)
     }
 
     /// Takes the cached GOP as a burst for one slot.
-    pub(crate) fn on_recalled(&mut self, slot: SlotId, quality: Quality, packets: &[Packet]) {
+    pub(crate) fn on_cached_gop(&mut self, slot: SlotId, quality: Quality, packets: &[Packet]) {
         let Some(Switch::Starting { to }) = self.slots.get(slot.0).map(|slot| slot.switch) else {
             return;
         };
@@ -111,12 +111,12 @@ impl Core {
         let (Some(newest), Some(flow), true) =
             (packets.last(), flow, starts && quality <= to && packets.len() <= BURST_MAX)
         else {
-            return self.need_keyframe(id, to, Need::Slot);
+            return self.need_keyframe(id, to, KeyframeDemand::Slot);
         };
         let generation = flow.generation;
         for (index, packet) in (0..).zip(packets) {
             let behind = newest.time.distance_from(packet.time).max(0).unsigned_abs();
-            let time = newest.time.wrapping_add((behind / PRESSED).wrapping_neg());
+            let time = newest.time.wrapping_add((behind / TIME_COMPRESSION).wrapping_neg());
             self.burst.packets.push(Packet { time, ..*packet });
             track.burst.push(Entry { index, quality, starts: index == 0, generation });
         }

@@ -10,7 +10,7 @@ use proto::time::Instant;
 
 /// Observed and expected activity of a track.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Signs {
+pub(crate) struct TrackActivity {
     /// When any packet last arrived from its publisher.
     pub(crate) heard_at: Instant,
     /// When its last packet came; `None`: none ever did.
@@ -23,7 +23,7 @@ pub(crate) struct Signs {
 
 /// Timeout state of a track.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Silence {
+pub(crate) enum TrackTimeout {
     /// It is not required to send.
     #[default]
     Resting,
@@ -35,10 +35,10 @@ pub(crate) enum Silence {
     Stopped { since: Instant },
 }
 
-impl Silence {
+impl TrackTimeout {
     /// Returns the state after checking the activity. `after`: the timeout.
     #[must_use]
-    pub(crate) fn on_look(self, now: Instant, after: Duration, signs: &Signs) -> Self {
+    pub(crate) fn on_check(self, now: Instant, after: Duration, signs: &TrackActivity) -> Self {
         let Some(packet_at) = signs.packet_at.filter(|_| !signs.muted) else {
             return Self::Resting;
         };
@@ -57,7 +57,7 @@ impl Silence {
     }
 
     /// Whether the track is to be reported as timed out.
-    pub(crate) const fn is_told(self) -> bool {
+    pub(crate) const fn is_timed_out(self) -> bool {
         matches!(self, Self::Gone { .. } | Self::Stopped { .. })
     }
 }

@@ -19,7 +19,7 @@ struct Camera {
 type Sent = (Forward, Packet);
 
 fn layer(packet: &Packet) -> &Layer {
-    packet.picture.layer().unwrap()
+    packet.frame.layer().unwrap()
 }
 
 /// The highest spatial layer.
@@ -55,9 +55,9 @@ impl Camera {
                     spatial: size,
                 };
                 let picture_id = Some(PictureId::Long(self.id));
-                let picture = match self.codec {
-                    Codec::Av1 => Picture::Av1(layer),
-                    _ => Picture::Vp9(Vp9 { layer, picture_id, tl0: None }),
+                let frame = match self.codec {
+                    Codec::Av1 => FrameInfo::Av1(layer),
+                    _ => FrameInfo::Vp9(Vp9 { layer, picture_id, tl0: None }),
                 };
                 let packet = Packet {
                     arrived_at: at,
@@ -66,7 +66,7 @@ impl Camera {
                     marker: (size, nth) == (2, 2),
                     codec: self.codec,
                     payload_len: 400,
-                    picture,
+                    frame,
                     audio_level: None,
                     sender_clock: None,
                 };
@@ -143,14 +143,14 @@ fn pictures(sent: &[Sent]) -> impl Iterator<Item = &[Sent]> {
 
 fn id_out(forward: &Forward) -> u16 {
     match forward.rewrite {
-        Rewrite::Picture { picture_id: Some(PictureId::Long(id)), .. } => id,
+        Rewrite::Descriptor { picture_id: Some(PictureId::Long(id)), .. } => id,
         _ => unreachable!(),
     }
 }
 
 fn id_in(packet: &Packet) -> u16 {
-    match packet.picture {
-        Picture::Vp9(Vp9 { picture_id: Some(PictureId::Long(id)), .. }) => id,
+    match packet.frame {
+        FrameInfo::Vp9(Vp9 { picture_id: Some(PictureId::Long(id)), .. }) => id,
         _ => unreachable!(),
     }
 }

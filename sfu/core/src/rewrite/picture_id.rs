@@ -10,13 +10,13 @@ const EXTENDED_FROM: u64 = 1 << 20;
 
 /// Maps picture ids of 7 or 15 bits.
 #[derive(Clone, Debug)]
-pub(crate) struct PictureIds {
+pub(crate) struct PictureIdMap {
     map: Gapless,
     /// Whether the current source has shown a picture id.
     begun: bool,
 }
 
-impl PictureIds {
+impl PictureIdMap {
     pub(crate) const fn new() -> Self {
         Self { map: Gapless::starting_at(1), begun: false }
     }

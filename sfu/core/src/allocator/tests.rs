@@ -6,43 +6,43 @@ use proptest::prelude::*;
 
 use super::*;
 
-fn wish(slot: u32, class: u64, kbps: &[u64], held: Held, ready: bool) -> Wish {
-    let mut rungs = Rungs::default();
+fn wish(slot: u32, class: u64, kbps: &[u64], previous: PreviousAllocation, ready: bool) -> Demand {
+    let mut steps = LayerSteps::default();
     for (nth, kbps) in kbps.iter().enumerate() {
         let quality = Quality::ALL[nth.min(2)];
-        rungs.push(Rung { quality, temporal: 7, rate: Bitrate::from_kbps(*kbps) });
+        steps.push(LayerStep { quality, temporal: 7, rate: Bitrate::from_kbps(*kbps) });
     }
     let desired = Bitrate::ZERO;
-    Wish {
+    Demand {
         slot,
         class,
         pixels: 0,
-        rungs,
-        held,
+        steps,
+        previous,
         ready,
-        patient: false,
+        in_grace_period: false,
         holds: false,
         desired,
-        rung: None,
-        climbing: false,
+        step: None,
+        upgrade_pending: false,
         short: false,
-        strained: false,
+        overshoots: false,
     }
 }
 
 const LADDER: [u64; 3] = [100, 300, 900];
 
-fn check(budget_kbps: u64, wishes: &[Wish], expect: &[Option<usize>]) {
+fn check(budget_kbps: u64, wishes: &[Demand], expect: &[Option<usize>]) {
     let mut wishes = wishes.to_vec();
-    share(Some(Bitrate::from_kbps(budget_kbps)), &mut wishes);
+    allocate(Some(Bitrate::from_kbps(budget_kbps)), &mut wishes);
     wishes.sort_by_key(|wish| wish.slot);
-    let rungs: Vec<_> = wishes.iter().map(|wish| wish.rung).collect();
+    let rungs: Vec<_> = wishes.iter().map(|wish| wish.step).collect();
     assert_eq!(rungs, expect);
 }
 
 #[test]
 fn everybody_gets_the_smallest_before_anybody_gets_more() {
-    let wishes = [0, 1, 2].map(|slot| wish(slot, 0, &LADDER, Held::Fresh, false));
+    let wishes = [0, 1, 2].map(|slot| wish(slot, 0, &LADDER, PreviousAllocation::Fresh, false));
     check(320, &wishes, &[Some(0), Some(0), Some(0)]);
     check(600, &wishes, &[Some(1), Some(0), Some(0)]);
     check(1_100, &wishes, &[Some(1), Some(1), Some(1)]);
@@ -50,32 +50,37 @@ fn everybody_gets_the_smallest_before_anybody_gets_more() {
 
 #[test]
 fn the_lowest_class_is_paused_first() {
-    let wishes = [0, 1].map(|slot| wish(slot, u64::from(slot), &LADDER, Held::At(1), false));
+    let wishes =
+        [0, 1].map(|slot| wish(slot, u64::from(slot), &LADDER, PreviousAllocation::At(1), false));
     check(150, &wishes, &[None, Some(0)]);
 }
 
 #[test]
 fn a_large_wish_that_does_not_fit_pauses_lower_classes_but_not_its_own() {
-    let large = wish(0, 1, &[500], Held::Fresh, false);
-    let equal = wish(1, 1, &LADDER, Held::At(0), false);
-    let lower = wish(2, 0, &LADDER, Held::At(0), false);
+    let large = wish(0, 1, &[500], PreviousAllocation::Fresh, false);
+    let equal = wish(1, 1, &LADDER, PreviousAllocation::At(0), false);
+    let lower = wish(2, 0, &LADDER, PreviousAllocation::At(0), false);
     check(250, &[large, equal, lower], &[None, Some(0), None]);
 }
 
 #[test]
 fn the_smallest_is_kept_for_a_while_although_it_does_not_fit() {
-    let impatient = wish(0, 0, &[500], Held::At(0), false);
-    let patient = Wish { patient: true, ..impatient };
+    let impatient = wish(0, 0, &[500], PreviousAllocation::At(0), false);
+    let patient = Demand { in_grace_period: true, ..impatient };
     check(250, &[patient], &[Some(0)]);
     check(250, &[impatient], &[None]);
-    check(250, &[Wish { held: Held::Starved, ..patient }], &[None]);
-    check(250, &[impatient.kept()], &[Some(0)]);
-    check(250, &[Wish { held: Held::Starved, ..impatient }.kept()], &[Some(0)]);
+    check(250, &[Demand { previous: PreviousAllocation::Starved, ..patient }], &[None]);
+    check(250, &[impatient.never_paused()], &[Some(0)]);
+    check(
+        250,
+        &[Demand { previous: PreviousAllocation::Starved, ..impatient }.never_paused()],
+        &[Some(0)],
+    );
 }
 
 #[test]
 fn what_is_held_stays_while_it_fits_and_more_waits_for_headroom() {
-    let held = |ready| [wish(0, 0, &LADDER, Held::At(1), ready)];
+    let held = |ready| [wish(0, 0, &LADDER, PreviousAllocation::At(1), ready)];
     check(301, &held(false), &[Some(1)]);
     check(299, &held(false), &[Some(0)]);
     check(950, &held(true), &[Some(1)]);
@@ -85,16 +90,20 @@ fn what_is_held_stays_while_it_fits_and_more_waits_for_headroom() {
 
 #[test]
 fn what_is_held_stays_for_a_while_although_a_little_is_missing() {
-    let falls = wish(0, 0, &LADDER, Held::At(2), false);
-    let holds = Wish { holds: true, ..falls };
+    let falls = wish(0, 0, &LADDER, PreviousAllocation::At(2), false);
+    let holds = Demand { holds: true, ..falls };
     check(800, &[holds], &[Some(2)]);
     check(800, &[falls], &[Some(1)]);
     check(700, &[holds], &[Some(1)]);
-    check(800, &[Wish { held: Held::At(1), ..holds }], &[Some(1)]);
+    check(800, &[Demand { previous: PreviousAllocation::At(1), ..holds }], &[Some(1)]);
 }
 
-fn any_wish() -> impl Strategy<Value = Wish> {
-    let held = prop_oneof![Just(Held::Fresh), Just(Held::Starved), (0..3_usize).prop_map(Held::At)];
+fn any_wish() -> impl Strategy<Value = Demand> {
+    let held = prop_oneof![
+        Just(PreviousAllocation::Fresh),
+        Just(PreviousAllocation::Starved),
+        (0..3_usize).prop_map(PreviousAllocation::At)
+    ];
     (0..3_u64, prop::collection::vec(1..2_000_u64, 1..6), held, any::<bool>())
         .prop_map(|(class, kbps, held, ready)| wish(0, class, &kbps, held, ready))
 }
@@ -110,12 +119,12 @@ proptest! {
             wish.slot = slot;
         }
         let budget = Bitrate::from_kbps(budget);
-        share(Some(budget), &mut wishes);
-        let sum: Bitrate = wishes.iter().map(Wish::granted).sum();
+        allocate(Some(budget), &mut wishes);
+        let sum: Bitrate = wishes.iter().map(Demand::granted).sum();
         prop_assert!(sum <= budget);
-        let paused = wishes.iter().filter(|wish| wish.rung.is_none()).map(|wish| wish.class).max();
+        let paused = wishes.iter().filter(|wish| wish.step.is_none()).map(|wish| wish.class).max();
         if let Some(class) = paused {
-            prop_assert!(wishes.iter().all(|wish| wish.rung.is_none() || wish.class >= class));
+            prop_assert!(wishes.iter().all(|wish| wish.step.is_none() || wish.class >= class));
         }
     }
 }

@@ -9,15 +9,17 @@ use super::*;
 fn live(world: &mut World, senders: &mut [Sender], seconds: u32) -> Vec<Output> {
     let mut told = vec![];
     for _ in 0..seconds {
-        told.extend(world.put(Input::Heard { track: CAMERA, at: world.now }));
+        told.extend(world.put(Input::PublisherActivity { track: CAMERA, at: world.now }));
         told.extend(world.play(senders, Duration::from_secs(1)));
     }
-    told.retain(|output| matches!(output, Output::Silence { .. } | Output::Wanted { .. }));
+    told.retain(|output| {
+        matches!(output, Output::TrackTimeout { .. } | Output::WantedLayers { .. })
+    });
     told
 }
 
 fn silence(is_silent: bool) -> Output {
-    Output::Silence { track: CAMERA, is_silent }
+    Output::TrackTimeout { track: CAMERA, is_silent }
 }
 
 #[test]
@@ -29,7 +31,7 @@ fn a_camera_that_stops_is_told_once_and_asked_for_until_it_is_back() {
     assert_eq!(live(&mut world, &mut [], 20), [silence(true)]);
     // Its viewer hides what is gone.
     world.view(0, ViewSettings { disabled: true, ..ViewSettings::default() });
-    let wanted = Output::Wanted { track: CAMERA, quality_max: Some(Quality::Low) };
+    let wanted = Output::WantedLayers { track: CAMERA, quality_max: Some(Quality::Low) };
     assert_eq!(live(&mut world, &mut [], 5), [wanted]);
     assert_eq!(live(&mut world, &mut camera, 1), [silence(false)]);
 }
@@ -52,5 +54,5 @@ fn a_track_whose_publisher_nobody_tells_of_is_not_watched() {
     let mut world = World::with_camera();
     world.play(&mut Sender::simulcast(CAMERA), Duration::from_secs(1));
     let told = world.pass(Duration::from_secs(60));
-    assert!(!told.iter().any(|output| matches!(output, Output::Silence { .. })), "{told:?}");
+    assert!(!told.iter().any(|output| matches!(output, Output::TrackTimeout { .. })), "{told:?}");
 }

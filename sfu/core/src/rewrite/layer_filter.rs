@@ -17,14 +17,14 @@ const SETTLED: i32 = 900_000;
 
 /// The highest layers of either kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Top {
+pub(crate) struct MaxLayers {
     /// Spatial layer.
     pub(crate) spatial: u8,
     /// Temporal layer.
     pub(crate) temporal: u8,
 }
 
-impl Top {
+impl MaxLayers {
     /// All layers.
     pub(crate) const ALL: Self = Self { spatial: SPATIAL_ALL, temporal: TEMPORAL_ALL };
 
@@ -38,13 +38,13 @@ impl Top {
 
 /// Which layers of one slot go out.
 #[derive(Clone, Debug)]
-pub(super) struct Layers {
+pub(super) struct LayerFilter {
     /// The highest that are wanted.
-    target: Top,
+    target: MaxLayers,
     /// The highest that go out; rises only where the stream allows it.
-    limit: Top,
+    limit: MaxLayers,
     /// The highest that went out in frames before `since`.
-    before: Top,
+    before: MaxLayers,
     since: RtpTime,
     newest: Option<RtpTime>,
     /// What was decided about the newest frame of VP8.
@@ -53,12 +53,12 @@ pub(super) struct Layers {
     may_rise: bool,
 }
 
-impl Layers {
+impl LayerFilter {
     pub(super) const fn new() -> Self {
         Self {
-            target: Top::ALL,
-            limit: Top::ALL,
-            before: Top::ALL,
+            target: MaxLayers::ALL,
+            limit: MaxLayers::ALL,
+            before: MaxLayers::ALL,
             since: RtpTime(0),
             newest: None,
             is_kept: false,
@@ -67,7 +67,7 @@ impl Layers {
     }
 
     /// Chooses the highest layers to forward. It takes effect with a frame's start.
-    pub(super) const fn aim(&mut self, top: Top) {
+    pub(super) const fn set_target(&mut self, top: MaxLayers) {
         self.target = top;
     }
 
@@ -135,14 +135,14 @@ impl Layers {
     }
 
     /// From this frame on other layers go out.
-    fn change(&mut self, time: RtpTime, limit: Top) {
+    fn change(&mut self, time: RtpTime, limit: MaxLayers) {
         if self.limit != limit {
             (self.before, self.since, self.limit) = (self.limit, time, limit);
         }
     }
 
     /// The highest layers that go out of a frame.
-    fn at(&self, time: RtpTime) -> Top {
+    fn at(&self, time: RtpTime) -> MaxLayers {
         let is_former = self.before != self.limit && time.distance_from(self.since) < 0;
         if is_former { self.before } else { self.limit }
     }
