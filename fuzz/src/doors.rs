@@ -64,7 +64,7 @@ pub fn description(data: &[u8]) {
     }
     let kept = sdp::rewrite(text, |_| Edit::default());
     let wished: Vec<_> = lines.iter().map(|line| (line.mid, Codec::H264)).collect();
-    let (preferred, parity) = (sdp::preferred(text, &wished), sdp::parity_types(text));
+    let (preferred, parity) = (sdp::preferred(text, &wished), sdp::fec_types(text));
     let written = sdp::rewrite(text, |line| Edit {
         outbound: if line.direction.sends() {
             Outbound::Named(String::from("PA_fuzz|TR_fuzz"), String::from("TR_fuzz"))
@@ -75,9 +75,9 @@ pub fn description(data: &[u8]) {
         sound_nack: true,
         plain_first: line.kind == MediaKind::Audio,
         first: preferred.get(&line.mid).cloned().unwrap_or_default(),
-        parity: parity.get(&line.mid).copied(),
+        fec: parity.get(&line.mid).copied(),
     });
-    let _ = (sdp::sources(text), sdp::resent_types(text));
+    let _ = (sdp::sources(text), sdp::nack_types(text));
     for rewritten in [&kept, &written] {
         assert_eq!(sdp::lines(rewritten).len(), lines.len(), "rewriting changed the sections");
     }

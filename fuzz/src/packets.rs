@@ -2,7 +2,7 @@
 
 use proto::media::Codec;
 use sfu_core::input::{FrameInfo, PictureId};
-use sfu_shard::{framing, packet, stun, ufrag};
+use sfu_shard::{framing, payload_descriptor, stun, ufrag};
 
 /// A datagram that may be a STUN request.
 pub fn stun(data: &[u8]) {
@@ -34,9 +34,9 @@ pub fn framing(data: &[u8]) {
 /// A payload of every codec.
 pub fn payload_descriptor(data: &[u8]) {
     for codec in [Codec::Opus, Codec::OpusRed, Codec::Vp8, Codec::Vp9, Codec::H264, Codec::Av1] {
-        let _ = packet::picture(codec, data);
+        let _ = payload_descriptor::frame_info(codec, data);
     }
-    let (FrameInfo::Vp9(vp9), places) = packet::read(Codec::Vp9, data) else { return };
+    let (FrameInfo::Vp9(vp9), places) = payload_descriptor::read(Codec::Vp9, data) else { return };
     let id = vp9.picture_id.map(|id| match id {
         PictureId::Short(_) => PictureId::Short(0x55),
         PictureId::Long(_) => PictureId::Long(0x1234),
@@ -47,7 +47,7 @@ pub fn payload_descriptor(data: &[u8]) {
     };
     let mut copy = data.to_vec();
     patch.apply(&mut copy, 0);
-    let FrameInfo::Vp9(after) = packet::picture(Codec::Vp9, &copy) else {
+    let FrameInfo::Vp9(after) = payload_descriptor::frame_info(Codec::Vp9, &copy) else {
         panic!("rewriting made the descriptor unreadable");
     };
     assert_eq!((after.picture_id, after.tl0), (id, tl0), "rewriting wrote something else");

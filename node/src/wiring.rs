@@ -218,7 +218,7 @@ fn start_shards(config: &Config, addresses: &[IpAddr]) -> anyhow::Result<sfu_sha
         announce: at(config.udp(shard).port()),
         announce_tcp: tcp.map(|tcp| at(tcp.port())).unwrap_or_default(),
         bwe_start: Some(BWE_START),
-        patience: config.rtc.patience(),
+        timeouts: config.rtc.patience(),
     });
     Ok(sfu_shard::start(configs.collect(), tcp)?)
 }

@@ -10,7 +10,7 @@ use std::{
 use live_origin::record::S3;
 use proto::unit::Bitrate;
 use serde::{Deserialize, Serialize};
-use sfu_shard::api::Patience;
+use sfu_shard::api::Timeouts;
 
 use super::PORT_BASE;
 use crate::{limits::ChatLimits, live::Access};
@@ -244,7 +244,7 @@ impl Default for Config {
 
 impl Default for Rtc {
     fn default() -> Self {
-        let Patience { silent_after, gone_after, waited_for } = Patience::default();
+        let Timeouts { track_timeout, peer_timeout, data_rate_min } = Timeouts::default();
         Self {
             shards: 0,
             bind: None,
@@ -252,9 +252,9 @@ impl Default for Rtc {
             tcp_disabled: false,
             ice_servers: Vec::new(),
             codecs: Vec::new(),
-            track_timeout_s: silent_after.as_secs(),
-            participant_timeout_s: gone_after.as_secs(),
-            slow_data_bps: u32::try_from(waited_for.as_bps()).unwrap_or(u32::MAX),
+            track_timeout_s: track_timeout.as_secs(),
+            participant_timeout_s: peer_timeout.as_secs(),
+            slow_data_bps: u32::try_from(data_rate_min.as_bps()).unwrap_or(u32::MAX),
         }
     }
 }
@@ -262,11 +262,11 @@ impl Default for Rtc {
 impl Rtc {
     /// The timeouts of the media threads.
     #[must_use]
-    pub(crate) const fn patience(&self) -> Patience {
-        Patience {
-            silent_after: Duration::from_secs(self.track_timeout_s),
-            gone_after: Duration::from_secs(self.participant_timeout_s),
-            waited_for: Bitrate::from_bps(self.slow_data_bps as u64),
+    pub(crate) const fn patience(&self) -> Timeouts {
+        Timeouts {
+            track_timeout: Duration::from_secs(self.track_timeout_s),
+            peer_timeout: Duration::from_secs(self.participant_timeout_s),
+            data_rate_min: Bitrate::from_bps(self.slow_data_bps as u64),
         }
     }
 }

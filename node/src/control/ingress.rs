@@ -185,7 +185,7 @@ impl<R: Replica> Control<R> {
     /// Starts an injected track and notifies its ingress worker.
     pub(super) fn start_feed(&self, track: TrackKey, of: &Track, publication: &Publication) {
         let spec = spec_of(publication);
-        self.shard(of.home, ShardCommand::Feed { track, spec });
+        self.shard(of.home, ShardCommand::InjectTrack { track, spec });
         let feeds = self.sessions.get(&of.publisher).and_then(|session| session.feeds.as_ref());
         let feed = Feed { kind: publication.kind, track, home: of.home };
         if feeds.is_some_and(|feeds| feeds.try_send(feed).is_err()) {

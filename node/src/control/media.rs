@@ -8,7 +8,7 @@ use proto::{
     room::Publication,
 };
 use sfu_shard::{
-    api::{Command, Msid, PeerConfig, PeerMode, TrackSpec},
+    api::{Command, PeerConfig, PeerMode, TrackNames, TrackSpec},
     sdp,
 };
 
@@ -139,7 +139,7 @@ impl<R: Replica> Control<R> {
         // name from its stream alone.
         let stream = if is_dual { track.as_str() } else { played_with(publication) };
         let stream = Arc::from(format!("{}|{stream}", owner.sid));
-        let msid = Msid { stream, track: Arc::from(track.as_str()) };
+        let msid = TrackNames { stream, track: Arc::from(track.as_str()) };
         let spec = spec_of(publication);
         self.shard(shard, Command::Subscribe { peer, track: key, home, spec, msid });
         if let Some(codec) = codec {

@@ -121,7 +121,7 @@ impl<R: Replica> Control<R> {
                 self.submit_for(sid, action, Continuation::None);
             }
             Message::View { tracks, settings } => self.on_view(sid, tracks, settings),
-            Message::KeepPictures => self.shard(shard, ShardCommand::KeepPictures { peer }),
+            Message::KeepPictures => self.shard(shard, ShardCommand::NeverPauseVideo { peer }),
             Message::SetAudience { audience, by_session } => {
                 self.on_audience(sid, audience, by_session);
             }

@@ -53,16 +53,16 @@ impl<R: Replica> Control<R> {
             }
             Event::CodecMissing { peer, track, codec } => self.on_codec_missing(peer, track, codec),
             Event::Speakers { changes } => self.on_speakers(&changes),
-            Event::Wanted { track, quality_max } => self.on_wanted(track, quality_max),
+            Event::WantedLayers { track, quality_max } => self.on_wanted(track, quality_max),
             Event::StreamState { peer, track, paused } => {
                 if let Some(track) = self.index.tracks.get(&track) {
                     let states = vec![(track.publisher.clone(), track.sid.clone(), paused)];
                     self.tell_peer(peer, SessionEvent::StreamState(states));
                 }
             }
-            Event::Silence { track, is_silent } => self.on_silence(track, is_silent),
+            Event::TrackTimeout { track, is_silent } => self.on_silence(track, is_silent),
             // An injected track sends its next key frame by itself.
-            Event::FeedKeyframe { track: _ } => {}
+            Event::InjectedKeyframeRequest { track: _ } => {}
             Event::Subscribed { peer: _, track } => self.on_first_packet(track),
             Event::Quality { peer, quality, score } => self.on_quality(peer, quality, score),
         }

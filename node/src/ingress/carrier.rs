@@ -11,7 +11,7 @@ use proto::{
     room::{LeaveReason, Publication},
     unit::Bitrate,
 };
-use sfu_shard::api::FeedPacket;
+use sfu_shard::api::InjectedPacket;
 use tokio::{
     sync::{mpsc, oneshot, watch},
     time::Instant,
@@ -198,7 +198,7 @@ impl Carrier {
     }
 
     /// Hands packets to the media threads that want them.
-    fn feed(&mut self, [pictures, sound]: [Vec<FeedPacket>; 2]) {
+    fn feed(&mut self, [pictures, sound]: [Vec<InjectedPacket>; 2]) {
         let Some(member) = &mut self.member else { return };
         while let Ok(feed) = member.feeds.try_recv() {
             let track = match feed.kind {

@@ -27,7 +27,7 @@ use proto::{
     ingress::IngressFault,
     media::{Codec, MediaKind},
 };
-use sfu_shard::api::{Command, FeedPacket};
+use sfu_shard::api::{Command, InjectedPacket};
 use tokio::{sync::Semaphore, time::Instant};
 
 pub(crate) use self::coding::State;
@@ -222,7 +222,11 @@ impl Packets {
     }
 
     /// Makes packets of what is new: video and audio.
-    pub(crate) fn take(&mut self, fresh: &Fresh, now: std::time::Instant) -> [Vec<FeedPacket>; 2] {
+    pub(crate) fn take(
+        &mut self,
+        fresh: &Fresh,
+        now: std::time::Instant,
+    ) -> [Vec<InjectedPacket>; 2] {
         let (mut pictures, mut sound) = (Vec::new(), Vec::new());
         for unit in &fresh.units {
             self.pictures.push(unit, &mut pictures);
@@ -255,13 +259,13 @@ impl Packets {
     }
 
     /// Stamps a packet with its capture time.
-    fn date(&mut self, packed: Packed, now: std::time::Instant) -> FeedPacket {
+    fn date(&mut self, packed: Packed, now: std::time::Instant) -> InjectedPacket {
         let since = Duration::from_micros(packed.pts.0);
         let began_at = now.checked_sub(since).unwrap_or(now);
         let began_at = self.began_at.map_or(began_at, |before| before.min(began_at));
         self.began_at = Some(began_at);
         let Packed { seq, time, marker, codec, payload, .. } = packed;
-        FeedPacket { seq, time, marker, codec, live_at: began_at + since, payload }
+        InjectedPacket { seq, time, marker, codec, live_at: began_at + since, payload }
     }
 }
 
@@ -284,11 +288,11 @@ fn fresh_of(made: Option<FromMixer>) -> Fresh {
 }
 
 /// Packets of an injected track, in commands that a media thread does not take long over.
-pub(crate) fn feed(track: TrackKey, packets: Vec<FeedPacket>) -> impl Iterator<Item = Command> {
+pub(crate) fn feed(track: TrackKey, packets: Vec<InjectedPacket>) -> impl Iterator<Item = Command> {
     let mut packets = packets.into_iter().peekable();
     std::iter::from_fn(move || {
         packets.peek()?;
         let packets = packets.by_ref().take(PACKETS_MAX).collect();
-        Some(Command::FeedPackets { track, packets })
+        Some(Command::InjectPackets { track, packets })
     })
 }

@@ -7,7 +7,7 @@ use cluster::{Status, WRITE_BOUNDS_US, link::Peers};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use sfu_shard::{
     ShardHandle,
-    counters::{Counters, Drop, LATENCY_BOUNDS_US},
+    metrics::{DropReason, LATENCY_BOUNDS_US, ShardMetrics},
 };
 use tokio::sync::watch;
 
@@ -140,7 +140,7 @@ fn collect_links(scrape: &mut Exposition, status: &Status, linked: &Peers) {
     scrape.count("stoa_cluster_peers_reached", &[], reached);
 }
 
-fn collect_packets(scrape: &mut Exposition, shard: &str, counters: &Counters) {
+fn collect_packets(scrape: &mut Exposition, shard: &str, counters: &ShardMetrics) {
     let (shard, feedback) = (("shard", shard), &counters.feedback);
     for (name, incoming, outgoing) in [
         ("stoa_media_packets_total", &counters.received.packets, &counters.sent.packets),
@@ -154,26 +154,28 @@ fn collect_packets(scrape: &mut Exposition, shard: &str, counters: &Counters) {
     for (name, value) in [
         ("stoa_rtp_received_total", counters.rtp_in.packets.get()),
         ("stoa_rtp_forwarded_total", counters.forwarded.packets.get()),
-        ("stoa_rtp_cross_shard_total", counters.relayed.packets.get()),
+        ("stoa_rtp_cross_shard_total", counters.cross_shard.packets.get()),
         ("stoa_rtp_lost_total", feedback.lost.get()),
         ("stoa_peer_panics_total", counters.panics.get()),
         ("stoa_peers", counters.peers.get()),
     ] {
         scrape.count(name, &[shard], value);
     }
-    for (by, packets) in
-        [("rtx", &feedback.resent), ("red", &feedback.repeated), ("fec", &feedback.recovered)]
-    {
+    for (by, packets) in [
+        ("rtx", &feedback.recovered_rtx),
+        ("red", &feedback.recovered_red),
+        ("fec", &feedback.recovered_fec),
+    ] {
         scrape.count("stoa_rtp_recovered_total", &[shard, ("by", by)], packets.get());
     }
-    for (reason, dropped) in Drop::ALL.iter().zip(&counters.dropped) {
+    for (reason, dropped) in DropReason::ALL.iter().zip(&counters.dropped) {
         let labels = [shard, ("reason", reason.label())];
         scrape.count("stoa_media_dropped_total", &labels, dropped.get());
     }
 }
 
 /// Shards count latencies in buckets of their own: a recorder call for each packet costs too much.
-fn collect_times(scrape: &mut Exposition, shard: &str, counters: &Counters) {
+fn collect_times(scrape: &mut Exposition, shard: &str, counters: &ShardMetrics) {
     let (shard, feedback) = (("shard", shard), &counters.feedback);
     for (mode, us) in [("user", &counters.cpu_user_us), ("system", &counters.cpu_system_us)] {
         scrape.seconds("stoa_media_thread_cpu_seconds_total", &[shard, ("mode", mode)], us.get());

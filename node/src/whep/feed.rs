@@ -75,7 +75,10 @@ impl Pump {
     pub(super) async fn run(mut self, mut follower: Follower) {
         let (feed, shared) = (Arc::clone(&self.feed), Arc::clone(&self.shared));
         for track in [&feed.pictures, &feed.sound] {
-            shared.tell(feed.home, Command::Feed { track: track.key, spec: track.spec.clone() });
+            shared.tell(
+                feed.home,
+                Command::InjectTrack { track: track.key, spec: track.spec.clone() },
+            );
         }
         tracing::info!(stream = %feed.stream, "first WHEP viewer of a stream");
         // What was before the first viewer came only tells how the stream is coded.

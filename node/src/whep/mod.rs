@@ -203,9 +203,9 @@ async fn sort(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Event)
             // Events of a feed's tracks need no handling: the source sends its next key frame by
             // itself.
             Event::MediaStarted { track, .. }
-            | Event::Wanted { track, .. }
-            | Event::Silence { track, .. }
-            | Event::FeedKeyframe { track } => PeerId(track.0),
+            | Event::WantedLayers { track, .. }
+            | Event::TrackTimeout { track, .. }
+            | Event::InjectedKeyframeRequest { track } => PeerId(track.0),
             Event::Speakers { .. } => PeerId(0),
         };
         if peer.0 < FIRST {

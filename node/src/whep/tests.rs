@@ -11,7 +11,7 @@ use proto::{
     id::{PeerId, ShardId, TrackKey},
     media::MediaKind,
 };
-use sfu_shard::api::{Command, Event, Patience, ShardConfig};
+use sfu_shard::api::{Command, Event, ShardConfig, Timeouts};
 use tokio::sync::{mpsc, oneshot};
 
 use super::{FIRST, Whep};
@@ -53,7 +53,7 @@ impl World {
             announce: Vec::new(),
             announce_tcp: Vec::new(),
             bwe_start: None,
-            patience: Patience::default(),
+            timeouts: Timeouts::default(),
         };
         let shards = sfu_shard::start(vec![config], None).unwrap();
         let (events, incoming) = mpsc::channel(64);
@@ -126,9 +126,9 @@ async fn a_viewer_is_answered_when_it_is_known_that_the_stream_can_be_sent() {
 async fn the_control_loop_hears_nothing_of_viewers_and_everything_else() {
     let mut world = World::new();
     for track in [FIRST + 5, 7] {
-        let event = Event::FeedKeyframe { track: TrackKey(track) };
+        let event = Event::InjectedKeyframeRequest { track: TrackKey(track) };
         world.events.send((ShardId(0), event)).await.unwrap();
     }
     let (_, event) = world.rest.recv().await.unwrap();
-    assert!(matches!(event, Event::FeedKeyframe { track: TrackKey(7) }), "{event:?}");
+    assert!(matches!(event, Event::InjectedKeyframeRequest { track: TrackKey(7) }), "{event:?}");
 }

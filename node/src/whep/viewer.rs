@@ -9,7 +9,7 @@ use proto::{
     ingress::IngressFault,
     media::Codec,
 };
-use sfu_shard::api::{Command, Event, Msid, Pc, PeerConfig, PeerMode};
+use sfu_shard::api::{Command, Event, Pc, PeerConfig, PeerMode, TrackNames};
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep_until, timeout},
@@ -148,7 +148,7 @@ impl Viewer {
         self.shared.tell(self.shard, Command::Open { peer, config });
         let tracks = [(&self.feed.pictures, pictures), (&self.feed.sound, sound)];
         for (track, _) in tracks.into_iter().filter(|(_, is_there)| *is_there) {
-            let msid = Msid { stream: "live".into(), track: track.name.into() };
+            let msid = TrackNames { stream: "live".into(), track: track.name.into() };
             let (track, spec) = (track.key, track.spec.clone());
             self.shared.tell(self.shard, Command::Subscribe { peer, track, home, spec, msid });
         }

@@ -14,7 +14,7 @@ use tokio::sync::mpsc::Sender;
 
 pub use crate::{
     flow::Flow,
-    tap::{FeedPacket, SenderClock, TapBurst, TapId, TapPacket},
+    tap::{InjectedPacket, SenderClock, TapBurst, TapId, TapPacket},
 };
 
 /// Which of a peer's connections is meant.
@@ -68,7 +68,7 @@ pub struct TrackSpec {
 /// The names a subscribed track gets in SDP: `a=msid:{stream} {track}`. Token characters, at most
 /// 64 each.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Msid {
+pub struct TrackNames {
     /// Stream id.
     pub stream: Arc<str>,
     /// Track id.
@@ -159,7 +159,7 @@ pub enum Command {
         /// The track's properties.
         spec: TrackSpec,
         /// Its names in SDP.
-        msid: Msid,
+        msid: TrackNames,
     },
     /// A peer no longer receives a track.
     Unsubscribe {
@@ -187,7 +187,7 @@ pub enum Command {
         settings: ViewSettings,
     },
     /// The peer prefers late video to none: it is never paused for lack of bandwidth.
-    KeepPictures {
+    NeverPauseVideo {
         /// The peer.
         peer: PeerId,
     },
@@ -236,18 +236,18 @@ pub enum Command {
     },
     /// A track begins here that no peer publishes: its packets come by [`Command::InjectPackets`].
     /// It is subscribed to, muted and ended as any other.
-    Feed {
+    InjectTrack {
         /// The track's key, chosen by the node.
         track: TrackKey,
         /// The track's properties.
         spec: TrackSpec,
     },
     /// Packets of an injected track, in order.
-    FeedPackets {
+    InjectPackets {
         /// The track.
         track: TrackKey,
         /// The packets; best a whole frame at once, at most a few hundred.
-        packets: Vec<FeedPacket>,
+        packets: Vec<InjectedPacket>,
     },
     /// A fault for tests and demonstrations: caps what the peer is sent. `None` lifts the cap.
     LimitBandwidth {
@@ -270,7 +270,7 @@ pub struct Section {
     /// Whether the client sends on it.
     pub inbound: bool,
     /// What the client receives on it, and its names; `None`: nothing.
-    pub outbound: Option<(TrackKey, Msid)>,
+    pub outbound: Option<(TrackKey, TrackNames)>,
 }
 
 /// Something the node should know.
@@ -363,7 +363,7 @@ pub enum Event {
         changes: Vec<SpeakerChange>,
     },
     /// A track's wanted encodings changed (dynacast).
-    Wanted {
+    WantedLayers {
         /// The track.
         track: TrackKey,
         /// The highest wanted encoding; `None`: none is wanted.
@@ -371,7 +371,7 @@ pub enum Event {
     },
     /// A track that should be sending timed out, or resumed. Muted tracks, static screen shares and
     /// pauses in speech do not time out.
-    Silence {
+    TrackTimeout {
         /// The track.
         track: TrackKey,
         /// Whether it has timed out.
@@ -396,7 +396,7 @@ pub enum Event {
         codec: Codec,
     },
     /// A viewer of an injected track waits for a key frame.
-    FeedKeyframe {
+    InjectedKeyframeRequest {
         /// The track.
         track: TrackKey,
     },
@@ -431,22 +431,22 @@ pub struct SpeakerChange {
 
 /// Limits for inactive and slow clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Patience {
+pub struct Timeouts {
     /// A track that should be sending is reported as timed out after this long.
-    pub silent_after: Duration,
+    pub track_timeout: Duration,
     /// A peer is dropped after this long without any packet.
-    pub gone_after: Duration,
+    pub peer_timeout: Duration,
     /// Droppable data messages do not wait for a client that receives below this rate for several
     /// seconds.
-    pub waited_for: Bitrate,
+    pub data_rate_min: Bitrate,
 }
 
-impl Default for Patience {
+impl Default for Timeouts {
     fn default() -> Self {
         Self {
-            silent_after: Duration::from_secs(15),
-            gone_after: Duration::from_secs(90),
-            waited_for: Bitrate::from_kbps(64),
+            track_timeout: Duration::from_secs(15),
+            peer_timeout: Duration::from_secs(90),
+            data_rate_min: Bitrate::from_kbps(64),
         }
     }
 }
@@ -468,5 +468,5 @@ pub struct ShardConfig {
     /// Rate that a peer's bandwidth estimation starts from; `None`: no estimation (benchmarks).
     pub bwe_start: Option<Bitrate>,
     /// Limits for inactive and slow clients.
-    pub patience: Patience,
+    pub timeouts: Timeouts,
 }

@@ -7,7 +7,7 @@ use tokio::sync::mpsc::{Sender, error::TrySendError};
 
 use crate::{
     api::Event,
-    counters::{Counters, Drop},
+    metrics::{DropReason, ShardMetrics},
 };
 
 /// Events that wait for room in the node's queue at most.
@@ -15,20 +15,20 @@ const BACKLOG_MAX: usize = 4096;
 
 /// Sender of events to the node, with a backlog.
 #[derive(Debug)]
-pub(crate) struct Outlet {
+pub(crate) struct EventSender {
     shard: ShardId,
     queue: Sender<(ShardId, Event)>,
     backlog: VecDeque<Event>,
 }
 
-impl Outlet {
+impl EventSender {
     pub(crate) fn new(shard: ShardId, queue: Sender<(ShardId, Event)>) -> Self {
         Self { shard, queue, backlog: VecDeque::new() }
     }
 
     /// Sends an event; when the node is behind, it waits in order, or is dropped and counted when
     /// it may be lost.
-    pub(crate) fn send(&mut self, event: Event, counters: &Counters) {
+    pub(crate) fn send(&mut self, event: Event, counters: &ShardMetrics) {
         self.flush();
         let event = if self.backlog.is_empty() {
             match self.queue.try_send((self.shard, event)) {
@@ -39,9 +39,9 @@ impl Outlet {
             event
         };
         if may_be_lost(&event) {
-            counters.drop_one(Drop::EventLossy);
+            counters.drop_one(DropReason::EventLossy);
         } else if self.backlog.len() >= BACKLOG_MAX {
-            counters.drop_one(Drop::EventLost);
+            counters.drop_one(DropReason::EventLost);
         } else {
             self.backlog.push_back(event);
         }

@@ -56,7 +56,7 @@ impl Flow {
     fn hold(&self, message: Bytes, is_final: bool) -> Bytes {
         self.0.bytes.fetch_add(message.len(), SeqCst);
         self.0.messages.fetch_add(1, SeqCst);
-        Bytes::from_owner(Counted { message, is_final, flow: self.clone() })
+        Bytes::from_owner(CountedMessage { message, is_final, flow: self.clone() })
     }
 
     /// Bytes in flight.
@@ -84,20 +84,20 @@ impl Flow {
 }
 
 /// A message that is counted.
-struct Counted {
+struct CountedMessage {
     message: Bytes,
     /// Dropping it completes the message's delivery.
     is_final: bool,
     flow: Flow,
 }
 
-impl AsRef<[u8]> for Counted {
+impl AsRef<[u8]> for CountedMessage {
     fn as_ref(&self) -> &[u8] {
         &self.message
     }
 }
 
-impl Drop for Counted {
+impl Drop for CountedMessage {
     fn drop(&mut self) {
         let (counts, len) = (&self.flow.0, self.message.len());
         if self.is_final {

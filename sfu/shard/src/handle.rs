@@ -9,15 +9,15 @@ use tokio::sync::mpsc;
 use crate::{
     api::{Command, Event, ShardConfig},
     clock::Clock,
-    counters::Counters,
-    driver::{self, Seed},
+    driver::{self, ShardInit},
     error::Error,
     link,
-    peer::Shared,
+    memory_socket::MemorySocket,
+    metrics::ShardMetrics,
+    peer::ProcessCrypto,
     queue,
     tcp::{self, Listener},
     udp::Udp,
-    wire::Wire,
 };
 
 /// Commands that wait for a shard at most. A larger queue hides overload, a smaller one refuses
@@ -79,7 +79,7 @@ pub struct ShardHandle {
     /// Where its UDP socket is bound.
     pub udp: SocketAddr,
     /// Its metrics.
-    pub counters: Arc<Counters>,
+    pub counters: Arc<ShardMetrics>,
     queue: queue::Sender,
     waker: Arc<Waker>,
 }
@@ -124,36 +124,36 @@ pub fn start(configs: Vec<ShardConfig>, tcp: Option<SocketAddr>) -> Result<Shard
 ///
 /// # Errors
 /// As [`start`].
-pub fn start_on_wire(config: ShardConfig, wire: Wire) -> Result<Shards, Error> {
+pub fn start_in_memory(config: ShardConfig, wire: MemorySocket) -> Result<Shards, Error> {
     start_each(vec![(config, Some(wire))], None)
 }
 
 fn start_each(
-    configs: Vec<(ShardConfig, Option<Wire>)>,
+    configs: Vec<(ShardConfig, Option<MemorySocket>)>,
     tcp: Option<SocketAddr>,
 ) -> Result<Shards, Error> {
     let numbered = configs.iter().enumerate().all(|(i, (c, _))| usize::from(c.shard.0) == i);
     if configs.is_empty() || !numbered {
         return Err(Error::Numbering);
     }
-    let shared = Shared::make().ok_or(Error::Certificate)?;
+    let shared = ProcessCrypto::make().ok_or(Error::Certificate)?;
     let listener = tcp.map(Listener::bind).transpose()?;
     let tcp = listener.as_ref().map(Listener::addr);
     let (events_tx, events) = mpsc::channel(EVENTS_MAX);
     let (clock, alive) = (Clock::start(), Arc::new(()));
     let opened = configs
         .into_iter()
-        .map(|(c, wire)| Opened::open(c, wire))
+        .map(|(c, wire)| ShardIo::open(c, wire))
         .collect::<Result<Vec<_>, _>>()?;
     let wakers: Vec<_> = opened.iter().map(|opened| Arc::clone(&opened.waker)).collect();
     let mut shards = Shards { handles: Vec::new(), events, tcp, threads: Threads(Vec::new()) };
     let mut doors = Vec::new();
     for (opened, links) in opened.into_iter().zip(link::mesh(&wakers)) {
-        let (door, handed) = tcp::door(Arc::clone(&opened.waker));
+        let (door, accepted) = tcp::shard_inbox(Arc::clone(&opened.waker));
         doors.push(door);
         let (queue, commands) = queue::channel();
         let shard = opened.config.shard;
-        let counters = Arc::new(Counters::default());
+        let counters = Arc::new(ShardMetrics::default());
         shards.handles.push(ShardHandle {
             shard,
             udp: opened.udp_addr,
@@ -161,7 +161,7 @@ fn start_each(
             queue,
             waker: Arc::clone(&opened.waker),
         });
-        let seed = Seed {
+        let seed = ShardInit {
             config: opened.config,
             poll: opened.poll,
             waker: opened.waker,
@@ -170,11 +170,11 @@ fn start_each(
             tcp_addr: tcp,
             counters,
             commands,
-            handed,
+            accepted,
             events: events_tx.clone(),
             links,
             clock,
-            shared: shared.clone(),
+            crypto: shared.clone(),
             alive: Arc::clone(&alive),
         };
         let thread = std::thread::Builder::new()
@@ -190,7 +190,7 @@ fn start_each(
 }
 
 /// What a shard needs before any thread runs.
-struct Opened {
+struct ShardIo {
     config: ShardConfig,
     poll: Poll,
     waker: Arc<Waker>,
@@ -198,12 +198,12 @@ struct Opened {
     udp_addr: SocketAddr,
 }
 
-impl Opened {
-    fn open(config: ShardConfig, wire: Option<Wire>) -> Result<Self, Error> {
+impl ShardIo {
+    fn open(config: ShardConfig, wire: Option<MemorySocket>) -> Result<Self, Error> {
         let poll = Poll::new().map_err(Error::Start)?;
         let waker = Arc::new(Waker::new(poll.registry(), driver::WAKE).map_err(Error::Start)?);
         let (udp, udp_addr) = match wire {
-            Some(wire) => (Udp::Wire(wire), config.udp),
+            Some(wire) => (Udp::Memory(wire), config.udp),
             None => driver::bind(config.udp)?,
         };
         Ok(Self { config, poll, waker, udp, udp_addr })

@@ -42,7 +42,6 @@
 
 pub mod api;
 mod clock;
-pub mod counters;
 mod demux;
 mod driver;
 mod error;
@@ -51,7 +50,9 @@ mod flow;
 pub mod framing;
 mod handle;
 mod link;
-pub mod packet;
+pub mod memory_socket;
+pub mod metrics;
+pub mod payload_descriptor;
 mod peer;
 mod queue;
 pub mod sdp;
@@ -61,11 +62,10 @@ mod tcp;
 mod timers;
 mod udp;
 pub mod ufrag;
-pub mod wire;
 
 pub use error::Error;
 pub use flow::Flow;
 pub use handle::{
     COMMANDS_MAX, EVENTS_MAX, Events, Overloaded, ShardHandle, Shards, Threads, start,
-    start_on_wire,
+    start_in_memory,
 };

@@ -36,7 +36,7 @@ pub(crate) enum Message {
 
 /// One shard's end towards another.
 #[derive(Debug)]
-pub(crate) struct Link {
+pub(crate) struct ShardRing {
     /// The other shard.
     pub(crate) shard: ShardId,
     out: Producer<Message>,
@@ -47,13 +47,13 @@ pub(crate) struct Link {
 
 /// The ring to the other shard is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Full;
+pub(crate) struct RingFull;
 
-impl Link {
+impl ShardRing {
     /// Sends a message; the other shard is woken by [`Self::wake`].
-    pub(crate) fn send(&mut self, message: Message) -> Result<(), Full> {
+    pub(crate) fn send(&mut self, message: Message) -> Result<(), RingFull> {
         self.woken = false;
-        self.out.push(message).map_err(|_| Full)
+        self.out.push(message).map_err(|_| RingFull)
     }
 
     /// Takes the next message that came.
@@ -72,9 +72,9 @@ impl Link {
 }
 
 /// Links every shard with every other; the result is indexed by shard.
-pub(crate) fn mesh(wakers: &[Arc<Waker>]) -> Vec<Vec<Link>> {
+pub(crate) fn mesh(wakers: &[Arc<Waker>]) -> Vec<Vec<ShardRing>> {
     let count = wakers.len();
-    let mut ends: Vec<Vec<Link>> = (0..count).map(|_| Vec::new()).collect();
+    let mut ends: Vec<Vec<ShardRing>> = (0..count).map(|_| Vec::new()).collect();
     for a in 0..count {
         for b in a + 1..count {
             let (a_out, b_into) = RingBuffer::new(RING_MESSAGES);
@@ -87,7 +87,7 @@ pub(crate) fn mesh(wakers: &[Arc<Waker>]) -> Vec<Vec<Link>> {
 }
 
 fn push(
-    ends: &mut [Vec<Link>],
+    ends: &mut [Vec<ShardRing>],
     wakers: &[Arc<Waker>],
     own: usize,
     other: usize,
@@ -98,5 +98,5 @@ fn push(
     else {
         return;
     };
-    links.push(Link { shard, out, into, waker: Arc::clone(waker), woken: true });
+    links.push(ShardRing { shard, out, into, waker: Arc::clone(waker), woken: true });
 }

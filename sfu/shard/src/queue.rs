@@ -18,26 +18,26 @@ use crate::{
 
 /// Reliable data messages that wait beyond the queue at most. Their senders are held back, each
 /// after a few dozen.
-const LATE_MAX: usize = 65_536;
+const OVERFLOW_MAX: usize = 65_536;
 
 /// The node's end.
 #[derive(Clone, Debug)]
 pub(crate) struct Sender {
     queue: SyncSender<Command>,
-    late: Arc<Late>,
+    late: Arc<Overflow>,
 }
 
 /// The shard's end.
 #[derive(Debug)]
 pub(crate) struct Receiver {
     queue: mpsc::Receiver<Command>,
-    late: Arc<Late>,
+    late: Arc<Overflow>,
 }
 
 /// Reliable data messages that found the queue full: they were already acknowledged to their
 /// sender.
 #[derive(Debug, Default)]
-struct Late {
+struct Overflow {
     messages: Mutex<VecDeque<Command>>,
     /// There are some, or were a moment ago; later ones go behind them.
     is_used: AtomicBool,
@@ -45,7 +45,7 @@ struct Late {
 
 pub(crate) fn channel() -> (Sender, Receiver) {
     let (sender, queue) = sync_channel(COMMANDS_MAX);
-    let late = Arc::<Late>::default();
+    let late = Arc::<Overflow>::default();
     (Sender { queue: sender, late: Arc::clone(&late) }, Receiver { queue, late })
 }
 
@@ -65,7 +65,7 @@ impl Sender {
             }
         };
         let mut messages = self.late.messages();
-        if messages.len() >= LATE_MAX {
+        if messages.len() >= OVERFLOW_MAX {
             return Err(Overloaded(Box::new(command)));
         }
         messages.push_back(command);
@@ -94,7 +94,7 @@ impl Receiver {
     }
 }
 
-impl Late {
+impl Overflow {
     fn messages(&self) -> MutexGuard<'_, VecDeque<Command>> {
         self.messages.lock().unwrap_or_else(PoisonError::into_inner)
     }

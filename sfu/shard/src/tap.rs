@@ -45,7 +45,7 @@ pub struct TapPacket {
 
 /// A packet of a track that no peer publishes.
 #[derive(Clone, Debug)]
-pub struct FeedPacket {
+pub struct InjectedPacket {
     /// Sequence number, one more with each packet of the track.
     pub seq: SeqNo,
     /// RTP time in the codec's clock.

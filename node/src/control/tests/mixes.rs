@@ -115,7 +115,7 @@ async fn a_mixer_is_shown_who_publishes_who_fell_silent_and_no_longer_who_left()
 
     // A mixer shows a muted participant's name without a notification: packets just stop.
     for is_silent in [true, false] {
-        let silence = Event::Silence { track: track.track, is_silent };
+        let silence = Event::TrackTimeout { track: track.track, is_silent };
         house.media.send((ShardId(0), silence)).await.unwrap();
         let muted = |scene: &Scene| scene.tracks.values().all(|track| track.muted == is_silent);
         timeout(WITHIN, scene.wait_for(muted)).await.expect("the mixer is told").unwrap();

@@ -27,7 +27,7 @@ use proto::{
     },
     time::LogTime,
 };
-use sfu_shard::api::{Event, Patience, ShardConfig};
+use sfu_shard::api::{Event, ShardConfig, Timeouts};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
@@ -94,7 +94,7 @@ fn house_with(replica: Local) -> House {
         announce: Vec::new(),
         announce_tcp: Vec::new(),
         bwe_start: None,
-        patience: Patience::default(),
+        timeouts: Timeouts::default(),
     };
     let shards = sfu_shard::start(vec![config(0), config(1)], None).unwrap();
     let handles = shards.handles.clone();

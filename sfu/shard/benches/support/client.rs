@@ -9,7 +9,7 @@ use std::{
 
 use mio::{Events, Interest, Poll, Token};
 use quinn_udp::{RecvMeta, UdpSocketState};
-use sfu_shard::wire::{Run, Wire};
+use sfu_shard::memory_socket::{MemorySocket, Run};
 use str0m::{
     Candidate, Event, Input, Output, Rtc,
     change::{SdpAnswer, SdpPendingOffer},
@@ -35,20 +35,20 @@ const VIDEO_BYTES: usize = 1150;
 const AUDIO_BYTES: usize = 80;
 
 /// How the client's datagrams travel.
-pub(crate) enum Way {
+pub(crate) enum Transport {
     /// Each connection has a socket at this address.
     Sockets { ip: String, poll: Poll, ready: Events },
     /// All share a memory socket; the server is woken when it has data.
-    Wire { wire: Wire, wake: Box<dyn Fn() + Send>, sent: bool },
+    Wire { wire: MemorySocket, wake: Box<dyn Fn() + Send>, sent: bool },
 }
 
-impl Way {
+impl Transport {
     pub(crate) fn sockets(ip: &str) -> Self {
         let (poll, ready) = (Poll::new().unwrap(), Events::with_capacity(1024));
         Self::Sockets { ip: ip.to_owned(), poll, ready }
     }
 
-    pub(crate) fn wire(wire: Wire, wake: Box<dyn Fn() + Send>) -> Self {
+    pub(crate) fn wire(wire: MemorySocket, wake: Box<dyn Fn() + Send>) -> Self {
         Self::Wire { wire, wake, sent: false }
     }
 
@@ -128,7 +128,7 @@ pub(crate) fn rtc(bwe: bool) -> str0m::RtcConfig {
 }
 
 impl Pc {
-    fn open(way: &Way, content: Content, index: usize) -> (Self, String) {
+    fn open(way: &Transport, content: Content, index: usize) -> (Self, String) {
         let kind = match content {
             Content::Video => MediaKind::Video,
             Content::Audio => MediaKind::Audio,
@@ -154,7 +154,7 @@ impl Pc {
         (pc, offer.to_sdp_string())
     }
 
-    fn on_readable(&mut self, way: &mut Way, buffers: &mut Buffers) {
+    fn on_readable(&mut self, way: &mut Transport, buffers: &mut Buffers) {
         loop {
             let Some(Socket { socket, state }) = &self.socket else { return };
             let mut slices: Vec<_> =
@@ -171,7 +171,7 @@ impl Pc {
 
     fn on_run(
         &mut self,
-        way: &mut Way,
+        way: &mut Transport,
         at: Instant,
         (source, stride): (SocketAddr, usize),
         bytes: &[u8],
@@ -184,7 +184,7 @@ impl Pc {
         }
     }
 
-    fn drain(&mut self, way: &mut Way) {
+    fn drain(&mut self, way: &mut Transport) {
         loop {
             // A server so slow that a handshake times out: the row did not finish.
             let Ok(output) = self.rtc.poll_output() else { std::process::exit(1) };
@@ -194,16 +194,16 @@ impl Pc {
                     return;
                 }
                 Output::Transmit(t) => match (&self.socket, &mut *way) {
-                    (_, Way::Wire { wire, sent, .. }) => {
+                    (_, Transport::Wire { wire, sent, .. }) => {
                         let (source, destination) = (self.local, t.destination);
                         let run = Run { source, destination, stride: t.contents.len() };
                         let _ = wire.send(run, &t.contents);
                         *sent = true;
                     }
-                    (Some(Socket { socket, .. }), Way::Sockets { .. }) => {
+                    (Some(Socket { socket, .. }), Transport::Sockets { .. }) => {
                         let _ = socket.send_to(&t.contents, t.destination);
                     }
-                    (None, Way::Sockets { .. }) => {}
+                    (None, Transport::Sockets { .. }) => {}
                 },
                 Output::Event(Event::Connected) => self.connected = true,
                 Output::Event(Event::RtpPacket(_)) => self.received += 1,
@@ -214,7 +214,7 @@ impl Pc {
     }
 
     /// Sends one frame.
-    fn publish(&mut self, way: &mut Way, content: Content, frame: u64) {
+    fn publish(&mut self, way: &mut Transport, content: Content, frame: u64) {
         let at = now();
         let keyframe = std::mem::take(&mut self.keyframe);
         let (pt, hz) = match content {
@@ -250,7 +250,7 @@ fn picture(frame: u64, packet: u64, keyframe: bool) -> Vec<u8> {
     payload
 }
 
-pub(crate) fn run(mut way: Way, content: Content, subscribers: usize, lines: &Lines) {
+pub(crate) fn run(mut way: Transport, content: Content, subscribers: usize, lines: &Lines) {
     let mut pcs = Vec::new();
     for index in 0..=subscribers {
         let (pc, sdp) = Pc::open(&way, content, index);
@@ -290,8 +290,8 @@ pub(crate) fn run(mut way: Way, content: Content, subscribers: usize, lines: &Li
 }
 
 /// Takes what came.
-fn receive(way: &mut Way, pcs: &mut [Pc], buffers: &mut Buffers) {
-    if let Way::Sockets { ready, .. } = &*way {
+fn receive(way: &mut Transport, pcs: &mut [Pc], buffers: &mut Buffers) {
+    if let Transport::Sockets { ready, .. } = &*way {
         let tokens: Vec<usize> = ready.iter().map(|event| event.token().0).collect();
         for index in tokens {
             pcs[index].on_readable(way, buffers);
@@ -300,7 +300,7 @@ fn receive(way: &mut Way, pcs: &mut [Pc], buffers: &mut Buffers) {
     }
     let at = now();
     for _ in 0..WIRE_RUNS_MAX {
-        let Way::Wire { wire, .. } = way else { return };
+        let Transport::Wire { wire, .. } = way else { return };
         let Some((run, bytes)) = wire.receive(&mut buffers.bytes[0]) else { return };
         let index = usize::from(run.destination.port() - WIRE_PORT_FIRST);
         pcs[index].on_run(way, at, (run.source, run.stride), bytes);

@@ -18,8 +18,8 @@ use std::{
 };
 
 use self::{
-    client::Way,
-    serve::{Door, Engine},
+    client::Transport,
+    serve::{Endpoint, Engine},
 };
 
 /// What the publisher sends.
@@ -79,12 +79,12 @@ pub(crate) fn main(options: &[&str]) {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     match words.as_slice() {
         ["serve", engine, bwe, content, ip] => {
-            let door = Door::Socket((*ip).to_owned());
+            let door = Endpoint::Socket((*ip).to_owned());
             let engine = Engine::start(engine, *bwe == "on", Content::named(content), door);
             serve::run(engine, &Lines::stdio());
         }
         ["client", content, ip, subscribers] => {
-            let way = Way::sockets(ip);
+            let way = Transport::sockets(ip);
             let subscribers = subscribers.parse().unwrap();
             client::run(way, Content::named(content), subscribers, &Lines::stdio());
         }

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use sfu_shard::wire::{Run, Wire};
+use sfu_shard::memory_socket::{MemorySocket, Run};
 use str0m::{
     Candidate, Event, Input, Output, Rtc,
     change::SdpOffer,
@@ -29,7 +29,7 @@ struct Peer {
 /// Where the loop's datagrams come from and go to.
 pub(crate) enum Port {
     Socket(UdpSocket),
-    Wire(Wire),
+    Wire(MemorySocket),
 }
 
 impl Port {
@@ -86,18 +86,18 @@ pub(crate) struct Report {
 }
 
 /// A request to the loop.
-pub(crate) enum Ask {
+pub(crate) enum Request {
     Offer(usize, String, SyncSender<String>),
     Report(SyncSender<Report>),
 }
 
-pub(crate) fn run(port: Port, local: SocketAddr, bwe: bool, asks: &Receiver<Ask>) {
+pub(crate) fn run(port: Port, local: SocketAddr, bwe: bool, asks: &Receiver<Request>) {
     let mut naive = Naive { port, local, peers: Vec::new(), bwe, report: Report::default() };
     let mut buffer = vec![0; 2048];
     loop {
         loop {
             match asks.try_recv() {
-                Ok(ask) => naive.on_ask(ask),
+                Ok(ask) => naive.on_request(ask),
                 Err(TryRecvError::Empty) => break,
                 Err(TryRecvError::Disconnected) => return,
             }
@@ -120,9 +120,9 @@ pub(crate) fn run(port: Port, local: SocketAddr, bwe: bool, asks: &Receiver<Ask>
 }
 
 impl Naive {
-    fn on_ask(&mut self, ask: Ask) {
+    fn on_request(&mut self, ask: Request) {
         match ask {
-            Ask::Offer(index, sdp, reply) => {
+            Request::Offer(index, sdp, reply) => {
                 let mut rtc = client::rtc(self.bwe).set_ice_lite(true).build(now());
                 rtc.add_local_candidate(Candidate::host(self.local, "udp").unwrap()).unwrap();
                 let offer = SdpOffer::from_sdp_string(&sdp).unwrap();
@@ -134,7 +134,7 @@ impl Naive {
                 self.peers.push(Peer { rtc, mid, first: None, deadline: now() });
                 reply.send(answer).unwrap();
             }
-            Ask::Report(reply) => {
+            Request::Report(reply) => {
                 let report = std::mem::take(&mut self.report);
                 reply.send(report).unwrap();
             }

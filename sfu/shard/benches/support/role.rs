@@ -14,11 +14,11 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A role with its lines: a child, or a thread.
 pub(crate) struct Role {
-    ear: Ear,
+    ear: RoleInput,
     lines: Receiver<String>,
 }
 
-enum Ear {
+enum RoleInput {
     Child(Child, ChildStdin),
     Thread(SyncSender<String>),
 }
@@ -38,24 +38,24 @@ impl Role {
                 }
             }
         });
-        Self { ear: Ear::Child(child, stdin), lines }
+        Self { ear: RoleInput::Child(child, stdin), lines }
     }
 
     /// A role that a thread of this process plays, and the lines for it.
     pub(crate) fn local() -> (Self, Lines) {
         let (ear, heard) = sync_channel(LINES_MAX);
         let (voice, lines) = sync_channel(LINES_MAX);
-        (Self { ear: Ear::Thread(ear), lines }, Lines::new(heard, voice))
+        (Self { ear: RoleInput::Thread(ear), lines }, Lines::new(heard, voice))
     }
 
     /// Says a line to the role; one that has ended will not answer.
-    pub(crate) fn tell(&mut self, line: &str) {
+    pub(crate) fn send(&mut self, line: &str) {
         match &mut self.ear {
-            Ear::Child(_, stdin) => {
+            RoleInput::Child(_, stdin) => {
                 let _ = writeln!(stdin, "{line}");
                 let _ = stdin.flush();
             }
-            Ear::Thread(ear) => {
+            RoleInput::Thread(ear) => {
                 let _ = ear.send(line.to_owned());
             }
         }
@@ -63,11 +63,11 @@ impl Role {
 
     /// The rest of the next line that begins with a word; none from a role that has ended or takes
     /// too long.
-    pub(crate) fn hear(&self, word: &str) -> Option<String> {
-        self.hear_within(word, PATIENCE)
+    pub(crate) fn receive(&self, word: &str) -> Option<String> {
+        self.receive_within(word, PATIENCE)
     }
 
-    pub(crate) fn hear_within(&self, word: &str, patience: Duration) -> Option<String> {
+    pub(crate) fn receive_within(&self, word: &str, patience: Duration) -> Option<String> {
         loop {
             let line = self.lines.recv_timeout(patience).ok()?;
             if let Some(rest) = line.strip_prefix(word) {
@@ -79,7 +79,7 @@ impl Role {
 
 impl Drop for Role {
     fn drop(&mut self) {
-        if let Ear::Child(child, _) = &mut self.ear {
+        if let RoleInput::Child(child, _) = &mut self.ear {
             let _ = child.kill();
             let _ = child.wait();
         }

@@ -72,10 +72,10 @@ fn costs(net: &Net) -> Option<String> {
         seconds: 0,
     };
     let (mut server, mut client) = row.roles(net);
-    server.hear("ready")?;
+    server.receive("ready")?;
     let resources = |server: &mut Role| {
-        server.tell("resources");
-        Some(numbers(&server.hear("resources")?))
+        server.send("resources");
+        Some(numbers(&server.receive("resources")?))
     };
     let before = resources(&mut server)?;
     row.connect(&mut server, &mut client)?;
@@ -232,12 +232,12 @@ impl Row {
         let program = Command::new(std::env::current_exe().unwrap());
         let content = self.content.name();
         let words = ["memory", &self.engine, self.bwe_word(), content, &subscribers, &seconds];
-        Role::child(program, &words).hear_within("row ", Duration::from_secs(180))
+        Role::child(program, &words).receive_within("row ", Duration::from_secs(180))
     }
 
     fn over(&self, net: &Net) -> Option<String> {
         let (mut server, mut client) = self.roles(net);
-        server.hear("ready")?;
+        server.receive("ready")?;
         self.measure(&mut server, &mut client)
     }
 
@@ -254,30 +254,30 @@ impl Row {
     /// Brings the descriptions from one side to the other until all are connected.
     fn connect(&self, server: &mut Role, client: &mut Role) -> Option<()> {
         for _ in 0..=self.subscribers {
-            let offer = client.hear("offer")?;
-            server.tell(&format!("offer {offer}"));
-            let answer = server.hear("answer")?;
-            client.tell(&format!("answer {answer}"));
+            let offer = client.receive("offer")?;
+            server.send(&format!("offer {offer}"));
+            let answer = server.receive("answer")?;
+            client.send(&format!("answer {answer}"));
         }
-        client.hear("connected").map(drop)
+        client.receive("connected").map(drop)
     }
 
     /// Has them connect, settle, be measured, and be counted.
     pub(crate) fn measure(&self, server: &mut Role, client: &mut Role) -> Option<String> {
         self.connect(server, client)?;
         wait(if self.bwe { SETTLE_ESTIMATE } else { SETTLE });
-        let began = client_figures(client)?;
-        server.tell("begin");
+        let began = client_metrics(client)?;
+        server.send("begin");
         let begun_at = now();
         wait(Duration::from_secs(self.seconds));
-        server.tell("end");
-        let figures = numbers(&server.hear("figures")?);
-        let ended = client_figures(client)?;
+        server.send("end");
+        let figures = numbers(&server.receive("figures")?);
+        let ended = client_metrics(client)?;
         let window = begun_at.elapsed();
-        server.tell("count");
+        server.send("count");
         wait(COUNTING);
-        server.tell("counted");
-        let counted = numbers(&server.hear("allocations")?);
+        server.send("counted");
+        let counted = numbers(&server.receive("allocations")?);
         if figures.first() == Some(&0) {
             return Some(format!("{}  overloaded: forwards nothing", self.name()));
         }
@@ -323,9 +323,9 @@ struct Client {
 }
 
 /// Packets received and microseconds of processor time so far.
-fn client_figures(client: &mut Role) -> Option<Vec<u64>> {
-    client.tell("count");
-    Some(numbers(&client.hear("count")?))
+fn client_metrics(client: &mut Role) -> Option<Vec<u64>> {
+    client.send("count");
+    Some(numbers(&client.receive("count")?))
 }
 
 fn numbers(words: &str) -> Vec<u64> {

@@ -17,20 +17,20 @@ use proto::{
 };
 use sfu_shard::{
     Events, ShardHandle,
-    api::{Command, Event, Msid, Patience, PeerConfig, PeerMode, ShardConfig, TrackSpec},
-    counters::{Counter, Drop, LATENCY_BOUNDS_US},
-    wire::Wire,
+    api::{Command, Event, PeerConfig, PeerMode, ShardConfig, Timeouts, TrackNames, TrackSpec},
+    memory_socket::MemorySocket,
+    metrics::{Counter, DropReason, LATENCY_BOUNDS_US},
 };
 
 use super::{
     Content, Cpu, Lines, count, media_cpu,
-    naive::{self, Ask, Port},
+    naive::{self, Port, Request},
     pack, resident_kib, say, unpack,
 };
 
 /// Metrics at one moment, or of the time between two.
 #[derive(Clone, Default)]
-struct Figures {
+struct Metrics {
     cpu: Cpu,
     forwarded: u64,
     sends: u64,
@@ -44,11 +44,11 @@ struct Figures {
 const TRACK: TrackKey = TrackKey(1);
 
 /// Where the server's datagrams come from and go to.
-pub(crate) enum Door {
+pub(crate) enum Endpoint {
     /// A socket at this address.
     Socket(String),
     /// The client in this process.
-    Wire(Wire),
+    Wire(MemorySocket),
 }
 
 /// Where the server believes to be when there is no socket.
@@ -57,12 +57,12 @@ const WIRE_ADDR: ([u8; 4], u16) = ([10, 0, 0, 1], 4000);
 /// What is measured.
 pub(crate) enum Engine {
     Shard { handle: ShardHandle, events: Events, content: Content, paused: u64 },
-    Naive { asks: SyncSender<Ask>, thread: Thread, report: naive::Report },
+    Naive { asks: SyncSender<Request>, thread: Thread, report: naive::Report },
 }
 
 pub(crate) fn run(mut engine: Engine, lines: &Lines) {
     lines.say("ready");
-    let mut before = Figures::default();
+    let mut before = Metrics::default();
     while let Ok(line) = lines.heard.recv() {
         let words: Vec<&str> = line.split(' ').collect();
         match words.as_slice() {
@@ -71,11 +71,11 @@ pub(crate) fn run(mut engine: Engine, lines: &Lines) {
                 lines.say(&format!("answer {index} {}", pack(&answer)));
             }
             ["begin"] => {
-                let _ = engine.figures();
-                before = engine.figures();
+                let _ = engine.metrics();
+                before = engine.metrics();
             }
             ["end"] => {
-                let after = engine.figures();
+                let after = engine.metrics();
                 lines.say(&format!("figures {}", difference(&before, &after)));
             }
             ["resources"] => {
@@ -84,12 +84,12 @@ pub(crate) fn run(mut engine: Engine, lines: &Lines) {
                 lines.say(&format!("resources {} {} {}", figures.0, figures.1, figures.2));
             }
             ["count"] => {
-                before = engine.figures();
+                before = engine.metrics();
                 count::begin();
             }
             ["counted"] => {
                 let allocations = count::end();
-                let forwarded = engine.figures().forwarded - before.forwarded;
+                let forwarded = engine.metrics().forwarded - before.forwarded;
                 lines.say(&format!("allocations {allocations} {forwarded}"));
             }
             _ => return,
@@ -97,7 +97,7 @@ pub(crate) fn run(mut engine: Engine, lines: &Lines) {
     }
 }
 
-fn shard(bwe: bool, content: Content, door: Door) -> Engine {
+fn shard(bwe: bool, content: Content, door: Endpoint) -> Engine {
     let mut config = ShardConfig {
         shard: ShardId(0),
         shards: 1,
@@ -105,24 +105,24 @@ fn shard(bwe: bool, content: Content, door: Door) -> Engine {
         announce: Vec::new(),
         announce_tcp: Vec::new(),
         bwe_start: bwe.then(|| Bitrate::from_kbps(5000)),
-        patience: Patience::default(),
+        timeouts: Timeouts::default(),
     };
     let shards = match door {
-        Door::Socket(ip) => {
+        Endpoint::Socket(ip) => {
             config.udp = (ip.parse::<IpAddr>().unwrap(), 0).into();
             sfu_shard::start(vec![config], None).unwrap()
         }
-        Door::Wire(wire) => sfu_shard::start_on_wire(config, wire).unwrap(),
+        Endpoint::Wire(wire) => sfu_shard::start_in_memory(config, wire).unwrap(),
     };
     let handle = shards.handles[0].clone();
     let events = shards.events;
     Engine::Shard { handle, events, content, paused: 0 }
 }
 
-fn plain(bwe: bool, door: Door) -> Engine {
-    let (asks, receiver): (_, Receiver<Ask>) = sync_channel(1024);
+fn plain(bwe: bool, door: Endpoint) -> Engine {
+    let (asks, receiver): (_, Receiver<Request>) = sync_channel(1024);
     let (port, local) = match door {
-        Door::Socket(ip) => {
+        Endpoint::Socket(ip) => {
             let socket = std::net::UdpSocket::bind((ip.as_str(), 0)).unwrap();
             let options = socket2::SockRef::from(&socket);
             let _ = options.set_send_buffer_size(8 << 20);
@@ -130,7 +130,7 @@ fn plain(bwe: bool, door: Door) -> Engine {
             let local = socket.local_addr().unwrap();
             (Port::Socket(socket), local)
         }
-        Door::Wire(wire) => (Port::Wire(wire), WIRE_ADDR.into()),
+        Endpoint::Wire(wire) => (Port::Wire(wire), WIRE_ADDR.into()),
     };
     let thread = std::thread::Builder::new().name("naive".into());
     let thread = thread.spawn(move || naive::run(port, local, bwe, &receiver)).unwrap();
@@ -138,7 +138,7 @@ fn plain(bwe: bool, door: Door) -> Engine {
 }
 
 impl Engine {
-    pub(crate) fn start(engine: &str, bwe: bool, content: Content, door: Door) -> Self {
+    pub(crate) fn start(engine: &str, bwe: bool, content: Content, door: Endpoint) -> Self {
         if engine == "shard" { shard(bwe, content, door) } else { plain(bwe, door) }
     }
 
@@ -160,7 +160,7 @@ impl Engine {
         match self {
             Self::Naive { asks, .. } => {
                 let (reply, answer) = sync_channel(1);
-                asks.send(Ask::Offer(index, sdp, reply)).unwrap();
+                asks.send(Request::Offer(index, sdp, reply)).unwrap();
                 answer.recv().unwrap()
             }
             Self::Shard { handle, events, content, .. } => {
@@ -180,8 +180,8 @@ impl Engine {
         }
     }
 
-    fn figures(&mut self) -> Figures {
-        let mut figures = Figures { cpu: media_cpu(), ..Figures::default() };
+    fn metrics(&mut self) -> Metrics {
+        let mut figures = Metrics { cpu: media_cpu(), ..Metrics::default() };
         match self {
             Self::Shard { handle, events, paused, .. } => {
                 while let Ok((_, event)) = events.try_recv() {
@@ -191,12 +191,13 @@ impl Engine {
                 let counters = &handle.counters;
                 figures.forwarded = counters.forwarded.packets.get();
                 figures.sends = counters.sends.get();
-                figures.dropped = Drop::ALL.iter().map(|reason| counters.dropped(*reason)).sum();
+                figures.dropped =
+                    DropReason::ALL.iter().map(|reason| counters.dropped(*reason)).sum();
                 figures.latency = counters.latency.iter().map(Counter::get).collect();
             }
             Self::Naive { asks, report, .. } => {
                 let (reply, reported) = sync_channel(1);
-                asks.send(Ask::Report(reply)).unwrap();
+                asks.send(Request::Report(reply)).unwrap();
                 let new = reported.recv().unwrap();
                 report.forwarded += new.forwarded;
                 report.latencies.extend(new.latencies);
@@ -219,7 +220,7 @@ fn publish(handle: &ShardHandle, peer: PeerId, mid: Mid, content: Content) {
 }
 
 fn subscribe(handle: &ShardHandle, peer: PeerId, content: Content) {
-    let msid = Msid { stream: Arc::from("stream"), track: Arc::from("track") };
+    let msid = TrackNames { stream: Arc::from("stream"), track: Arc::from("track") };
     let (home, spec) = (ShardId(0), spec(content));
     handle.send(Command::Subscribe { peer, track: TRACK, home, spec, msid }).unwrap();
 }
@@ -255,7 +256,7 @@ fn answer(events: &mut Events, peer: PeerId) -> String {
 
 /// The metrics of the time between, as words: forwarded cpu_us user_ticks system_ticks sends
 /// dropped p50_us p99_us paused.
-fn difference(before: &Figures, after: &Figures) -> String {
+fn difference(before: &Metrics, after: &Metrics) -> String {
     let latency: Vec<u64> = after
         .latency
         .iter()

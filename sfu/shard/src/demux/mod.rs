@@ -40,7 +40,7 @@ pub(crate) struct Demux {
 
 impl Demux {
     /// The connection that owns an address; it was heard there just now.
-    pub(crate) fn hear(&mut self, remote: Remote, now: Instant) -> Option<usize> {
+    pub(crate) fn on_datagram(&mut self, remote: Remote, now: Instant) -> Option<usize> {
         let owner = self.owners.get_mut(&remote)?;
         owner.heard_at = now;
         Some(owner.slot)

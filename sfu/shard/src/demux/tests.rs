@@ -14,7 +14,7 @@ fn secs(secs: u64) -> Instant {
 fn an_address_in_use_stays_with_its_owner() {
     let mut demux = Demux::default();
     assert!(demux.learn(at(1), 7, secs(0)));
-    assert_eq!(demux.hear(at(1), secs(10)), Some(7));
+    assert_eq!(demux.on_datagram(at(1), secs(10)), Some(7));
     assert!(!demux.learn(at(1), 8, secs(11)));
     assert_eq!(demux.owner(at(1)), Some(7));
 }

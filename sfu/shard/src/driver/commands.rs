@@ -11,13 +11,13 @@ use super::{
     state::{Origin, Shard, Track},
 };
 use crate::{
-    api::{Command, Event, Msid, Pc, PeerConfig, PeerMode, TrackSpec},
-    counters::Drop,
+    api::{Command, Event, Pc, PeerConfig, PeerMode, TrackNames, TrackSpec},
     error::Error,
     link::Message,
+    metrics::DropReason,
     peer::{
-        Binding, Connection, Meter, PUBLICATIONS_MAX, Payload, Peer, Place, SUBSCRIPTIONS_MAX,
-        Subscription,
+        Binding, Connection, PUBLICATIONS_MAX, Payload, Peer, QualityMeter, SUBSCRIPTIONS_MAX,
+        Subscription, SubscriptionState,
     },
 };
 
@@ -60,7 +60,7 @@ impl Shard {
             }
             Command::Codec { track, codec } => self.on_codec(track, codec),
             Command::View { peer, track, settings } => self.view(peer, track, settings),
-            Command::KeepPictures { peer } => self.keep_pictures(peer),
+            Command::NeverPauseVideo { peer } => self.never_pause_video(peer),
             Command::Send { peers, delivery, payload, may_miss } => {
                 for peer in peers {
                     self.send_data(peer, delivery, &payload, may_miss);
@@ -71,23 +71,23 @@ impl Shard {
                 self.tap_track(tap, track, quality_max);
             }
             Command::TapKeyframe { track, quality } => {
-                self.tell(Input::LinkKeyframeRequest { track, quality });
+                self.drive_core(Input::LinkKeyframeRequest { track, quality });
             }
             Command::Untap { tap } => self.untap(tap),
-            Command::Feed { track, spec } => self.begin_track(track, spec, Origin::Feed),
-            Command::FeedPackets { track, packets } => self.feed(track, packets),
+            Command::InjectTrack { track, spec } => self.begin_track(track, spec, Origin::Injected),
+            Command::InjectPackets { track, packets } => self.inject_packets(track, packets),
             Command::LimitBandwidth { peer, limit } => {
                 if let Some(index) = self.peer_index(peer) {
                     if let Some(peer) = self.peers.get_mut(index) {
                         peer.limit = limit;
                     }
-                    self.tell_estimate(index);
+                    self.report_estimate(index);
                 }
             }
             // The loop ends on it before it comes here.
             Command::Stop => {}
         }
-        self.on_happenings();
+        self.on_connection_events();
     }
 
     fn open_peer(&mut self, id: PeerId, config: PeerConfig) {
@@ -108,11 +108,11 @@ impl Shard {
             publisher,
             subscriber,
             subscriptions: Vec::new(),
-            asked: (0, 0),
-            reoffer_asked: false,
+            sections_requested: (0, 0),
+            reoffer_requested: false,
             stale: false,
             restart: false,
-            meter: Meter::new(self.now.us),
+            meter: QualityMeter::new(self.now.us),
             estimate: None,
             starts_until: None,
             started: false,
@@ -121,7 +121,7 @@ impl Shard {
         self.by_id.insert(id, index);
         self.counters.peers.set(self.peers.len() as u64);
         if let Ok(subscriber) = u32::try_from(subscriber.unwrap_or(publisher)).map(SubscriberId) {
-            self.tell(Input::AddSubscriber { subscriber });
+            self.drive_core(Input::AddSubscriber { subscriber });
         }
         self.mark_stale(index);
     }
@@ -129,7 +129,7 @@ impl Shard {
     fn open_connection(&mut self, owner: usize, pc: Pc, config: &PeerConfig) -> usize {
         let entry = self.connections.vacant_entry();
         let slot = entry.key();
-        let connection = Connection::new(&self.seat, slot, owner, pc, config, self.now);
+        let connection = Connection::new(&self.defaults, slot, owner, pc, config, self.now);
         self.timers.set(slot, connection.deadline(self.clock));
         entry.insert(connection);
         slot
@@ -142,10 +142,10 @@ impl Shard {
         self.work.stale.retain(|stale| *stale != index);
         self.counters.peers.set(self.peers.len() as u64);
         for subscription in &peer.subscriptions {
-            self.drop_slot(subscription.track, subscription.place);
+            self.drop_slot(subscription.track, subscription.state);
         }
         if let Ok(subscriber) = u32::try_from(peer.downlink()).map(SubscriberId) {
-            self.tell(Input::RemoveSubscriber { subscriber });
+            self.drive_core(Input::RemoveSubscriber { subscriber });
         }
         for slot in peer.connections() {
             let published = self.connections.get(slot).map(Connection::published);
@@ -168,7 +168,7 @@ impl Shard {
         };
         let Some(connection) = self.connections.get_mut(slot) else { return };
         if connection.bindings() >= PUBLICATIONS_MAX {
-            return self.counters.drop_one(Drop::MapFull);
+            return self.counters.drop_one(DropReason::MapFull);
         }
         let mut announced: Vec<Quality> = spec.encodings.iter().map(|e| e.quality).collect();
         announced.sort_unstable();
@@ -180,14 +180,14 @@ impl Shard {
 
     /// Adds a track whose home is this shard, and connects the consumers that wait for it.
     fn begin_track(&mut self, track: TrackKey, spec: TrackSpec, origin: Origin) {
-        self.tell(Input::AddTrack { track, spec: core_track(&spec, true) });
+        self.drive_core(Input::AddTrack { track, spec: core_track(&spec, true) });
         let fresh = Track::new(spec.clone(), origin);
         let known = self.media.tracks.entry(track).or_insert(fresh);
         (known.spec, known.origin) = (spec, origin);
         for (shard, quality) in self.media.wants.get(&track).cloned().unwrap_or_default() {
             if let Some(index) = self.link_to(shard) {
                 let quality_max = Some(quality);
-                self.tell(Input::Link { link: link_id(index), track, quality_max });
+                self.drive_core(Input::Link { link: link_id(index), track, quality_max });
             }
         }
         self.link_taps(track);
@@ -196,11 +196,11 @@ impl Shard {
     /// Ends a track here and notifies the shards that receive it.
     pub(super) fn end_track(&mut self, track: TrackKey) {
         let Some(known) = self.media.tracks.remove(&track) else { return };
-        self.media.recent.forget(track);
+        self.media.gop_cache.forget(track);
         for slot in &known.slots {
             self.media.slots.try_remove(slot.0 as usize);
         }
-        self.tell(Input::RemoveTrack { track });
+        self.drive_core(Input::RemoveTrack { track });
         if known.subscriptions > 0 {
             let peers: Vec<usize> = self.peers.iter().map(|(index, _)| index).collect();
             for index in peers {
@@ -216,7 +216,7 @@ impl Shard {
             self.media.taps.forget(track);
             for (shard, _) in self.media.wants.remove(&track).unwrap_or_default() {
                 if let Some(index) = self.link_to(shard) {
-                    self.tell_link(index, Message::Gone { track });
+                    self.send_to_shard(index, Message::Gone { track });
                 }
             }
         }
@@ -225,10 +225,10 @@ impl Shard {
     pub(super) fn mute(&mut self, track: TrackKey, muted: bool) {
         let Some(known) = self.media.tracks.get_mut(&track) else { return };
         known.spec.muted = muted;
-        self.tell(Input::Mute { track, muted });
+        self.drive_core(Input::Mute { track, muted });
         for (shard, _) in self.media.wants.get(&track).cloned().unwrap_or_default() {
             if let Some(index) = self.link_to(shard) {
-                self.tell_link(index, Message::Muted { track, muted });
+                self.send_to_shard(index, Message::Muted { track, muted });
             }
         }
     }
@@ -238,7 +238,7 @@ impl Shard {
         peer: PeerId,
         track: TrackKey,
         home: proto::id::ShardId,
-        (spec, msid): (TrackSpec, Msid),
+        (spec, msid): (TrackSpec, TrackNames),
     ) {
         let Some(index) = self.peer_index(peer) else { return };
         let Some(peer) = self.peers.get_mut(index) else { return };
@@ -246,9 +246,9 @@ impl Shard {
             return;
         }
         if peer.subscriptions.len() >= SUBSCRIPTIONS_MAX {
-            return self.counters.drop_one(Drop::MapFull);
+            return self.counters.drop_one(DropReason::MapFull);
         }
-        if home == self.seat.shard && !self.media.tracks.contains_key(&track) {
+        if home == self.defaults.shard && !self.media.tracks.contains_key(&track) {
             tracing::debug!(%track, "a subscription to a track that is not published");
             return;
         }
@@ -258,11 +258,11 @@ impl Shard {
             stereo: spec.stereo,
             msid,
             view: ViewSettings::default(),
-            place: Place::Waiting,
+            state: SubscriptionState::Waiting,
             lacks: None,
         });
         if !self.media.tracks.contains_key(&track) {
-            self.tell(Input::AddTrack { track, spec: core_track(&spec, false) });
+            self.drive_core(Input::AddTrack { track, spec: core_track(&spec, false) });
             let origin = Origin::Shard(home);
             self.media.tracks.insert(track, Track::new(spec, origin));
         }
@@ -278,7 +278,7 @@ impl Shard {
     }
 
     /// Removes a subscription from its peer; returns its state.
-    fn forget_subscription(&mut self, index: usize, track: TrackKey) -> Option<Place> {
+    fn forget_subscription(&mut self, index: usize, track: TrackKey) -> Option<SubscriptionState> {
         let peer = self.peers.get_mut(index)?;
         let at = peer.subscriptions.iter().position(|s| s.track == track)?;
         let subscription = peer.subscriptions.remove(at);
@@ -287,27 +287,27 @@ impl Shard {
             connection.release(track);
         }
         self.mark_stale(index);
-        Some(subscription.place)
+        Some(subscription.state)
     }
 
     /// Ends a subscription's slot; a track of another shard ends here with its last subscription.
-    fn drop_slot(&mut self, track: TrackKey, place: Place) {
-        if let Place::Live(slot) = place {
-            self.tell(Input::Unsubscribe { slot });
+    fn drop_slot(&mut self, track: TrackKey, place: SubscriptionState) {
+        if let SubscriptionState::Active(slot) = place {
+            self.drive_core(Input::Unsubscribe { slot });
             self.media.slots.try_remove(slot.0 as usize);
         }
         let Some(known) = self.media.tracks.get_mut(&track) else { return };
-        if let Place::Live(slot) = place {
+        if let SubscriptionState::Active(slot) = place {
             known.slots.retain(|other| *other != slot);
         }
         known.subscriptions = known.subscriptions.saturating_sub(1);
         let Origin::Shard(home) = known.origin else { return };
         if known.subscriptions == 0 {
             self.media.tracks.remove(&track);
-            self.media.recent.forget(track);
-            self.tell(Input::RemoveTrack { track });
+            self.media.gop_cache.forget(track);
+            self.drive_core(Input::RemoveTrack { track });
             if let Some(index) = self.link_to(home) {
-                self.tell_link(index, Message::Want { track, quality_max: None });
+                self.send_to_shard(index, Message::Want { track, quality_max: None });
             }
         }
     }
@@ -316,15 +316,15 @@ impl Shard {
         let peer = self.peer_index(peer).and_then(|index| self.peers.get_mut(index));
         let Some(subscription) = peer.and_then(|peer| peer.subscription(track)) else { return };
         subscription.view = settings;
-        if let Place::Live(slot) = subscription.place {
-            self.tell(Input::View { slot, settings });
+        if let SubscriptionState::Active(slot) = subscription.state {
+            self.drive_core(Input::View { slot, settings });
         }
     }
 
-    fn keep_pictures(&mut self, peer: PeerId) {
+    fn never_pause_video(&mut self, peer: PeerId) {
         let peer = self.peer_index(peer).and_then(|index| self.peers.get(index));
         if let Some(Ok(subscriber)) = peer.map(|peer| u32::try_from(peer.downlink())) {
-            self.tell(Input::NeverPauseVideo { subscriber: SubscriberId(subscriber) });
+            self.drive_core(Input::NeverPauseVideo { subscriber: SubscriberId(subscriber) });
         }
     }
 

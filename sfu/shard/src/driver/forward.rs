@@ -12,14 +12,14 @@ use sfu_core::{
 use super::state::{Origin, Shard};
 use crate::{
     api::{Event, SpeakerChange},
-    counters::Drop,
     error::Error,
     link::Message,
+    metrics::DropReason,
 };
 
 /// What was written to one subscriber and not sent yet.
 #[derive(Clone, Copy, Debug)]
-struct Written {
+struct PendingWrites {
     connection: usize,
     packets: u64,
     /// Arrival of the oldest packet.
@@ -33,29 +33,29 @@ impl Shard {
         while !self.work.incoming.packets.is_empty() {
             std::mem::swap(&mut self.work.incoming, &mut self.media.burst);
             for packet in &self.media.burst.packets {
-                self.media.recent.keep(packet);
+                self.media.gop_cache.store(packet);
                 let (track, quality) = (packet.track, packet.quality);
                 let input = Input::Rtp { track, quality, packet: &packet.packet };
                 self.media.core.handle_input(self.now.us, input);
             }
-            self.obey();
+            self.process_outputs();
             self.media.burst.packets.clear();
-            self.on_happenings();
+            self.on_connection_events();
         }
-        self.on_happenings();
+        self.on_connection_events();
     }
 
     /// Executes the core's outputs until there are none.
-    pub(super) fn obey(&mut self) {
+    pub(super) fn process_outputs(&mut self) {
         self.drain();
-        while let Some((slot, track, quality)) = self.work.recalls.pop() {
-            self.recall(slot, track, quality);
+        while let Some((slot, track, quality)) = self.work.gop_replays.pop() {
+            self.replay_gop(slot, track, quality);
         }
     }
 
     /// Drains the core's outputs for one input.
     pub(super) fn drain(&mut self) {
-        let mut written: Option<Written> = None;
+        let mut written: Option<PendingWrites> = None;
         loop {
             let output = self.media.core.poll_output();
             if let Output::Forward(forward) = output {
@@ -77,13 +77,18 @@ impl Shard {
         self.media.taps.send(&self.counters);
     }
 
-    fn forward(&mut self, forward: &Forward, connection: usize, written: &mut Option<Written>) {
+    fn forward(
+        &mut self,
+        forward: &Forward,
+        connection: usize,
+        written: &mut Option<PendingWrites>,
+    ) {
         let Some(source) = self.media.burst.packets.get(usize::from(forward.packet)) else {
             return;
         };
         let slot = self.media.slots.get_mut(forward.slot.0 as usize);
         let (Some(slot), Some(target)) = (slot, self.connections.get_mut(connection)) else {
-            return self.counters.drop_one(Drop::NoSection);
+            return self.counters.drop_one(DropReason::NoSection);
         };
         let arrived_at = source.packet.arrived_at;
         let (now, outbox) = (self.now.us, &mut self.work.outbox);
@@ -99,7 +104,7 @@ impl Shard {
             }
         }
         self.counters.forwarded.add(1, u64::from(source.packet.payload_len));
-        let fresh = Written { connection, packets: 0, oldest: arrived_at };
+        let fresh = PendingWrites { connection, packets: 0, oldest: arrived_at };
         let written = written.get_or_insert(fresh);
         written.packets += 1;
         written.oldest = written.oldest.min(arrived_at);
@@ -113,7 +118,7 @@ impl Shard {
     }
 
     /// Sends the packets written to a subscriber.
-    fn flush_written(&mut self, written: &mut Option<Written>) {
+    fn flush_written(&mut self, written: &mut Option<PendingWrites>) {
         let Some(written) = written.take() else { return };
         self.with(written.connection, |connection, sink| {
             connection.flush_media(sink);
@@ -137,39 +142,39 @@ impl Shard {
                 }
             }
             Output::ReplayGop { slot, track, quality } => {
-                self.work.recalls.push((slot, track, quality));
+                self.work.gop_replays.push((slot, track, quality));
             }
             Output::RequestKeyframe { track, quality } => match self.origin(track) {
                 Some(Origin::Connection(slot)) => {
                     self.with(slot, |c, sink| c.request_keyframe(track, quality, sink));
                 }
                 Some(Origin::Shard(home)) => {
-                    self.tell_home(home, Message::Keyframe { track, quality });
+                    self.send_to_home(home, Message::Keyframe { track, quality });
                 }
-                Some(Origin::Feed) => self.event(Event::FeedKeyframe { track }),
+                Some(Origin::Injected) => self.event(Event::InjectedKeyframeRequest { track }),
                 None => {}
             },
             Output::StreamState { slot, paused } => self.on_stream_state(slot, paused),
             Output::WantedLayers { track, quality_max } => match self.origin(track) {
-                Some(Origin::Connection(_) | Origin::Feed) => {
-                    self.event(Event::Wanted { track, quality_max });
+                Some(Origin::Connection(_) | Origin::Injected) => {
+                    self.event(Event::WantedLayers { track, quality_max });
                 }
                 Some(Origin::Shard(home)) => {
-                    self.tell_home(home, Message::Want { track, quality_max });
+                    self.send_to_home(home, Message::Want { track, quality_max });
                 }
                 None => {}
             },
             Output::Bitrates { subscriber, minimum, desired } => {
-                if self.seat.bwe_start.is_some() {
+                if self.defaults.bwe_start.is_some() {
                     let slot = subscriber.0 as usize;
                     self.with(slot, |c, sink| {
-                        c.aim(minimum, desired, sink);
+                        c.target_rates(minimum, desired, sink);
                         Ok(())
                     });
                 }
             }
             Output::TrackTimeout { track, is_silent } => {
-                self.event(Event::Silence { track, is_silent });
+                self.event(Event::TrackTimeout { track, is_silent });
             }
             Output::Speaker { track, eighths, active } => {
                 let level = f32::from(eighths) / 8.0;
@@ -200,16 +205,16 @@ impl Shard {
                 sent
             });
             match sent {
-                Some(Ok(())) => self.counters.relayed.add(packets, 0),
-                Some(Err(_)) | None => self.counters.drop_many(Drop::LinkFull, packets),
+                Some(Ok(())) => self.counters.cross_shard.add(packets, 0),
+                Some(Err(_)) | None => self.counters.drop_many(DropReason::LinkFull, packets),
             }
         }
     }
 
-    fn tell_home(&mut self, home: proto::id::ShardId, message: Message) {
+    fn send_to_home(&mut self, home: proto::id::ShardId, message: Message) {
         match self.link_to(home) {
-            Some(index) => self.tell_link(index, message),
-            None => self.counters.drop_one(Drop::LinkFull),
+            Some(index) => self.send_to_shard(index, message),
+            None => self.counters.drop_one(DropReason::LinkFull),
         }
     }
 

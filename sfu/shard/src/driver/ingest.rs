@@ -12,7 +12,7 @@ use super::{
     BATCHES_MAX, Inbox, TCP_FIRST, UDP,
     state::{Origin, Shard},
 };
-use crate::{counters::Drop, link::Message, stun, ufrag};
+use crate::{link::Message, metrics::DropReason, stun, ufrag};
 
 /// Messages taken from one link in one turn.
 const LINK_MESSAGES_MAX: usize = 256;
@@ -55,15 +55,15 @@ impl Shard {
         local_ip: Option<IpAddr>,
         bytes: &mut [u8],
     ) {
-        let Some(local) = self.seat.local(tcp, source, local_ip) else {
-            return self.counters.drop_one(Drop::UnknownSource);
+        let Some(local) = self.defaults.local(tcp, source, local_ip) else {
+            return self.counters.drop_one(DropReason::UnknownSource);
         };
         let slot = if stun::is_stun(bytes) {
             self.stun_owner(tcp, (source, local), bytes)
         } else {
-            let owner = self.demux.hear((tcp, source), self.now.us);
+            let owner = self.demux.on_datagram((tcp, source), self.now.us);
             if owner.is_none() {
-                self.counters.drop_one(Drop::UnknownSource);
+                self.counters.drop_one(DropReason::UnknownSource);
             }
             owner
         };
@@ -83,13 +83,13 @@ impl Shard {
     ) -> Option<usize> {
         let Some(text) = stun::local_ufrag(bytes) else {
             // A response or indication: only from addresses that sent authenticated requests.
-            return self.demux.hear((tcp, source), self.now.us);
+            return self.demux.on_datagram((tcp, source), self.now.us);
         };
-        let named = ufrag::parse(text).filter(|ufrag| ufrag.shard == self.seat.shard);
+        let named = ufrag::parse(text).filter(|ufrag| ufrag.shard == self.defaults.shard);
         let slot = named.and_then(|ufrag| usize::try_from(ufrag.slot).ok());
         let connection = slot.and_then(|slot| self.connections.get_mut(slot));
         let (Some(slot), Some(connection)) = (slot, connection.filter(|c| c.owns(text))) else {
-            self.counters.drop_one(Drop::UnknownUfrag);
+            self.counters.drop_one(DropReason::UnknownUfrag);
             return None;
         };
         if connection.hold(tcp, (source, local), bytes, &self.counters) {
@@ -97,11 +97,11 @@ impl Shard {
         }
         let known = self.demux.owner((tcp, source)) == Some(slot);
         if !known && !connection.accepts(tcp, (source, local), bytes, self.now) {
-            self.counters.drop_one(Drop::UnknownUfrag);
+            self.counters.drop_one(DropReason::UnknownUfrag);
             return None;
         }
         if !self.demux.learn((tcp, source), slot, self.now.us) {
-            self.counters.drop_one(Drop::MapFull);
+            self.counters.drop_one(DropReason::MapFull);
             return None;
         }
         Some(slot)
@@ -157,7 +157,7 @@ impl Shard {
             }
             Message::Want { track, quality_max } => self.on_want(index, from, track, quality_max),
             Message::Keyframe { track, quality } => {
-                self.tell(Input::LinkKeyframeRequest { track, quality });
+                self.drive_core(Input::LinkKeyframeRequest { track, quality });
             }
             Message::Muted { track, muted } => self.mute(track, muted),
             Message::Gone { track } => {
@@ -176,7 +176,7 @@ impl Shard {
         quality_max: Option<proto::media::Quality>,
     ) {
         if !self.media.wants.contains_key(&track) && self.media.wants.len() >= WANTS_MAX {
-            return self.counters.drop_one(Drop::MapFull);
+            return self.counters.drop_one(DropReason::MapFull);
         }
         let wants = self.media.wants.entry(track).or_default();
         let fresh = !wants.iter().any(|(shard, _)| *shard == from);
@@ -188,16 +188,16 @@ impl Shard {
         let Some(known) = self.media.tracks.get(&track) else { return };
         let muted = known.spec.muted;
         if fresh && quality_max.is_some() {
-            self.tell_link(index, Message::Muted { track, muted });
+            self.send_to_shard(index, Message::Muted { track, muted });
         }
-        self.tell(Input::Link { link: link_id(index), track, quality_max });
+        self.drive_core(Input::Link { link: link_id(index), track, quality_max });
     }
 
     /// Sends a message to another shard.
-    pub(super) fn tell_link(&mut self, index: usize, message: Message) {
+    pub(super) fn send_to_shard(&mut self, index: usize, message: Message) {
         let sent = self.links.get_mut(index).map(|link| link.send(message));
         if !matches!(sent, Some(Ok(()))) {
-            self.counters.drop_one(Drop::LinkFull);
+            self.counters.drop_one(DropReason::LinkFull);
         }
     }
 

@@ -22,7 +22,7 @@ impl Shard {
         senders.retain(|slot| self.hand_over_from(*slot));
         senders.append(&mut self.work.senders);
         self.work.senders = senders;
-        self.on_happenings();
+        self.on_connection_events();
     }
 
     /// Returns whether the connection has to be looked after again.
@@ -36,7 +36,7 @@ impl Shard {
         }
         let is_busy = !connection.intake().is_idle();
         connection.intake().is_listed = is_busy;
-        if connection.hold_back(self.now.us) {
+        if connection.apply_backpressure(self.now.us) {
             self.with(slot, |connection, sink| connection.flush(sink));
         }
         is_busy

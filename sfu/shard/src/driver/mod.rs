@@ -3,16 +3,16 @@
 //! path: nothing here allocates, locks or logs per packet.
 
 mod commands;
-mod feeds;
 mod forward;
-mod happenings;
+mod gop_cache;
 mod ingest;
+mod injected_tracks;
 mod messages;
-mod recall;
-mod settle;
+mod peer_events;
+mod renegotiate;
 mod state;
-mod sweep;
 mod taps;
+mod timers;
 
 use std::{
     net::SocketAddr,
@@ -31,12 +31,12 @@ use tokio::sync::mpsc::Sender;
 use crate::{
     api::{Command, Event, ShardConfig},
     clock::Clock,
-    counters::Counters,
     error::Error,
-    link::Link,
-    peer::Shared,
+    link::ShardRing,
+    metrics::ShardMetrics,
+    peer::ProcessCrypto,
     queue,
-    tcp::Handed,
+    tcp::AcceptedConnection,
     udp::{Socket, Udp},
 };
 
@@ -62,20 +62,20 @@ const BATCHES_MAX: usize = 16;
 const SLEEP_MAX: Duration = Duration::from_millis(250);
 
 /// Everything a media thread is started with.
-pub(crate) struct Seed {
+pub(crate) struct ShardInit {
     pub(crate) config: ShardConfig,
     pub(crate) poll: Poll,
     pub(crate) waker: Arc<Waker>,
     pub(crate) udp: Udp,
     pub(crate) udp_addr: SocketAddr,
     pub(crate) tcp_addr: Option<SocketAddr>,
-    pub(crate) counters: Arc<Counters>,
+    pub(crate) counters: Arc<ShardMetrics>,
     pub(crate) commands: queue::Receiver,
-    pub(crate) handed: Receiver<Handed>,
+    pub(crate) accepted: Receiver<AcceptedConnection>,
     pub(crate) events: Sender<(ShardId, Event)>,
-    pub(crate) links: Vec<Link>,
+    pub(crate) links: Vec<ShardRing>,
     pub(crate) clock: Clock,
-    pub(crate) shared: Shared,
+    pub(crate) crypto: ProcessCrypto,
     /// Dropped when the thread ends.
     pub(crate) alive: Arc<()>,
 }
@@ -83,7 +83,7 @@ pub(crate) struct Seed {
 /// What the node and the listener hand to the thread.
 struct Inbox {
     commands: queue::Receiver,
-    handed: Receiver<Handed>,
+    handed: Receiver<AcceptedConnection>,
 }
 
 /// Whether the loop goes on.
@@ -96,7 +96,7 @@ enum Turn {
 }
 
 /// Runs a media thread until the stop command.
-pub(crate) fn run(mut seed: Seed) {
+pub(crate) fn run(mut seed: ShardInit) {
     let _alive = Arc::clone(&seed.alive);
     if let Err(error) = seed.udp.register(seed.poll.registry(), UDP) {
         tracing::error!(%error, "the media socket cannot be polled");
@@ -133,13 +133,13 @@ impl Shard {
                 }
             }
         }
-        self.settle();
+        self.renegotiate();
         more |= self.on_links();
         more |= self.on_tcp(poll, inbox, ready);
         more |= self.on_udp(ready);
         self.on_timers();
         self.pump();
-        self.settle();
+        self.renegotiate();
         self.hand_over();
         self.sweep();
         self.finish();

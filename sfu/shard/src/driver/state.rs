@@ -17,27 +17,27 @@ use proto::{
 use sfu_core::input::{Input, SlotId};
 use slab::Slab;
 
-use super::{Inbox, Seed, TCP_FIRST, recall::Recent, taps::Taps};
+use super::{Inbox, ShardInit, TCP_FIRST, gop_cache::RtpGopCache, taps::Taps};
 use crate::{
     api::{Event, SpeakerChange, TrackSpec},
     clock::{Clock, Now},
-    counters::Counters,
     demux::Demux,
     error::Error,
-    events::Outlet,
-    link::Link,
-    peer::{Burst, Connection, Happening, Peer, Seat, Sink},
+    events::EventSender,
+    link::ShardRing,
+    metrics::ShardMetrics,
+    peer::{Burst, Connection, ConnectionDefaults, ConnectionEvent, Peer, Sink},
     tcp::Streams,
     timers::Timers,
-    udp::{Batch, Outbox, Udp},
+    udp::{Batch, SendBuffer, Udp},
 };
 
 /// A media thread's whole state.
 pub(crate) struct Shard {
-    pub(super) seat: Seat,
+    pub(super) defaults: ConnectionDefaults,
     pub(super) clock: Clock,
     pub(super) now: Now,
-    pub(super) counters: Arc<Counters>,
+    pub(super) counters: Arc<ShardMetrics>,
     pub(super) udp: Udp,
     pub(super) tcp: Streams,
     pub(super) demux: Demux,
@@ -46,9 +46,9 @@ pub(crate) struct Shard {
     pub(super) peers: Slab<Peer>,
     pub(super) by_id: HashMap<PeerId, usize>,
     pub(super) media: Media,
-    pub(super) links: Vec<Link>,
+    pub(super) links: Vec<ShardRing>,
     pub(super) work: Work,
-    pub(super) events: Outlet,
+    pub(super) events: EventSender,
 }
 
 /// The core and what its numbers stand for.
@@ -59,7 +59,7 @@ pub(super) struct Media {
     /// The packets the core is deciding about.
     pub(super) burst: Burst,
     /// The GOP cache for new subscribers.
-    pub(super) recent: Recent,
+    pub(super) gop_cache: RtpGopCache,
     /// Packets for each link, by its index.
     pub(super) relays: Vec<Burst>,
     pub(super) taps: Taps,
@@ -107,19 +107,19 @@ pub(super) enum Origin {
     /// Another shard.
     Shard(ShardId),
     /// The node itself.
-    Feed,
+    Injected,
 }
 
 /// Things to do, kept for their memory.
 #[derive(Default)]
 pub(super) struct Work {
-    pub(super) outbox: Outbox,
+    pub(super) outbox: SendBuffer,
     pub(super) batch: Batch,
     pub(super) incoming: Burst,
-    pub(super) happenings: Vec<(usize, Happening)>,
+    pub(super) connection_events: Vec<(usize, ConnectionEvent)>,
     pub(super) failed: Vec<(usize, Error)>,
     /// Slots that wait for a GOP replay.
-    pub(super) recalls: Vec<(SlotId, TrackKey, Quality)>,
+    pub(super) gop_replays: Vec<(SlotId, TrackKey, Quality)>,
     /// Peers whose descriptions may have to be renewed.
     pub(super) stale: Vec<usize>,
     /// Connections with data messages in flight.
@@ -134,11 +134,11 @@ pub(super) struct Work {
 
 impl Shard {
     /// Builds the thread's state from its start-up parameters.
-    pub(super) fn open(seed: Seed) -> (Poll, Inbox, Self) {
+    pub(super) fn open(seed: ShardInit) -> (Poll, Inbox, Self) {
         let shard = seed.config.shard;
-        let seat = Seat {
+        let defaults = ConnectionDefaults {
             shard,
-            shared: seed.shared,
+            crypto: seed.crypto,
             udp: candidates(&seed.config.announce, seed.udp_addr),
             tcp: match seed.tcp_addr {
                 Some(bound) => ported(&seed.config.announce_tcp, bound),
@@ -146,19 +146,19 @@ impl Shard {
             },
             bwe_start: seed.config.bwe_start,
             ntp_at_zero: seed.clock.ntp_at_start(),
-            patience: seed.config.patience,
+            timeouts: seed.config.timeouts,
             waker: seed.waker,
         };
         let now = seed.clock.now();
         let links = seed.links;
         let media = Media {
             core: sfu_core::Core::new(sfu_core::Config {
-                silent_after: seed.config.patience.silent_after,
+                silent_after: seed.config.timeouts.track_timeout,
                 ..sfu_core::Config::default()
             }),
             due: now.us,
             burst: Burst::default(),
-            recent: Recent::default(),
+            gop_cache: RtpGopCache::default(),
             relays: links.iter().map(|_| Burst::default()).collect(),
             taps: Taps::new(links.len()),
             slots: Slab::new(),
@@ -166,7 +166,7 @@ impl Shard {
             wants: HashMap::new(),
         };
         let opened = Self {
-            seat,
+            defaults,
             clock: seed.clock,
             now,
             counters: seed.counters,
@@ -180,9 +180,9 @@ impl Shard {
             media,
             links,
             work: Work { batch: Batch::new(), ..Work::default() },
-            events: Outlet::new(shard, seed.events),
+            events: EventSender::new(shard, seed.events),
         };
-        (seed.poll, Inbox { commands: seed.commands, handed: seed.handed }, opened)
+        (seed.poll, Inbox { commands: seed.commands, handed: seed.accepted }, opened)
     }
 
     /// Reads the clock.
@@ -218,7 +218,7 @@ impl Shard {
             now: self.now,
             outbox: &mut self.work.outbox,
             incoming: &mut self.work.incoming,
-            happenings: &mut self.work.happenings,
+            events: &mut self.work.connection_events,
             counters: &self.counters,
         };
         let done = catch_unwind(AssertUnwindSafe(|| act(connection, &mut sink)));
@@ -251,9 +251,9 @@ impl Shard {
     }
 
     /// Passes an input to the core and executes its outputs.
-    pub(super) fn tell(&mut self, input: Input<'_>) {
+    pub(super) fn drive_core(&mut self, input: Input<'_>) {
         self.media.core.handle_input(self.now.us, input);
-        self.obey();
+        self.process_outputs();
     }
 
     /// Index of a peer by its id.

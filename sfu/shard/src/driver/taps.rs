@@ -8,7 +8,7 @@ use tokio::sync::mpsc::{Sender, error::TrySendError};
 
 use super::state::{Origin, Shard};
 use crate::{
-    counters::{Counters, Drop},
+    metrics::{DropReason, ShardMetrics},
     peer::BurstPacket,
     tap::{TapBurst, TapId, TapPacket},
 };
@@ -51,7 +51,7 @@ impl Taps {
     }
 
     /// Sends the collected packets; a tap that does not keep up loses them.
-    pub(super) fn send(&mut self, counters: &Counters) {
+    pub(super) fn send(&mut self, counters: &ShardMetrics) {
         for (_, tap) in &mut self.open {
             if tap.burst.is_empty() {
                 continue;
@@ -59,7 +59,7 @@ impl Taps {
             let burst = TapBurst { packets: std::mem::take(&mut tap.burst) };
             // One that has closed is ended by the next sweep.
             if let Err(TrySendError::Full(burst)) = tap.out.try_send(burst) {
-                counters.drop_many(Drop::TapFull, burst.packets.len() as u64);
+                counters.drop_many(DropReason::TapFull, burst.packets.len() as u64);
             }
         }
     }
@@ -87,7 +87,7 @@ impl Shard {
         self.untap(id);
         if self.media.taps.open.len() >= TAPS_MAX {
             // The queue closes with its sender: its reader sees the end.
-            return self.counters.drop_one(Drop::MapFull);
+            return self.counters.drop_one(DropReason::MapFull);
         }
         self.media.taps.open.insert(Tap { id, out, tracks: Vec::new(), burst: Vec::new() });
     }
@@ -97,17 +97,17 @@ impl Shard {
         let before = tap.tracks.iter().find(|(other, _)| *other == track).map(|(_, q)| *q);
         tap.tracks.retain(|(other, _)| *other != track);
         if tap.tracks.len() >= TRACKS_MAX && quality_max.is_some() {
-            self.counters.drop_one(Drop::MapFull);
+            self.counters.drop_one(DropReason::MapFull);
         } else {
             tap.tracks.extend(quality_max.map(|quality| (track, quality)));
         }
         if !self.is_home(track) {
             return;
         }
-        self.tell(Input::Link { link, track, quality_max });
+        self.drive_core(Input::Link { link, track, quality_max });
         if let Some(quality) = quality_max.filter(|_| quality_max > before) {
             // Nothing can be decoded before a key frame.
-            self.tell(Input::LinkKeyframeRequest { track, quality });
+            self.drive_core(Input::LinkKeyframeRequest { track, quality });
         }
     }
 
@@ -119,7 +119,7 @@ impl Shard {
             Some((link(taps.first, index)?, Some(*quality)))
         });
         for (link, quality_max) in wants.collect::<Vec<_>>() {
-            self.tell(Input::Link { link, track, quality_max });
+            self.drive_core(Input::Link { link, track, quality_max });
         }
     }
 
@@ -129,7 +129,7 @@ impl Shard {
         self.media.taps.open.retain(|_, tap| tap.id != id);
         for (track, _) in tracks {
             if self.is_home(track) {
-                self.tell(Input::Link { link, track, quality_max: None });
+                self.drive_core(Input::Link { link, track, quality_max: None });
             }
         }
     }
@@ -144,6 +144,6 @@ impl Shard {
 
     /// Whether a track is published, or injected, on this shard.
     fn is_home(&self, track: TrackKey) -> bool {
-        matches!(self.origin(track), Some(Origin::Connection(_) | Origin::Feed))
+        matches!(self.origin(track), Some(Origin::Connection(_) | Origin::Injected))
     }
 }

@@ -16,8 +16,8 @@ use sfu_rtp::{
 
 use super::extension;
 use crate::{
-    packet::{self, Places},
-    tap::{FeedPacket, TapPacket},
+    payload_descriptor::{self, DescriptorFields},
+    tap::{InjectedPacket, TapPacket},
 };
 
 /// Packets that came in together, in order of arrival.
@@ -35,7 +35,7 @@ pub(crate) struct BurstPacket {
     /// When it was live: its arrival, except for injected tracks.
     pub(crate) live_at: Instant,
     pub(super) content: Arc<Content>,
-    pub(super) places: Places,
+    pub(super) descriptor_fields: DescriptorFields,
 }
 
 impl BurstPacket {
@@ -47,13 +47,13 @@ impl BurstPacket {
         media: &MediaPacket<'_>,
         templates: &mut BTreeMap<EncodingId, Templates>,
     ) -> Self {
-        let (mut frame, places) = packet::read(codec, media.payload);
+        let (mut frame, descriptor_fields) = payload_descriptor::read(codec, media.payload);
         if codec == Codec::Av1
             && let FrameInfo::Opaque { keyframe } = frame
             && let Some(descriptor) = media.extensions.dependency_descriptor
         {
             let templates = templates.entry(media.encoding).or_default();
-            let layer = packet::av1_layer(templates, descriptor, keyframe);
+            let layer = payload_descriptor::av1_layer(templates, descriptor, keyframe);
             frame = layer.map_or(frame, FrameInfo::Av1);
         }
         let sender_clock =
@@ -69,19 +69,19 @@ impl BurstPacket {
             audio_level: media.extensions.audio_level.map(|level| level.level),
             sender_clock,
         };
-        let extensions = extension::carried(codec, &media.extensions);
+        let extensions = extension::forwarded(codec, &media.extensions);
         let content = Arc::new(Content { payload: Arc::from(media.payload), extensions });
-        Self { track, quality, packet, live_at: arrived_at, content, places }
+        Self { track, quality, packet, live_at: arrived_at, content, descriptor_fields }
     }
 
     /// Makes a packet of an injected track, as if it had arrived at `now`.
-    pub(crate) fn fed(
+    pub(crate) fn injected(
         now: Instant,
         live_at: Instant,
         (track, quality): (TrackKey, Quality),
-        fed: FeedPacket,
+        fed: InjectedPacket,
     ) -> Self {
-        let (frame, places) = packet::read(fed.codec, &fed.payload);
+        let (frame, descriptor_fields) = payload_descriptor::read(fed.codec, &fed.payload);
         let packet = Packet {
             arrived_at: now,
             seq: fed.seq,
@@ -95,7 +95,7 @@ impl BurstPacket {
         };
         let content =
             Arc::new(Content { payload: fed.payload, extensions: ForwardedExtensions::default() });
-        Self { track, quality, packet, live_at, content, places }
+        Self { track, quality, packet, live_at, content, descriptor_fields }
     }
 
     /// The packet as a tap receives it.

@@ -15,7 +15,7 @@ use super::{
     keys::{self, Keys},
 };
 use crate::{
-    api::Patience,
+    api::Timeouts,
     sdp::Credentials,
     ufrag::{self, Ufrag},
 };
@@ -31,13 +31,13 @@ const H264: [(u8, u8, u32); 4] =
 
 /// Crypto state shared by all connections of the process.
 #[derive(Clone, Debug)]
-pub(crate) struct Shared {
+pub(crate) struct ProcessCrypto {
     crypto: Arc<CryptoProvider>,
     /// One certificate for all: making a key for each connection costs more than the handshake.
     certificate: DtlsCert,
 }
 
-impl Shared {
+impl ProcessCrypto {
     /// Makes the process's certificate; `None` when the crypto library cannot.
     pub(crate) fn make() -> Option<Self> {
         let crypto = keys::keeping(str0m::crypto::from_feature_flags());
@@ -48,21 +48,21 @@ impl Shared {
 
 /// Settings shared by all connections of a shard.
 #[derive(Clone, Debug)]
-pub(crate) struct Seat {
+pub(crate) struct ConnectionDefaults {
     pub(crate) shard: ShardId,
-    pub(crate) shared: Shared,
+    pub(crate) crypto: ProcessCrypto,
     pub(crate) udp: Vec<SocketAddr>,
     pub(crate) tcp: Vec<SocketAddr>,
     pub(crate) bwe_start: Option<Bitrate>,
     /// The wall clock at our clock's moment 0, as an NTP timestamp.
     pub(crate) ntp_at_zero: u64,
     /// How long it waits for clients.
-    pub(crate) patience: Patience,
+    pub(crate) timeouts: Timeouts,
     /// Wakes the shard's thread.
     pub(crate) waker: Arc<Waker>,
 }
 
-impl Seat {
+impl ConnectionDefaults {
     /// The candidate that a packet came in on: the one it was addressed to, else the first of its
     /// family, because an announced address may be translated by NAT.
     pub(crate) fn local(
@@ -94,8 +94,8 @@ impl Seat {
         now: Instant,
     ) -> (Rtc, Arc<Keys>) {
         let mut config = Rtc::builder()
-            .set_crypto_provider(Arc::clone(&self.shared.crypto))
-            .set_dtls_cert(self.shared.certificate.clone())
+            .set_crypto_provider(Arc::clone(&self.crypto.crypto))
+            .set_dtls_cert(self.crypto.certificate.clone())
             .set_local_ice_credentials(ice(credentials))
             .set_ice_lite(true)
             .set_rtp_mode(true)

@@ -21,10 +21,10 @@ use str0m::{
 
 use super::{
     burst::Burst,
-    config::Seat,
+    config::ConnectionDefaults,
+    connection_quality::PathHistory,
     data::Channels,
-    downlink::{Downlink, Occupant},
-    health::Trace,
+    downlink::{Downlink, SectionTrack},
     keys::Keys,
     negotiation::Negotiation,
     uplink::{Binding, Uplink},
@@ -32,21 +32,21 @@ use super::{
 use crate::{
     api::{Pc, PeerConfig},
     clock::{Clock, Now},
-    counters::{Counters, Drop},
     error::Error,
+    metrics::{DropReason, ShardMetrics},
     sdp::Credentials,
     stun,
-    udp::{Outbox, Way},
+    udp::{FiveTuple, SendBuffer},
 };
 
 /// Deadlines of str0m served at once at most; it asks for the past when it has more to do.
 const SERVED_MAX: usize = 64;
 
 /// STUN requests kept while the client's answer is pending.
-const HELD_MAX: usize = 16;
+const EARLY_PACKETS_MAX: usize = 16;
 
 /// The longest STUN request that is kept; a browser's has about 100 bytes.
-const HELD_BYTES_MAX: usize = 512;
+const EARLY_BYTES_MAX: usize = 512;
 
 /// A client from which nothing came for so long by its path has left it.
 const PATH_LEFT_AFTER: Duration = Duration::from_millis(500);
@@ -57,15 +57,15 @@ const ERRORS_MAX: u32 = 64;
 /// Where a connection puts what comes out of it.
 pub(crate) struct Sink<'a> {
     pub(crate) now: Now,
-    pub(crate) outbox: &'a mut Outbox,
+    pub(crate) outbox: &'a mut SendBuffer,
     pub(crate) incoming: &'a mut Burst,
-    pub(crate) happenings: &'a mut Vec<(usize, Happening)>,
-    pub(crate) counters: &'a Counters,
+    pub(crate) events: &'a mut Vec<(usize, ConnectionEvent)>,
+    pub(crate) counters: &'a ShardMetrics,
 }
 
 /// An event from a connection to its shard.
 #[derive(Debug)]
-pub(crate) enum Happening {
+pub(crate) enum ConnectionEvent {
     /// It came up.
     Up,
     /// Its path was lost.
@@ -84,7 +84,7 @@ pub(crate) enum Happening {
 
 /// A packet that came before the answer that explains it.
 #[derive(Debug)]
-pub(crate) struct Held {
+pub(crate) struct EarlyPacket {
     pub(crate) tcp: bool,
     pub(crate) source: SocketAddr,
     pub(crate) local: SocketAddr,
@@ -108,7 +108,7 @@ pub(crate) struct Connection {
     pub(super) negotiation: Negotiation,
     /// A description of the client was taken.
     pub(super) answered: bool,
-    pub(super) held: Vec<Held>,
+    pub(super) early_packets: Vec<EarlyPacket>,
     pub(super) link: LinkState,
 }
 
@@ -121,11 +121,11 @@ pub(super) struct LinkState {
     /// Since when it is up or down.
     pub(super) since: Instant,
     /// Where media is sent: the source of the client's own authenticated packets.
-    pub(super) way: Option<Way>,
+    pub(super) route: Option<FiveTuple>,
     /// When anything last came from there.
-    way_heard_at: Instant,
+    route_heard_at: Instant,
     /// The path that the client chose last.
-    nominated: Option<Way>,
+    nominated: Option<FiveTuple>,
     /// ICE was restarted, and no check was answered since.
     pub(super) is_restarted: bool,
     heard_at: Instant,
@@ -139,7 +139,7 @@ pub(super) struct LinkState {
 
 impl Connection {
     pub(crate) fn new(
-        seat: &Seat,
+        seat: &ConnectionDefaults,
         slot: usize,
         owner: usize,
         pc: Pc,
@@ -167,13 +167,13 @@ impl Connection {
             channels: Channels::new(&seat.waker),
             negotiation: Negotiation::Stable,
             answered: false,
-            held: Vec::new(),
+            early_packets: Vec::new(),
             link: LinkState {
                 up: false,
                 is_known: false,
                 since: now.us,
-                way: None,
-                way_heard_at: now.us,
+                route: None,
+                route_heard_at: now.us,
                 nominated: None,
                 is_restarted: false,
                 heard_at: now.us,
@@ -186,7 +186,7 @@ impl Connection {
     }
 
     /// A description of the client was taken.
-    pub(super) fn described(&mut self, now: Instant) {
+    pub(super) fn on_remote_description(&mut self, now: Instant) {
         if !self.answered {
             self.answered = true;
             self.link.since = now;
@@ -210,9 +210,13 @@ impl Connection {
     }
 
     /// How the path is; `None` before the client described itself.
-    pub(crate) fn path(&self) -> Option<Trace> {
+    pub(crate) fn path(&self) -> Option<PathHistory> {
         let LinkState { is_known, since, heard_at, .. } = self.link;
-        let path = if is_known { Trace::Known { heard_at } } else { Trace::Connecting { since } };
+        let path = if is_known {
+            PathHistory::Known { heard_at }
+        } else {
+            PathHistory::Connecting { since }
+        };
         self.answered.then_some(path)
     }
 
@@ -232,7 +236,7 @@ impl Connection {
         tcp: bool,
         (source, local): (SocketAddr, SocketAddr),
         bytes: &[u8],
-        counters: &Counters,
+        counters: &ShardMetrics,
     ) -> bool {
         let early = match &self.negotiation {
             Negotiation::Offered { restart: Some(new), .. } => {
@@ -240,10 +244,10 @@ impl Connection {
             }
             Negotiation::Offered { restart: None, .. } | Negotiation::Stable => !self.answered,
         };
-        if early && self.held.len() < HELD_MAX && bytes.len() <= HELD_BYTES_MAX {
-            self.held.push(Held { tcp, source, local, bytes: bytes.into() });
+        if early && self.early_packets.len() < EARLY_PACKETS_MAX && bytes.len() <= EARLY_BYTES_MAX {
+            self.early_packets.push(EarlyPacket { tcp, source, local, bytes: bytes.into() });
         } else if early {
-            counters.drop_one(Drop::EarlyStun);
+            counters.drop_one(DropReason::EarlyStun);
         }
         early
     }
@@ -271,9 +275,9 @@ impl Connection {
         sink: &mut Sink<'_>,
     ) -> Result<(), Error> {
         self.link.heard_at = sink.now.us;
-        let way = Way { tcp, source: local, destination: source };
-        if self.link.way == Some(way) {
-            self.link.way_heard_at = sink.now.us;
+        let way = FiveTuple { tcp, source: local, destination: source };
+        if self.link.route == Some(way) {
+            self.link.route_heard_at = sink.now.us;
         }
         // RFC 7983 section 7.
         if matches!(bytes.first(), Some(128..=191)) {
@@ -285,7 +289,7 @@ impl Connection {
         }
         let proto = if tcp { Protocol::Tcp } else { Protocol::Udp };
         let Ok(receive) = Receive::new(proto, source, local, bytes) else {
-            sink.counters.drop_one(Drop::Malformed);
+            sink.counters.drop_one(DropReason::Malformed);
             return Ok(());
         };
         let result = self.rtc.handle_input(Input::Receive(sink.now.std, receive));
@@ -298,14 +302,14 @@ impl Connection {
     /// its next report, which can take seconds. Old ICE stacks nominate every path they try
     /// (aggressive nomination), so a path is accepted when nominated twice in a row. The client
     /// must also have left the old path: an eavesdropper can replay a request from elsewhere.
-    fn on_nomination(&mut self, way: Way, bytes: &[u8], now: Now) {
-        let has_left = now.us.since(self.link.way_heard_at) >= PATH_LEFT_AFTER;
-        let is_news = self.link.up && self.link.way != Some(way) && has_left;
+    fn on_nomination(&mut self, way: FiveTuple, bytes: &[u8], now: Now) {
+        let has_left = now.us.since(self.link.route_heard_at) >= PATH_LEFT_AFTER;
+        let is_news = self.link.up && self.link.route != Some(way) && has_left;
         if is_news && !self.accepts(way.tcp, (way.destination, way.source), bytes, now) {
             return;
         }
         if self.link.nominated.replace(way) == Some(way) && is_news {
-            self.link.way = Some(way);
+            self.link.route = Some(way);
         }
     }
 
@@ -347,7 +351,7 @@ impl Connection {
     fn survive(
         &mut self,
         result: Result<(), str0m::RtcError>,
-        counters: &Counters,
+        counters: &ShardMetrics,
     ) -> Result<(), Error> {
         match result {
             Ok(()) => {
@@ -359,7 +363,7 @@ impl Connection {
             }
             Err(error) => {
                 tracing::debug!(%error, "str0m rejected a packet");
-                counters.drop_one(Drop::Malformed);
+                counters.drop_one(DropReason::Malformed);
                 self.link.errors += 1;
                 Ok(())
             }
@@ -372,19 +376,19 @@ impl Connection {
             match self.rtc.poll_output() {
                 Ok(Output::Timeout(at)) => return Ok(at),
                 Ok(Output::Transmit(transmit)) => {
-                    let way = Way {
+                    let way = FiveTuple {
                         tcp: transmit.proto != Protocol::Udp,
                         source: transmit.source,
                         destination: transmit.destination,
                     };
                     // Until the client sends media, ours goes where the handshake goes.
                     if matches!(transmit.contents.first(), Some(20..=63)) {
-                        self.link.way.get_or_insert(way);
+                        self.link.route.get_or_insert(way);
                     }
                     // After a restart the former path may be gone, and a receive-only client sends
                     // little: the first answer to a check (RFC 8489 section 5) shows the new one.
                     if self.link.is_restarted && transmit.contents.starts_with(&[1, 1]) {
-                        (self.link.way, self.link.is_restarted) = (Some(way), false);
+                        (self.link.route, self.link.is_restarted) = (Some(way), false);
                     }
                     sink.outbox.push(way, &transmit.contents);
                 }
@@ -413,14 +417,14 @@ impl Connection {
             },
             Event::ChannelOpen(id, label) => {
                 self.channels.on_open(id, &label);
-                self.channels.go_on(&mut self.rtc, sink.now.us, sink.counters);
+                self.channels.flush(&mut self.rtc, sink.now.us, sink.counters);
             }
             Event::ChannelClose(id) => self.channels.on_close(id),
             Event::ChannelBufferedAmountLow(_) => {
-                self.channels.go_on(&mut self.rtc, sink.now.us, sink.counters);
+                self.channels.flush(&mut self.rtc, sink.now.us, sink.counters);
             }
             Event::ChannelData(data) => self.on_message(data, sink),
-            Event::Closed => sink.happenings.push((self.slot, Happening::Closed)),
+            Event::Closed => sink.events.push((self.slot, ConnectionEvent::Closed)),
             _ => {}
         }
     }
@@ -431,8 +435,8 @@ impl Connection {
         }
         (self.link.up, self.link.since) = (up, sink.now.us);
         self.link.is_known |= up;
-        let happening = if up { Happening::Up } else { Happening::Down };
-        sink.happenings.push((self.slot, happening));
+        let happening = if up { ConnectionEvent::Up } else { ConnectionEvent::Down };
+        sink.events.push((self.slot, happening));
     }
 
     /// Adds a candidate of the client.
@@ -463,7 +467,7 @@ impl Connection {
     }
 
     /// Puts a track into a section, see [`Downlink::assign`].
-    pub(crate) fn assign(&mut self, kind: MediaKind, occupant: Occupant, grow: bool) -> bool {
+    pub(crate) fn assign(&mut self, kind: MediaKind, occupant: SectionTrack, grow: bool) -> bool {
         self.downlink.assign(kind, occupant, grow)
     }
 

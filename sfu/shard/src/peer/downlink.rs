@@ -16,8 +16,8 @@ use sfu_rtp::{
 };
 use str0m::Rtc;
 
-use super::{burst::BurstPacket, extension, timeline::Timeline, uplink::codec_of};
-use crate::{api::Msid, counters::Drop, sdp};
+use super::{burst::BurstPacket, extension, stream_continuity::StreamContinuity, uplink::codec_of};
+use crate::{api::TrackNames, metrics::DropReason, sdp};
 
 /// Sections a shard's own offers may have at most; a client that watches more gets the rest when
 /// others end.
@@ -25,9 +25,9 @@ const SECTIONS_MAX: usize = 512;
 
 /// The track in a section, and its names.
 #[derive(Clone, Debug)]
-pub(crate) struct Occupant {
+pub(crate) struct SectionTrack {
     pub(crate) track: TrackKey,
-    pub(crate) msid: Msid,
+    pub(crate) msid: TrackNames,
     pub(crate) stereo: bool,
 }
 
@@ -38,23 +38,23 @@ pub(super) struct Section {
     pub(super) name: Mid,
     pub(super) kind: MediaKind,
     /// FEC payload type, if negotiated.
-    pub(super) parity: Option<u8>,
-    pub(super) occupant: Option<Occupant>,
+    pub(super) fec: Option<u8>,
+    pub(super) occupant: Option<SectionTrack>,
     /// The track that the last description named here.
-    pub(super) told: Option<TrackKey>,
+    pub(super) signalled: Option<TrackKey>,
     /// The client has taken the description that named it.
     live: bool,
     /// The client has closed it; the entry stays, because packets refer to sections by index.
     closed: bool,
-    wire: Option<Wire>,
+    wire: Option<SendParams>,
 }
 
 /// Send parameters of a section.
 #[derive(Debug)]
-struct Wire {
+struct SendParams {
     ssrc: Ssrc,
     payload_types: [Option<Types>; 6],
-    timeline: Timeline,
+    timeline: StreamContinuity,
 }
 
 /// Payload types of one codec.
@@ -70,12 +70,12 @@ struct Types {
 pub(super) struct Downlink {
     pub(super) sections: Vec<Section>,
     /// Tracks that get a new section with the shard's next offer.
-    pub(super) fresh: Vec<(MediaKind, Occupant)>,
+    pub(super) fresh: Vec<(MediaKind, SectionTrack)>,
 }
 
 impl Downlink {
     /// Puts a track into a free section; `grow` makes one with the next offer if none is free.
-    pub(super) fn assign(&mut self, kind: MediaKind, occupant: Occupant, grow: bool) -> bool {
+    pub(super) fn assign(&mut self, kind: MediaKind, occupant: SectionTrack, grow: bool) -> bool {
         let free = |s: &&mut Section| s.kind == kind && s.occupant.is_none() && !s.closed;
         if let Some(section) = self.sections.iter_mut().find(free) {
             section.occupant = Some(occupant);
@@ -106,7 +106,7 @@ impl Downlink {
     pub(super) fn ready(&self, track: TrackKey) -> Option<usize> {
         self.sections.iter().position(|section| {
             let here = section.occupant.as_ref().is_some_and(|occupant| occupant.track == track);
-            here && section.live && section.told == Some(track) && section.wire.is_some()
+            here && section.live && section.signalled == Some(track) && section.wire.is_some()
         })
     }
 
@@ -121,7 +121,7 @@ impl Downlink {
     /// Whether what a description should say differs from what the last one said.
     pub(super) fn is_stale(&self) -> bool {
         let wanted = |s: &Section| s.occupant.as_ref().map(|occupant| occupant.track);
-        !self.fresh.is_empty() || self.sections.iter().any(|s| wanted(s) != s.told)
+        !self.fresh.is_empty() || self.sections.iter().any(|s| wanted(s) != s.signalled)
     }
 
     pub(super) fn section(&self, name: Mid) -> Option<&Section> {
@@ -130,14 +130,14 @@ impl Downlink {
 
     /// Learns which sections the client's offer left for receiving; `lines` are of the shard's own
     /// answer. Returns tracks whose section is gone.
-    pub(super) fn adopt(&mut self, lines: &[sdp::Line]) -> Vec<TrackKey> {
-        let ours = |line: &&sdp::Line| line.direction == sdp::Direction::SendOnly;
+    pub(super) fn adopt(&mut self, lines: &[sdp::MediaLine]) -> Vec<TrackKey> {
+        let ours = |line: &&sdp::MediaLine| line.direction == sdp::Direction::SendOnly;
         let mut displaced = Vec::new();
         for section in &mut self.sections {
             section.closed = !lines.iter().filter(ours).any(|line| line.mid == section.name);
             if section.closed {
                 displaced.extend(section.occupant.take().map(|occupant| occupant.track));
-                (section.told, section.live) = (None, false);
+                (section.signalled, section.live) = (None, false);
             }
         }
         for line in lines.iter().filter(ours) {
@@ -153,15 +153,15 @@ impl Downlink {
         mid: str0m::media::Mid,
         name: Mid,
         kind: MediaKind,
-        occupant: Option<Occupant>,
+        occupant: Option<SectionTrack>,
     ) {
         self.sections.push(Section {
             mid,
             name,
             kind,
-            parity: None,
+            fec: None,
             occupant,
-            told: None,
+            signalled: None,
             live: false,
             closed: false,
             wire: None,
@@ -169,19 +169,19 @@ impl Downlink {
     }
 
     /// Reads from the client's SDP which sections accept FEC.
-    pub(super) fn learn_parity(&mut self, sdp: &str) {
-        let types = sdp::parity_types(sdp);
+    pub(super) fn learn_fec(&mut self, sdp: &str) {
+        let types = sdp::fec_types(sdp);
         for section in &mut self.sections {
-            section.parity = types.get(&section.name).copied();
+            section.fec = types.get(&section.name).copied();
         }
     }
 
     /// Marks the current track assignment as signalled to the client.
-    pub(super) fn mark_told(&mut self) {
+    pub(super) fn mark_signalled(&mut self) {
         for section in &mut self.sections {
             let named = section.occupant.as_ref().map(|occupant| occupant.track);
-            section.live &= section.told == named;
-            section.told = named;
+            section.live &= section.signalled == named;
+            section.signalled = named;
         }
     }
 
@@ -189,7 +189,7 @@ impl Downlink {
     /// does not connect its player again to a receiver that comes back under the SSRC it had.
     pub(super) fn renew(&self, rtc: &mut Rtc) {
         let renamed = |s: &&Section| {
-            s.wire.is_some() && s.occupant.as_ref().is_some_and(|o| s.told != Some(o.track))
+            s.wire.is_some() && s.occupant.as_ref().is_some_and(|o| s.signalled != Some(o.track))
         };
         for section in self.sections.iter().filter(renamed) {
             let mut direct = rtc.direct_api();
@@ -222,8 +222,8 @@ impl Downlink {
             match &mut section.wire {
                 Some(wire) if wire.ssrc == spec.ssrc => wire.payload_types = payload_types,
                 wire => {
-                    let (ssrc, timeline) = (spec.ssrc, Timeline::default());
-                    *wire = Some(Wire { ssrc, payload_types, timeline });
+                    let (ssrc, timeline) = (spec.ssrc, StreamContinuity::default());
+                    *wire = Some(SendParams { ssrc, payload_types, timeline });
                 }
             }
             session.outbound.open(id, spec);
@@ -238,22 +238,23 @@ impl Downlink {
         (section, forward): (usize, &Forward),
         source: &BurstPacket,
         out: &mut impl Datagrams,
-    ) -> Result<(), Drop> {
-        let id = stream_id(section).ok_or(Drop::NoSection)?;
-        let section = self.sections.get_mut(section).ok_or(Drop::NoSection)?;
-        let wire = section.wire.as_mut().ok_or(Drop::NoSection)?;
+    ) -> Result<(), DropReason> {
+        let id = stream_id(section).ok_or(DropReason::NoSection)?;
+        let section = self.sections.get_mut(section).ok_or(DropReason::NoSection)?;
+        let wire = section.wire.as_mut().ok_or(DropReason::NoSection)?;
         let codec = source.packet.codec;
         let types = wire.payload_types.get(index(codec)).copied().flatten();
-        let types = types.ok_or(Drop::NoSection)?;
+        let types = types.ok_or(DropReason::NoSection)?;
         let at = source.packet.arrived_at;
         let numbers = (forward.seq, forward.time);
         let mapped = wire.timeline.map(forward.slot, numbers, at, codec.clock_hz());
-        let (seq, time) = mapped.ok_or(Drop::Rewrite)?;
+        let (seq, time) = mapped.ok_or(DropReason::Rewrite)?;
         let patch = match forward.rewrite {
             Rewrite::None => Patch::NONE,
-            Rewrite::Descriptor { picture_id, tl0, key_index } => {
-                source.places.patch(picture_id, tl0, key_index).ok_or(Drop::Rewrite)?
-            }
+            Rewrite::Descriptor { picture_id, tl0, key_index } => source
+                .descriptor_fields
+                .patch(picture_id, tl0, key_index)
+                .ok_or(DropReason::Rewrite)?,
         };
         let packet = Packet {
             payload_type: types.media,
@@ -269,13 +270,13 @@ impl Downlink {
             patch,
         };
         session.send(now, id, &packet, out).map_err(|unsent| match unsent {
-            SendError::NoStream | SendError::Sealing => Drop::NoSection,
-            SendError::QueueFull => Drop::PathFull,
+            SendError::NoStream | SendError::Sealing => DropReason::NoSection,
+            SendError::QueueFull => DropReason::PathFull,
         })
     }
 
     /// Which track a key frame request on a stream is for.
-    pub(super) fn occupant_of(&self, stream: StreamId) -> Option<TrackKey> {
+    pub(super) fn track_of(&self, stream: StreamId) -> Option<TrackKey> {
         let section = self.sections.get(usize::from(stream.0))?;
         section.occupant.as_ref().map(|occupant| occupant.track)
     }
@@ -297,13 +298,13 @@ fn stream_id(section: usize) -> Option<StreamId> {
 
 /// Send parameters of a section's stream, if it can send.
 fn spec(rtc: &mut Rtc, section: &Section) -> Option<Spec> {
-    let ids = extension::agreed(rtc.media(section.mid)?.remote_extmap());
+    let ids = extension::negotiated(rtc.media(section.mid)?.remote_extmap());
     let mut direct = rtc.direct_api();
     let stream = direct.stream_tx_by_mid(section.mid, None)?;
     let ssrc = Ssrc(*stream.ssrc());
     let rtx = stream.rtx().map(|ssrc| Ssrc(*ssrc));
-    let of = |payload_type| FecConfig { ssrc: sdp::parity_source(ssrc), payload_type };
-    let fec = section.parity.filter(|_| rtx.is_some()).map(of);
+    let of = |payload_type| FecConfig { ssrc: sdp::fec_ssrc(ssrc), payload_type };
+    let fec = section.fec.filter(|_| rtx.is_some()).map(of);
     Some(Spec { ssrc, rtx, fec, kind: section.kind, mid: section.name, ids })
 }
 

@@ -19,9 +19,9 @@ const ID_MAX: u8 = 14;
 
 /// str0m writes and reads no packets; it only names the extension in descriptions.
 #[derive(Debug)]
-struct Named;
+struct SdpOnlyExtension;
 
-impl ExtensionSerializer for Named {
+impl ExtensionSerializer for SdpOnlyExtension {
     fn write_to(&self, _: &mut [u8], _: &ExtensionValues) -> usize {
         0
     }
@@ -49,13 +49,13 @@ pub(super) fn map() -> ExtensionMap {
     map.set(6, Extension::PlayoutDelay);
     map.set(10, Extension::RtpStreamId);
     map.set(11, Extension::RepairedRtpStreamId);
-    map.set(12, Extension::with_serializer(DEPENDENCY_DESCRIPTOR, Named));
+    map.set(12, Extension::with_serializer(DEPENDENCY_DESCRIPTOR, SdpOnlyExtension));
     map.set(13, Extension::VideoOrientation);
     map
 }
 
 /// The ids that a section's negotiation has settled.
-pub(super) fn agreed(map: &ExtensionMap) -> ExtensionIds {
+pub(super) fn negotiated(map: &ExtensionMap) -> ExtensionIds {
     let mut ids = ExtensionIds::default();
     for id in 1..=ID_MAX {
         let Some(extension) = map.lookup(id) else { continue };
@@ -100,7 +100,7 @@ pub(super) const fn joined(a: ExtensionIds, b: ExtensionIds) -> ExtensionIds {
 /// is the whole track (layers of AV1 within a stream); with simulcast the numbers would jump back
 /// when the encoding changes. VP9 says the same in its payload descriptor, which is still true when
 /// layers are left out.
-pub(super) fn carried(codec: Codec, values: &Extensions<'_>) -> ForwardedExtensions {
+pub(super) fn forwarded(codec: Codec, values: &Extensions<'_>) -> ForwardedExtensions {
     let dependency_descriptor = match codec {
         Codec::Av1 => values.dependency_descriptor.map(Arc::from),
         Codec::Opus | Codec::OpusRed | Codec::Vp8 | Codec::Vp9 | Codec::H264 => None,

@@ -7,7 +7,7 @@
 use std::time::{Duration, Instant};
 
 /// Between copies.
-const AGAIN_AFTER: Duration = Duration::from_millis(100);
+const RETRANSMIT_AFTER: Duration = Duration::from_millis(100);
 /// Copies for clients that never send data over DTLS.
 const COPIES_MAX: u32 = 20;
 /// `ChangeCipherSpec` and `Finished`, if each has a packet of its own. Clients that ask again make
@@ -33,7 +33,7 @@ pub(super) struct FinalFlight {
 impl FinalFlight {
     /// The handshake is over for us; its last packets leave now.
     pub(super) fn begin(&mut self, now: Instant) {
-        (self.copies_left, self.again_at) = (COPIES_MAX, Some(now + AGAIN_AFTER));
+        (self.copies_left, self.again_at) = (COPIES_MAX, Some(now + RETRANSMIT_AFTER));
     }
 
     /// A record leaves.
@@ -61,7 +61,7 @@ impl FinalFlight {
             return;
         }
         self.copies_left -= 1;
-        (self.next, self.again_at) = (0, Some(now + AGAIN_AFTER));
+        (self.next, self.again_at) = (0, Some(now + RETRANSMIT_AFTER));
     }
 
     /// When [`Self::on_time`] is to be called.

@@ -11,17 +11,17 @@ use sfu_rtp::{
 
 use super::{
     burst::BurstPacket,
-    connection::{Connection, Happening, Sink},
-    uplink::{Sources, Unplaced},
+    connection::{Connection, ConnectionEvent, Sink},
+    uplink::{RouteError, UplinkResolver},
 };
 use crate::{
-    counters::Drop,
     error::Error,
-    udp::{Outbox, Way},
+    metrics::DropReason,
+    udp::{FiveTuple, SendBuffer},
 };
 
 impl Connection {
-    pub(super) fn on_media(&mut self, way: Way, bytes: &mut [u8], sink: &mut Sink<'_>) {
+    pub(super) fn on_media(&mut self, way: FiveTuple, bytes: &mut [u8], sink: &mut Sink<'_>) {
         let now = sink.now.us;
         let taken = if session::is_rtcp(bytes) {
             self.session.handle_rtcp(now, bytes)
@@ -33,10 +33,10 @@ impl Connection {
             // Packets that are retransmitted may come more than once. They are not opened, and so
             // prove nothing of where they come from.
             Err(ReceiveError::Duplicate | ReceiveError::Late) => {
-                return sink.counters.drop_one(Drop::Repeated);
+                return sink.counters.drop_one(DropReason::Repeated);
             }
             Err(ReceiveError::Unroutable | ReceiveError::Superseded) => {
-                sink.counters.drop_one(Drop::UnknownEncoding);
+                sink.counters.drop_one(DropReason::UnknownEncoding);
             }
             Err(
                 ReceiveError::NoKeys
@@ -44,7 +44,7 @@ impl Connection {
                 | ReceiveError::Srtp(_)
                 | ReceiveError::Jumped,
             ) => {
-                return sink.counters.drop_one(Drop::Unsealed);
+                return sink.counters.drop_one(DropReason::Unsealed);
             }
         }
         if !self.link.up {
@@ -53,7 +53,7 @@ impl Connection {
             // these stop, too.
             self.link.since = now;
         }
-        self.link.way = Some(way);
+        self.link.route = Some(way);
         self.on_session(sink);
     }
 
@@ -66,23 +66,23 @@ impl Connection {
         let mut take = |media: MediaPacket<'_>| {
             let to = match uplink.target(media.encoding) {
                 Ok(to) => to,
-                Err(Unplaced::Unbound) => return counters.drop_one(Drop::UnboundMid),
-                Err(Unplaced::Unknown) => return counters.drop_one(Drop::UnknownEncoding),
+                Err(RouteError::Unbound) => return counters.drop_one(DropReason::UnboundMid),
+                Err(RouteError::Unknown) => return counters.drop_one(DropReason::UnknownEncoding),
             };
             let Some(codec) = uplink.codec(media.payload_type) else {
-                return counters.drop_one(Drop::UnknownEncoding);
+                return counters.drop_one(DropReason::UnknownEncoding);
             };
             counters.rtp_in.add(1, media.payload.len() as u64);
             incoming.push(BurstPacket::read(to, codec, now, &media, &mut templates));
         };
-        let taken = self.session.handle_rtp(now, bytes, &mut Sources(uplink), &mut take);
+        let taken = self.session.handle_rtp(now, bytes, &mut UplinkResolver(uplink), &mut take);
         self.uplink.templates = templates;
         taken?;
         for packet in sink.incoming.packets.iter().skip(before) {
             let (track, quality) = (packet.track, packet.quality);
             if self.uplink.starts(track, quality) {
-                let started = Happening::Started(track, quality, packet.packet.codec);
-                sink.happenings.push((self.slot, started));
+                let started = ConnectionEvent::Started(track, quality, packet.packet.codec);
+                sink.events.push((self.slot, started));
             }
         }
         Ok(())
@@ -94,12 +94,12 @@ impl Connection {
             match event {
                 session::Event::Keyframe(stream) => {
                     sink.counters.feedback.plis_in.add(1);
-                    if let Some(track) = self.downlink.occupant_of(stream) {
-                        sink.happenings.push((self.slot, Happening::Keyframe(track)));
+                    if let Some(track) = self.downlink.track_of(stream) {
+                        sink.events.push((self.slot, ConnectionEvent::Keyframe(track)));
                     }
                 }
                 session::Event::Estimate(rate) => {
-                    sink.happenings.push((self.slot, Happening::Estimate(rate)));
+                    sink.events.push((self.slot, ConnectionEvent::Estimate(rate)));
                 }
             }
         }
@@ -109,7 +109,7 @@ impl Connection {
     /// Sends the media that is due.
     pub(crate) fn flush_media(&mut self, sink: &mut Sink<'_>) {
         let is_due = self.session.due_at(sink.now.us).is_some_and(|at| at <= sink.now.us);
-        if let Some(way) = self.link.way.filter(|_| is_due) {
+        if let Some(way) = self.link.route.filter(|_| is_due) {
             self.session.handle_timeout(sink.now.us, &mut sink.outbox.towards(way));
         }
         self.on_session(sink);
@@ -122,9 +122,9 @@ impl Connection {
         now: Instant,
         to: (usize, &Forward),
         source: &BurstPacket,
-        outbox: &mut Outbox,
-    ) -> Result<(), Drop> {
-        let way = self.link.way.ok_or(Drop::NoSection)?;
+        outbox: &mut SendBuffer,
+    ) -> Result<(), DropReason> {
+        let way = self.link.route.ok_or(DropReason::NoSection)?;
         self.downlink.write(&mut self.session, now, to, source, &mut outbox.towards(way))
     }
 
@@ -150,7 +150,7 @@ impl Connection {
     }
 
     /// Sets the estimator's target rates.
-    pub(crate) fn aim(&mut self, minimum: Bitrate, desired: Bitrate, sink: &mut Sink<'_>) {
+    pub(crate) fn target_rates(&mut self, minimum: Bitrate, desired: Bitrate, sink: &mut Sink<'_>) {
         self.session.target_rates(minimum, desired);
         self.flush_media(sink);
     }

@@ -4,21 +4,21 @@ use proto::{time::Instant, unit::Bitrate};
 use str0m::channel::ChannelData;
 
 use super::{
-    connection::{Connection, Happening, Sink},
-    data::{Intake, Payload},
+    connection::{Connection, ConnectionEvent, Sink},
+    data::{Payload, ReceiveQueue},
 };
 use crate::{
-    counters::{Counters, Drop},
     error::Error,
+    metrics::{DropReason, ShardMetrics},
 };
 
 impl Connection {
     pub(super) fn on_message(&mut self, data: ChannelData, sink: &mut Sink<'_>) {
         let Some(delivery) = self.channels.delivery(data.id) else {
-            return sink.counters.drop_one(Drop::Data);
+            return sink.counters.drop_one(DropReason::Data);
         };
         self.channels.intake.push(sink.now.us, (delivery, data.data.into()), sink.counters);
-        sink.happenings.push((self.slot, Happening::Message));
+        sink.events.push((self.slot, ConnectionEvent::Message));
     }
 
     /// Sends a reliable message, as soon as the client takes it.
@@ -29,7 +29,7 @@ impl Connection {
         sink: &mut Sink<'_>,
     ) -> Result<(), Error> {
         self.channels.queue(sink.now.us, (payload, may_miss), sink.counters);
-        self.channels.go_on(&mut self.rtc, sink.now.us, sink.counters);
+        self.channels.flush(&mut self.rtc, sink.now.us, sink.counters);
         self.flush(sink)
     }
 
@@ -44,24 +44,24 @@ impl Connection {
     }
 
     /// What the client has sent and the node has not taken yet.
-    pub(crate) fn intake(&mut self) -> &mut Intake {
+    pub(crate) fn intake(&mut self) -> &mut ReceiveQueue {
         &mut self.channels.intake
     }
 
     /// Applies backpressure while the client's receivers are behind. Returns whether it waits for a
     /// window update.
-    pub(crate) fn hold_back(&mut self, now: Instant) -> bool {
+    pub(crate) fn apply_backpressure(&mut self, now: Instant) -> bool {
         let is_full = self.channels.intake.is_full(now);
         self.keys.acks().shut(is_full)
     }
 
     /// Checks whether the client is below the minimum data rate.
-    pub(crate) fn judge_receiver(
+    pub(crate) fn check_slow_receiver(
         &mut self,
         now: Instant,
         waited_for: Bitrate,
-        counters: &Counters,
+        counters: &ShardMetrics,
     ) {
-        self.channels.judge(&mut self.rtc, (now, waited_for), counters);
+        self.channels.check_slow(&mut self.rtc, (now, waited_for), counters);
     }
 }

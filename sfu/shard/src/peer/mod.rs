@@ -4,24 +4,24 @@
 mod burst;
 mod config;
 mod connection;
+mod connection_quality;
 mod data;
 mod downlink;
 mod extension;
 mod final_flight;
-mod health;
 mod keys;
 mod media;
 mod messages;
 mod negotiation;
-mod timeline;
+mod stream_continuity;
 mod uplink;
 
 pub(crate) use burst::{Burst, BurstPacket};
-pub(crate) use config::{Seat, Shared};
-pub(crate) use connection::{Connection, Happening, Sink};
+pub(crate) use config::{ConnectionDefaults, ProcessCrypto};
+pub(crate) use connection::{Connection, ConnectionEvent, Sink};
+pub(crate) use connection_quality::QualityMeter;
 pub(crate) use data::Payload;
-pub(crate) use downlink::Occupant;
-pub(crate) use health::Meter;
+pub(crate) use downlink::SectionTrack;
 use proto::{
     id::{PeerId, TrackKey},
     media::{Codec, MediaKind, ViewSettings},
@@ -31,7 +31,7 @@ use proto::{
 use sfu_core::input::SlotId;
 pub(crate) use uplink::Binding;
 
-use crate::api::{Msid, PeerConfig, PeerMode};
+use crate::api::{PeerConfig, PeerMode, TrackNames};
 
 /// Tracks one peer may receive at most.
 pub(crate) const SUBSCRIPTIONS_MAX: usize = 512;
@@ -50,14 +50,14 @@ pub(crate) struct Peer {
     pub(crate) subscriber: Option<usize>,
     pub(crate) subscriptions: Vec<Subscription>,
     /// Sections requested and not offered yet: audio, video.
-    pub(crate) asked: (u32, u32),
+    pub(crate) sections_requested: (u32, u32),
     /// The client was asked to offer again and has not yet.
-    pub(crate) reoffer_asked: bool,
+    pub(crate) reoffer_requested: bool,
     /// It is listed among the peers whose descriptions may have to be renewed.
     pub(crate) stale: bool,
     /// The shard's next offer restarts ICE.
     pub(crate) restart: bool,
-    pub(crate) meter: Meter,
+    pub(crate) meter: QualityMeter,
     /// Its bandwidth estimate.
     pub(crate) estimate: Option<Bitrate>,
     /// Until when the estimate is not trusted below the start rate; `None` before it is connected.
@@ -74,22 +74,22 @@ pub(crate) struct Subscription {
     pub(crate) track: TrackKey,
     pub(crate) kind: MediaKind,
     pub(crate) stereo: bool,
-    pub(crate) msid: Msid,
+    pub(crate) msid: TrackNames,
     pub(crate) view: ViewSettings,
-    pub(crate) place: Place,
+    pub(crate) state: SubscriptionState,
     /// The codec that the client was found to lack.
     pub(crate) lacks: Option<Codec>,
 }
 
 /// Negotiation state of a subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum SubscriptionState {
     /// No section for it yet.
     Waiting,
     /// It has a section, which the client does not know yet.
     Assigned,
     /// The client knows; packets flow on this slot.
-    Live(SlotId),
+    Active(SlotId),
 }
 
 impl Peer {

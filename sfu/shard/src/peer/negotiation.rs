@@ -11,10 +11,10 @@ use str0m::{
 };
 
 use super::{
-    config::{Seat, ice},
-    connection::{Connection, Held, Sink},
+    config::{ConnectionDefaults, ice},
+    connection::{Connection, EarlyPacket, Sink},
     data,
-    downlink::Occupant,
+    downlink::SectionTrack,
 };
 use crate::{
     api::Section,
@@ -23,10 +23,10 @@ use crate::{
 };
 
 /// The payload type of FEC in the shard's offers; none of [`super::config`] has it.
-const PARITY_TYPE: u8 = 118;
+const FEC_PAYLOAD_TYPE: u8 = 118;
 
 /// A description of the shard and what its sections carry.
-pub(crate) struct Described {
+pub(crate) struct LocalDescription {
     pub(crate) sdp: String,
     pub(crate) sections: Vec<Section>,
     /// Tracks that lost their section.
@@ -56,11 +56,11 @@ impl Connection {
     /// section's codec in `wished` comes first.
     pub(crate) fn accept_offer(
         &mut self,
-        seat: &Seat,
+        seat: &ConnectionDefaults,
         (sdp, wished): (&str, &[(Mid, Codec)]),
-        waiting: &mut Vec<(MediaKind, Occupant)>,
+        waiting: &mut Vec<(MediaKind, SectionTrack)>,
         now: Instant,
-    ) -> Result<Described, Error> {
+    ) -> Result<LocalDescription, Error> {
         check_size(sdp)?;
         let offer = SdpOffer::from_sdp_string(sdp).map_err(Error::Description)?;
         waiting.retain(|(kind, occupant)| !self.downlink.assign(*kind, occupant.clone(), false));
@@ -72,23 +72,23 @@ impl Connection {
         }
         let lines = sdp::lines(&text);
         let displaced = self.downlink.adopt(&lines);
-        self.downlink.learn_parity(sdp);
+        self.downlink.learn_fec(sdp);
         waiting.retain(|(kind, occupant)| !self.downlink.assign(*kind, occupant.clone(), false));
-        self.described(now);
+        self.on_remote_description(now);
         let (payload_types, ids) = self.uplink.renew(&self.rtc, &lines, sdp);
         self.session.inbound.set_negotiated(payload_types, ids);
-        self.downlink.mark_told();
+        self.downlink.mark_signalled();
         self.downlink.wire(&mut self.rtc, &mut self.session);
         let mut preferred = sdp::preferred(sdp, wished);
         let sdp = sdp::rewrite(&text, |line| {
             let first = preferred.remove(&line.mid).filter(|_| line.direction.receives());
             Edit { first: first.unwrap_or_default(), ..self.edit(line, Outbound::Nothing) }
         });
-        Ok(Described { sections: self.sections(&lines), sdp, displaced })
+        Ok(LocalDescription { sections: self.sections(&lines), sdp, displaced })
     }
 
     /// A restart by the client made str0m choose credentials; ours name the owner. Returns str0m's.
-    fn reroute(&mut self, seat: &Seat) -> Option<Credentials> {
+    fn reroute(&mut self, seat: &ConnectionDefaults) -> Option<Credentials> {
         let chosen = self.rtc.direct_api().local_ice_credentials();
         if chosen.ufrag == self.credentials.ufrag {
             return None;
@@ -103,10 +103,10 @@ impl Connection {
     /// Makes the shard's offer, when there is something to offer and no offer is outstanding.
     pub(crate) fn make_offer(
         &mut self,
-        seat: &Seat,
+        seat: &ConnectionDefaults,
         data: bool,
         restart: bool,
-    ) -> Option<Described> {
+    ) -> Option<LocalDescription> {
         if self.is_offering() {
             return None;
         }
@@ -122,7 +122,7 @@ impl Connection {
         }
         for section in &self.downlink.sections {
             let wanted = section.occupant.as_ref().map(|occupant| occupant.track);
-            if wanted == section.told {
+            if wanted == section.signalled {
                 continue;
             }
             // Off and on again makes str0m offer even when only the names change.
@@ -154,13 +154,13 @@ impl Connection {
             new
         });
         self.negotiation = Negotiation::Offered { pending, restart };
-        self.downlink.mark_told();
+        self.downlink.mark_signalled();
         let lines = sdp::lines(&text);
         let sdp = sdp::rewrite(&text, |line| Edit {
-            parity: (line.kind == MediaKind::Video).then_some(PARITY_TYPE),
+            fec: (line.kind == MediaKind::Video).then_some(FEC_PAYLOAD_TYPE),
             ..self.edit(line, Outbound::Keep)
         });
-        Some(Described { sections: self.sections(&lines), sdp, displaced: Vec::new() })
+        Some(LocalDescription { sections: self.sections(&lines), sdp, displaced: Vec::new() })
     }
 
     /// Takes the client's answer; returns the requests that came too early for it, to be read
@@ -170,7 +170,7 @@ impl Connection {
         sdp: &str,
         now: Instant,
         sink: &mut Sink<'_>,
-    ) -> Result<Vec<Held>, Error> {
+    ) -> Result<Vec<EarlyPacket>, Error> {
         check_size(sdp)?;
         let answer = SdpAnswer::from_sdp_string(sdp).map_err(Error::Description)?;
         let state = std::mem::replace(&mut self.negotiation, Negotiation::Stable);
@@ -181,11 +181,11 @@ impl Connection {
             self.credentials = new;
             self.link.is_restarted = true;
         }
-        self.described(now);
-        self.downlink.learn_parity(sdp);
+        self.on_remote_description(now);
+        self.downlink.learn_fec(sdp);
         self.downlink.wire(&mut self.rtc, &mut self.session);
         self.flush(sink)?;
-        Ok(std::mem::take(&mut self.held))
+        Ok(std::mem::take(&mut self.early_packets))
     }
 
     /// Whether the shard's offer has not been answered yet.
@@ -200,11 +200,11 @@ impl Connection {
 
     /// What is written into a section of the shard's description; `free` into one that carries
     /// nothing.
-    fn edit(&self, line: &sdp::Line, free: Outbound) -> Edit<'static> {
+    fn edit(&self, line: &sdp::MediaLine, free: Outbound) -> Edit<'static> {
         let occupant = self.downlink.section(line.mid).and_then(|s| s.occupant.as_ref());
         let mut edit = Edit { sound_nack: true, ..Edit::default() };
         if line.direction.sends() {
-            edit.parity = self.downlink.section(line.mid).and_then(|section| section.parity);
+            edit.fec = self.downlink.section(line.mid).and_then(|section| section.fec);
             edit.outbound = occupant.map_or(free, |occupant| {
                 Outbound::Named(occupant.msid.stream.to_string(), occupant.msid.track.to_string())
             });
@@ -213,7 +213,7 @@ impl Connection {
             }
         }
         if line.direction.receives() && line.kind == MediaKind::Video {
-            edit.parity = self.uplink.parity(line.mid);
+            edit.fec = self.uplink.fec_type(line.mid);
         }
         if line.direction.receives() && line.kind == MediaKind::Audio {
             let binding = self.uplink.bindings.iter().find(|binding| binding.mid == line.mid);
@@ -228,8 +228,8 @@ impl Connection {
         edit
     }
 
-    fn sections(&self, lines: &[sdp::Line]) -> Vec<Section> {
-        let outbound = |line: &sdp::Line| {
+    fn sections(&self, lines: &[sdp::MediaLine]) -> Vec<Section> {
+        let outbound = |line: &sdp::MediaLine| {
             let section = self.downlink.section(line.mid).filter(|_| line.direction.sends())?;
             section.occupant.as_ref().map(|occupant| (occupant.track, occupant.msid.clone()))
         };

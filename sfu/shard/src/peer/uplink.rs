@@ -44,7 +44,7 @@ struct Section {
 
 /// Why a packet cannot be routed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Unplaced {
+pub(super) enum RouteError {
     /// Its section carries no published track.
     Unbound,
     /// Its rid or codec is not known.
@@ -57,13 +57,13 @@ pub(super) struct Uplink {
     sections: Vec<Section>,
     pub(super) bindings: Vec<Binding>,
     /// Sources that the client's description names.
-    sources: Vec<sdp::Source>,
+    sources: Vec<sdp::SsrcLine>,
     /// The track and quality of each encoding, by its id.
-    targets: Vec<Result<(TrackKey, Quality), Unplaced>>,
+    targets: Vec<Result<(TrackKey, Quality), RouteError>>,
     started: Vec<(TrackKey, Quality)>,
     codecs: [Option<Codec>; 128],
     /// FEC payload type of each video section in which the client sends FEC.
-    parity: BTreeMap<Mid, u8>,
+    fec_type: BTreeMap<Mid, u8>,
     /// What the layers of streams of AV1 are.
     pub(super) templates: BTreeMap<EncodingId, Templates>,
 }
@@ -77,7 +77,7 @@ impl Default for Uplink {
             targets: Vec::new(),
             started: Vec::new(),
             codecs: [None; 128],
-            parity: BTreeMap::new(),
+            fec_type: BTreeMap::new(),
             templates: BTreeMap::new(),
         }
     }
@@ -89,7 +89,7 @@ impl Uplink {
     pub(super) fn renew(
         &mut self,
         rtc: &Rtc,
-        lines: &[sdp::Line],
+        lines: &[sdp::MediaLine],
         offer: &str,
     ) -> (PayloadTypes, ExtensionIds) {
         self.sections.clear();
@@ -107,18 +107,18 @@ impl Uplink {
             sdp::sort_rids(&mut rids);
             // One map serves all sections that are bundled (RFC 8843 section 9): each adds what it
             // has.
-            ids = extension::joined(ids, extension::agreed(media.remote_extmap()));
+            ids = extension::joined(ids, extension::negotiated(media.remote_extmap()));
             self.sections.push(Section { index, name: line.mid, kind: line.kind, rids });
         }
         self.retarget();
-        self.parity = sdp::parity_types(offer);
-        self.parity.retain(|mid, _| self.sections.iter().any(|section| section.name == *mid));
-        (self.payload_types(rtc, &sdp::resent_types(offer)), ids)
+        self.fec_type = sdp::fec_types(offer);
+        self.fec_type.retain(|mid, _| self.sections.iter().any(|section| section.name == *mid));
+        (self.payload_types(rtc, &sdp::nack_types(offer)), ids)
     }
 
     /// FEC payload type of a video section, if the client sends FEC.
-    pub(super) fn parity(&self, mid: Mid) -> Option<u8> {
-        self.parity.get(&mid).copied()
+    pub(super) fn fec_type(&self, mid: Mid) -> Option<u8> {
+        self.fec_type.get(&mid).copied()
     }
 
     /// The payload type table; `resent` are the types with signalled NACK support.
@@ -148,7 +148,7 @@ impl Uplink {
                 }
             }
         }
-        for pt in self.parity.values() {
+        for pt in self.fec_type.values() {
             types.set(*pt, Payload::Fec);
             if let Some(place) = self.codecs.get_mut(usize::from(*pt)) {
                 *place = None;
@@ -174,7 +174,7 @@ impl Uplink {
     /// Recomputes the track and quality of each encoding.
     fn retarget(&mut self) {
         let len = self.sections.iter().map(|section| section.index + 1).max().unwrap_or(0);
-        self.targets = vec![Err(Unplaced::Unbound); len * ENCODINGS_EACH];
+        self.targets = vec![Err(RouteError::Unbound); len * ENCODINGS_EACH];
         for section in &self.sections {
             let Some(binding) = self.bindings.iter().find(|b| b.mid == section.name) else {
                 continue;
@@ -182,7 +182,7 @@ impl Uplink {
             for place in 0..section.rids.len().clamp(1, ENCODINGS_EACH) {
                 let announced = binding.announced.get(place).copied();
                 let quality = announced.or_else(|| Quality::ALL.get(place).copied());
-                let target = quality.map(|q| (binding.track, q)).ok_or(Unplaced::Unknown);
+                let target = quality.map(|q| (binding.track, q)).ok_or(RouteError::Unknown);
                 if let Some(known) = self.targets.get_mut(section.index * ENCODINGS_EACH + place) {
                     *known = target;
                 }
@@ -191,8 +191,8 @@ impl Uplink {
     }
 
     /// The track and quality of an encoding.
-    pub(super) fn target(&self, encoding: EncodingId) -> Result<(TrackKey, Quality), Unplaced> {
-        self.targets.get(usize::from(encoding.0)).copied().unwrap_or(Err(Unplaced::Unknown))
+    pub(super) fn target(&self, encoding: EncodingId) -> Result<(TrackKey, Quality), RouteError> {
+        self.targets.get(usize::from(encoding.0)).copied().unwrap_or(Err(RouteError::Unknown))
     }
 
     /// The encoding of a track and quality, if the client has a section for it.
@@ -252,9 +252,9 @@ impl Uplink {
 }
 
 /// Resolves SSRCs for the RTP engine while it handles packets.
-pub(super) struct Sources<'a>(pub(super) &'a Uplink);
+pub(super) struct UplinkResolver<'a>(pub(super) &'a Uplink);
 
-impl SsrcResolver for Sources<'_> {
+impl SsrcResolver for UplinkResolver<'_> {
     fn resolve(
         &mut self,
         ssrc: Ssrc,

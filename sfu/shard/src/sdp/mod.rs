@@ -53,7 +53,7 @@ impl Direction {
 
 /// One audio or video media section (`m=` line).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct MediaLine {
     /// The media section's id.
     pub mid: Mid,
     /// Audio or video.
@@ -64,16 +64,16 @@ pub struct Line {
 
 /// Lists the sections of audio and video, in order. Sections without a usable mid are left out.
 #[must_use]
-pub fn lines(sdp: &str) -> Vec<Line> {
+pub fn lines(sdp: &str) -> Vec<MediaLine> {
     sections(sdp).filter_map(line).collect()
 }
 
-fn line(section: &str) -> Option<Line> {
+fn line(section: &str) -> Option<MediaLine> {
     let kind = kind(section)?;
     let mid = Mid::new(attribute(section, "a=mid:")?)?;
     let direction = section.lines().find_map(Direction::parse).unwrap_or(Direction::SendRecv);
     let direction = if is_refused(section) { Direction::Inactive } else { direction };
-    Some(Line { mid, kind, direction })
+    Some(MediaLine { mid, kind, direction })
 }
 
 /// Port 0 refuses a section (RFC 3264 section 6), whatever direction stands in it, unless it only
@@ -118,7 +118,7 @@ fn sections(sdp: &str) -> impl Iterator<Item = &str> {
 
 /// A source that a description names (RFC 5576 section 4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Source {
+pub struct SsrcLine {
     /// The media section's id.
     pub mid: Mid,
     /// The SSRC.
@@ -132,16 +132,16 @@ const SOURCES_MAX: usize = 1024;
 
 /// Lists the sources of all sections of audio and video.
 #[must_use]
-pub fn sources(sdp: &str) -> Vec<Source> {
-    let mut sources: Vec<Source> = Vec::new();
+pub fn sources(sdp: &str) -> Vec<SsrcLine> {
+    let mut sources: Vec<SsrcLine> = Vec::new();
     for section in sections(sdp) {
-        let Some(Line { mid, .. }) = line(section) else { continue };
+        let Some(MediaLine { mid, .. }) = line(section) else { continue };
         let mut add = |number: &str, is_repair| {
             let Ok(ssrc) = number.parse().map(Ssrc) else { return };
             if let Some(source) = sources.iter_mut().find(|source| source.ssrc == ssrc) {
                 source.is_repair |= is_repair;
             } else if sources.len() < SOURCES_MAX {
-                sources.push(Source { mid, ssrc, is_repair });
+                sources.push(SsrcLine { mid, ssrc, is_repair });
             }
         };
         for line in section.lines() {
@@ -162,7 +162,7 @@ pub fn preferred<'a>(sdp: &'a str, wished: &[(Mid, Codec)]) -> BTreeMap<Mid, Vec
     let wished: BTreeMap<Mid, Codec> = wished.iter().copied().collect();
     let mut preferred = BTreeMap::new();
     for section in sections(sdp) {
-        let Some(Line { mid, kind: MediaKind::Video, .. }) = line(section) else { continue };
+        let Some(MediaLine { mid, kind: MediaKind::Video, .. }) = line(section) else { continue };
         let media = section.lines().next().unwrap_or_default();
         let mut types: Vec<&str> = media.split(' ').skip(3).collect();
         if let Some(codec) = wished.get(&mid) {
@@ -183,22 +183,22 @@ pub fn preferred<'a>(sdp: &'a str, wished: &[(Mid, Codec)]) -> BTreeMap<Mid, Vec
 
 /// FlexFEC as browsers implement it (draft-ietf-payload-flexible-fec-scheme-03), and its one
 /// parameter: the repair window in microseconds.
-const PARITY: &str = "flexfec-03/90000";
-const PARITY_WINDOW: &str = "repair-window=10000000";
+const FLEXFEC: &str = "flexfec-03/90000";
+const FLEXFEC_WINDOW: &str = "repair-window=10000000";
 
 /// The payload type of FEC in each section whose author takes it.
 #[must_use]
-pub fn parity_types(sdp: &str) -> BTreeMap<Mid, u8> {
+pub fn fec_types(sdp: &str) -> BTreeMap<Mid, u8> {
     let of = |section: &str| {
         let line = line(section).filter(|line| line.kind == MediaKind::Video)?;
-        Some((line.mid, payload_type(section, PARITY)?.parse().ok()?))
+        Some((line.mid, payload_type(section, FLEXFEC)?.parse().ok()?))
     };
     sections(sdp).filter_map(of).collect()
 }
 
 /// Payload types for which the author supports generic NACK (RFC 4585 section 4.2).
 #[must_use]
-pub fn resent_types(sdp: &str) -> BTreeSet<u8> {
+pub fn nack_types(sdp: &str) -> BTreeSet<u8> {
     let mut types = BTreeSet::new();
     for section in sections(sdp) {
         let feedback = section.lines().filter_map(|line| line.strip_prefix("a=rtcp-fb:"));
@@ -212,7 +212,7 @@ pub fn resent_types(sdp: &str) -> BTreeSet<u8> {
 
 /// The FEC SSRC for a media SSRC. It is derived, so it need not be stored.
 #[must_use]
-pub const fn parity_source(ssrc: Ssrc) -> Ssrc {
+pub const fn fec_ssrc(ssrc: Ssrc) -> Ssrc {
     Ssrc(!ssrc.0)
 }
 
@@ -231,7 +231,7 @@ pub struct Edit<'a> {
     /// Payload types that are listed first, in this order, as far as the section has them.
     pub first: Vec<&'a str>,
     /// FEC payload type for the video sent here.
-    pub parity: Option<u8>,
+    pub fec: Option<u8>,
 }
 
 /// What the author sends in a section, as far as it must be written.
@@ -248,7 +248,7 @@ pub enum Outbound {
 
 /// Writes edits into a description; `edit` is asked for each section of audio or video.
 #[must_use]
-pub fn rewrite<'a>(sdp: &str, mut edit: impl FnMut(&Line) -> Edit<'a>) -> String {
+pub fn rewrite<'a>(sdp: &str, mut edit: impl FnMut(&MediaLine) -> Edit<'a>) -> String {
     let mut out = String::with_capacity(sdp.len() + 512);
     for line in split(sdp).0.lines() {
         if line.starts_with("a=msid-semantic:") {
@@ -276,11 +276,11 @@ fn rewrite_section(out: &mut String, section: &str, edit: &Edit<'_>) {
     let plain: Vec<&str> = opus.filter(|_| edit.plain_first).into_iter().collect();
     let first = if plain.is_empty() { &edit.first } else { &plain };
     let mut fmtp_seen = opus.is_none() || edit.opus.is_empty();
-    let source = edit.parity.and_then(|_| sent_source(section));
+    let source = edit.fec.and_then(|_| sent_source(section));
     for line in section.lines() {
         if let Some(line) = line.strip_prefix("m=") {
             out.push_str(&listed_first(line, first));
-            let _ = edit.parity.map(|pt| write!(out, " {pt}"));
+            let _ = edit.fec.map(|pt| write!(out, " {pt}"));
             out.push_str("\r\n");
             continue;
         }
@@ -290,7 +290,7 @@ fn rewrite_section(out: &mut String, section: &str, edit: &Edit<'_>) {
             let _ = write!(out, "{line}{}\r\n", edit.opus);
             continue;
         }
-        let covering = source.and_then(|source| of_parity(line, source));
+        let covering = source.and_then(|source| fec_ssrc_line(line, source));
         for line in iter::once(line).chain(covering.as_deref()) {
             match &edit.outbound {
                 Outbound::Keep => push(out, line),
@@ -299,8 +299,8 @@ fn rewrite_section(out: &mut String, section: &str, edit: &Edit<'_>) {
             }
         }
     }
-    if let Some(pt) = edit.parity {
-        let _ = write!(out, "a=rtpmap:{pt} {PARITY}\r\na=fmtp:{pt} {PARITY_WINDOW}\r\n");
+    if let Some(pt) = edit.fec {
+        let _ = write!(out, "a=rtpmap:{pt} {FLEXFEC}\r\na=fmtp:{pt} {FLEXFEC_WINDOW}\r\n");
     }
     if let Some(pt) = opus.filter(|_| edit.sound_nack) {
         let _ = write!(out, "a=rtcp-fb:{pt} nack\r\n");
@@ -316,8 +316,8 @@ fn sent_source(section: &str) -> Option<Ssrc> {
 }
 
 /// The FEC attribute that accompanies a line about a media SSRC (RFC 5956 section 4.3).
-fn of_parity(line: &str, source: Ssrc) -> Option<String> {
-    let parity = parity_source(source).0;
+fn fec_ssrc_line(line: &str, source: Ssrc) -> Option<String> {
+    let parity = fec_ssrc(source).0;
     if line.starts_with("a=ssrc-group:FID ") {
         return Some(format!("a=ssrc-group:FEC-FR {} {parity}", source.0));
     }

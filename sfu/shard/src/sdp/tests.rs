@@ -107,26 +107,23 @@ fn pictures_are_wanted_by_the_codec_that_was_wished_for_and_else_by_the_one_offe
 #[test]
 fn parity_is_described_beside_what_it_covers() {
     let offer = ANSWER.replace("SAVPF 96\r\n", "SAVPF 96 49\r\na=rtpmap:49 flexfec-03/90000\r\n");
-    let types = parity_types(&offer);
+    let types = fec_types(&offer);
     assert_eq!(types.get(&Mid::new("1").unwrap()), Some(&49));
-    assert_eq!((types.len(), parity_types(ANSWER).len()), (1, 0));
+    assert_eq!((types.len(), fec_types(ANSWER).len()), (1, 0));
     let text = rewrite(ANSWER, |line| Edit {
         outbound: Outbound::Named("PA_1|camera".into(), "TR_2".into()),
-        parity: types.get(&line.mid).copied(),
+        fec: types.get(&line.mid).copied(),
         ..Edit::default()
     });
-    let parity = parity_source(Ssrc(6)).0;
+    let parity = fec_ssrc(Ssrc(6)).0;
     let video = sections(&text).nth(1).unwrap();
     assert!(video.starts_with("m=video 9 UDP/TLS/RTP/SAVPF 96 49\r\n"), "{video}");
     assert!(video.contains(&format!("a=ssrc-group:FEC-FR 6 {parity}\r\n")));
     assert!(video.contains(&format!("a=ssrc:{parity} msid:PA_1|camera TR_2\r\n")));
     assert!(video.contains("a=rtpmap:49 flexfec-03/90000\r\na=fmtp:49 repair-window=10000000\r\n"));
     assert!(!sections(&text).next().unwrap().contains("flexfec"));
-    let silent = rewrite(ANSWER, |_| Edit {
-        outbound: Outbound::Nothing,
-        parity: Some(49),
-        ..Edit::default()
-    });
+    let silent =
+        rewrite(ANSWER, |_| Edit { outbound: Outbound::Nothing, fec: Some(49), ..Edit::default() });
     assert!(!silent.contains("FEC-FR") && !silent.contains("a=ssrc"));
 }
 
@@ -137,7 +134,7 @@ fn parity_that_the_other_side_sends_is_taken_without_a_source_of_ours() {
     let answer = answer.replace("a=ssrc-group:FID 6 7\r\na=ssrc:6 msid:xyz def\r\n", "");
     let text = rewrite(&answer, |line| Edit {
         outbound: Outbound::Nothing,
-        parity: (line.kind == MediaKind::Video).then_some(49),
+        fec: (line.kind == MediaKind::Video).then_some(49),
         ..Edit::default()
     });
     let video = sections(&text).nth(1).unwrap();
@@ -151,8 +148,8 @@ fn who_sends_what_again_is_said_for_a_payload_type_or_for_all() {
     let offer = "v=0\r\nm=audio 9 UDP/TLS/RTP/SAVPF 111 63\r\na=rtcp-fb:111 transport-cc\r\na=rtcp-fb:63 nack\r\n\
          m=video 9 UDP/TLS/RTP/SAVPF 96 97\r\na=rtcp-fb:96 nack\r\na=rtcp-fb:97 nack pli\r\n\
          m=video 9 UDP/TLS/RTP/SAVPF 98 99\r\na=rtcp-fb:* nack\r\na=rtcp-fb:5 nack\r\n";
-    assert_eq!(resent_types(offer).into_iter().collect::<Vec<_>>(), [63, 96, 98, 99]);
-    assert!(resent_types("m=\nm=video\na=rtcp-fb:* nack").is_empty());
+    assert_eq!(nack_types(offer).into_iter().collect::<Vec<_>>(), [63, 96, 98, 99]);
+    assert!(nack_types("m=\nm=video\na=rtcp-fb:* nack").is_empty());
 }
 
 #[test]

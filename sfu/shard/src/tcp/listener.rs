@@ -14,7 +14,7 @@ use mio::{
 };
 use slab::Slab;
 
-use super::{Door, Handed};
+use super::{AcceptedConnection, ShardInbox};
 use crate::{clock::Clock, error::Error, framing, stun, ufrag};
 
 /// Maximum connections that have not identified their shard yet; more are closed at once.
@@ -64,7 +64,7 @@ impl Listener {
     /// Starts the thread; it ends when `alive` is gone.
     pub(crate) fn start(
         mut self,
-        doors: Vec<Door>,
+        doors: Vec<ShardInbox>,
         clock: Clock,
         alive: Weak<()>,
     ) -> Result<JoinHandle<()>, Error> {
@@ -108,7 +108,7 @@ impl Listener {
 }
 
 /// Reads what came on a half-open connection, and hands it over when it named its owner.
-fn advance(poll: &Poll, half_open: &mut Slab<HalfOpen>, key: usize, doors: &[Door]) {
+fn advance(poll: &Poll, half_open: &mut Slab<HalfOpen>, key: usize, doors: &[ShardInbox]) {
     let Some(connection) = half_open.get_mut(key) else { return };
     let door = match connection.read(doors.len()) {
         First::Wait => return,
@@ -120,8 +120,9 @@ fn advance(poll: &Poll, half_open: &mut Slab<HalfOpen>, key: usize, doors: &[Doo
     let _ = poll.registry().deregister(&mut connection.stream);
     if let Some(door) = door {
         let _ = connection.stream.set_nodelay(true);
-        let handed = Handed { stream: connection.stream.into(), bytes: connection.bytes };
-        if door.hand(handed).is_err() {
+        let handed =
+            AcceptedConnection { stream: connection.stream.into(), bytes: connection.bytes };
+        if door.send(handed).is_err() {
             tracing::debug!("shard queue full; ICE-TCP connection dropped");
         }
     }

@@ -18,11 +18,11 @@ use mio::Waker;
 pub(crate) use streams::Streams;
 
 /// Connections that wait to be taken over by a shard at most.
-const HANDED_MAX: usize = 256;
+const ACCEPTED_MAX: usize = 256;
 
 /// A connection whose first bytes named the shard.
 #[derive(Debug)]
-pub(crate) struct Handed {
+pub(crate) struct AcceptedConnection {
     pub(crate) stream: TcpStream,
     /// Everything read so far.
     pub(crate) bytes: Vec<u8>,
@@ -30,14 +30,14 @@ pub(crate) struct Handed {
 
 /// The queue from the listener to one shard.
 #[derive(Debug)]
-pub(crate) struct Door {
-    queue: SyncSender<Handed>,
+pub(crate) struct ShardInbox {
+    queue: SyncSender<AcceptedConnection>,
     waker: Arc<Waker>,
 }
 
-impl Door {
+impl ShardInbox {
     /// Hands a connection over; a full queue closes it, and the client tries again.
-    fn hand(&self, handed: Handed) -> Result<(), ()> {
+    fn send(&self, handed: AcceptedConnection) -> Result<(), ()> {
         match self.queue.try_send(handed) {
             Ok(()) => {
                 // The shard looks at its queue each turn anyway.
@@ -50,7 +50,7 @@ impl Door {
 }
 
 /// Creates the queue from the listener to a shard.
-pub(crate) fn door(waker: Arc<Waker>) -> (Door, Receiver<Handed>) {
-    let (queue, receiver) = sync_channel(HANDED_MAX);
-    (Door { queue, waker }, receiver)
+pub(crate) fn shard_inbox(waker: Arc<Waker>) -> (ShardInbox, Receiver<AcceptedConnection>) {
+    let (queue, receiver) = sync_channel(ACCEPTED_MAX);
+    (ShardInbox { queue, waker }, receiver)
 }

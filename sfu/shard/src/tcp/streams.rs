@@ -9,10 +9,10 @@ use std::{
 use mio::{Interest, Registry, Token, net::TcpStream};
 use slab::Slab;
 
-use super::Handed;
+use super::AcceptedConnection;
 use crate::{
-    counters::{Counters, Drop},
     framing,
+    metrics::{DropReason, ShardMetrics},
 };
 
 /// Connections of one shard at most.
@@ -65,13 +65,13 @@ impl Streams {
     /// returned token.
     pub(crate) fn take(
         &mut self,
-        handed: Handed,
+        handed: AcceptedConnection,
         registry: &Registry,
-        counters: &Counters,
+        counters: &ShardMetrics,
     ) -> Option<usize> {
         let remote = handed.stream.peer_addr().ok();
         let (Some(remote), true) = (remote, self.streams.len() < STREAMS_MAX) else {
-            counters.drop_one(Drop::Tcp);
+            counters.drop_one(DropReason::Tcp);
             return None;
         };
         let mut io = TcpStream::from_std(handed.stream);
@@ -79,7 +79,7 @@ impl Streams {
         let key = entry.key();
         let token = Token(self.first_token + key);
         if registry.register(&mut io, token, Interest::READABLE | Interest::WRITABLE).is_err() {
-            counters.drop_one(Drop::Tcp);
+            counters.drop_one(DropReason::Tcp);
             return None;
         }
         let (received, backlog) = (handed.bytes, Vec::new());
@@ -93,7 +93,7 @@ impl Streams {
     pub(crate) fn receive(
         &mut self,
         token: usize,
-        counters: &Counters,
+        counters: &ShardMetrics,
         mut each: impl FnMut(SocketAddr, Vec<u8>),
     ) -> bool {
         let key = token.wrapping_sub(self.first_token);
@@ -122,15 +122,15 @@ impl Streams {
     }
 
     /// Writes a datagram to the connection with this remote address.
-    pub(crate) fn send(&mut self, remote: SocketAddr, datagram: &[u8], counters: &Counters) {
+    pub(crate) fn send(&mut self, remote: SocketAddr, datagram: &[u8], counters: &ShardMetrics) {
         let key = self.by_remote.get(&remote).copied();
         let stream = key.and_then(|key| self.streams.get_mut(key));
         let (Some(stream), Some(header)) = (stream, framing::header(datagram.len())) else {
-            counters.drop_one(Drop::Tcp);
+            counters.drop_one(DropReason::Tcp);
             return;
         };
         if stream.backlog.len() + datagram.len() > BACKLOG_BYTES_MAX {
-            counters.drop_one(Drop::Tcp);
+            counters.drop_one(DropReason::Tcp);
             return;
         }
         counters.sent.add(1, datagram.len() as u64);

@@ -15,8 +15,8 @@ use sfu_rtp::outbound::Datagrams;
 pub(crate) use socket::Socket;
 
 use crate::{
-    counters::{Counters, Drop},
-    wire::{self, Wire},
+    memory_socket::{self, MemorySocket},
+    metrics::{DropReason, ShardMetrics},
 };
 
 /// The largest datagram that is received.
@@ -34,7 +34,7 @@ const RUN_SEGMENTS_MAX: usize = 64;
 
 /// Protocol, source and destination of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Way {
+pub(crate) struct FiveTuple {
     pub(crate) tcp: bool,
     pub(crate) source: SocketAddr,
     pub(crate) destination: SocketAddr,
@@ -43,27 +43,27 @@ pub(crate) struct Way {
 /// One datagram waiting to be sent; its bytes lie in [`SendBuffer::bytes`].
 #[derive(Clone, Copy, Debug)]
 struct Segment {
-    way: Way,
+    way: FiveTuple,
     len: usize,
 }
 
 /// Datagrams of one connection waiting to be sent, back to back in one buffer.
 #[derive(Debug, Default)]
-pub(crate) struct Outbox {
+pub(crate) struct SendBuffer {
     bytes: Vec<u8>,
     segments: Vec<Segment>,
 }
 
-impl Outbox {
+impl SendBuffer {
     /// Appends a datagram.
-    pub(crate) fn push(&mut self, way: Way, datagram: &[u8]) {
+    pub(crate) fn push(&mut self, way: FiveTuple, datagram: &[u8]) {
         self.bytes.extend_from_slice(datagram);
         self.segments.push(Segment { way, len: datagram.len() });
     }
 
     /// A writer that appends datagrams of one 5-tuple in place.
-    pub(crate) const fn towards(&mut self, way: Way) -> Towards<'_> {
-        Towards { outbox: self, way }
+    pub(crate) const fn towards(&mut self, way: FiveTuple) -> DatagramWriter<'_> {
+        DatagramWriter { outbox: self, way }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -126,12 +126,12 @@ impl Outbox {
 }
 
 /// See [`SendBuffer::towards`].
-pub(crate) struct Towards<'a> {
-    outbox: &'a mut Outbox,
-    way: Way,
+pub(crate) struct DatagramWriter<'a> {
+    outbox: &'a mut SendBuffer,
+    way: FiveTuple,
 }
 
-impl Datagrams for Towards<'_> {
+impl Datagrams for DatagramWriter<'_> {
     fn bytes(&mut self) -> &mut Vec<u8> {
         &mut self.outbox.bytes
     }
@@ -207,7 +207,7 @@ fn cut(
 /// The shard's datagram transport.
 pub(crate) enum Udp {
     Socket(Socket),
-    Wire(Wire),
+    Memory(MemorySocket),
 }
 
 impl Udp {
@@ -215,33 +215,33 @@ impl Udp {
     pub(crate) fn register(&mut self, registry: &Registry, token: Token) -> io::Result<()> {
         match self {
             Self::Socket(socket) => registry.register(socket.source(), token, Interest::READABLE),
-            Self::Wire(_) => Ok(()),
+            Self::Memory(_) => Ok(()),
         }
     }
 
     /// Whether the poller is silent about waiting datagrams, so that each turn has to look.
     pub(crate) fn is_silent(&self) -> bool {
-        matches!(self, Self::Wire(_))
+        matches!(self, Self::Memory(_))
     }
 
     /// Receives one batch; `false` when nothing waits.
     pub(crate) fn receive(&mut self, batch: &mut Batch) -> bool {
         match self {
             Self::Socket(socket) => socket.receive(batch),
-            Self::Wire(wire) => receive_wire(wire, batch),
+            Self::Memory(wire) => receive_wire(wire, batch),
         }
     }
 
     /// Sends everything in the send buffer that goes over UDP, in runs.
-    pub(crate) fn send(&mut self, outbox: &Outbox, counters: &Counters) {
+    pub(crate) fn send(&mut self, outbox: &SendBuffer, counters: &ShardMetrics) {
         match self {
             Self::Socket(socket) => socket.send(outbox, counters),
-            Self::Wire(wire) => send_wire(wire, outbox, counters),
+            Self::Memory(wire) => send_wire(wire, outbox, counters),
         }
     }
 }
 
-fn receive_wire(wire: &mut Wire, batch: &mut Batch) -> bool {
+fn receive_wire(wire: &mut MemorySocket, batch: &mut Batch) -> bool {
     batch.datagrams.clear();
     for (index, buffer) in batch.buffers.iter_mut().enumerate() {
         let Some((run, bytes)) = wire.receive(buffer) else { break };
@@ -251,14 +251,14 @@ fn receive_wire(wire: &mut Wire, batch: &mut Batch) -> bool {
     !batch.datagrams.is_empty()
 }
 
-fn send_wire(wire: &mut Wire, outbox: &Outbox, counters: &Counters) {
+fn send_wire(wire: &mut MemorySocket, outbox: &SendBuffer, counters: &ShardMetrics) {
     outbox.each_run(RUN_SEGMENTS_MAX, |run, contents| {
-        let Segment { way: Way { source, destination, .. }, len } = run.head;
+        let Segment { way: FiveTuple { source, destination, .. }, len } = run.head;
         let count = (run.end - run.first) as u64;
         counters.sends.add(1);
-        match wire.send(wire::Run { source, destination, stride: len }, contents) {
+        match wire.send(memory_socket::Run { source, destination, stride: len }, contents) {
             Ok(()) => counters.sent.add(count, run.bytes as u64),
-            Err(wire::Full) => counters.drop_many(Drop::SocketFull, count),
+            Err(memory_socket::Full) => counters.drop_many(DropReason::SocketFull, count),
         }
     });
 }

@@ -9,8 +9,8 @@ use std::{
 use mio::net::UdpSocket;
 use quinn_udp::{BATCH_SIZE, Transmit, UdpSocketState};
 
-use super::{Batch, Outbox, RUN_SEGMENTS_MAX, Run, cut};
-use crate::counters::{Counters, Drop};
+use super::{Batch, RUN_SEGMENTS_MAX, Run, SendBuffer, cut};
+use crate::metrics::{DropReason, ShardMetrics};
 
 /// Kernel buffers asked for. A burst of a key frame to hundreds of subscribers must fit the one for
 /// sending.
@@ -89,12 +89,12 @@ impl Socket {
     }
 
     /// Sends everything in the send buffer that goes over UDP, in runs.
-    pub(super) fn send(&self, outbox: &Outbox, counters: &Counters) {
+    pub(super) fn send(&self, outbox: &SendBuffer, counters: &ShardMetrics) {
         let segments_max = self.state.max_gso_segments().min(RUN_SEGMENTS_MAX);
         outbox.each_run(segments_max, |run, contents| self.send_run(&run, contents, counters));
     }
 
-    fn send_run(&self, run: &Run, contents: &[u8], counters: &Counters) {
+    fn send_run(&self, run: &Run, contents: &[u8], counters: &ShardMetrics) {
         let count = run.end - run.first;
         let source = Some(run.head.way.source.ip()).filter(|ip| self.local_ips.contains(ip));
         let transmit = Transmit {
@@ -109,16 +109,16 @@ impl Socket {
         match sent {
             Ok(()) => counters.sent.add(count as u64, run.bytes as u64),
             Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                counters.drop_many(Drop::SocketFull, count as u64);
+                counters.drop_many(DropReason::SocketFull, count as u64);
             }
             // The card or path refused the run as a whole: one by one it may pass. The state
             // remembers and shortens later runs.
             Err(_) if count > 1 => self.send_singly(run, contents, counters),
-            Err(_) => counters.drop_one(Drop::SocketFull),
+            Err(_) => counters.drop_one(DropReason::SocketFull),
         }
     }
 
-    fn send_singly(&self, run: &Run, contents: &[u8], counters: &Counters) {
+    fn send_singly(&self, run: &Run, contents: &[u8], counters: &ShardMetrics) {
         for datagram in contents.chunks(run.head.len.max(1)) {
             let transmit = Transmit {
                 destination: self.reachable(run.head.way.destination),
@@ -130,7 +130,7 @@ impl Socket {
             counters.sends.add(1);
             match self.state.try_send((&self.socket).into(), &transmit) {
                 Ok(()) => counters.sent.add(1, datagram.len() as u64),
-                Err(_) => counters.drop_one(Drop::SocketFull),
+                Err(_) => counters.drop_one(DropReason::SocketFull),
             }
         }
     }

@@ -8,16 +8,16 @@ fn address(port: u16) -> SocketAddr {
     ([127, 0, 0, 1], port).into()
 }
 
-fn filled(sizes: &[(u16, usize)]) -> Outbox {
-    let mut outbox = Outbox::default();
+fn filled(sizes: &[(u16, usize)]) -> SendBuffer {
+    let mut outbox = SendBuffer::default();
     for (port, len) in sizes {
-        let way = Way { tcp: false, source: address(1), destination: address(*port) };
+        let way = FiveTuple { tcp: false, source: address(1), destination: address(*port) };
         outbox.push(way, &vec![7; *len]);
     }
     outbox
 }
 
-fn runs(outbox: &Outbox, max: usize) -> Vec<(usize, usize)> {
+fn runs(outbox: &SendBuffer, max: usize) -> Vec<(usize, usize)> {
     let mut first = 0;
     let mut runs = Vec::new();
     while let Some(run) = outbox.run(first, max) {
@@ -54,7 +54,7 @@ fn runs_arrive_as_single_datagrams() {
     let socket = Socket::new(std::net::UdpSocket::bind(address(0)).unwrap()).unwrap();
     let mut udp = Udp::Socket(socket);
     let outbox = filled(&[(receiver.local_addr().unwrap().port(), 700); 5]);
-    let counters = Counters::default();
+    let counters = ShardMetrics::default();
     udp.send(&outbox, &counters);
     for _ in 0..5 {
         assert_eq!(receiver.recv(&mut [0; 2000]).unwrap(), 700);
@@ -64,9 +64,9 @@ fn runs_arrive_as_single_datagrams() {
 
 #[test]
 fn runs_over_a_wire_are_counted_and_come_back_as_single_datagrams() {
-    let (wire, mut other) = wire::pair();
-    let mut udp = Udp::Wire(wire);
-    let counters = Counters::default();
+    let (wire, mut other) = memory_socket::pair();
+    let mut udp = Udp::Memory(wire);
+    let counters = ShardMetrics::default();
     udp.send(&filled(&[(2, 700), (2, 700), (2, 60), (3, 10)]), &counters);
     assert_eq!((counters.sends.get(), counters.sent.packets.get()), (2, 4));
     let mut buffer = vec![0; 4096];

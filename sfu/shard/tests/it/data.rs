@@ -7,7 +7,7 @@ use proto::{
 };
 use sfu_shard::{
     api::{Command, Event, PeerMode},
-    counters::Drop,
+    metrics::DropReason,
 };
 use str0m::media::{
     Direction::{RecvOnly, SendOnly},
@@ -108,7 +108,10 @@ fn who_does_not_read_holds_the_sender_back_and_loses_nothing() {
     let numbers = arrived.map(|(_, message)| u32::from_be_bytes(*message.first_chunk().unwrap()));
     assert!(numbers.eq(0..MESSAGES));
     let counters = &world.shards.handles[0].counters;
-    assert_eq!((counters.dropped(Drop::Data), counters.dropped(Drop::DataSlow)), (0, 0));
+    assert_eq!(
+        (counters.dropped(DropReason::Data), counters.dropped(DropReason::DataSlow)),
+        (0, 0)
+    );
 }
 
 #[test]
@@ -125,7 +128,7 @@ fn what_a_client_may_miss_does_not_wait_for_it_for_ever() {
             world.send(0, Command::Send { peers: vec![id], delivery, payload, may_miss });
         }
     }
-    let missed = |w: &World| w.shards.handles[0].counters.dropped(Drop::DataSlow);
+    let missed = |w: &World| w.shards.handles[0].counters.dropped(DropReason::DataSlow);
     world.until("it misses something", |w| missed(w) > 0);
     let missed = usize::try_from(missed(&world)).unwrap();
     assert!(missed < 20);
@@ -143,7 +146,7 @@ fn a_client_that_never_connects_does_not_hoard_messages() {
         let (delivery, payload) = (Delivery::Reliable, Bytes::from(vec![0; 1000]));
         world.send(0, Command::Send { peers: vec![id], delivery, payload, may_miss: true });
     }
-    let missed = |w: &World| w.shards.handles[0].counters.dropped(Drop::DataSlow);
+    let missed = |w: &World| w.shards.handles[0].counters.dropped(DropReason::DataSlow);
     world.until("messages beyond the limit are dropped", |w| missed(w) == 135);
 }
 

@@ -4,7 +4,7 @@ use std::net::UdpSocket;
 
 use sfu_shard::{
     api::{Command, Event, PeerMode},
-    counters::Drop,
+    metrics::DropReason,
 };
 use str0m::media::{
     Direction::{RecvOnly, SendOnly},
@@ -59,7 +59,8 @@ fn garbage_and_unknown_names_are_counted_and_harmless() {
     }
     let counters = std::sync::Arc::clone(&world.shards.handles[0].counters);
     world.until("the strangers were counted", |_| {
-        counters.dropped(Drop::UnknownUfrag) > 100 && counters.dropped(Drop::UnknownSource) > 100
+        counters.dropped(DropReason::UnknownUfrag) > 100
+            && counters.dropped(DropReason::UnknownSource) > 100
     });
     let seen = world.clients[viewer].publisher.arrived.len();
     world.until("pictures go on", |w| w.clients[viewer].publisher.arrived.len() > seen + 20);

@@ -8,16 +8,16 @@ mod world;
 #[cfg(test)]
 mod data;
 #[cfg(test)]
-mod feeds;
-#[cfg(test)]
 mod hostile;
+#[cfg(test)]
+mod injected_tracks;
 #[cfg(test)]
 mod media;
 #[cfg(test)]
-mod modes;
+mod memory_socket;
 #[cfg(test)]
-mod silence;
+mod modes;
 #[cfg(test)]
 mod taps;
 #[cfg(test)]
-mod wire;
+mod timeouts;

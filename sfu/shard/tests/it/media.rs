@@ -83,11 +83,11 @@ fn a_track_crosses_to_another_shard() {
             large > 30 && arrived.iter().filter(|packet| packet.len == 80).count() > 30
         });
     }
-    assert!(world.shards.handles[0].counters.relayed.packets.get() > 60);
+    assert!(world.shards.handles[0].counters.cross_shard.packets.get() > 60);
     world.unsubscribe(viewers[0], video);
     world.unsubscribe(viewers[1], video);
     world.until("nobody wants it any more", |w| {
-        w.has(|e| matches!(e, Event::Wanted { track, quality_max: None } if *track == video))
+        w.has(|e| matches!(e, Event::WantedLayers { track, quality_max: None } if *track == video))
     });
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use proto::{id::TrackKey, media::Quality};
 use sfu_shard::{
     api::{Command, Event, PeerMode, TapBurst, TapId, TapPacket},
-    counters::Drop,
+    metrics::DropReason,
 };
 use str0m::media::{
     Direction::{RecvOnly, SendOnly},
@@ -136,14 +136,14 @@ fn a_tap_that_does_not_read_loses_packets_and_holds_up_nobody() {
     let viewer = world.join(0, PeerMode::Single, &[(Video, RecvOnly, &[])]);
     world.subscribe(viewer, video);
     world.until("a viewer sees it and the tap has lost some", |w| {
-        let lost = w.shards.handles[0].counters.dropped(Drop::TapFull);
+        let lost = w.shards.handles[0].counters.dropped(DropReason::TapFull);
         w.clients[viewer].publisher.arrived.len() > 30 && lost > 30
     });
     world.unsubscribe(viewer, video);
-    assert!(!world.has(|e| matches!(e, Event::Wanted { quality_max: None, .. })));
+    assert!(!world.has(|e| matches!(e, Event::WantedLayers { quality_max: None, .. })));
     drop(out);
     world.until("nobody wants it when the tap's reader is gone", |w| {
-        w.has(|e| matches!(e, Event::Wanted { track, quality_max: None } if *track == video))
+        w.has(|e| matches!(e, Event::WantedLayers { track, quality_max: None } if *track == video))
     });
 }
 

@@ -14,7 +14,7 @@ use proto::{
 };
 use sfu_shard::{
     Shards,
-    api::{Command, Event, Msid, Patience, PeerConfig, PeerMode, ShardConfig, TrackSpec},
+    api::{Command, Event, PeerConfig, PeerMode, ShardConfig, Timeouts, TrackNames, TrackSpec},
 };
 use str0m::media::Direction;
 
@@ -61,10 +61,10 @@ pub(crate) fn loopback() -> SocketAddr {
 
 impl World {
     pub(crate) fn new(shards: u8, bwe: bool) -> Self {
-        Self::with_patience(shards, bwe, Patience::default())
+        Self::with_patience(shards, bwe, Timeouts::default())
     }
 
-    pub(crate) fn with_patience(shards: u8, bwe: bool, patience: Patience) -> Self {
+    pub(crate) fn with_patience(shards: u8, bwe: bool, timeouts: Timeouts) -> Self {
         let config = |shard| ShardConfig {
             shard: ShardId(shard),
             shards,
@@ -72,7 +72,7 @@ impl World {
             announce: Vec::new(),
             announce_tcp: vec![loopback()],
             bwe_start: bwe.then(|| Bitrate::from_kbps(3000)),
-            patience,
+            timeouts,
         };
         let shards = sfu_shard::start((0..shards).map(config).collect(), Some(loopback())).unwrap();
         Self {
@@ -183,14 +183,14 @@ impl World {
         let track = TrackKey(u64::try_from(self.homes.len()).unwrap() + 100);
         let spec = TrackSpec { kind, ..video_spec(0) };
         self.homes.insert(track, (ShardId(shard), spec.clone()));
-        self.send(usize::from(shard), Command::Feed { track, spec });
+        self.send(usize::from(shard), Command::InjectTrack { track, spec });
         track
     }
 
     pub(crate) fn subscribe(&self, client: usize, track: TrackKey) {
         let (home, spec) = self.homes[&track].clone();
         let client = &self.clients[client];
-        let msid = Msid {
+        let msid = TrackNames {
             stream: Arc::from(format!("PA_x|TR_{}", track.0)),
             track: Arc::from(format!("TR_{}", track.0)),
         };

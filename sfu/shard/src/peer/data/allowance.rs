@@ -14,14 +14,14 @@ const BYTES_START: usize = 32 * 1024;
 /// An amount that follows the speed of a path: what passes in a given time. It is measured in
 /// rounds, each as long as one allowance takes to pass, and at most doubles or halves in each.
 #[derive(Debug)]
-pub(super) struct Allowance {
+pub(super) struct AdaptiveWindow {
     bytes: usize,
     span: Duration,
     /// When the round began, and what has passed since.
     round: Option<(Instant, usize)>,
 }
 
-impl Allowance {
+impl AdaptiveWindow {
     /// As much as passes in `span`.
     pub(super) const fn of(span: Duration) -> Self {
         Self { bytes: BYTES_START, span, round: None }

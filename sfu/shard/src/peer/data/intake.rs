@@ -5,10 +5,10 @@ use std::{collections::VecDeque, time::Duration};
 use bytes::Bytes;
 use proto::{media::Delivery, time::Instant};
 
-use super::allowance::Allowance;
+use super::allowance::AdaptiveWindow;
 use crate::{
-    counters::{Counters, Drop},
     flow::{Flow, MESSAGES_MAX},
+    metrics::{DropReason, ShardMetrics},
 };
 
 /// A client may be ahead of its receivers by what they take in this time. Callers of remote
@@ -27,10 +27,10 @@ const MESSAGE_BYTES: usize = 64;
 
 /// A client's incoming messages.
 #[derive(Debug)]
-pub(crate) struct Intake {
+pub(crate) struct ReceiveQueue {
     reliable: Lane,
     lossy: Lane,
-    ahead: Allowance,
+    ahead: AdaptiveWindow,
     passed: usize,
     is_shut: bool,
     /// Its shard looks after it in every turn.
@@ -45,12 +45,12 @@ struct Lane {
     flow: Flow,
 }
 
-impl Intake {
+impl ReceiveQueue {
     pub(super) fn new(reliable: Flow, lossy: Flow) -> Self {
         Self {
             reliable: Lane::new(reliable),
             lossy: Lane::new(lossy),
-            ahead: Allowance::of(AHEAD_MAX),
+            ahead: AdaptiveWindow::of(AHEAD_MAX),
             passed: 0,
             is_shut: false,
             is_listed: false,
@@ -62,7 +62,7 @@ impl Intake {
         &mut self,
         now: Instant,
         (delivery, message): (Delivery, Bytes),
-        counters: &Counters,
+        counters: &ShardMetrics,
     ) {
         let (lane, is_full) = match delivery {
             Delivery::Reliable => {
@@ -76,7 +76,7 @@ impl Intake {
             }
         };
         if is_full {
-            return counters.drop_one(Drop::Data);
+            return counters.drop_one(DropReason::Data);
         }
         lane.queued_bytes += message.len() + MESSAGE_BYTES;
         lane.queue.push_back(message);

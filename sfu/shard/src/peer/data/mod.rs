@@ -12,9 +12,9 @@ use std::sync::Arc;
 
 pub(super) use acks::Acks;
 use bytes::Bytes;
-pub(crate) use intake::Intake;
+pub(crate) use intake::ReceiveQueue;
 use mio::Waker;
-use outgoing::Outgoing;
+use outgoing::SendQueue;
 use proto::{media::Delivery, time::Instant, unit::Bitrate};
 use str0m::{
     Rtc,
@@ -22,8 +22,8 @@ use str0m::{
 };
 
 use crate::{
-    counters::{Counters, Drop},
     flow::Flow,
+    metrics::{DropReason, ShardMetrics},
 };
 
 /// Bytes of lossy messages that wait for a client: later ones would come too late.
@@ -43,8 +43,8 @@ pub(super) struct Channels {
     pub(super) offered: bool,
     reliable: Option<ChannelId>,
     lossy: Option<ChannelId>,
-    outgoing: Outgoing,
-    pub(super) intake: Intake,
+    outgoing: SendQueue,
+    pub(super) intake: ReceiveQueue,
 }
 
 /// Channels that a shard's own offer opens.
@@ -67,8 +67,8 @@ impl Channels {
             offered: false,
             reliable: None,
             lossy: None,
-            outgoing: Outgoing::default(),
-            intake: Intake::new(flow(), flow()),
+            outgoing: SendQueue::default(),
+            intake: ReceiveQueue::new(flow(), flow()),
         }
     }
 
@@ -103,24 +103,29 @@ impl Channels {
     }
 
     /// Queues a reliable message and whether the client may miss it, see [`Self::flush`].
-    pub(super) fn queue(&mut self, now: Instant, message: (&Payload, bool), counters: &Counters) {
+    pub(super) fn queue(
+        &mut self,
+        now: Instant,
+        message: (&Payload, bool),
+        counters: &ShardMetrics,
+    ) {
         self.outgoing.push(now, message, counters);
     }
 
     /// Sends a lossy message, or drops it.
-    pub(super) fn send_lossy(&self, rtc: &mut Rtc, payload: &Payload, counters: &Counters) {
+    pub(super) fn send_lossy(&self, rtc: &mut Rtc, payload: &Payload, counters: &ShardMetrics) {
         let channel = self.lossy.and_then(|id| rtc.channel(id));
         let is_sent = channel.is_some_and(|mut channel| {
             channel.buffered_amount() < LOSSY_BYTES_MAX
                 && matches!(channel.write(true, payload), Ok(true))
         });
         if !is_sent {
-            counters.drop_one(Drop::Data);
+            counters.drop_one(DropReason::Data);
         }
     }
 
     /// Writes what waits, as far as it goes.
-    pub(super) fn go_on(&mut self, rtc: &mut Rtc, now: Instant, counters: &Counters) {
+    pub(super) fn flush(&mut self, rtc: &mut Rtc, now: Instant, counters: &ShardMetrics) {
         if let Some(mut channel) = self.reliable.and_then(|id| rtc.channel(id)) {
             self.outgoing.write(&mut channel, now, counters);
         }
@@ -128,18 +133,20 @@ impl Channels {
 
     /// Checks whether the client is slower than `waited_for`; if so, droppable messages no longer
     /// wait for it.
-    pub(super) fn judge(
+    pub(super) fn check_slow(
         &mut self,
         rtc: &mut Rtc,
         (now, waited_for): (Instant, Bitrate),
-        counters: &Counters,
+        counters: &ShardMetrics,
     ) {
         if !self.outgoing.is_watched() {
             return;
         }
         match self.reliable.and_then(|id| rtc.channel(id)) {
-            Some(mut channel) => self.outgoing.judge(&mut channel, (now, waited_for), counters),
-            None => self.outgoing.judge_unopened(now, counters),
+            Some(mut channel) => {
+                self.outgoing.check_slow(&mut channel, (now, waited_for), counters)
+            }
+            None => self.outgoing.check_unopened(now, counters),
         }
     }
 }

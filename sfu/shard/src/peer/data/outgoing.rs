@@ -5,8 +5,8 @@ use std::{collections::VecDeque, time::Duration};
 use proto::{time::Instant, unit::Bitrate};
 use str0m::channel::Channel;
 
-use super::{Payload, allowance::Allowance};
-use crate::counters::{Counters, Drop};
+use super::{Payload, allowance::AdaptiveWindow};
+use crate::metrics::{DropReason, ShardMetrics};
 
 /// str0m holds what a client takes in this time: more than any round trip, and no more than that,
 /// because what it has cannot be taken back.
@@ -21,7 +21,7 @@ const MESSAGES_MAX: usize = 65_536;
 
 /// Limits on messages kept for a client after their senders have stopped waiting.
 #[derive(Clone, Copy, Debug)]
-struct Keep {
+struct RetentionLimits {
     /// Bytes of one message.
     each_max: usize,
     /// Bytes of all.
@@ -30,11 +30,11 @@ struct Keep {
 
 /// Of a client whose channel does not open: a greeting must not be lost because it takes a while to
 /// connect.
-const UNOPENED: Keep = Keep { each_max: usize::MAX, bytes_max: 64 * 1024 };
+const UNOPENED: RetentionLimits = RetentionLimits { each_max: usize::MAX, bytes_max: 64 * 1024 };
 
 /// Of a slow client: lines of chat, and the ends of streams, without which their readers would wait
 /// for ever.
-const SLOW: Keep = Keep { each_max: 1024, bytes_max: 16 * 1024 };
+const SLOW: RetentionLimits = RetentionLimits { each_max: 1024, bytes_max: 16 * 1024 };
 
 /// How long a client is watched before it counts as slow. Senders wait meanwhile: a client that
 /// changes networks loses nothing.
@@ -42,19 +42,19 @@ const JUDGED_AFTER: Duration = Duration::from_secs(5);
 
 /// The queue of one client.
 #[derive(Debug)]
-pub(super) struct Outgoing {
-    queue: VecDeque<Waiting>,
+pub(super) struct SendQueue {
+    queue: VecDeque<QueuedMessage>,
     queued_bytes: usize,
     /// What str0m held when it was asked last.
     buffered: usize,
-    may_buffer: Allowance,
+    may_buffer: AdaptiveWindow,
     /// Since when something waits or the client is judged slow, and how much it took since.
     watched: Option<(Instant, u64)>,
     is_slow: bool,
 }
 
 #[derive(Debug)]
-struct Waiting {
+struct QueuedMessage {
     payload: Payload,
     claim: Claim,
 }
@@ -70,39 +70,44 @@ enum Claim {
     Kept,
 }
 
-impl Default for Outgoing {
+impl Default for SendQueue {
     fn default() -> Self {
         Self {
             queue: VecDeque::new(),
             queued_bytes: 0,
             buffered: 0,
-            may_buffer: Allowance::of(BUFFERED_MAX),
+            may_buffer: AdaptiveWindow::of(BUFFERED_MAX),
             watched: None,
             is_slow: false,
         }
     }
 }
 
-impl Outgoing {
+impl SendQueue {
     /// Queues a message; a slow client may miss it if `may_miss`.
     pub(super) fn push(
         &mut self,
         now: Instant,
         (payload, may_miss): (&Payload, bool),
-        counters: &Counters,
+        counters: &ShardMetrics,
     ) {
         let bytes = self.queued_bytes + payload.len();
         if bytes > BYTES_MAX || self.queue.len() >= MESSAGES_MAX {
-            return counters.drop_one(Drop::Data);
+            return counters.drop_one(DropReason::Data);
         }
         self.queued_bytes = bytes;
         let claim = if may_miss { Claim::Weak } else { Claim::Firm };
-        self.queue.push_back(Waiting { payload: payload.clone(), claim });
+        self.queue.push_back(QueuedMessage { payload: payload.clone(), claim });
         self.watched.get_or_insert((now, 0));
     }
 
     /// Hands to str0m what it may hold.
-    pub(super) fn write(&mut self, channel: &mut Channel<'_>, now: Instant, counters: &Counters) {
+    pub(super) fn write(
+        &mut self,
+        channel: &mut Channel<'_>,
+        now: Instant,
+        counters: &ShardMetrics,
+    ) {
         self.look(channel, now);
         let most = self.may_buffer.bytes();
         while let Some(next) = self.queue.front() {
@@ -116,7 +121,7 @@ impl Outgoing {
                 Ok(true) => self.buffered += len,
                 Ok(false) if self.buffered > 0 => break,
                 // It never fits, or the client takes none of this size.
-                Ok(false) | Err(_) => counters.drop_one(Drop::Data),
+                Ok(false) | Err(_) => counters.drop_one(DropReason::Data),
             }
             self.queue.pop_front();
             self.queued_bytes -= len;
@@ -152,11 +157,11 @@ impl Outgoing {
     }
 
     /// Periodically checks whether the client is below the minimum data rate.
-    pub(super) fn judge(
+    pub(super) fn check_slow(
         &mut self,
         channel: &mut Channel<'_>,
         (now, waited_for): (Instant, Bitrate),
-        counters: &Counters,
+        counters: &ShardMetrics,
     ) {
         self.look(channel, now);
         let Some((since, taken)) = self.watched else { return };
@@ -176,21 +181,21 @@ impl Outgoing {
     }
 
     /// The channel is not open: senders wait no longer for it than for a slow client.
-    pub(super) fn judge_unopened(&mut self, now: Instant, counters: &Counters) {
+    pub(super) fn check_unopened(&mut self, now: Instant, counters: &ShardMetrics) {
         if self.watched.is_some_and(|(since, _)| now.since(since) >= JUDGED_AFTER) {
             self.release(UNOPENED, counters);
         }
     }
 
     /// Releases backpressure for the droppable messages, and drops most of them.
-    fn release(&mut self, keep: Keep, counters: &Counters) {
+    fn release(&mut self, keep: RetentionLimits, counters: &ShardMetrics) {
         let (before, mut kept) = (self.queue.len(), 0);
         self.queue.retain_mut(|waiting| {
             let len = waiting.payload.len();
             if waiting.claim == Claim::Weak && len <= keep.each_max && kept + len <= keep.bytes_max
             {
                 let payload = Payload::copy_from_slice(&waiting.payload);
-                *waiting = Waiting { payload, claim: Claim::Kept };
+                *waiting = QueuedMessage { payload, claim: Claim::Kept };
             }
             if waiting.claim == Claim::Kept {
                 kept += len;
@@ -198,6 +203,6 @@ impl Outgoing {
             waiting.claim != Claim::Weak
         });
         self.queued_bytes = self.queue.iter().map(|waiting| waiting.payload.len()).sum();
-        counters.drop_many(Drop::DataSlow, (before - self.queue.len()) as u64);
+        counters.drop_many(DropReason::DataSlow, (before - self.queue.len()) as u64);
     }
 }

@@ -29,9 +29,9 @@ use super::{data::Acks, final_flight::FinalFlight};
 
 /// A flight of the handshake that is not answered is retransmitted after this time, then after
 /// twice as long, and so on.
-const AGAIN_AFTER: Duration = Duration::from_millis(100);
+const RETRANSMIT_AFTER: Duration = Duration::from_millis(100);
 /// Maximum retransmissions: the last is after half a minute.
-const AGAIN_MAX: usize = 8;
+const RETRANSMITS_MAX: usize = 8;
 
 /// What a connection shares with the handshake inside str0m. Both are used by one thread.
 #[derive(Debug, Default)]
@@ -115,8 +115,8 @@ impl DtlsProvider for Provider {
         // The path was checked by ICE: a cookie would cost a round trip for nothing.
         let mut config = Config::builder()
             .use_server_cookie(false)
-            .flight_start_rto(AGAIN_AFTER)
-            .flight_retries(AGAIN_MAX);
+            .flight_start_rto(RETRANSMIT_AFTER)
+            .flight_retries(RETRANSMITS_MAX);
         if let Some(mtu) = mtu {
             config = config.mtu(mtu);
         }

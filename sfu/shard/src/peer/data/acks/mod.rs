@@ -28,7 +28,7 @@ const CHUNK: u32 = (SACK as u32) << 24 | 16;
 pub(crate) struct Acks {
     is_shut: bool,
     /// The last TSN that the client knows to have arrived.
-    told: Option<u32>,
+    acked_tsn: Option<u32>,
     /// str0m's latest acknowledgement, when the client has not heard it.
     held: Option<Vec<u8>>,
 }
@@ -46,11 +46,11 @@ impl Acks {
         if packet.get(CHUNK_AT) != Some(&SACK) || packet.len() < SHORTEST {
             return None;
         }
-        if let (true, Some(told)) = (self.is_shut, self.told) {
+        if let (true, Some(told)) = (self.is_shut, self.acked_tsn) {
             self.held = Some(packet.to_vec());
             return Some(closed(packet, told));
         }
-        self.told = packet
+        self.acked_tsn = packet
             .get(ACKED_AT..)
             .and_then(|rest| rest.first_chunk())
             .copied()

@@ -11,23 +11,23 @@ use super::state::{Shard, Slot};
 use crate::{
     api::Event,
     error::Error,
-    peer::{Occupant, Place, Subscription},
+    peer::{SectionTrack, Subscription, SubscriptionState},
 };
 
 impl Shard {
     /// Brings every peer up to date whose subscriptions or connections changed.
-    pub(super) fn settle(&mut self) {
+    pub(super) fn renegotiate(&mut self) {
         for index in std::mem::take(&mut self.work.stale) {
             let Some(peer) = self.peers.get_mut(index) else { continue };
             peer.stale = false;
             if peer.is_dual() {
-                self.settle_dual(index);
+                self.renegotiate_dual(index);
             } else {
-                self.settle_single(index);
+                self.renegotiate_single(index);
             }
             self.start_ready(index);
         }
-        self.on_happenings();
+        self.on_connection_events();
     }
 
     /// Puts waiting subscriptions into free sections; returns how many found none, audio and video.
@@ -36,11 +36,11 @@ impl Shard {
         let Some(peer) = self.peers.get_mut(index) else { return missing };
         let Some(connection) = self.connections.get_mut(peer.downlink()) else { return missing };
         for subscription in &mut peer.subscriptions {
-            if subscription.place != Place::Waiting {
+            if subscription.state != SubscriptionState::Waiting {
                 continue;
             }
             if connection.assign(subscription.kind, occupant(subscription), grow) {
-                subscription.place = Place::Assigned;
+                subscription.state = SubscriptionState::Assigned;
                 continue;
             }
             match subscription.kind {
@@ -51,7 +51,7 @@ impl Shard {
         missing
     }
 
-    fn settle_dual(&mut self, index: usize) {
+    fn renegotiate_dual(&mut self, index: usize) {
         self.assign(index, true);
         let Some(peer) = self.peers.get_mut(index) else { return };
         let Some(slot) = peer.subscriber else { return };
@@ -62,7 +62,7 @@ impl Shard {
             return;
         }
         peer.restart = false;
-        let seat = self.seat.clone();
+        let seat = self.defaults.clone();
         let offer = self.with(slot, |connection, sink| {
             let offer = connection.make_offer(&seat, data, restart);
             connection.flush(sink)?;
@@ -73,7 +73,7 @@ impl Shard {
         }
     }
 
-    fn settle_single(&mut self, index: usize) {
+    fn renegotiate_single(&mut self, index: usize) {
         let missing = self.assign(index, false);
         let Some(peer) = self.peers.get_mut(index) else { return };
         let Some(connection) = self.connections.get(peer.publisher) else { return };
@@ -81,14 +81,15 @@ impl Shard {
             // The first offer is still to come; its answer covers everything.
             return;
         }
-        let audio = missing.0.saturating_sub(peer.asked.0);
-        let video = missing.1.saturating_sub(peer.asked.1);
-        let reoffer = connection.is_stale(false) && !peer.reoffer_asked;
+        let audio = missing.0.saturating_sub(peer.sections_requested.0);
+        let video = missing.1.saturating_sub(peer.sections_requested.1);
+        let reoffer = connection.is_stale(false) && !peer.reoffer_requested;
         if audio == 0 && video == 0 && !reoffer {
             return;
         }
-        peer.asked = (peer.asked.0 + audio, peer.asked.1 + video);
-        peer.reoffer_asked = true;
+        peer.sections_requested =
+            (peer.sections_requested.0 + audio, peer.sections_requested.1 + video);
+        peer.reoffer_requested = true;
         let peer = peer.id;
         self.event(Event::SectionsNeeded { peer, audio, video });
     }
@@ -97,7 +98,7 @@ impl Shard {
     fn start_ready(&mut self, index: usize) {
         let Some(peer) = self.peers.get(index) else { return };
         let downlink = peer.downlink();
-        let assigned = peer.subscriptions.iter().filter(|s| s.place == Place::Assigned);
+        let assigned = peer.subscriptions.iter().filter(|s| s.state == SubscriptionState::Assigned);
         let tracks: Vec<_> = assigned.map(|s| (s.track, s.view)).collect();
         for (track, settings) in tracks {
             let Some(connection) = self.connections.get(downlink) else { return };
@@ -113,13 +114,13 @@ impl Shard {
             if let Some(subscription) =
                 self.peers.get_mut(index).and_then(|peer| peer.subscription(track))
             {
-                subscription.place = Place::Live(slot);
+                subscription.state = SubscriptionState::Active(slot);
             }
             let subscriber = SubscriberId(subscriber);
-            self.tell(Input::Subscribe { subscriber, slot, track });
-            self.tell(Input::View { slot, settings });
+            self.drive_core(Input::Subscribe { subscriber, slot, track });
+            self.drive_core(Input::View { slot, settings });
         }
-        self.look_for_codecs(index);
+        self.report_missing_codecs(index);
     }
 
     /// Records a track's codec.
@@ -128,12 +129,12 @@ impl Shard {
         known.codec = Some(codec);
         let slots = known.slots.iter().filter_map(|slot| self.media.slots.get(slot.0 as usize));
         let peers: Vec<usize> = slots.map(|slot| slot.peer).collect();
-        peers.into_iter().for_each(|index| self.look_for_codecs(index));
+        peers.into_iter().for_each(|index| self.report_missing_codecs(index));
     }
 
     /// Notifies the node once of each track that a peer is to receive and cannot, because it lacks
     /// the codec.
-    fn look_for_codecs(&mut self, index: usize) {
+    fn report_missing_codecs(&mut self, index: usize) {
         let Some(peer) = self.peers.get_mut(index) else { return };
         let Some(connection) = self.connections.get(peer.downlink()) else { return };
         let mut missing = Vec::new();
@@ -161,10 +162,11 @@ impl Shard {
         let Some(peer) = self.peers.get_mut(index) else { return };
         let dual = peer.is_dual();
         let slot = peer.publisher;
-        (peer.asked, peer.reoffer_asked) = ((0, 0), false);
-        let waiting = peer.subscriptions.iter().filter(|s| !dual && s.place == Place::Waiting);
+        (peer.sections_requested, peer.reoffer_requested) = ((0, 0), false);
+        let waiting =
+            peer.subscriptions.iter().filter(|s| !dual && s.state == SubscriptionState::Waiting);
         let mut waiting: Vec<_> = waiting.map(|s| (s.kind, occupant(s))).collect();
-        let seat = self.seat.clone();
+        let seat = self.defaults.clone();
         let answered = self.with(slot, |connection, sink| {
             let answered = connection.accept_offer(&seat, offer, &mut waiting, sink.now.us);
             connection.flush(sink)?;
@@ -173,7 +175,7 @@ impl Shard {
         let Some(answered) = answered else { return };
         match answered {
             Ok(described) => {
-                self.place_after(index, &waiting, &described.displaced);
+                self.update_assignments(index, &waiting, &described.displaced);
                 let (sdp, sections) = (described.sdp, described.sections);
                 self.event(Event::Answer { peer: id, request, sdp, sections });
             }
@@ -188,10 +190,10 @@ impl Shard {
     }
 
     /// Notes which subscriptions got a section in an answer and which lost theirs.
-    fn place_after(
+    fn update_assignments(
         &mut self,
         index: usize,
-        left: &[(MediaKind, Occupant)],
+        left: &[(MediaKind, SectionTrack)],
         displaced: &[TrackKey],
     ) {
         let Some(peer) = self.peers.get_mut(index).filter(|peer| !peer.is_dual()) else { return };
@@ -199,14 +201,14 @@ impl Shard {
         for subscription in &mut peer.subscriptions {
             let track = subscription.track;
             if displaced.contains(&track) {
-                if let Place::Live(slot) = subscription.place {
+                if let SubscriptionState::Active(slot) = subscription.state {
                     ended.push((track, slot));
                 }
-                subscription.place = Place::Waiting;
-            } else if subscription.place == Place::Waiting
+                subscription.state = SubscriptionState::Waiting;
+            } else if subscription.state == SubscriptionState::Waiting
                 && !left.iter().any(|(_, occupant)| occupant.track == track)
             {
-                subscription.place = Place::Assigned;
+                subscription.state = SubscriptionState::Assigned;
             }
         }
         for (track, slot) in ended {
@@ -214,7 +216,7 @@ impl Shard {
             if let Some(known) = self.media.tracks.get_mut(&track) {
                 known.slots.retain(|other| *other != slot);
             }
-            self.tell(Input::Unsubscribe { slot });
+            self.drive_core(Input::Unsubscribe { slot });
         }
     }
 
@@ -243,8 +245,8 @@ impl Shard {
     }
 }
 
-fn occupant(subscription: &Subscription) -> Occupant {
-    Occupant {
+fn occupant(subscription: &Subscription) -> SectionTrack {
+    SectionTrack {
         track: subscription.track,
         msid: subscription.msid.clone(),
         stereo: subscription.stereo,

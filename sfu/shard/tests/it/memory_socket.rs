@@ -2,17 +2,17 @@
 
 use proto::id::ShardId;
 use sfu_shard::{
-    api::{Command, Patience, ShardConfig},
-    counters::Drop,
-    start_on_wire,
-    wire::{self, Run},
+    api::{Command, ShardConfig, Timeouts},
+    memory_socket::{self, Run},
+    metrics::DropReason,
+    start_in_memory,
 };
 
 use crate::world::{PATIENCE, loopback};
 
 #[test]
 fn a_shard_on_a_wire_judges_what_comes_over_it_and_ends_when_told() {
-    let (own, mut other) = wire::pair();
+    let (own, mut other) = memory_socket::pair();
     let config = ShardConfig {
         shard: ShardId(0),
         shards: 1,
@@ -20,15 +20,15 @@ fn a_shard_on_a_wire_judges_what_comes_over_it_and_ends_when_told() {
         announce: Vec::new(),
         announce_tcp: Vec::new(),
         bwe_start: None,
-        patience: Patience::default(),
+        timeouts: Timeouts::default(),
     };
-    let shards = start_on_wire(config, own).unwrap();
+    let shards = start_in_memory(config, own).unwrap();
     let shard = shards.handles[0].clone();
     let run = Run { source: loopback(), destination: shard.udp, stride: 100 };
     other.send(run, &[0x80; 250]).unwrap();
     shard.wake();
     let deadline = crate::client::now() + PATIENCE;
-    while shard.counters.dropped(Drop::UnknownSource) < 3 {
+    while shard.counters.dropped(DropReason::UnknownSource) < 3 {
         assert!(crate::client::now() < deadline, "three datagrams of strangers are counted");
         std::thread::yield_now();
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use proto::{id::TrackKey, unit::Bitrate};
 use sfu_shard::{
     Error,
-    api::{Event, Patience, PeerMode},
+    api::{Event, PeerMode, Timeouts},
 };
 use str0m::media::{
     Direction::{RecvOnly, SendOnly},
@@ -15,15 +15,15 @@ use str0m::media::{
 use crate::world::World;
 
 /// Clients that send no media check their path every three seconds.
-const PATIENCE: Patience = Patience {
-    silent_after: Duration::from_secs(4),
-    gone_after: Duration::from_secs(8),
-    waited_for: Bitrate::ZERO,
+const PATIENCE: Timeouts = Timeouts {
+    track_timeout: Duration::from_secs(4),
+    peer_timeout: Duration::from_secs(8),
+    data_rate_min: Bitrate::ZERO,
 };
 
 fn told(world: &World, of: TrackKey) -> Vec<bool> {
     let silence = |event: &Event| match event {
-        Event::Silence { track, is_silent } if *track == of => Some(*is_silent),
+        Event::TrackTimeout { track, is_silent } if *track == of => Some(*is_silent),
         _ => None,
     };
     world.events.iter().filter_map(|(_, event)| silence(event)).collect()

@@ -3,13 +3,13 @@
 use super::*;
 
 fn judged(loss: f32, rtt_ms: u64, silent: Duration) -> Option<ConnectionQuality> {
-    let mut meter = Meter::new(Instant(0));
+    let mut meter = QualityMeter::new(Instant(0));
     for _ in 0..20 {
         let round_trip = Some(Duration::from_millis(rtt_ms));
         meter.on_health(&Health { round_trip, loss, ..Health::default() });
     }
     let now = Instant(0) + Duration::from_secs(60);
-    meter.judge(now, now - silent).map(|(quality, _)| quality)
+    meter.evaluate(now, now - silent).map(|(quality, _)| quality)
 }
 
 #[test]
@@ -24,12 +24,12 @@ fn quality_falls_with_loss_and_delay_and_silence() {
 
 #[test]
 fn only_changes_are_told_and_not_too_often() {
-    let mut meter = Meter::new(Instant(0));
-    assert_eq!(meter.judge(Instant(1), Instant(1)), None);
-    let later = Instant(0) + JUDGE_EVERY;
-    assert!(meter.judge(later, later).is_some());
-    let later = later + JUDGE_EVERY;
-    assert_eq!(meter.judge(later, later), None);
+    let mut meter = QualityMeter::new(Instant(0));
+    assert_eq!(meter.evaluate(Instant(1), Instant(1)), None);
+    let later = Instant(0) + EVALUATE_EVERY;
+    assert!(meter.evaluate(later, later).is_some());
+    let later = later + EVALUATE_EVERY;
+    assert_eq!(meter.evaluate(later, later), None);
 }
 
 #[test]
@@ -42,7 +42,8 @@ fn scores_stay_in_range() {
 #[test]
 fn a_client_that_never_came_has_less_time_than_one_that_went_away() {
     let (gone_after, at) = (Duration::from_secs(90), |secs| Instant(0) + Duration::from_secs(secs));
-    let (coming, known) = (Trace::Connecting { since: at(10) }, Trace::Known { heard_at: at(10) });
+    let (coming, known) =
+        (PathHistory::Connecting { since: at(10) }, PathHistory::Known { heard_at: at(10) });
     assert!(!coming.is_lost(at(40), gone_after) && coming.is_lost(at(41), gone_after));
     assert!(!known.is_lost(at(99), gone_after) && known.is_lost(at(100), gone_after));
 }

@@ -29,7 +29,7 @@ impl Shard {
             self.with(slot, |connection, sink| connection.flush_due(sink));
         }
         if self.media.due <= self.now.us {
-            self.tell(Input::Timeout);
+            self.drive_core(Input::Timeout);
         }
     }
 
@@ -42,7 +42,7 @@ impl Shard {
         let mut verdicts = Vec::new();
         let mut lost = Vec::new();
         let mut started = Vec::new();
-        let patience = self.seat.patience;
+        let patience = self.defaults.timeouts;
         for (index, peer) in &mut self.peers {
             if peer.starts_until.is_some_and(|until| until <= self.now.us) && !peer.started {
                 peer.started = true;
@@ -53,32 +53,32 @@ impl Shard {
             for slot in peer.connections() {
                 let Some(connection) = self.connections.get_mut(slot) else { continue };
                 heard_at = heard_at.max(connection.heard_at());
-                connection.judge_receiver(self.now.us, patience.waited_for, &self.counters);
+                connection.check_slow_receiver(self.now.us, patience.data_rate_min, &self.counters);
                 let health = connection.take_health(self.now.us);
                 self.counters.note(&health);
                 peer.meter.on_health(&health);
                 let Some(path) = connection.path() else { continue };
                 described = true;
-                if path.is_lost(self.now.us, patience.gone_after) {
+                if path.is_lost(self.now.us, patience.peer_timeout) {
                     lost.push(slot);
                 }
             }
             if !described || self.now.us < peer.meter.due_at() {
                 continue;
             }
-            let verdict = peer.meter.judge(self.now.us, heard_at);
+            let verdict = peer.meter.evaluate(self.now.us, heard_at);
             verdicts.extend(verdict.map(|(quality, score)| (peer.id, quality, score)));
         }
         for (peer, quality, score) in verdicts {
             self.event(Event::Quality { peer, quality, score });
         }
-        started.into_iter().for_each(|index| self.tell_estimate(index));
+        started.into_iter().for_each(|index| self.report_estimate(index));
         for slot in lost {
             self.fail(slot, Error::Timeout);
         }
-        self.listen();
+        self.report_publisher_activity();
         self.counters.note_core(&self.media.core.take_stats());
-        self.media.recent.rest(self.now.us);
+        self.media.gop_cache.expire(self.now.us);
         self.sweep_taps();
         let (user, system) = cpu_time();
         self.counters.cpu_user_us.set(user);
@@ -86,14 +86,14 @@ impl Shard {
     }
 
     /// Reports the publishers' last activity to the core.
-    fn listen(&mut self) {
+    fn report_publisher_activity(&mut self) {
         let publishers = self.peers.iter().filter_map(|(_, p)| self.connections.get(p.publisher));
         let heard = publishers.flat_map(|connection| {
             let at = connection.heard_at();
             connection.published().into_iter().map(move |track| (track, at))
         });
         for (track, at) in heard.collect::<Vec<_>>() {
-            self.tell(Input::PublisherActivity { track, at });
+            self.drive_core(Input::PublisherActivity { track, at });
         }
     }
 
@@ -104,7 +104,7 @@ impl Shard {
             self.event(Event::Speakers { changes });
         }
         self.tcp.flush();
-        self.links.iter_mut().for_each(crate::link::Link::wake);
+        self.links.iter_mut().for_each(crate::link::ShardRing::wake);
         self.events.flush();
     }
 }

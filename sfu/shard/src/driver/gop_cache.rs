@@ -18,13 +18,13 @@ use crate::peer::{Burst, BurstPacket};
 
 /// The cached GOPs. Payloads are shared with subscribers.
 #[derive(Debug, Default)]
-pub(super) struct Recent {
+pub(super) struct RtpGopCache {
     packets: HashMap<(TrackKey, Quality), Vec<BurstPacket>>,
 }
 
-impl Recent {
+impl RtpGopCache {
     /// Keeps a packet as long as it and its key frame are of use. Hot path.
-    pub(super) fn keep(&mut self, packet: &BurstPacket) {
+    pub(super) fn store(&mut self, packet: &BurstPacket) {
         if packet.packet.codec.kind() == MediaKind::Audio {
             return;
         }
@@ -47,7 +47,7 @@ impl Recent {
 
     /// Drops GOPs too old to replay: of cameras that stopped, and of tracks that ended before their
     /// last packets came.
-    pub(super) fn rest(&mut self, now: Instant) {
+    pub(super) fn expire(&mut self, now: Instant) {
         self.packets.retain(|_, kept| {
             kept.last().is_some_and(|last| now.since(last.packet.arrived_at) <= GOP_AGE_MAX)
         });
@@ -79,8 +79,8 @@ impl Recent {
 
 impl Shard {
     /// Replays an encoding's cached GOP to a slot.
-    pub(super) fn recall(&mut self, slot: SlotId, track: TrackKey, quality: Quality) {
-        let recalled = self.media.recent.take(track, quality, self.now.us);
+    pub(super) fn replay_gop(&mut self, slot: SlotId, track: TrackKey, quality: Quality) {
+        let recalled = self.media.gop_cache.take(track, quality, self.now.us);
         let packets: Vec<Packet> = recalled.packets.iter().map(|packet| packet.packet).collect();
         let current = std::mem::replace(&mut self.media.burst, recalled);
         let input = Input::CachedGop { slot, quality, packets: &packets };

@@ -9,7 +9,7 @@ use super::state::Shard;
 use crate::{
     api::Event,
     error::Error,
-    peer::{Happening, Place},
+    peer::{ConnectionEvent, SubscriptionState},
 };
 
 /// The estimator is not trusted below its start rate for this long: it dives on the first reports,
@@ -19,64 +19,66 @@ const START_TRUSTED: Duration = Duration::from_secs(4);
 
 impl Shard {
     /// Handles all connection events, and ends the peers whose connections failed.
-    pub(super) fn on_happenings(&mut self) {
-        while !self.work.happenings.is_empty() || !self.work.failed.is_empty() {
-            let mut happenings = std::mem::take(&mut self.work.happenings);
+    pub(super) fn on_connection_events(&mut self) {
+        while !self.work.connection_events.is_empty() || !self.work.failed.is_empty() {
+            let mut happenings = std::mem::take(&mut self.work.connection_events);
             for (slot, happening) in happenings.drain(..) {
-                self.on_happening(slot, happening);
+                self.on_connection_event(slot, happening);
             }
             // What happened meanwhile comes next, in the same memory.
-            happenings.append(&mut self.work.happenings);
-            self.work.happenings = happenings;
+            happenings.append(&mut self.work.connection_events);
+            self.work.connection_events = happenings;
             for (slot, error) in std::mem::take(&mut self.work.failed) {
                 self.fail(slot, error);
             }
         }
     }
 
-    fn on_happening(&mut self, slot: usize, happening: Happening) {
+    fn on_connection_event(&mut self, slot: usize, happening: ConnectionEvent) {
         let Some((index, pc)) = self.connections.get(slot).map(|c| (c.owner, c.pc)) else { return };
         let Some(peer) = self.peers.get_mut(index) else { return };
         let id = peer.id;
         match happening {
-            Happening::Up => {
+            ConnectionEvent::Up => {
                 if peer.downlink() == slot {
                     peer.starts_until.get_or_insert(self.now.us + START_TRUSTED);
                 }
                 self.event(Event::Connected { peer: id, pc });
                 self.mark_stale(index);
             }
-            Happening::Down => self.event(Event::Disconnected { peer: id, pc }),
-            Happening::Closed => self.fail(slot, Error::Closed),
-            Happening::Keyframe(track) => {
-                if let Some(Place::Live(slot)) = peer.subscription(track).map(|s| s.place) {
-                    self.tell(Input::KeyframeRequest { slot });
+            ConnectionEvent::Down => self.event(Event::Disconnected { peer: id, pc }),
+            ConnectionEvent::Closed => self.fail(slot, Error::Closed),
+            ConnectionEvent::Keyframe(track) => {
+                if let Some(SubscriptionState::Active(slot)) =
+                    peer.subscription(track).map(|s| s.state)
+                {
+                    self.drive_core(Input::KeyframeRequest { slot });
                 }
             }
-            Happening::Estimate(rate) => {
+            ConnectionEvent::Estimate(rate) => {
                 if peer.downlink() == slot {
                     peer.estimate = Some(rate);
-                    self.tell_estimate(index);
+                    self.report_estimate(index);
                 }
             }
-            Happening::Message => self.list_sender(slot),
-            Happening::Started(track, quality, codec) => {
+            ConnectionEvent::Message => self.list_sender(slot),
+            ConnectionEvent::Started(track, quality, codec) => {
                 self.event(Event::MediaStarted { track, quality, codec });
             }
         }
     }
 
     /// Reports a peer's bandwidth to the core: the estimate, limited by the cap if there is one.
-    pub(super) fn tell_estimate(&mut self, index: usize) {
+    pub(super) fn report_estimate(&mut self, index: usize) {
         let Some(peer) = self.peers.get(index) else { return };
         let starting = peer.starts_until.is_some_and(|until| self.now.us < until);
-        let measured = peer.estimate.map(|rate| match self.seat.bwe_start {
+        let measured = peer.estimate.map(|rate| match self.defaults.bwe_start {
             Some(start) if starting => rate.max(start),
             Some(_) | None => rate,
         });
         let estimate: Option<Bitrate> = [measured, peer.limit].into_iter().flatten().min();
         let Ok(subscriber) = u32::try_from(peer.downlink()).map(SubscriberId) else { return };
-        self.tell(Input::Estimate { subscriber, estimate });
+        self.drive_core(Input::Estimate { subscriber, estimate });
     }
 
     /// Ends the peer of a connection that failed.

@@ -6,7 +6,7 @@ use proto::{media::ConnectionQuality, time::Instant};
 use sfu_rtp::session::Health;
 
 /// How often a peer's quality is judged.
-const JUDGE_EVERY: Duration = Duration::from_secs(5);
+const EVALUATE_EVERY: Duration = Duration::from_secs(5);
 
 /// A peer is lost when nothing at all came from it for this long. Clients check their path every
 /// few seconds even when they send no media, so this is certain; a false alarm makes some clients
@@ -21,14 +21,14 @@ const NEWEST_PERCENT: f32 = 40.0;
 
 /// Connectivity history of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Trace {
+pub(crate) enum PathHistory {
     /// It was described then, and has not come up so far.
     Connecting { since: Instant },
     /// It came up once. It may be lost, but clients reconnect.
     Known { heard_at: Instant },
 }
 
-impl Trace {
+impl PathHistory {
     /// Whether to wait no longer. `gone_after`: how long a client may be away.
     pub(crate) fn is_lost(self, now: Instant, gone_after: Duration) -> bool {
         match self {
@@ -40,16 +40,16 @@ impl Trace {
 
 /// Judges a peer's connection over time.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Meter {
+pub(crate) struct QualityMeter {
     loss: f32,
     rtt_ms: f32,
     judge_at: Instant,
     told: Option<ConnectionQuality>,
 }
 
-impl Meter {
+impl QualityMeter {
     pub(crate) fn new(now: Instant) -> Self {
-        Self { loss: 0.0, rtt_ms: 0.0, judge_at: now + JUDGE_EVERY, told: None }
+        Self { loss: 0.0, rtt_ms: 0.0, judge_at: now + EVALUATE_EVERY, told: None }
     }
 
     pub(crate) fn on_health(&mut self, health: &Health) {
@@ -66,7 +66,7 @@ impl Meter {
     }
 
     /// Returns quality and score when the quality changed since the last time.
-    pub(crate) fn judge(
+    pub(crate) fn evaluate(
         &mut self,
         now: Instant,
         heard_at: Instant,
@@ -74,7 +74,7 @@ impl Meter {
         if now < self.judge_at {
             return None;
         }
-        self.judge_at = now + JUDGE_EVERY;
+        self.judge_at = now + EVALUATE_EVERY;
         let score = score(self.loss, self.rtt_ms);
         let quality = if now.since(heard_at) >= SILENCE_MAX {
             ConnectionQuality::Lost

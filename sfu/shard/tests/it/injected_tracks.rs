@@ -6,7 +6,7 @@ use proto::{
     id::TrackKey,
     media::{Codec, MediaKind, RtpTime, SeqNo},
 };
-use sfu_shard::api::{Command, Event, FeedPacket, PeerMode};
+use sfu_shard::api::{Command, Event, InjectedPacket, PeerMode};
 use str0m::media::{Direction::RecvOnly, MediaKind::Video};
 
 use crate::{client::now, world::World};
@@ -27,14 +27,14 @@ impl Feeder {
         }
         self.next_at = now() + std::time::Duration::from_millis(10);
         let asked = world.events.iter().filter(
-            |(_, event)| matches!(event, Event::FeedKeyframe { track } if *track == self.track),
+            |(_, event)| matches!(event, Event::InjectedKeyframeRequest { track } if *track == self.track),
         );
         let asked = asked.count();
         let key = asked > std::mem::replace(&mut self.keyframes, asked);
         let packet = |part: u64| {
             let mut payload = vec![9; 700];
             payload[..2].copy_from_slice(&[if part == 0 { 0x10 } else { 0 }, u8::from(!key)]);
-            FeedPacket {
+            InjectedPacket {
                 seq: SeqNo(self.frame * 2 + part),
                 time: RtpTime(u32::try_from(self.frame * 900).unwrap()),
                 marker: part == 1,
@@ -45,7 +45,7 @@ impl Feeder {
         };
         let packets = vec![packet(0), packet(1)];
         self.frame += 1;
-        world.send(self.shard, Command::FeedPackets { track: self.track, packets });
+        world.send(self.shard, Command::InjectPackets { track: self.track, packets });
     }
 }
 
@@ -72,12 +72,12 @@ fn a_fed_track_reaches_viewers_of_all_shards_from_a_key_frame_on() {
         assert!(arrived.windows(2).all(|pair| pair[0].seq + 1 == pair[1].seq));
         assert!(arrived.windows(2).all(|pair| pair[0].time <= pair[1].time));
     }
-    assert!(
-        world.has(|e| matches!(e, Event::Wanted { track: t, quality_max: Some(_) } if *t == track))
-    );
+    assert!(world.has(
+        |e| matches!(e, Event::WantedLayers { track: t, quality_max: Some(_) } if *t == track)
+    ));
     world.send(0, Command::Unpublish { track });
     world.until("packets of an ended track are refused", |w| {
         feeder.step(w);
-        w.shards.handles[0].counters.dropped(sfu_shard::counters::Drop::UnboundMid) > 2
+        w.shards.handles[0].counters.dropped(sfu_shard::metrics::DropReason::UnboundMid) > 2
     });
 }

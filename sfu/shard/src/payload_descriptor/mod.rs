@@ -16,15 +16,15 @@ const NALS_MAX: usize = 32;
 /// Reads what the core needs to know of a payload. What cannot be read is opaque and starts
 /// nothing.
 #[must_use]
-pub fn picture(codec: Codec, payload: &[u8]) -> FrameInfo {
+pub fn frame_info(codec: Codec, payload: &[u8]) -> FrameInfo {
     read(codec, payload).0
 }
 
 /// Reads what the core needs to know of a payload, and where the fields lie that are rewritten for
 /// each subscriber.
 #[must_use]
-pub fn read(codec: Codec, payload: &[u8]) -> (FrameInfo, Places) {
-    let opaque = |keyframe| (FrameInfo::Opaque { keyframe }, Places::default());
+pub fn read(codec: Codec, payload: &[u8]) -> (FrameInfo, DescriptorFields) {
+    let opaque = |keyframe| (FrameInfo::Opaque { keyframe }, DescriptorFields::default());
     match codec {
         Codec::Opus | Codec::OpusRed => opaque(true),
         Codec::Vp8 => match vp8(payload) {
@@ -58,7 +58,7 @@ pub fn av1_layer(templates: &mut Templates, descriptor: &[u8], keyframe: bool) -
 
 /// Where the fields of a payload descriptor lie that must be continuous for a decoder.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Places {
+pub struct DescriptorFields {
     /// Where the picture id begins, and whether it has two bytes.
     picture_id: Option<(usize, bool)>,
     tl0: Option<usize>,
@@ -66,7 +66,7 @@ pub struct Places {
     key_index: Option<(usize, u8)>,
 }
 
-impl Places {
+impl DescriptorFields {
     /// What has to be written so that the fields have other values; `None` when one is missing or
     /// has another width.
     #[must_use]
@@ -124,9 +124,9 @@ impl Reader<'_> {
 }
 
 /// Reads a VP8 payload descriptor (RFC 7741 section 4.2); `None` when it is cut or malformed.
-fn vp8(payload: &[u8]) -> Option<(Vp8, Places)> {
+fn vp8(payload: &[u8]) -> Option<(Vp8, DescriptorFields)> {
     let mut reader = Reader { rest: payload, at: 0 };
-    let mut places = Places::default();
+    let mut places = DescriptorFields::default();
     let first = reader.byte()?;
     let start = first & 0x10 != 0 && first & 0x0f == 0;
     let mut vp8 = Vp8 {
@@ -168,9 +168,9 @@ fn vp8(payload: &[u8]) -> Option<(Vp8, Places)> {
 }
 
 /// Reads a VP9 payload descriptor (RFC 9628 section 4.2); `None` when it is cut.
-fn vp9(payload: &[u8]) -> Option<(Vp9, Places)> {
+fn vp9(payload: &[u8]) -> Option<(Vp9, DescriptorFields)> {
     let mut reader = Reader { rest: payload, at: 0 };
-    let mut places = Places::default();
+    let mut places = DescriptorFields::default();
     let flags = reader.byte()?;
     let inter = flags & 0x40 != 0;
     let flexible = flags & 0x10 != 0;

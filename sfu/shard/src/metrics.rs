@@ -35,7 +35,7 @@ impl Counter {
 /// Why a packet, message or event was dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(usize)]
-pub enum Drop {
+pub enum DropReason {
     /// A non-STUN datagram from an unknown address.
     UnknownSource,
     /// A STUN request for a user name fragment that is not ours or not alive.
@@ -85,7 +85,7 @@ pub enum Drop {
     DataSlow,
 }
 
-impl Drop {
+impl DropReason {
     /// Every reason, in order.
     pub const ALL: [Self; 23] = [
         Self::UnknownSource,
@@ -146,14 +146,14 @@ impl Drop {
 
 /// Packets and bytes in one direction.
 #[derive(Debug, Default)]
-pub struct Flow {
+pub struct TrafficCounters {
     /// Datagrams.
     pub packets: Counter,
     /// Bytes of UDP or TCP payload.
     pub bytes: Counter,
 }
 
-impl Flow {
+impl TrafficCounters {
     pub(crate) fn add(&self, packets: u64, bytes: u64) {
         self.packets.add(packets);
         self.bytes.add(bytes);
@@ -174,11 +174,11 @@ pub struct Feedback {
     /// Packets of publishers that never arrived, by receiver statistics.
     pub lost: Counter,
     /// Publishers' packets recovered by retransmission.
-    pub resent: Counter,
+    pub recovered_rtx: Counter,
     /// Publishers' packets recovered by RED.
-    pub repeated: Counter,
+    pub recovered_red: Counter,
     /// Publishers' packets recovered by FEC.
-    pub recovered: Counter,
+    pub recovered_fec: Counter,
     /// Sum of round trip times, in microseconds.
     pub rtt_us_sum: Counter,
     /// Number of round trip times in the sum.
@@ -190,9 +190,9 @@ impl Feedback {
         self.nacks_out.add(health.nacks.0);
         self.nacks_in.add(health.nacks.1);
         self.lost.add(health.lost);
-        self.resent.add(health.repaired.rtx);
-        self.repeated.add(health.repaired.red);
-        self.recovered.add(health.repaired.fec);
+        self.recovered_rtx.add(health.repaired.rtx);
+        self.recovered_red.add(health.repaired.red);
+        self.recovered_fec.add(health.repaired.fec);
         if let Some(rtt) = health.round_trip {
             self.rtt_us_sum.add(u64::try_from(rtt.as_micros()).unwrap_or(0));
             self.rtt_count.add(1);
@@ -202,21 +202,21 @@ impl Feedback {
 
 /// All metrics of one shard.
 #[derive(Debug, Default)]
-pub struct Counters {
+pub struct ShardMetrics {
     /// Received by sockets.
-    pub received: Flow,
+    pub received: TrafficCounters,
     /// Sent by sockets.
-    pub sent: Flow,
+    pub sent: TrafficCounters,
     /// RTP packets of publishers that entered the core.
-    pub rtp_in: Flow,
+    pub rtp_in: TrafficCounters,
     /// RTP packets written to subscribers.
-    pub forwarded: Flow,
+    pub forwarded: TrafficCounters,
     /// RTP packets handed to other shards.
-    pub relayed: Flow,
+    pub cross_shard: TrafficCounters,
     /// RTP feedback.
     pub feedback: Feedback,
     /// Drops, by [`DropReason`].
-    pub dropped: [Counter; Drop::ALL.len()],
+    pub dropped: [Counter; DropReason::ALL.len()],
     /// Forwarding latency, from the return of the receiving call to the return of the sending
     /// call, in buckets of [`LATENCY_BOUNDS_US`].
     pub latency: [Counter; LATENCY_BOUNDS_US.len() + 1],
@@ -236,18 +236,18 @@ pub struct Counters {
     pub sends: Counter,
 }
 
-impl Counters {
+impl ShardMetrics {
     /// Reads how often something was thrown away for a reason.
     #[must_use]
-    pub fn dropped(&self, reason: Drop) -> u64 {
+    pub fn dropped(&self, reason: DropReason) -> u64 {
         self.dropped.get(reason as usize).map_or(0, Counter::get)
     }
 
-    pub(crate) fn drop_one(&self, reason: Drop) {
+    pub(crate) fn drop_one(&self, reason: DropReason) {
         self.drop_many(reason, 1);
     }
 
-    pub(crate) fn drop_many(&self, reason: Drop, count: u64) {
+    pub(crate) fn drop_many(&self, reason: DropReason, count: u64) {
         if let Some(counter) = self.dropped.get(reason as usize) {
             counter.add(count);
         }
@@ -256,14 +256,14 @@ impl Counters {
     /// Adds what a connection did since the last time.
     pub(crate) fn note(&self, health: &Health) {
         self.feedback.note(health);
-        self.drop_many(Drop::RepairFull, health.dropped);
+        self.drop_many(DropReason::RepairFull, health.dropped);
     }
 
     /// Adds what the core left out since the last time.
     pub(crate) fn note_core(&self, stats: &sfu_core::Stats) {
-        self.drop_many(Drop::Repeated, stats.duplicates);
-        self.drop_many(Drop::BurstFull, stats.burst_overflows);
-        self.drop_many(Drop::UnknownName, stats.unknown);
+        self.drop_many(DropReason::Repeated, stats.duplicates);
+        self.drop_many(DropReason::BurstFull, stats.burst_overflows);
+        self.drop_many(DropReason::UnknownName, stats.unknown);
     }
 
     pub(crate) fn latency(&self, us: u64, packets: u64) {

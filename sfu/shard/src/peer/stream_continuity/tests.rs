@@ -8,14 +8,14 @@ fn ms(ms: u64) -> Instant {
 
 #[test]
 fn the_first_slot_goes_out_as_it_is() {
-    let mut line = Timeline::default();
+    let mut line = StreamContinuity::default();
     let out = line.map(SlotId(1), (SeqNo(5), RtpTime(900)), ms(0), 90_000);
     assert_eq!(out, Some((SeqNo(5), RtpTime(900))));
 }
 
 #[test]
 fn another_slot_follows_without_a_gap_and_after_the_time_that_passed() {
-    let mut line = Timeline::default();
+    let mut line = StreamContinuity::default();
     for n in 0..10 {
         line.map(
             SlotId(1),
@@ -32,7 +32,7 @@ fn another_slot_follows_without_a_gap_and_after_the_time_that_passed() {
 
 #[test]
 fn a_late_packet_of_the_new_slot_does_not_reuse_a_number_of_the_old() {
-    let mut line = Timeline::default();
+    let mut line = StreamContinuity::default();
     line.map(SlotId(1), (SeqNo(50), RtpTime(0)), ms(0), 48_000);
     line.map(SlotId(2), (SeqNo(10), RtpTime(0)), ms(20), 48_000);
     assert_eq!(line.map(SlotId(2), (SeqNo(9), RtpTime(0)), ms(21), 48_000), None);
@@ -41,7 +41,7 @@ fn a_late_packet_of_the_new_slot_does_not_reuse_a_number_of_the_old() {
 
 #[test]
 fn reordered_packets_keep_their_places() {
-    let mut line = Timeline::default();
+    let mut line = StreamContinuity::default();
     assert_eq!(line.map(SlotId(1), (SeqNo(3), RtpTime(3)), ms(0), 1).unwrap().0, SeqNo(3));
     assert_eq!(line.map(SlotId(1), (SeqNo(1), RtpTime(1)), ms(1), 1).unwrap().0, SeqNo(1));
     assert_eq!(line.map(SlotId(2), (SeqNo(0), RtpTime(1)), ms(2), 1).unwrap().0, SeqNo(4));
@@ -49,7 +49,7 @@ fn reordered_packets_keep_their_places() {
 
 #[test]
 fn a_slot_that_comes_back_under_its_name_repeats_no_number() {
-    let mut line = Timeline::default();
+    let mut line = StreamContinuity::default();
     line.map(SlotId(1), (SeqNo(50), RtpTime(0)), ms(0), 48_000);
     line.end();
     let out = line.map(SlotId(1), (SeqNo(50), RtpTime(0)), ms(20), 48_000);

@@ -31,7 +31,7 @@ pub struct Full;
 /// One end of a memory socket pair. It has no readiness events: the sender must wake the other
 /// side.
 #[derive(Debug)]
-pub struct Wire {
+pub struct MemorySocket {
     out: Producer<Envelope>,
     out_bytes: Producer<u8>,
     into: Consumer<Envelope>,
@@ -46,17 +46,19 @@ struct Envelope {
 
 /// Creates a connected pair: what is sent at one end is received at the other, in order.
 #[must_use]
-pub fn pair() -> (Wire, Wire) {
+pub fn pair() -> (MemorySocket, MemorySocket) {
     let (a_out, b_into) = RingBuffer::new(RUNS_MAX);
     let (b_out, a_into) = RingBuffer::new(RUNS_MAX);
     let (a_out_bytes, b_into_bytes) = RingBuffer::new(BYTES_MAX);
     let (b_out_bytes, a_into_bytes) = RingBuffer::new(BYTES_MAX);
-    let a = Wire { out: a_out, out_bytes: a_out_bytes, into: a_into, into_bytes: a_into_bytes };
-    let b = Wire { out: b_out, out_bytes: b_out_bytes, into: b_into, into_bytes: b_into_bytes };
+    let a =
+        MemorySocket { out: a_out, out_bytes: a_out_bytes, into: a_into, into_bytes: a_into_bytes };
+    let b =
+        MemorySocket { out: b_out, out_bytes: b_out_bytes, into: b_into, into_bytes: b_into_bytes };
     (a, b)
 }
 
-impl Wire {
+impl MemorySocket {
     /// Sends the datagrams of a run.
     ///
     /// # Errors

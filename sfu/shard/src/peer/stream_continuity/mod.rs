@@ -10,7 +10,7 @@ use sfu_core::input::SlotId;
 
 /// Numbers of one outgoing stream.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Timeline {
+pub(crate) struct StreamContinuity {
     current: Option<Current>,
     /// The largest number sent so far; `None` before the first packet.
     seq_max: Option<u64>,
@@ -28,7 +28,7 @@ struct Current {
     time_shift: u32,
 }
 
-impl Timeline {
+impl StreamContinuity {
     /// Maps a packet's number and time; `None` when it would fall into the time of a former slot.
     pub(crate) fn map(
         &mut self,

@@ -116,7 +116,7 @@ fn any_bytes_are_survived() {
                 })
                 .collect();
             for codec in [Codec::Opus, Codec::Vp8, Codec::Vp9, Codec::H264, Codec::Av1] {
-                let _ = picture(codec, &bytes);
+                let _ = frame_info(codec, &bytes);
             }
             let (_, places) = read(Codec::Vp9, &bytes);
             let _ = places.patch(Some(PictureId::Long(3)), Some(1), None);
