@@ -4,8 +4,8 @@ use bytes::Bytes;
 use live_core::{
     h264,
     media::VideoCodec,
-    rtp::{Received, Receiver, SenderClocks},
-    wire::{Packet, SenderClock},
+    rtp::{Receiver, ReceiverEvent, SenderClocks},
+    worker_protocol::{Packet, SenderClock},
 };
 use proto::{
     id::TrackKey,
@@ -68,7 +68,7 @@ pub fn payloads(mut data: &[u8]) {
         let now = Instant(10_000_000);
         for received in std::iter::from_fn(|| receiver.poll(now)).take(BROUGHT_MAX) {
             match received {
-                Received::Frame { frame, .. } => {
+                ReceiverEvent::Frame { frame, .. } => {
                     assert_eq!(frame.kind, codec.kind());
                     // Sizes in front of units are all that is added.
                     assert!(frame.data.len() <= sent * 9 + 64, "more came out than went in");
@@ -77,8 +77,10 @@ pub fn payloads(mut data: &[u8]) {
                         assert_eq!(nals, frame.data.len(), "lengths do not fit");
                     }
                 }
-                Received::Video { config } => codec_told = Some(config.codec),
-                Received::Audio { .. } | Received::Lost { .. } | Received::NeedKeyframe { .. } => {}
+                ReceiverEvent::Video { config } => codec_told = Some(config.codec),
+                ReceiverEvent::Audio { .. }
+                | ReceiverEvent::Lost { .. }
+                | ReceiverEvent::NeedKeyframe { .. } => {}
             }
         }
         assert_eq!(receiver.poll(now), None, "one packet brings no end of things");
@@ -121,7 +123,7 @@ pub fn receiver(mut data: &[u8]) {
             continue;
         }
         while let Some(received) = receiver.poll(now) {
-            if let Received::Frame { frame, .. } = received {
+            if let ReceiverEvent::Frame { frame, .. } = received {
                 assert!(frame.dts.0 >= last, "time went back");
                 last = frame.dts.0;
             }

@@ -4,33 +4,36 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use live_core::{
-    hls::{Answer, Edge, Query},
-    hotlink::{Action, Gate, Rules, Visit, sign},
+    hls::{Availability, LiveEdge, Query},
     media::{AudioCodec, AudioConfig, VideoCodec, VideoConfig},
     mp4::{
         Tracks,
-        read::{BOX_BYTES_MAX, Piece, Walk},
+        read::{BOX_BYTES_MAX, BoxWalker, FileSection},
     },
-    record::{Joiner, Mender, Template, finished, is_name},
+    record::{Mp4Concat, Mp4Repair, Template, finished, is_name},
+    url_signing::{AccessRequest, AccessRules, Action, StreamAccess, sign},
 };
 
 /// A query of a playlist.
 pub fn hls_query(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let Ok(query) = Query::parse(text) else { return };
-    assert!(!query.carried.contains(['"', '\n', '\r', ' ']), "a query can write into a playlist");
-    let asks = query.carried.split('&').any(|pair| pair.starts_with("_HLS_"));
+    assert!(
+        !query.propagated.contains(['"', '\n', '\r', ' ']),
+        "a query can write into a playlist"
+    );
+    let asks = query.propagated.split('&').any(|pair| pair.starts_with("_HLS_"));
     assert!(!asks, "a file's name asks for a playlist");
     assert_eq!(
-        Query::parse(&query.carried).map(|again| again.carried),
-        Ok(query.carried),
+        Query::parse(&query.propagated).map(|again| again.propagated),
+        Ok(query.propagated),
         "a query changes on its way"
     );
-    let edge = Edge { segment: 1_000, parts: 2, parts_before: 6, listed: true, ended: false };
-    if let Some(ask) = query.ask {
+    let edge = LiveEdge { segment: 1_000, parts: 2, parts_before: 6, listed: true, ended: false };
+    if let Some(ask) = query.blocking_reload {
         let far = ask.segment > 1_001;
         assert_eq!(
-            edge.answer(Some(ask)) == Answer::TooFar,
+            edge.availability(Some(ask)) == Availability::TooFar,
             far || ask.part.is_some_and(|part| ask.segment >= 1_000 && part > 11)
         );
     }
@@ -41,10 +44,11 @@ pub fn signed_url(data: &[u8]) {
     const NOW_S: u64 = 0x6942_1234;
     let Ok(text) = std::str::from_utf8(data) else { return };
     let (stream, query) = text.split_once('?').unwrap_or((text, ""));
-    let play = Rules { keys: vec!["key".into()], ..Rules::default() };
-    let gate = Gate { play, ..Gate::default() };
+    let play = AccessRules { keys: vec!["key".into()], ..AccessRules::default() };
+    let gate = StreamAccess { play, ..StreamAccess::default() };
     let check = |stream, query: &str| {
-        let visit = Visit { action: Action::Play, stream, query, referer: None, address: None };
+        let visit =
+            AccessRequest { action: Action::Play, stream, query, referer: None, address: None };
         gate.check(&visit, NOW_S)
     };
     if check(stream, query).is_ok() {
@@ -96,9 +100,9 @@ pub fn codec_configuration(data: &[u8]) {
         4 => audio(AudioCodec::Aac),
         _ => audio(AudioCodec::Opus),
     };
-    let Ok(head) = tracks.head(0) else { return };
+    let Ok(head) = tracks.init_segment(0) else { return };
     let (pieces, whole) = pieces(&head.bytes);
-    assert!(matches!(pieces[..], [Piece::Head(_)]), "a head that was written cannot be read");
+    assert!(matches!(pieces[..], [FileSection::Head(_)]), "a head that was written cannot be read");
     assert_eq!(whole, head.bytes.len() as u64, "a head has something behind it");
     assert!(!head.codecs.contains(['"', '\n']), "a codec can write into a playlist");
 }
@@ -107,16 +111,16 @@ pub fn codec_configuration(data: &[u8]) {
 pub fn recording_file(data: &[u8]) {
     let (pieces, whole) = pieces(data);
     assert!(whole <= data.len() as u64, "more is whole than there is");
-    let mut both: Option<(Mender, Joiner)> = None;
+    let mut both: Option<(Mp4Repair, Mp4Concat)> = None;
     for piece in pieces.iter().chain(&pieces) {
         match (piece, &mut both) {
-            (Piece::Head(head), None) => {
-                both = Some((Mender::new(head.clone()), Joiner::new(head.clone())))
+            (FileSection::Head(head), None) => {
+                both = Some((Mp4Repair::new(head.clone()), Mp4Concat::new(head.clone())))
             }
-            (Piece::Head(head), Some((_, joiner))) => {
+            (FileSection::Head(head), Some((_, joiner))) => {
                 assert_eq!(joiner.next(head), Ok(()), "a file differs from itself")
             }
-            (Piece::Fragment { at, len, moof }, Some((mender, joiner))) => {
+            (FileSection::Fragment { at, len, moof }, Some((mender, joiner))) => {
                 mender.fragment(moof.clone(), *len);
                 let moved = joiner.fragment(moof.clone(), *len);
                 assert!(
@@ -124,7 +128,7 @@ pub fn recording_file(data: &[u8]) {
                     "a fragment is larger than itself"
                 );
             }
-            (Piece::Fragment { .. }, None) => panic!("a fragment without a head"),
+            (FileSection::Fragment { .. }, None) => panic!("a fragment without a head"),
         }
     }
     if let Some((mender, joiner)) = both {
@@ -133,8 +137,8 @@ pub fn recording_file(data: &[u8]) {
 }
 
 /// All whole pieces, and where the last one ends.
-fn pieces(file: &[u8]) -> (Vec<Piece>, u64) {
-    let (mut walk, mut pieces) = (Walk::new(file.len() as u64), Vec::new());
+fn pieces(file: &[u8]) -> (Vec<FileSection>, u64) {
+    let (mut walk, mut pieces) = (BoxWalker::new(file.len() as u64), Vec::new());
     while let Some((at, len)) = walk.wants() {
         assert!(len <= BOX_BYTES_MAX, "{len} bytes are wanted at once");
         let at = usize::try_from(at).expect("a place in the file");

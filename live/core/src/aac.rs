@@ -17,7 +17,7 @@ const PS: u8 = 29;
 
 /// A parsed AudioSpecificConfig.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Specific {
+pub struct AudioSpecificConfig {
     /// The audio object type under any extension: 2 is low complexity.
     pub object_type: u8,
     /// Output sample rate.
@@ -29,7 +29,7 @@ pub struct Specific {
     pub frame_samples: u32,
 }
 
-impl Specific {
+impl AudioSpecificConfig {
     /// Reads the record. `None`: it ends too early, or is of no use.
     #[must_use]
     pub fn read(record: &[u8]) -> Option<Self> {
@@ -88,7 +88,7 @@ pub fn config(rate_hz: u32, channels: u8) -> Option<AudioConfig> {
 #[must_use]
 pub fn adts(record: &[u8], len: usize) -> Option<[u8; 7]> {
     let object_type =
-        Specific::read(record)?.object_type.checked_sub(1).filter(|kind| *kind < 4)?;
+        AudioSpecificConfig::read(record)?.object_type.checked_sub(1).filter(|kind| *kind < 4)?;
     let mut bits = Bits::new(record);
     self::object_type(&mut bits)?;
     // Of the core: extensions are found in the frames.
@@ -127,7 +127,7 @@ pub fn read_adts(bytes: &[u8]) -> Option<(u32, u8, usize, usize)> {
 /// The decoder configuration for a record. `None`: it is malformed.
 #[must_use]
 pub fn read_config(record: Bytes) -> Option<AudioConfig> {
-    let Specific { rate_hz, channels, .. } = Specific::read(&record)?;
+    let AudioSpecificConfig { rate_hz, channels, .. } = AudioSpecificConfig::read(&record)?;
     Some(AudioConfig { codec: AudioCodec::Aac, record, rate_hz, channels })
 }
 
@@ -168,7 +168,7 @@ fn program_channels(bits: &mut Bits<'_>) -> Option<u8> {
 mod tests {
     use bytes::Bytes;
 
-    use super::{Specific, adts, config, read_adts, read_config};
+    use super::{AudioSpecificConfig, adts, config, read_adts, read_config};
 
     #[test]
     fn what_is_written_is_read_back() {
@@ -186,7 +186,7 @@ mod tests {
     fn he_aac_sounds_at_twice_its_core_rate() {
         // Object type 5, 24 kHz mono core, 48 kHz out, then low complexity.
         let record = [0b0010_1011, 0b0000_1001, 0b1000_1000, 0];
-        let specific = Specific::read(&record).unwrap();
+        let specific = AudioSpecificConfig::read(&record).unwrap();
         assert_eq!(
             (specific.rate_hz, specific.channels, specific.frame_samples),
             (48_000, 1, 2_048)

@@ -29,14 +29,14 @@ const SLEW_MAX: i64 = 10_000;
 pub struct Timing {
     /// What the server's wall clock shows when the stream is 0.
     origin: Option<i64>,
-    sound: Track,
-    picture: Track,
-    order: Order,
+    sound: RtspTrack,
+    picture: RtspTrack,
+    order: PresentationOrder,
 }
 
 /// Timing of the audio or the video track.
 #[derive(Clone, Copy, Debug, Default)]
-struct Track {
+struct RtspTrack {
     /// By how much its frames are later than its RTP clock says; `None`: no report came.
     late: Option<i64>,
     /// When its last frame was decoded.
@@ -52,7 +52,7 @@ impl Timing {
 
     /// Resets the timeline after the server's clocks restarted.
     pub fn restart(&mut self) {
-        let order = Order { depth: self.order.depth, ..Order::default() };
+        let order = PresentationOrder { depth: self.order.depth, ..PresentationOrder::default() };
         *self = Self { order, ..Self::default() };
     }
 
@@ -101,7 +101,7 @@ impl Timing {
         Some((dts, Time(u64::try_from(shown).unwrap_or_default()).max(dts)))
     }
 
-    const fn track(&mut self, kind: MediaKind) -> &mut Track {
+    const fn track(&mut self, kind: MediaKind) -> &mut RtspTrack {
         match kind {
             MediaKind::Audio => &mut self.sound,
             MediaKind::Video => &mut self.picture,
@@ -112,14 +112,14 @@ impl Timing {
 /// The order in which frames come: the times at which they are shown, sorted, are the times at
 /// which they are decoded, `depth` frames later.
 #[derive(Clone, Debug, Default)]
-struct Order {
+struct PresentationOrder {
     depth: usize,
     /// Sorted.
     shown: VecDeque<i64>,
     last: i64,
 }
 
-impl Order {
+impl PresentationOrder {
     fn decoded(&mut self, shown: i64) -> i64 {
         let place = self.shown.partition_point(|earlier| *earlier <= shown);
         self.shown.insert(place, shown);

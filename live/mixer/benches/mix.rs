@@ -22,7 +22,7 @@ use anyhow::{Context as _, Result, ensure};
 use harness::{Mixer, person::Person};
 use live_core::{
     media::Unit,
-    wire::{FromMixer, ToMixer},
+    worker_protocol::{FromMixer, ToMixer},
 };
 use proto::{
     egress::{EgressSpec, VideoSpec},
@@ -128,12 +128,12 @@ fn mix(folder: &Path, seconds: u64) -> Result<(u64, u64, u32)> {
                     spoken_us += 20_000;
                 }
             }
-            FromMixer::Figures(figures) => late += figures.frames_late,
+            FromMixer::Stats(figures) => late += figures.frames_late,
             FromMixer::Unit(_)
             | FromMixer::Opus(_)
             | FromMixer::Keyframe { .. }
             | FromMixer::View { .. }
-            | FromMixer::Shot(_)
+            | FromMixer::Screenshot(_)
             | FromMixer::NoImage { .. } => {}
         }
     }

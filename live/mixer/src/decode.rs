@@ -7,7 +7,7 @@ use ffmpeg_next::{
 use live_core::{
     h264,
     media::{Frame, VideoCodec, VideoConfig},
-    mix::{Plane, Sample, View},
+    mix::{FrameView, Plane, Sample},
 };
 
 /// Largest side of a frame that is looked at.
@@ -18,13 +18,13 @@ const CONCEALED_MAX: u32 = 3;
 const OPUS_SAMPLES_MAX: usize = 5_760;
 
 /// The pixels of a decoded frame, if they lie as the canvas needs them.
-pub(crate) fn view(picture: &Picture) -> Option<View<'_>> {
+pub(crate) fn view(picture: &Picture) -> Option<FrameView<'_>> {
     if picture.format() != Pixel::YUV420P || picture.planes() < 3 {
         return None;
     }
     let planes =
         [0, 1, 2].map(|plane| Plane { bytes: picture.data(plane), stride: picture.stride(plane) });
-    Some(View { planes })
+    Some(FrameView { planes })
 }
 
 /// Decodes the video of one track.

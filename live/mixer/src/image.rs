@@ -12,8 +12,8 @@ use ffmpeg_next::{
     util::format::Pixel,
 };
 use live_core::{
-    mix::{Area, Mask, Picture, Plane, Sticker, View},
-    wire::FromMixer,
+    mix::{Area, FrameView, ImageOverlay, Mask, Plane, VideoFrame},
+    worker_protocol::FromMixer,
 };
 
 use crate::pipe::Outlet;
@@ -87,16 +87,19 @@ fn multiplied(picture: &Decoded) -> Result<Decoded, Error> {
 }
 
 /// Scales an image to even dimensions.
-pub(crate) fn sticker(picture: &Decoded, (width, height): (u32, u32)) -> Result<Sticker, Error> {
+pub(crate) fn sticker(
+    picture: &Decoded,
+    (width, height): (u32, u32),
+) -> Result<ImageOverlay, Error> {
     let (from, to) = (multiplied(picture)?, Pixel::YUVA420P);
     let mut scaled = Decoded::empty();
     Context::get(from.format(), from.width(), from.height(), to, width, height, Flags::BICUBIC)?
         .run(&from, &mut scaled)?;
     let planes =
         [0, 1, 2].map(|plane| Plane { bytes: scaled.data(plane), stride: scaled.stride(plane) });
-    let picture = Picture::of(&View { planes }, &Area { x: 0, y: 0, width, height });
+    let picture = VideoFrame::of(&FrameView { planes }, &Area { x: 0, y: 0, width, height });
     let rows = scaled.data(3).chunks(scaled.stride(3).max(1));
     let coverage = rows.flat_map(|row| row.get(..width as usize).unwrap_or_default());
     let cover = Mask { width, coverage: coverage.copied().collect() };
-    Ok(Sticker::of_multiplied(picture, cover))
+    Ok(ImageOverlay::from_premultiplied(picture, cover))
 }

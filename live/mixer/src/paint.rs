@@ -11,7 +11,7 @@ use ffmpeg_next::{
     software::scaling::{Context, Flags},
     util::format::Pixel,
 };
-use live_core::mix::{Area, Cut, Mask, Picture, Scene, Surface, Tile, even};
+use live_core::mix::{Area, Crop, Mask, Scene, Surface, Tile, VideoFrame, even};
 use proto::egress::{Canvas, Colour};
 
 use crate::{
@@ -39,7 +39,7 @@ pub(crate) struct Sheet {
     /// yet.
     shown: Vec<Option<Option<u64>>>,
     /// Saved pixels beneath the overlays.
-    covered: Vec<(Picture, Area)>,
+    covered: Vec<(VideoFrame, Area)>,
 }
 
 impl Sheet {
@@ -51,7 +51,7 @@ impl Sheet {
 
     /// Remembers what is in an area until the output frame is painted on again.
     pub(crate) fn keep(&mut self, area: &Area) {
-        let under = view(&self.frame).map(|view| Picture::of(&view, area));
+        let under = view(&self.frame).map(|view| VideoFrame::of(&view, area));
         self.covered.extend(under.map(|under| (under, *area)));
     }
 
@@ -179,10 +179,10 @@ impl Painted {
         &mut self,
         tile: &Tile,
         (number, picture): (u64, &Decoded),
-        ground: &Picture,
+        ground: &VideoFrame,
         sheet: &mut Sheet,
     ) {
-        let cut = Cut::new((picture.width(), picture.height()), &tile.area, tile.fit);
+        let cut = Crop::new((picture.width(), picture.height()), &tile.area, tile.fit);
         if cut.area != tile.area {
             sheet.copy(&ground.view(), (tile.area.x, tile.area.y), &tile.area);
         }
@@ -210,7 +210,7 @@ impl Painted {
             };
             sheet.shade(&label);
             let at = (label.x + margin, label.y + even(margin / 2));
-            sheet.stamp(&self.name, at, WHITE);
+            sheet.draw_mask(&self.name, at, WHITE);
         }
     }
 }
@@ -221,7 +221,7 @@ fn paint_name(fonts: &Fonts, tile: &Tile, sheet: &mut Sheet) {
     let height = even((tile.area.height / 8).max(12));
     let text = fonts.line(&tile.name, height, tile.area.width);
     let at = tile.area.centred(text.width, text.height());
-    sheet.stamp(&text, (at.x, at.y), WHITE);
+    sheet.draw_mask(&text, (at.x, at.y), WHITE);
 }
 
 /// Brings frames of one size and format to another size, in the canvas's format.
@@ -265,8 +265,8 @@ mod tests {
 
     use ffmpeg_next::{frame::Video as Decoded, util::format::Pixel};
     use live_core::{
-        mix::{Area, People, Picture, Scene},
-        wire::TrackInfo,
+        mix::{Area, MixParticipants, Scene, VideoFrame},
+        worker_protocol::TrackInfo,
     };
     use proto::{
         egress::{Canvas, Fit, Layout, Region},
@@ -278,14 +278,14 @@ mod tests {
     use crate::{decode::view, image::Images, text::Fonts};
 
     /// Luma of a pixel.
-    fn pixel(picture: &Picture, x: usize, y: usize) -> u8 {
+    fn pixel(picture: &VideoFrame, x: usize, y: usize) -> u8 {
         let plane = picture.view().planes[0];
         plane.bytes[y * plane.stride + x]
     }
 
     #[test]
     fn the_upper_box_stays_on_top_and_text_is_not_painted_twice() {
-        let mut people = People::default();
+        let mut people = MixParticipants::default();
         for (who, key) in [("below", 1), ("above", 2)] {
             people.publish(TrackInfo {
                 track: TrackKey(key),
@@ -318,7 +318,7 @@ mod tests {
             light.data_mut(plane).fill(180);
         }
         let whole = Area { x: 0, y: 0, width: 640, height: 360 };
-        let mut seen: Vec<Picture> = Vec::new();
+        let mut seen: Vec<VideoFrame> = Vec::new();
         // Two output frames take turns, as they do between compositor and encoder.
         let mut sheets = [(); 2].map(|()| Sheet::new(640, 360));
         for (turn, number) in [1, 1, 2, 2, 2].into_iter().enumerate() {
@@ -329,7 +329,7 @@ mod tests {
             };
             let sheet = &mut sheets[turn % 2];
             painter.paint(&scene, |tile| shown(tile.track), sheet);
-            seen.push(Picture::of(&view(&sheet.frame).unwrap(), &whole));
+            seen.push(VideoFrame::of(&view(&sheet.frame).unwrap(), &whole));
         }
         assert_eq!((pixel(&seen[0], 20, 20), pixel(&seen[0], 400, 300)), (180, 60));
         let is_same = seen.windows(2).all(|pair| pair[0] == pair[1]);

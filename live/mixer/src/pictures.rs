@@ -20,7 +20,7 @@ use ffmpeg_next::{
 use live_core::{
     h264,
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
-    wire::{self, FromMixer},
+    worker_protocol::{self, FromMixer},
 };
 use proto::{egress::VideoSpec, media::MediaKind, unit::Bitrate};
 
@@ -54,7 +54,7 @@ pub(crate) fn run(mut from: impl Read, out: &Outlet) -> anyhow::Result<()> {
             return canvas.map_or(Ok(()), Canvas::finish);
         }
         buffer.extend_from_slice(chunk.get(..count).unwrap_or_default());
-        while let Some(unit) = wire::read::<Unit>(&mut buffer)? {
+        while let Some(unit) = worker_protocol::read::<Unit>(&mut buffer)? {
             match (unit, &mut source) {
                 (Unit::Video(config), _) => source = Some(Source::open(&config)?),
                 (Unit::Frame(frame), Some(source)) if frame.kind == MediaKind::Video => {
@@ -82,15 +82,18 @@ pub(crate) fn still(mut from: impl Read, mut to: impl Write) -> anyhow::Result<(
         jpeg = Some(encode::still::jpeg(picture)?);
         Ok(())
     };
-    if let Some(Unit::Video(config)) = wire::read::<Unit>(&mut buffer)?
-        && let Some(Unit::Frame(frame)) = wire::read::<Unit>(&mut buffer)?
+    if let Some(Unit::Video(config)) = worker_protocol::read::<Unit>(&mut buffer)?
+        && let Some(Unit::Frame(frame)) = worker_protocol::read::<Unit>(&mut buffer)?
     {
         let mut source = Source::open(&config)?;
         source.take(&frame, &mut show)?;
         source.finish(&mut show)?;
     }
     let mut out = Vec::new();
-    wire::write(&FromMixer::Shot(jpeg.context("input has no video frame")?), &mut out)?;
+    worker_protocol::write(
+        &FromMixer::Screenshot(jpeg.context("input has no video frame")?),
+        &mut out,
+    )?;
     to.write_all(&out)?;
     Ok(to.flush()?)
 }

@@ -6,7 +6,7 @@ use std::{
 };
 
 use bytes::BytesMut;
-use live_core::wire::{self, FromMixer, ToMixer};
+use live_core::worker_protocol::{self, FromMixer, ToMixer};
 
 /// Messages that wait for a node that does not read: some seconds. Then encoding stops, and frames
 /// are left out.
@@ -51,7 +51,7 @@ pub(crate) fn read(mut from: impl Read, to: &SyncSender<ToMixer>) -> anyhow::Res
             return Ok(());
         }
         buffer.extend_from_slice(chunk.get(..count).unwrap_or_default());
-        while let Some(message) = wire::read(&mut buffer)? {
+        while let Some(message) = worker_protocol::read(&mut buffer)? {
             if to.send(message).is_err() {
                 return Ok(());
             }
@@ -66,7 +66,7 @@ pub(crate) fn write(mut to: impl Write, messages: &Receiver<FromMixer>) -> io::R
         buffer.clear();
         let more = std::iter::from_fn(|| messages.try_recv().ok()).take(UNREAD_MAX);
         for message in std::iter::once(message).chain(more) {
-            if let Err(error) = wire::write(&message, &mut buffer) {
+            if let Err(error) = worker_protocol::write(&message, &mut buffer) {
                 tracing::error!(%error, "message dropped");
             }
         }

@@ -20,7 +20,7 @@ use live_core::{
     aac,
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
     mix::{RATE_HZ, Sample},
-    wire::{self, FromMixer},
+    worker_protocol::{self, FromMixer},
 };
 use proto::media::MediaKind;
 
@@ -52,7 +52,7 @@ pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()>
             return Ok(());
         }
         buffer.extend_from_slice(chunk.get(..count).unwrap_or_default());
-        while let Some(unit) = wire::read::<Unit>(&mut buffer)? {
+        while let Some(unit) = worker_protocol::read::<Unit>(&mut buffer)? {
             match (unit, &mut recoder) {
                 (Unit::Audio(config), _) => recoder = Some(Recoder::open(&config)?),
                 (Unit::Frame(frame), Some(recoder)) if frame.kind == MediaKind::Audio => {
@@ -122,7 +122,7 @@ impl Recoder {
             self.first += OPUS_SAMPLES as u64;
             let kind = MediaKind::Audio;
             let frame = Frame { kind, dts: at, pts: at, keyframe: true, data: data.into() };
-            wire::write(&FromMixer::Opus(frame), out)?;
+            worker_protocol::write(&FromMixer::Opus(frame), out)?;
         }
         Ok(())
     }

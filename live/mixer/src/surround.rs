@@ -1,7 +1,7 @@
 //! Background and overlays of the canvas, rendered only when their settings change.
 
 use ffmpeg_next::{Error, frame::Video as Decoded};
-use live_core::mix::{Area, Cut, Mask, Picture, Sticker, Surface as _, even, place_logo};
+use live_core::mix::{Area, Crop, ImageOverlay, Mask, Surface as _, VideoFrame, even, place_logo};
 use proto::egress::{Canvas, Colour, Fit, Logo};
 
 use crate::{
@@ -16,14 +16,14 @@ pub(crate) const WHITE: Colour = Colour { red: 255, green: 255, blue: 255 };
 /// The background and the overlays.
 pub(crate) struct Surround {
     /// The canvas without tiles.
-    pub(crate) ground: Picture,
+    pub(crate) ground: VideoFrame,
     over: Vec<(Over, Area)>,
 }
 
 /// An overlay above all tiles.
 enum Over {
     Text(Mask),
-    Logo(Sticker),
+    Logo(ImageOverlay),
 }
 
 impl Surround {
@@ -31,7 +31,7 @@ impl Surround {
     pub(crate) fn new(size: (u32, u32), canvas: &Canvas, images: &Images, fonts: &Fonts) -> Self {
         let (width, height) = size;
         let whole = Area { x: 0, y: 0, width, height };
-        let mut ground = Picture::new(width, height);
+        let mut ground = VideoFrame::new(width, height);
         ground.fill(&whole, canvas.background);
         let mut over = Vec::new();
         let backdrop = canvas.backdrop.as_deref().and_then(|name| images.get(name));
@@ -58,26 +58,26 @@ impl Surround {
         for (over, area) in &self.over {
             sheet.keep(area);
             match over {
-                Over::Text(text) => sheet.stamp(text, (area.x, area.y), WHITE),
-                Over::Logo(logo) => sheet.paste(logo, (area.x, area.y)),
+                Over::Text(text) => sheet.draw_mask(text, (area.x, area.y), WHITE),
+                Over::Logo(logo) => sheet.blend(logo, (area.x, area.y)),
             }
         }
     }
 }
 
 /// Fills the canvas with an image; what stands out is cut off, unless that would be most of it.
-fn fill(ground: &mut Picture, whole: &Area, picture: &Decoded) -> Result<(), Error> {
-    let cut = Cut::new((picture.width(), picture.height()), whole, Some(Fit::Cover));
+fn fill(ground: &mut VideoFrame, whole: &Area, picture: &Decoded) -> Result<(), Error> {
+    let cut = Crop::new((picture.width(), picture.height()), whole, Some(Fit::Cover));
     let scaled = sticker(picture, (even(cut.width), even(cut.height)))?;
     let seen = Area { x: cut.x, y: cut.y, ..cut.area };
-    ground.paste(&scaled.part(&seen), (cut.area.x, cut.area.y));
+    ground.blend(&scaled.part(&seen), (cut.area.x, cut.area.y));
     Ok(())
 }
 
 fn logo(size: (u32, u32), logo: &Logo, picture: &Decoded) -> Result<(Over, Area), Error> {
     let area = place_logo(size, (picture.width(), picture.height()), logo);
     let mut sticker = sticker(picture, (area.width, area.height))?;
-    sticker.cover.fade(logo.opacity_percent);
+    sticker.alpha.fade(logo.opacity_percent);
     Ok((Over::Logo(sticker), area))
 }
 

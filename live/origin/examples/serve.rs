@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use live_core::{
     flv::Demuxer,
-    hotlink::{Gate, Rules},
     media::Unit,
+    url_signing::{AccessRules, StreamAccess},
 };
 use live_origin::{Hls, Hub, doors, hls, hub};
 use tokio::{net::TcpListener, time::Instant};
@@ -26,8 +26,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
             units.push(unit);
         }
     }
-    let open = Rules { open: true, ..Rules::default() };
-    let gate = Gate { push: open.clone(), play: open };
+    let open = AccessRules { open: true, ..AccessRules::default() };
+    let gate = StreamAccess { push: open.clone(), play: open };
     let hub = Hub::new(hub::Config { gate, ..hub::Config::default() });
     let hls = Hls::new(hub.clone(), hls::Config::default());
     tokio::spawn(publish(hub.clone(), units));

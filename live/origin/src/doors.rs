@@ -13,7 +13,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
-use live_core::hotlink::{Action, Visit};
+use live_core::url_signing::{AccessRequest, Action};
 
 use crate::{Error, Hls, Hub, flv, hls};
 
@@ -51,8 +51,8 @@ impl Asked {
     }
 
     /// The input of the access check.
-    pub(crate) fn visit<'a>(&'a self, stream: &'a str) -> Visit<'a> {
-        Visit {
+    pub(crate) fn visit<'a>(&'a self, stream: &'a str) -> AccessRequest<'a> {
+        AccessRequest {
             action: Action::Play,
             stream,
             query: self.parts.uri.query().unwrap_or(""),

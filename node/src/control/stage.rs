@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use live_core::wire::TrackInfo;
+use live_core::worker_protocol::TrackInfo;
 use proto::{
     egress::{
         Command, Egress, File, PushState, Thumbnails,

@@ -21,8 +21,8 @@ use gateway::{
 };
 use live_core::{
     hls::Settings,
-    hotlink::{Gate, Network, Rules},
     record::Template,
+    url_signing::{AccessRules, Network, StreamAccess},
 };
 use live_origin::{
     Hls, Hub, doors, hls, hub,
@@ -74,8 +74,8 @@ pub(crate) fn keys(config: &Config, access: &Access, what: &str) -> Vec<String> 
     vec![sum.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()]
 }
 
-fn rules(config: &Config, access: &Access, what: &str) -> Rules {
-    Rules {
+fn rules(config: &Config, access: &Access, what: &str) -> AccessRules {
+    AccessRules {
         keys: keys(config, access, what),
         open: access.open || config.dev,
         referers: access.referers.clone(),
@@ -108,7 +108,7 @@ impl Origin {
     /// # Errors
     /// The folder of recordings cannot be used, or names cannot be like that.
     pub(crate) async fn start(config: &Config, log: &ClusterHandle) -> anyhow::Result<Self> {
-        let gate = Gate {
+        let gate = StreamAccess {
             push: rules(config, &config.live.push, "push"),
             play: rules(config, &config.live.play, "play"),
         };

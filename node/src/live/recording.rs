@@ -17,7 +17,7 @@ use gateway::{
     node::Refusal,
     webhook::{Recorded, WebhookKind},
 };
-use live_core::hotlink::is_name;
+use live_core::url_signing::is_name;
 use live_origin::record::{Event, Listed, Recordings, Subject};
 use proto::{
     egress::File,

@@ -12,7 +12,7 @@ use std::{
 use bytes::{Bytes, BytesMut};
 use live_core::{
     media::Unit,
-    wire::{self, FromMixer},
+    worker_protocol::{self, FromMixer},
 };
 use live_origin::{
     Hub,
@@ -131,20 +131,20 @@ async fn develop(worker: &Path, picture: &[Unit]) -> io::Result<Bytes> {
         (child.stdin.take().ok_or_else(closed)?, child.stdout.take().ok_or_else(closed)?);
     let mut bytes = Vec::new();
     for unit in picture {
-        wire::write(unit, &mut bytes).map_err(io::Error::other)?;
+        worker_protocol::write(unit, &mut bytes).map_err(io::Error::other)?;
     }
     stdin.write_all(&bytes).await?;
     // It begins when it has all.
     drop(stdin);
     let mut made = BytesMut::new();
     while stdout.read_buf(&mut made).await? > 0 {
-        if made.len() > wire::MESSAGE_BYTES_MAX {
+        if made.len() > worker_protocol::MESSAGE_BYTES_MAX {
             return Err(io::ErrorKind::FileTooLarge.into());
         }
     }
     child.wait().await?;
-    match wire::read(&mut made).map_err(io::Error::other)? {
-        Some(FromMixer::Shot(jpeg)) => Ok(jpeg),
+    match worker_protocol::read(&mut made).map_err(io::Error::other)? {
+        Some(FromMixer::Screenshot(jpeg)) => Ok(jpeg),
         _ => Err(io::Error::other("the key frame cannot be decoded")),
     }
 }

@@ -3,7 +3,7 @@
 use std::{io::Write as _, path::PathBuf};
 
 use clap::Args as ClapArgs;
-use live_core::hotlink::{is_name, sign};
+use live_core::url_signing::{is_name, sign};
 
 use crate::{
     clock::log_time,

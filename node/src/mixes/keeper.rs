@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use live_core::wire::FromMixer;
+use live_core::worker_protocol::FromMixer;
 use live_origin::hub::{Publisher, Refused};
 use proto::{
     egress::{Egress, EgressLease, EgressSpec, command::EgressHealth},
@@ -239,14 +239,14 @@ impl Keeper {
                 Some(FromMixer::View { track, quality_max }) => {
                     self.ask(Ask::View { tap, track, quality_max }).await;
                 }
-                Some(FromMixer::Figures(figures)) => {
+                Some(FromMixer::Stats(figures)) => {
                     metrics::counter!("stoa_egress_worker_frames_total")
                         .increment(figures.frames.into());
                     metrics::counter!("stoa_egress_worker_frames_late_total")
                         .increment(figures.frames_late.into());
                 }
                 Some(FromMixer::Opus(frame)) => publisher.push_opus(frame),
-                Some(FromMixer::Shot(jpeg)) => {
+                Some(FromMixer::Screenshot(jpeg)) => {
                     self.kept.shoot(jpeg);
                 }
                 Some(FromMixer::NoImage { name }) => {

@@ -3,7 +3,7 @@
 use std::{io, path::Path};
 
 use bytes::Bytes;
-use live_core::wire::{FromMixer, Packet, SenderClock, ToMixer, WireError};
+use live_core::worker_protocol::{FromMixer, Packet, SenderClock, ToMixer, WireError};
 use proto::egress::{Egress, EgressSpec};
 use sfu_shard::api::{TapBurst, TapPacket};
 
@@ -97,7 +97,7 @@ impl Line {
     pub(super) fn show(&mut self, scene: Scene) {
         let before = std::mem::take(&mut self.scene);
         let gone = before.tracks.keys().filter(|track| !scene.tracks.contains_key(track));
-        gone.for_each(|track| self.say(&ToMixer::Gone { track: *track }));
+        gone.for_each(|track| self.say(&ToMixer::TrackEnded { track: *track }));
         let left = before.members.keys().filter(|who| !scene.members.contains_key(*who));
         left.for_each(|who| self.say(&ToMixer::Left { identity: who.clone() }));
         for (identity, name) in &scene.members {

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use live_core::{
-    relay::Relay,
-    wire::{FromMixer, ToMixer},
+    passthrough::PassthroughEgress,
+    worker_protocol::{FromMixer, ToMixer},
 };
 use live_origin::clock::Clock;
 
@@ -16,7 +16,7 @@ const LOOKS_EVERY_MIN: Duration = Duration::from_millis(5);
 
 /// Forwards one participant's tracks.
 pub(super) struct Passing {
-    relay: Relay,
+    relay: PassthroughEgress,
     clock: Clock,
     /// Output not yet received.
     next: Option<FromMixer>,
@@ -25,7 +25,12 @@ pub(super) struct Passing {
 
 impl Passing {
     pub(super) fn start() -> Self {
-        Self { relay: Relay::default(), clock: Clock::start(), next: None, is_over: false }
+        Self {
+            relay: PassthroughEgress::default(),
+            clock: Clock::start(),
+            next: None,
+            is_over: false,
+        }
     }
 
     pub(super) fn take(&mut self, message: &ToMixer) {

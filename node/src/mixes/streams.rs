@@ -6,7 +6,7 @@ use gateway::{
     mixes::{Origin, Stream, Watcher},
     node::{Refusal, ViewerMessage},
 };
-use live_core::hotlink::{Action, Visit};
+use live_core::url_signing::{AccessRequest, Action};
 use live_origin::{Hub, hub::Info};
 use proto::id::{NodeId, StreamName};
 use tokio::sync::mpsc;
@@ -90,7 +90,7 @@ impl Origin for Streams {
     }
 }
 
-fn visit<'a>(action: Action, stream: &'a StreamName, who: &Watcher<'a>) -> Visit<'a> {
+fn visit<'a>(action: Action, stream: &'a StreamName, who: &Watcher<'a>) -> AccessRequest<'a> {
     let Watcher { query, referer, address } = *who;
-    Visit { action, stream: stream.as_str(), query, referer, address: Some(address) }
+    AccessRequest { action, stream: stream.as_str(), query, referer, address: Some(address) }
 }

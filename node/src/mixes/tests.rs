@@ -5,7 +5,7 @@ use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, sync::Arc, time:
 use bytes::{Bytes, BytesMut};
 use live_core::{
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
-    wire::{self, FromMixer, ToMixer, TrackInfo},
+    worker_protocol::{self, FromMixer, ToMixer, TrackInfo},
 };
 use live_origin::{
     Hub, hub,
@@ -41,7 +41,7 @@ fn sound() -> Vec<u8> {
     });
     let mut bytes = Vec::new();
     for unit in [Unit::Audio(Arc::new(config))].into_iter().chain(frames) {
-        wire::write(&FromMixer::Unit(unit), &mut bytes).unwrap();
+        worker_protocol::write(&FromMixer::Unit(unit), &mut bytes).unwrap();
     }
     bytes
 }
@@ -149,7 +149,7 @@ async fn a_mixer_hears_of_its_room_and_its_frames_are_watched() {
             tokio::task::yield_now().await;
             let mut bytes = BytesMut::from(&fs::read(&heard).unwrap_or_default()[..]);
             messages.clear();
-            while let Ok(Some(message)) = wire::read::<ToMixer>(&mut bytes) {
+            while let Ok(Some(message)) = worker_protocol::read::<ToMixer>(&mut bytes) {
                 messages.push(message);
             }
         }

@@ -3,7 +3,7 @@
 use std::{io, path::Path, process::Stdio};
 
 use bytes::BytesMut;
-use live_core::wire::{self, FromMixer, ToMixer, WireError};
+use live_core::worker_protocol::{self, FromMixer, ToMixer, WireError};
 use proto::{id::EgressId, media::MediaKind};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
@@ -90,7 +90,7 @@ impl Worker {
     /// # Errors
     /// The worker speaks another protocol version.
     pub(super) fn hear(&mut self) -> Result<Option<FromMixer>, WireError> {
-        wire::read(&mut self.incoming)
+        worker_protocol::read(&mut self.incoming)
     }
 
     /// Whether so much waits that this kind is left out.
@@ -110,7 +110,7 @@ impl Worker {
             self.pending.drain(..self.written);
             self.written = 0;
         }
-        if let Err(error) = wire::write(message, &mut self.pending) {
+        if let Err(error) = worker_protocol::write(message, &mut self.pending) {
             tracing::error!(%error, "could not encode a message to the egress worker");
         }
     }

@@ -16,10 +16,10 @@ use std::{
 
 use bytes::Bytes;
 use live_core::{
-    log::Fresh,
+    gop_cache::NewUnits,
     media::{AudioCodec, AudioConfig, Unit},
-    rtp::{Packed, Packetizer},
-    wire::FromMixer,
+    rtp::{PacketizedPayload, Packetizer},
+    worker_protocol::FromMixer,
 };
 use live_origin::hub::Follower;
 use proto::{
@@ -135,7 +135,7 @@ impl Packets {
 
     /// Waits for what is new, with the stream's audio as Opus where that can be had; `None`: the
     /// stream has ended. Cancel safe.
-    pub(crate) async fn next(&mut self, follower: &mut Follower) -> Option<Fresh> {
+    pub(crate) async fn next(&mut self, follower: &mut Follower) -> Option<NewUnits> {
         let mut fresh = tokio::select! {
             fresh = follower.next() => fresh?,
             made = next_of(&mut self.recoder) => {
@@ -167,7 +167,7 @@ impl Packets {
     }
 
     /// Transcodes video if enabled and needed; `fresh` then has no video left.
-    fn repaint(&mut self, fresh: &mut Fresh) {
+    fn repaint(&mut self, fresh: &mut NewUnits) {
         if self.painter.recoder.is_none() && self.painter.is_wanted && self.is_unfit() {
             self.painter.recoder = self.recoders.start(Work::Pictures);
             self.painter.is_wanted = self.painter.recoder.is_some();
@@ -194,7 +194,7 @@ impl Packets {
     }
 
     /// Has AAC transcoded, unless the publisher sends Opus as well.
-    fn recode(&mut self, fresh: &Fresh) {
+    fn recode(&mut self, fresh: &NewUnits) {
         let Some(config) = self.coding.aac() else { return self.recoder = None };
         if !fresh.opus.is_empty() {
             self.coding.has_opus = true;
@@ -224,7 +224,7 @@ impl Packets {
     /// Makes packets of what is new: video and audio.
     pub(crate) fn take(
         &mut self,
-        fresh: &Fresh,
+        fresh: &NewUnits,
         now: std::time::Instant,
     ) -> [Vec<InjectedPacket>; 2] {
         let (mut pictures, mut sound) = (Vec::new(), Vec::new());
@@ -259,12 +259,12 @@ impl Packets {
     }
 
     /// Stamps a packet with its capture time.
-    fn date(&mut self, packed: Packed, now: std::time::Instant) -> InjectedPacket {
+    fn date(&mut self, packed: PacketizedPayload, now: std::time::Instant) -> InjectedPacket {
         let since = Duration::from_micros(packed.pts.0);
         let began_at = now.checked_sub(since).unwrap_or(now);
         let began_at = self.began_at.map_or(began_at, |before| before.min(began_at));
         self.began_at = Some(began_at);
-        let Packed { seq, time, marker, codec, payload, .. } = packed;
+        let PacketizedPayload { seq, time, marker, codec, payload, .. } = packed;
         InjectedPacket { seq, time, marker, codec, live_at: began_at + since, payload }
     }
 }
@@ -277,8 +277,8 @@ async fn next_of(recoder: &mut Option<Recoder>) -> Option<FromMixer> {
     }
 }
 
-fn fresh_of(made: Option<FromMixer>) -> Fresh {
-    let mut fresh = Fresh::default();
+fn fresh_of(made: Option<FromMixer>) -> NewUnits {
+    let mut fresh = NewUnits::default();
     match made {
         Some(FromMixer::Unit(unit)) => fresh.units.push(unit),
         Some(FromMixer::Opus(frame)) => fresh.opus.push(frame),

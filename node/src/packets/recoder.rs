@@ -5,7 +5,7 @@ use std::{io, path::Path, process::Stdio};
 use bytes::BytesMut;
 use live_core::{
     media::Unit,
-    wire::{self, FromMixer},
+    worker_protocol::{self, FromMixer},
 };
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -79,7 +79,9 @@ async fn write(mut stdin: ChildStdin, mut units: mpsc::Receiver<Unit>) {
     let mut bytes = Vec::new();
     while let Some(unit) = units.recv().await {
         bytes.clear();
-        if wire::write(&unit, &mut bytes).is_ok() && stdin.write_all(&bytes).await.is_err() {
+        if worker_protocol::write(&unit, &mut bytes).is_ok()
+            && stdin.write_all(&bytes).await.is_err()
+        {
             return;
         }
     }
@@ -89,7 +91,7 @@ async fn hear(mut child: Child, mut stdout: ChildStdout, made: mpsc::Sender<From
     let mut buffer = BytesMut::new();
     while matches!(stdout.read_buf(&mut buffer).await, Ok(count) if count > 0) {
         loop {
-            match wire::read(&mut buffer) {
+            match worker_protocol::read(&mut buffer) {
                 Ok(Some(message)) => {
                     if made.send(message).await.is_err() {
                         return;

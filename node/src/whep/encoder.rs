@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use gateway::node::{Refusal, Reply, ViewerMessage};
 use live_core::{
     media::Unit,
-    rtp::{Received, Receiver, SenderClocks, opus_config},
+    rtp::{Receiver, ReceiverEvent, SenderClocks, opus_config},
 };
 use live_origin::{clock::Clock, hub::Publisher};
 use proto::{
@@ -228,14 +228,14 @@ impl Encoder {
         for track in self.tracks.values_mut() {
             while let Some(received) = track.receiver.poll(now) {
                 match received {
-                    Received::Video { config } => units.push(Unit::Video(config)),
-                    Received::Audio { config } => units.push(Unit::Audio(config)),
-                    Received::Frame { frame, .. } => units.push(Unit::Frame(frame)),
-                    Received::Lost { packets } => {
+                    ReceiverEvent::Video { config } => units.push(Unit::Video(config)),
+                    ReceiverEvent::Audio { config } => units.push(Unit::Audio(config)),
+                    ReceiverEvent::Frame { frame, .. } => units.push(Unit::Frame(frame)),
+                    ReceiverEvent::Lost { packets } => {
                         metrics::counter!("stoa_live_whip_packets_lost_total")
                             .increment(packets.into());
                     }
-                    Received::NeedKeyframe { quality } => wanted = Some(quality),
+                    ReceiverEvent::NeedKeyframe { quality } => wanted = Some(quality),
                 }
             }
         }

@@ -23,7 +23,7 @@ use std::{
 };
 
 use gateway::node::{Refusal, ViewerMessage};
-use live_core::hotlink::Visit;
+use live_core::url_signing::AccessRequest;
 use live_origin::{Hub, hub::Refused};
 use proto::{
     error::{ErrorCode, Retry},
@@ -115,7 +115,7 @@ impl Whep {
     /// streams.
     pub(crate) fn publish(
         &self,
-        visit: &Visit<'_>,
+        visit: &AccessRequest<'_>,
     ) -> Result<mpsc::Sender<ViewerMessage>, Refusal> {
         let publisher = self.0.hub.publish(visit).map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());

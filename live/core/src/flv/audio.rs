@@ -2,7 +2,7 @@
 
 use bytes::{Buf, BufMut, Bytes};
 
-use super::read::{FlvError, Modified, modified, one_track};
+use super::read::{FlvError, ModEx, one_track, read_mod_ex};
 use crate::media::AudioCodec;
 
 /// AAC, "44 kHz, 16 bits, stereo": what is written there whatever the audio is.
@@ -62,7 +62,7 @@ pub(super) fn read(mut body: Bytes) -> Result<Option<AudioTag>, FlvError> {
 }
 
 fn read_enhanced(mut body: Bytes, packet_type: u8) -> Result<Option<AudioTag>, FlvError> {
-    let Modified { mut packet_type, offset_us } = modified(&mut body, packet_type)?;
+    let ModEx { mut packet_type, offset_us } = read_mod_ex(&mut body, packet_type)?;
     let fourcc = if packet_type == MULTITRACK {
         let Some(track) = one_track(&mut body)? else { return Ok(None) };
         packet_type = track.packet_type;

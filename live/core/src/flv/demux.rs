@@ -52,7 +52,7 @@ impl Demuxer {
 
     /// Why the stream's audio is not passed on, if it is not.
     #[must_use]
-    pub fn left_out(&self) -> Option<FlvError> {
+    pub fn dropped_audio(&self) -> Option<FlvError> {
         self.reader.left_out()
     }
 

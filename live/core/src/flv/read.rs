@@ -13,13 +13,13 @@ use crate::{
     aac,
     amf::{self, Value},
     h264,
-    ingest::Wrapping,
+    ingest::TimestampUnwrapper,
     media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig},
 };
 
 /// A publisher that has sent so many tags of audio that cannot be passed on, and no video, has
 /// nothing else.
-const ALONE_MAX: u32 = 100;
+const UNSUPPORTED_AUDIO_TAGS_MAX: u32 = 100;
 /// Largest script data forwarded to players, in bytes.
 const DATA_BYTES_MAX: usize = 16 * 1024;
 /// Largest width or height accepted from metadata.
@@ -52,7 +52,7 @@ pub enum FlvError {
 /// timestamps wrap, and jump where those do.
 #[derive(Clone, Debug, Default)]
 pub struct Reader {
-    clock: Wrapping<32>,
+    clock: TimestampUnwrapper<32>,
     /// Bytes before each NAL unit of H.264, where they are not 4.
     length_bytes: Option<u8>,
     has_video: bool,
@@ -100,7 +100,7 @@ impl Reader {
                 }
                 Ok(None) => None,
                 Err(error @ FlvError::AudioCodec(_)) => {
-                    self.leave_out(error)?;
+                    self.drop_audio(error)?;
                     None
                 }
                 Err(error) => return Err(error),
@@ -114,10 +114,10 @@ impl Reader {
         self.left_out.map(|(error, _)| error)
     }
 
-    fn leave_out(&mut self, error: FlvError) -> Result<(), FlvError> {
+    fn drop_audio(&mut self, error: FlvError) -> Result<(), FlvError> {
         let (_, tags) = self.left_out.get_or_insert((error, 0));
         *tags = tags.saturating_add(1);
-        if *tags > ALONE_MAX && !self.has_video { Err(error) } else { Ok(()) }
+        if *tags > UNSUPPORTED_AUDIO_TAGS_MAX && !self.has_video { Err(error) } else { Ok(()) }
     }
 
     /// Reads a script tag or RTMP data message. Stream metadata is consumed, and regenerated for
@@ -128,7 +128,7 @@ impl Reader {
             values.remove(0);
         }
         match values.first().and_then(Value::as_text)? {
-            "onMetaData" => self.learn(&values),
+            "onMetaData" => self.read_metadata(&values),
             // Rights of Flash players to read pixels.
             "|RtmpSampleAccess" => {}
             _ if body.len() <= DATA_BYTES_MAX => {
@@ -139,7 +139,7 @@ impl Reader {
         None
     }
 
-    fn learn(&mut self, values: &[Value]) {
+    fn read_metadata(&mut self, values: &[Value]) {
         let side = |name| {
             let side = values.iter().find_map(|value| value.field(name))?.as_number()?;
             (1.0..=SIDE_MAX).contains(&side).then_some(side)
@@ -177,7 +177,7 @@ impl Reader {
     }
 
     fn frame(&mut self, kind: MediaKind, at: u32, offset_us: u64, data: Bytes) -> Option<Frame> {
-        let ms = self.clock.place(at.into());
+        let ms = self.clock.extend(at.into());
         let at = Time(Time::from_ms(ms).0.saturating_add(offset_us));
         (!data.is_empty()).then_some(Frame { kind, dts: at, pts: at, keyframe: true, data })
     }
@@ -206,7 +206,7 @@ const fn whole(side: f64) -> u32 {
 }
 
 /// What "ModEx" packets say before the packet itself (Enhanced RTMP v2).
-pub(super) struct Modified {
+pub(super) struct ModEx {
     /// The type of the packet itself.
     pub(super) packet_type: u8,
     /// Microseconds after the timestamp.
@@ -214,8 +214,8 @@ pub(super) struct Modified {
 }
 
 /// Reads modifiers until there is none.
-pub(super) fn modified(body: &mut Bytes, packet_type: u8) -> Result<Modified, FlvError> {
-    let mut modified = Modified { packet_type, offset_us: 0 };
+pub(super) fn read_mod_ex(body: &mut Bytes, packet_type: u8) -> Result<ModEx, FlvError> {
+    let mut modified = ModEx { packet_type, offset_us: 0 };
     while modified.packet_type == 7 {
         let mut len = usize::from(body.try_get_u8().map_err(|_| FlvError::Short)?) + 1;
         if len == 256 {
@@ -236,13 +236,13 @@ pub(super) fn modified(body: &mut Bytes, packet_type: u8) -> Result<Modified, Fl
 }
 
 /// The one of several tracks that we take.
-pub(super) struct Track {
+pub(super) struct SelectedTrack {
     pub(super) fourcc: [u8; 4],
     pub(super) packet_type: u8,
 }
 
 /// Finds track 0 of a packet with several and leaves its body. `None`: it is not there.
-pub(super) fn one_track(body: &mut Bytes) -> Result<Option<Track>, FlvError> {
+pub(super) fn one_track(body: &mut Bytes) -> Result<Option<SelectedTrack>, FlvError> {
     let kinds = body.try_get_u8().map_err(|_| FlvError::Short)?;
     let (several, codecs_differ) = match kinds >> 4 {
         0 => (false, false),
@@ -265,7 +265,10 @@ pub(super) fn one_track(body: &mut Bytes) -> Result<Option<Track>, FlvError> {
         let track = body.split_to(len);
         if id == 0 {
             *body = track;
-            return Ok(Some(Track { fourcc: fourcc.to_be_bytes(), packet_type: kinds & 0xF }));
+            return Ok(Some(SelectedTrack {
+                fourcc: fourcc.to_be_bytes(),
+                packet_type: kinds & 0xF,
+            }));
         }
     }
     Ok(None)

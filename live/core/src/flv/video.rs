@@ -2,7 +2,7 @@
 
 use bytes::{Buf, BufMut, Bytes};
 
-use super::read::{FlvError, Modified, modified, one_track};
+use super::read::{FlvError, ModEx, one_track, read_mod_ex};
 use crate::media::{Frame, VideoCodec};
 
 /// Frame types in the first byte.
@@ -111,7 +111,7 @@ fn read_enhanced(
     if frame_type == COMMAND {
         return Ok(None);
     }
-    let Modified { mut packet_type, offset_us } = modified(&mut body, packet_type)?;
+    let ModEx { mut packet_type, offset_us } = read_mod_ex(&mut body, packet_type)?;
     let fourcc = if packet_type == MULTITRACK {
         let Some(track) = one_track(&mut body)? else { return Ok(None) };
         packet_type = track.packet_type;

@@ -39,7 +39,7 @@ impl Config {
     }
 
     /// Takes in a parameter set that came with a frame: it replaces the one with its number.
-    pub fn renew(&mut self, set: &[u8]) {
+    pub fn update_parameter_set(&mut self, set: &[u8]) {
         let sets = match nal_type(set) {
             SPS => &mut self.sps,
             PPS => &mut self.pps,

@@ -10,21 +10,21 @@
 //! arrives at least every [`STEP_US_MAX`] microseconds; sparser frames cannot be cut into
 //! conforming parts.
 
-mod crowd;
-mod follow;
 mod playlist;
+mod playlist_reader;
 mod query;
 mod read;
 mod segmenter;
+mod viewer_estimate;
 
 use std::time::Duration;
 
 pub use self::{
-    crowd::Crowd,
-    follow::Follower,
-    query::{Answer, Ask, CARRIED_BYTES_MAX, Edge, Query, QueryError},
-    read::{Media, PLAYLIST_BYTES_MAX, Playlist, PlaylistError, read_playlist},
+    playlist_reader::PlaylistReader,
+    query::{Availability, BlockingReload, LiveEdge, PROPAGATED_BYTES_MAX, Query, QueryError},
+    read::{MediaPlaylist, PLAYLIST_BYTES_MAX, Playlist, PlaylistError, read_playlist},
     segmenter::{File, Segmenter},
+    viewer_estimate::ViewerEstimate,
 };
 
 /// How long segments are by default.

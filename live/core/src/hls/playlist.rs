@@ -32,7 +32,7 @@ impl Segmenter {
         if let Some(video) = coded.tracks.video.as_ref().filter(|video| video.width > 0) {
             let _ = write!(out, ",RESOLUTION={}x{}", video.width, video.height);
         }
-        let _ = writeln!(out, "\n{stream}/index.m3u8{}", Carried(carried));
+        let _ = writeln!(out, "\n{stream}/index.m3u8{}", QuerySuffix(carried));
         Some(out)
     }
 
@@ -60,7 +60,7 @@ impl Segmenter {
             let _ = write!(out, ",PART-HOLD-BACK={back}\n#EXT-X-PART-INF:PART-TARGET={part}");
         }
         let _ = writeln!(out, "\n#EXT-X-MEDIA-SEQUENCE:{}", first.number);
-        let _ = writeln!(out, "#EXT-X-DISCONTINUITY-SEQUENCE:{}", self.breaks_gone);
+        let _ = writeln!(out, "#EXT-X-DISCONTINUITY-SEQUENCE:{}", self.discontinuity_sequence);
         let mut before = None;
         for segment in self.listed() {
             self.write_front(&mut out, segment, before, carried);
@@ -72,7 +72,7 @@ impl Segmenter {
                 out,
                 "#EXTINF:{},\n{session}-{number}.m4s{}",
                 Seconds(segment.us),
-                Carried(carried)
+                QuerySuffix(carried)
             );
             before = Some(segment);
         }
@@ -81,8 +81,11 @@ impl Segmenter {
             self.write_parts(&mut out, open, carried);
             let (session, number, part) = (&self.session, open.number, open.parts.len());
             let name = format_args!("{session}-{number}.{part}.m4s");
-            let _ =
-                writeln!(out, "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"{name}{}\"", Carried(carried));
+            let _ = writeln!(
+                out,
+                "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"{name}{}\"",
+                QuerySuffix(carried)
+            );
         }
         if self.edge().ended {
             out.push_str("#EXT-X-ENDLIST\n");
@@ -98,13 +101,14 @@ impl Segmenter {
         before: Option<&Segment>,
         carried: &str,
     ) {
-        if segment.breaks {
+        if segment.discontinuity {
             out.push_str("#EXT-X-DISCONTINUITY\n");
         }
         if before.is_none_or(|before| before.coded.name != segment.coded.name) {
-            let _ = writeln!(out, "#EXT-X-MAP:URI=\"{}{}\"", segment.coded.name, Carried(carried));
+            let _ =
+                writeln!(out, "#EXT-X-MAP:URI=\"{}{}\"", segment.coded.name, QuerySuffix(carried));
         }
-        if before.is_none() || segment.dated || segment.breaks {
+        if before.is_none() || segment.dated || segment.discontinuity {
             let _ =
                 writeln!(out, "#EXT-X-PROGRAM-DATE-TIME:{}", Utc::from_unix_ms(segment.wall_ms));
         }
@@ -116,7 +120,7 @@ impl Segmenter {
                 (Seconds((*us).min(PART_US)), &self.session, segment.number);
             let name = format_args!("{session}-{number}.{index}.m4s");
             let independent = if *independent { ",INDEPENDENT=YES" } else { "" };
-            let carried = Carried(carried);
+            let carried = QuerySuffix(carried);
             let _ =
                 writeln!(out, "#EXT-X-PART:DURATION={lasts},URI=\"{name}{carried}\"{independent}");
         }
@@ -135,9 +139,9 @@ impl std::fmt::Display for Seconds {
 
 /// A query behind a name, if there is one.
 #[derive(Clone, Copy)]
-struct Carried<'a>(&'a str);
+struct QuerySuffix<'a>(&'a str);
 
-impl std::fmt::Display for Carried<'_> {
+impl std::fmt::Display for QuerySuffix<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if self.0.is_empty() { Ok(()) } else { write!(f, "?{}", self.0) }
     }

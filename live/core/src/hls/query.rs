@@ -1,7 +1,7 @@
 //! Blocking playlist reload (rfc8216bis 6.2.5.2): query parsing and the decision to wait.
 
 /// Longest non-HLS query that is propagated to file URLs, in bytes.
-pub const CARRIED_BYTES_MAX: usize = 1_024;
+pub const PROPAGATED_BYTES_MAX: usize = 1_024;
 /// Parts beyond the newest that may be asked for: what comes in 3 s (rfc8216bis 6.2.5.2, advance
 /// part limit).
 const PARTS_AHEAD_MAX: u64 = 9;
@@ -10,14 +10,14 @@ const PARTS_AHEAD_MAX: u64 = 9;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Query {
     /// What the playlist must contain.
-    pub ask: Option<Ask>,
+    pub blocking_reload: Option<BlockingReload>,
     /// Non-HLS parameters such as a signature, which are propagated to file URLs.
-    pub carried: String,
+    pub propagated: String,
 }
 
 /// The segment and part that a blocking reload waits for (`_HLS_msn`, `_HLS_part`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ask {
+pub struct BlockingReload {
     /// The number of a segment.
     pub segment: u64,
     /// A part of it, from 0; `None`: all of it.
@@ -29,15 +29,15 @@ pub struct Ask {
 pub enum QueryError {
     /// `_HLS_msn` or `_HLS_part` is no number, or there is a part without a segment.
     #[error("_HLS_msn and _HLS_part are whole numbers, and a part needs a segment")]
-    Ask,
+    BlockingReload,
     /// The rest is too long, or has characters that no URL has.
     #[error("the query is longer than 1024 bytes or malformed")]
-    Carried,
+    Propagated,
 }
 
 /// The live edge of a stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Edge {
+pub struct LiveEdge {
     /// The number of the segment that is not whole yet.
     pub segment: u64,
     /// How many parts of it there are.
@@ -52,7 +52,7 @@ pub struct Edge {
 
 /// Whether a playlist can be sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum Availability {
     /// It contains what is asked for.
     Now,
     /// It will soon: the request blocks.
@@ -67,50 +67,50 @@ impl Query {
     /// # Errors
     /// See [`QueryError`].
     pub fn parse(query: &str) -> Result<Self, QueryError> {
-        let (mut segment, mut part, mut carried) = (None, None, String::new());
+        let (mut segment, mut part, mut propagated) = (None, None, String::new());
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
             match pair.split_once('=').unwrap_or((pair, "")) {
                 ("_HLS_msn", value) => segment = Some(number(value)?),
                 ("_HLS_part", value) => part = Some(number(value)?),
                 (name, _) if name.starts_with("_HLS_") => {}
                 _ => {
-                    if !carried.is_empty() {
-                        carried.push('&');
+                    if !propagated.is_empty() {
+                        propagated.push('&');
                     }
-                    carried.push_str(pair);
+                    propagated.push_str(pair);
                 }
             }
         }
         // What would end the name in a playlist is written `%22` in a URL.
-        let is_plain = carried.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'"');
-        if !is_plain || carried.len() > CARRIED_BYTES_MAX {
-            return Err(QueryError::Carried);
+        let is_plain = propagated.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'"');
+        if !is_plain || propagated.len() > PROPAGATED_BYTES_MAX {
+            return Err(QueryError::Propagated);
         }
-        let ask = match (segment, part) {
-            (Some(segment), part) => Some(Ask { segment, part }),
+        let blocking_reload = match (segment, part) {
+            (Some(segment), part) => Some(BlockingReload { segment, part }),
             (None, None) => None,
-            (None, Some(_)) => return Err(QueryError::Ask),
+            (None, Some(_)) => return Err(QueryError::BlockingReload),
         };
-        Ok(Self { ask, carried })
+        Ok(Self { blocking_reload, propagated })
     }
 }
 
 fn number(value: &str) -> Result<u64, QueryError> {
     let digits = value.bytes().all(|byte| byte.is_ascii_digit());
-    value.parse().ok().filter(|_| digits).ok_or(QueryError::Ask)
+    value.parse().ok().filter(|_| digits).ok_or(QueryError::BlockingReload)
 }
 
-impl Edge {
+impl LiveEdge {
     /// Whether the playlist already has what is asked for.
     #[must_use]
-    pub fn answer(&self, ask: Option<Ask>) -> Answer {
+    pub fn availability(&self, ask: Option<BlockingReload>) -> Availability {
         if self.ended {
-            return Answer::Now;
+            return Availability::Now;
         }
         if !self.listed {
-            return Answer::Wait;
+            return Availability::Wait;
         }
-        let Some(Ask { segment, part }) = ask else { return Answer::Now };
+        let Some(BlockingReload { segment, part }) = ask else { return Availability::Now };
         // A part behind the last of a segment is the first of the next.
         let (segment, part) = match part {
             Some(part)
@@ -124,11 +124,11 @@ impl Edge {
         if segment < self.segment
             || (segment == self.segment && part.is_some_and(|part| part < self.parts))
         {
-            Answer::Now
+            Availability::Now
         } else if segment > self.segment.saturating_add(1) || ahead > PARTS_AHEAD_MAX {
-            Answer::TooFar
+            Availability::TooFar
         } else {
-            Answer::Wait
+            Availability::Wait
         }
     }
 }

@@ -11,19 +11,19 @@ const SEGMENT_S_MAX: f64 = 600.0;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Playlist {
     /// Where the best of several variants is, and its audio if that is a rendition of its own.
-    Choice {
+    Multivariant {
         /// The variant.
         stream: String,
         /// Its audio.
         audio: Option<String>,
     },
     /// A stream.
-    Media(Media),
+    Media(MediaPlaylist),
 }
 
 /// The segments of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Media {
+pub struct MediaPlaylist {
     /// The longest segment.
     pub target: Duration,
     /// The number of the first segment.
@@ -57,7 +57,8 @@ pub fn read_playlist(text: &str) -> Result<Playlist, PlaylistError> {
     if lines.next() != Some("#EXTM3U") {
         return Err(PlaylistError::NotHls);
     }
-    let mut media = Media { target: Duration::ZERO, first: 0, segments: Vec::new(), ended: false };
+    let mut media =
+        MediaPlaylist { target: Duration::ZERO, first: 0, segments: Vec::new(), ended: false };
     let (mut best, mut offered): (Option<(&str, &str)>, _) = (None, None);
     let mut renditions = Vec::new();
     for line in lines {
@@ -91,7 +92,7 @@ pub fn read_playlist(text: &str) -> Result<Playlist, PlaylistError> {
     }
     let Some((said, address)) = best else { return Ok(Playlist::Media(media)) };
     let audio = attribute(said, "AUDIO").and_then(|group| audio_of(group, &renditions));
-    Ok(Playlist::Choice { stream: address.to_owned(), audio: audio.map(str::to_owned) })
+    Ok(Playlist::Multivariant { stream: address.to_owned(), audio: audio.map(str::to_owned) })
 }
 
 /// Where the audio of a group is (4.3.4.1): its default, or else its first. `None`: with the video.

@@ -5,10 +5,10 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 use bytes::{Bytes, BytesMut};
 use proto::media::MediaKind;
 
-use super::{Edge, PART_US, PART_US_MIN, RETIRED_US, STEP_US_MAX, Settings, us};
+use super::{LiveEdge, PART_US, PART_US_MIN, RETIRED_US, STEP_US_MAX, Settings, us};
 use crate::{
     media::{Frame, Time, Unit},
-    mp4::{Fed, Feed, Fragmenter, Head, Mp4Error, Purpose, Tracks},
+    mp4::{Fragmenter, InitSegment, InterleavedUnit, Interleaver, Mp4Error, Purpose, Tracks},
 };
 
 /// Segments are numbered from the seconds since this moment (2026), in milliseconds since 1970: a
@@ -29,19 +29,19 @@ pub struct Segmenter {
     pub(super) settings: Settings,
     /// What the names of this stream's files have in common, and no others.
     pub(super) session: String,
-    writing: Writing,
+    writing: Muxer,
     /// Whole segments, numbered without gaps. The first [`Self::retired`] are in no playlist any
     /// more.
     pub(super) kept: VecDeque<Segment>,
     pub(super) retired: usize,
     pub(super) open: Option<Segment>,
     part_begins: Time,
-    pace: Pace,
+    pace: FrameRate,
     next_number: u64,
     /// The next segment follows a discontinuity.
-    breaks: bool,
+    discontinuity: bool,
     /// How many discontinuities have left the playlist.
-    pub(super) breaks_gone: u64,
+    pub(super) discontinuity_sequence: u64,
     /// What every playlist says is the longest segment, in seconds; known with the first.
     pub(super) target_s: Option<u64>,
     /// Whether parts are offered while frames come often enough; known with the first segment,
@@ -56,10 +56,10 @@ pub struct Segmenter {
 
 /// From units to bytes.
 #[derive(Debug)]
-struct Writing {
-    feed: Feed,
+struct Muxer {
+    feed: Interleaver,
     /// The current tracks and their init segment.
-    coded: Option<Arc<Coded>>,
+    coded: Option<Arc<InitSection>>,
     heads: u32,
     fragmenter: Option<Fragmenter>,
     fault: Option<Mp4Error>,
@@ -67,10 +67,10 @@ struct Writing {
 
 /// An init segment and the tracks it describes.
 #[derive(Debug)]
-pub(super) struct Coded {
+pub(super) struct InitSection {
     pub(super) name: String,
     pub(super) tracks: Tracks,
-    pub(super) head: Head,
+    pub(super) head: InitSegment,
 }
 
 /// A segment, whole or growing.
@@ -81,10 +81,10 @@ pub(super) struct Segment {
     pub(super) wall_ms: u64,
     /// How long it is, as playlists say it.
     pub(super) us: u64,
-    pub(super) breaks: bool,
+    pub(super) discontinuity: bool,
     /// Its wall time does not follow from the one before.
     pub(super) dated: bool,
-    pub(super) coded: Arc<Coded>,
+    pub(super) coded: Arc<InitSection>,
     pub(super) parts: Vec<Part>,
     /// Whether playlists may name its parts.
     pub(super) offers_parts: bool,
@@ -101,17 +101,17 @@ pub(super) struct Part {
 
 /// How often frames come.
 #[derive(Debug)]
-struct Pace {
+struct FrameRate {
     latest: Option<Time>,
     /// Longest time without any frame since the segment began.
     step_us: u64,
-    picture: Beat,
-    sound: Beat,
+    picture: FrameInterval,
+    sound: FrameInterval,
 }
 
 /// The latest frame of a kind and its distance from the one before.
 #[derive(Clone, Copy, Debug)]
-struct Beat {
+struct FrameInterval {
     at: Option<Time>,
     us: u64,
 }
@@ -135,15 +135,15 @@ impl Segmenter {
         Self {
             settings,
             session: format!("{wall_ms:x}"),
-            writing: Writing::new(),
+            writing: Muxer::new(),
             kept: VecDeque::new(),
             retired: 0,
             open: None,
             part_begins: Time(0),
-            pace: Pace::default(),
+            pace: FrameRate::default(),
             next_number: first,
-            breaks: false,
-            breaks_gone: first,
+            discontinuity: false,
+            discontinuity_sequence: first,
             target_s: None,
             has_parts: None,
             anchor: None,
@@ -163,7 +163,7 @@ impl Segmenter {
     }
 
     /// Sets the retention window. Zero: only what a playlist needs, for an unwatched stream.
-    pub const fn keep(&mut self, window: Duration) {
+    pub const fn set_window(&mut self, window: Duration) {
         self.settings.window = window;
     }
 
@@ -177,11 +177,11 @@ impl Segmenter {
 
     /// The live edge.
     #[must_use]
-    pub fn edge(&self) -> Edge {
+    pub fn edge(&self) -> LiveEdge {
         let offered = |segment: &Segment| {
             if segment.offers_parts { segment.parts.len() as u64 } else { 0 }
         };
-        Edge {
+        LiveEdge {
             segment: self.open.as_ref().map_or(self.next_number, |open| open.number),
             parts: self.open.as_ref().map_or(0, offered),
             parts_before: self.kept.back().map_or(0, offered),
@@ -252,16 +252,16 @@ impl Segmenter {
     fn drain(&mut self, wall_ms: u64) {
         while let Some(fed) = self.writing.feed.pop() {
             match fed {
-                Fed::Begin(tracks) => self.begin(tracks),
-                Fed::Frame(frame) => self.push_frame(&frame, wall_ms),
+                InterleavedUnit::Begin(tracks) => self.begin(tracks),
+                InterleavedUnit::Frame(frame) => self.push_frame(&frame, wall_ms),
             }
         }
     }
 
     fn begin(&mut self, tracks: Tracks) {
         self.close_segment(None);
-        self.breaks = !self.kept.is_empty();
-        (self.anchor, self.pace) = (None, Pace::default());
+        self.discontinuity = !self.kept.is_empty();
+        (self.anchor, self.pace) = (None, FrameRate::default());
         if tracks.audio.is_none() {
             // Video-only streams may have sparse frames: parts are offered once the rate is known.
             self.pace.step_us = u64::MAX;
@@ -271,12 +271,12 @@ impl Segmenter {
         if self.writing.coded.as_ref().is_some_and(|coded| coded.tracks == tracks) {
             return;
         }
-        self.writing.coded = match tracks.head(0) {
+        self.writing.coded = match tracks.init_segment(0) {
             Ok(head) => {
                 self.writing.fault = None;
                 self.writing.heads += 1;
                 let name = format!("{}-{}.mp4", self.session, self.writing.heads);
-                Some(Arc::new(Coded { name, tracks, head }))
+                Some(Arc::new(InitSection { name, tracks, head }))
             }
             Err(fault) => {
                 self.writing.fault = Some(fault);
@@ -352,7 +352,7 @@ impl Segmenter {
             begins: frame.dts,
             wall_ms: anchor_ms + frame.dts.since(anchor) / 1_000,
             us: 0,
-            breaks: std::mem::take(&mut self.breaks),
+            discontinuity: std::mem::take(&mut self.discontinuity),
             dated,
             coded,
             parts: Vec::new(),
@@ -382,7 +382,7 @@ impl Segmenter {
         self.close_part(next);
         let Some(mut segment) = self.open.take() else { return };
         if segment.parts.is_empty() {
-            (self.next_number, self.breaks) = (segment.number, segment.breaks);
+            (self.next_number, self.discontinuity) = (segment.number, segment.discontinuity);
             return;
         }
         let lasts = self.part_begins.since(segment.begins);
@@ -403,17 +403,17 @@ impl Segmenter {
         let bits = segment.bytes.len() as u64 * 8;
         self.peak_bps = self.peak_bps.max(bits * 1_000_000 / segment.us.max(100_000));
         self.kept.push_back(segment);
-        self.forget(target);
+        self.evict(target);
     }
 
     /// Evicts segments beyond the time or byte limit.
-    fn forget(&mut self, target_s: u64) {
+    fn evict(&mut self, target_s: u64) {
         // No playlist is shorter than three target durations (RFC 8216 6.2.2).
         let least = us(self.settings.window).max(3_000_000 * target_s);
         let mut listed: u64 = self.listed().map(|segment| segment.us).sum();
         while let Some(oldest) = self.kept.get(self.retired).filter(|s| listed - s.us >= least) {
             listed -= oldest.us;
-            self.breaks_gone += u64::from(oldest.breaks);
+            self.discontinuity_sequence += u64::from(oldest.discontinuity);
             self.retired += 1;
         }
         let listed_from = self.listed().next().map_or(0, |segment| segment.begins.0);
@@ -425,18 +425,18 @@ impl Segmenter {
             self.retired -= 1;
         }
         while self.kept.len() > 1 && self.bytes() > self.settings.bytes_max {
-            let breaks = self.kept.pop_front().is_some_and(|oldest| oldest.breaks);
+            let breaks = self.kept.pop_front().is_some_and(|oldest| oldest.discontinuity);
             match self.retired.checked_sub(1) {
                 Some(retired) => self.retired = retired,
-                None => self.breaks_gone += u64::from(breaks),
+                None => self.discontinuity_sequence += u64::from(breaks),
             }
         }
     }
 }
 
-impl Writing {
+impl Muxer {
     fn new() -> Self {
-        let feed = Feed::new(Purpose::Segments);
+        let feed = Interleaver::new(Purpose::Segments);
         Self { feed, coded: None, heads: 0, fragmenter: None, fault: None }
     }
 }
@@ -459,18 +459,18 @@ impl Segment {
     }
 }
 
-impl Default for Pace {
+impl Default for FrameRate {
     fn default() -> Self {
         Self {
             latest: None,
             step_us: 0,
-            picture: Beat { at: None, us: 33_333 },
-            sound: Beat { at: None, us: 21_333 },
+            picture: FrameInterval { at: None, us: 33_333 },
+            sound: FrameInterval { at: None, us: 21_333 },
         }
     }
 }
 
-impl Pace {
+impl FrameRate {
     fn on_frame(&mut self, frame: &Frame) {
         if let Some(latest) = self.latest {
             self.step_us = self.step_us.max(frame.dts.since(latest));
@@ -492,7 +492,7 @@ impl Pace {
     }
 }
 
-impl Beat {
+impl FrameInterval {
     fn next(self) -> Option<Time> {
         self.at.map(|at| Time(at.0 + self.us))
     }

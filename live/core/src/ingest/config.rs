@@ -48,7 +48,7 @@ pub(super) fn without_sets(
     }
     let known = Config::read(&config.record)?;
     let mut sets = known.clone();
-    h264::nals(frame).filter(is_set).for_each(|set| sets.renew(set));
+    h264::nals(frame).filter(is_set).for_each(|set| sets.update_parameter_set(set));
     let renewed = if sets == known {
         None
     } else {

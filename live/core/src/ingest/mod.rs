@@ -14,7 +14,7 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 use proto::{media::MediaKind, time::Instant};
 
 use self::timeline::Timeline;
-pub(crate) use self::wrapping::Wrapping;
+pub(crate) use self::wrapping::TimestampUnwrapper;
 use crate::media::{AudioConfig, Frame, Time, Unit, VideoConfig};
 
 /// A stream begins without a kind that was announced if no frame of it comes for this long, in
@@ -30,7 +30,7 @@ const STOPPED_US: u64 = 5_000_000;
 
 /// Output of [`Ingest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Ingested {
+pub(crate) enum IngestEvent {
     /// The next piece of the stream.
     Unit(Unit),
     /// A track has stopped. If it resumes, its configuration is emitted again.
@@ -41,22 +41,22 @@ pub(crate) enum Ingested {
 #[derive(Debug)]
 pub(crate) struct Ingest {
     timeline: Timeline,
-    audio: Lane,
-    video: Lane,
+    audio: TrackState,
+    video: TrackState,
     /// What came before the stream could begin.
     held: Vec<(Instant, Unit)>,
     has_begun: bool,
-    out: VecDeque<Ingested>,
+    out: VecDeque<IngestEvent>,
 }
 
 /// State of the audio or the video track.
 #[derive(Debug, Default)]
-struct Lane {
+struct TrackState {
     /// A frame is expected: its configuration came, or was announced.
     is_announced: bool,
     config: Option<Unit>,
     /// The configuration was passed on, and holds.
-    is_told: bool,
+    is_config_sent: bool,
     has_come: bool,
     /// Its last frame, and how long after the one before.
     last: Option<Time>,
@@ -70,8 +70,8 @@ impl Ingest {
     pub(crate) fn new(begins: Time) -> Self {
         Self {
             timeline: Timeline::new(begins),
-            audio: Lane::default(),
-            video: Lane::default(),
+            audio: TrackState::default(),
+            video: TrackState::default(),
             held: Vec::new(),
             has_begun: false,
             out: VecDeque::new(),
@@ -91,13 +91,13 @@ impl Ingest {
                 self.configure(MediaKind::Audio, config);
             }
             Unit::Frame(frame) => self.push_frame(now, frame),
-            Unit::Data(_) if self.held.is_empty() => self.out.push_back(Ingested::Unit(unit)),
+            Unit::Data(_) if self.held.is_empty() => self.out.push_back(IngestEvent::Unit(unit)),
             Unit::Data(_) => self.held.push((now, unit)),
         }
     }
 
     /// What comes next.
-    pub(crate) fn poll(&mut self) -> Option<Ingested> {
+    pub(crate) fn poll(&mut self) -> Option<IngestEvent> {
         self.out.pop_front()
     }
 
@@ -135,7 +135,7 @@ impl Ingest {
             self.finish();
         }
         let lane = self.lane(kind);
-        (lane.config, lane.is_told) = (config, false);
+        (lane.config, lane.is_config_sent) = (config, false);
     }
 
     fn push_frame(&mut self, now: Instant, mut frame: Frame) {
@@ -169,7 +169,7 @@ impl Ingest {
 
     /// Whether every kind that was announced has come, or has had its time.
     fn can_begin(&self, now: Instant) -> bool {
-        let is_there = |lane: &Lane| lane.has_come || !lane.is_announced;
+        let is_there = |lane: &TrackState| lane.has_come || !lane.is_announced;
         if is_there(&self.audio) && is_there(&self.video) {
             return true;
         }
@@ -194,7 +194,7 @@ impl Ingest {
         self.timeline.begin(times);
         for kind in [MediaKind::Video, MediaKind::Audio] {
             if self.lane(kind).has_come {
-                self.tell(kind);
+                self.emit_config(kind);
                 // Its first frame is among those that waited.
                 self.lane(kind).stream_was = self.timeline.latest();
             }
@@ -202,16 +202,16 @@ impl Ingest {
         for (came_at, unit) in held {
             match unit {
                 Unit::Frame(frame) => self.pass(came_at, frame),
-                other => self.out.push_back(Ingested::Unit(other)),
+                other => self.out.push_back(IngestEvent::Unit(other)),
             }
         }
     }
 
     /// Emits a track's configuration unless it was already sent.
-    fn tell(&mut self, kind: MediaKind) {
+    fn emit_config(&mut self, kind: MediaKind) {
         let lane = self.lane(kind);
-        if !std::mem::replace(&mut lane.is_told, true) {
-            let config = lane.config.clone().map(Ingested::Unit);
+        if !std::mem::replace(&mut lane.is_config_sent, true) {
+            let config = lane.config.clone().map(IngestEvent::Unit);
             self.out.extend(config);
         }
     }
@@ -226,15 +226,15 @@ impl Ingest {
             MediaKind::Video => MediaKind::Audio,
         };
         if self.lane(other).has_stopped(stream_is) {
-            self.lane(other).is_told = false;
-            self.out.push_back(Ingested::Stopped(other));
+            self.lane(other).is_config_sent = false;
+            self.out.push_back(IngestEvent::Stopped(other));
         }
-        self.tell(frame.kind);
+        self.emit_config(frame.kind);
         self.lane(frame.kind).on_frame(frame.dts, stream_is);
-        self.out.push_back(Ingested::Unit(Unit::Frame(frame)));
+        self.out.push_back(IngestEvent::Unit(Unit::Frame(frame)));
     }
 
-    const fn lane(&mut self, kind: MediaKind) -> &mut Lane {
+    const fn lane(&mut self, kind: MediaKind) -> &mut TrackState {
         match kind {
             MediaKind::Audio => &mut self.audio,
             MediaKind::Video => &mut self.video,
@@ -242,7 +242,7 @@ impl Ingest {
     }
 }
 
-impl Lane {
+impl TrackState {
     fn on_frame(&mut self, at: Time, stream_is: Time) {
         self.pause_us = self.last.map_or(0, |last| at.since(last));
         (self.last, self.stream_was) = (Some(at), stream_is);
@@ -251,7 +251,7 @@ impl Lane {
     /// Whether nothing of it has come while the stream went on up to here.
     fn has_stopped(&self, stream_is: Time) -> bool {
         let silent_us = stream_is.since(self.stream_was);
-        self.is_told && silent_us > STOPPED_US.max(self.pause_us.saturating_mul(2))
+        self.is_config_sent && silent_us > STOPPED_US.max(self.pause_us.saturating_mul(2))
     }
 }
 

@@ -37,7 +37,7 @@ fn frame(kind: MediaKind, us: u64) -> Unit {
 
 /// A publisher that sends frames `kind, when it sends them, the time it says`, in microseconds, of
 /// a stream that announced both kinds.
-fn send(frames: impl IntoIterator<Item = (MediaKind, u64, u64)>) -> Vec<Ingested> {
+fn send(frames: impl IntoIterator<Item = (MediaKind, u64, u64)>) -> Vec<IngestEvent> {
     let mut ingest = Ingest::new(Time(0));
     ingest.push(Instant(0), Unit::Video(video_config(1280)));
     ingest.push(Instant(0), Unit::Audio(audio_config()));
@@ -49,10 +49,10 @@ fn send(frames: impl IntoIterator<Item = (MediaKind, u64, u64)>) -> Vec<Ingested
 }
 
 /// The times of one kind, in milliseconds.
-fn times(all: &[Ingested], wanted: MediaKind) -> Vec<u64> {
-    let time = |ingested: &Ingested| match ingested {
-        Ingested::Unit(Unit::Frame(frame)) if frame.kind == wanted => Some(frame.dts.as_ms()),
-        Ingested::Unit(_) | Ingested::Stopped(_) => None,
+fn times(all: &[IngestEvent], wanted: MediaKind) -> Vec<u64> {
+    let time = |ingested: &IngestEvent| match ingested {
+        IngestEvent::Unit(Unit::Frame(frame)) if frame.kind == wanted => Some(frame.dts.as_ms()),
+        IngestEvent::Unit(_) | IngestEvent::Stopped(_) => None,
     };
     all.iter().filter_map(time).collect()
 }
@@ -111,7 +111,10 @@ fn what_comes_late_keeps_its_time() {
     let late = |kind, at: u64| if kind == AUDIO { at.saturating_sub(1_500_000) } else { at };
     let sent = both(0, 6, late).filter(|(kind, at, _)| *kind == VIDEO || *at >= 1_500_000);
     let all = send(sent);
-    assert!(matches!(all[..2], [Ingested::Unit(Unit::Video(_)), Ingested::Unit(Unit::Audio(_))]));
+    assert!(matches!(
+        all[..2],
+        [IngestEvent::Unit(Unit::Video(_)), IngestEvent::Unit(Unit::Audio(_))]
+    ));
     assert_eq!(times(&all, VIDEO), every_40_ms(6));
     let audio = times(&all, AUDIO);
     assert_eq!((audio[0], audio[1], audio.last()), (20, 60, Some(&4_460)));
@@ -122,9 +125,9 @@ fn a_kind_that_is_announced_and_never_comes_is_not_told_of() {
     for (comes, silent) in [(VIDEO, AUDIO), (AUDIO, VIDEO)] {
         let all = send(both(0, 5, |_, at| at).filter(|(kind, ..)| *kind == comes));
         let configs = all.iter().filter(|ingested| match ingested {
-            Ingested::Unit(Unit::Video(_)) => silent == VIDEO,
-            Ingested::Unit(Unit::Audio(_)) => silent == AUDIO,
-            Ingested::Unit(_) | Ingested::Stopped(_) => false,
+            IngestEvent::Unit(Unit::Video(_)) => silent == VIDEO,
+            IngestEvent::Unit(Unit::Audio(_)) => silent == AUDIO,
+            IngestEvent::Unit(_) | IngestEvent::Stopped(_) => false,
         });
         assert_eq!((configs.count(), times(&all, comes)), (0, every_40_ms(5)));
     }
@@ -140,7 +143,7 @@ fn a_stream_waits_for_what_is_announced_for_three_seconds() {
         assert_eq!(ingest.poll(), None, "at {at}");
     }
     ingest.push(Instant(3_000_000), frame(VIDEO, 3_000_000));
-    assert_eq!(ingest.poll(), Some(Ingested::Unit(Unit::Video(video_config(1280)))));
+    assert_eq!(ingest.poll(), Some(IngestEvent::Unit(Unit::Video(video_config(1280)))));
     assert_eq!(std::iter::from_fn(|| ingest.poll()).count(), 76);
 }
 
@@ -150,12 +153,12 @@ fn a_kind_that_stops_is_said_anew_when_it_comes_back() {
         both(0, 20, |_, at| at)
             .filter(|(kind, at, _)| *kind == AUDIO || !(2 * SECOND..12 * SECOND).contains(at)),
     );
-    let stopped = all.iter().position(|one| *one == Ingested::Stopped(VIDEO)).unwrap();
+    let stopped = all.iter().position(|one| *one == IngestEvent::Stopped(VIDEO)).unwrap();
     assert_eq!(times(&all[..stopped], AUDIO).last(), Some(&6_960), "5 s after the last frame");
-    let config = Ingested::Unit(Unit::Video(video_config(1280)));
+    let config = IngestEvent::Unit(Unit::Video(video_config(1280)));
     let again = all.iter().skip(stopped).position(|one| *one == config).unwrap();
     assert_eq!(times(&all[stopped + again..], VIDEO)[0], 12_000);
-    assert_eq!(all.iter().filter(|one| matches!(one, Ingested::Stopped(_))).count(), 1);
+    assert_eq!(all.iter().filter(|one| matches!(one, IngestEvent::Stopped(_))).count(), 1);
 }
 
 #[test]
@@ -164,7 +167,7 @@ fn a_record_of_high_profile_gets_its_last_bytes() {
     let mut ingest = Ingest::new(Time(0));
     ingest.push(Instant(0), high(whole.slice(..whole.len() - 4)));
     ingest.push(Instant(0), frame(VIDEO, 0));
-    assert_eq!(ingest.poll(), Some(Ingested::Unit(high(whole))));
+    assert_eq!(ingest.poll(), Some(IngestEvent::Unit(high(whole))));
 }
 
 #[test]
@@ -182,7 +185,7 @@ fn a_size_that_only_key_frames_say_is_in_the_configuration() {
         ingest.push(Instant(at.0), Unit::Frame(frame));
     }
     let mut said = Vec::new();
-    while let Some(Ingested::Unit(unit)) = ingest.poll() {
+    while let Some(IngestEvent::Unit(unit)) = ingest.poll() {
         match unit {
             Unit::Video(config) => {
                 let sets = h264::Config::read(&config.record).unwrap();
@@ -209,7 +212,7 @@ fn audio_that_is_described_with_its_first_frame_is_there_from_the_beginning() {
     ingest.push(Instant(0), frame(AUDIO, 0));
     let first: Vec<_> = std::iter::from_fn(|| ingest.poll()).take(2).collect();
     let expected = [Unit::Video(video_config(1280)), Unit::Audio(audio_config())];
-    assert_eq!(first, expected.map(Ingested::Unit));
+    assert_eq!(first, expected.map(IngestEvent::Unit));
 }
 
 #[test]
@@ -221,7 +224,7 @@ fn a_publisher_that_comes_back_late_has_both_kinds_from_its_first_frame_on() {
         ingest.push(Instant(at), frame(kind, at));
     }
     let all: Vec<_> = std::iter::from_fn(|| ingest.poll()).collect();
-    assert!(!all.iter().any(|one| matches!(one, Ingested::Stopped(_))));
+    assert!(!all.iter().any(|one| matches!(one, IngestEvent::Stopped(_))));
     assert_eq!((all.len(), times(&all, VIDEO)[0]), (2 + 100, 60_000));
 }
 

@@ -24,7 +24,7 @@ pub struct Tick {
 
 /// Schedules video frames at whole multiples of the frame's duration, whatever happened before.
 #[derive(Clone, Debug)]
-pub struct Pictures {
+pub struct VideoClock {
     began: Instant,
     fps: u32,
     /// Frames from one key frame to the next. They stand on whole multiples too, so that late
@@ -34,7 +34,7 @@ pub struct Pictures {
     last_keyframe: Option<u64>,
 }
 
-impl Pictures {
+impl VideoClock {
     /// Begins a timeline.
     #[must_use]
     pub fn new(began: Instant, fps: u32, keyframe_every: std::time::Duration) -> Self {
@@ -93,13 +93,13 @@ impl Pictures {
 
 /// Schedules audio: every sample exactly once, in blocks.
 #[derive(Clone, Debug)]
-pub struct Samples {
+pub struct AudioClock {
     began: Instant,
     block: u64,
     next: u64,
 }
 
-impl Samples {
+impl AudioClock {
     /// Begins the same timeline, in blocks of `block` samples.
     #[must_use]
     pub const fn new(began: Instant, block: u64) -> Self {

@@ -4,17 +4,17 @@
 //! [`Surface`] is the drawing target; [`AudioMix`] sums the audio; [`VideoClock`] and
 //! [`AudioClock`] schedule the output on one timeline.
 
+mod audio;
 mod canvas;
 mod clock;
 mod layout;
-mod people;
-mod sound;
+mod participants;
 
 #[cfg(test)]
 mod tests;
 
-pub use canvas::{Cut, Mask, Picture, Plane, Sticker, Surface, View, place_logo};
-pub use clock::{Pictures, Samples, Tick};
+pub use audio::{AudioMix, RATE_HZ, Sample};
+pub use canvas::{Crop, FrameView, ImageOverlay, Mask, Plane, Surface, VideoFrame, place_logo};
+pub use clock::{AudioClock, Tick, VideoClock};
 pub use layout::{Area, Scene, Tile, even, quality_for};
-pub use people::{People, Person};
-pub use sound::{RATE_HZ, Sample, Sound};
+pub use participants::{MixParticipant, MixParticipants};

@@ -7,7 +7,7 @@ use proto::media::MediaKind;
 
 use super::{
     AUDIO_TRACK, Tracks, VIDEO_HZ, VIDEO_TRACK,
-    sound::{SoundClock, clock_hz},
+    audio_timing::{AudioTiming, clock_hz},
     write_box, write_u32s,
 };
 use crate::media::{Frame, Time};
@@ -17,7 +17,7 @@ const FLAGS_SYNC: u32 = 0x0200_0000;
 /// Depends on others, and decoding cannot begin here.
 const FLAGS_DELTA: u32 = 0x0101_0000;
 /// How long a lone video frame is taken to last, in ticks: a 30th of a second.
-const PICTURE_TICKS: u64 = 3_000;
+const DEFAULT_FRAME_TICKS: u64 = 3_000;
 /// The last frame of all is not taken to last longer, in ticks, however rare frames are: a second.
 const LAST_TICKS_MAX: u64 = 90_000;
 
@@ -44,16 +44,16 @@ pub struct Fragmenter {
     place: Time,
     sequence: u32,
     has_video: bool,
-    video: Lane,
-    audio: Lane,
-    sound: Option<(SoundClock, u32)>,
+    video: TrackRun,
+    audio: TrackRun,
+    sound: Option<(AudioTiming, u32)>,
     /// When the latest video frame began and how far it was from the one before, in ticks.
-    picture: Option<(u64, u64)>,
+    last_video: Option<(u64, u64)>,
 }
 
 /// The samples of one track in the open fragment.
 #[derive(Debug, Default)]
-struct Lane {
+struct TrackRun {
     samples: Vec<Sample>,
     data: Vec<Bytes>,
     bytes: usize,
@@ -65,7 +65,7 @@ struct Sample {
     begins: u64,
     lasts: u64,
     /// PTS minus DTS.
-    shown_after: u64,
+    composition_offset: u64,
     size: usize,
     keyframe: bool,
 }
@@ -80,17 +80,17 @@ impl Fragmenter {
             place: Time(0),
             sequence: 0,
             has_video: tracks.video.is_some(),
-            video: Lane::default(),
-            audio: Lane::default(),
-            sound: tracks.audio.as_ref().map(|audio| (SoundClock::new(audio), clock_hz(audio))),
-            picture: None,
+            video: TrackRun::default(),
+            audio: TrackRun::default(),
+            sound: tracks.audio.as_ref().map(|audio| (AudioTiming::new(audio), clock_hz(audio))),
+            last_video: None,
         }
     }
 
     /// What comes next does not go on from what was before: the stream's time `origin` is at
     /// `place` in the file.
     pub fn resume(&mut self, origin: Time, place: Time) {
-        (self.origin, self.place, self.picture) = (origin, place, None);
+        (self.origin, self.place, self.last_video) = (origin, place, None);
         if let Some((clock, _)) = &mut self.sound {
             clock.restart();
         }
@@ -100,7 +100,7 @@ impl Fragmenter {
     /// left out.
     pub fn push(&mut self, frame: &Frame) {
         match frame.kind {
-            MediaKind::Video if self.has_video => self.push_picture(frame),
+            MediaKind::Video if self.has_video => self.push_video(frame),
             MediaKind::Audio => self.push_sound(frame),
             MediaKind::Video => {}
         }
@@ -128,7 +128,8 @@ impl Fragmenter {
         let independent =
             !self.has_video || self.video.samples.first().is_some_and(|sample| sample.keyframe);
         let lane = if self.has_video { &self.video } else { &self.audio };
-        let begins = lane.samples.first().map_or(0, |sample| sample.begins + sample.shown_after);
+        let begins =
+            lane.samples.first().map_or(0, |sample| sample.begins + sample.composition_offset);
         let sound_hz = self.sound.as_ref().map_or(VIDEO_HZ, |(_, hz)| *hz);
         let ends = self.video.ends(VIDEO_HZ).max(self.audio.ends(sound_hz));
         let bytes = self.write();
@@ -141,18 +142,18 @@ impl Fragmenter {
         Time(self.place.0.saturating_add(time.since(self.origin))).as_ticks(hz)
     }
 
-    fn push_picture(&mut self, frame: &Frame) {
+    fn push_video(&mut self, frame: &Frame) {
         let at = self.ticks(frame.dts, VIDEO_HZ);
-        let (begins, lasts) = match self.picture {
+        let (begins, lasts) = match self.last_video {
             // No two frames at the same time.
             Some((before, _)) => (at.max(before + 1), at.max(before + 1) - before),
-            None => (at, PICTURE_TICKS),
+            None => (at, DEFAULT_FRAME_TICKS),
         };
-        self.picture = Some((begins, lasts));
+        self.last_video = Some((begins, lasts));
         self.video.end_last(begins);
-        let shown_after = self.ticks(frame.pts, VIDEO_HZ).saturating_sub(begins);
+        let composition_offset = self.ticks(frame.pts, VIDEO_HZ).saturating_sub(begins);
         let size = frame.data.len();
-        let sample = Sample { begins, lasts, shown_after, size, keyframe: frame.keyframe };
+        let sample = Sample { begins, lasts, composition_offset, size, keyframe: frame.keyframe };
         self.video.push(sample, frame.data.clone());
     }
 
@@ -164,7 +165,7 @@ impl Fragmenter {
         let (begins, lasts) = clock.place(at, &frame.data);
         self.audio.end_last(begins);
         let size = frame.data.len();
-        let sample = Sample { begins, lasts, shown_after: 0, size, keyframe: true };
+        let sample = Sample { begins, lasts, composition_offset: 0, size, keyframe: true };
         self.audio.push(sample, frame.data.clone());
     }
 
@@ -179,7 +180,7 @@ impl Fragmenter {
         write_box(&mut out, *b"moof", |out| {
             write_box(out, *b"mfhd", |out| write_u32s(out, &[0, self.sequence]));
             if video_len > 0 {
-                self.video.write_pictures(out, moof_len + 8);
+                self.video.write_video(out, moof_len + 8);
             }
             if audio_len > 0 {
                 self.audio.write_sound(out, moof_len + 8 + self.video.bytes);
@@ -194,7 +195,7 @@ impl Fragmenter {
     }
 }
 
-impl Lane {
+impl TrackRun {
     fn push(&mut self, sample: Sample, data: Bytes) {
         self.bytes += sample.size;
         self.samples.push(sample);
@@ -218,7 +219,7 @@ impl Lane {
         self.bytes = 0;
     }
 
-    fn write_pictures(&self, out: &mut Vec<u8>, data_at: usize) {
+    fn write_video(&self, out: &mut Vec<u8>, data_at: usize) {
         write_box(out, *b"traf", |out| {
             // Flags: offsets count from the `moof`.
             write_box(out, *b"tfhd", |out| write_u32s(out, &[0x02_0000, VIDEO_TRACK]));
@@ -232,7 +233,7 @@ impl Lane {
                     let size = number(sample.size);
                     write_u32s(
                         out,
-                        &[number(sample.lasts), size, flags, number(sample.shown_after)],
+                        &[number(sample.lasts), size, flags, number(sample.composition_offset)],
                     );
                 }
             });

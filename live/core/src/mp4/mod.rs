@@ -6,20 +6,20 @@
 //! timestamps that neither drift nor jump. [`read`] parses files, to concatenate them and to repair
 //! truncated ones.
 
-mod feed;
+mod audio_timing;
 mod fragment;
-mod head;
 mod index;
+mod init_segment;
+mod interleaver;
 pub mod read;
-mod sound;
 
 use std::sync::Arc;
 
 pub use self::{
-    feed::{Fed, Feed, Purpose},
     fragment::{Fragment, Fragmenter},
-    head::{DURATION_BYTES, Head},
     index::{INDEX_END_BYTES, Index},
+    init_segment::{DURATION_BYTES, InitSegment},
+    interleaver::{InterleavedUnit, Interleaver, Purpose},
 };
 use crate::media::{AudioConfig, VideoConfig};
 

@@ -24,9 +24,9 @@ pub enum ReadError {
 
 /// A piece of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Piece {
+pub enum FileSection {
     /// The head: everything before the first fragment.
-    Head(FileHead),
+    Head(FileHeader),
     /// A whole fragment.
     Fragment {
         /// Where its `moof` begins.
@@ -40,7 +40,7 @@ pub enum Piece {
 
 /// What the head of a file says.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FileHead {
+pub struct FileHeader {
     /// Its length, from the file's beginning.
     pub len: u64,
     /// When it was made, in seconds since 1970.
@@ -62,12 +62,12 @@ pub struct FileHead {
 pub struct Moof {
     bytes: Vec<u8>,
     sequence_at: usize,
-    tracks: Vec<TrackPart>,
+    tracks: Vec<TrackFragment>,
 }
 
 /// What a fragment holds of one track. Times in ticks of the track.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TrackPart {
+pub struct TrackFragment {
     /// [`VIDEO_TRACK`] or [`AUDIO_TRACK`].
     pub track: u32,
     /// When its first sample is decoded.
@@ -83,13 +83,13 @@ pub struct TrackPart {
 
 /// Sans-IO iterator over the header and fragments of a file.
 #[derive(Clone, Debug)]
-pub struct Walk {
+pub struct BoxWalker {
     len: u64,
     at: u64,
     /// The end of the last whole piece.
     whole: u64,
     state: State,
-    head: Option<FileHead>,
+    head: Option<FileHeader>,
 }
 
 #[derive(Clone, Debug)]
@@ -109,7 +109,7 @@ enum State {
     Done,
 }
 
-impl Walk {
+impl BoxWalker {
     /// Through a file of `len` bytes.
     #[must_use]
     pub const fn new(len: u64) -> Self {
@@ -119,7 +119,7 @@ impl Walk {
     /// Through what is behind the first `whole` bytes, which are known, of a file that has grown to
     /// `len`.
     #[must_use]
-    pub const fn after(head: FileHead, whole: u64, len: u64) -> Self {
+    pub const fn after(head: FileHeader, whole: u64, len: u64) -> Self {
         Self { len, at: whole, whole, state: State::Front, head: Some(head) }
     }
 
@@ -146,7 +146,7 @@ impl Walk {
     ///
     /// # Errors
     /// The file is not one of ours. What was found before stands.
-    pub fn on_bytes(&mut self, bytes: &[u8]) -> Result<Option<Piece>, ReadError> {
+    pub fn on_bytes(&mut self, bytes: &[u8]) -> Result<Option<FileSection>, ReadError> {
         match std::mem::replace(&mut self.state, State::Done) {
             State::Done => Ok(None),
             State::Front => {
@@ -184,7 +184,7 @@ impl Walk {
         name: [u8; 4],
         len: u64,
         bytes: &[u8],
-    ) -> Result<Option<Piece>, ReadError> {
+    ) -> Result<Option<FileSection>, ReadError> {
         let at = self.at;
         self.at += len;
         if name == *b"moof" {
@@ -197,12 +197,17 @@ impl Walk {
         if self.head.is_some() {
             return Err(ReadError::Foreign);
         }
-        let head = FileHead::parse(bytes, at)?;
+        let head = FileHeader::parse(bytes, at)?;
         (self.head, self.whole, self.state) = (Some(head.clone()), self.at, State::Front);
-        Ok(Some(Piece::Head(head)))
+        Ok(Some(FileSection::Head(head)))
     }
 
-    fn on_media(&mut self, at: u64, moof: Moof, bytes: &[u8]) -> Result<Option<Piece>, ReadError> {
+    fn on_media(
+        &mut self,
+        at: u64,
+        moof: Moof,
+        bytes: &[u8],
+    ) -> Result<Option<FileSection>, ReadError> {
         let Some((name, len)) = front(bytes)? else { return Ok(None) };
         if name != *b"mdat" {
             return Err(ReadError::Foreign);
@@ -212,11 +217,11 @@ impl Walk {
         }
         self.at += len;
         (self.whole, self.state) = (self.at, State::Front);
-        Ok(Some(Piece::Fragment { at, len: self.at - at, moof }))
+        Ok(Some(FileSection::Fragment { at, len: self.at - at, moof }))
     }
 }
 
-impl FileHead {
+impl FileHeader {
     /// Reads the `moov` that begins at `moov_at`.
     fn parse(moov: &[u8], moov_at: u64) -> Result<Self, ReadError> {
         let (mut made_s, mut sound_hz, mut has_video, mut coding) = (0, None, false, Vec::new());
@@ -270,7 +275,7 @@ impl Moof {
         let (sequence_at, _) = find(bytes, 0, &[*b"mfhd"]).ok_or(ReadError::Malformed)?;
         let mut tracks = Vec::new();
         for (_, at, _) in children(bytes, 0).filter(|(name, ..)| name == b"traf") {
-            tracks.push(TrackPart::parse(bytes, at)?);
+            tracks.push(TrackFragment::parse(bytes, at)?);
         }
         // The number of the fragment is behind version and flags.
         Ok(Self { bytes: bytes.to_vec(), sequence_at: sequence_at + 4, tracks })
@@ -278,27 +283,27 @@ impl Moof {
 
     /// What it holds, track by track.
     #[must_use]
-    pub fn tracks(&self) -> &[TrackPart] {
+    pub fn tracks(&self) -> &[TrackFragment] {
         &self.tracks
     }
 
     /// When one of its tracks ends; `None`: it has nothing of this track.
     #[must_use]
-    pub fn ends(&self, head: &FileHead, track: u32) -> Option<Time> {
+    pub fn ends(&self, head: &FileHeader, track: u32) -> Option<Time> {
         let part = self.tracks.iter().find(|part| part.track == track)?;
         Some(Time::from_ticks(part.begins.saturating_add(part.lasts), head.hz(track)))
     }
 
     /// Whether decoding can begin with it, and when its first track begins, in ticks of that.
     #[must_use]
-    pub fn start(&self, head: &FileHead) -> Option<u64> {
+    pub fn start(&self, head: &FileHeader) -> Option<u64> {
         let first = self.tracks.first()?;
         (first.keyframe && (first.track == VIDEO_TRACK || !head.has_video)).then_some(first.begins)
     }
 
     /// The same fragment as the `sequence`th of another file, `later` than it was.
     #[must_use]
-    pub fn moved(mut self, sequence: u32, later: Time, head: &FileHead) -> Vec<u8> {
+    pub fn moved(mut self, sequence: u32, later: Time, head: &FileHeader) -> Vec<u8> {
         put(&mut self.bytes, self.sequence_at, &sequence.to_be_bytes());
         for part in &self.tracks {
             let begins = part.begins.saturating_add(later.as_ticks(head.hz(part.track)));
@@ -308,7 +313,7 @@ impl Moof {
     }
 }
 
-impl TrackPart {
+impl TrackFragment {
     fn parse(moof: &[u8], traf: usize) -> Result<Self, ReadError> {
         let (_, tfhd) = find(moof, traf, &[*b"tfhd"]).ok_or(ReadError::Malformed)?;
         let (tfdt_at, tfdt) = find(moof, traf, &[*b"tfdt"]).ok_or(ReadError::Foreign)?;

@@ -11,8 +11,9 @@ use shiguredo_mp4::{
 };
 
 use super::{
-    AUDIO_TRACK, Fed, Feed, Fragmenter, Index, Mp4Error, Purpose, Tracks, VIDEO_TRACK,
-    read::{Piece, ReadError, Walk},
+    AUDIO_TRACK, Fragmenter, Index, InterleavedUnit, Interleaver, Mp4Error, Purpose, Tracks,
+    VIDEO_TRACK,
+    read::{BoxWalker, FileSection, ReadError},
 };
 use crate::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
 
@@ -58,8 +59,8 @@ pub(crate) fn stream(seconds: u64, fps: u64, gop: u64) -> Vec<Unit> {
 }
 
 /// Every piece of a file, and where the last whole one ends.
-pub(crate) fn pieces(file: &[u8]) -> (Vec<Piece>, u64, Result<(), ReadError>) {
-    let (mut walk, mut pieces) = (Walk::new(file.len() as u64), Vec::new());
+pub(crate) fn pieces(file: &[u8]) -> (Vec<FileSection>, u64, Result<(), ReadError>) {
+    let (mut walk, mut pieces) = (BoxWalker::new(file.len() as u64), Vec::new());
     while let Some((at, len)) = walk.wants() {
         let at = usize::try_from(at).unwrap();
         match walk.on_bytes(&file[at..at + len]) {
@@ -72,7 +73,7 @@ pub(crate) fn pieces(file: &[u8]) -> (Vec<Piece>, u64, Result<(), ReadError>) {
 
 #[test]
 fn the_head_is_what_another_library_writes_and_reads() {
-    let head = tracks(true, true).head(1_797_487_057_000).unwrap();
+    let head = tracks(true, true).init_segment(1_797_487_057_000).unwrap();
     assert_eq!(head.codecs, "avc1.42c01f,mp4a.40.2");
     let ftyp = usize::from(head.bytes[3]);
     let (moov, _) = MoovBox::decode(&head.bytes[ftyp..]).unwrap();
@@ -87,8 +88,8 @@ fn a_malformed_configuration_is_refused() {
     let config =
         VideoConfig { record: Bytes::from_static(&[1, 2, 3]), ..(*video_config(640)).clone() };
     tracks.video = Some(Arc::new(config));
-    assert_eq!(tracks.head(0), Err(Mp4Error::Video));
-    assert_eq!(Tracks::default().head(0), Err(Mp4Error::Empty));
+    assert_eq!(tracks.init_segment(0), Err(Mp4Error::Video));
+    assert_eq!(Tracks::default().init_segment(0), Err(Mp4Error::Empty));
 }
 
 #[test]
@@ -111,7 +112,7 @@ fn opus_av1_and_vp9_have_their_names() {
         (video(VideoCodec::Vp8, &[]), "vp08.00.00.08,Opus"),
     ] {
         let tracks = Tracks { video: Some(Arc::new(video)), audio: Some(Arc::new(audio.clone())) };
-        assert_eq!(tracks.head(0).unwrap().codecs, name);
+        assert_eq!(tracks.init_segment(0).unwrap().codecs, name);
     }
 }
 
@@ -161,7 +162,7 @@ fn the_index_is_what_another_library_reads() {
 
 #[test]
 fn sound_and_pictures_come_out_in_order_and_begin_with_a_key_frame() {
-    let mut feed = Feed::default();
+    let mut feed = Interleaver::default();
     feed.push(Unit::Video(video_config(1280)));
     feed.push(Unit::Audio(audio_config()));
     // Joined in the middle of a GOP; audio comes late.
@@ -170,33 +171,39 @@ fn sound_and_pictures_come_out_in_order_and_begin_with_a_key_frame() {
     for frame in joined.into_iter().chain(late) {
         feed.push(Unit::Frame(frame));
     }
-    assert_eq!(feed.pop(), Some(Fed::Begin(tracks(true, true))));
+    assert_eq!(feed.pop(), Some(InterleavedUnit::Begin(tracks(true, true))));
     feed.finish();
     let order: Vec<u64> = std::iter::from_fn(|| feed.pop())
-        .map(|fed| if let Fed::Frame(frame) = fed { frame.dts.as_ms() } else { panic!("{fed:?}") })
+        .map(|fed| {
+            if let InterleavedUnit::Frame(frame) = fed {
+                frame.dts.as_ms()
+            } else {
+                panic!("{fed:?}")
+            }
+        })
         .collect();
     assert_eq!(order, [40, 42, 64, 80, 120]);
 }
 
 #[test]
 fn a_configured_kind_that_never_comes_is_left_out() {
-    let mut feed = Feed::default();
+    let mut feed = Interleaver::default();
     feed.push(Unit::Video(video_config(1280)));
     feed.push(Unit::Audio(audio_config()));
     let begun = (0..200).find_map(|i| {
         feed.push(Unit::Frame(sound(i * 21_333)));
         feed.pop()
     });
-    assert_eq!(begun, Some(Fed::Begin(tracks(false, true))));
+    assert_eq!(begun, Some(InterleavedUnit::Begin(tracks(false, true))));
 }
 
 /// The number of discontinuities, and the times of all frames in milliseconds.
-fn fed(feed: &mut Feed) -> (usize, Vec<u64>) {
+fn fed(feed: &mut Interleaver) -> (usize, Vec<u64>) {
     let (mut begins, mut times) = (0, Vec::new());
     while let Some(fed) = feed.pop() {
         match fed {
-            Fed::Begin(_) => begins += 1,
-            Fed::Frame(frame) => times.push(frame.dts.as_ms()),
+            InterleavedUnit::Begin(_) => begins += 1,
+            InterleavedUnit::Frame(frame) => times.push(frame.dts.as_ms()),
         }
     }
     (begins, times)
@@ -209,7 +216,7 @@ fn audio_from_before_the_first_video_is_kept() {
         (Purpose::Segments, 2_000_000, 2),
         (Purpose::Segments, 300_000, 1),
     ] {
-        let mut feed = Feed::new(purpose);
+        let mut feed = Interleaver::new(purpose);
         let units = stream(6, 25, 25).into_iter().filter(|unit| match unit {
             Unit::Frame(frame) => frame.kind == MediaKind::Audio || frame.dts.0 >= lead_us,
             Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => true,
@@ -232,7 +239,7 @@ fn audio_from_before_the_first_video_is_kept() {
 #[test]
 fn audio_that_comes_later_than_its_video_is_put_into_its_place() {
     for late_us in [0, 700_000, 1_500_000, 3_500_000] {
-        let mut feed = Feed::new(Purpose::Segments);
+        let mut feed = Interleaver::new(Purpose::Segments);
         let came = |unit: &Unit| match unit {
             Unit::Frame(f) if f.kind == MediaKind::Audio => f.dts.0 + late_us,
             Unit::Frame(frame) => frame.dts.0,
@@ -256,7 +263,7 @@ fn frames_that_always_come_rarely_are_no_new_beginning_and_a_pause_is_one_for_pl
         (&[0, 1, 2, 12, 13], Purpose::Segments, 2),
         (&[0, 1, 2, 12, 13], Purpose::Files, 1),
     ] {
-        let mut feed = Feed::new(purpose);
+        let mut feed = Interleaver::new(purpose);
         feed.push(Unit::Video(video_config(1280)));
         times_s.iter().for_each(|s| feed.push(Unit::Frame(picture(s * 1_000_000, true))));
         feed.finish();
@@ -270,7 +277,7 @@ fn a_kind_that_stops_leaves_the_segments_but_not_the_file() {
         (Purpose::Segments, vec![(true, true), (false, true), (true, true)]),
         (Purpose::Files, vec![(true, true)]),
     ] {
-        let (mut feed, mut begins) = (Feed::new(purpose), Vec::new());
+        let (mut feed, mut begins) = (Interleaver::new(purpose), Vec::new());
         // No video from the third second to the fifteenth.
         let stopped = 3_000_000..15_000_000;
         for unit in stream(20, 25, 25) {
@@ -283,9 +290,11 @@ fn a_kind_that_stops_leaves_the_segments_but_not_the_file() {
         let (mut video, mut audio) = (0, 0);
         while let Some(fed) = feed.pop() {
             match fed {
-                Fed::Begin(tracks) => begins.push((tracks.video.is_some(), tracks.audio.is_some())),
-                Fed::Frame(frame) if frame.kind == MediaKind::Video => video += 1,
-                Fed::Frame(_) => audio += 1,
+                InterleavedUnit::Begin(tracks) => {
+                    begins.push((tracks.video.is_some(), tracks.audio.is_some()))
+                }
+                InterleavedUnit::Frame(frame) if frame.kind == MediaKind::Video => video += 1,
+                InterleavedUnit::Frame(_) => audio += 1,
             }
         }
         assert_eq!((begins, video), (expected, 8 * 25), "{purpose:?}");
@@ -295,7 +304,7 @@ fn a_kind_that_stops_leaves_the_segments_but_not_the_file() {
 
 #[test]
 fn a_configuration_that_is_repeated_for_one_kind_changes_nothing() {
-    let mut feed = Feed::default();
+    let mut feed = Interleaver::default();
     for unit in stream(4, 25, 25) {
         if let Unit::Frame(frame) = &unit
             && frame.dts.0 == 2_000_000
@@ -310,22 +319,22 @@ fn a_configuration_that_is_repeated_for_one_kind_changes_nothing() {
 
 #[test]
 fn another_publisher_is_a_new_beginning() {
-    let mut feed = Feed::default();
+    let mut feed = Interleaver::default();
     for _ in 0..2 {
         for unit in stream(1, 10, 10) {
             feed.push(unit);
         }
     }
     feed.finish();
-    let fed: Vec<Fed> = std::iter::from_fn(|| feed.pop()).collect();
-    let begins = fed.iter().filter(|fed| matches!(fed, Fed::Begin(_))).count();
+    let fed: Vec<InterleavedUnit> = std::iter::from_fn(|| feed.pop()).collect();
+    let begins = fed.iter().filter(|fed| matches!(fed, InterleavedUnit::Begin(_))).count();
     assert_eq!((begins, fed.len()), (2, 2 + 2 * (10 + 46)));
 }
 
 proptest! {
     #[test]
     fn a_file_cut_anywhere_is_read_up_to_there(cut in 0_usize..40_000) {
-        let mut file = tracks(true, true).head(0).unwrap().bytes.to_vec();
+        let mut file = tracks(true, true).init_segment(0).unwrap().bytes.to_vec();
         let mut fragmenter = Fragmenter::new(&tracks(true, true), Time(0));
         let mut ends = vec![0, file.len()];
         for unit in stream(8, 25, 25) {
@@ -342,9 +351,9 @@ proptest! {
         prop_assert_eq!(result, Ok(()));
         let expected = ends.iter().copied().filter(|end| *end <= cut).max().unwrap();
         prop_assert_eq!(whole, expected as u64);
-        let fragments = pieces.iter().filter(|piece| matches!(piece, Piece::Fragment { .. }));
+        let fragments = pieces.iter().filter(|piece| matches!(piece, FileSection::Fragment { .. }));
         for (piece, second) in fragments.zip(0..) {
-            let Piece::Fragment { moof, .. } = piece else { unreachable!() };
+            let FileSection::Fragment { moof, .. } = piece else { unreachable!() };
             let video = moof.tracks()[0];
             prop_assert_eq!((video.begins, video.lasts, video.keyframe), (second * 90_000, 90_000, true));
         }
@@ -352,7 +361,7 @@ proptest! {
 
     #[test]
     fn whatever_stands_in_a_file_is_read_without_a_panic(mut at in prop::collection::vec((0_usize..3_000, any::<u8>()), 0..8)) {
-        let mut file = tracks(true, true).head(0).unwrap().bytes.to_vec();
+        let mut file = tracks(true, true).init_segment(0).unwrap().bytes.to_vec();
         let mut fragmenter = Fragmenter::new(&tracks(true, true), Time(0));
         stream(1, 25, 25).iter().for_each(|unit| if let Unit::Frame(frame) = unit { fragmenter.push(frame) });
         file.extend(fragmenter.cut(None).unwrap().bytes);

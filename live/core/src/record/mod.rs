@@ -4,20 +4,20 @@
 //! grow by complete fragments of about a second, so a truncated file plays up to the cut;
 //! [`Mp4Repair`] finalises it. [`Mp4Concat`] concatenates files; [`playlist`] exposes them as HLS.
 
-mod chapters;
-mod join;
+mod concat;
 mod name;
 mod recorder;
+mod vod_playlist;
 
 use std::time::Duration;
 
 use bytes::Bytes;
 
 pub use self::{
-    chapters::{Chapters, Listing, playlist},
-    join::{JoinError, Joiner, Mender},
-    name::{GROWING, NameError, Naming, TEMPLATE, Template, finished, is_name, started},
+    concat::{ConcatError, Mp4Concat, Mp4Repair},
+    name::{NameError, Naming, PARTIAL_SUFFIX, TEMPLATE, Template, finished, is_name, started},
     recorder::Recorder,
+    vod_playlist::{PlaylistFile, VodSegmentIndex, playlist},
 };
 
 /// When files begin and end.
@@ -57,12 +57,12 @@ pub enum Step {
     /// Append this to it.
     Write(Bytes),
     /// Finish it.
-    Close(Ending),
+    Close(Finalization),
 }
 
 /// How a file is finished.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ending {
+pub struct Finalization {
     /// What it is called from now on.
     pub name: String,
     /// To be appended: where players can seek to.

@@ -7,7 +7,7 @@ use crate::{mp4::Tracks, utc::Utc};
 /// Names by default: `show_20261217-055737_20261217-072737.mp4`.
 pub const TEMPLATE: &str = "{streamId}_{startTime}_{endTime}";
 /// What the name of a file ends with while it is written.
-pub const GROWING: &str = ".part";
+pub const PARTIAL_SUFFIX: &str = ".part";
 /// Stands for the end in the name of a file that has none yet.
 const END: &str = "{endTime}";
 /// Longest value that is put into a name, in bytes.
@@ -122,7 +122,7 @@ impl Default for Template {
 
 /// What is in a file, as its name says it.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Inside<'a> {
+pub(super) struct FileMedia<'a> {
     /// `{format}`: what the name ends with.
     pub(super) format: &'a str,
     /// `{inputFormat}`: the video codec, or the audio codec without video.
@@ -131,7 +131,7 @@ pub(super) struct Inside<'a> {
     pub(super) height: u32,
 }
 
-impl<'a> Inside<'a> {
+impl<'a> FileMedia<'a> {
     pub(super) fn of(tracks: &'a Tracks) -> Self {
         let codec = match (&tracks.video, &tracks.audio) {
             (Some(video), _) => video.codec.name(),
@@ -145,8 +145,8 @@ impl<'a> Inside<'a> {
 
 impl Naming {
     /// The name of the `number`th file, which begins at `start_ms`, while it is written.
-    pub(super) fn growing(&self, number: u32, start_ms: u64, inside: Inside<'_>) -> String {
-        let (mut name, Inside { format, codec, height }) = (String::new(), inside);
+    pub(super) fn growing(&self, number: u32, start_ms: u64, inside: FileMedia<'_>) -> String {
+        let (mut name, FileMedia { format, codec, height }) = (String::new(), inside);
         for piece in &self.template.pieces {
             match piece {
                 Piece::Text(text) => name.push_str(text),
@@ -170,18 +170,18 @@ impl Naming {
         if name.is_empty() || name.starts_with('.') {
             name.insert(0, '_');
         }
-        name.truncate(NAME_BYTES_MAX - format.len() - GROWING.len() - 1);
+        name.truncate(NAME_BYTES_MAX - format.len() - PARTIAL_SUFFIX.len() - 1);
         // Half of a variable would never become a time, and the file no recording.
         let half = name.rfind('{').filter(|from| name.rfind('}').is_none_or(|to| to < *from));
         name.truncate(half.unwrap_or(name.len()));
-        format!("{name}.{format}{GROWING}")
+        format!("{name}.{format}{PARTIAL_SUFFIX}")
     }
 }
 
 /// What a growing file is called once it has ended; `None`: it is not a growing file's name.
 #[must_use]
 pub fn finished(growing: &str, end_ms: u64) -> Option<String> {
-    let name = growing.strip_suffix(GROWING)?;
+    let name = growing.strip_suffix(PARTIAL_SUFFIX)?;
     Some(name.replace(END, &Utc::from_unix_ms(end_ms).compact())).filter(|name| is_name(name))
 }
 
@@ -206,7 +206,7 @@ pub fn started<'a>(stream: &str, name: &'a str) -> Option<&'a str> {
     };
     let rest = name.strip_prefix(stream)?.strip_prefix('_')?;
     let (start, rest) = rest.split_once('_')?;
-    let (end, _) = rest.strip_suffix(GROWING).unwrap_or(rest).rsplit_once('.')?;
+    let (end, _) = rest.strip_suffix(PARTIAL_SUFFIX).unwrap_or(rest).rsplit_once('.')?;
     // Of two that ended in the same second one is called `..-2`.
     let is_end = end == END || end.get(..15).is_some_and(is_time);
     (is_time(start) && is_end && !end.contains('_')).then_some(start)

@@ -5,12 +5,12 @@ use std::{collections::VecDeque, sync::Arc};
 use proto::media::MediaKind;
 
 use super::{
-    Ending, Naming, Rules, Step,
-    name::{self, Inside},
+    Finalization, Naming, Rules, Step,
+    name::{self, FileMedia},
 };
 use crate::{
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
-    mp4::{Fed, Feed, Fragmenter, Index, Mp4Error, Tracks},
+    mp4::{Fragmenter, Index, InterleavedUnit, Interleaver, Mp4Error, Tracks},
 };
 
 /// Largest fragment, in bytes: one that grows faster than a disk is written earlier.
@@ -21,14 +21,14 @@ const FRAGMENT_BYTES_MAX: usize = 16 * 1024 * 1024;
 pub struct Recorder {
     rules: Rules,
     naming: Naming,
-    feed: Feed,
+    feed: Interleaver,
     steps: VecDeque<Step>,
     tracks: Option<Tracks>,
     /// The next frame is the first of something new.
     begins: bool,
     /// The latest frame that came, in the stream's time.
     latest: Time,
-    file: Option<Growing>,
+    file: Option<OpenFile>,
     /// How many files there have been.
     number: u32,
     /// The stream was interrupted then, in milliseconds since 1970.
@@ -38,7 +38,7 @@ pub struct Recorder {
 
 /// The file that is written.
 #[derive(Debug)]
-struct Growing {
+struct OpenFile {
     name: String,
     start_ms: u64,
     tracks: Tracks,
@@ -61,7 +61,7 @@ impl Recorder {
         Self {
             rules,
             naming,
-            feed: Feed::default(),
+            feed: Interleaver::default(),
             steps: VecDeque::new(),
             tracks: None,
             begins: false,
@@ -156,8 +156,8 @@ impl Recorder {
     fn drain(&mut self, wall_ms: u64) {
         while let Some(fed) = self.feed.pop() {
             match fed {
-                Fed::Begin(tracks) => self.begin(tracks),
-                Fed::Frame(frame) => self.push_frame(&frame, wall_ms),
+                InterleavedUnit::Begin(tracks) => self.begin(tracks),
+                InterleavedUnit::Frame(frame) => self.push_frame(&frame, wall_ms),
             }
         }
     }
@@ -208,7 +208,7 @@ impl Recorder {
 
     fn open(&mut self, frame: &Frame, wall_ms: u64) {
         let Some(tracks) = self.tracks.clone() else { return };
-        let head = match tracks.head(wall_ms) {
+        let head = match tracks.init_segment(wall_ms) {
             Ok(head) => head,
             Err(fault) => {
                 self.fault = Some(fault);
@@ -217,8 +217,8 @@ impl Recorder {
         };
         self.fault = None;
         self.number += 1;
-        let name = self.naming.growing(self.number, wall_ms, Inside::of(&tracks));
-        self.file = Some(Growing {
+        let name = self.naming.growing(self.number, wall_ms, FileMedia::of(&tracks));
+        self.file = Some(OpenFile {
             name: name.clone(),
             start_ms: wall_ms,
             fragmenter: Fragmenter::new(&tracks, frame.dts),
@@ -253,7 +253,7 @@ impl Recorder {
         let Some(file) = self.file.take() else { return };
         let lasts_ms = file.ends.as_ms();
         let name = name::finished(&file.name, file.start_ms + lasts_ms);
-        self.steps.push_back(Step::Close(Ending {
+        self.steps.push_back(Step::Close(Finalization {
             name: name.unwrap_or(file.name),
             index: file.index.bytes(),
             lasts_at: file.lasts_at,
@@ -263,7 +263,7 @@ impl Recorder {
     }
 }
 
-impl Growing {
+impl OpenFile {
     /// Whether a new file begins with this frame.
     fn is_full(&self, frame: &Frame, rules: &Rules) -> bool {
         let open = self.fragmenter.bytes() as u64;

@@ -6,14 +6,14 @@ use proptest::prelude::*;
 use proto::{egress::recording::is_pattern, media::MediaKind};
 
 use super::{
-    Chapters, JoinError, Joiner, Listing, Mender, NameError, Naming, Recorder, Rules, Step,
-    Template, finished, is_name, name::Inside, playlist, started,
+    ConcatError, Mp4Concat, Mp4Repair, NameError, Naming, PlaylistFile, Recorder, Rules, Step,
+    Template, VodSegmentIndex, finished, is_name, name::FileMedia, playlist, started,
 };
 use crate::{
     media::{Unit, VideoCodec, VideoConfig},
     mp4::{
         AUDIO_TRACK, INDEX_END_BYTES, Index, VIDEO_TRACK,
-        read::{FileHead, Moof, Piece},
+        read::{FileHeader, FileSection, Moof},
         tests::{picture, pieces, stream, video_config},
     },
 };
@@ -67,14 +67,14 @@ impl Disk {
 }
 
 /// Head and fragments of a file, which must be whole.
-fn read(file: &[u8]) -> (FileHead, Vec<(Moof, u64)>) {
+fn read(file: &[u8]) -> (FileHeader, Vec<(Moof, u64)>) {
     let (pieces, _, result) = pieces(file);
     assert_eq!(result, Ok(()));
     let (mut head, mut moofs) = (None, Vec::new());
     for piece in pieces {
         match piece {
-            Piece::Head(found) => head = Some(found),
-            Piece::Fragment { moof, len, .. } => moofs.push((moof, len)),
+            FileSection::Head(found) => head = Some(found),
+            FileSection::Fragment { moof, len, .. } => moofs.push((moof, len)),
         }
     }
     (head.unwrap(), moofs)
@@ -196,7 +196,7 @@ fn files_are_joined_as_if_they_had_never_been_apart() {
     let parts = record(rules, stream(12, 30, 60)).files;
     assert_eq!(parts.len(), 3);
     let (first, _) = read(parts.first_key_value().unwrap().1);
-    let (mut joiner, mut joined) = (Joiner::new(first.clone()), Vec::new());
+    let (mut joiner, mut joined) = (Mp4Concat::new(first.clone()), Vec::new());
     joined.extend_from_slice(
         &parts.first_key_value().unwrap().1[..usize::try_from(first.len).unwrap()],
     );
@@ -204,8 +204,8 @@ fn files_are_joined_as_if_they_had_never_been_apart() {
         let (pieces, ..) = pieces(file);
         for piece in pieces {
             match piece {
-                Piece::Head(head) => joiner.next(&head).unwrap(),
-                Piece::Fragment { at, len, moof } => {
+                FileSection::Head(head) => joiner.next(&head).unwrap(),
+                FileSection::Fragment { at, len, moof } => {
                     let moof = joiner.fragment(moof, len);
                     let media = usize::try_from(at).unwrap() + moof.len();
                     joined.extend_from_slice(&moof);
@@ -223,12 +223,12 @@ fn files_are_joined_as_if_they_had_never_been_apart() {
     assert!(joined.1.abs_diff(whole.1) <= 48, "{joined:?} and {whole:?}");
 
     let sound = record(Rules { sound_only: true, ..Rules::default() }, stream(2, 25, 50)).files;
-    assert_eq!(joiner.next(&read(sound.first_key_value().unwrap().1).0), Err(JoinError::Differs));
+    assert_eq!(joiner.next(&read(sound.first_key_value().unwrap().1).0), Err(ConcatError::Differs));
 }
 
 #[test]
 fn names_are_made_of_what_is_known() {
-    let inside = Inside { format: "mp4", codec: "vp8", height: 720 };
+    let inside = FileMedia { format: "mp4", codec: "vp8", height: 720 };
     let grows = |template| naming(template).growing(7, WALL_MS, inside);
     assert_eq!(grows("{taskId}_{inputFormat}_{definition}"), "MX_1_vp8_720p.mp4.part");
     let name = grows("{inputName}-{streamId}.{format}-{number}-{rand}");
@@ -263,10 +263,10 @@ proptest! {
         let (pieces, whole, result) = pieces(file);
         prop_assert_eq!(result, Ok(()));
         let mut pieces = pieces.into_iter();
-        let Some(Piece::Head(head)) = pieces.next() else { return Ok(()) };
-        let (mut mender, mut seconds) = (Mender::new(head), 0);
+        let Some(FileSection::Head(head)) = pieces.next() else { return Ok(()) };
+        let (mut mender, mut seconds) = (Mp4Repair::new(head), 0);
         for piece in pieces {
-            let Piece::Fragment { moof, len, .. } = piece else { panic!("a second head") };
+            let FileSection::Fragment { moof, len, .. } = piece else { panic!("a second head") };
             prop_assert_eq!(moof.tracks()[0].begins, seconds * 90_000);
             mender.fragment(moof, len);
             seconds += 1;
@@ -346,11 +346,11 @@ fn a_recording_is_played_by_hls_while_it_grows_and_after() {
     let mut sizes = Vec::new();
     for piece in pieces {
         match piece {
-            Piece::Head(head) => chapters = Some(Chapters::new(head)),
-            Piece::Fragment { at, len, moof } => {
-                let chapters: &mut Chapters = chapters.as_mut().unwrap();
+            FileSection::Head(head) => chapters = Some(VodSegmentIndex::new(head)),
+            FileSection::Fragment { at, len, moof } => {
+                let chapters: &mut VodSegmentIndex = chapters.as_mut().unwrap();
                 chapters.fragment(&moof, at, len);
-                let listing = [Listing { uri: "a.mp4", chapters, grows: true }];
+                let listing = [PlaylistFile { uri: "a.mp4", chapters, grows: true }];
                 let text = playlist(&listing, 0, u64::MAX, "").unwrap_or_default();
                 assert!(!text.contains("ENDLIST"));
                 sizes.push(ranges(&text).len());
@@ -359,7 +359,7 @@ fn a_recording_is_played_by_hls_while_it_grows_and_after() {
     }
     assert!(sizes.is_sorted() && sizes.last() > Some(&5), "{sizes:?}");
     let chapters = chapters.unwrap();
-    let listing = [Listing { uri: "a.mp4", chapters: &chapters, grows: false }];
+    let listing = [PlaylistFile { uri: "a.mp4", chapters: &chapters, grows: false }];
     let text = playlist(&listing, 0, u64::MAX, "key=1").unwrap();
     assert!(text.ends_with("a.mp4?key=1\n#EXT-X-ENDLIST\n"), "{text}");
     let (head, whole) = chapters.known();
@@ -371,8 +371,8 @@ fn a_recording_is_played_by_hls_while_it_grows_and_after() {
     assert_eq!(end, whole);
     let index = &file[usize::try_from(whole).unwrap()..];
     assert_eq!(Index::len_by(&index[index.len() - INDEX_END_BYTES..]), Some(index.len()));
-    let known = Chapters::indexed(head.clone(), &Index::read(index).unwrap(), whole);
-    let listing = [Listing { uri: "a.mp4", chapters: &known, grows: false }];
+    let known = VodSegmentIndex::indexed(head.clone(), &Index::read(index).unwrap(), whole);
+    let listing = [PlaylistFile { uri: "a.mp4", chapters: &known, grows: false }];
     let by_index = playlist(&listing, 0, u64::MAX, "key=1").unwrap();
     assert_eq!(ranges(&by_index), ranges(&text));
     let late = playlist(&listing, WALL_MS + 20_000, WALL_MS + 24_000, "").unwrap();

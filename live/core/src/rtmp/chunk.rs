@@ -9,13 +9,13 @@ use super::{RtmpError, kind};
 /// Longest message, and most that all unfinished messages of a connection hold together.
 pub const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// The same limit before a peer is authorised, when it sends only commands.
-pub const ASKING_BYTES_MAX: usize = 64 * 1024;
+pub const UNAUTHORIZED_BYTES_MAX: usize = 64 * 1024;
 /// Chunk streams of one connection. Publishers use 3 to 6.
 pub const CHUNK_STREAMS_MAX: usize = 64;
 /// What stands in 24 bits when the timestamp follows in 32.
 const EXTENDED: u32 = 0xFF_FFFF;
 /// Room that is made at once for a message that is announced; more comes with its bytes.
-const TRUST_BYTES: usize = 64 * 1024;
+const PREALLOCATE_BYTES: usize = 64 * 1024;
 
 /// A message that has come.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,7 +136,7 @@ impl Reader {
         let read = input.len() - fields.0.len();
         input.advance(read);
         // Together no more than may come of them.
-        let room = header.len.min(TRUST_BYTES).min(self.bytes_max / CHUNK_STREAMS_MAX);
+        let room = header.len.min(PREALLOCATE_BYTES).min(self.bytes_max / CHUNK_STREAMS_MAX);
         let stream = self.streams.entry(id).or_default();
         stream.header = header;
         let partial = stream.partial.get_or_insert_with(|| BytesMut::with_capacity(room));

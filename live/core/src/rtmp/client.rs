@@ -8,7 +8,7 @@ use super::{
     chunk::Message,
     command::Command,
     kind,
-    link::{self, Link, Side},
+    peer::{self, RtmpPeer, Side},
     write::put_unit,
 };
 use crate::{
@@ -54,7 +54,7 @@ enum State {
 /// One connection.
 #[derive(Debug)]
 pub struct Client {
-    link: Link,
+    link: RtmpPeer,
     target: Target,
     role: Role,
     state: State,
@@ -87,7 +87,7 @@ impl Client {
 
     fn new(target: Target, role: Role) -> Self {
         Self {
-            link: Link::new(Side::Client),
+            link: RtmpPeer::new(Side::Client),
             target,
             role,
             state: State::Greeting,
@@ -108,7 +108,7 @@ impl Client {
 
     /// Why the stream's audio is not passed on, if it is not.
     #[must_use]
-    pub fn left_out(&self) -> Option<flv::FlvError> {
+    pub fn dropped_audio(&self) -> Option<flv::FlvError> {
         self.reader.left_out()
     }
 
@@ -185,10 +185,10 @@ impl Client {
             kind::AUDIO => MediaKind::Audio,
             kind::VIDEO => MediaKind::Video,
             kind::COMMAND | kind::COMMAND_AMF3 => {
-                return self.on_command(&link::command(&message)?);
+                return self.on_command(&peer::command(&message)?);
             }
             _ => {
-                let script = self.reader.read_script(link::values(&message));
+                let script = self.reader.read_script(peer::values(&message));
                 return Ok(script.filter(|_| self.role == Role::Play).map(ClientEvent::Unit));
             }
         };

@@ -13,13 +13,13 @@ mod chunk;
 mod client;
 mod command;
 mod error;
-mod link;
+mod peer;
 mod server;
 mod target;
 mod write;
 
 pub use self::{
-    chunk::{ASKING_BYTES_MAX, CHUNK_STREAMS_MAX, MESSAGE_BYTES_MAX},
+    chunk::{CHUNK_STREAMS_MAX, MESSAGE_BYTES_MAX, UNAUTHORIZED_BYTES_MAX},
     client::{Client, ClientEvent},
     error::RtmpError,
     server::{Event, Request, Server},

@@ -10,12 +10,12 @@ use super::{
     chunk::Message,
     command::{Command, status},
     kind,
-    link::{self, Link, Side},
+    peer::{self, RtmpPeer, Side},
 };
 use crate::{
     amf::{self, Value},
     flv,
-    log::Sound,
+    gop_cache::PlayerAudio,
     media::Unit,
 };
 
@@ -37,7 +37,7 @@ pub struct Request {
     /// The page a player is on, as it says itself.
     pub page_url: Option<String>,
     /// The audio codecs that the player supports.
-    pub sound: Sound,
+    pub sound: PlayerAudio,
 }
 
 impl fmt::Debug for Request {
@@ -78,7 +78,7 @@ enum State {
 /// One connection.
 #[derive(Debug)]
 pub struct Server {
-    link: Link,
+    link: RtmpPeer,
     state: State,
     /// What was said when connecting.
     connection: Option<Request>,
@@ -88,7 +88,7 @@ pub struct Server {
 impl Default for Server {
     fn default() -> Self {
         Self {
-            link: Link::new(Side::Server),
+            link: RtmpPeer::new(Side::Server),
             state: State::Idle,
             connection: None,
             reader: flv::Reader::default(),
@@ -119,7 +119,7 @@ impl Server {
 
     /// Why the publisher's audio is not passed on, if it is not.
     #[must_use]
-    pub fn left_out(&self) -> Option<flv::FlvError> {
+    pub fn dropped_audio(&self) -> Option<flv::FlvError> {
         self.reader.left_out()
     }
 
@@ -178,10 +178,10 @@ impl Server {
             kind::AUDIO => MediaKind::Audio,
             kind::VIDEO => MediaKind::Video,
             kind::COMMAND | kind::COMMAND_AMF3 => {
-                return self.on_command(&link::command(&message)?);
+                return self.on_command(&peer::command(&message)?);
             }
             _ => {
-                let script = publishing.then(|| self.reader.read_script(link::values(&message)));
+                let script = publishing.then(|| self.reader.read_script(peer::values(&message)));
                 return Ok(script.flatten().map(Event::Unit));
             }
         };
@@ -234,7 +234,11 @@ impl Server {
             stream: String::new(),
             query: query.to_owned(),
             page_url: command.field("pageUrl").map(str::to_owned),
-            sound: if command.args.iter().any(knows_opus) { Sound::Any } else { Sound::Aac },
+            sound: if command.args.iter().any(knows_opus) {
+                PlayerAudio::Any
+            } else {
+                PlayerAudio::Aac
+            },
         });
         self.link.announce_window();
         self.link.lengthen_chunks();

@@ -31,15 +31,15 @@
 //! `depacketizer` payloads into frames, codec by codec; `clock` capture and playout times;
 //! `packetizer` frames into payloads.
 
-mod buffer;
 mod clock;
-mod pack;
+mod depacketizer;
+mod jitter_buffer;
+mod packetizer;
 mod receiver;
 #[cfg(test)]
 mod tests;
-mod unpack;
 
 pub use clock::SenderClocks;
-pub use pack::{Packed, Packetizer};
-pub use receiver::{Received, Receiver};
-pub use unpack::opus_config;
+pub use depacketizer::opus_config;
+pub use packetizer::{PacketizedPayload, Packetizer};
+pub use receiver::{Receiver, ReceiverEvent};

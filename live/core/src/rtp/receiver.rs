@@ -9,13 +9,13 @@ use proto::{
 
 use super::{
     SenderClocks,
-    buffer::{Buffer, Held, Next},
     clock::Timeline,
-    unpack::{Config, Unpacked, Unpacker},
+    depacketizer::{Config, DepacketizedFrame, Depacketizer},
+    jitter_buffer::{BufferedPacket, JitterBuffer, Next},
 };
 use crate::{
     media::{AudioConfig, Frame, Time, VideoConfig},
-    wire::Packet,
+    worker_protocol::Packet,
 };
 
 /// An encoding that is silent this long while another one flows has ended.
@@ -31,7 +31,7 @@ const ASK_EVERY_MAX: Duration = Duration::from_secs(4);
 
 /// What comes out of a [`Receiver`], in order of decoding.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Received {
+pub enum ReceiverEvent {
     /// The configuration of the following video frames. Comes before the first frame, and when
     /// codec, size or parameters change: a switch to another encoding is such a change.
     Video {
@@ -73,7 +73,7 @@ pub struct Receiver {
     quality_max: Quality,
     /// The encoding that frames come from.
     current: Option<Quality>,
-    asking: Asking,
+    asking: KeyframeRequest,
     /// Microseconds from capture to play.
     delay: i64,
     told: Option<Config>,
@@ -81,15 +81,15 @@ pub struct Receiver {
     last: u64,
     /// Audio packets that are missing, unless the next one brings them.
     missing: u32,
-    ready: VecDeque<Received>,
+    ready: VecDeque<ReceiverEvent>,
 }
 
 /// One encoding.
 #[derive(Clone, Debug, Default)]
 struct Encoding {
     timeline: Option<Timeline>,
-    buffer: Buffer,
-    unpacker: Option<Unpacker>,
+    buffer: JitterBuffer,
+    unpacker: Option<Depacketizer>,
     heard_at: Option<Instant>,
     /// A key frame came, and nothing is missing since.
     is_decodable: bool,
@@ -97,7 +97,7 @@ struct Encoding {
 
 /// State of a key frame request.
 #[derive(Clone, Copy, Debug, Default)]
-struct Asking {
+struct KeyframeRequest {
     /// Of this encoding.
     quality: Option<Quality>,
     at: Instant,
@@ -110,7 +110,7 @@ impl Default for Receiver {
             encodings: <[Encoding; 3]>::default(),
             quality_max: Quality::High,
             current: None,
-            asking: Asking::default(),
+            asking: KeyframeRequest::default(),
             delay: 0,
             told: None,
             last: 0,
@@ -146,16 +146,16 @@ impl Receiver {
             clocks.on_late(at, at - captured);
         }
         self.delay = i64::try_from(clocks.delay().as_micros()).unwrap_or(0);
-        self.encoding(quality).buffer.push(Held { packet: packet.clone(), captured });
+        self.encoding(quality).buffer.push(BufferedPacket { packet: packet.clone(), captured });
     }
 
     /// Returns what is ready at `now`; call until it is `None`.
-    pub fn poll(&mut self, now: Instant) -> Option<Received> {
+    pub fn poll(&mut self, now: Instant) -> Option<ReceiverEvent> {
         if self.ready.is_empty() {
             for quality in Quality::ALL {
                 self.pull(now, quality);
             }
-            self.ask(now);
+            self.request_keyframe(now);
         }
         self.ready.pop_front()
     }
@@ -213,10 +213,11 @@ impl Receiver {
                     let encoding = self.encoding(quality);
                     let codec = held.packet.codec;
                     let unpacker = encoding.unpacker.take().filter(|known| known.is_for(codec));
-                    let unpacker =
-                        encoding.unpacker.insert(unpacker.unwrap_or_else(|| Unpacker::new(codec)));
+                    let unpacker = encoding
+                        .unpacker
+                        .insert(unpacker.unwrap_or_else(|| Depacketizer::new(codec)));
                     unpacker.push(&held.packet, &mut frames);
-                    self.tell_missing(frames.len());
+                    self.report_loss(frames.len());
                     for frame in frames.drain(..) {
                         self.on_frame(now, quality, held.captured, frame);
                     }
@@ -229,7 +230,7 @@ impl Receiver {
         let is_current = self.current == Some(quality);
         let encoding = self.encoding(quality);
         match &mut encoding.unpacker {
-            Some(Unpacker::Sound(_)) if packets > 0 => {
+            Some(Depacketizer::Sound(_)) if packets > 0 => {
                 self.missing = self.missing.saturating_add(packets);
                 return;
             }
@@ -240,21 +241,27 @@ impl Receiver {
         }
         encoding.is_decodable = false;
         if is_current && packets > 0 {
-            self.ready.push_back(Received::Lost { packets });
+            self.ready.push_back(ReceiverEvent::Lost { packets });
         }
     }
 
     /// Reports lost audio, except what RED recovered from the next packet, which yielded `frames`.
-    fn tell_missing(&mut self, frames: usize) {
+    fn report_loss(&mut self, frames: usize) {
         let Some(made_up) = frames.checked_sub(1) else { return };
         let made_up = u32::try_from(made_up).unwrap_or(u32::MAX);
         let packets = std::mem::take(&mut self.missing).saturating_sub(made_up);
         if packets > 0 {
-            self.ready.push_back(Received::Lost { packets });
+            self.ready.push_back(ReceiverEvent::Lost { packets });
         }
     }
 
-    fn on_frame(&mut self, now: Instant, quality: Quality, captured: i64, frame: Unpacked) {
+    fn on_frame(
+        &mut self,
+        now: Instant,
+        quality: Quality,
+        captured: i64,
+        frame: DepacketizedFrame,
+    ) {
         let encoding = self.encoding(quality);
         encoding.is_decodable |= frame.keyframe;
         if !encoding.is_decodable {
@@ -274,8 +281,8 @@ impl Receiver {
         if self.told.as_ref() != Some(&frame.config) {
             self.told = Some(frame.config.clone());
             self.ready.push_back(match frame.config {
-                Config::Video(config) => Received::Video { config },
-                Config::Audio(config) => Received::Audio { config },
+                Config::Video(config) => ReceiverEvent::Video { config },
+                Config::Audio(config) => ReceiverEvent::Audio { config },
             });
         }
         // Only audio has an age, in ticks of 48 kHz.
@@ -285,11 +292,11 @@ impl Receiver {
         let time = Time(self.last);
         let (keyframe, data) = (frame.keyframe, frame.data);
         let frame = Frame { kind, dts: time, pts: time, keyframe, data };
-        self.ready.push_back(Received::Frame { frame, play_at });
+        self.ready.push_back(ReceiverEvent::Frame { frame, play_at });
     }
 
     /// Asks for a key frame where one is waited for.
-    fn ask(&mut self, now: Instant) {
+    fn request_keyframe(&mut self, now: Instant) {
         let target = self.target(now).filter(|quality| self.flows(now, *quality));
         let needed = target.filter(|quality| {
             self.current != Some(*quality) || !self.encoding(*quality).is_decodable
@@ -297,13 +304,13 @@ impl Receiver {
         if needed != self.asking.quality {
             let broken = needed == self.current;
             let after = if broken { Duration::ZERO } else { ASK_AFTER };
-            self.asking = Asking { quality: needed, at: now + after, every: ASK_EVERY };
+            self.asking = KeyframeRequest { quality: needed, at: now + after, every: ASK_EVERY };
         }
         if let Some(quality) = needed.filter(|_| self.asking.at <= now) {
-            let Asking { every, .. } = self.asking;
+            let KeyframeRequest { every, .. } = self.asking;
             self.asking.at = now + every;
             self.asking.every = (every * 2).min(ASK_EVERY_MAX);
-            self.ready.push_back(Received::NeedKeyframe { quality });
+            self.ready.push_back(ReceiverEvent::NeedKeyframe { quality });
         }
     }
 }

@@ -5,7 +5,7 @@ use std::{collections::VecDeque, sync::Arc};
 use bytes::{Buf as _, Bytes, BytesMut};
 use proto::media::MediaKind;
 
-use super::{BYTES_MAX, Clock, HZ, TsError, apart};
+use super::{BYTES_MAX, HZ, ProgramClock, TsError, apart};
 use crate::{
     aac, h264,
     media::{AudioConfig, Frame, Time, Unit, VideoConfig},
@@ -18,7 +18,7 @@ const AAC_SAMPLES: u64 = 1_024;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     /// H.264.
-    Pictures,
+    Video,
     /// AAC behind ADTS headers.
     Sound,
 }
@@ -27,7 +27,7 @@ impl Kind {
     /// Its `stream_type` (table 2-34).
     pub(super) const fn stream_type(self) -> u8 {
         match self {
-            Self::Pictures => 0x1B,
+            Self::Video => 0x1B,
             Self::Sound => 0x0F,
         }
     }
@@ -35,7 +35,7 @@ impl Kind {
 
 /// One elementary stream of a program.
 #[derive(Clone, Debug)]
-pub(super) struct Elementary {
+pub(super) struct ElementaryStream {
     pub(super) kind: Kind,
     /// What came since the last beginning.
     packet: BytesMut,
@@ -44,7 +44,7 @@ pub(super) struct Elementary {
     audio: Option<AudioConfig>,
 }
 
-impl Elementary {
+impl ElementaryStream {
     pub(super) fn new(kind: Kind) -> Self {
         let sets = h264::Config { length_bytes: 4, sps: Vec::new(), pps: Vec::new() };
         Self { kind, packet: BytesMut::new(), sets, video: None, audio: None }
@@ -55,7 +55,7 @@ impl Elementary {
         &mut self,
         bytes: &[u8],
         begins: bool,
-        clock: &mut Clock,
+        clock: &mut ProgramClock,
         units: &mut VecDeque<Unit>,
     ) -> Result<(), TsError> {
         if begins {
@@ -76,37 +76,37 @@ impl Elementary {
         &mut self,
         ticks: u64,
         audio: Bytes,
-        clock: &mut Clock,
+        clock: &mut ProgramClock,
         units: &mut VecDeque<Unit>,
     ) {
-        self.sound(clock.place(ticks), audio, units);
+        self.read_audio(clock.extend(ticks), audio, units);
     }
 
     /// What came is whole.
     pub(super) fn finish(
         &mut self,
-        clock: &mut Clock,
+        clock: &mut ProgramClock,
         units: &mut VecDeque<Unit>,
     ) -> Result<(), TsError> {
         let packet = self.packet.split().freeze();
-        let Some((pts, dts, data)) = (!packet.is_empty()).then(|| read_packet(packet)).flatten()
+        let Some((pts, dts, data)) = (!packet.is_empty()).then(|| read_pes(packet)).flatten()
         else {
             return Ok(());
         };
-        let at = clock.place(dts);
+        let at = clock.extend(dts);
         let later = u64::try_from(apart(dts, pts)).unwrap_or(0);
         match self.kind {
-            Kind::Pictures => self.picture(at, at + later, &data, units),
-            Kind::Sound => self.sound(at, data, units),
+            Kind::Video => self.read_video(at, at + later, &data, units),
+            Kind::Sound => self.read_audio(at, data, units),
         }
         Ok(())
     }
 
-    fn picture(&mut self, dts: u64, pts: u64, stream: &[u8], units: &mut VecDeque<Unit>) {
+    fn read_video(&mut self, dts: u64, pts: u64, stream: &[u8], units: &mut VecDeque<Unit>) {
         let (mut data, mut keyframe) = (BytesMut::with_capacity(stream.len() + 64), false);
         for nal in h264::annex_b(stream) {
             match h264::nal_type(nal) {
-                h264::SPS | h264::PPS => self.sets.renew(nal),
+                h264::SPS | h264::PPS => self.sets.update_parameter_set(nal),
                 h264::AUD => {}
                 kind => {
                     keyframe |= kind == h264::IDR;
@@ -128,7 +128,7 @@ impl Elementary {
         }
     }
 
-    fn sound(&mut self, begins: u64, mut stream: Bytes, units: &mut VecDeque<Unit>) {
+    fn read_audio(&mut self, begins: u64, mut stream: Bytes, units: &mut VecDeque<Unit>) {
         let begins = Time::from_ticks(begins, HZ);
         let mut frames = 0;
         while let Some((rate_hz, channels, head, len)) = aac::read_adts(&stream) {
@@ -156,7 +156,7 @@ impl Elementary {
 }
 
 /// PTS and DTS in ticks, and the payload of a PES packet (2.4.3.6). `None`: it has no timestamp.
-fn read_packet(mut packet: Bytes) -> Option<(u64, u64, Bytes)> {
+fn read_pes(mut packet: Bytes) -> Option<(u64, u64, Bytes)> {
     let [0, 0, 1, _, _, _, _, flags, more] = *packet.first_chunk::<9>()? else { return None };
     let times = packet.get(9..9 + usize::from(more))?;
     let pts = time(times.get(..5)?).filter(|_| flags & 0x80 != 0)?;

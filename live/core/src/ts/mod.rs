@@ -14,10 +14,10 @@ use std::collections::VecDeque;
 use bytes::{Buf as _, BytesMut};
 
 use self::{
-    elementary::{Elementary, Kind},
+    elementary::{ElementaryStream, Kind},
     section::{program_map, programs},
 };
-use crate::{ingest::Wrapping, media::Unit};
+use crate::{ingest::TimestampUnwrapper, media::Unit};
 
 /// Longest frame, and longest segment of audio without packets.
 const BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -25,7 +25,7 @@ const BYTES_MAX: usize = 8 * 1024 * 1024;
 const PACKET: usize = 188;
 const SYNC: u8 = 0x47;
 /// The PID of the program association table.
-const PROGRAMS: u16 = 0;
+const PAT_PID: u16 = 0;
 
 /// Why a stream cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -47,10 +47,10 @@ pub struct Demuxer {
     bytes: BytesMut,
     /// The PID of the program map table.
     map: Option<u16>,
-    streams: Vec<(u16, Elementary)>,
+    streams: Vec<(u16, ElementaryStream)>,
     /// Packed audio.
-    packed: Option<Elementary>,
-    clock: Clock,
+    packed: Option<ElementaryStream>,
+    clock: ProgramClock,
     units: VecDeque<Unit>,
 }
 
@@ -84,7 +84,7 @@ impl Demuxer {
         let bytes = self.bytes.split().freeze();
         if packed::is_packed(&bytes) {
             let (ticks, audio) = packed::read(bytes).ok_or(TsError::NotTs)?;
-            let stream = self.packed.get_or_insert_with(|| Elementary::new(Kind::Sound));
+            let stream = self.packed.get_or_insert_with(|| ElementaryStream::new(Kind::Sound));
             stream.take_packed(ticks, audio, &mut self.clock, &mut self.units);
             return Ok(());
         }
@@ -107,10 +107,10 @@ impl Demuxer {
         if flags & 0x10 == 0 || rest.is_empty() {
             return Ok(());
         }
-        if pid == PROGRAMS && begins {
+        if pid == PAT_PID && begins {
             self.map = programs(rest).or(self.map);
         } else if Some(pid) == self.map && begins {
-            return self.learn(rest);
+            return self.read_pmt(rest);
         } else if let Some((_, stream)) = self.streams.iter_mut().find(|(at, _)| *at == pid) {
             return stream.take(rest, begins, &mut self.clock, &mut self.units);
         }
@@ -118,10 +118,10 @@ impl Demuxer {
     }
 
     /// Reads the PMT, which is repeated periodically.
-    fn learn(&mut self, section: &[u8]) -> Result<(), TsError> {
+    fn read_pmt(&mut self, section: &[u8]) -> Result<(), TsError> {
         let Some(said) = program_map(section) else { return Ok(()) };
         let mut streams = Vec::new();
-        for kind in [Kind::Pictures, Kind::Sound] {
+        for kind in [Kind::Video, Kind::Sound] {
             let found = said.iter().find(|(stream_type, _)| *stream_type == kind.stream_type());
             streams.extend(found.map(|(_, pid)| (*pid, kind)));
         }
@@ -130,7 +130,7 @@ impl Demuxer {
         }
         let known = self.streams.iter().map(|(pid, stream)| (*pid, stream.kind));
         if !known.eq(streams.iter().copied()) {
-            let new = |(pid, kind)| (pid, Elementary::new(kind));
+            let new = |(pid, kind)| (pid, ElementaryStream::new(kind));
             self.streams = streams.into_iter().map(new).collect();
         }
         Ok(())
@@ -143,7 +143,7 @@ const HZ: u32 = 90_000;
 const BITS: u32 = 33;
 
 /// The clock of all parts of a program.
-type Clock = Wrapping<BITS>;
+type ProgramClock = TimestampUnwrapper<BITS>;
 
 /// Ticks from one time to another, over the end of their numbers.
 const fn apart(from: u64, to: u64) -> i64 {

@@ -37,7 +37,7 @@ fn table(id: u8, entries: &[u8]) -> Vec<u8> {
 }
 
 fn head(out: &mut Vec<u8>) {
-    packets(out, PROGRAMS, &table(0, &[0, 1, 0xE0 | 0x10, 0]));
+    packets(out, PAT_PID, &table(0, &[0, 1, 0xE0 | 0x10, 0]));
     let [v, a] = [VIDEO, AUDIO].map(u16::to_be_bytes);
     let parts =
         [0xE1, 0, 0xF0, 0, 0x1B, 0xE0 | v[0], v[1], 0xF0, 0, 0x0F, 0xE0 | a[0], a[1], 0xF0, 0];
@@ -101,7 +101,7 @@ fn what_is_no_transport_stream_or_has_nothing_for_us_is_refused() {
     let mut demuxer = Demuxer::default();
     assert_eq!(demuxer.handle_input(&[b'<'; PACKET]), Err(TsError::NotTs));
     let mut bytes = Vec::new();
-    packets(&mut bytes, PROGRAMS, &table(0, &[0, 1, 0xE0 | 0x10, 0]));
+    packets(&mut bytes, PAT_PID, &table(0, &[0, 1, 0xE0 | 0x10, 0]));
     // HEVC alone.
     packets(&mut bytes, MAP, &table(2, &[0xE1, 0, 0xF0, 0, 0x24, 0xE1, 0, 0xF0, 0]));
     assert_eq!(Demuxer::default().handle_input(&bytes), Err(TsError::Codecs));

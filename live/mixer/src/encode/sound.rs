@@ -13,7 +13,7 @@ use live_core::{
     aac,
     media::{Frame, Time, Unit},
     mix::{RATE_HZ, Sample},
-    wire::FromMixer,
+    worker_protocol::FromMixer,
 };
 use proto::{egress::AudioSpec, media::MediaKind, unit::Bitrate};
 

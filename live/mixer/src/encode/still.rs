@@ -10,14 +10,14 @@ use ffmpeg_next::{
     software::scaling::{Context as Scaler, Flags},
     util::format::Pixel,
 };
-use live_core::wire::FromMixer;
+use live_core::worker_protocol::FromMixer;
 
 use crate::pipe::Outlet;
 
 /// Encodes a frame and hands it over, on a thread of its own: the stream does not wait for it.
 pub(crate) fn send(picture: Picture, out: Outlet) {
     thread::spawn(move || match jpeg(&picture) {
-        Ok(jpeg) => drop(out.offer(FromMixer::Shot(jpeg))),
+        Ok(jpeg) => drop(out.offer(FromMixer::Screenshot(jpeg))),
         Err(error) => tracing::warn!(%error, "screenshot failed"),
     });
 }

@@ -14,7 +14,7 @@ use bytes::BytesMut;
 use live_core::{
     h264,
     media::{Frame, Time, Unit, VideoConfig},
-    wire::FromMixer,
+    worker_protocol::FromMixer,
 };
 use proto::{egress::VideoSpec, media::MediaKind};
 

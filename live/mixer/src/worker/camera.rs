@@ -5,8 +5,8 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 use ffmpeg_next::frame::Video as Picture;
 use live_core::{
     media::{Frame, VideoConfig},
-    rtp::{Received, Receiver, SenderClocks},
-    wire::Packet,
+    rtp::{Receiver, ReceiverEvent, SenderClocks},
+    worker_protocol::Packet,
 };
 use proto::{media::Quality, time::Instant};
 
@@ -66,15 +66,15 @@ impl Camera {
         let mut wanted = None;
         while let Some(received) = self.receiver.poll(now) {
             match received {
-                Received::Video { config } => {
+                ReceiverEvent::Video { config } => {
                     self.waiting.push_back((Instant(0), Step::Config(config)));
                 }
-                Received::Frame { frame, play_at } => {
+                ReceiverEvent::Frame { frame, play_at } => {
                     self.waiting.push_back((play_at, Step::Frame(frame)));
                 }
-                Received::Lost { packets } => *lost += packets,
-                Received::NeedKeyframe { quality } => wanted = Some(quality),
-                Received::Audio { .. } => {}
+                ReceiverEvent::Lost { packets } => *lost += packets,
+                ReceiverEvent::NeedKeyframe { quality } => wanted = Some(quality),
+                ReceiverEvent::Audio { .. } => {}
             }
         }
         let too_late = self.waiting.iter().find_map(|(play_at, step)| match step {

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, btree_map::Entry};
 
 use live_core::{
-    mix::{Samples, Sound},
+    mix::{AudioClock, AudioMix},
     rtp::SenderClocks,
-    wire::Packet,
+    worker_protocol::Packet,
 };
 use proto::{egress::AudioSpec, id::TrackKey, time::Instant};
 
@@ -17,8 +17,8 @@ const BLOCK: usize = 480;
 
 pub(super) struct Listener {
     microphones: BTreeMap<TrackKey, Microphone>,
-    sound: Sound,
-    samples: Samples,
+    sound: AudioMix,
+    samples: AudioClock,
     encoders: SoundEncoders,
 }
 
@@ -27,8 +27,8 @@ impl Listener {
     pub(super) fn start(spec: &AudioSpec, began: Instant, out: Outlet) -> anyhow::Result<Self> {
         Ok(Self {
             microphones: BTreeMap::new(),
-            sound: Sound::default(),
-            samples: Samples::new(began, BLOCK as u64),
+            sound: AudioMix::default(),
+            samples: AudioClock::new(began, BLOCK as u64),
             encoders: SoundEncoders::start(spec, out)?,
         })
     }

@@ -1,9 +1,9 @@
 //! Audio input: from one track's RTP packets to samples on the mix's timeline.
 
 use live_core::{
-    mix::{Sample, Samples},
-    rtp::{Received, Receiver, SenderClocks},
-    wire::Packet,
+    mix::{AudioClock, Sample},
+    rtp::{Receiver, ReceiverEvent, SenderClocks},
+    worker_protocol::Packet,
 };
 use proto::time::Instant;
 
@@ -31,21 +31,22 @@ impl Microphone {
     pub(crate) fn run(
         &mut self,
         now: Instant,
-        timeline: &Samples,
+        timeline: &AudioClock,
         lost: &mut u32,
         mut hear: impl FnMut(i64, &[Sample]),
     ) {
         while let Some(received) = self.receiver.poll(now) {
             match received {
-                Received::Frame { frame, play_at } => {
+                ReceiverEvent::Frame { frame, play_at } => {
                     self.decoder.decode(&frame.data, timeline.position(play_at), &mut hear);
                 }
-                Received::Lost { packets } => {
+                ReceiverEvent::Lost { packets } => {
                     *lost += packets;
                     self.decoder.lose(packets);
                 }
-                Received::Audio { .. } | Received::Video { .. } | Received::NeedKeyframe { .. } => {
-                }
+                ReceiverEvent::Audio { .. }
+                | ReceiverEvent::Video { .. }
+                | ReceiverEvent::NeedKeyframe { .. } => {}
             }
         }
     }

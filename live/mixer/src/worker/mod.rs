@@ -18,9 +18,9 @@ use std::{
 
 use anyhow::bail;
 use live_core::{
-    mix::{People, Scene},
+    mix::{MixParticipants, Scene},
     rtp::SenderClocks,
-    wire::{Figures, FromMixer, Packet, ToMixer},
+    worker_protocol::{FromMixer, Packet, ToMixer, WorkerStats},
 };
 use proto::{
     egress::EgressSpec,
@@ -63,7 +63,7 @@ pub(crate) fn run(messages: &Receiver<ToMixer>, out: &Outlet, fonts: Fonts) -> a
 struct Worker {
     spec: EgressSpec,
     out: Outlet,
-    people: People,
+    people: MixParticipants,
     scene: Scene,
     /// Participants or the specification changed since the scene was arranged.
     is_stale: bool,
@@ -73,7 +73,7 @@ struct Worker {
     views: Views,
     images: Images,
     screen: Option<Screen>,
-    figures: Figures,
+    figures: WorkerStats,
     next: Next,
 }
 
@@ -93,7 +93,7 @@ impl Worker {
         Ok(Self {
             spec,
             out,
-            people: People::default(),
+            people: MixParticipants::default(),
             scene: Scene::default(),
             is_stale: true,
             clocks: BTreeMap::new(),
@@ -102,7 +102,7 @@ impl Worker {
             views: Views::default(),
             images,
             screen,
-            figures: Figures::default(),
+            figures: WorkerStats::default(),
             next: Next { listen: now, figures: now + FIGURES_EVERY },
         })
     }
@@ -148,7 +148,7 @@ impl Worker {
                 self.people.publish(info);
                 self.is_stale = true;
             }
-            ToMixer::Gone { track } => {
+            ToMixer::TrackEnded { track } => {
                 self.people.unpublish(track);
                 self.end(track);
             }
@@ -186,7 +186,7 @@ impl Worker {
         self.listener.mix(now, is_early, &mut self.figures.packets_lost)?;
         if now >= self.next.listen {
             self.next.listen = now + LISTEN_EVERY;
-            self.is_stale |= self.people.hear(now, |track| self.listener.loudness(track));
+            self.is_stale |= self.people.update_speaker(now, |track| self.listener.loudness(track));
             self.views.tell(now, &self.cameras, &self.out);
         }
         if std::mem::take(&mut self.is_stale) {
@@ -198,7 +198,7 @@ impl Worker {
             self.next.figures = now + FIGURES_EVERY;
             let inputs = self.cameras.len() + self.listener.microphones();
             self.figures.inputs = u32::try_from(inputs).unwrap_or(u32::MAX);
-            self.out.offer(FromMixer::Figures(std::mem::take(&mut self.figures)));
+            self.out.offer(FromMixer::Stats(std::mem::take(&mut self.figures)));
         }
         Ok(())
     }
@@ -213,7 +213,7 @@ impl Worker {
         self.scene.arrange(&self.spec.layout, screen.size(), &self.people);
         screen.arrange(&self.scene, &self.spec.canvas, &self.images);
         screen.shoot(self.spec.screenshots);
-        let wanted = self.scene.views(&self.people);
+        let wanted = self.scene.wanted_layers(&self.people);
         self.cameras.retain(|track, _| wanted.contains_key(track));
         for (track, quality) in &wanted {
             self.cameras.entry(*track).or_default().prefer(*quality);

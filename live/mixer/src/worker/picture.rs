@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use live_core::mix::{Pictures, Scene, Tick, Tile};
+use live_core::mix::{Scene, Tick, Tile, VideoClock};
 use proto::{
     egress::{Canvas, Screenshots, VideoSpec},
     time::Instant,
@@ -21,7 +21,7 @@ use crate::{
 pub(crate) struct Screen {
     spec: VideoSpec,
     fonts: Rc<Fonts>,
-    pictures: Pictures,
+    pictures: VideoClock,
     painter: Painter,
     encoder: VideoEncoder,
     /// Whether an encoder before this one has sent a frame.
@@ -52,7 +52,7 @@ impl Screen {
     ) -> anyhow::Result<Self> {
         Ok(Self {
             spec,
-            pictures: Pictures::new(began, spec.fps.into(), spec.keyframe_every),
+            pictures: VideoClock::new(began, spec.fps.into(), spec.keyframe_every),
             painter: Painter::new(size(&spec), Rc::clone(&fonts)),
             fonts,
             encoder: VideoEncoder::start(&spec, out.clone())?,

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use live_core::wire::FromMixer;
+use live_core::worker_protocol::FromMixer;
 use proto::{id::TrackKey, media::Quality, time::Instant};
 
 use super::camera::Camera;

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use ffmpeg_next::{Packet, Rational, codec, encoder, frame::Video as Picture, util::format::Pixel};
-use live_core::wire::ToMixer;
+use live_core::worker_protocol::ToMixer;
 use proto::egress::{Corner, Layout, Logo};
 
 use crate::{BLUE, GREEN, RED, harness::person::Person, is_near, room::Room, small};

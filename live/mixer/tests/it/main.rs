@@ -11,7 +11,7 @@ use harness::{
     output::{Viewer, loudness},
     person::Person,
 };
-use live_core::wire::ToMixer;
+use live_core::worker_protocol::ToMixer;
 use proto::{
     egress::{Canvas, EgressSpec, Encoder, Layout, VideoSpec},
     media::{MediaKind, Source},

@@ -2,7 +2,7 @@
 
 use live_core::{
     media::Unit,
-    wire::{FromMixer, ToMixer},
+    worker_protocol::{FromMixer, ToMixer},
 };
 use proto::{
     egress::EgressSpec,
@@ -107,7 +107,7 @@ impl Room {
                 self.unfit.push(name);
                 None
             }
-            FromMixer::View { .. } | FromMixer::Figures(_) | FromMixer::Shot(_) => None,
+            FromMixer::View { .. } | FromMixer::Stats(_) | FromMixer::Screenshot(_) => None,
         }
     }
 }

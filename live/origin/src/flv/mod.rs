@@ -15,7 +15,7 @@ use bytes::{Bytes, BytesMut};
 use futures_util::stream;
 use live_core::{
     flv,
-    log::{Chunk, Sound},
+    gop_cache::{Chunk, PlayerAudio},
     media::Unit,
 };
 use tokio::time::timeout;
@@ -33,7 +33,7 @@ pub(crate) async fn play(hub: &Hub, stream: &str, mut asked: Asked) -> Response 
         Ok(viewer) => viewer,
         Err(refused) => return Error::from(refused).into_response(),
     };
-    let sound = Sound::of_program(asked.program().unwrap_or_default());
+    let sound = PlayerAudio::from_user_agent(asked.program().unwrap_or_default());
     match WebSocketUpgrade::from_request_parts(&mut asked.parts, &()).await {
         Ok(upgrade) => upgrade
             .read_buffer_size(2048)
@@ -45,7 +45,7 @@ pub(crate) async fn play(hub: &Hub, stream: &str, mut asked: Asked) -> Response 
     }
 }
 
-fn over_http(viewer: Viewer, sound: Sound) -> Response {
+fn over_http(viewer: Viewer, sound: PlayerAudio) -> Response {
     let head = [(header::CONTENT_TYPE, "video/x-flv"), (header::CACHE_CONTROL, "no-store")];
     let pieces = stream::unfold(
         (viewer, Vec::new(), true),
@@ -64,7 +64,7 @@ fn over_http(viewer: Viewer, sound: Sound) -> Response {
     (head, Body::from_stream(pieces)).into_response()
 }
 
-async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, sound: Sound) {
+async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, sound: PlayerAudio) {
     let mut first = true;
     loop {
         let chunk = tokio::select! {
@@ -93,7 +93,7 @@ async fn send(socket: &mut WebSocket, bytes: Bytes) -> bool {
 
 /// The file's head, which says what is in it. Players wait for audio that is announced, so only
 /// what is there may be.
-fn head_of(first: &Arc<Chunk>, sound: Sound) -> Bytes {
+fn head_of(first: &Arc<Chunk>, sound: PlayerAudio) -> Bytes {
     let (mut video, mut audio) = (None, None);
     for unit in first.units() {
         match unit {

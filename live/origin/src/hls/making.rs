@@ -10,8 +10,8 @@ use std::{
 
 use bytes::Bytes;
 use live_core::{
-    hls::{Edge, File, Segmenter, Settings},
-    log::Chunk,
+    gop_cache::Chunk,
+    hls::{File, LiveEdge, Segmenter, Settings},
     mp4::Mp4Error,
 };
 use proto::time::Instant;
@@ -22,11 +22,11 @@ use crate::clock::{unix_ms, unix_ms_before};
 
 pub(super) struct Making {
     segmenter: RwLock<Segmenter>,
-    edge: watch::Sender<Edge>,
+    edge: watch::Sender<LiveEdge>,
     /// Time of the last request, in microseconds of the clock.
     asked_us: AtomicU64,
     /// The latest playlist and what it carries: most viewers ask for the same one.
-    text: Mutex<Option<(Edge, String, Bytes)>>,
+    text: Mutex<Option<(LiveEdge, String, Bytes)>>,
     /// Its frequently requested files.
     pub(super) wanted: Wanted,
 }
@@ -51,11 +51,11 @@ impl Making {
         now.since(Instant(self.asked_us.load(Ordering::Relaxed)))
     }
 
-    pub(super) fn edge(&self) -> Edge {
+    pub(super) fn edge(&self) -> LiveEdge {
         *self.edge.borrow()
     }
 
-    pub(super) fn news(&self) -> watch::Receiver<Edge> {
+    pub(super) fn news(&self) -> watch::Receiver<LiveEdge> {
         self.edge.subscribe()
     }
 
@@ -69,7 +69,7 @@ impl Making {
     ) -> Option<Mp4Error> {
         let wall_ms = unix_ms_before(behind);
         let mut segmenter = self.segmenter.write().unwrap_or_else(PoisonError::into_inner);
-        segmenter.keep(window);
+        segmenter.set_window(window);
         let mut is_new = false;
         for unit in chunk.units() {
             is_new |= segmenter.push(unit.clone(), wall_ms);

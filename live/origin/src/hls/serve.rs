@@ -8,7 +8,7 @@ use std::{
 
 use axum::http::{HeaderName, HeaderValue, Response, StatusCode, header};
 use bytes::Bytes;
-use live_core::hls::{Answer, Edge, File as Kept, Query, QueryError};
+use live_core::hls::{Availability, File as Kept, LiveEdge, Query, QueryError};
 use proto::error::ErrorCode;
 use tokio::time::timeout;
 
@@ -60,8 +60,8 @@ pub(super) async fn answer(hls: &Hls, asked: Asked) -> Option<Answered> {
 pub(crate) async fn main_playlist(hls: &Hls, stream: &str, asked: &Asked) -> Result<Found, Error> {
     let (making, query) = admit(hls, stream, asked)?;
     hls.shared.hub.see(&stream.into(), asked.who());
-    wait(hls, &making, |edge| edge.answer(None), FIRST_WITHIN).await?;
-    let text = making.main_playlist(stream, &query.carried);
+    wait(hls, &making, |edge| edge.availability(None), FIRST_WITHIN).await?;
+    let text = making.main_playlist(stream, &query.propagated);
     let text = text.ok_or_else(|| nothing(&making))?;
     Ok(playlist_of(Bytes::from(text), caching(&hls.shared.hub, CACHE_LATEST)))
 }
@@ -79,9 +79,9 @@ pub(crate) async fn file(
     let (making, _) = admit(hls, stream, asked)?;
     let mut found = making.file(name);
     if found == Kept::Soon {
-        let is_there = |_: &Edge| match making.file(name) {
-            Kept::Soon => Answer::Wait,
-            Kept::Ready(_) | Kept::Gone => Answer::Now,
+        let is_there = |_: &LiveEdge| match making.file(name) {
+            Kept::Soon => Availability::Wait,
+            Kept::Ready(_) | Kept::Gone => Availability::Now,
         };
         wait(hls, &making, is_there, WAITS_MAX).await?;
         found = making.file(name);
@@ -98,10 +98,10 @@ async fn playlist(hls: &Hls, stream: &str, asked: &Asked) -> Result<Found, Error
     let (making, query) = admit(hls, stream, asked)?;
     hls.shared.hub.see(&stream.into(), asked.who());
     let within = if making.edge().listed { WAITS_MAX } else { FIRST_WITHIN };
-    wait(hls, &making, |edge| edge.answer(query.ask), within).await?;
-    let text = making.playlist(&query.carried).ok_or_else(|| nothing(&making))?;
+    wait(hls, &making, |edge| edge.availability(query.blocking_reload), within).await?;
+    let text = making.playlist(&query.propagated).ok_or_else(|| nothing(&making))?;
     metrics::counter!("stoa_hls_playlists_total").increment(1);
-    let cache = if query.ask.is_some() { CACHE_ASKED } else { CACHE_LATEST };
+    let cache = if query.blocking_reload.is_some() { CACHE_ASKED } else { CACHE_LATEST };
     Ok(playlist_of(text, caching(&hls.shared.hub, cache)))
 }
 
@@ -118,17 +118,17 @@ fn admit(hls: &Hls, stream: &str, asked: &Asked) -> Result<(Arc<Making>, Query),
 async fn wait(
     hls: &Hls,
     making: &Making,
-    answer: impl Fn(&Edge) -> Answer,
+    answer: impl Fn(&LiveEdge) -> Availability,
     within: Duration,
 ) -> Result<(), Error> {
     match answer(&making.edge()) {
-        Answer::Now => return Ok(()),
-        Answer::TooFar => return Err(bad(&"that is too far ahead of the stream")),
-        Answer::Wait => {}
+        Availability::Now => return Ok(()),
+        Availability::TooFar => return Err(bad(&"that is too far ahead of the stream")),
+        Availability::Wait => {}
     }
     let _place = Place::take(hls)?;
     let mut news = making.news();
-    let comes = news.wait_for(|edge| answer(edge) != Answer::Wait);
+    let comes = news.wait_for(|edge| answer(edge) != Availability::Wait);
     match timeout(within, comes).await {
         Ok(Ok(_)) => Ok(()),
         Ok(Err(_)) => Err(Refused::Ended.into()),

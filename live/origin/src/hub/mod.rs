@@ -23,9 +23,9 @@ use std::{
 };
 
 use live_core::{
-    hotlink::{self, Denied, Gate, Visit, is_name},
-    log::Log,
+    gop_cache::GopCache,
     media::{AudioCodec, VideoCodec},
+    url_signing::{self, AccessDenied, AccessRequest, StreamAccess, is_name},
 };
 use proto::id::StreamName;
 use tokio::sync::watch;
@@ -53,7 +53,7 @@ const KEY_LETTERS: usize = 24;
 #[derive(Clone, Debug)]
 pub struct Config {
     /// Access rules for push and play.
-    pub gate: Gate,
+    pub gate: StreamAccess,
     /// How much of a stream is written to viewers at once: half of it is added to their latency.
     pub flush_every: Duration,
     /// Most streams, those with a reserved name included.
@@ -68,7 +68,7 @@ impl Default for Config {
     /// All access denied; 100 ms; 10 000 streams; 20 000 viewers; 500 copies.
     fn default() -> Self {
         Self {
-            gate: Gate::default(),
+            gate: StreamAccess::default(),
             flush_every: Duration::from_millis(100),
             streams_max: 10_000,
             viewers_max: 20_000,
@@ -82,7 +82,7 @@ impl Default for Config {
 pub enum Refused {
     /// The access check failed.
     #[error(transparent)]
-    Denied(#[from] Denied),
+    Denied(#[from] AccessDenied),
     /// Another publisher holds the stream.
     #[error("another publisher holds this stream")]
     Busy,
@@ -156,7 +156,7 @@ impl Hub {
     ///
     /// # Errors
     /// Access is denied, another publisher holds the stream, or there are too many streams.
-    pub fn publish(&self, visit: &Visit<'_>) -> Result<Publisher, Refused> {
+    pub fn publish(&self, visit: &AccessRequest<'_>) -> Result<Publisher, Refused> {
         let (address, published) = (visit.address.map(tracing::field::display), self.admit(visit));
         match &published {
             Ok(publisher) => {
@@ -169,7 +169,7 @@ impl Hub {
         published
     }
 
-    fn admit(&self, visit: &Visit<'_>) -> Result<Publisher, Refused> {
+    fn admit(&self, visit: &AccessRequest<'_>) -> Result<Publisher, Refused> {
         let Some(name) = read(&self.shared.keys).get(visit.stream).cloned() else {
             self.check(visit)?;
             return self.publish_as(&visit.stream.into());
@@ -177,9 +177,9 @@ impl Hub {
         // The key replaces a signature; the address lists still apply.
         let rules = &self.shared.config.gate.push;
         let until_s = unix_s() + KEY_SIGNS_FOR_S;
-        let query = rules.keys.first().map(|key| hotlink::sign(key, name.as_str(), until_s));
+        let query = rules.keys.first().map(|key| url_signing::sign(key, name.as_str(), until_s));
         let query = query.unwrap_or_default();
-        self.check(&Visit { stream: name.as_str(), query: &query, ..*visit })?;
+        self.check(&AccessRequest { stream: name.as_str(), query: &query, ..*visit })?;
         self.publish_as(&name)
     }
 
@@ -243,7 +243,7 @@ impl Hub {
     /// Takes a stream over; with a permit, for a pull from another node.
     fn take(&self, name: &StreamName, place: Option<Place>) -> Result<Publisher, Refused> {
         if !is_name(name.as_str()) {
-            return Err(Denied::Name.into());
+            return Err(AccessDenied::Name.into());
         }
         let now = self.shared.clock.now();
         let mut streams = write(&self.shared.streams);
@@ -253,7 +253,7 @@ impl Hub {
                 metrics::counter!("stoa_live_streams_refused_total").increment(1);
                 return Err(Refused::Full);
             }
-            let log = Log::new(now, self.shared.config.flush_every);
+            let log = GopCache::new(now, self.shared.config.flush_every);
             let stream = Arc::new(Stream::new(name.clone(), log));
             streams.insert(name.clone(), Arc::clone(&stream));
             let ticket = stream.pass_to(place.is_some());
@@ -286,7 +286,7 @@ impl Hub {
     ///
     /// # Errors
     /// Access is denied, there is nothing to watch, or there are too many viewers.
-    pub fn watch(&self, visit: &Visit<'_>) -> Result<Viewer, Refused> {
+    pub fn watch(&self, visit: &AccessRequest<'_>) -> Result<Viewer, Refused> {
         self.check(visit)?;
         self.watch_as(&visit.stream.into())
     }
@@ -344,7 +344,7 @@ impl Hub {
     /// Counts a connectionless (HLS) viewer for some seconds. `who` is a stable hash of the viewer.
     pub(crate) fn see(&self, name: &StreamName, who: u64) {
         if let Some(stream) = read(&self.shared.streams).get(name) {
-            stream.crowd().note(self.shared.clock.now(), who);
+            stream.crowd().record(self.shared.clock.now(), who);
         }
     }
 
@@ -385,7 +385,7 @@ impl Hub {
     pub fn sign(&self, stream: &StreamName, until_s: u64) -> String {
         let rules = &self.shared.config.gate.play;
         match rules.keys.first().filter(|_| !rules.open) {
-            Some(key) => hotlink::sign(key, stream.as_str(), until_s),
+            Some(key) => url_signing::sign(key, stream.as_str(), until_s),
             None => String::new(),
         }
     }
@@ -393,14 +393,14 @@ impl Hub {
     /// Whether shared caches may serve viewers: not with referrer or address lists, which caches do
     /// not check.
     pub(crate) fn is_for_caches(&self) -> bool {
-        self.shared.config.gate.play.are_by_url()
+        self.shared.config.gate.play.is_cacheable()
     }
 
     /// The access check, which is the same for every endpoint.
     ///
     /// # Errors
     /// [`StreamError::Denied`].
-    pub fn check(&self, visit: &Visit<'_>) -> Result<(), Refused> {
+    pub fn check(&self, visit: &AccessRequest<'_>) -> Result<(), Refused> {
         self.shared.config.gate.check(visit, unix_s()).map_err(|denied| {
             metrics::counter!("stoa_live_denied_total").increment(1);
             tracing::debug!(stream = visit.stream, %denied, "access denied");

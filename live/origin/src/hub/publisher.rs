@@ -107,7 +107,7 @@ impl Drop for Publisher {
         if self.ended {
             log.on_ended(now);
         } else {
-            log.on_broken(now);
+            log.on_interrupted(now);
         }
         drop(log);
         self.stream.announce();

@@ -8,7 +8,7 @@ use std::{
     },
 };
 
-use live_core::{hls::Crowd, log::Log};
+use live_core::{gop_cache::GopCache, hls::ViewerEstimate};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::watch;
 
@@ -28,7 +28,7 @@ pub enum Part {
 /// One stream.
 pub(super) struct Stream {
     pub(super) name: StreamName,
-    pub(super) log: RwLock<Log>,
+    pub(super) log: RwLock<GopCache>,
     /// Counts what there is to read; its value says which publisher owns the stream.
     pub(super) news: watch::Sender<u64>,
     /// Notifies frame readers of every frame.
@@ -38,13 +38,13 @@ pub(super) struct Stream {
     pub(super) is_copy: AtomicBool,
     pub(super) viewers: AtomicUsize,
     /// Viewers without a connection: they ask for playlists.
-    pub(super) crowd: Mutex<Crowd>,
+    pub(super) crowd: Mutex<ViewerEstimate>,
     /// Human-readable faults of the latest publisher's stream, by stage.
     faults: Mutex<BTreeMap<Part, String>>,
 }
 
 impl Stream {
-    pub(super) fn new(name: StreamName, log: Log) -> Self {
+    pub(super) fn new(name: StreamName, log: GopCache) -> Self {
         Self {
             name,
             log: RwLock::new(log),
@@ -91,7 +91,7 @@ impl Stream {
     /// Whether the entry can be removed. The name of a pulled copy is not reserved.
     pub(super) fn is_forgotten(&self, now: Instant) -> bool {
         let log = read(&self.log);
-        log.is_forgotten(now) || self.is_copy() && log.is_over(now)
+        log.is_expired(now) || self.is_copy() && log.is_over(now)
     }
 
     /// The number of local viewers.
@@ -103,7 +103,7 @@ impl Stream {
         self.count(now) > 0
     }
 
-    pub(super) fn crowd(&self) -> MutexGuard<'_, Crowd> {
+    pub(super) fn crowd(&self) -> MutexGuard<'_, ViewerEstimate> {
         self.crowd.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

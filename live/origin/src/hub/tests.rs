@@ -4,9 +4,9 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use live_core::{
-    hotlink::{Action, Denied, Gate, Rules, Visit, sign},
-    log::{BROKEN_FOR_MAX, SILENT_FOR_MAX},
+    gop_cache::{BROKEN_FOR_MAX, SILENT_FOR_MAX},
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
+    url_signing::{AccessDenied, AccessRequest, AccessRules, Action, StreamAccess, sign},
 };
 use proto::{
     id::{NodeId, StreamName},
@@ -133,26 +133,36 @@ fn streams_and_viewers_have_a_limit() {
 
 #[test]
 fn doors_ask_the_gate() {
-    let rules = Rules { keys: vec!["key".into()], ..Rules::default() };
-    let hub =
-        Hub::new(Config { gate: Gate { push: rules.clone(), play: rules }, ..Config::default() });
-    let visit =
-        Visit { action: Action::Push, stream: "show", query: "", referer: None, address: None };
-    assert_eq!(hub.publish(&visit).unwrap_err(), Refused::Denied(Denied::Unsigned));
+    let rules = AccessRules { keys: vec!["key".into()], ..AccessRules::default() };
+    let hub = Hub::new(Config {
+        gate: StreamAccess { push: rules.clone(), play: rules },
+        ..Config::default()
+    });
+    let visit = AccessRequest {
+        action: Action::Push,
+        stream: "show",
+        query: "",
+        referer: None,
+        address: None,
+    };
+    assert_eq!(hub.publish(&visit).unwrap_err(), Refused::Denied(AccessDenied::Unsigned));
     let query = sign("key", "show", u64::from(u32::MAX));
-    let signed = Visit { query: &query, ..visit };
+    let signed = AccessRequest { query: &query, ..visit };
     let _publisher = hub.publish(&signed).unwrap();
-    assert_eq!(hub.watch(&visit).unwrap_err(), Refused::Denied(Denied::Unsigned));
-    assert!(hub.watch(&Visit { action: Action::Play, ..signed }).is_ok());
+    assert_eq!(hub.watch(&visit).unwrap_err(), Refused::Denied(AccessDenied::Unsigned));
+    assert!(hub.watch(&AccessRequest { action: Action::Play, ..signed }).is_ok());
 }
 
 #[tokio::test]
 async fn a_key_stands_for_a_name_until_it_is_taken_back() {
-    let push = Rules { keys: vec!["main".into()], ..Rules::default() };
-    let hub = Hub::new(Config { gate: Gate { push, ..Gate::default() }, ..Config::default() });
+    let push = AccessRules { keys: vec!["main".into()], ..AccessRules::default() };
+    let hub = Hub::new(Config {
+        gate: StreamAccess { push, ..StreamAccess::default() },
+        ..Config::default()
+    });
     let with = |stream| {
         let (action, query) = (Action::Push, "");
-        hub.publish(&Visit { action, stream, query, referer: None, address: None })
+        hub.publish(&AccessRequest { action, stream, query, referer: None, address: None })
     };
     assert!(with("secret").is_err());
     let mut changes = hub.changes();

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use live_core::log::{BROKEN_FOR_MAX, Chunk, Cursor, Fresh, Read, Tail};
+use live_core::gop_cache::{BROKEN_FOR_MAX, Chunk, Cursor, NewUnits, Read, UnitReader};
 use tokio::{sync::watch, time::timeout};
 
 use super::{Hub, read, stream::Stream};
@@ -141,7 +141,7 @@ impl fmt::Debug for Viewer {
 pub struct Follower {
     hub: Hub,
     stream: Arc<Stream>,
-    tail: Tail,
+    tail: UnitReader,
     news: watch::Receiver<()>,
     purpose: Purpose,
 }
@@ -149,12 +149,12 @@ pub struct Follower {
 impl Follower {
     pub(super) fn new(hub: Hub, stream: Arc<Stream>, purpose: Purpose) -> Self {
         let news = stream.frames.subscribe();
-        Self { hub, stream, tail: Tail::default(), news, purpose }
+        Self { hub, stream, tail: UnitReader::default(), news, purpose }
     }
 
     /// Waits for something new; `None`: the stream has ended. Nothing is lost when the returned
     /// future is dropped.
-    pub async fn next(&mut self) -> Option<Fresh> {
+    pub async fn next(&mut self) -> Option<NewUnits> {
         loop {
             self.news.mark_unchanged();
             if self.purpose.excludes(&self.stream) {

@@ -8,7 +8,7 @@ use std::{
     sync::Arc,
 };
 
-use live_core::record::{Ending, GROWING, Step};
+use live_core::record::{Finalization, PARTIAL_SUFFIX, Step};
 
 use super::{Event, Listed, Shared, Subject};
 
@@ -89,7 +89,7 @@ impl Disk {
 impl Open {
     /// Makes the file. One of the same name that is still written stays.
     fn begin(shared: &Shared, name: &str) -> io::Result<Self> {
-        let stem = name.strip_suffix(GROWING).unwrap_or(name);
+        let stem = name.strip_suffix(PARTIAL_SUFFIX).unwrap_or(name);
         let (stem, ending) = stem.rsplit_once('.').unwrap_or((stem, "mp4"));
         let mut path = shared.config.folder.join(name);
         let mut number = 2;
@@ -97,7 +97,10 @@ impl Open {
             match OpenOptions::new().read(true).write(true).create_new(true).open(&path) {
                 Ok(file) => return Ok(Self { file: Arc::new(file), path, bytes: 0 }),
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                    path = shared.config.folder.join(format!("{stem}-{number}.{ending}{GROWING}"));
+                    path = shared
+                        .config
+                        .folder
+                        .join(format!("{stem}-{number}.{ending}{PARTIAL_SUFFIX}"));
                     number += 1;
                 }
                 Err(error) => return Err(error),
@@ -113,7 +116,7 @@ pub(super) fn finish(
     file: &File,
     path: &Path,
     bytes: u64,
-    ending: &Ending,
+    ending: &Finalization,
 ) -> io::Result<Listed> {
     let mut len = bytes + ending.index.len() as u64;
     file.write_all_at(&ending.lasts_ms.to_be_bytes(), ending.lasts_at)?;

@@ -9,8 +9,8 @@ use std::{
 };
 
 use live_core::{
-    mp4::read::{Piece, Walk},
-    record::{GROWING, Mender, is_name},
+    mp4::read::{BoxWalker, FileSection},
+    record::{Mp4Repair, PARTIAL_SUFFIX, is_name},
     utc::Utc,
 };
 use serde::Serialize;
@@ -60,7 +60,7 @@ impl Shared {
                     // It may just have gone with its recording.
                     let _ = fs::remove_file(&path);
                 }
-            } else if name.ends_with(GROWING) {
+            } else if name.ends_with(PARTIAL_SUFFIX) {
                 let subject = labelled(&path);
                 match self.mend(&path) {
                     Ok(Some(file)) => tell(self, &subject, file),
@@ -78,8 +78,8 @@ impl Shared {
         let (mut mender, mut has_media) = (None, false);
         let whole = walk(&file, |piece| {
             match piece {
-                Piece::Head(head) => mender = Some(Mender::new(head)),
-                Piece::Fragment { moof, len, .. } => {
+                FileSection::Head(head) => mender = Some(Mp4Repair::new(head)),
+                FileSection::Fragment { moof, len, .. } => {
                     has_media = true;
                     mender.iter_mut().for_each(|mender| mender.fragment(moof.clone(), len));
                 }
@@ -146,7 +146,7 @@ impl Shared {
             return Ok(Listed { name, bytes, began_s: made.as_secs(), lasts_ms });
         }
         let mut first = walk_once(&file)?;
-        if let Some(Piece::Head(head)) = first.take() {
+        if let Some(FileSection::Head(head)) = first.take() {
             (began_s, lasts_ms) = (head.made_s, head.lasts_ms);
         }
         Ok(Listed { name, bytes, began_s, lasts_ms })
@@ -156,21 +156,21 @@ impl Shared {
 /// Goes through the whole pieces of a file; says where the last one ends.
 pub(super) fn walk(
     file: &File,
-    mut on_piece: impl FnMut(Piece) -> io::Result<()>,
+    mut on_piece: impl FnMut(FileSection) -> io::Result<()>,
 ) -> io::Result<u64> {
-    let mut walk = Walk::new(file.metadata()?.len());
+    let mut walk = BoxWalker::new(file.metadata()?.len());
     while let Some(piece) = step(file, &mut walk)? {
         on_piece(piece)?;
     }
     Ok(walk.whole())
 }
 
-fn walk_once(file: &File) -> io::Result<Option<Piece>> {
-    step(file, &mut Walk::new(file.metadata()?.len()))
+fn walk_once(file: &File) -> io::Result<Option<FileSection>> {
+    step(file, &mut BoxWalker::new(file.metadata()?.len()))
 }
 
 /// The next piece of a file.
-pub(super) fn step(file: &File, walk: &mut Walk) -> io::Result<Option<Piece>> {
+pub(super) fn step(file: &File, walk: &mut BoxWalker) -> io::Result<Option<FileSection>> {
     while let Some((at, len)) = walk.wants() {
         let mut bytes = vec![0; len];
         file.read_exact_at(&mut bytes, at)?;

@@ -4,7 +4,7 @@ use std::{mem, sync::Arc, time::Duration};
 
 use futures_util::FutureExt as _;
 use live_core::{
-    log::Chunk,
+    gop_cache::Chunk,
     mp4::Mp4Error,
     record::{Recorder, Step},
 };

@@ -9,7 +9,7 @@ use std::{
 };
 
 use futures_util::TryStreamExt as _;
-use live_core::{mp4::read::Piece, record::Joiner};
+use live_core::{mp4::read::FileSection, record::Mp4Concat};
 use tokio::io::AsyncWriteExt as _;
 
 use super::{
@@ -85,7 +85,7 @@ struct Joining {
     name: String,
     path: PathBuf,
     out: File,
-    joiner: Option<Joiner>,
+    joiner: Option<Mp4Concat>,
 }
 
 impl Joining {
@@ -98,17 +98,17 @@ impl Joining {
     fn add(mut self, file: &File) -> io::Result<Self> {
         let Self { out, joiner, .. } = &mut self;
         walk(file, |piece| match piece {
-            Piece::Head(head) => {
+            FileSection::Head(head) => {
                 if let Some(joiner) = joiner {
                     let next = joiner.next(&head);
                     return next
                         .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error));
                 }
                 copy(file, 0, head.len, out)?;
-                *joiner = Some(Joiner::new(head));
+                *joiner = Some(Mp4Concat::new(head));
                 Ok(())
             }
-            Piece::Fragment { at, len, moof } => {
+            FileSection::Fragment { at, len, moof } => {
                 let Some(joiner) = joiner else { return Ok(()) };
                 let moof = joiner.fragment(moof, len);
                 out.write_all(&moof)?;

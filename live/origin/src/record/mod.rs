@@ -27,7 +27,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use live_core::record::{Chapters, Naming, Recorder, Rules, Template};
+use live_core::record::{Naming, Recorder, Rules, Template, VodSegmentIndex};
 use proto::{
     egress::Thumbnails,
     id::{EgressId, RoomName, StreamName},
@@ -107,7 +107,7 @@ struct Shared {
     /// Signals a newly finished file.
     finished: Notify,
     /// Segment indexes of recently played files.
-    chapters: Mutex<BTreeMap<String, Arc<Chapters>>>,
+    chapters: Mutex<BTreeMap<String, Arc<VodSegmentIndex>>>,
 }
 
 /// A running recording. It ends with [`Recording::stop`], or when this is dropped.

@@ -19,8 +19,8 @@ use axum::{
 };
 use futures_util::StreamExt as _;
 use live_core::{
-    mp4::read::{Piece, Walk},
-    record::{Chapters, GROWING, Listing, playlist, started},
+    mp4::read::{BoxWalker, FileSection},
+    record::{PARTIAL_SUFFIX, PlaylistFile, VodSegmentIndex, playlist, started},
     utc::Utc,
 };
 
@@ -145,10 +145,10 @@ impl Recordings {
         let parts = parts.into_iter().filter(|(start, _)| wanted.contains(start)).take(KNOWN_MAX);
         let looks = parts.map(|(start, name)| self.look_into(stream, start, name));
         let found: Vec<_> = futures_util::stream::iter(looks).buffered(LOOKS_MAX).collect().await;
-        let files: Vec<Listing<'_>> = found
+        let files: Vec<PlaylistFile<'_>> = found
             .iter()
             .flatten()
-            .map(|(uri, chapters, grows)| Listing { uri, chapters, grows: *grows })
+            .map(|(uri, chapters, grows)| PlaylistFile { uri, chapters, grows: *grows })
             .collect();
         Ok(playlist(&files, span.from_ms, span.until_ms, &span.carried))
     }
@@ -183,8 +183,8 @@ impl Recordings {
         stream: &str,
         start: String,
         name: String,
-    ) -> Option<(String, Arc<Chapters>, bool)> {
-        let (uri, grows) = (format!("{start}.mp4"), name.ends_with(GROWING));
+    ) -> Option<(String, Arc<VodSegmentIndex>, bool)> {
+        let (uri, grows) = (format!("{start}.mp4"), name.ends_with(PARTIAL_SUFFIX));
         let (known_as, here) = (format!("{stream}_{start}"), name.clone());
         let chapters = self.blocking(move |shared| shared.chapters(&known_as, &here)).await;
         let chapters = match (chapters, &self.shared.store) {
@@ -200,41 +200,47 @@ impl Recordings {
 
 impl Shared {
     /// What is in a file on this disk. Only what is new since the last time is read.
-    fn chapters(&self, known_as: &str, name: &str) -> io::Result<Arc<Chapters>> {
+    fn chapters(&self, known_as: &str, name: &str) -> io::Result<Arc<VodSegmentIndex>> {
         let file = File::open(self.config.folder.join(name))?;
         let len = file.metadata()?.len();
         let (mut walk, mut chapters) = match self.known(known_as) {
             Some(chapters) => {
                 let (head, whole) = chapters.known();
-                (Walk::after(head.clone(), whole, len), Some(chapters))
+                (BoxWalker::after(head.clone(), whole, len), Some(chapters))
             }
-            None => (Walk::new(len), None),
+            None => (BoxWalker::new(len), None),
         };
         while let Some(piece) = files::step(&file, &mut walk)? {
             match (piece, &mut chapters) {
-                (Piece::Head(head), _) => chapters = Some(Arc::new(Chapters::new(head))),
-                (Piece::Fragment { at, len, moof }, Some(chapters)) => {
+                (FileSection::Head(head), _) => {
+                    chapters = Some(Arc::new(VodSegmentIndex::new(head)))
+                }
+                (FileSection::Fragment { at, len, moof }, Some(chapters)) => {
                     Arc::make_mut(chapters).fragment(&moof, at, len);
                 }
-                (Piece::Fragment { .. }, None) => {}
+                (FileSection::Fragment { .. }, None) => {}
             }
         }
         Ok(self.know(known_as, chapters.ok_or(io::ErrorKind::InvalidData)?))
     }
 
     /// What is in a file of the store, which never changes.
-    async fn chapters_stored(&self, store: &Store, name: String) -> io::Result<Arc<Chapters>> {
+    async fn chapters_stored(
+        &self,
+        store: &Store,
+        name: String,
+    ) -> io::Result<Arc<VodSegmentIndex>> {
         if let Some(known) = self.known(&name) {
             return Ok(known);
         }
         Ok(self.know(&name, Arc::new(store.chapters(&name).await?)))
     }
 
-    fn known(&self, known_as: &str) -> Option<Arc<Chapters>> {
+    fn known(&self, known_as: &str) -> Option<Arc<VodSegmentIndex>> {
         self.chapters.lock().unwrap_or_else(PoisonError::into_inner).get(known_as).cloned()
     }
 
-    fn know(&self, as_what: &str, chapters: Arc<Chapters>) -> Arc<Chapters> {
+    fn know(&self, as_what: &str, chapters: Arc<VodSegmentIndex>) -> Arc<VodSegmentIndex> {
         let mut all = self.chapters.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= KNOWN_MAX && !all.contains_key(as_what) {
             all.clear();

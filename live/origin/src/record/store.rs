@@ -7,9 +7,9 @@ use futures_util::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use live_core::{
     mp4::{
         INDEX_END_BYTES, Index,
-        read::{Piece, Walk},
+        read::{BoxWalker, FileSection},
     },
-    record::{Chapters, is_name},
+    record::{VodSegmentIndex, is_name},
 };
 use object_store::{
     ObjectMeta, ObjectStore, ObjectStoreExt as _, RetryConfig,
@@ -157,19 +157,19 @@ impl Store {
     ///
     /// # Errors
     /// As [`Self::len`], or it has no index: that of a full disk.
-    pub(super) async fn chapters(&self, name: &str) -> io::Result<Chapters> {
+    pub(super) async fn chapters(&self, name: &str) -> io::Result<VodSegmentIndex> {
         let key = self.key(name);
         let bytes = self.len(name).await?;
         let part = |len: u64| bytes.saturating_sub(len)..bytes;
         let front = self.objects.get_range(&key, 0..bytes.min(HEAD_BYTES)).await?;
-        let Some(Piece::Head(head)) = head(&front, bytes) else {
+        let Some(FileSection::Head(head)) = head(&front, bytes) else {
             return Err(io::ErrorKind::InvalidData.into());
         };
         let end = self.objects.get_range(&key, part(INDEX_END_BYTES as u64)).await?;
         let len = Index::len_by(&end).ok_or(io::ErrorKind::InvalidData)? as u64;
         let index = Index::read(&self.objects.get_range(&key, part(len)).await?);
         let index = index.ok_or(io::ErrorKind::InvalidData)?;
-        Ok(Chapters::indexed(head, &index, part(len).start))
+        Ok(VodSegmentIndex::indexed(head, &index, part(len).start))
     }
 
     /// Deletes a recording.
@@ -233,7 +233,7 @@ impl Store {
         let (mut began_s, mut lasts_ms) = (0, 0);
         let range = 0..bytes.min(HEAD_BYTES);
         if let Ok(front) = self.objects.get_range(&self.key(&name), range).await
-            && let Some(Piece::Head(head)) = head(&front, bytes)
+            && let Some(FileSection::Head(head)) = head(&front, bytes)
         {
             (began_s, lasts_ms) = (head.made_s, head.lasts_ms);
         }
@@ -266,8 +266,8 @@ fn environment(s3: &S3, variables: impl Iterator<Item = (OsString, OsString)>) -
 }
 
 /// The first piece of a file of `len` bytes, of which only the front is known.
-fn head(front: &[u8], len: u64) -> Option<Piece> {
-    let mut walk = Walk::new(len);
+fn head(front: &[u8], len: u64) -> Option<FileSection> {
+    let mut walk = BoxWalker::new(len);
     loop {
         let (at, len) = walk.wants()?;
         let at = usize::try_from(at).ok()?;

@@ -3,10 +3,10 @@
 use std::{io, net::IpAddr, time::Duration};
 
 use live_core::{
-    hotlink::{Action, Denied, Visit},
-    log::{Chunk, Sound},
+    gop_cache::{Chunk, PlayerAudio},
     media::Unit,
     rtmp::{self, Event, Request, RtmpError, Server},
+    url_signing::{AccessDenied, AccessRequest, Action},
 };
 use socket2::SockRef;
 use tokio::{
@@ -81,7 +81,7 @@ impl Connection {
                     let visit = self.visit(&request, Action::Push, address).await?;
                     match hub.publish(&visit) {
                         Ok(publisher) => self.publish(publisher, address).await?,
-                        Err(refused @ Refused::Denied(Denied::Name)) => {
+                        Err(refused @ Refused::Denied(AccessDenied::Name)) => {
                             // A pasted value may have invisible trailing characters.
                             let text = format!("{refused}; received: {:?}", visit.stream);
                             return self.refuse(&text).await;
@@ -107,14 +107,14 @@ impl Connection {
         request: &'a Request,
         action: Action,
         address: IpAddr,
-    ) -> Result<Visit<'a>, Fault> {
+    ) -> Result<AccessRequest<'a>, Fault> {
         if request.app != APP {
             if action == Action::Push {
                 tracing::info!(%address, app = request.app, "push refused: its application is not live");
             }
             self.refuse("streams are at rtmp://HOST/live/STREAM").await?;
         }
-        Ok(Visit {
+        Ok(AccessRequest {
             action,
             stream: &request.stream,
             query: &request.query,
@@ -131,8 +131,8 @@ impl Connection {
         loop {
             match timeout(SILENT_FOR_MAX, self.next_unit()).await {
                 Ok(Ok(Some(unit))) => {
-                    if self.server.left_out() != left_out {
-                        left_out = self.server.left_out();
+                    if self.server.dropped_audio() != left_out {
+                        left_out = self.server.dropped_audio();
                         publisher.set_fault(left_out.map(|error| error.to_string()));
                     }
                     if !publisher.push(unit) {
@@ -181,7 +181,7 @@ impl Connection {
     }
 
     /// Sends the stream until it ends or the player goes.
-    async fn play(&mut self, mut viewer: Viewer, sound: Sound) -> Result<(), Fault> {
+    async fn play(&mut self, mut viewer: Viewer, sound: PlayerAudio) -> Result<(), Fault> {
         self.server.accept();
         self.buffer = Vec::new();
         // Without it the kernel keeps more for slow players; nothing else changes.
@@ -264,7 +264,7 @@ impl Connection {
 }
 
 /// The metadata that a player gets before the first chunk.
-fn metadata(first: &Chunk, sound: Sound) -> bytes::Bytes {
+fn metadata(first: &Chunk, sound: PlayerAudio) -> bytes::Bytes {
     let (mut video, mut audio) = (None, None);
     for unit in first.units() {
         match unit {

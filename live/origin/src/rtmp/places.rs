@@ -7,7 +7,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use live_core::hotlink::Network;
+use live_core::url_signing::Network;
 
 /// Limits the connections of each address.
 #[derive(Debug)]

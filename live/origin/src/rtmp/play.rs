@@ -74,7 +74,7 @@ impl Player {
     /// Why the stream's audio is not passed on, if it is not.
     #[must_use]
     pub fn left_out(&self) -> Option<FlvError> {
-        self.client.left_out()
+        self.client.dropped_audio()
     }
 
     /// Sends pending output, then reads; returns the number of bytes read.

@@ -13,7 +13,7 @@ use live_core::{
     media::Unit,
     mp4::{
         VIDEO_TRACK,
-        read::{Piece, Walk},
+        read::{BoxWalker, FileSection},
     },
 };
 use live_origin::{Hub, hub};
@@ -48,8 +48,8 @@ pub(crate) async fn stream(seconds: u32) -> Vec<Unit> {
 
 /// A registry without access control.
 pub(crate) fn hub() -> Hub {
-    let open = live_core::hotlink::Rules { open: true, ..Default::default() };
-    let gate = live_core::hotlink::Gate { push: open.clone(), play: open };
+    let open = live_core::url_signing::AccessRules { open: true, ..Default::default() };
+    let gate = live_core::url_signing::StreamAccess { push: open.clone(), play: open };
     Hub::new(hub::Config { gate, ..hub::Config::default() })
 }
 
@@ -117,11 +117,11 @@ pub(crate) fn pictures_in(folder: &Path) -> u32 {
     // Files get other names meanwhile: those are found the next time.
     for file in std::fs::read_dir(folder).expect("a folder").flatten() {
         let Ok(bytes) = std::fs::read(file.path()) else { continue };
-        let mut walk = Walk::new(bytes.len() as u64);
+        let mut walk = BoxWalker::new(bytes.len() as u64);
         while let Some((at, len)) = walk.wants() {
             let at = usize::try_from(at).expect("a place in the file");
             let piece = walk.on_bytes(&bytes[at..at + len]).expect("a recording");
-            if let Some(Piece::Fragment { moof, .. }) = piece {
+            if let Some(FileSection::Fragment { moof, .. }) = piece {
                 let video = moof.tracks().iter().filter(|part| part.track == VIDEO_TRACK);
                 pictures += video.map(|part| part.samples).sum::<u32>();
             }

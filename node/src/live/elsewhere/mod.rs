@@ -15,7 +15,7 @@ use cluster::{
     ClusterHandle,
     link::{LinkError, Peers, channel::Channel, node_stream::NodeStream},
 };
-use live_core::log::Fresh;
+use live_core::gop_cache::NewUnits;
 use live_origin::{
     Hub,
     hub::{Fetch, Refused},
@@ -44,7 +44,7 @@ const ALONE_MAX: Duration = Duration::from_secs(30);
 #[derive(Serialize, Deserialize)]
 enum Said {
     /// What is new; first the newest key frame and what came since.
-    Fresh(Fresh),
+    Fresh(NewUnits),
     /// The stream has ended. Without this the push broke off.
     Ended,
 }
@@ -203,7 +203,7 @@ async fn take(log: &ClusterHandle, Fetch { from, into }: Fetch) -> Result<(), Li
     line.send(into.name()).await?;
     let mut watched_at = Instant::now();
     while let Some(said) = line.receive().await? {
-        let Said::Fresh(Fresh { units, opus }) = said else {
+        let Said::Fresh(NewUnits { units, opus }) = said else {
             into.end();
             return Ok(());
         };

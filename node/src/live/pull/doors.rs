@@ -9,7 +9,7 @@ use axum::{
 };
 use bytes::Bytes;
 use gateway::{Error, auth::Keys, node::Refusal};
-use live_core::hotlink::is_name;
+use live_core::url_signing::is_name;
 use proto::error::{ErrorCode, Retry};
 use serde::Deserialize;
 

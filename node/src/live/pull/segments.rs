@@ -4,7 +4,7 @@
 use std::{collections::VecDeque, time::Duration};
 
 use live_core::{
-    hls::{Follower, PLAYLIST_BYTES_MAX, Playlist, PlaylistError, read_playlist},
+    hls::{PLAYLIST_BYTES_MAX, Playlist, PlaylistError, PlaylistReader, read_playlist},
     media::Unit,
     ts::Demuxer,
 };
@@ -32,7 +32,7 @@ pub(super) struct Segments {
     /// Video and audio, where they are fetched apart.
     renditions: Option<Renditions>,
     inside: bool,
-    follower: Follower,
+    follower: PlaylistReader,
     began_at: Instant,
     waiting: VecDeque<Url>,
     segment: Option<Response>,
@@ -50,7 +50,7 @@ impl Segments {
             is_chosen: false,
             renditions: None,
             inside,
-            follower: Follower::default(),
+            follower: PlaylistReader::default(),
             began_at: now,
             waiting: VecDeque::new(),
             segment: None,
@@ -114,8 +114,8 @@ impl Segments {
         }
         let join = |address: &str| base.join(address).map_err(|_| PlaylistError::NotHls);
         match read_playlist(&String::from_utf8_lossy(&text))? {
-            Playlist::Choice { .. } if self.is_chosen => Err(PlaylistError::NotHls.into()),
-            Playlist::Choice { stream, audio } => {
+            Playlist::Multivariant { .. } if self.is_chosen => Err(PlaylistError::NotHls.into()),
+            Playlist::Multivariant { stream, audio } => {
                 (self.playlist, self.is_chosen) = (join(&stream)?, true);
                 if let Some(audio) = audio {
                     let [video, audio] = [self.playlist.clone(), join(&audio)?].map(|playlist| {

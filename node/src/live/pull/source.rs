@@ -181,7 +181,7 @@ impl Reader {
     pub(super) fn left_out(&self) -> Option<String> {
         match self {
             Self::Rtmp(player) => player.left_out().map(|error| error.to_string()),
-            Self::Flv(flv) => flv.1.left_out().map(|error| error.to_string()),
+            Self::Flv(flv) => flv.1.dropped_audio().map(|error| error.to_string()),
             Self::Hls(segments) => segments.left_out(),
             Self::Rtsp(_) => None,
         }

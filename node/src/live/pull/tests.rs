@@ -4,8 +4,8 @@ use std::{future::Future, net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use live_core::{
-    hotlink::{Gate, Rules},
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
+    url_signing::{AccessRules, StreamAccess},
 };
 use live_origin::{Hls, Hub, doors, hls, hub, rtmp};
 use proto::media::MediaKind;
@@ -25,8 +25,8 @@ struct Server {
 
 impl Server {
     async fn new() -> Self {
-        let open = Rules { open: true, ..Rules::default() };
-        let gate = Gate { push: open.clone(), play: open };
+        let open = AccessRules { open: true, ..AccessRules::default() };
+        let gate = StreamAccess { push: open.clone(), play: open };
         let hub = Hub::new(hub::Config { gate, ..hub::Config::default() });
         let listen = async || TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (by_rtmp, by_http) = (listen().await, listen().await);

@@ -5,16 +5,16 @@ use std::time::Duration;
 use proto::time::Instant;
 
 use crate::{
-    hls::{Follower, Media},
+    hls::{MediaPlaylist, PlaylistReader},
     media::Time,
 };
 
 #[test]
 fn each_segment_is_fetched_once_and_who_is_far_behind_begins_anew() {
-    let mut follower = Follower::default();
+    let mut follower = PlaylistReader::default();
     let mut new = |first: u64, count: u64| {
         let segments = (0..count).map(|nth| format!("{}", first.wrapping_add(nth))).collect();
-        let media = Media { target: Duration::from_secs(2), first, segments, ended: false };
+        let media = MediaPlaylist { target: Duration::from_secs(2), first, segments, ended: false };
         follower.take(&media).join(" ")
     };
     assert_eq!(new(10, 5), "13 14", "near the end");
@@ -29,7 +29,7 @@ fn each_segment_is_fetched_once_and_who_is_far_behind_begins_anew() {
 
 #[test]
 fn frames_go_on_at_their_pace_and_a_stall_is_not_made_up_for() {
-    let mut follower = Follower::default();
+    let mut follower = PlaylistReader::default();
     let mut due =
         |now_ms: u64, ms| follower.due(Instant(now_ms * 1_000), Time::from_ms(ms)).0 / 1_000;
     assert_eq!([due(50, 7_000), due(50, 7_040), due(50, 9_000)], [1_050, 1_090, 3_050]);

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use proto::media::MediaKind;
 
 use self::rules::Watcher;
-use super::{Answer, Ask, Edge, File, Query, QueryError, Segmenter, Settings};
+use super::{Availability, BlockingReload, File, LiveEdge, Query, QueryError, Segmenter, Settings};
 use crate::{
     media::{Frame, Time, Unit},
     mp4::tests::{audio_config, picture, sound, stream, video_config},
@@ -63,36 +63,39 @@ fn a_stream_that_ends_early_can_be_watched_to_its_end() {
 
 #[test]
 fn who_asks_for_what_comes_next_waits_and_who_asks_for_more_is_refused() {
-    let edge = Edge { segment: 10, parts: 2, parts_before: 6, listed: true, ended: false };
-    let ask = |segment, part| edge.answer(Some(Ask { segment, part }));
-    assert_eq!(edge.answer(None), Answer::Now);
+    let edge = LiveEdge { segment: 10, parts: 2, parts_before: 6, listed: true, ended: false };
+    let ask = |segment, part| edge.availability(Some(BlockingReload { segment, part }));
+    assert_eq!(edge.availability(None), Availability::Now);
     for (answer, segment, part) in [
-        (Answer::Now, 9, None),
-        (Answer::Wait, 10, None),
-        (Answer::Now, 10, Some(1)),
-        (Answer::Wait, 10, Some(2)),
-        (Answer::TooFar, 10, Some(12)),
-        (Answer::Now, 9, Some(5)),
+        (Availability::Now, 9, None),
+        (Availability::Wait, 10, None),
+        (Availability::Now, 10, Some(1)),
+        (Availability::Wait, 10, Some(2)),
+        (Availability::TooFar, 10, Some(12)),
+        (Availability::Now, 9, Some(5)),
         // The 7th part of a segment of 6 is the first of the next.
-        (Answer::Now, 9, Some(6)),
-        (Answer::Wait, 11, None),
-        (Answer::TooFar, 12, None),
-        (Answer::TooFar, u64::MAX, Some(u64::MAX)),
+        (Availability::Now, 9, Some(6)),
+        (Availability::Wait, 11, None),
+        (Availability::TooFar, 12, None),
+        (Availability::TooFar, u64::MAX, Some(u64::MAX)),
     ] {
         assert_eq!(ask(segment, part), answer, "segment {segment}, part {part:?}");
     }
-    let ended = Edge { ended: true, ..edge };
-    assert_eq!(ended.answer(Some(Ask { segment: 99, part: None })), Answer::Now);
+    let ended = LiveEdge { ended: true, ..edge };
+    assert_eq!(
+        ended.availability(Some(BlockingReload { segment: 99, part: None })),
+        Availability::Now
+    );
 }
 
 #[test]
 fn a_query_is_split_into_what_is_ours_and_what_is_carried_on() {
     let query = Query::parse("txSecret=ab&_HLS_msn=7&_HLS_part=1&_HLS_skip=YES&txTime=5C").unwrap();
-    assert_eq!(query.carried, "txSecret=ab&txTime=5C");
-    assert_eq!(query.ask, Some(Ask { segment: 7, part: Some(1) }));
-    assert_eq!(Query::parse("_HLS_part=1"), Err(QueryError::Ask));
-    assert_eq!(Query::parse("_HLS_msn=+1"), Err(QueryError::Ask));
-    assert_eq!(Query::parse("a=\"\n#EXT-X-ENDLIST"), Err(QueryError::Carried));
+    assert_eq!(query.propagated, "txSecret=ab&txTime=5C");
+    assert_eq!(query.blocking_reload, Some(BlockingReload { segment: 7, part: Some(1) }));
+    assert_eq!(Query::parse("_HLS_part=1"), Err(QueryError::BlockingReload));
+    assert_eq!(Query::parse("_HLS_msn=+1"), Err(QueryError::BlockingReload));
+    assert_eq!(Query::parse("a=\"\n#EXT-X-ENDLIST"), Err(QueryError::Propagated));
 }
 
 #[test]
@@ -122,7 +125,7 @@ fn a_stream_that_is_too_fat_is_kept_for_a_shorter_time() {
 #[test]
 fn of_a_stream_that_nobody_watches_three_segments_are_kept() {
     let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
-    segmenter.keep(std::time::Duration::ZERO);
+    segmenter.set_window(std::time::Duration::ZERO);
     let units = stream(60, 30, 60);
     let size = |unit: &Unit| if let Unit::Frame(frame) = unit { frame.data.len() } else { 0 };
     let sent: usize = units.iter().map(size).sum();

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use crate::hls::{Media, Playlist, PlaylistError, read_playlist};
+use crate::hls::{MediaPlaylist, Playlist, PlaylistError, read_playlist};
 
 #[test]
 fn of_several_renditions_the_best_is_chosen() {
     let text = "#EXTM3U\n#EXT-X-STREAM-INF:BANDWIDTH=500000,RESOLUTION=640x360\nlow.m3u8\n#EXT-X-STREAM-INF:PROGRAM-ID=1, BANDWIDTH=2000000\r\nhigh.m3u8?a=b:c\r\n";
     let stream = "high.m3u8?a=b:c".into();
-    assert_eq!(read_playlist(text), Ok(Playlist::Choice { stream, audio: None }));
+    assert_eq!(read_playlist(text), Ok(Playlist::Multivariant { stream, audio: None }));
 }
 
 #[test]
@@ -22,7 +22,7 @@ fn audio_that_is_a_rendition_of_its_own_is_found() {
         #EXT-X-STREAM-INF:BANDWIDTH=500000,AUDIO=\"low\"\nlow-video.m3u8\n";
     let chosen = |stream: &str, audio: Option<&str>| {
         let (stream, audio) = (stream.to_owned(), audio.map(str::to_owned));
-        Ok(Playlist::Choice { stream, audio })
+        Ok(Playlist::Multivariant { stream, audio })
     };
     assert_eq!(read_playlist(text), chosen("video.m3u8", Some("fr.m3u8")));
     let other = text.replace("DEFAULT=YES,", "");
@@ -35,7 +35,7 @@ fn audio_that_is_a_rendition_of_its_own_is_found() {
 fn segments_are_found_with_their_numbers() {
     let text = "#EXTM3U\n#EXT-X-VERSION:3\n#EXT-X-TARGETDURATION:6\n#EXT-X-MEDIA-SEQUENCE:41\n#EXT-X-KEY:METHOD=NONE\n#EXTINF:5.9,\na.ts\n#EXT-X-DISCONTINUITY\n#EXTINF:6,\nhttps://b.example/b.ts\n#EXT-X-ENDLIST\n";
     let segments = ["a.ts", "https://b.example/b.ts"].map(String::from).into();
-    let media = Media { target: Duration::from_secs(6), first: 41, segments, ended: true };
+    let media = MediaPlaylist { target: Duration::from_secs(6), first: 41, segments, ended: true };
     assert_eq!(read_playlist(text), Ok(Playlist::Media(media)));
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::super::{File, Segmenter};
 use crate::mp4::{
     VIDEO_TRACK,
-    read::{Piece, TrackPart},
+    read::{FileSection, TrackFragment},
     tests::pieces,
 };
 
@@ -198,14 +198,14 @@ impl Watcher {
     }
 }
 
-fn track_parts(segmenter: &Segmenter, head: &str, segment: &[u8]) -> Vec<TrackPart> {
+fn track_parts(segmenter: &Segmenter, head: &str, segment: &[u8]) -> Vec<TrackFragment> {
     let File::Ready(head) = segmenter.file(head) else { panic!("no head") };
     let file = [&head[..], segment].concat();
     let (pieces, whole, result) = pieces(&file);
     assert_eq!((whole, result), (file.len() as u64, Ok(())));
     let moofs = pieces.iter().filter_map(|piece| match piece {
-        Piece::Fragment { moof, .. } => Some(moof.tracks()),
-        Piece::Head(_) => None,
+        FileSection::Fragment { moof, .. } => Some(moof.tracks()),
+        FileSection::Head(_) => None,
     });
     moofs.flatten().copied().collect()
 }

@@ -3,10 +3,10 @@
 //! The format is 8-bit planar YUV 4:2:0 in BT.601 limited range. WebRTC cameras send the same, so
 //! most frames are copied without conversion.
 
-mod cut;
+mod crop;
 mod logo;
 
-pub use cut::Cut;
+pub use crop::Crop;
 pub use logo::place_logo;
 use proto::egress::Colour;
 
@@ -26,7 +26,7 @@ pub struct Plane<'a> {
 
 /// A borrowed frame, such as one in a decoder's memory.
 #[derive(Clone, Copy, Debug)]
-pub struct View<'a> {
+pub struct FrameView<'a> {
     /// Y, Cb and Cr.
     pub planes: [Plane<'a>; 3],
 }
@@ -62,50 +62,50 @@ impl Mask {
 
 /// An image with alpha, such as a logo.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sticker {
+pub struct ImageOverlay {
     /// The colour planes.
-    pub picture: Picture,
+    pub image: VideoFrame,
     /// The opacity of each pixel.
-    pub cover: Mask,
+    pub alpha: Mask,
 }
 
-impl Sticker {
+impl ImageOverlay {
     /// From an image that was premultiplied by alpha before scaling: otherwise the colours of
     /// transparent pixels would bleed into its edges.
     #[must_use]
-    pub fn of_multiplied(mut picture: Picture, cover: Mask) -> Self {
+    pub fn from_premultiplied(mut image: VideoFrame, alpha: Mask) -> Self {
         for plane in 0..SHIFTS.len() {
             let (shift, black) = (shift(plane), if plane == 0 { 16 } else { 128 });
-            let (bytes, stride) = picture.plane_mut(plane);
-            for (row, covers) in bytes.chunks_mut(stride.max(1)).zip(cover.rows(shift)) {
+            let (bytes, stride) = image.plane_mut(plane);
+            for (row, covers) in bytes.chunks_mut(stride.max(1)).zip(alpha.rows(shift)) {
                 for (pixel, cover) in row.iter_mut().zip(covers.iter().step_by(1 << shift)) {
                     let colour = (i32::from(*pixel) - black) * 255 / i32::from(*cover).max(1);
                     *pixel = u8::try_from((colour + black).clamp(0, 255)).unwrap_or(u8::MAX);
                 }
             }
         }
-        Self { picture, cover }
+        Self { image, alpha }
     }
 
     /// What lies in an area of it.
     #[must_use]
     pub fn part(&self, area: &Area) -> Self {
         let (from, to) = (area.x as usize, (area.x + area.width) as usize);
-        let rows = self.cover.rows(0).skip(area.y as usize).take(area.height as usize);
+        let rows = self.alpha.rows(0).skip(area.y as usize).take(area.height as usize);
         let coverage = rows.flat_map(|row| row.get(from..to).unwrap_or_default()).copied();
-        let cover = Mask { width: area.width, coverage: coverage.collect() };
-        Self { picture: Picture::of(&self.picture.view(), area), cover }
+        let alpha = Mask { width: area.width, coverage: coverage.collect() };
+        Self { image: VideoFrame::of(&self.image.view(), area), alpha }
     }
 }
 
 /// An owned frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Picture {
+pub struct VideoFrame {
     width: u32,
     planes: [Vec<u8>; 3],
 }
 
-impl Picture {
+impl VideoFrame {
     /// A black frame of even sides.
     #[must_use]
     pub fn new(width: u32, height: u32) -> Self {
@@ -116,23 +116,23 @@ impl Picture {
 
     /// Borrows the frame.
     #[must_use]
-    pub fn view(&self) -> View<'_> {
+    pub fn view(&self) -> FrameView<'_> {
         let stride = |shift: u32| (self.width >> shift) as usize;
         let [luma, blue, red] = &self.planes;
         let plane = |bytes, shift| Plane { bytes, stride: stride(shift) };
-        View { planes: [plane(luma, 0), plane(blue, 1), plane(red, 1)] }
+        FrameView { planes: [plane(luma, 0), plane(blue, 1), plane(red, 1)] }
     }
 
     /// What lies in an area of another frame, such as to be copied back later.
     #[must_use]
-    pub fn of(view: &View<'_>, area: &Area) -> Self {
+    pub fn of(view: &FrameView<'_>, area: &Area) -> Self {
         let mut out = Self::new(area.width, area.height);
         out.copy(view, (area.x, area.y), &Area { x: 0, y: 0, ..*area });
         out
     }
 }
 
-impl Surface for Picture {
+impl Surface for VideoFrame {
     fn plane_mut(&mut self, plane: usize) -> (&mut [u8], usize) {
         let stride = (self.width >> shift(plane)) as usize;
         (self.planes.get_mut(plane).map(Vec::as_mut_slice).unwrap_or_default(), stride)
@@ -145,7 +145,7 @@ pub trait Surface {
     fn plane_mut(&mut self, plane: usize) -> (&mut [u8], usize);
 
     /// Copies what lies in `view` at `x`, `y` (both even) and to the right and below into an area.
-    fn copy(&mut self, view: &View<'_>, (x, y): (u32, u32), to: &Area) {
+    fn copy(&mut self, view: &FrameView<'_>, (x, y): (u32, u32), to: &Area) {
         for (plane, from) in view.planes.iter().enumerate() {
             let shift = shift(plane);
             let (x, y) = ((x >> shift) as usize, (y >> shift) as usize);
@@ -173,7 +173,7 @@ pub trait Surface {
     }
 
     /// Paints with a colour where `mask` covers, its upper left corner at `x`, `y` (both even).
-    fn stamp(&mut self, mask: &Mask, (x, y): (u32, u32), colour: Colour) {
+    fn draw_mask(&mut self, mask: &Mask, (x, y): (u32, u32), colour: Colour) {
         let area = Area { x, y, width: mask.width, height: mask.height() };
         for (plane, value) in yuv(colour).into_iter().enumerate() {
             let shift = shift(plane);
@@ -186,12 +186,12 @@ pub trait Surface {
     }
 
     /// Alpha-blends an image, its upper left corner at `x`, `y` (both even).
-    fn paste(&mut self, sticker: &Sticker, (x, y): (u32, u32)) {
-        let Sticker { picture, cover } = sticker;
-        let area = Area { x, y, width: cover.width, height: cover.height() };
-        for (plane, from) in picture.view().planes.into_iter().enumerate() {
+    fn blend(&mut self, sticker: &ImageOverlay, (x, y): (u32, u32)) {
+        let ImageOverlay { image, alpha } = sticker;
+        let area = Area { x, y, width: alpha.width, height: alpha.height() };
+        for (plane, from) in image.view().planes.into_iter().enumerate() {
             let shift = shift(plane);
-            let source = from.bytes.chunks(from.stride.max(1)).zip(cover.rows(shift));
+            let source = from.bytes.chunks(from.stride.max(1)).zip(alpha.rows(shift));
             for (row, (source, covers)) in rows(self.plane_mut(plane), shift, &area).zip(source) {
                 let covers = covers.iter().step_by(1 << shift);
                 for ((pixel, over), cover) in row.iter_mut().zip(source).zip(covers) {

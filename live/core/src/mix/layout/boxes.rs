@@ -36,12 +36,12 @@ impl Area {
         Self { x, y, width, height }
     }
 
-    const fn is_upright(&self) -> bool {
+    const fn is_portrait(&self) -> bool {
         self.height > self.width
     }
 
     /// The same with its axes exchanged.
-    const fn turned(&self) -> Self {
+    const fn transposed(&self) -> Self {
         Self { x: self.y, y: self.x, width: self.height, height: self.width }
     }
 
@@ -56,7 +56,7 @@ impl Area {
 
     /// The largest part in the middle that a camera fills.
     pub(super) fn shaped(&self) -> Self {
-        let (width, height) = self.tile(self.is_upright());
+        let (width, height) = self.tile(self.is_portrait());
         self.centred(width, height)
     }
 
@@ -66,7 +66,7 @@ impl Area {
         let size = |columns: u32| {
             let rows = count.div_ceil(columns);
             let cell = Self { width: self.width / columns, height: self.height / rows, ..*self };
-            cell.tile(self.is_upright())
+            cell.tile(self.is_portrait())
         };
         let best = (1..=count).max_by_key(|columns| {
             let (width, height) = size(*columns);
@@ -87,9 +87,9 @@ impl Area {
     /// Takes a strip for `count` participants away, a fifth wide: at the right, or below on an
     /// upright canvas. Returns the rest and the strip's boxes.
     pub(super) fn strip(&self, count: usize) -> (Self, Vec<Self>) {
-        if self.is_upright() {
-            let (rest, strip) = self.turned().strip(count);
-            return (rest.turned(), strip.iter().map(Self::turned).collect());
+        if self.is_portrait() {
+            let (rest, strip) = self.transposed().strip(count);
+            return (rest.transposed(), strip.iter().map(Self::transposed).collect());
         }
         let count = u32::try_from(count).unwrap_or(0);
         if count == 0 {

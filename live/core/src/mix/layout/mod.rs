@@ -11,8 +11,8 @@ use proto::{
     media::{Encoding, Quality, Source},
 };
 
-use super::{Cut, People, Person};
-use crate::wire::TrackInfo;
+use super::{Crop, MixParticipant, MixParticipants};
+use crate::worker_protocol::TrackInfo;
 
 /// Most participants beside a large tile; more would be too small to recognise.
 const STRIP_MAX: usize = 5;
@@ -50,7 +50,7 @@ impl Scene {
         &mut self,
         layout: &Layout,
         (width, height): (u32, u32),
-        people: &People,
+        people: &MixParticipants,
     ) -> bool {
         let canvas = Area { x: 0, y: 0, width: even(width), height: even(height) };
         let mut tiles = tiles(layout, canvas, people);
@@ -65,7 +65,7 @@ impl Scene {
 
     /// The tracks that are seen, and which encoding fits their largest box.
     #[must_use]
-    pub fn views(&self, people: &People) -> BTreeMap<TrackKey, Quality> {
+    pub fn wanted_layers(&self, people: &MixParticipants) -> BTreeMap<TrackKey, Quality> {
         let mut views = BTreeMap::new();
         for tile in &self.tiles {
             let Some(info) = tile.track.and_then(|track| people.track(track)) else { continue };
@@ -100,7 +100,7 @@ pub fn quality_for(encodings: &[Encoding], tile: &Tile) -> Quality {
         let said = said.map(|encoding| (encoding.width, encoding.height));
         let size = said.filter(|(width, height)| *width > 0 && *height > 0);
         let (width, height) = size.unwrap_or_else(|| usual(*quality));
-        let cut = Cut::new((width, height), &tile.area, tile.fit);
+        let cut = Crop::new((width, height), &tile.area, tile.fit);
         width * 10 >= cut.width * 9 && height * 10 >= cut.height * 9
     };
     let mut known = Quality::ALL.into_iter().filter(|quality| {
@@ -112,12 +112,12 @@ pub fn quality_for(encodings: &[Encoding], tile: &Tile) -> Quality {
 
 /// One item to lay out: a participant's video track, or their name.
 #[derive(Clone, Copy)]
-struct Seat<'a> {
-    person: &'a Person,
+struct LayoutItem<'a> {
+    person: &'a MixParticipant,
     picture: Option<&'a TrackInfo>,
 }
 
-impl Seat<'_> {
+impl LayoutItem<'_> {
     fn is_screen(&self) -> bool {
         self.picture.is_some_and(|track| track.source == Source::ScreenShare)
     }
@@ -136,14 +136,14 @@ impl Seat<'_> {
 
 /// All publishing participants in join order: one item for each video track, or one for a
 /// participant without video. If not all fit, items with video take priority.
-fn seats(people: &People) -> Vec<Seat<'_>> {
+fn layout_items(people: &MixParticipants) -> Vec<LayoutItem<'_>> {
     let mut seats = Vec::new();
     for person in people.iter().filter(|person| !person.tracks.is_empty()) {
         let before = seats.len();
-        let pictures = person.pictures(true).chain(person.pictures(false));
-        seats.extend(pictures.map(|track| Seat { person, picture: Some(track) }));
+        let pictures = person.video_tracks(true).chain(person.video_tracks(false));
+        seats.extend(pictures.map(|track| LayoutItem { person, picture: Some(track) }));
         if seats.len() == before {
-            seats.push(Seat { person, picture: None });
+            seats.push(LayoutItem { person, picture: None });
         }
     }
     if seats.len() > REGIONS_MAX {
@@ -153,9 +153,9 @@ fn seats(people: &People) -> Vec<Seat<'_>> {
     seats
 }
 
-fn tiles(layout: &Layout, canvas: Area, people: &People) -> Vec<Tile> {
-    let seats = seats(people);
-    let speaks = |seat: &Seat<'_>| people.speaker() == Some(&seat.person.identity);
+fn tiles(layout: &Layout, canvas: Area, people: &MixParticipants) -> Vec<Tile> {
+    let seats = layout_items(people);
+    let speaks = |seat: &LayoutItem<'_>| people.speaker() == Some(&seat.person.identity);
     let speaker = || {
         let shown = seats.iter().position(|seat| speaks(seat) && !seat.is_screen());
         shown.or_else(|| seats.iter().position(|seat| seat.picture.is_some())).unwrap_or(0)
@@ -163,7 +163,7 @@ fn tiles(layout: &Layout, canvas: Area, people: &People) -> Vec<Tile> {
     match layout {
         Layout::Grid => grid(canvas, &seats),
         Layout::Speaker => beside(canvas, &seats, speaker()),
-        Layout::Screen => match seats.iter().position(Seat::is_screen) {
+        Layout::Screen => match seats.iter().position(LayoutItem::is_screen) {
             Some(screen) => beside(canvas, &seats, screen),
             None => grid(canvas, &seats),
         },
@@ -179,13 +179,13 @@ fn tiles(layout: &Layout, canvas: Area, people: &People) -> Vec<Tile> {
     }
 }
 
-fn grid(canvas: Area, seats: &[Seat<'_>]) -> Vec<Tile> {
+fn grid(canvas: Area, seats: &[LayoutItem<'_>]) -> Vec<Tile> {
     let areas = canvas.grid(seats.len());
     seats.iter().zip(areas).map(|(seat, area)| seat.tile(area)).collect()
 }
 
 /// One large, the others in a strip.
-fn beside(canvas: Area, seats: &[Seat<'_>], large: usize) -> Vec<Tile> {
+fn beside(canvas: Area, seats: &[LayoutItem<'_>], large: usize) -> Vec<Tile> {
     let Some(main) = seats.get(large) else { return Vec::new() };
     let others = seats.iter().enumerate().filter(|(at, _)| *at != large).map(|(_, seat)| seat);
     let mut others: Vec<_> = others.collect();
@@ -199,8 +199,8 @@ fn beside(canvas: Area, seats: &[Seat<'_>], large: usize) -> Vec<Tile> {
 
 /// Boxes as given. Those with a name are filled first, so that no participant is shown twice by
 /// chance.
-fn custom(canvas: Area, seats: &[Seat<'_>], regions: &[proto::egress::Region]) -> Vec<Tile> {
-    let wanted = |seat: &Seat<'_>, source: Source| match source {
+fn custom(canvas: Area, seats: &[LayoutItem<'_>], regions: &[proto::egress::Region]) -> Vec<Tile> {
+    let wanted = |seat: &LayoutItem<'_>, source: Source| match source {
         Source::ScreenShare => seat.is_screen(),
         Source::Camera => !seat.is_screen(),
         Source::Unknown | Source::Microphone | Source::ScreenShareAudio => true,

@@ -9,7 +9,7 @@ use super::super::*;
 
 #[test]
 fn key_frames_stay_on_their_grid_when_some_are_late_or_refused() {
-    let mut pictures = Pictures::new(Instant(0), 30, Duration::from_secs(2));
+    let mut pictures = VideoClock::new(Instant(0), 30, Duration::from_secs(2));
     let mut keys = Vec::new();
     let mut now = 0;
     while now < 9_000_000 {
@@ -29,8 +29,8 @@ fn key_frames_stay_on_their_grid_when_some_are_late_or_refused() {
 
 #[test]
 fn another_rate_goes_on_from_where_the_last_one_was() {
-    let mut pictures = Pictures::new(Instant(0), 30, Duration::from_secs(2));
-    let take = |pictures: &mut Pictures| pictures.take(pictures.due_at()).unwrap();
+    let mut pictures = VideoClock::new(Instant(0), 30, Duration::from_secs(2));
+    let take = |pictures: &mut VideoClock| pictures.take(pictures.due_at()).unwrap();
     for _ in 0..30 {
         take(&mut pictures);
     }
@@ -50,7 +50,7 @@ proptest! {
     /// or as late.
     #[test]
     fn pictures_are_regular_and_lateness_never_adds_up(fps in 1_u32..=60, waits in proptest::collection::vec(0_u64..200_000, 1..300)) {
-        let mut pictures = Pictures::new(Instant(7), fps, Duration::from_secs(2));
+        let mut pictures = VideoClock::new(Instant(7), fps, Duration::from_secs(2));
         let (mut now, mut counted, mut last) = (7, 0, None);
         for wait in waits {
             now += wait;
@@ -71,7 +71,7 @@ proptest! {
     /// behind.
     #[test]
     fn sound_is_continuous(waits in proptest::collection::vec(0_u64..500_000, 1..100)) {
-        let mut samples = Samples::new(Instant(7), 480);
+        let mut samples = AudioClock::new(Instant(7), 480);
         let (mut now, mut next) = (7, 0);
         for wait in waits {
             now += wait;
@@ -87,7 +87,7 @@ proptest! {
 
 #[test]
 fn after_standing_still_for_minutes_sound_goes_on_from_now() {
-    let mut samples = Samples::new(Instant(0), 480);
+    let mut samples = AudioClock::new(Instant(0), 480);
     let first = samples.take(Instant(600_000_000)).unwrap();
     assert_eq!((first % 480, first / 48_000), (0, 599));
     let left = std::iter::from_fn(|| samples.take(Instant(600_000_000))).count();

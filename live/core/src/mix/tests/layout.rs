@@ -7,9 +7,9 @@ use proto::{
     unit::Bitrate,
 };
 
-use super::{super::*, people, track};
+use super::{super::*, participants, track};
 
-fn arrange(layout: &Layout, people: &People) -> Vec<(String, Area)> {
+fn arrange(layout: &Layout, people: &MixParticipants) -> Vec<(String, Area)> {
     let mut scene = Scene::default();
     scene.arrange(layout, (1_280, 720), people);
     scene.tiles.iter().map(|tile| (tile.identity.to_string(), tile.area)).collect()
@@ -27,7 +27,7 @@ fn four_cameras_share_the_canvas_and_a_listener_gets_no_box() {
         ("c", Source::Microphone),
         ("d", Source::Camera),
     ];
-    let mut people = people(&who);
+    let mut people = participants(&who);
     people.enter(&"listener".into(), "Listener");
     let quarter = |x: u32, y: u32| area(x * 640, y * 360, 640, 360);
     let expected =
@@ -37,17 +37,17 @@ fn four_cameras_share_the_canvas_and_a_listener_gets_no_box() {
 
 /// How much of a 1280x720 canvas is covered by so many cameras, in percent.
 fn covered(count: u64, camera: (u32, u32)) -> u32 {
-    let mut people = People::default();
+    let mut people = MixParticipants::default();
     (1..=count).for_each(|key| people.publish(track(&key.to_string(), key, Source::Camera)));
     let mut scene = Scene::default();
     scene.arrange(&Layout::Grid, (1_280, 720), &people);
-    let cuts = scene.tiles.iter().map(|tile| Cut::new(camera, &tile.area, tile.fit).area);
+    let cuts = scene.tiles.iter().map(|tile| Crop::new(camera, &tile.area, tile.fit).area);
     cuts.map(|area| area.width * area.height).sum::<u32>() * 100 / (1_280 * 720)
 }
 
 #[test]
 fn two_people_share_the_canvas_between_them_and_a_grid_leaves_little_of_it_empty() {
-    let people = people(&[("a", Source::Camera), ("b", Source::Camera)]);
+    let people = participants(&[("a", Source::Camera), ("b", Source::Camera)]);
     let halves = [("a", area(0, 0, 640, 720)), ("b", area(640, 0, 640, 720))];
     assert_eq!(arrange(&Layout::Grid, &people), halves.map(|(who, area)| (who.to_owned(), area)));
     for camera in [(1_280, 720), (854, 480), (640, 480), (1_920, 1_080)] {
@@ -65,7 +65,7 @@ fn two_people_share_the_canvas_between_them_and_a_grid_leaves_little_of_it_empty
 #[test]
 fn a_shared_screen_is_large_with_people_beside_it_and_without_one_it_is_a_grid() {
     let mut people =
-        people(&[("a", Source::Camera), ("b", Source::Camera), ("b", Source::ScreenShare)]);
+        participants(&[("a", Source::Camera), ("b", Source::Camera), ("b", Source::ScreenShare)]);
     let boxes = arrange(&Layout::Screen, &people);
     assert_eq!(boxes[0], ("b".to_owned(), area(0, 0, 1_024, 720)));
     assert_eq!(
@@ -78,7 +78,8 @@ fn a_shared_screen_is_large_with_people_beside_it_and_without_one_it_is_a_grid()
 
 #[test]
 fn own_boxes_go_to_whom_they_name_and_the_rest_to_the_next_in_order() {
-    let people = people(&[("a", Source::Camera), ("b", Source::Camera), ("c", Source::Camera)]);
+    let people =
+        participants(&[("a", Source::Camera), ("b", Source::Camera), ("c", Source::Camera)]);
     let region = |x, who: Option<&str>, z| Region {
         x,
         y: 0,
@@ -103,13 +104,13 @@ fn own_boxes_go_to_whom_they_name_and_the_rest_to_the_next_in_order() {
 
 #[test]
 fn each_picture_is_asked_for_in_the_smallest_encoding_that_fills_its_box() {
-    let mut people = People::default();
+    let mut people = MixParticipants::default();
     for key in 1..=16 {
         people.publish(track(&key.to_string(), key, Source::Camera));
-        let views = |people: &People| {
+        let views = |people: &MixParticipants| {
             let mut scene = Scene::default();
             scene.arrange(&Layout::Grid, (1_280, 720), people);
-            scene.views(people).into_values().max()
+            scene.wanted_layers(people).into_values().max()
         };
         let expected = match key {
             1 | 2 => Quality::High,
@@ -138,7 +139,7 @@ fn each_picture_is_asked_for_in_the_smallest_encoding_that_fills_its_box() {
 
 #[test]
 fn the_version_counts_changes_only() {
-    let mut people = people(&[("a", Source::Camera)]);
+    let mut people = participants(&[("a", Source::Camera)]);
     let mut scene = Scene::default();
     assert!(scene.arrange(&Layout::Grid, (640, 360), &people));
     assert!(!scene.arrange(&Layout::Grid, (640, 360), &people));
@@ -175,7 +176,7 @@ proptest! {
         tracks in proptest::collection::vec((0_u8..40, sources()), 0..60),
         size in (32_u32..960, 32_u32..960),
     ) {
-        let mut people = People::default();
+        let mut people = MixParticipants::default();
         for ((who, source), key) in tracks.iter().zip(1..) {
             people.publish(track(&who.to_string(), key, *source));
         }
@@ -192,7 +193,7 @@ proptest! {
             prop_assert!(tile.track.is_none_or(|track| seen.insert(track)));
         }
         if layout == Layout::Grid {
-            let pictures = people.iter().flat_map(|p| p.pictures(true).chain(p.pictures(false))).count();
+            let pictures = people.iter().flat_map(|p| p.video_tracks(true).chain(p.video_tracks(false))).count();
             prop_assert_eq!(seen.len(), pictures.min(25));
         }
     }

@@ -3,7 +3,7 @@
 mod canvas;
 mod clock;
 mod layout;
-mod people;
+mod participants;
 mod sound;
 mod sync;
 
@@ -12,8 +12,8 @@ use proto::{
     media::{MediaKind, Source},
 };
 
-use super::People;
-use crate::wire::TrackInfo;
+use super::MixParticipants;
+use crate::worker_protocol::TrackInfo;
 
 /// A track that is not muted, of the participant `who`.
 fn track(who: &str, key: u64, source: Source) -> TrackInfo {
@@ -29,8 +29,8 @@ fn track(who: &str, key: u64, source: Source) -> TrackInfo {
 }
 
 /// Participants who send what is given, in this order; keys count from 1.
-fn people(tracks: &[(&str, Source)]) -> People {
-    let mut people = People::default();
+fn participants(tracks: &[(&str, Source)]) -> MixParticipants {
+    let mut people = MixParticipants::default();
     for ((who, source), key) in tracks.iter().zip(1..) {
         people.publish(track(who, key, *source));
     }

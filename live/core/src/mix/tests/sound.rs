@@ -13,7 +13,7 @@ fn tone(at: i64) -> Sample {
 /// Plays a tone whose sender's clock is off by `ppm`, in packets of 20 ms of which those that
 /// `comes` refuses are lost, and returns what was heard in `seconds`.
 fn play(ppm: i64, seconds: i64, comes: impl Fn(i64) -> bool) -> Vec<Sample> {
-    let mut sound = Sound::default();
+    let mut sound = AudioMix::default();
     let (mut heard, mut packet) = (Vec::new(), 0);
     for block in 0..seconds * 100 {
         // Packets come 60 ms before they are heard. The sender's samples are short by so many
@@ -71,7 +71,7 @@ fn a_clock_that_runs_differently_is_followed_without_clicks() {
 
 #[test]
 fn only_the_loudest_are_heard_and_all_fade() {
-    let mut sound = Sound::default();
+    let mut sound = AudioMix::default();
     let mut last = [[0.0; 2]; 480];
     for block in 0..200 {
         for key in 0..40_u8 {

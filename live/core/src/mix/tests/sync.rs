@@ -14,8 +14,8 @@ use proto::{
 use super::super::*;
 use crate::{
     media::Time,
-    rtp::{Received, Receiver, SenderClocks},
-    wire::{Packet, SenderClock},
+    rtp::{Receiver, ReceiverEvent, SenderClocks},
+    worker_protocol::{Packet, SenderClock},
 };
 
 /// How far apart what is seen and what is heard at one moment may have been captured, in
@@ -103,12 +103,14 @@ impl Track {
         let mut frames = Vec::new();
         while let Some(received) = self.receiver.poll(Instant(now)) {
             match received {
-                Received::Frame { frame, play_at } => {
+                ReceiverEvent::Frame { frame, play_at } => {
                     let captured = frame.data.last_chunk::<8>().unwrap();
                     frames.push((u64::from_be_bytes(*captured), play_at));
                 }
-                Received::NeedKeyframe { .. } => self.wants_keyframe = true,
-                Received::Lost { .. } | Received::Video { .. } | Received::Audio { .. } => {}
+                ReceiverEvent::NeedKeyframe { .. } => self.wants_keyframe = true,
+                ReceiverEvent::Lost { .. }
+                | ReceiverEvent::Video { .. }
+                | ReceiverEvent::Audio { .. } => {}
             }
         }
         frames
@@ -163,9 +165,9 @@ fn watch_clocks(
     let mut camera = Track::new(Codec::Vp8, camera);
     let mut microphone = Track::new(Codec::Opus, microphone);
     let mut clocks = SenderClocks::new();
-    let mut pictures = Pictures::new(Instant(100_000), 30, std::time::Duration::from_secs(2));
-    let mut samples = Samples::new(pictures.sound_began(), 480);
-    let mut sound = Sound::default();
+    let mut pictures = VideoClock::new(Instant(100_000), 30, std::time::Duration::from_secs(2));
+    let mut samples = AudioClock::new(pictures.sound_began(), 480);
+    let mut sound = AudioMix::default();
     let mut waiting: VecDeque<(u64, Instant)> = VecDeque::new();
     let (mut heard, mut seen) = (Heard::default(), VecDeque::new());
     let (mut spoken, mut apart) = (0, Vec::new());

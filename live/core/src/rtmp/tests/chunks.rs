@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use crate::rtmp::{
     RtmpError,
-    chunk::{ASKING_BYTES_MAX, CHUNK_STREAMS_MAX, MESSAGE_BYTES_MAX, Message, Reader},
+    chunk::{CHUNK_STREAMS_MAX, MESSAGE_BYTES_MAX, Message, Reader, UNAUTHORIZED_BYTES_MAX},
     kind,
     write::{Outgoing, put},
 };
@@ -167,9 +167,9 @@ fn who_only_asks_may_send_little_and_as_much_as_any_once_let_in() {
         let [.., a, b, c] = len.to_be_bytes();
         [id, 0, 0, 0, a, b, c, 9, 1, 0, 0, 0]
     };
-    let announced = begin(4, ASKING_BYTES_MAX + 1);
-    let mut asking = Reader::new(ASKING_BYTES_MAX);
-    assert_eq!(read(&mut asking, &announced), Err(RtmpError::TooLong(ASKING_BYTES_MAX + 1)));
+    let announced = begin(4, UNAUTHORIZED_BYTES_MAX + 1);
+    let mut asking = Reader::new(UNAUTHORIZED_BYTES_MAX);
+    assert_eq!(read(&mut asking, &announced), Err(RtmpError::TooLong(UNAUTHORIZED_BYTES_MAX + 1)));
 
     // Most of one message, then most of another: each alone would be allowed.
     let mut parts = Vec::new();
@@ -181,11 +181,11 @@ fn who_only_asks_may_send_little_and_as_much_as_any_once_let_in() {
             parts.extend([7; 128]);
         }
     }
-    let mut asking = Reader::new(ASKING_BYTES_MAX);
+    let mut asking = Reader::new(UNAUTHORIZED_BYTES_MAX);
     // The first multiple of 128 beyond.
-    assert_eq!(read(&mut asking, &parts), Err(RtmpError::TooLong(ASKING_BYTES_MAX + 128)));
+    assert_eq!(read(&mut asking, &parts), Err(RtmpError::TooLong(UNAUTHORIZED_BYTES_MAX + 128)));
 
-    let mut let_in = Reader::new(ASKING_BYTES_MAX);
+    let mut let_in = Reader::new(UNAUTHORIZED_BYTES_MAX);
     let_in.trust();
     assert_eq!(read(&mut let_in, &announced), Ok(vec![]));
     assert_eq!(read(&mut reader(), &parts), Ok(vec![]));

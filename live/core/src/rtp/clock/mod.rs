@@ -7,16 +7,16 @@
 //! arrival. Corrections are slewed slowly enough to be inaudible; errors too large for that are
 //! stepped.
 
-mod delay;
-mod least;
+mod target_delay;
 mod timeline;
+mod windowed_min;
 
 use std::time::Duration;
 
 use proto::{media::MediaKind, time::Instant};
 
 pub(super) use self::timeline::Timeline;
-use self::{delay::Delay, least::Least};
+use self::{target_delay::TargetDelay, windowed_min::WindowedMin};
 
 /// Clocks are not believed beyond this, so that sums of them have room: 2 000 years.
 const CLOCK_MAX: i64 = 1 << 56;
@@ -45,16 +45,16 @@ fn signed(us: u64) -> i64 {
 #[derive(Clone, Debug, Default)]
 pub struct SenderClocks {
     /// From the node's clock to ours.
-    node: Least,
+    node: WindowedMin,
     /// From the sender's wall clock to ours, by the packets that were quickest.
-    way: Least,
+    transit: WindowedMin,
     /// The same by audio packets alone.
-    sound: Least,
+    sound: WindowedMin,
     late_since: Option<i64>,
     /// By how much the audio is played later than it should be, as of then.
     held: i64,
     held_at: i64,
-    delay: Delay,
+    delay: TargetDelay,
 }
 
 impl SenderClocks {
@@ -87,12 +87,12 @@ impl SenderClocks {
 
     /// From the sender's wall clock to ours.
     fn offset(&self) -> i64 {
-        self.way.get().unwrap_or(0)
+        self.transit.get().unwrap_or(0)
     }
 
     /// Extra delay that video needs to match the delayed audio.
     fn held(&mut self, at: i64) -> i64 {
-        glide(&mut self.held, 0, &mut self.held_at, at, SLEW_SOUND);
+        slew_towards(&mut self.held, 0, &mut self.held_at, at, SLEW_SOUND);
         self.held
     }
 
@@ -100,9 +100,9 @@ impl SenderClocks {
     /// `fresh`: by a report that is new. `false`: the report is not of this clock.
     fn observe(&mut self, at: i64, wall: i64, fresh: bool, kind: MediaKind) -> bool {
         let way = at - wall;
-        let known = self.way.get().filter(|least| (way - least).abs() <= CLOCK_JUMP);
+        let known = self.transit.get().filter(|least| (way - least).abs() <= CLOCK_JUMP);
         let Some(least) = known else {
-            let begins = fresh || self.way.get().is_none();
+            let begins = fresh || self.transit.get().is_none();
             if begins {
                 self.restart(at, way, kind);
             }
@@ -121,13 +121,13 @@ impl SenderClocks {
     }
 
     fn restart(&mut self, at: i64, way: i64, kind: MediaKind) {
-        (self.way, self.sound) = (Least::default(), Least::default());
+        (self.transit, self.sound) = (WindowedMin::default(), WindowedMin::default());
         self.add(at, way, kind);
         self.late_since = None;
     }
 
     fn add(&mut self, at: i64, way: i64, kind: MediaKind) {
-        self.way.add(at, way);
+        self.transit.add(at, way);
         if kind == MediaKind::Audio {
             self.sound.add(at, way);
         }
@@ -135,7 +135,7 @@ impl SenderClocks {
 }
 
 /// Moves a value towards its target, by so many microseconds a second at most.
-fn glide(value: &mut i64, target: i64, moved_at: &mut i64, at: i64, slew: i64) {
+fn slew_towards(value: &mut i64, target: i64, moved_at: &mut i64, at: i64, slew: i64) {
     let step = (at - *moved_at).clamp(0, 1_000_000) * slew / 1_000_000;
     // Less than a microsecond is kept for the next time.
     if step > 0 || *value == target {

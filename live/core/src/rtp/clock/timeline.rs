@@ -3,12 +3,13 @@
 use proto::media::{MediaKind, RtpTime};
 
 use super::{
-    CLOCK_JUMP, CLOCK_MAX, LATE_MAX, SLEW_SOUND, SenderClocks, glide, least::Least, signed,
+    CLOCK_JUMP, CLOCK_MAX, LATE_MAX, SLEW_SOUND, SenderClocks, signed, slew_towards,
+    windowed_min::WindowedMin,
 };
-use crate::wire::{Packet, SenderClock};
+use crate::worker_protocol::{Packet, SenderClock};
 
 /// Fastest slew of the video timeline, in microseconds a second: not visible.
-const SLEW_PICTURES: i64 = 100_000;
+const SLEW_VIDEO: i64 = 100_000;
 
 /// What is off by more than this is put right at once: a gap is better than minutes out of step.
 const JUMP: i64 = 100_000;
@@ -39,7 +40,7 @@ pub(in crate::rtp) struct Timeline {
     /// Extended time and arrival of the newest packet.
     newest: Option<(i64, i64)>,
     /// From media time to arrival, by the packets that were quickest.
-    way: Least,
+    transit: WindowedMin,
     basis: Basis,
     /// The last report that was read, believed or not.
     read: Option<SenderClock>,
@@ -66,7 +67,7 @@ impl Timeline {
         Self {
             kind,
             newest: None,
-            way: Least::default(),
+            transit: WindowedMin::default(),
             basis: Basis::Arrival,
             read: None,
             shift: None,
@@ -85,7 +86,7 @@ impl Timeline {
     ) -> i64 {
         let ticks = self.extend(packet.time, at);
         let media = self.us(ticks);
-        self.way.add(at, at - media);
+        self.transit.add(at, at - media);
         let fresh = self.read_report(packet.sender_clock, ticks);
         if let Basis::Report { zero } = self.basis
             && !clocks.observe(at, zero + media, fresh, self.kind)
@@ -99,9 +100,9 @@ impl Timeline {
         let placed = media + self.follow(at, clocks);
         if self.is_lost(at, at - placed) {
             // Placed by arrival until the sender reports again.
-            (self.basis, self.way, self.shift) =
-                (Basis::Arrival, Least::default(), Some(at - media));
-            self.way.add(at, at - media);
+            (self.basis, self.transit, self.shift) =
+                (Basis::Arrival, WindowedMin::default(), Some(at - media));
+            self.transit.add(at, at - media);
             return at;
         }
         placed
@@ -110,16 +111,16 @@ impl Timeline {
     /// Moves the timeline towards where it should be.
     fn follow(&mut self, at: i64, clocks: &mut SenderClocks) -> i64 {
         let (target, slew) = match (self.basis, self.kind) {
-            (Basis::Arrival, MediaKind::Audio) => (self.way.get().unwrap_or(0), SLEW_SOUND),
-            (Basis::Arrival, MediaKind::Video) => (self.way.get().unwrap_or(0), SLEW_PICTURES),
+            (Basis::Arrival, MediaKind::Audio) => (self.transit.get().unwrap_or(0), SLEW_SOUND),
+            (Basis::Arrival, MediaKind::Video) => (self.transit.get().unwrap_or(0), SLEW_VIDEO),
             (Basis::Report { zero }, MediaKind::Audio) => (zero + clocks.offset(), SLEW_SOUND),
             (Basis::Report { zero }, MediaKind::Video) => {
                 let dated_back = self.dated_back(zero, clocks);
-                (zero + clocks.offset() + dated_back + clocks.held(at), SLEW_PICTURES)
+                (zero + clocks.offset() + dated_back + clocks.held(at), SLEW_VIDEO)
             }
         };
         let mut shift = self.shift.filter(|shift| (target - shift).abs() <= JUMP).unwrap_or(target);
-        glide(&mut shift, target, &mut self.moved_at, at, slew);
+        slew_towards(&mut shift, target, &mut self.moved_at, at, slew);
         self.shift = Some(shift);
         if self.kind == MediaKind::Audio && self.basis != Basis::Arrival {
             (clocks.held, clocks.held_at) = (shift - target, at);
@@ -130,9 +131,9 @@ impl Timeline {
     /// By how much video frames were captured later than their clock says: not even the quickest
     /// recent ones were coded so slowly.
     fn dated_back(&mut self, zero: i64, clocks: &SenderClocks) -> i64 {
-        let Some((way, sound)) = self.way.get().zip(clocks.sound.get()) else { return 0 };
+        let Some((way, sound)) = self.transit.get().zip(clocks.sound.get()) else { return 0 };
         let coding = way - zero - sound;
-        if self.way.is_whole() && clocks.sound.is_whole() {
+        if self.transit.is_whole() && clocks.sound.is_whole() {
             self.coding = Some(self.coding.map_or(coding, |least| least.min(coding)));
         }
         let believed =

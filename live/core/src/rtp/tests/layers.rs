@@ -10,8 +10,8 @@ use proto::{
 use super::packet;
 use crate::{
     media::VideoConfig,
-    rtp::{Received, Receiver, SenderClocks},
-    wire::Packet,
+    rtp::{Receiver, ReceiverEvent, SenderClocks},
+    worker_protocol::Packet,
 };
 
 /// A publisher with up to three encodings that sends key frames only when it is asked.
@@ -79,13 +79,15 @@ impl Call {
             }
             while let Some(received) = self.receiver.poll(now) {
                 match received {
-                    Received::Frame { .. } => shown += 1,
-                    Received::Video { config } => self.config = Some(config),
-                    Received::NeedKeyframe { quality } => {
+                    ReceiverEvent::Frame { .. } => shown += 1,
+                    ReceiverEvent::Video { config } => self.config = Some(config),
+                    ReceiverEvent::NeedKeyframe { quality } => {
                         self.requests += 1;
                         self.publisher.asked.push(quality);
                     }
-                    Received::Lost { .. } | Received::Audio { .. } => panic!("{received:?}"),
+                    ReceiverEvent::Lost { .. } | ReceiverEvent::Audio { .. } => {
+                        panic!("{received:?}")
+                    }
                 }
             }
         }

@@ -11,8 +11,8 @@ use proto::{
     time::Instant,
 };
 
-use super::{Received, Receiver, SenderClocks};
-use crate::wire::{Packet, SenderClock};
+use super::{Receiver, ReceiverEvent, SenderClocks};
+use crate::worker_protocol::{Packet, SenderClock};
 
 /// A packet that holds a whole frame: audio, or a key frame of VP8 of so many pixels, with `tag` at
 /// its end.
@@ -44,7 +44,7 @@ fn tag(data: &[u8]) -> u64 {
 fn frames(receiver: &mut Receiver, now: Instant) -> Vec<(u64, Instant)> {
     let received = std::iter::from_fn(|| receiver.poll(now));
     let frame = |received| match received {
-        Received::Frame { frame, play_at } => Some((tag(&frame.data), play_at)),
+        ReceiverEvent::Frame { frame, play_at } => Some((tag(&frame.data), play_at)),
         _ => None,
     };
     received.filter_map(frame).collect()
@@ -62,10 +62,10 @@ fn silence_of_a_sender_that_saves_bandwidth_is_no_loss() {
         receiver.push(now, &mut clocks, &packet(Codec::Opus, seq, time, now.0, ms));
         while let Some(received) = receiver.poll(now) {
             match received {
-                Received::Frame { play_at, .. } => {
+                ReceiverEvent::Frame { play_at, .. } => {
                     assert_eq!(play_at, now + clocks.delay(), "it is played in its place");
                 }
-                Received::Audio { .. } => assert_eq!(seq, 0),
+                ReceiverEvent::Audio { .. } => assert_eq!(seq, 0),
                 other => lost.push(other),
             }
         }
@@ -86,7 +86,7 @@ fn a_missing_packet_is_waited_for_until_the_next_is_due() {
     let due = receiver.next_at().unwrap();
     assert_eq!(due, Instant(60_000 + 60_000 - 20_000), "the delay less the time to decode");
     assert_eq!(receiver.poll(Instant(due.0 - 1)), None);
-    assert_eq!(receiver.poll(due), Some(Received::Lost { packets: 1 }));
+    assert_eq!(receiver.poll(due), Some(ReceiverEvent::Lost { packets: 1 }));
     assert_eq!(frames(&mut receiver, due).len(), 2);
     receiver.push(due, &mut clocks, &packet(Codec::Opus, 2, 1920, due.0, 2));
     assert_eq!(receiver.poll(due), None, "too late is too late");

@@ -13,8 +13,8 @@ use proto::{
 use crate::{
     h264,
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
-    rtp::{Packetizer, Received, Receiver, SenderClocks},
-    wire::Packet,
+    rtp::{Packetizer, Receiver, ReceiverEvent, SenderClocks},
+    worker_protocol::Packet,
 };
 
 /// Parameter sets of 642x358 pixels by x264.
@@ -57,7 +57,7 @@ fn packets(codec: Codec, frames: &[Frame]) -> Vec<Packet> {
     for frame in frames {
         packetizer.push(&Unit::Frame(frame.clone()), &mut packed);
     }
-    let packet = |packed: crate::rtp::Packed| {
+    let packet = |packed: crate::rtp::PacketizedPayload| {
         assert!(packed.payload.len() <= 1_200);
         Packet {
             track: TrackKey(1),
@@ -83,7 +83,7 @@ fn fates(loss: f64) -> impl Strategy<Value = Vec<Fate>> {
 }
 
 /// What comes out in the end.
-fn receive(packets: &[Packet], fates: &[Fate]) -> (Vec<Received>, usize) {
+fn receive(packets: &[Packet], fates: &[Fate]) -> (Vec<ReceiverEvent>, usize) {
     let mut sent: Vec<(usize, &Packet)> = Vec::new();
     let mut lost = 0;
     for (number, packet) in packets.iter().enumerate() {
@@ -124,13 +124,13 @@ proptest! {
         let frames: Vec<Frame> = (0..).zip(lens).map(|(n, len)| frame(codec, n, len)).collect();
         let (received, _) = receive(&packets(codec, &frames), &fates);
         let expected = config(codec);
-        let Some(Received::Video { config }) = received.first() else {
+        let Some(ReceiverEvent::Video { config }) = received.first() else {
             panic!("{:?}", received.first());
         };
         prop_assert_eq!(&**config, &expected);
         let mut got = Vec::new();
         for received in &received[1..] {
-            let Received::Frame { frame, .. } = received else { panic!("{received:?}") };
+            let ReceiverEvent::Frame { frame, .. } = received else { panic!("{received:?}") };
             got.push((frame.keyframe, frame.data.clone()));
         }
         let sent: Vec<_> = frames.into_iter().map(|frame| (frame.keyframe, frame.data)).collect();
@@ -150,17 +150,17 @@ proptest! {
         let mut asked = BTreeSet::new();
         for received in received {
             match received {
-                Received::Frame { frame: got, .. } => {
+                ReceiverEvent::Frame { frame: got, .. } => {
                     let number = frames.iter().position(|frame| frame.data == got.data).unwrap();
                     prop_assert!(got.keyframe || expected == Some(number), "{number} cannot be decoded");
                     prop_assert!(expected.is_none_or(|expected| number >= expected));
                     expected = Some(number + 1);
                 }
-                Received::Lost { packets } => told += packets as usize,
-                Received::NeedKeyframe { quality } => {
+                ReceiverEvent::Lost { packets } => told += packets as usize,
+                ReceiverEvent::NeedKeyframe { quality } => {
                     asked.insert(quality);
                 }
-                Received::Video { .. } | Received::Audio { .. } => {}
+                ReceiverEvent::Video { .. } | ReceiverEvent::Audio { .. } => {}
             }
         }
         prop_assert!(told <= lost, "{told} of {lost}");

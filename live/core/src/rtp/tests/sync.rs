@@ -115,7 +115,7 @@ impl Person {
     }
 
     /// The next frame: when it was captured, when it arrives, and its packet.
-    fn capture(&mut self, which: usize) -> (u64, u64, crate::wire::Packet) {
+    fn capture(&mut self, which: usize) -> (u64, u64, crate::worker_protocol::Packet) {
         let (ppm, network, outage) = (self.ppm, self.network, self.outage);
         let jitter = self.random(network.1);
         let track = self.track(which);

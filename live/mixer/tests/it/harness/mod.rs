@@ -14,7 +14,7 @@ use std::{
 };
 
 use bytes::BytesMut;
-use live_core::wire::{self, FromMixer, ToMixer};
+use live_core::worker_protocol::{self, FromMixer, ToMixer};
 
 /// Longest wait for a message: the mixer sends statistics every second.
 const SILENT_MAX: Duration = Duration::from_secs(20);
@@ -42,7 +42,7 @@ impl Mixer {
             while let Some(count) = from.read(&mut chunk).ok().filter(|count| *count > 0) {
                 buffer.extend_from_slice(&chunk[..count]);
                 while let Some(message) =
-                    wire::read(&mut buffer).expect("the mixer speaks our language")
+                    worker_protocol::read(&mut buffer).expect("the mixer speaks our language")
                 {
                     to.send(message).ok();
                 }
@@ -56,7 +56,7 @@ impl Mixer {
     pub(crate) fn tell(&mut self, messages: impl IntoIterator<Item = ToMixer>) {
         let mut bytes = Vec::new();
         for message in messages {
-            wire::write(&message, &mut bytes).unwrap();
+            worker_protocol::write(&message, &mut bytes).unwrap();
         }
         self.input.as_mut().unwrap().write_all(&bytes).expect("the mixer reads");
     }

@@ -5,7 +5,7 @@ use ffmpeg_next::{
     Dictionary, Packet as Coded, Rational, codec, encoder, frame::Video as Picture, picture::Type,
     util::format::Pixel,
 };
-use live_core::wire::{Packet, SenderClock, ToMixer, TrackInfo};
+use live_core::worker_protocol::{Packet, SenderClock, ToMixer, TrackInfo};
 use proto::{
     id::{Identity, TrackKey},
     media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source},

@@ -1,0 +1,377 @@
+//! GOP cache: a stream's latest frames, starting at a key frame.
+//!
+//! Frames are grouped into chunks that are serialised once and sent to thousands of viewers. A
+//! viewer is only a [`Cursor`] and has no queue. One that falls behind the cache skips to the
+//! newest key frame.
+
+mod chunk;
+mod unit_reader;
+
+use std::{collections::VecDeque, sync::Arc, time::Duration};
+
+pub use chunk::{Chunk, PlayerAudio};
+use proto::{media::MediaKind, time::Instant};
+pub use unit_reader::{NewUnits, UnitReader};
+
+use self::chunk::OpenChunk;
+use crate::{
+    ingest::{Ingest, IngestEvent},
+    media::{AudioConfig, Frame, Time, Unit, VideoConfig},
+};
+
+/// Most that one stream keeps: a GOP of 10 s at 10 Mbit/s.
+pub const KEPT_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// Audio and video of this long stay kept also when a newer key frame is there, for viewers whose
+/// network pauses. It is longer than a stream may wait for its other kind before it begins, and
+/// then comes all at once: recordings have that, too.
+pub const KEPT_FOR: Duration = Duration::from_secs(5);
+/// This long after the publisher is interrupted, new viewers find the stream ended; current viewers
+/// wait as long.
+pub const BROKEN_FOR_MAX: Duration = Duration::from_secs(7);
+/// The name of a stream whose push was interrupted stays its own for this long.
+pub const RESERVED_FOR: Duration = Duration::from_secs(3600);
+/// How long a frame lasts of which nothing is known: a 25th of a second.
+const FRAME: Duration = Duration::from_millis(40);
+/// A publisher that was silent for this long can be replaced by another.
+pub const SILENT_FOR_MAX: Duration = Duration::from_secs(5);
+
+/// A viewer's read position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Cursor {
+    /// Index of the next chunk, counted from the stream's first; `None`: the viewer has not begun.
+    next: Option<u64>,
+    /// Index of the chunk from which on configurations are known.
+    knows: u64,
+    /// A reader that must not skip starts here, or at the first cached position after it; `None`:
+    /// at the newest key frame.
+    from: Option<u64>,
+}
+
+impl Cursor {
+    /// A viewer that has seen nothing.
+    pub const START: Self = Self { next: None, knows: u64::MAX, from: None };
+    /// A reader that starts at the oldest cached chunk.
+    pub const ALL: Self = Self { from: Some(0), ..Self::START };
+}
+
+/// What there is for a viewer.
+#[derive(Clone, Debug)]
+pub enum Read {
+    /// The next piece; `skipped`: something before it was left out, because the viewer was late.
+    Chunk {
+        /// The piece.
+        chunk: Arc<Chunk>,
+        /// Whether something was left out.
+        skipped: bool,
+    },
+    /// Nothing yet.
+    Nothing,
+    /// The stream has ended.
+    Ended,
+}
+
+/// The state of the stream's publisher.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum PublishState {
+    /// A publisher is active.
+    Live,
+    /// The publisher disconnected without ending the stream.
+    Interrupted { since: Instant },
+    /// The publisher said that this is the end.
+    Ended { since: Instant },
+}
+
+/// The GOP cache of one stream.
+#[derive(Debug)]
+pub struct GopCache {
+    life: PublishState,
+    /// Longest chunk, in microseconds of the stream's time.
+    chunk_us: u64,
+    chunks: VecDeque<Arc<Chunk>>,
+    /// Index of the first chunk kept.
+    first: u64,
+    /// Index of the first chunk since the latest interruption: earlier ones would only give a new
+    /// viewer a gap.
+    unbroken: u64,
+    bytes: usize,
+    open: OpenChunk,
+    /// How the kinds are coded that come now.
+    video: Option<Arc<VideoConfig>>,
+    audio: Option<Arc<AudioConfig>>,
+    ingest: Ingest,
+    /// How far the stream is, and how far it was when the open chunk began.
+    latest: Option<Time>,
+    opened: Time,
+    heard_at: Instant,
+    opus: unit_reader::Opus,
+}
+
+impl GopCache {
+    /// The cache of a newly published stream. Chunks hold about `chunk` of it: longer costs
+    /// latency, shorter costs a write more a viewer.
+    #[must_use]
+    pub fn new(now: Instant, chunk: Duration) -> Self {
+        Self {
+            life: PublishState::Live,
+            chunk_us: u64::try_from(chunk.as_micros()).unwrap_or(u64::MAX),
+            chunks: VecDeque::new(),
+            first: 0,
+            unbroken: 0,
+            bytes: 0,
+            open: OpenChunk::default(),
+            video: None,
+            audio: None,
+            ingest: Ingest::new(Time(0)),
+            latest: None,
+            opened: Time(0),
+            heard_at: now,
+            opus: unit_reader::Opus::default(),
+        }
+    }
+
+    /// Takes a unit in. `true`: there is something new to read.
+    pub fn push(&mut self, now: Instant, unit: Unit) -> bool {
+        if !matches!(unit, Unit::Data(_)) {
+            self.heard_at = now;
+        }
+        self.ingest.push(now, unit);
+        self.take_ingested()
+    }
+
+    fn take_ingested(&mut self) -> bool {
+        let mut sealed = false;
+        while let Some(ingested) = self.ingest.poll() {
+            sealed |= match ingested {
+                IngestEvent::Unit(unit) => self.take(unit),
+                IngestEvent::Stopped(kind) => self.stop(kind),
+            };
+        }
+        sealed
+    }
+
+    fn take(&mut self, unit: Unit) -> bool {
+        match unit {
+            Unit::Video(config) => {
+                let sealed = self.seal();
+                self.video = Some(Arc::clone(&config));
+                self.open.push(Unit::Video(config));
+                sealed
+            }
+            Unit::Audio(config) => {
+                self.audio = Some(Arc::clone(&config));
+                self.open.push(Unit::Audio(config));
+                false
+            }
+            Unit::Frame(frame) => self.push_frame(frame),
+            Unit::Data(values) => {
+                self.open.push_data(values);
+                false
+            }
+        }
+    }
+
+    /// A track has stopped: viewers that start from here on do not get its configuration.
+    fn stop(&mut self, kind: MediaKind) -> bool {
+        let sealed = self.seal();
+        match kind {
+            MediaKind::Video => self.video = None,
+            MediaKind::Audio => self.audio = None,
+        }
+        self.open = OpenChunk::after(self.video.clone(), self.audio.clone());
+        sealed
+    }
+
+    fn push_frame(&mut self, frame: Frame) -> bool {
+        let begins = frame.keyframe && (frame.kind == MediaKind::Video || self.video.is_none());
+        let mut sealed = false;
+        if begins && frame.kind == MediaKind::Video && self.open.has_frames() {
+            sealed = self.seal();
+        }
+        if begins {
+            self.open.begin();
+        }
+        let step_us = self.latest.map_or(0, |latest| frame.dts.since(latest));
+        let latest = self.latest.map_or(frame.dts, |latest| latest.max(frame.dts));
+        self.latest = Some(latest);
+        if !self.open.has_frames() {
+            self.opened = latest;
+        }
+        self.open.push(Unit::Frame(frame));
+        // Frames that come more rarely than chunks do not wait for each other.
+        if latest.since(self.opened).max(step_us) >= self.chunk_us {
+            sealed |= self.seal();
+        }
+        sealed
+    }
+
+    /// Ends the open chunk, if there is anything in it.
+    fn seal(&mut self) -> bool {
+        let Some(chunk) = self.open.seal(self.latest.unwrap_or_default()) else { return false };
+        self.bytes += chunk.bytes();
+        self.chunks.push_back(Arc::new(chunk));
+        self.open = OpenChunk::after(self.video.clone(), self.audio.clone());
+        self.evict();
+        true
+    }
+
+    /// Evicts chunks that no viewer starts from and few still need.
+    fn evict(&mut self) {
+        let Some(last) = self.chunks.back().map(|chunk| chunk.until()) else { return };
+        let kept_us = u64::try_from(KEPT_FOR.as_micros()).unwrap_or(u64::MAX);
+        loop {
+            let newer_start = self.chunks.iter().skip(1).any(|chunk| chunk.is_start());
+            let Some(oldest) = self.chunks.front() else { return };
+            // It lasts until the next one comes, which may take its time.
+            let old = self.chunks.get(1).is_some_and(|next| last.since(next.until()) > kept_us);
+            if !(newer_start && old) && self.bytes <= KEPT_BYTES_MAX {
+                return;
+            }
+            self.bytes = self.bytes.saturating_sub(oldest.bytes());
+            self.chunks.pop_front();
+            self.first += 1;
+        }
+    }
+
+    /// The next piece for a viewer.
+    pub fn read(&self, now: Instant, cursor: &mut Cursor) -> Read {
+        let (at, skipped) = match cursor.next {
+            Some(next) if next >= self.first => (Some(next), false),
+            // Late, or new.
+            late => (self.start_for(cursor), late.is_some()),
+        };
+        let Some(at) = at.filter(|at| *at < self.end()) else {
+            return if self.is_over(now) { Read::Ended } else { Read::Nothing };
+        };
+        let Some(chunk) = self.chunk(at) else { return Read::Nothing };
+        // A viewer that starts or skipped needs the configurations, as a separate chunk.
+        if cursor.next != Some(at) && cursor.knows != at {
+            *cursor = Cursor { next: Some(at), knows: at, ..*cursor };
+            if let Some(head) = chunk.head() {
+                return Read::Chunk { chunk: Arc::clone(head), skipped };
+            }
+        }
+        *cursor = Cursor { next: Some(at + 1), knows: at, ..*cursor };
+        Read::Chunk { chunk: Arc::clone(chunk), skipped }
+    }
+
+    /// A cursor that misses nothing from now on. It starts at the newest key frame, or at the start
+    /// of the stream if there is none yet.
+    #[must_use]
+    pub fn from_now(&self) -> Cursor {
+        Cursor { from: Some(self.newest_start().unwrap_or(self.unbroken)), ..Cursor::START }
+    }
+
+    /// How much of the stream has come since a chunk.
+    #[must_use]
+    pub fn since(&self, chunk: &Chunk) -> Duration {
+        Duration::from_micros(self.latest.unwrap_or_default().since(chunk.until()))
+    }
+
+    /// The chunk at which a new or lagging reader starts.
+    fn start_for(&self, cursor: &Cursor) -> Option<u64> {
+        let Some(from) = cursor.from else { return self.newest_start() };
+        // The stream itself begins with all that is needed, also where audio comes before the first
+        // key frame.
+        let begins = from.max(self.unbroken);
+        let is_whole = begins == self.unbroken && self.first <= begins && begins < self.end();
+        let is_start = |at: &u64| self.chunk(*at).is_some_and(|chunk| chunk.is_start());
+        let next = || (begins.max(self.first)..self.end()).find(is_start);
+        if is_whole { Some(begins) } else { next() }
+    }
+
+    fn chunk(&self, at: u64) -> Option<&Arc<Chunk>> {
+        self.chunks.get(usize::try_from(at.checked_sub(self.first)?).ok()?)
+    }
+
+    fn newest_start(&self) -> Option<u64> {
+        let from_end = self.chunks.iter().rev().position(|chunk| chunk.is_start())?;
+        let newest = self.first + (self.chunks.len() - 1 - from_end) as u64;
+        (newest >= self.unbroken).then_some(newest)
+    }
+
+    /// The index that the next chunk gets.
+    fn end(&self) -> u64 {
+        self.first + self.chunks.len() as u64
+    }
+
+    /// Lets viewers have all that has come.
+    fn finish(&mut self) {
+        self.ingest.finish();
+        self.take_ingested();
+        self.seal();
+    }
+
+    /// The push was interrupted.
+    pub fn on_interrupted(&mut self, now: Instant) {
+        self.finish();
+        self.unbroken = self.end();
+        if self.life == PublishState::Live {
+            self.life = PublishState::Interrupted { since: now };
+        }
+    }
+
+    /// The publisher said that this is the end.
+    pub fn on_ended(&mut self, now: Instant) {
+        self.finish();
+        self.life = PublishState::Ended { since: now };
+    }
+
+    /// Whether another publisher may take over: the current one is gone or silent.
+    #[must_use]
+    pub fn is_free(&self, now: Instant) -> bool {
+        self.life != PublishState::Live || now.since(self.heard_at) >= SILENT_FOR_MAX
+    }
+
+    /// Another publisher goes on. The timeline does too: as much of it passes as time did.
+    pub fn on_resumed(&mut self, now: Instant) {
+        let since = match self.life {
+            PublishState::Live => self.heard_at,
+            PublishState::Interrupted { since } | PublishState::Ended { since } => since,
+        };
+        self.finish();
+        self.unbroken = self.end();
+        // A frame's length at least, so that two frames never share a time.
+        let passed = now.since(since).max(FRAME);
+        let passed = u64::try_from(passed.as_micros()).unwrap_or(u64::MAX);
+        let latest = self.latest.unwrap_or_default();
+        self.ingest = Ingest::new(Time(latest.0.saturating_add(passed)));
+        (self.video, self.audio) = (None, None);
+        self.open = OpenChunk::default();
+        (self.life, self.heard_at) = (PublishState::Live, now);
+    }
+
+    /// Whether the stream has ended for viewers.
+    #[must_use]
+    pub fn is_over(&self, now: Instant) -> bool {
+        match self.life {
+            PublishState::Live => false,
+            PublishState::Interrupted { since } => now.since(since) >= BROKEN_FOR_MAX,
+            PublishState::Ended { .. } => true,
+        }
+    }
+
+    /// Whether the stream and the reservation of its name have expired.
+    #[must_use]
+    pub fn is_expired(&self, now: Instant) -> bool {
+        match self.life {
+            PublishState::Live => false,
+            PublishState::Interrupted { since } => now.since(since) >= RESERVED_FOR,
+            PublishState::Ended { since } => now.since(since) >= BROKEN_FOR_MAX,
+        }
+    }
+
+    /// Whether a publisher is active.
+    #[must_use]
+    pub fn is_live(&self) -> bool {
+        self.life == PublishState::Live
+    }
+
+    /// How the publisher says that video and audio are coded.
+    #[must_use]
+    pub const fn configs(&self) -> (Option<&Arc<VideoConfig>>, Option<&Arc<AudioConfig>>) {
+        self.ingest.configs()
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,363 @@
+//! Tests of the GOP cache.
+
+use std::{sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use proto::{media::MediaKind, time::Instant};
+
+use super::{
+    BROKEN_FOR_MAX, Chunk, Cursor, GopCache, KEPT_BYTES_MAX, PlayerAudio, RESERVED_FOR, Read,
+    SILENT_FOR_MAX, UnitReader,
+};
+use crate::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
+
+const BEGAN: Instant = Instant(1_000_000_000);
+
+fn log() -> GopCache {
+    let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
+    log.push(BEGAN, video_config(640));
+    log.push(BEGAN, audio_config());
+    log
+}
+
+fn video_config(width: u32) -> Unit {
+    let record = Bytes::from_static(&[1, 66, 0, 31, 255, 225, 0, 0, 1, 0, 0]);
+    Unit::Video(Arc::new(VideoConfig { codec: VideoCodec::H264, record, width, height: 360 }))
+}
+
+fn audio_config() -> Unit {
+    let record = Bytes::from_static(&[0x11, 0x90]);
+    let (rate_hz, channels) = (48_000, 2);
+    Unit::Audio(Arc::new(AudioConfig { codec: AudioCodec::Aac, record, rate_hz, channels }))
+}
+
+fn frame(kind: MediaKind, ms: u64, keyframe: bool, len: usize) -> Unit {
+    let at = Time::from_ms(ms);
+    Unit::Frame(Frame { kind, dts: at, pts: at, keyframe, data: vec![0; len].into() })
+}
+
+/// Frames every 40 ms, a key frame every second, with audio.
+fn run(log: &mut GopCache, from_ms: u64, until_ms: u64) {
+    for ms in (from_ms..until_ms).step_by(40) {
+        log.push(BEGAN, frame(MediaKind::Video, ms, ms % 1_000 == 0, 1_000));
+        log.push(BEGAN, frame(MediaKind::Audio, ms, true, 100));
+    }
+}
+
+/// Everything there is for a viewer, and whether something was skipped.
+fn read_all(log: &GopCache, cursor: &mut Cursor) -> (Vec<Arc<Chunk>>, bool) {
+    let (mut chunks, mut any) = (Vec::new(), false);
+    while let Read::Chunk { chunk, skipped } = log.read(BEGAN, cursor) {
+        chunks.push(chunk);
+        any |= skipped;
+    }
+    (chunks, any)
+}
+
+fn times(chunks: &[Arc<Chunk>]) -> Vec<u64> {
+    let frames = chunks.iter().flat_map(|chunk| chunk.units()).filter_map(|unit| match unit {
+        Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame.dts.as_ms()),
+        Unit::Frame(_) | Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => None,
+    });
+    frames.collect()
+}
+
+fn is_ended(read: &Read) -> bool {
+    matches!(read, Read::Ended)
+}
+
+#[test]
+fn a_viewer_begins_with_the_configuration_and_the_newest_key_frame() {
+    let mut log = log();
+    run(&mut log, 0, 2_600);
+    let (chunks, skipped) = read_all(&log, &mut Cursor::START.clone());
+    let head = chunks[0].units();
+    assert!(matches!(head, [Unit::Video(_), Unit::Audio(_)]), "{head:?}");
+    assert_eq!(times(&chunks)[..3], [2_000, 2_040, 2_080]);
+    assert!(!skipped);
+}
+
+#[test]
+fn a_viewer_that_keeps_up_sees_every_picture_once() {
+    let mut log = log();
+    let (mut cursor, mut seen) = (Cursor::START, Vec::new());
+    for second in 0..20 {
+        run(&mut log, second * 1_000, (second + 1) * 1_000);
+        let (chunks, skipped) = read_all(&log, &mut cursor);
+        assert!(!skipped);
+        seen.extend(times(&chunks));
+    }
+    let all: Vec<u64> = (0..20_000).step_by(40).collect();
+    assert_eq!(seen, all[..seen.len()]);
+    assert!(all.len() - seen.len() <= 3, "only what is still being filled may be missing");
+}
+
+#[test]
+fn a_viewer_that_is_late_goes_on_at_the_newest_key_frame() {
+    let mut log = log();
+    run(&mut log, 0, 1_000);
+    let mut cursor = Cursor::START;
+    read_all(&log, &mut cursor);
+    run(&mut log, 1_000, 20_400);
+    let (chunks, skipped) = read_all(&log, &mut cursor);
+    assert!(skipped);
+    assert!(matches!(chunks[0].units()[0], Unit::Video(_)));
+    assert_eq!(times(&chunks)[0], 20_000);
+}
+
+#[test]
+fn what_is_kept_is_bounded_even_without_key_frames() {
+    let mut log = log();
+    log.push(BEGAN, frame(MediaKind::Video, 0, true, 1_000));
+    for ms in (40..40_000).step_by(40) {
+        log.push(BEGAN, frame(MediaKind::Video, ms, false, 100_000));
+        assert!(log.bytes <= KEPT_BYTES_MAX + 300_000);
+    }
+    assert!(matches!(log.read(BEGAN, &mut Cursor::START.clone()), Read::Nothing));
+}
+
+#[test]
+fn sound_alone_can_be_begun_anywhere() {
+    let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
+    log.push(BEGAN, audio_config());
+    for ms in (0..1_000).step_by(20) {
+        log.push(BEGAN, frame(MediaKind::Audio, ms, true, 100));
+    }
+    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    assert!(matches!(chunks[0].units(), [Unit::Audio(_)]));
+    assert_eq!(chunks.len(), 2);
+}
+
+#[test]
+fn a_new_configuration_reaches_those_who_watch() {
+    let mut log = log();
+    run(&mut log, 0, 1_000);
+    let mut cursor = Cursor::START;
+    read_all(&log, &mut cursor);
+    log.push(BEGAN, video_config(1_280));
+    run(&mut log, 1_000, 1_200);
+    let (chunks, _) = read_all(&log, &mut cursor);
+    let units: Vec<&Unit> = chunks.iter().flat_map(|chunk| chunk.units()).collect();
+    let config = units.iter().position(|unit| **unit == video_config(1_280)).unwrap();
+    let first = units.iter().position(|u| **u == frame(MediaKind::Video, 1_000, true, 1_000));
+    assert_eq!(first, Some(config + 1));
+}
+
+#[test]
+fn the_timeline_goes_on_when_a_publisher_comes_back() {
+    let mut log = log();
+    run(&mut log, 50_000, 51_000);
+    let broken_at = BEGAN + Duration::from_secs(1);
+    log.on_interrupted(broken_at);
+    assert!(log.is_free(broken_at));
+    log.on_resumed(broken_at + Duration::from_secs(2));
+    log.push(BEGAN, video_config(640));
+    run(&mut log, 7_000, 7_400);
+    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    assert_eq!(times(&chunks)[0], 960 + 2_000);
+}
+
+#[test]
+fn who_comes_after_a_break_sees_nothing_from_before_it() {
+    let mut log = log();
+    run(&mut log, 0, 1_000);
+    let mut known = Cursor::START;
+    read_all(&log, &mut known);
+    log.on_interrupted(BEGAN);
+    read_all(&log, &mut known);
+    let mut new = Cursor::START;
+    assert!(matches!(log.read(BEGAN, &mut new), Read::Nothing));
+    log.on_resumed(BEGAN + Duration::from_secs(3));
+    log.push(BEGAN, audio_config());
+    assert!(matches!(log.read(BEGAN, &mut new), Read::Nothing));
+    log.push(BEGAN, video_config(640));
+    run(&mut log, 0, 400);
+    for cursor in [&mut known, &mut new] {
+        assert_eq!(times(&read_all(&log, cursor).0)[0], 960 + 3_000);
+    }
+}
+
+#[test]
+fn those_who_come_long_after_a_break_hear_that_it_has_ended() {
+    let mut log = log();
+    run(&mut log, 0, 1_000);
+    let mut cursor = Cursor::START;
+    read_all(&log, &mut cursor);
+    log.on_interrupted(BEGAN);
+    read_all(&log, &mut cursor);
+    let before = BEGAN + (BROKEN_FOR_MAX - Duration::from_millis(1));
+    assert!(matches!(log.read(before, &mut cursor), Read::Nothing));
+    assert!(is_ended(&log.read(BEGAN + BROKEN_FOR_MAX, &mut cursor)));
+    assert!(!log.is_expired(BEGAN + BROKEN_FOR_MAX));
+    assert!(log.is_expired(BEGAN + RESERVED_FOR));
+}
+
+#[test]
+fn a_publisher_that_says_good_bye_ends_the_live_at_once() {
+    let mut log = log();
+    run(&mut log, 0, 1_000);
+    let mut cursor = Cursor::START;
+    read_all(&log, &mut cursor);
+    log.on_ended(BEGAN);
+    read_all(&log, &mut cursor);
+    assert!(is_ended(&log.read(BEGAN, &mut cursor)));
+}
+
+#[test]
+fn a_silent_publisher_makes_way() {
+    let log = log();
+    assert!(!log.is_free(BEGAN + Duration::from_secs(1)));
+    assert!(log.is_free(BEGAN + SILENT_FOR_MAX));
+}
+
+#[test]
+fn who_begins_is_told_everything_at_once_even_if_sound_was_announced_long_before_the_picture() {
+    let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
+    log.push(BEGAN, audio_config());
+    log.push(BEGAN, video_config(640));
+    run(&mut log, 0, 400);
+    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    assert_eq!(chunks[0].units()[..2], [video_config(640), audio_config()]);
+}
+
+#[test]
+fn frames_are_written_in_the_way_of_their_codec() {
+    let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
+    let record = Bytes::from_static(&[1, 2, 3]);
+    let config = VideoConfig { codec: VideoCodec::Av1, record, width: 640, height: 360 };
+    log.push(BEGAN, Unit::Video(Arc::new(config)));
+    run(&mut log, 0, 2_400);
+    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let tag = &chunks[1].flv(PlayerAudio::Any)[..16];
+    // A key frame at 2000 ms, and the letters of Enhanced RTMP.
+    assert_eq!((tag[0], &tag[4..8], &tag[11..]), (9, &[0, 7, 0xD0, 0][..], &b"\x91av01"[..]));
+}
+
+#[test]
+fn old_players_are_spared_sound_that_they_do_not_know() {
+    let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
+    let Unit::Audio(aac) = audio_config() else { unreachable!() };
+    let opus = Unit::Audio(Arc::new(AudioConfig { codec: AudioCodec::Opus, ..(*aac).clone() }));
+    log.push(BEGAN, video_config(640));
+    log.push(BEGAN, opus);
+    run(&mut log, 0, 2_400);
+    log.push(BEGAN, audio_config());
+    run(&mut log, 2_400, 3_400);
+    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    for chunk in &chunks {
+        let has_opus = chunk
+            .flv(PlayerAudio::Any)
+            .windows(5)
+            .any(|tag| tag == b"\x91Opus" || tag == b"\x90Opus");
+        let lengths = [PlayerAudio::Any, PlayerAudio::Aac]
+            .map(|sound| (chunk.flv(sound).len(), chunk.rtmp(sound).len()));
+        assert_eq!(lengths[0] != lengths[1], has_opus, "{lengths:?}");
+    }
+    let known = |agent| PlayerAudio::from_user_agent(agent);
+    assert_eq!([known("Lavf/59.27.100"), known("VLC/3.0.24 LibVLC/3.0.24")], [PlayerAudio::Aac; 2]);
+    assert_eq!([known("Lavf/62.3.100"), known("Mozilla/5.0"), known("")], [PlayerAudio::Any; 3]);
+}
+
+fn ms_of(units: &[Unit]) -> Vec<u64> {
+    let frames = units.iter().filter_map(|unit| match unit {
+        Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame.dts.as_ms()),
+        Unit::Frame(_) | Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => None,
+    });
+    frames.collect()
+}
+
+#[test]
+fn who_follows_frame_by_frame_gets_each_at_once_and_none_twice() {
+    let mut log = log();
+    run(&mut log, 0, 1_400);
+    let mut tail = UnitReader::default();
+    let first = log.follow(BEGAN, &mut tail).unwrap().units;
+    assert_eq!(first[..2], [video_config(640), audio_config()]);
+    assert_eq!(ms_of(&first), (1_000..1_400).step_by(40).collect::<Vec<_>>());
+    for ms in (1_400..9_000).step_by(40) {
+        run(&mut log, ms, ms + 40);
+        let next = log.follow(BEGAN, &mut tail).unwrap().units;
+        assert_eq!((ms_of(&next), next.len()), (vec![ms], 2));
+    }
+    assert!(log.follow(BEGAN, &mut tail).unwrap().is_empty());
+    run(&mut log, 9_000, 20_400);
+    let late = log.follow(BEGAN, &mut tail).unwrap().units;
+    assert_eq!((&late[0], ms_of(&late)[0]), (&video_config(640), 20_000));
+    log.on_ended(BEGAN);
+    assert_eq!(log.follow(BEGAN, &mut tail), None);
+}
+
+#[test]
+fn opus_beside_a_stream_is_on_its_timeline_and_bounded() {
+    let mut log = log();
+    let opus = |ms| match frame(MediaKind::Audio, ms, true, 80) {
+        Unit::Frame(frame) => frame,
+        Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => unreachable!(),
+    };
+    log.push_opus(opus(7_000));
+    run(&mut log, 7_000, 7_400);
+    let mut tail = UnitReader::default();
+    assert!(log.follow(BEGAN, &mut tail).unwrap().opus.is_empty(), "there was no timeline yet");
+    for ms in (7_000..17_000).step_by(20) {
+        log.push_opus(opus(ms));
+    }
+    let heard = log.follow(BEGAN, &mut tail).unwrap().opus;
+    assert_eq!(heard.iter().map(|f| f.pts.as_ms()).max(), Some(9_980));
+    assert_eq!(heard.len(), 50);
+    log.push_opus(opus(17_000));
+    assert_eq!(log.follow(BEGAN, &mut tail).unwrap().opus.len(), 1);
+}
+
+#[test]
+fn what_an_encoder_says_between_frames_is_heard_in_its_place_and_bounded() {
+    let mut log = log();
+    log.push(BEGAN, Unit::Data(Bytes::from_static(b"too early")));
+    log.push(BEGAN, frame(MediaKind::Video, 0, true, 10));
+    for _ in 0..100 {
+        log.push(BEGAN, Unit::Data(vec![7; 1_000].into()));
+    }
+    run(&mut log, 40, 240);
+    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let units = || chunks.iter().flat_map(|chunk| chunk.units());
+    assert_eq!(units().filter(|unit| matches!(unit, Unit::Data(_))).count(), 65);
+    let place = units().position(|unit| matches!(unit, Unit::Data(_)));
+    let first = units().position(|unit| matches!(unit, Unit::Frame(_)));
+    assert_eq!(place, first.map(|at| at + 1));
+}
+
+#[test]
+fn a_recording_has_a_live_from_its_first_frame_on_and_what_runs_from_its_newest_key_frame_on() {
+    let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
+    let mut waited = log.from_now();
+    log.push(BEGAN, video_config(640));
+    log.push(BEGAN, audio_config());
+    // The microphone is the first, and the camera comes within the time that is waited for it.
+    for ms in (0..1_400).step_by(20) {
+        log.push(BEGAN, frame(MediaKind::Audio, ms, true, 100));
+    }
+    run(&mut log, 1_400, 3_400);
+    for cursor in [&mut waited, &mut Cursor::ALL.clone()] {
+        let (chunks, skipped) = read_all(&log, cursor);
+        let units = || chunks.iter().flat_map(|chunk| chunk.units());
+        assert!(!skipped && matches!(chunks[0].units()[..2], [Unit::Video(_), Unit::Audio(_)]));
+        assert!(units().any(|unit| *unit == frame(MediaKind::Audio, 0, true, 100)));
+        assert_eq!(times(&chunks)[0], 1_400);
+    }
+    assert_eq!(times(&read_all(&log, &mut log.from_now()).0)[0], 3_000);
+    run(&mut log, 3_400, 20_000);
+    assert_eq!(times(&read_all(&log, &mut Cursor::ALL.clone()).0)[0], 15_000);
+}
+
+#[test]
+fn frames_that_come_rarely_are_kept_until_somebody_had_them() {
+    let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
+    let mut cursor = log.from_now();
+    log.push(BEGAN, video_config(640));
+    let mut seen = Vec::new();
+    for second in (0..60).step_by(12) {
+        let now = BEGAN + Duration::from_secs(second);
+        log.push(now, frame(MediaKind::Video, second * 1_000, true, 1_000));
+        seen.extend(times(&read_all(&log, &mut cursor).0));
+    }
+    assert_eq!(seen, [0, 12_000, 24_000, 36_000, 48_000]);
+}

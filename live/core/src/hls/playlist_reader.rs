@@ -1,0 +1,54 @@
+//! Playlist reader for HLS pulls: finds new segments and paces their frames.
+
+use std::time::Duration;
+
+use proto::time::Instant;
+
+use super::MediaPlaylist;
+use crate::media::Time;
+
+/// It begins so many segments before the newest.
+const BEHIND: usize = 2;
+/// Most new segments at once. A reader that is further behind restarts near the live edge.
+const NEW_MAX: usize = 16;
+/// Initial buffering delay, which gives the next segment time to arrive. Frames may be this late
+/// without rebuffering.
+const AHEAD: Duration = Duration::from_secs(1);
+/// Nothing waits longer than this, or than two of the longest segments, whatever its time says.
+const WAIT_MAX: Duration = Duration::from_secs(10);
+
+/// The read position in a pulled HLS stream.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PlaylistReader {
+    /// The number of the next segment.
+    next: Option<u64>,
+    /// Pacing anchor: when a frame was forwarded, and its timestamp.
+    pace: Option<(Instant, Time)>,
+    /// The longest segment.
+    target: Duration,
+}
+
+impl PlaylistReader {
+    /// Takes a playlist, and returns which of its segments are new. Decreasing sequence numbers
+    /// mean that the server restarted.
+    pub fn take<'m>(&mut self, media: &'m MediaPlaylist) -> &'m [String] {
+        self.target = media.target;
+        let count = media.segments.len();
+        let end = media.first.saturating_add(count as u64);
+        let new = self.next.replace(end).and_then(|next| end.checked_sub(next));
+        let new = new.and_then(|new| usize::try_from(new).ok()).filter(|new| *new <= NEW_MAX);
+        let known = count.saturating_sub(new.unwrap_or(BEHIND));
+        media.segments.get(known..).unwrap_or_default()
+    }
+
+    /// When to forward a frame with this timestamp, for real-time pacing.
+    pub fn due(&mut self, now: Instant, time: Time) -> Instant {
+        let due = self.pace.map(|(at, first)| at + Duration::from_micros(time.since(first)));
+        let wait_max = WAIT_MAX.max(self.target * 2);
+        let is_near = |due: &Instant| now.since(*due) <= AHEAD && due.since(now) <= wait_max;
+        due.filter(is_near).unwrap_or_else(|| {
+            let (due, _) = *self.pace.insert((now + AHEAD, time));
+            due
+        })
+    }
+}

@@ -1,0 +1,142 @@
+//! HLS VOD playlists for recordings (RFC 8216): segments are byte ranges of the recorded files.
+
+use std::fmt::Write as _;
+
+use crate::{
+    media::Time,
+    mp4::{
+        AUDIO_TRACK, Index, VIDEO_TRACK,
+        read::{FileHeader, Moof},
+    },
+    utc::Utc,
+};
+
+/// What every playlist says is the longest segment, in seconds, as long as none is longer: it may
+/// not change while a file grows.
+const TARGET_S: u64 = 10;
+/// Longest playlist, in bytes: about half a day. Later media needs a later start time in the
+/// request.
+const PLAYLIST_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// Where decoding can begin in a file, which may still grow.
+#[derive(Clone, Debug)]
+pub struct VodSegmentIndex {
+    head: FileHeader,
+    /// When a segment begins, and at which byte.
+    begins: Vec<(Time, u64)>,
+    whole: u64,
+    ends: Time,
+}
+
+/// A file in a playlist.
+#[derive(Clone, Copy, Debug)]
+pub struct PlaylistFile<'a> {
+    /// Its address, as the playlist names it.
+    pub uri: &'a str,
+    /// What is in it.
+    pub chapters: &'a VodSegmentIndex,
+    /// Whether more comes.
+    pub grows: bool,
+}
+
+impl VodSegmentIndex {
+    /// A file of which only the head is known.
+    #[must_use]
+    pub const fn new(head: FileHeader) -> Self {
+        Self { whole: head.len, head, begins: Vec::new(), ends: Time(0) }
+    }
+
+    /// A finished file whose index begins at the byte `whole`: nothing between is read.
+    #[must_use]
+    pub fn indexed(head: FileHeader, index: &Index, whole: u64) -> Self {
+        let hz = head.hz(if head.has_video { VIDEO_TRACK } else { AUDIO_TRACK });
+        let places = index.entries().iter().filter(|(_, at)| *at < whole);
+        let begins = places.map(|(begins, at)| (Time::from_ticks(*begins, hz), *at)).collect();
+        let ends = Time::from_ms(head.lasts_ms.into());
+        Self { head, begins, whole, ends }
+    }
+
+    /// The next fragment, of `len` bytes.
+    pub fn fragment(&mut self, moof: &Moof, at: u64, len: u64) {
+        let leading = if self.head.has_video { VIDEO_TRACK } else { AUDIO_TRACK };
+        if let Some(begins) = moof.start(&self.head) {
+            self.begins.push((Time::from_ticks(begins, self.head.hz(leading)), at));
+        }
+        self.ends = self.ends.max(moof.ends(&self.head, leading).unwrap_or_default());
+        self.whole = at.saturating_add(len);
+    }
+
+    /// The head, and the byte behind the last whole fragment: what to go on with.
+    #[must_use]
+    pub const fn known(&self) -> (&FileHeader, u64) {
+        (&self.head, self.whole)
+    }
+
+    /// When something was recorded, in milliseconds since 1970.
+    const fn wall_ms(&self, at: Time) -> u64 {
+        self.head.made_s.saturating_mul(1_000).saturating_add(at.as_ms())
+    }
+
+    /// Begin, end and bytes of each segment. The last of a file that grows is not whole.
+    fn segments(&self, grows: bool) -> impl Iterator<Item = (Time, Time, u64, u64)> {
+        let last = (!grows).then_some((self.ends, self.whole));
+        let ends = self.begins.iter().copied().skip(1).chain(last);
+        self.begins
+            .iter()
+            .zip(ends)
+            .map(|((begins, at), (ends, end))| (*begins, ends, *at, end.saturating_sub(*at)))
+    }
+}
+
+/// The playlist of what was recorded between two moments, in milliseconds since 1970. `carried` is
+/// appended to all addresses. `None`: there is nothing.
+#[must_use]
+pub fn playlist(
+    files: &[PlaylistFile<'_>],
+    from_ms: u64,
+    until_ms: u64,
+    carried: &str,
+) -> Option<String> {
+    let (mut text, mut target_s) = (String::new(), TARGET_S);
+    let query = if carried.is_empty() { String::new() } else { format!("?{carried}") };
+    let mut is_first = true;
+    'files: for PlaylistFile { uri, chapters, grows } in files {
+        let mut is_begun = false;
+        for (begins, ends, at, len) in chapters.segments(*grows) {
+            if chapters.wall_ms(ends) <= from_ms || chapters.wall_ms(begins) >= until_ms {
+                continue;
+            }
+            if text.len() >= PLAYLIST_BYTES_MAX {
+                break 'files;
+            }
+            if !is_begun {
+                if !is_first {
+                    text.push_str("#EXT-X-DISCONTINUITY\n");
+                }
+                let head = chapters.head.len;
+                let _ = writeln!(text, "#EXT-X-MAP:URI=\"{uri}{query}\",BYTERANGE=\"{head}@0\"");
+                let date = Utc::from_unix_ms(chapters.wall_ms(begins));
+                let _ = writeln!(text, "#EXT-X-PROGRAM-DATE-TIME:{date}");
+                (is_begun, is_first) = (true, false);
+            }
+            let us = ends.since(begins);
+            target_s = target_s.max(us.div_ceil(1_000_000));
+            let (seconds, rest) = (us / 1_000_000, us % 1_000_000);
+            let _ = writeln!(
+                text,
+                "#EXTINF:{seconds}.{rest:06},\n#EXT-X-BYTERANGE:{len}@{at}\n{uri}{query}"
+            );
+        }
+    }
+    if is_first {
+        return None;
+    }
+    let ends_ms = |file: &PlaylistFile<'_>| file.chapters.wall_ms(file.chapters.ends);
+    let grows = text.len() < PLAYLIST_BYTES_MAX
+        && files.last().is_some_and(|file| file.grows && ends_ms(file) < until_ms);
+    let (kind, end) = if grows { ("EVENT", "") } else { ("VOD", "#EXT-X-ENDLIST\n") };
+    let head = format!(
+        "#EXTM3U\n#EXT-X-VERSION:7\n#EXT-X-TARGETDURATION:{target_s}\n#EXT-X-MEDIA-SEQUENCE:0\n#EXT-X-PLAYLIST-TYPE:{kind}\n#EXT-X-INDEPENDENT-SEGMENTS\n"
+    );
+    Some(head + &text + end)
+}

@@ -1,0 +1,237 @@
+//! URL signing (hotlink protection), referrer lists and IP address lists for push and play.
+//!
+//! The signature follows the industry convention `txSecret = md5(key + stream + txTime)`, `txTime`
+//! a Unix time in hexadecimal: `/live/show.flv?txSecret=..&txTime=..`. Every endpoint applies the
+//! same check.
+
+mod network;
+
+use std::{fmt::Write as _, net::IpAddr};
+
+use md5::{Digest as _, Md5};
+
+pub use self::network::{Network, NetworkError};
+
+/// Longest query that is looked at, in bytes.
+pub const QUERY_BYTES_MAX: usize = 4096;
+/// Longest name of a stream, in bytes.
+pub const NAME_BYTES_MAX: usize = 128;
+
+/// Digits of a time, good until 2106. The hashed text does not mark where the name ends: with more
+/// digits a URL for `film6` would be one for `film` that lasts for a thousand years.
+const TIME_DIGITS_MAX: usize = 8;
+
+/// The requested action on a stream.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Action {
+    /// Publish the stream.
+    Push,
+    /// Play the stream.
+    Play,
+}
+
+/// A request to publish or play, from any endpoint.
+#[derive(Clone, Copy, Debug)]
+pub struct AccessRequest<'a> {
+    /// The requested action.
+    pub action: Action,
+    /// The stream name.
+    pub stream: &'a str,
+    /// The raw query string.
+    pub query: &'a str,
+    /// The page that showed the player, from the HTTP `Referer` or RTMP's `pageUrl`.
+    pub referer: Option<&'a str>,
+    /// The client's address.
+    pub address: Option<IpAddr>,
+}
+
+/// The rules for one action.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AccessRules {
+    /// Signing keys: the main one and its successor or predecessor. Empty: all requests are
+    /// denied, unless `open`.
+    pub keys: Vec<String>,
+    /// Whether no signature is needed.
+    pub open: bool,
+    /// Hosts whose pages may show the stream, with `*.` for all below; empty: all, players without
+    /// a page too.
+    pub referers: Vec<String>,
+    /// Allowed client networks; empty: all.
+    pub addresses: Vec<Network>,
+    /// Denied client networks.
+    pub addresses_denied: Vec<Network>,
+}
+
+/// The rules of a node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StreamAccess {
+    /// Rules for publishers.
+    pub push: AccessRules,
+    /// Rules for viewers.
+    pub play: AccessRules,
+}
+
+/// Why access is denied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AccessDenied {
+    /// The name has characters that no stream has, or too many.
+    #[error("a stream's name has 1 to 128 letters, digits, _, - and .")]
+    Name,
+    /// No signature.
+    #[error("the URL is not signed: txSecret and txTime are missing")]
+    Unsigned,
+    /// The signature was not made with a key of this node for this stream and time.
+    #[error("the URL's signature is wrong")]
+    Forged,
+    /// The time in the signature has passed.
+    #[error("the signed URL has expired")]
+    Expired,
+    /// The referrer is not allowed.
+    #[error("referrer is not allowed")]
+    Referer,
+    /// The client address is not allowed.
+    #[error("client address is not allowed")]
+    Address,
+}
+
+impl StreamAccess {
+    /// Checks a request at a Unix time in seconds.
+    ///
+    /// # Errors
+    /// [`AccessDenied`] says which rule failed.
+    pub fn check(&self, visit: &AccessRequest<'_>, now_s: u64) -> Result<(), AccessDenied> {
+        if !is_name(visit.stream) {
+            return Err(AccessDenied::Name);
+        }
+        let rules = match visit.action {
+            Action::Push => &self.push,
+            Action::Play => &self.play,
+        };
+        rules.check_address(visit.address)?;
+        rules.check_referer(visit.referer)?;
+        rules.check_signature(visit.stream, visit.query, now_s)
+    }
+}
+
+impl AccessRules {
+    /// Whether the decision depends only on the URL, so that a cache may serve the response.
+    #[must_use]
+    pub const fn is_cacheable(&self) -> bool {
+        self.referers.is_empty() && self.addresses.is_empty() && self.addresses_denied.is_empty()
+    }
+
+    fn check_address(&self, address: Option<IpAddr>) -> Result<(), AccessDenied> {
+        let among = |list: &[Network]| {
+            address.is_some_and(|address| list.iter().any(|network| network.contains(address)))
+        };
+        if among(&self.addresses_denied) || !(self.addresses.is_empty() || among(&self.addresses)) {
+            return Err(AccessDenied::Address);
+        }
+        Ok(())
+    }
+
+    fn check_referer(&self, referer: Option<&str>) -> Result<(), AccessDenied> {
+        let host = referer.and_then(host_of);
+        let allowed = |pattern: &String| host.is_some_and(|host| matches_host(pattern, host));
+        if self.referers.is_empty() || self.referers.iter().any(allowed) {
+            return Ok(());
+        }
+        Err(AccessDenied::Referer)
+    }
+
+    fn check_signature(&self, stream: &str, query: &str, now_s: u64) -> Result<(), AccessDenied> {
+        let query = query.get(..query.len().min(QUERY_BYTES_MAX)).unwrap_or("");
+        // One of the field's guides writes `txSerect`, and URLs are made by it.
+        let secret = value(query, "txSecret").or_else(|| value(query, "txSerect"));
+        let (Some(secret), Some(time)) = (secret, value(query, "txTime")) else {
+            return if self.open { Ok(()) } else { Err(AccessDenied::Unsigned) };
+        };
+        let signed = |key: &String| equal(&digest(key, stream, time), secret);
+        if !self.keys.iter().any(signed) {
+            return if self.open && self.keys.is_empty() {
+                Ok(())
+            } else {
+                Err(AccessDenied::Forged)
+            };
+        }
+        // The digest is over the text as it was sent, so the time is read only after it.
+        match u64::from_str_radix(time, 16) {
+            _ if time.len() > TIME_DIGITS_MAX => Err(AccessDenied::Forged),
+            Ok(until_s) if until_s >= now_s => Ok(()),
+            Ok(_) => Err(AccessDenied::Expired),
+            Err(_) => Err(AccessDenied::Forged),
+        }
+    }
+}
+
+/// The query of a URL that is good for a stream until a Unix time in seconds.
+#[must_use]
+pub fn sign(key: &str, stream: &str, until_s: u64) -> String {
+    let time = format!("{until_s:X}");
+    format!("txSecret={}&txTime={time}", digest(key, stream, &time))
+}
+
+/// Whether a text can name a stream.
+#[must_use]
+pub fn is_name(text: &str) -> bool {
+    let allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.');
+    (1..=NAME_BYTES_MAX).contains(&text.len())
+        && text.bytes().all(allowed)
+        && !text.starts_with('.')
+}
+
+fn digest(key: &str, stream: &str, time: &str) -> String {
+    let mut sum = Md5::new();
+    sum.update(key);
+    sum.update(stream);
+    sum.update(time);
+    let mut text = String::with_capacity(32);
+    for byte in sum.finalize() {
+        // Writing to a string does not fail.
+        let _ = write!(text, "{byte:02x}");
+    }
+    text
+}
+
+/// Constant-time comparison.
+fn equal(ours: &str, theirs: &str) -> bool {
+    let differ = |(a, b): (u8, u8)| a ^ b.to_ascii_lowercase();
+    ours.len() == theirs.len()
+        && ours.bytes().zip(theirs.bytes()).map(differ).fold(0, |all, bits| all | bits) == 0
+}
+
+fn value<'a>(query: &'a str, name: &str) -> Option<&'a str> {
+    query
+        .split('&')
+        .filter_map(|pair| pair.split_once('='))
+        .find(|(key, _)| *key == name)
+        .map(|(_, v)| v)
+}
+
+/// The host of a URL, without user, port and brackets.
+fn host_of(url: &str) -> Option<&str> {
+    let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
+    let authority = rest.split(['/', '?', '#']).next()?;
+    let host = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
+    let host = match host.strip_prefix('[') {
+        Some(v6) => v6.split(']').next()?,
+        None => host.split(':').next()?,
+    };
+    (!host.is_empty()).then_some(host)
+}
+
+fn matches_host(pattern: &str, host: &str) -> bool {
+    match pattern.strip_prefix("*.") {
+        None => pattern.eq_ignore_ascii_case(host),
+        Some(domain) => {
+            let head = host.len().checked_sub(domain.len());
+            let tail = head.and_then(|at| host.split_at_checked(at));
+            tail.is_some_and(|(head, tail)| {
+                head.ends_with('.') && tail.eq_ignore_ascii_case(domain)
+            })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;
