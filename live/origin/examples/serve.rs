@@ -10,7 +10,7 @@ use live_core::{
     media::Unit,
     url_signing::{AccessRules, StreamAccess},
 };
-use live_origin::{Hls, Hub, doors, hls, hub};
+use live_origin::{Hls, StreamRegistry, hls, http, registry};
 use tokio::{net::TcpListener, time::Instant};
 
 #[tokio::main]
@@ -27,15 +27,15 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
     }
     let open = AccessRules { open: true, ..AccessRules::default() };
-    let gate = StreamAccess { push: open.clone(), play: open };
-    let hub = Hub::new(hub::Config { gate, ..hub::Config::default() });
+    let access = StreamAccess { push: open.clone(), play: open };
+    let hub = StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
     let hls = Hls::new(hub.clone(), hls::Config::default());
     tokio::spawn(publish(hub.clone(), units));
-    axum::serve(TcpListener::bind(address).await?, doors::router(hub, hls)).await?;
+    axum::serve(TcpListener::bind(address).await?, http::router(hub, hls)).await?;
     Ok(())
 }
 
-async fn publish(hub: Hub, units: Vec<Unit>) {
+async fn publish(hub: StreamRegistry, units: Vec<Unit>) {
     while let Ok(publisher) = hub.publish_as(&"show".into()) {
         let began = Instant::now();
         for unit in &units {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use proto::error::ErrorCode;
 use serde_json::json;
 
-use crate::hub::Refused;
+use crate::registry::StreamError;
 
 /// Why a request for a stream was not served.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -39,14 +39,14 @@ impl Error {
     }
 }
 
-impl From<Refused> for Error {
-    fn from(refused: Refused) -> Self {
+impl From<StreamError> for Error {
+    fn from(refused: StreamError) -> Self {
         let (status, code) = match refused {
-            Refused::Denied(_) => (StatusCode::FORBIDDEN, ErrorCode::StreamDenied),
-            Refused::Busy => (StatusCode::CONFLICT, ErrorCode::StreamBusy),
-            Refused::NotFound => (StatusCode::NOT_FOUND, ErrorCode::StreamNotFound),
-            Refused::Ended => (StatusCode::GONE, ErrorCode::StreamEnded),
-            Refused::Full => (StatusCode::SERVICE_UNAVAILABLE, ErrorCode::NodeOverloaded),
+            StreamError::Denied(_) => (StatusCode::FORBIDDEN, ErrorCode::StreamDenied),
+            StreamError::Busy => (StatusCode::CONFLICT, ErrorCode::StreamBusy),
+            StreamError::NotFound => (StatusCode::NOT_FOUND, ErrorCode::StreamNotFound),
+            StreamError::Ended => (StatusCode::GONE, ErrorCode::StreamEnded),
+            StreamError::Full => (StatusCode::SERVICE_UNAVAILABLE, ErrorCode::NodeOverloaded),
         };
         Self::new(status, code, refused.to_string())
     }

@@ -10,17 +10,17 @@
 //! [`error`] HTTP errors.
 
 pub mod clock;
-mod dial;
-pub mod doors;
+mod connect;
 pub mod error;
 mod flv;
 pub mod hls;
-pub mod hub;
+pub mod http;
 pub mod record;
+pub mod registry;
 pub mod rtmp;
 pub mod rtsp;
 
-pub use dial::Dialer;
+pub use connect::Dialer;
 pub use error::Error;
 pub use hls::Hls;
-pub use hub::Hub;
+pub use registry::StreamRegistry;

@@ -11,7 +11,7 @@ mod tests;
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use live_origin::Hub;
+use live_origin::StreamRegistry;
 use proto::{
     id::{IngressId, StreamName},
     ingress::StreamKey,
@@ -33,7 +33,7 @@ const ASKS_MAX: usize = 1_024;
 
 /// State shared by all ingress workers.
 struct Shared {
-    hub: Hub,
+    hub: StreamRegistry,
     recoders: Recoders,
     shards: Vec<ShardHandle>,
     asks: mpsc::Sender<Bring>,
@@ -48,7 +48,7 @@ struct Berth {
 }
 
 /// Starts the ingress service and returns the control loop's ends of the queues.
-pub(crate) fn start(hub: Hub, recoders: Recoders, shards: &[ShardHandle]) -> Bringing {
+pub(crate) fn start(hub: StreamRegistry, recoders: Recoders, shards: &[ShardHandle]) -> Bringing {
     let (plans_out, plans) = watch::channel(Plans::new());
     let (asks_out, asks) = mpsc::channel(ASKS_MAX);
     let shared = Shared { hub, recoders, shards: shards.to_vec(), asks: asks_out };

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use gateway::node::{Joined, Leave, Message, SessionEvent};
 use live_core::media::{Frame, Time, Unit, VideoCodec, VideoConfig};
 use live_origin::{
-    Hub,
-    hub::{self, Publisher},
+    StreamRegistry,
+    registry::{self, Publisher},
 };
 use proto::{
     id::ParticipantSid,
@@ -28,13 +28,13 @@ use crate::{
 const WITHIN: Duration = Duration::from_secs(20);
 
 struct House {
-    hub: Hub,
+    hub: StreamRegistry,
     bringing: Bringing,
 }
 
 impl House {
     fn new() -> Self {
-        let hub = Hub::new(hub::Config::default());
+        let hub = StreamRegistry::new(registry::Config::default());
         let bringing = start(hub.clone(), Recoders::new(None), &[]);
         Self { hub, bringing }
     }

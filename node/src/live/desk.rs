@@ -12,7 +12,7 @@ use std::{
 };
 
 use live_core::record::{Rules, Template};
-use live_origin::record::{Recording, Recordings, Wanted};
+use live_origin::record::{Recording, RecordingOptions, Recordings};
 use proto::{egress::recording::is_pattern, id::StreamName};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
@@ -77,17 +77,17 @@ impl Wish {
         self.screenshots.is_some()
     }
 
-    fn wanted(self) -> Wanted {
+    fn wanted(self) -> RecordingOptions {
         let usual = Rules::default();
         let minutes = self.file_minutes.map(|minutes| u64::from(minutes.clamp(1, 1_440)) * 60);
         let file_for = minutes.map_or(usual.file_for, Duration::from_secs);
-        Wanted {
+        RecordingOptions {
             rules: Some(Rules { sound_only: self.audio_only, file_for, ..usual }),
             // Without a pattern of its own, that of the node is taken.
             template: Template::parse(&self.names).ok(),
             input_name: self.input_name,
             rand: drawn(),
-            ..Wanted::default()
+            ..RecordingOptions::default()
         }
     }
 }

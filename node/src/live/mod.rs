@@ -25,8 +25,9 @@ use live_core::{
     url_signing::{AccessRules, Network, StreamAccess},
 };
 use live_origin::{
-    Hls, Hub, doors, hls, hub,
-    record::{self, Keep, Recordings},
+    Hls, StreamRegistry, hls, http,
+    record::{self, FileRetention, Recordings},
+    registry,
 };
 use serde::{Deserialize, Serialize};
 use tokio::{net::TcpListener, sync::mpsc};
@@ -93,7 +94,7 @@ pub(crate) struct Told {
 
 /// The streams of this node, and what records them.
 pub(crate) struct Origin {
-    pub(crate) hub: Hub,
+    pub(crate) hub: StreamRegistry,
     pub(crate) recordings: Recordings,
     pub(crate) pulls: Pulls,
     place: Place,
@@ -108,11 +109,11 @@ impl Origin {
     /// # Errors
     /// The folder of recordings cannot be used, or names cannot be like that.
     pub(crate) async fn start(config: &Config, log: &ClusterHandle) -> anyhow::Result<Self> {
-        let gate = StreamAccess {
+        let access = StreamAccess {
             push: rules(config, &config.live.push, "push"),
             play: rules(config, &config.live.play, "play"),
         };
-        let hub = Hub::new(hub::Config { gate, ..hub::Config::default() });
+        let hub = StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
         elsewhere::start(log, &hub);
         let folder = match config.live.recordings.as_os_str() {
             none if none.is_empty() => config.data.join("recordings"),
@@ -126,11 +127,11 @@ impl Origin {
         let (events_out, events) = mpsc::channel(EVENTS_MAX);
         let store = Some(&config.live.store).filter(|store| !store.bucket.is_empty()).cloned();
         let days = |days: u32| Duration::from_hours(24) * days;
-        let keep = Keep {
+        let retention = FileRetention {
             recordings: days(config.live.recordings_days),
             screenshots: days(config.live.screenshots_days),
         };
-        let kept = record::Config { template, store, keep, ..usual };
+        let kept = record::Config { template, store, retention, ..usual };
         let recordings = Recordings::open(hub.clone(), kept, events_out)
             .await
             .with_context(|| format!("opening the recordings in {}", folder.display()))?;
@@ -161,7 +162,7 @@ impl Origin {
         let desk = desk.context("reading recording.json")?;
         let keys: Keys = config.keys.clone().into_iter().collect();
         let hls = Hls::new(hub.clone(), window(&config.live));
-        let watched = doors::router(hub, hls.clone()).merge(recordings.shifted());
+        let watched = http::router(hub, hls.clone()).merge(recordings.time_shift_router());
         let asked = recording::router(&recordings, desk, keys.clone());
         Ok((watched.merge(asked).merge(pull::router(pulls, keys)), files(hls)))
     }
@@ -180,10 +181,10 @@ fn window(live: &Live) -> hls::Config {
 
 /// Frequently requested HLS files, for the gateway's fast path.
 fn files(hls: Hls) -> Files {
-    Files::new(hls::BELOW, move |request| {
+    Files::new(hls::PATH_PREFIX, move |request| {
         let hls = hls.clone();
         async move {
-            let hls::Answered { response, file } = hls.answer(request).await?;
+            let hls::HlsResponse { response, file } = hls.answer(request).await?;
             Some(Answer { response, file })
         }
     })

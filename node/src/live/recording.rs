@@ -18,7 +18,7 @@ use gateway::{
     webhook::{Recorded, WebhookKind},
 };
 use live_core::url_signing::is_name;
-use live_origin::record::{Event, Listed, Recordings, Subject};
+use live_origin::record::{Event, RecordingFile, RecordingSource, Recordings};
 use proto::{
     egress::File,
     error::{ErrorCode, Retry},
@@ -136,7 +136,7 @@ pub(super) async fn report(
                 let location = location(&place, &file);
                 (WebhookKind::RecordingFinished, recorded(subject, file, location))
             }
-            Event::Shot { subject, file } => {
+            Event::Screenshot { subject, file } => {
                 let location = location(&place, &file);
                 (WebhookKind::ScreenshotTaken, recorded(subject, file, location))
             }
@@ -146,7 +146,7 @@ pub(super) async fn report(
             Event::Failed { subject, reason, full } => {
                 tracing::error!(?subject, reason, full, "recording paused: disk not writable");
                 let fault = if full { "the disk is full".to_owned() } else { reason };
-                let recorded = recorded(subject, Listed::default(), String::new());
+                let recorded = recorded(subject, RecordingFile::default(), String::new());
                 let began_at = log_time();
                 let failed = Recorded { fault: Some(fault), began_at, ..recorded };
                 (WebhookKind::RecordingFailed, failed)
@@ -157,7 +157,7 @@ pub(super) async fn report(
 }
 
 /// Where a file is that is on this node.
-fn location(place: &Place, file: &Listed) -> String {
+fn location(place: &Place, file: &RecordingFile) -> String {
     place.of(&format!("/v1/recordings/{}", file.name))
 }
 
@@ -174,19 +174,19 @@ fn of_mix(event: &Event, place: &Place, has_store: bool) -> Option<Ask> {
             return Some(Ask::Filed { mix: subject.mix.clone()?, shots: *shots });
         }
         Event::FileOpened { .. }
-        | Event::Shot { .. }
+        | Event::Screenshot { .. }
         | Event::Stored { .. }
         | Event::Failed { .. } => return None,
     };
-    let Listed { name, bytes, began_s, lasts_ms: duration_ms } = file.clone();
+    let RecordingFile { name, bytes, began_s, lasts_ms: duration_ms } = file.clone();
     let began_at = LogTime(began_s.saturating_mul(1_000));
     let file = Box::new(File { name, bytes, began_at, duration_ms, location, is_uploading });
     Some(Ask::File { mix: subject.mix.clone()?, was: was.clone(), file })
 }
 
-fn recorded(subject: Subject, file: Listed, location: String) -> Recorded {
-    let Subject { stream, mix, room } = subject;
-    let Listed { name, bytes, began_s, lasts_ms } = file;
+fn recorded(subject: RecordingSource, file: RecordingFile, location: String) -> Recorded {
+    let RecordingSource { stream, mix, room } = subject;
+    let RecordingFile { name, bytes, began_s, lasts_ms } = file;
     let began_at = LogTime(began_s.saturating_mul(1_000));
     Recorded { stream, mix, room, name, bytes, began_at, lasts_ms, location, fault: None }
 }

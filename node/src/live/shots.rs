@@ -15,8 +15,8 @@ use live_core::{
     worker_protocol::{self, FromMixer},
 };
 use live_origin::{
-    Hub,
-    record::{Recordings, Subject},
+    StreamRegistry,
+    record::{RecordingSource, Recordings},
 };
 use proto::{id::StreamName, media::MediaKind};
 use tokio::{
@@ -38,7 +38,7 @@ const MADE_WITHIN: Duration = Duration::from_secs(10);
 /// Takes thumbnails of streams. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(super) struct Studio {
-    hub: Hub,
+    hub: StreamRegistry,
     recordings: Recordings,
     /// The program that decodes, if there is one.
     worker: Option<Arc<Path>>,
@@ -56,7 +56,11 @@ impl Drop for Shooting {
 }
 
 impl Studio {
-    pub(super) fn new(hub: Hub, recordings: Recordings, worker: Option<PathBuf>) -> Self {
+    pub(super) fn new(
+        hub: StreamRegistry,
+        recordings: Recordings,
+        worker: Option<PathBuf>,
+    ) -> Self {
         let (worker, turns) = (worker.map(Arc::from), Arc::new(Semaphore::new(MADE_MAX)));
         Self { hub, recordings, worker, turns }
     }
@@ -69,14 +73,15 @@ impl Studio {
     /// Starts taking thumbnails at an interval.
     pub(super) fn shoot(&self, stream: &StreamName, every: Duration) -> Option<Shooting> {
         let (studio, worker) = (self.clone(), self.worker.clone()?);
-        let subject = Subject { stream: Some(stream.clone()), ..Subject::default() };
+        let subject =
+            RecordingSource { stream: Some(stream.clone()), ..RecordingSource::default() };
         let mut turns = interval(every);
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
         Some(Shooting(tokio::spawn(async move {
             loop {
                 turns.tick().await;
                 match studio.take(&worker, &subject).await {
-                    Ok(Some(jpeg)) => studio.recordings.shoot(subject.clone(), jpeg),
+                    Ok(Some(jpeg)) => studio.recordings.save_screenshot(subject.clone(), jpeg),
                     Ok(None) => {}
                     Err(error) => {
                         metrics::counter!("stoa_live_screenshot_failures_total").increment(1);
@@ -88,7 +93,7 @@ impl Studio {
     }
 
     /// What a stream shows now, as JPEG; `None`: nothing.
-    async fn take(&self, worker: &Path, subject: &Subject) -> io::Result<Option<Bytes>> {
+    async fn take(&self, worker: &Path, subject: &RecordingSource) -> io::Result<Option<Bytes>> {
         let Some(stream) = &subject.stream else { return Ok(None) };
         let Ok(Some(picture)) = timeout(SEEN_WITHIN, newest(&self.hub, stream)).await else {
             return Ok(None);
@@ -99,7 +104,7 @@ impl Studio {
 }
 
 /// A stream's video configuration and its newest key frame; `None`: it is not live.
-async fn newest(hub: &Hub, stream: &StreamName) -> Option<[Unit; 2]> {
+async fn newest(hub: &StreamRegistry, stream: &StreamName) -> Option<[Unit; 2]> {
     let mut viewer = hub.read_as(stream).ok()?;
     let mut config = None;
     loop {

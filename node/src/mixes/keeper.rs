@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use live_core::worker_protocol::FromMixer;
-use live_origin::hub::{Publisher, Refused};
+use live_origin::registry::{Publisher, StreamError};
 use proto::{
     egress::{Egress, EgressLease, EgressSpec, command::EgressHealth},
     id::EgressId,
@@ -125,7 +125,7 @@ impl Keeper {
         loop {
             match self.shared.hub.publish_as(&mix.stream) {
                 Ok(publisher) => return Some(publisher),
-                Err(Refused::Busy) => {}
+                Err(StreamError::Busy) => {}
                 Err(refused) => {
                     tracing::warn!(mix = %self.id, %refused, "egress could not publish its stream")
                 }

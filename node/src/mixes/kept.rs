@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use live_core::record::{Rules, Template};
-use live_origin::record::{Recording, Recordings, Subject, Wanted};
+use live_origin::record::{Recording, RecordingOptions, RecordingSource, Recordings};
 use proto::egress::{Egress, Recording as Wish, Thumbnails};
 
 use crate::{clock::log_time, live::desk::drawn};
@@ -11,7 +11,7 @@ use crate::{clock::log_time, live::desk::drawn};
 /// The recording of an egress.
 pub(super) struct Kept {
     recordings: Recordings,
-    subject: Subject,
+    subject: RecordingSource,
     /// The settings and the running recording, which ends on drop.
     running: Option<(Wish, Recording)>,
     shots: Thumbnails,
@@ -20,7 +20,7 @@ pub(super) struct Kept {
 impl Kept {
     pub(super) fn new(recordings: Recordings, mix: &Egress) -> Self {
         let (id, room, stream) = (mix.id.clone(), mix.room.clone(), mix.stream.clone());
-        let subject = Subject { stream: Some(stream), mix: Some(id), room: Some(room) };
+        let subject = RecordingSource { stream: Some(stream), mix: Some(id), room: Some(room) };
         Self { recordings, subject, running: None, shots: Thumbnails::default() }
     }
 
@@ -40,7 +40,7 @@ impl Kept {
     pub(super) fn shoot(&mut self, jpeg: Bytes) {
         let now = log_time();
         self.shots = self.shots.and(Thumbnails { count: 1, first_at: now, last_at: now });
-        self.recordings.shoot(self.subject.clone(), jpeg);
+        self.recordings.save_screenshot(self.subject.clone(), jpeg);
     }
 
     /// Finishes the file, and says that there will be no other.
@@ -52,12 +52,12 @@ impl Kept {
     }
 }
 
-fn wanted(mix: &Egress, wish: &Wish) -> Wanted {
+fn wanted(mix: &Egress, wish: &Wish) -> RecordingOptions {
     let Wish { sound_only, file_for, input_name, names } = wish;
     let rules = Rules { sound_only: *sound_only, file_for: *file_for, ..Rules::default() };
     let room = mix.room.as_str();
-    Wanted {
-        mix: Some((mix.id.clone(), mix.room.clone())),
+    RecordingOptions {
+        egress: Some((mix.id.clone(), mix.room.clone())),
         rules: Some(rules),
         // Without a pattern of its own, that of the node is taken.
         template: Template::parse(names).ok(),

@@ -27,7 +27,7 @@ use std::{
     },
 };
 
-use live_origin::{Dialer, Hub, record::Recordings, rtmp::Pusher};
+use live_origin::{Dialer, StreamRegistry, record::Recordings, rtmp::Pusher};
 use proto::{egress::Egress, id::EgressId};
 use sfu_shard::api::TapId;
 use tokio::{
@@ -51,7 +51,7 @@ pub(super) struct Shared {
     /// The folder of egress images.
     images: PathBuf,
     /// Where streams go.
-    hub: Hub,
+    hub: StreamRegistry,
     /// Records them.
     recordings: Recordings,
     /// Sends them on; `None`: the system's certificates cannot be read.
@@ -81,7 +81,7 @@ pub(crate) fn worker(configured: &Path) -> Option<PathBuf> {
 pub(crate) fn start(
     worker: Option<PathBuf>,
     images: PathBuf,
-    hub: Hub,
+    hub: StreamRegistry,
     recordings: Recordings,
 ) -> (Mixing, mpsc::Sender<Ask>) {
     let (held_out, held) = watch::channel(Held::new());

@@ -7,7 +7,7 @@ use gateway::{
     node::{Refusal, ViewerMessage},
 };
 use live_core::url_signing::{AccessRequest, Action};
-use live_origin::{Hub, hub::Info};
+use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
 use tokio::sync::mpsc;
 
@@ -22,7 +22,7 @@ const WATCHED_FOR_S: u64 = 86_400;
 /// The stream registry, as the gateway sees it.
 #[derive(Debug)]
 pub(crate) struct Streams {
-    hub: Hub,
+    hub: StreamRegistry,
     whep: Whep,
     pulls: Pulls,
     /// This node.
@@ -52,12 +52,12 @@ impl Origin for Streams {
     }
 
     fn streams(&self) -> Vec<Stream> {
-        let elsewhere = self.hub.elsewhere().into_iter();
+        let elsewhere = self.hub.remote_streams().into_iter();
         let there = |(name, node): (StreamName, NodeId)| {
             (name.clone(), Stream { live: true, node, ..self.idle(&name) })
         };
         let mut streams: BTreeMap<StreamName, Stream> = elsewhere.map(there).collect();
-        for Info { name, live, copied, viewers, faults, .. } in self.hub.list() {
+        for StreamInfo { name, live, copied, viewers, faults, .. } in self.hub.list() {
             match streams.get_mut(&name) {
                 Some(stream) if copied || !live => {
                     (stream.viewers, stream.faults) = (viewers, faults);

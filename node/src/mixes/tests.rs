@@ -8,8 +8,9 @@ use live_core::{
     worker_protocol::{self, FromMixer, ToMixer, TrackInfo},
 };
 use live_origin::{
-    Hub, hub,
+    StreamRegistry,
     record::{self, Recordings},
+    registry,
 };
 use proto::{
     egress::{
@@ -48,7 +49,7 @@ fn sound() -> Vec<u8> {
 
 struct House {
     folder: TempDir,
-    hub: Hub,
+    hub: StreamRegistry,
     mixing: Mixing,
     recorded: mpsc::Receiver<record::Event>,
 }
@@ -64,7 +65,7 @@ impl House {
         let text = format!("#!/bin/sh\nexec 3>&1\ncd {}\n{script}\n", folder.path().display());
         fs::write(&worker, text).unwrap();
         fs::set_permissions(&worker, fs::Permissions::from_mode(0o755)).unwrap();
-        let hub = Hub::new(hub::Config::default());
+        let hub = StreamRegistry::new(registry::Config::default());
         let (events, recorded) = mpsc::channel(16);
         let config = record::Config::new(folder.path().join("recordings"));
         let recordings = Recordings::open(hub.clone(), config, events).await.unwrap();
@@ -234,7 +235,8 @@ async fn a_mixer_that_never_runs_is_given_up() {
 #[tokio::test]
 async fn without_a_program_that_mixes_nothing_is_possible() {
     let (events, _recorded) = mpsc::channel(1);
-    let (hub, folder) = (Hub::new(hub::Config::default()), tempfile::tempdir().unwrap());
+    let (hub, folder) =
+        (StreamRegistry::new(registry::Config::default()), tempfile::tempdir().unwrap());
     let config = record::Config::new(folder.path().to_owned());
     let recordings = Recordings::open(hub.clone(), config, events).await.unwrap();
     assert!(!start(None, PathBuf::new(), hub, recordings).0.is_possible);

@@ -21,7 +21,7 @@ use live_core::{
     rtp::{PacketizedPayload, Packetizer},
     worker_protocol::FromMixer,
 };
-use live_origin::hub::Follower;
+use live_origin::registry::FrameReader;
 use proto::{
     id::{StreamName, TrackKey},
     ingress::IngressFault,
@@ -135,7 +135,7 @@ impl Packets {
 
     /// Waits for what is new, with the stream's audio as Opus where that can be had; `None`: the
     /// stream has ended. Cancel safe.
-    pub(crate) async fn next(&mut self, follower: &mut Follower) -> Option<NewUnits> {
+    pub(crate) async fn next(&mut self, follower: &mut FrameReader) -> Option<NewUnits> {
         let mut fresh = tokio::select! {
             fresh = follower.next() => fresh?,
             made = next_of(&mut self.recoder) => {

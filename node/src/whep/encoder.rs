@@ -7,7 +7,7 @@ use live_core::{
     media::Unit,
     rtp::{Receiver, ReceiverEvent, SenderClocks, opus_config},
 };
-use live_origin::{clock::Clock, hub::Publisher};
+use live_origin::{clock::Clock, registry::Publisher};
 use proto::{
     error::Retry,
     id::{PeerId, ShardId, TrackKey},
@@ -153,7 +153,7 @@ impl Encoder {
         let request = self.request;
         if !self.shared.tell(self.shard, Command::Offer { peer, request, sdp, codecs: Vec::new() })
         {
-            self.answer(request, Err(refusal_of(live_origin::hub::Refused::Full)));
+            self.answer(request, Err(refusal_of(live_origin::registry::StreamError::Full)));
         }
     }
 

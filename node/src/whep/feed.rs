@@ -3,7 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use live_origin::hub::Follower;
+use live_origin::registry::FrameReader;
 use proto::{
     id::{ShardId, StreamName, TrackKey},
     media::{MediaKind, Source},
@@ -72,7 +72,7 @@ impl Pump {
     }
 
     /// Runs until the stream ends, or has had no viewers for a while.
-    pub(super) async fn run(mut self, mut follower: Follower) {
+    pub(super) async fn run(mut self, mut follower: FrameReader) {
         let (feed, shared) = (Arc::clone(&self.feed), Arc::clone(&self.shared));
         for track in [&feed.pictures, &feed.sound] {
             shared.tell(

@@ -24,7 +24,7 @@ use std::{
 
 use gateway::node::{Refusal, ViewerMessage};
 use live_core::url_signing::AccessRequest;
-use live_origin::{Hub, hub::Refused};
+use live_origin::{StreamRegistry, registry::StreamError};
 use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId, StreamName},
@@ -56,7 +56,7 @@ const FULL_RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
 pub(crate) struct Whep(Arc<Shared>);
 
 struct Shared {
-    hub: Hub,
+    hub: StreamRegistry,
     shards: Vec<ShardHandle>,
     next: AtomicU64,
     viewers: Mutex<BTreeMap<PeerId, mpsc::Sender<Event>>>,
@@ -67,7 +67,7 @@ struct Shared {
 impl Whep {
     /// Takes its part out of what the media threads say, and returns the rest.
     pub(crate) fn start(
-        hub: Hub,
+        hub: StreamRegistry,
         recoders: Recoders,
         shards: &[ShardHandle],
         events: Events,
@@ -159,7 +159,7 @@ impl Shared {
     fn join(
         self: &Arc<Self>,
         stream: &StreamName,
-    ) -> Result<(Arc<Feed>, watch::Receiver<State>), Refused> {
+    ) -> Result<(Arc<Feed>, watch::Receiver<State>), StreamError> {
         let mut feeds = lock(&self.feeds);
         if let Some(feed) = feeds.get(stream) {
             return Ok((Arc::clone(feed), feed.state.subscribe()));
@@ -222,13 +222,13 @@ async fn sort(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Event)
     }
 }
 
-fn refusal_of(refused: Refused) -> Refusal {
+fn refusal_of(refused: StreamError) -> Refusal {
     let (code, retry) = match refused {
-        Refused::Denied(_) => (ErrorCode::StreamDenied, Retry::Never),
-        Refused::Busy => (ErrorCode::StreamBusy, Retry::Never),
-        Refused::NotFound => (ErrorCode::StreamNotFound, Retry::Never),
-        Refused::Ended => (ErrorCode::StreamEnded, Retry::Never),
-        Refused::Full => (ErrorCode::NodeOverloaded, Retry::After(FULL_RETRY_AFTER)),
+        StreamError::Denied(_) => (ErrorCode::StreamDenied, Retry::Never),
+        StreamError::Busy => (ErrorCode::StreamBusy, Retry::Never),
+        StreamError::NotFound => (ErrorCode::StreamNotFound, Retry::Never),
+        StreamError::Ended => (ErrorCode::StreamEnded, Retry::Never),
+        StreamError::Full => (ErrorCode::NodeOverloaded, Retry::After(FULL_RETRY_AFTER)),
     };
     Refusal { code, message: refused.to_string(), retry }
 }

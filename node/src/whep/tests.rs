@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use gateway::node::ViewerMessage;
 use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
-use live_origin::{Hub, hub};
+use live_origin::{StreamRegistry, registry};
 use proto::{
     error::ErrorCode,
     id::{PeerId, ShardId, TrackKey},
@@ -35,7 +35,7 @@ fn picture(dts: u64, pts: u64) -> Unit {
 }
 
 struct World {
-    hub: Hub,
+    hub: StreamRegistry,
     whep: Whep,
     shards: Vec<sfu_shard::ShardHandle>,
     /// Events passed on to the control loop.
@@ -45,7 +45,7 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        let hub = Hub::new(hub::Config::default());
+        let hub = StreamRegistry::new(registry::Config::default());
         let config = ShardConfig {
             shard: ShardId(0),
             shards: 1,

@@ -123,7 +123,7 @@ impl Viewer {
         let (peer, request) = (self.peer, self.request);
         if !self.shared.tell(self.shard, Command::Offer { peer, request, sdp, codecs: Vec::new() })
         {
-            self.answer(request, Err(refusal_of(live_origin::hub::Refused::Full)));
+            self.answer(request, Err(refusal_of(live_origin::registry::StreamError::Full)));
         }
     }
 
@@ -141,7 +141,7 @@ impl Viewer {
             State::Starting => {
                 return Err(unfit("the stream has no playable media yet"));
             }
-            State::Over => return Err(refusal_of(live_origin::hub::Refused::Ended)),
+            State::Over => return Err(refusal_of(live_origin::registry::StreamError::Ended)),
         };
         let (peer, home) = (self.peer, self.feed.home);
         let config = PeerConfig { mode: PeerMode::Single, codecs: CODECS.to_vec(), data: false };

@@ -20,20 +20,20 @@ use live_core::{
 };
 use tokio::time::timeout;
 
-use crate::{Error, Hub, doors::Asked, hub::Viewer};
+use crate::{Error, StreamRegistry, http::StreamRequest, registry::Viewer};
 
 /// A viewer that takes nothing for this long has gone.
-const TAKES_WITHIN: Duration = Duration::from_secs(10);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bytes that may wait for one WebSocket viewer: two key frames. More is left out by the registry.
 const WAITING_BYTES_MAX: usize = 1024 * 1024;
 
 /// Serves a stream as FLV, over a WebSocket if one is asked for.
-pub(crate) async fn play(hub: &Hub, stream: &str, mut asked: Asked) -> Response {
-    let viewer = match hub.watch(&asked.visit(stream)) {
+pub(crate) async fn play(hub: &StreamRegistry, stream: &str, mut asked: StreamRequest) -> Response {
+    let viewer = match hub.watch(&asked.access_request(stream)) {
         Ok(viewer) => viewer,
         Err(refused) => return Error::from(refused).into_response(),
     };
-    let sound = PlayerAudio::from_user_agent(asked.program().unwrap_or_default());
+    let sound = PlayerAudio::from_user_agent(asked.user_agent().unwrap_or_default());
     match WebSocketUpgrade::from_request_parts(&mut asked.parts, &()).await {
         Ok(upgrade) => upgrade
             .read_buffer_size(2048)
@@ -83,12 +83,12 @@ async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, sound: PlayerAud
             return;
         }
     }
-    let _ = timeout(TAKES_WITHIN, socket.send(Message::Close(None))).await;
+    let _ = timeout(WRITE_TIMEOUT, socket.send(Message::Close(None))).await;
 }
 
 /// `false`: the viewer has gone, or takes nothing.
 async fn send(socket: &mut WebSocket, bytes: Bytes) -> bool {
-    matches!(timeout(TAKES_WITHIN, socket.send(Message::Binary(bytes))).await, Ok(Ok(())))
+    matches!(timeout(WRITE_TIMEOUT, socket.send(Message::Binary(bytes))).await, Ok(Ok(())))
 }
 
 /// The file's head, which says what is in it. Players wait for audio that is announced, so only

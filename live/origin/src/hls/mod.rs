@@ -4,9 +4,9 @@
 //! answers all but the first viewer. Requests for upcoming media block, up to
 //! [`Config::waiting_max`] at a time.
 
-mod making;
+mod hot_segments;
 mod serve;
-mod wanted;
+mod stream_segmenter;
 
 use std::{
     collections::BTreeMap,
@@ -21,20 +21,20 @@ use bytes::Bytes;
 use live_core::hls::Settings;
 use proto::id::StreamName;
 
-use self::making::Making;
-pub(crate) use self::serve::{CACHE_LATEST, Found, file, for_all_pages, main_playlist};
+pub(crate) use self::serve::{CACHE_LATEST, HlsResource, file, main_playlist, with_cors};
+use self::stream_segmenter::StreamSegmenter;
 use crate::{
-    Hub,
+    StreamRegistry,
     clock::Clock,
-    doors::Asked,
-    hub::{Part, Refused},
+    http::StreamRequest,
+    registry::{FaultStage, StreamError},
 };
 
 /// Paths of all streams begin so.
-pub const BELOW: &str = "/live/";
+pub const PATH_PREFIX: &str = "/live/";
 
 /// Streams that begin are found within this time.
-const LOOKS_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long an ended stream stays available, so that viewers can finish it.
 const KEPT_AFTER_END: Duration = Duration::from_secs(60);
 
@@ -66,7 +66,7 @@ impl Default for Config {
 
 /// An answer for a viewer.
 #[derive(Debug)]
-pub struct Answered {
+pub struct HlsResponse {
     /// Head and body.
     pub response: Response<Bytes>,
     /// The same body as a file that never changes, where many ask for it.
@@ -76,22 +76,22 @@ pub struct Answered {
 /// HLS for all streams of a registry. Cheap to clone.
 #[derive(Clone)]
 pub struct Hls {
-    shared: Arc<Shared>,
+    shared: Arc<HlsInner>,
 }
 
-struct Shared {
-    hub: Hub,
+struct HlsInner {
+    hub: StreamRegistry,
     config: Config,
     clock: Clock,
-    streams: Mutex<BTreeMap<StreamName, Arc<Making>>>,
+    streams: Mutex<BTreeMap<StreamName, Arc<StreamSegmenter>>>,
     waiting: AtomicUsize,
 }
 
 impl Hls {
     /// HLS for the streams of `hub`. Must be called within a runtime.
     #[must_use]
-    pub fn new(hub: Hub, config: Config) -> Self {
-        let shared = Arc::new(Shared {
+    pub fn new(hub: StreamRegistry, config: Config) -> Self {
+        let shared = Arc::new(HlsInner {
             hub,
             config,
             clock: Clock::start(),
@@ -113,12 +113,12 @@ impl Hls {
     /// Answers a `GET` for a playlist or a file of a live stream, as the routes of
     /// [`crate::http::router`] do. `None`: its path is for those. The client's address is in the
     /// request as `ConnectInfo`.
-    pub async fn answer(&self, request: Request<()>) -> Option<Answered> {
-        serve::answer(self, Asked::of(request.into_parts().0)).await
+    pub async fn answer(&self, request: Request<()>) -> Option<HlsResponse> {
+        serve::answer(self, StreamRequest::of(request.into_parts().0)).await
     }
 
     /// The stream's files, which begin with this call if there are none.
-    fn making(&self, name: &StreamName) -> Result<Arc<Making>, Refused> {
+    fn segmenter_for(&self, name: &StreamName) -> Result<Arc<StreamSegmenter>, StreamError> {
         let mut streams = self.streams_locked();
         let known = streams.get(name).cloned();
         if let Some(making) = known.as_ref().filter(|making| !making.edge().ended) {
@@ -127,7 +127,7 @@ impl Hls {
         match self.shared.hub.read_for_viewers(name) {
             Ok(viewer) => {
                 let viewer = viewer.from_its_beginning();
-                let making = Arc::new(Making::new(self.shared.config.settings));
+                let making = Arc::new(StreamSegmenter::new(self.shared.config.settings));
                 making.touch(self.shared.clock.now());
                 streams.insert(name.clone(), Arc::clone(&making));
                 tokio::spawn(self.clone().follow(name.clone(), Arc::clone(&making), viewer));
@@ -138,7 +138,12 @@ impl Hls {
         }
     }
 
-    async fn follow(self, name: StreamName, making: Arc<Making>, mut viewer: crate::hub::Viewer) {
+    async fn follow(
+        self,
+        name: StreamName,
+        making: Arc<StreamSegmenter>,
+        mut viewer: crate::registry::Viewer,
+    ) {
         let Config { always, idle, unwatched, settings, .. } = self.shared.config;
         let mut fault = None;
         while let Some(chunk) = viewer.next().await {
@@ -148,14 +153,14 @@ impl Hls {
                 return;
             }
             if !is_watched {
-                making.wanted.forget();
+                making.hot_segments.forget();
             }
             let window = if is_watched { settings.window } else { unwatched };
             let found = making.push(&chunk, viewer.behind(), window);
             if found != fault {
                 fault = found;
                 let text = fault.map(|fault| format!("HLS cannot carry the stream: {fault}"));
-                self.shared.hub.set_fault(&name, Part::Hls, text);
+                self.shared.hub.set_fault(&name, FaultStage::Hls, text);
             }
         }
         drop(viewer);
@@ -164,21 +169,21 @@ impl Hls {
         self.forget(&name, &making);
     }
 
-    fn forget(&self, name: &StreamName, making: &Arc<Making>) {
+    fn forget(&self, name: &StreamName, making: &Arc<StreamSegmenter>) {
         let mut streams = self.streams_locked();
         if streams.get(name).is_some_and(|known| Arc::ptr_eq(known, making)) {
             streams.remove(name);
         }
     }
 
-    fn streams_locked(&self) -> MutexGuard<'_, BTreeMap<StreamName, Arc<Making>>> {
+    fn streams_locked(&self) -> MutexGuard<'_, BTreeMap<StreamName, Arc<StreamSegmenter>>> {
         self.shared.streams.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Starts segmenting every stream soon after it begins, until the last [`Hls`] is dropped.
-async fn follow_all(shared: std::sync::Weak<Shared>) {
-    let mut looks = tokio::time::interval(LOOKS_EVERY);
+async fn follow_all(shared: std::sync::Weak<HlsInner>) {
+    let mut looks = tokio::time::interval(POLL_INTERVAL);
     loop {
         looks.tick().await;
         let Some(shared) = shared.upgrade() else { return };
@@ -187,7 +192,7 @@ async fn follow_all(shared: std::sync::Weak<Shared>) {
         let begun =
             hls.shared.hub.list().into_iter().filter(|stream| stream.live && !stream.copied);
         for stream in begun {
-            if let Err(refused) = hls.making(&stream.name) {
+            if let Err(refused) = hls.segmenter_for(&stream.name) {
                 tracing::warn!(stream = %stream.name, %refused, "no HLS for a stream");
             }
         }

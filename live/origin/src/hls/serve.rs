@@ -12,11 +12,11 @@ use live_core::hls::{Availability, File as Kept, LiveEdge, Query, QueryError};
 use proto::error::ErrorCode;
 use tokio::time::timeout;
 
-use super::{Answered, Hls, Making};
+use super::{Hls, HlsResponse, StreamSegmenter};
 use crate::{
     Error,
-    doors::{Asked, caching},
-    hub::Refused,
+    http::{StreamRequest, caching},
+    registry::StreamError,
 };
 
 /// Timeout of a blocking request, after which the client must retry: three segments, as the
@@ -34,7 +34,7 @@ const CACHE_FILE: [&str; 2] =
     ["public, max-age=86400, immutable", "private, max-age=86400, immutable"];
 
 /// A requested playlist or file.
-pub(crate) struct Found {
+pub(crate) struct HlsResource {
     head: [(HeaderName, &'static str); 2],
     body: Bytes,
     /// The body as a file, if many ask for it.
@@ -42,8 +42,8 @@ pub(crate) struct Found {
 }
 
 /// A request for a playlist or a file, answered as [`HlsResponse`]; `None`: its path names neither.
-pub(super) async fn answer(hls: &Hls, asked: Asked) -> Option<Answered> {
-    let path = asked.parts.uri.path().strip_prefix(super::BELOW)?;
+pub(super) async fn answer(hls: &Hls, asked: StreamRequest) -> Option<HlsResponse> {
+    let path = asked.parts.uri.path().strip_prefix(super::PATH_PREFIX)?;
     // Escaped names are rare, and taken apart by the routes.
     if path.contains('%') {
         return None;
@@ -53,13 +53,17 @@ pub(super) async fn answer(hls: &Hls, asked: Asked) -> Option<Answered> {
         Some((stream, name)) if !name.contains('/') => file(hls, stream, name, &asked).await,
         Some(_) => return None,
     };
-    Some(for_all_pages(found))
+    Some(with_cors(found))
 }
 
 /// `/live/{stream}.m3u8`.
-pub(crate) async fn main_playlist(hls: &Hls, stream: &str, asked: &Asked) -> Result<Found, Error> {
+pub(crate) async fn main_playlist(
+    hls: &Hls,
+    stream: &str,
+    asked: &StreamRequest,
+) -> Result<HlsResource, Error> {
     let (making, query) = admit(hls, stream, asked)?;
-    hls.shared.hub.see(&stream.into(), asked.who());
+    hls.shared.hub.record_hls_viewer(&stream.into(), asked.viewer_hash());
     wait(hls, &making, |edge| edge.availability(None), FIRST_WITHIN).await?;
     let text = making.main_playlist(stream, &query.propagated);
     let text = text.ok_or_else(|| nothing(&making))?;
@@ -71,8 +75,8 @@ pub(crate) async fn file(
     hls: &Hls,
     stream: &str,
     name: &str,
-    asked: &Asked,
-) -> Result<Found, Error> {
+    asked: &StreamRequest,
+) -> Result<HlsResource, Error> {
     if name == "index.m3u8" {
         return playlist(hls, stream, asked).await;
     }
@@ -90,13 +94,13 @@ pub(crate) async fn file(
     metrics::counter!("stoa_hls_files_total").increment(1);
     let cache = caching(&hls.shared.hub, CACHE_FILE);
     let head = [(header::CONTENT_TYPE, "video/mp4"), (header::CACHE_CONTROL, cache)];
-    let file = making.wanted.file(name, &body);
-    Ok(Found { head, body, file })
+    let file = making.hot_segments.file(name, &body);
+    Ok(HlsResource { head, body, file })
 }
 
-async fn playlist(hls: &Hls, stream: &str, asked: &Asked) -> Result<Found, Error> {
+async fn playlist(hls: &Hls, stream: &str, asked: &StreamRequest) -> Result<HlsResource, Error> {
     let (making, query) = admit(hls, stream, asked)?;
-    hls.shared.hub.see(&stream.into(), asked.who());
+    hls.shared.hub.record_hls_viewer(&stream.into(), asked.viewer_hash());
     let within = if making.edge().listed { WAITS_MAX } else { FIRST_WITHIN };
     wait(hls, &making, |edge| edge.availability(query.blocking_reload), within).await?;
     let text = making.playlist(&query.propagated).ok_or_else(|| nothing(&making))?;
@@ -106,10 +110,14 @@ async fn playlist(hls: &Hls, stream: &str, asked: &Asked) -> Result<Found, Error
 }
 
 /// Checks a viewer's access, by the same rules as every other endpoint.
-fn admit(hls: &Hls, stream: &str, asked: &Asked) -> Result<(Arc<Making>, Query), Error> {
-    hls.shared.hub.check(&asked.visit(stream))?;
+fn admit(
+    hls: &Hls,
+    stream: &str,
+    asked: &StreamRequest,
+) -> Result<(Arc<StreamSegmenter>, Query), Error> {
+    hls.shared.hub.check(&asked.access_request(stream))?;
     let query = Query::parse(asked.parts.uri.query().unwrap_or(""))?;
-    let making = hls.making(&stream.into())?;
+    let making = hls.segmenter_for(&stream.into())?;
     making.touch(hls.shared.clock.now());
     Ok((making, query))
 }
@@ -117,7 +125,7 @@ fn admit(hls: &Hls, stream: &str, asked: &Asked) -> Result<(Arc<Making>, Query),
 /// Waits until the stream is as far as is asked for.
 async fn wait(
     hls: &Hls,
-    making: &Making,
+    making: &StreamSegmenter,
     answer: impl Fn(&LiveEdge) -> Availability,
     within: Duration,
 ) -> Result<(), Error> {
@@ -126,46 +134,46 @@ async fn wait(
         Availability::TooFar => return Err(bad(&"that is too far ahead of the stream")),
         Availability::Wait => {}
     }
-    let _place = Place::take(hls)?;
-    let mut news = making.news();
+    let _place = PlaylistWaitPermit::take(hls)?;
+    let mut news = making.updates();
     let comes = news.wait_for(|edge| answer(edge) != Availability::Wait);
     match timeout(within, comes).await {
         Ok(Ok(_)) => Ok(()),
-        Ok(Err(_)) => Err(Refused::Ended.into()),
+        Ok(Err(_)) => Err(StreamError::Ended.into()),
         Err(_) => Err(nothing(making)),
     }
 }
 
 /// A permit for one blocking request.
-struct Place<'a>(&'a Hls);
+struct PlaylistWaitPermit<'a>(&'a Hls);
 
-impl<'a> Place<'a> {
+impl<'a> PlaylistWaitPermit<'a> {
     fn take(hls: &'a Hls) -> Result<Self, Error> {
         let place = Self(hls);
         if hls.shared.waiting.fetch_add(1, Ordering::Relaxed) >= hls.shared.config.waiting_max {
             metrics::counter!("stoa_hls_waiting_refused_total").increment(1);
-            return Err(Refused::Full.into());
+            return Err(StreamError::Full.into());
         }
         Ok(place)
     }
 }
 
-impl Drop for Place<'_> {
+impl Drop for PlaylistWaitPermit<'_> {
     fn drop(&mut self) {
         self.0.shared.waiting.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-fn playlist_of(body: Bytes, cache: &'static str) -> Found {
+fn playlist_of(body: Bytes, cache: &'static str) -> HlsResource {
     let head =
         [(header::CONTENT_TYPE, "application/vnd.apple.mpegurl"), (header::CACHE_CONTROL, cache)];
-    Found { head, body, file: None }
+    HlsResource { head, body, file: None }
 }
 
 /// Adds CORS headers for any origin, also on errors.
-pub(crate) fn for_all_pages(found: Result<Found, Error>) -> Answered {
+pub(crate) fn with_cors(found: Result<HlsResource, Error>) -> HlsResponse {
     let (mut response, file) = match found {
-        Ok(Found { head, body, file }) => {
+        Ok(HlsResource { head, body, file }) => {
             let mut response = Response::new(body);
             for (name, value) in head {
                 response.headers_mut().insert(name, HeaderValue::from_static(value));
@@ -177,7 +185,7 @@ pub(crate) fn for_all_pages(found: Result<Found, Error>) -> Answered {
     response
         .headers_mut()
         .insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
-    Answered { response, file }
+    HlsResponse { response, file }
 }
 
 fn bad(what: &(impl ToString + ?Sized)) -> Error {
@@ -185,7 +193,7 @@ fn bad(what: &(impl ToString + ?Sized)) -> Error {
 }
 
 /// The stream is there, but cannot be cut, stands still, or has only begun.
-fn nothing(making: &Making) -> Error {
+fn nothing(making: &StreamSegmenter) -> Error {
     if let Some(fault) = making.fault() {
         let detail = format!("the stream is live, but HLS cannot carry it: {fault}");
         return Error::new(StatusCode::NOT_IMPLEMENTED, ErrorCode::UnsupportedRequest, detail);

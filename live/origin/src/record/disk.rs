@@ -10,10 +10,10 @@ use std::{
 
 use live_core::record::{Finalization, PARTIAL_SUFFIX, Step};
 
-use super::{Event, Listed, Shared, Subject};
+use super::{Event, RecordingFile, RecordingSource, RecordingsInner};
 
 /// Suffix of the sidecar file that names a recording's source.
-pub(super) const LABEL: &str = ".of";
+pub(super) const SIDECAR_SUFFIX: &str = ".of";
 
 /// At most one file at a time.
 #[derive(Debug, Default)]
@@ -31,8 +31,8 @@ struct Open {
 impl Disk {
     pub(super) fn follow(
         &mut self,
-        shared: &Shared,
-        subject: &Subject,
+        shared: &RecordingsInner,
+        subject: &RecordingSource,
         step: Step,
     ) -> io::Result<()> {
         match step {
@@ -40,10 +40,10 @@ impl Disk {
                 let open = Open::begin(shared, &name)?;
                 // It is a convenience: the recording is worth more.
                 if let Ok(text) = serde_json::to_vec(subject) {
-                    let _ = fs::write(label(&open.path), text);
+                    let _ = fs::write(sidecar_path(&open.path), text);
                 }
                 self.open = Some(open);
-                shared.tell(Event::FileOpened { subject: subject.clone() });
+                shared.emit(Event::FileOpened { subject: subject.clone() });
             }
             Step::Write(bytes) => {
                 let Some(open) = &mut self.open else { return Ok(()) };
@@ -56,7 +56,7 @@ impl Disk {
                 let Some(open) = &self.open else { return Ok(()) };
                 let file = finish(shared, &open.file, &open.path, open.bytes, &ending)?;
                 self.open = None;
-                tell(shared, subject, file);
+                notify_closed(shared, subject, file);
             }
         }
         Ok(())
@@ -74,10 +74,10 @@ impl Disk {
     }
 
     /// Nothing can be written any more: keeps what there is.
-    pub(super) fn give_up(&mut self, shared: &Shared, subject: &Subject) {
+    pub(super) fn give_up(&mut self, shared: &RecordingsInner, subject: &RecordingSource) {
         let Some(open) = self.open.take() else { return };
-        match shared.mend(&open.path) {
-            Ok(Some(file)) => tell(shared, subject, file),
+        match shared.repair(&open.path) {
+            Ok(Some(file)) => notify_closed(shared, subject, file),
             Ok(None) => {}
             Err(error) => {
                 tracing::error!(%error, "recording left unfinished until the next start");
@@ -88,7 +88,7 @@ impl Disk {
 
 impl Open {
     /// Makes the file. One of the same name that is still written stays.
-    fn begin(shared: &Shared, name: &str) -> io::Result<Self> {
+    fn begin(shared: &RecordingsInner, name: &str) -> io::Result<Self> {
         let stem = name.strip_suffix(PARTIAL_SUFFIX).unwrap_or(name);
         let (stem, ending) = stem.rsplit_once('.').unwrap_or((stem, "mp4"));
         let mut path = shared.config.folder.join(name);
@@ -112,12 +112,12 @@ impl Open {
 /// Finishes a file that is whole up to `bytes`. The index is a convenience: a full disk may refuse
 /// it.
 pub(super) fn finish(
-    shared: &Shared,
+    shared: &RecordingsInner,
     file: &File,
     path: &Path,
     bytes: u64,
     ending: &Finalization,
-) -> io::Result<Listed> {
+) -> io::Result<RecordingFile> {
     let mut len = bytes + ending.index.len() as u64;
     file.write_all_at(&ending.lasts_ms.to_be_bytes(), ending.lasts_at)?;
     if file.write_all_at(&ending.index, bytes).is_err() {
@@ -125,32 +125,36 @@ pub(super) fn finish(
         len = bytes;
     }
     file.sync_data()?;
-    let name = shared.settle(path, &ending.name)?;
+    let name = shared.rename_finished(path, &ending.name)?;
     // Concatenated files have no sidecar.
-    let _ = fs::remove_file(label(path));
+    let _ = fs::remove_file(sidecar_path(path));
     // The rename is durable once the directory is synced.
     File::open(&shared.config.folder)?.sync_all()?;
-    Ok(Listed { name, bytes: len, began_s: ending.began_s, lasts_ms: ending.lasts_ms })
+    Ok(RecordingFile { name, bytes: len, began_s: ending.began_s, lasts_ms: ending.lasts_ms })
 }
 
 /// The sidecar path of the unfinished file at `path`.
-fn label(path: &Path) -> PathBuf {
+fn sidecar_path(path: &Path) -> PathBuf {
     let mut label = path.as_os_str().to_owned();
-    label.push(LABEL);
+    label.push(SIDECAR_SUFFIX);
     label.into()
 }
 
 /// The source of a truncated file; empty without a sidecar.
-pub(super) fn labelled(path: &Path) -> Subject {
-    let text = fs::read(label(path)).unwrap_or_default();
+pub(super) fn read_sidecar(path: &Path) -> RecordingSource {
+    let text = fs::read(sidecar_path(path)).unwrap_or_default();
     serde_json::from_slice(&text).unwrap_or_default()
 }
 
 /// Reports that a file is finished.
-pub(super) fn tell(shared: &Shared, subject: &Subject, file: Listed) {
-    let Listed { name, bytes, lasts_ms, .. } = &file;
+pub(super) fn notify_closed(
+    shared: &RecordingsInner,
+    subject: &RecordingSource,
+    file: RecordingFile,
+) {
+    let RecordingFile { name, bytes, lasts_ms, .. } = &file;
     tracing::info!(?subject, name, bytes, lasts_ms, "a recording is finished");
     shared.remember(subject, &file);
-    shared.tell(Event::FileClosed { subject: subject.clone(), file });
+    shared.emit(Event::FileClosed { subject: subject.clone(), file });
     shared.finished.notify_one();
 }

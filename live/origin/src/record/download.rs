@@ -14,14 +14,14 @@ use tokio::{
     io::{AsyncReadExt as _, AsyncSeekExt as _},
 };
 
-use super::{Shared, store::Store};
+use super::{RecordingsInner, store::Store};
 
 /// Bytes read from the disk at once.
 const READ_BYTES: usize = 64 * 1024;
 
 /// A recording from the disk, or if it is not there, from the store.
 pub(super) async fn download(
-    shared: &Shared,
+    shared: &RecordingsInner,
     name: &str,
     headers: &HeaderMap,
 ) -> io::Result<Response> {
@@ -36,7 +36,7 @@ pub(super) async fn download(
 
 async fn from_disk(mut file: File, name: &str, headers: &HeaderMap) -> io::Result<Response> {
     let len = file.metadata().await?.len();
-    let asked = match Asked::new(headers, len) {
+    let asked = match RangeRequest::new(headers, len) {
         Ok(asked) => asked,
         Err(refusal) => return Ok(*refusal),
     };
@@ -51,7 +51,7 @@ async fn from_disk(mut file: File, name: &str, headers: &HeaderMap) -> io::Resul
 
 async fn from_store(store: &Store, name: &str, headers: &HeaderMap) -> io::Result<Response> {
     let len = store.len(name).await?;
-    let asked = match Asked::new(headers, len) {
+    let asked = match RangeRequest::new(headers, len) {
         Ok(asked) => asked,
         Err(refusal) => return Ok(*refusal),
     };
@@ -61,14 +61,14 @@ async fn from_store(store: &Store, name: &str, headers: &HeaderMap) -> io::Resul
 
 /// The requested byte range of a file.
 #[derive(Clone, Copy, Debug)]
-struct Asked {
+struct RangeRequest {
     is_part: bool,
     from: u64,
     until: u64,
     len: u64,
 }
 
-impl Asked {
+impl RangeRequest {
     /// Reads what is asked for; a refusal if it lies outside.
     fn new(headers: &HeaderMap, len: u64) -> Result<Self, Box<Response>> {
         let range = headers.get(header::RANGE).and_then(|range| range.to_str().ok());

@@ -9,15 +9,15 @@ use std::{
 
 use live_core::record::is_name;
 
-use super::{Config, Shared, upload::mark};
+use super::{Config, RecordingsInner, upload::mark};
 use crate::clock::unix_ms;
 
 /// Interval between retention sweeps.
-const LOOKS_EVERY: Duration = Duration::from_hours(1);
+const SWEEP_INTERVAL: Duration = Duration::from_hours(1);
 
 /// How long finished files stay on this node's disk; zero: for good.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Keep {
+pub struct FileRetention {
     /// Of recordings.
     pub recordings: Duration,
     /// Of screenshots.
@@ -25,14 +25,14 @@ pub struct Keep {
 }
 
 /// Deletes expired files until the recordings handle is dropped.
-pub(super) async fn run(shared: Weak<Shared>) {
-    let mut looks = tokio::time::interval(LOOKS_EVERY);
+pub(super) async fn run(shared: Weak<RecordingsInner>) {
+    let mut looks = tokio::time::interval(SWEEP_INTERVAL);
     loop {
         looks.tick().await;
         let Some(shared) = shared.upgrade() else { return };
         let work = move || {
             let now = UNIX_EPOCH + Duration::from_millis(unix_ms());
-            let Config { folder, keep, store, .. } = &shared.config;
+            let Config { folder, retention: keep, store, .. } = &shared.config;
             expire(folder, (*keep, store.is_some()), now)
         };
         match tokio::task::spawn_blocking(work).await {
@@ -48,7 +48,11 @@ pub(super) async fn run(shared: Weak<Shared>) {
 
 /// Deletes the finished files that were last written to so long before `now`; says how many. Where
 /// there is a store, those that are not in it yet stay: they are nowhere else.
-fn expire(folder: &Path, (keep, has_s3): (Keep, bool), now: SystemTime) -> io::Result<usize> {
+fn expire(
+    folder: &Path,
+    (keep, has_s3): (FileRetention, bool),
+    now: SystemTime,
+) -> io::Result<usize> {
     let mut deleted = 0;
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
@@ -87,8 +91,8 @@ mod tests {
                 fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().file_name());
             names.map(|name| name.into_string().unwrap()).collect()
         };
-        assert_eq!(expire(folder.path(), (Keep::default(), false), now).unwrap(), 0);
-        let keep = Keep { recordings: 30 * DAY, screenshots: 7 * DAY };
+        assert_eq!(expire(folder.path(), (FileRetention::default(), false), now).unwrap(), 0);
+        let keep = FileRetention { recordings: 30 * DAY, screenshots: 7 * DAY };
         assert_eq!(expire(folder.path(), (keep, true), now).unwrap(), 0, "none is stored yet");
         assert_eq!(expire(folder.path(), (keep, false), now).unwrap(), 2);
         assert_eq!(left(), ["a.mp4", "b.jpg", "c.mp4.part", "x"].map(String::from).into());

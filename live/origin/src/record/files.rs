@@ -16,8 +16,8 @@ use live_core::{
 use serde::Serialize;
 
 use super::{
-    Event, Shared, Subject,
-    disk::{LABEL, finish, labelled, tell},
+    Event, RecordingSource, RecordingsInner,
+    disk::{SIDECAR_SUFFIX, finish, notify_closed, read_sidecar},
 };
 use crate::clock::unix_ms;
 
@@ -26,7 +26,7 @@ pub(super) const JOINING: &str = ".joining";
 
 /// A finished recording.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Listed {
+pub struct RecordingFile {
     /// Its name.
     pub name: String,
     /// Its length in bytes.
@@ -41,29 +41,29 @@ pub struct Listed {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Page {
     /// The recordings.
-    pub recordings: Vec<Listed>,
+    pub recordings: Vec<RecordingFile>,
     /// After which name the next page begins, if there is one.
     pub next: Option<String>,
 }
 
-impl Shared {
+impl RecordingsInner {
     /// Finishes every file that was cut off, and throws away what was half joined.
-    pub(super) fn mend_all(&self) -> io::Result<()> {
+    pub(super) fn repair_all(&self) -> io::Result<()> {
         fs::create_dir_all(&self.config.folder)?;
         for entry in fs::read_dir(&self.config.folder)? {
             let path = entry?.path();
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
             if name.ends_with(JOINING) {
                 fs::remove_file(&path)?;
-            } else if let Some(of) = name.strip_suffix(LABEL) {
+            } else if let Some(of) = name.strip_suffix(SIDECAR_SUFFIX) {
                 if !self.config.folder.join(of).exists() {
                     // It may just have gone with its recording.
                     let _ = fs::remove_file(&path);
                 }
             } else if name.ends_with(PARTIAL_SUFFIX) {
-                let subject = labelled(&path);
-                match self.mend(&path) {
-                    Ok(Some(file)) => tell(self, &subject, file),
+                let subject = read_sidecar(&path);
+                match self.repair(&path) {
+                    Ok(Some(file)) => notify_closed(self, &subject, file),
                     Ok(None) => tracing::info!(name, "truncated recording has no media"),
                     Err(error) => tracing::warn!(name, %error, "recording repair failed"),
                 }
@@ -73,7 +73,7 @@ impl Shared {
     }
 
     /// Finishes a growing file behind its last whole fragment. `None`: there was nothing in it.
-    pub(super) fn mend(&self, path: &Path) -> io::Result<Option<Listed>> {
+    pub(super) fn repair(&self, path: &Path) -> io::Result<Option<RecordingFile>> {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
         let (mut mender, mut has_media) = (None, false);
         let whole = walk(&file, |piece| {
@@ -99,17 +99,18 @@ impl Shared {
     }
 
     /// Writes a screenshot of a stream.
-    pub(super) fn keep_shot(&self, subject: &Subject, jpeg: &[u8]) -> io::Result<()> {
+    pub(super) fn save_screenshot(&self, subject: &RecordingSource, jpeg: &[u8]) -> io::Result<()> {
         let now_ms = unix_ms();
         let stream = subject.stream.as_ref().map_or("stream", |stream| stream.as_str());
         let name = format!("{stream}_{}.jpg", Utc::from_unix_ms(now_ms).compact());
         // Two in one second are written one after the other.
         let growing = self.config.folder.join(format!("{name}{JOINING}"));
         fs::write(&growing, jpeg)?;
-        let name = self.settle(&growing, &name)?;
-        let file = Listed { name, bytes: jpeg.len() as u64, began_s: now_ms / 1_000, lasts_ms: 0 };
+        let name = self.rename_finished(&growing, &name)?;
+        let file =
+            RecordingFile { name, bytes: jpeg.len() as u64, began_s: now_ms / 1_000, lasts_ms: 0 };
         self.remember(subject, &file);
-        self.tell(Event::Shot { subject: subject.clone(), file });
+        self.emit(Event::Screenshot { subject: subject.clone(), file });
         self.finished.notify_one();
         Ok(())
     }
@@ -136,20 +137,20 @@ impl Shared {
     }
 
     /// What a file says of itself.
-    pub(super) fn look(&self, name: String) -> io::Result<Listed> {
+    pub(super) fn look(&self, name: String) -> io::Result<RecordingFile> {
         let file = File::open(self.config.folder.join(&name))?;
         let about = file.metadata()?;
         let bytes = about.len();
         let (mut began_s, mut lasts_ms) = (0, 0);
         if name.ends_with(".jpg") {
             let made = about.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
-            return Ok(Listed { name, bytes, began_s: made.as_secs(), lasts_ms });
+            return Ok(RecordingFile { name, bytes, began_s: made.as_secs(), lasts_ms });
         }
         let mut first = walk_once(&file)?;
         if let Some(FileSection::Head(head)) = first.take() {
             (began_s, lasts_ms) = (head.made_s, head.lasts_ms);
         }
-        Ok(Listed { name, bytes, began_s, lasts_ms })
+        Ok(RecordingFile { name, bytes, began_s, lasts_ms })
     }
 }
 

@@ -13,7 +13,7 @@ use live_core::{mp4::read::FileSection, record::Mp4Concat};
 use tokio::io::AsyncWriteExt as _;
 
 use super::{
-    Listed, Recordings, Shared, Subject,
+    RecordingFile, RecordingSource, Recordings, RecordingsInner,
     disk::finish,
     files::{JOINING, walk},
     store::Store,
@@ -27,7 +27,7 @@ pub(super) struct Missing(pub(super) String);
 impl Recordings {
     /// Joins recordings, in this order, into a new one that is called like `name`. It completes
     /// even if the caller is cancelled.
-    pub(super) async fn join(&self, names: Vec<String>, name: String) -> io::Result<Listed> {
+    pub(super) async fn join(&self, names: Vec<String>, name: String) -> io::Result<RecordingFile> {
         let turn = Arc::clone(&self.shared.joins).acquire_owned().await;
         let turn = turn.map_err(io::Error::other)?;
         let recordings = self.clone();
@@ -39,8 +39,8 @@ impl Recordings {
         tokio::spawn(work).await.map_err(io::Error::other)?
     }
 
-    async fn join_now(&self, names: Vec<String>, name: String) -> io::Result<Listed> {
-        let mut joining = self.blocking(move |shared| Joining::begin(shared, name)).await?;
+    async fn join_now(&self, names: Vec<String>, name: String) -> io::Result<RecordingFile> {
+        let mut joining = self.blocking(move |shared| ConcatFile::begin(shared, name)).await?;
         for name in names {
             let file = self.open_any(&name).await.map_err(|error| match error.kind() {
                 io::ErrorKind::NotFound => io::Error::new(error.kind(), Missing(name)),
@@ -81,15 +81,15 @@ impl Recordings {
 }
 
 /// A file that others are appended to. It is thrown away unless it is ended.
-struct Joining {
+struct ConcatFile {
     name: String,
     path: PathBuf,
     out: File,
     joiner: Option<Mp4Concat>,
 }
 
-impl Joining {
-    fn begin(shared: &Shared, name: String) -> io::Result<Self> {
+impl ConcatFile {
+    fn begin(shared: &RecordingsInner, name: String) -> io::Result<Self> {
         let path = shared.config.folder.join(format!("{name}{JOINING}"));
         let out = OpenOptions::new().read(true).write(true).create_new(true).open(&path)?;
         Ok(Self { name, path, out, joiner: None })
@@ -118,17 +118,17 @@ impl Joining {
         Ok(self)
     }
 
-    fn end(mut self, shared: &Shared) -> io::Result<Listed> {
+    fn end(mut self, shared: &RecordingsInner) -> io::Result<RecordingFile> {
         let joiner = self.joiner.take().ok_or(io::ErrorKind::InvalidInput)?;
         let bytes = self.out.metadata()?.len();
         let file = finish(shared, &self.out, &self.path, bytes, &joiner.end(self.name.clone()))?;
-        shared.remember(&Subject::default(), &file);
+        shared.remember(&RecordingSource::default(), &file);
         shared.finished.notify_one();
         Ok(file)
     }
 }
 
-impl Drop for Joining {
+impl Drop for ConcatFile {
     fn drop(&mut self) {
         // What was ended has another name.
         let _ = fs::remove_file(&self.path);

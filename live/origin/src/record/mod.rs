@@ -6,16 +6,16 @@
 //! written: the file is finalised, and a new one starts when there is space.
 
 mod disk;
-mod doors;
 mod download;
+mod events;
 mod expire;
 mod files;
-mod follow;
+mod http;
 mod join;
-mod news;
-mod shelf;
-mod shift;
 mod store;
+mod store_listing;
+mod task;
+mod time_shift;
 mod upload;
 
 use std::{
@@ -42,13 +42,13 @@ use tokio_util::{
 };
 
 pub use self::{
-    expire::Keep,
-    files::{Listed, Page},
-    news::{Event, Subject},
+    events::{Event, RecordingSource},
+    expire::FileRetention,
+    files::{Page, RecordingFile},
     store::S3,
 };
-use self::{shelf::Shelf, store::Store};
-use crate::Hub;
+use self::{store::Store, store_listing::StoreListingCache};
+use crate::StreamRegistry;
 
 /// Recordings that are joined or repaired at the same time: it is work for a disk.
 const JOINS_MAX: usize = 1;
@@ -69,7 +69,7 @@ pub struct Config {
     /// Where finished files are copied to.
     pub store: Option<S3>,
     /// How long they stay here.
-    pub keep: Keep,
+    pub retention: FileRetention,
 }
 
 impl Config {
@@ -79,20 +79,20 @@ impl Config {
     pub fn new(folder: PathBuf) -> Self {
         let five = Duration::from_secs(5);
         let (rules, template) = (Rules::default(), Template::default());
-        let (sync_every, retry_every, keep) = (five, five, Keep::default());
-        Self { folder, rules, template, sync_every, retry_every, store: None, keep }
+        let (sync_every, retry_every, retention) = (five, five, FileRetention::default());
+        Self { folder, rules, template, sync_every, retry_every, store: None, retention }
     }
 }
 
 /// The recordings of a node. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Recordings {
-    shared: Arc<Shared>,
+    shared: Arc<RecordingsInner>,
 }
 
 #[derive(Debug)]
-struct Shared {
-    hub: Hub,
+struct RecordingsInner {
+    hub: StreamRegistry,
     config: Config,
     events: mpsc::Sender<Event>,
     /// Held while a file gets its last name: two never get the same.
@@ -101,9 +101,9 @@ struct Shared {
     running: TaskTracker,
     closing: CancellationToken,
     store: Option<Store>,
-    shelf: Shelf,
+    store_listing: StoreListingCache,
     /// Files that are finished and not stored yet, as far as this process made them.
-    subjects: Mutex<BTreeMap<String, (Subject, Listed)>>,
+    subjects: Mutex<BTreeMap<String, (RecordingSource, RecordingFile)>>,
     /// Signals a newly finished file.
     finished: Notify,
     /// Segment indexes of recently played files.
@@ -119,9 +119,9 @@ pub struct Recording {
 
 /// Options of one recording.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Wanted {
+pub struct RecordingOptions {
     /// The egress that is recorded, if any.
-    pub mix: Option<(EgressId, RoomName)>,
+    pub egress: Option<(EgressId, RoomName)>,
     /// Other rules than those of the node.
     pub rules: Option<Rules>,
     /// Another pattern for names.
@@ -138,12 +138,16 @@ impl Recordings {
     ///
     /// # Errors
     /// The folder cannot be read or made, or the S3 configuration is invalid.
-    pub async fn open(hub: Hub, config: Config, events: mpsc::Sender<Event>) -> io::Result<Self> {
+    pub async fn open(
+        hub: StreamRegistry,
+        config: Config,
+        events: mpsc::Sender<Event>,
+    ) -> io::Result<Self> {
         let (naming, joins) = (Mutex::default(), Arc::new(Semaphore::new(JOINS_MAX)));
         let (running, closing) = (TaskTracker::new(), CancellationToken::new());
         let store = config.store.as_ref().map(Store::open).transpose()?;
         let (subjects, finished) = (Mutex::default(), Notify::new());
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(RecordingsInner {
             hub,
             config,
             events,
@@ -152,17 +156,17 @@ impl Recordings {
             running,
             closing,
             store,
-            shelf: Shelf::default(),
+            store_listing: StoreListingCache::default(),
             subjects,
             finished,
             chapters: Mutex::default(),
         });
         let recordings = Self { shared };
-        recordings.blocking(Shared::mend_all).await?;
+        recordings.blocking(RecordingsInner::repair_all).await?;
         if let Some(store) = recordings.shared.store.clone() {
             tokio::spawn(upload::run(Arc::downgrade(&recordings.shared), store));
         }
-        if recordings.shared.config.keep != Keep::default() {
+        if recordings.shared.config.retention != FileRetention::default() {
             tokio::spawn(expire::run(Arc::downgrade(&recordings.shared)));
         }
         Ok(recordings)
@@ -170,21 +174,25 @@ impl Recordings {
 
     /// Records a stream whenever it is live, until the recording is stopped.
     #[must_use]
-    pub fn start(&self, stream: &StreamName, wanted: Wanted) -> Recording {
+    pub fn start(&self, stream: &StreamName, wanted: RecordingOptions) -> Recording {
         let config = &self.shared.config;
         let naming = Naming {
             template: wanted.template.unwrap_or_else(|| config.template.clone()),
             input_name: wanted.input_name,
             stream: stream.as_str().to_owned(),
-            task: wanted.mix.as_ref().map_or(stream.as_str(), |(mix, _)| mix.as_str()).to_owned(),
+            task: wanted
+                .egress
+                .as_ref()
+                .map_or(stream.as_str(), |(mix, _)| mix.as_str())
+                .to_owned(),
             rand: wanted.rand,
         };
         let recorder = Recorder::new(wanted.rules.unwrap_or(config.rules), naming);
-        let (mix, room) = wanted.mix.unzip();
-        let subject = Subject { stream: Some(stream.clone()), mix, room };
+        let (mix, room) = wanted.egress.unzip();
+        let subject = RecordingSource { stream: Some(stream.clone()), mix, room };
         let stop = self.shared.closing.child_token();
         let follower =
-            follow::Follower::new(Arc::clone(&self.shared), stream.clone(), subject, recorder);
+            task::RecordingTask::new(Arc::clone(&self.shared), stream.clone(), subject, recorder);
         let task = self.shared.running.spawn(follower.run(stop.clone()));
         Recording { stop: stop.drop_guard(), task }
     }
@@ -196,15 +204,15 @@ impl Recordings {
     }
 
     /// Emits [`Event::Over`] for a source, after its other events.
-    pub fn end(&self, subject: Subject, shots: Thumbnails) {
-        self.shared.tell(Event::Over { subject, shots });
+    pub fn end(&self, subject: RecordingSource, shots: Thumbnails) {
+        self.shared.emit(Event::Over { subject, shots });
     }
 
     /// Saves a JPEG screenshot of a stream.
-    pub fn shoot(&self, subject: Subject, jpeg: Bytes) {
+    pub fn save_screenshot(&self, subject: RecordingSource, jpeg: Bytes) {
         let shared = Arc::clone(&self.shared);
         self.shared.running.spawn_blocking(move || {
-            if let Err(error) = shared.keep_shot(&subject, &jpeg) {
+            if let Err(error) = shared.save_screenshot(&subject, &jpeg) {
                 metrics::counter!("stoa_recording_failures_total").increment(1);
                 tracing::error!(?subject, %error, "cannot save screenshot");
             }
@@ -221,7 +229,7 @@ impl Recordings {
     /// Runs blocking disk IO.
     async fn blocking<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Shared) -> io::Result<T> + Send + 'static,
+        work: impl FnOnce(&RecordingsInner) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
         let shared = Arc::clone(&self.shared);
         tokio::task::spawn_blocking(move || work(&shared)).await.map_err(io::Error::other)?
@@ -238,26 +246,26 @@ impl Recording {
     }
 }
 
-impl Shared {
-    fn tell(&self, event: Event) {
+impl RecordingsInner {
+    fn emit(&self, event: Event) {
         if self.events.try_send(event).is_err() {
             metrics::counter!("stoa_recording_events_lost_total").increment(1);
         }
     }
 
     /// Takes note of what a file is of, until it is stored.
-    fn remember(&self, subject: &Subject, file: &Listed) {
+    fn remember(&self, subject: &RecordingSource, file: &RecordingFile) {
         if self.store.is_some() {
             self.subjects().insert(file.name.clone(), (subject.clone(), file.clone()));
         }
     }
 
-    fn subjects(&self) -> MutexGuard<'_, BTreeMap<String, (Subject, Listed)>> {
+    fn subjects(&self) -> MutexGuard<'_, BTreeMap<String, (RecordingSource, RecordingFile)>> {
         self.subjects.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Gives a growing file its last name, or one like it if there is such a file.
-    fn settle(&self, growing: &std::path::Path, name: &str) -> io::Result<String> {
+    fn rename_finished(&self, growing: &std::path::Path, name: &str) -> io::Result<String> {
         let _one_at_a_time = self.naming.lock().unwrap_or_else(PoisonError::into_inner);
         let (stem, ending) = name.rsplit_once('.').unwrap_or((name, "mp4"));
         let mut free = name.to_owned();

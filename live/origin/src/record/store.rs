@@ -19,7 +19,7 @@ use object_store::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::Listed;
+use super::RecordingFile;
 
 /// Bytes sent at once, at least.
 const PART_BYTES: usize = 8 * 1024 * 1024;
@@ -157,7 +157,7 @@ impl Store {
     ///
     /// # Errors
     /// As [`Self::len`], or it has no index: that of a full disk.
-    pub(super) async fn chapters(&self, name: &str) -> io::Result<VodSegmentIndex> {
+    pub(super) async fn segment_index(&self, name: &str) -> io::Result<VodSegmentIndex> {
         let key = self.key(name);
         let bytes = self.len(name).await?;
         let part = |len: u64| bytes.saturating_sub(len)..bytes;
@@ -189,7 +189,7 @@ impl Store {
         prefix: &str,
         after: &str,
         limit: usize,
-    ) -> io::Result<Vec<Listed>> {
+    ) -> io::Result<Vec<RecordingFile>> {
         let found = self.names(prefix, after, limit).await?;
         let looks = found.into_iter().map(|(name, bytes)| self.look(name, bytes));
         Ok(stream::iter(looks).buffered(HEADS_MAX).collect().await)
@@ -229,7 +229,7 @@ impl Store {
     }
 
     /// A recording's metadata, if its header can be read.
-    async fn look(&self, name: String, bytes: u64) -> Listed {
+    async fn look(&self, name: String, bytes: u64) -> RecordingFile {
         let (mut began_s, mut lasts_ms) = (0, 0);
         let range = 0..bytes.min(HEAD_BYTES);
         if let Ok(front) = self.objects.get_range(&self.key(&name), range).await
@@ -237,7 +237,7 @@ impl Store {
         {
             (began_s, lasts_ms) = (head.made_s, head.lasts_ms);
         }
-        Listed { name, bytes, began_s, lasts_ms }
+        RecordingFile { name, bytes, began_s, lasts_ms }
     }
 }
 

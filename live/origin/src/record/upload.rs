@@ -12,7 +12,7 @@ use std::{
 use live_core::{record::is_name, utc::Utc};
 use tokio::time::timeout;
 
-use super::{Event, Shared, store::Store};
+use super::{Event, RecordingsInner, store::Store};
 use crate::clock::unix_ms;
 
 /// Suffix of the empty marker file of an uploaded recording.
@@ -20,7 +20,7 @@ const STORED: &str = ".stored";
 
 /// Uploads every finished recording, including existing ones, until the recordings handle is
 /// dropped.
-pub(super) async fn run(shared: Weak<Shared>, store: Store) {
+pub(super) async fn run(shared: Weak<RecordingsInner>, store: Store) {
     loop {
         let Some(shared) = shared.upgrade() else { return };
         let folder = shared.config.folder.clone();
@@ -39,7 +39,7 @@ pub(super) async fn run(shared: Weak<Shared>, store: Store) {
 }
 
 /// Copies a recording; says what it is called there.
-async fn upload(shared: &Shared, store: &Store, name: String) -> io::Result<String> {
+async fn upload(shared: &RecordingsInner, store: &Store, name: String) -> io::Result<String> {
     let name = own_name(shared, store, name).await?;
     let path = shared.config.folder.join(&name);
     store.put(&name, tokio::fs::File::open(&path).await?).await?;
@@ -49,7 +49,7 @@ async fn upload(shared: &Shared, store: &Store, name: String) -> io::Result<Stri
         store.delete(&name).await?;
         return Err(io::ErrorKind::NotFound.into());
     }
-    shared.shelf.on_changed();
+    shared.store_listing.on_changed();
     let mark = mark(&path);
     // The marker comes first: a crash between the two steps causes no second upload.
     tokio::fs::write(&mark, []).await?;
@@ -62,7 +62,7 @@ async fn upload(shared: &Shared, store: &Store, name: String) -> io::Result<Stri
 
 /// What a recording is called in the store. Where another one has its name, which has left this
 /// disk or is of another node, it gets one of its own: nothing there is ever replaced.
-async fn own_name(shared: &Shared, store: &Store, name: String) -> io::Result<String> {
+async fn own_name(shared: &RecordingsInner, store: &Store, name: String) -> io::Result<String> {
     let path = shared.config.folder.join(&name);
     let bytes = tokio::fs::metadata(&path).await?.len();
     // An object of the same size is this file, whose marker was not written. Write-only credentials
@@ -73,21 +73,21 @@ async fn own_name(shared: &Shared, store: &Store, name: String) -> io::Result<St
     }
     let (stem, ending) = name.rsplit_once('.').unwrap_or((name.as_str(), "mp4"));
     let other = format!("{stem}_{}.{ending}", Utc::from_unix_ms(unix_ms()).compact());
-    let other = shared.settle(&path, &other)?;
+    let other = shared.rename_finished(&path, &other)?;
     let told = shared.subjects().remove(&name);
     if let Some((subject, file)) = told {
-        shared.remember(&subject, &super::Listed { name: other.clone(), ..file });
+        shared.remember(&subject, &super::RecordingFile { name: other.clone(), ..file });
     }
     Ok(other)
 }
 
-fn on_stored(shared: &Shared, store: &Store, was: String, name: String) {
+fn on_stored(shared: &RecordingsInner, store: &Store, was: String, name: String) {
     let location = store.location(&name);
     tracing::info!(name, location, "recording uploaded to S3");
     let told = shared.subjects().remove(&name);
     let (subject, file) = told.unwrap_or_default();
-    let file = super::Listed { name, ..file };
-    shared.tell(Event::Stored { subject, was, file, location });
+    let file = super::RecordingFile { name, ..file };
+    shared.emit(Event::Stored { subject, was, file, location });
 }
 
 /// Names of the recordings that are to be copied, the first first. Marks without a recording are

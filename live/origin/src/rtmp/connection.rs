@@ -17,16 +17,16 @@ use tokio::{
 
 use super::batch::Batch;
 use crate::{
-    Hub,
-    hub::{Publisher, Refused, Viewer},
+    StreamRegistry,
+    registry::{Publisher, StreamError, Viewer},
 };
 
 /// Deadline for a new connection to request publish or play, however slowly it sends.
-const ASKS_WITHIN: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// A publisher that sends neither audio nor video for this long has gone.
 const SILENT_FOR_MAX: Duration = Duration::from_secs(30);
 /// A peer that accepts no byte for this long is gone.
-const TAKES_WITHIN: Duration = Duration::from_secs(10);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bytes that may wait in the kernel for one player, beyond what is under way. More would only make
 /// it late: the registry leaves out what a slow player misses.
 const WAITING_BYTES_MAX: u32 = 256 * 1024;
@@ -56,7 +56,7 @@ struct Connection {
 }
 
 /// Serves a connection to its end.
-pub(super) async fn serve(socket: TcpStream, address: IpAddr, hub: Hub) {
+pub(super) async fn serve(socket: TcpStream, address: IpAddr, hub: StreamRegistry) {
     metrics::counter!("stoa_rtmp_connections_total").increment(1);
     let _ = socket.set_nodelay(true);
     let buffer = vec![0; READ_BYTES_FEW];
@@ -72,16 +72,16 @@ pub(super) async fn serve(socket: TcpStream, address: IpAddr, hub: Hub) {
 }
 
 impl Connection {
-    async fn run(&mut self, address: IpAddr, hub: &Hub) -> Result<(), Fault> {
+    async fn run(&mut self, address: IpAddr, hub: &StreamRegistry) -> Result<(), Fault> {
         loop {
             let event =
-                timeout(ASKS_WITHIN, self.next_event()).await.map_err(|_| Fault::Slow)??;
+                timeout(REQUEST_TIMEOUT, self.next_event()).await.map_err(|_| Fault::Slow)??;
             match event {
                 Event::Publish(request) => {
-                    let visit = self.visit(&request, Action::Push, address).await?;
+                    let visit = self.access_request(&request, Action::Push, address).await?;
                     match hub.publish(&visit) {
                         Ok(publisher) => self.publish(publisher, address).await?,
-                        Err(refused @ Refused::Denied(AccessDenied::Name)) => {
+                        Err(refused @ StreamError::Denied(AccessDenied::Name)) => {
                             // A pasted value may have invisible trailing characters.
                             let text = format!("{refused}; received: {:?}", visit.stream);
                             return self.refuse(&text).await;
@@ -90,7 +90,7 @@ impl Connection {
                     }
                 }
                 Event::Play(request) => {
-                    let visit = self.visit(&request, Action::Play, address).await?;
+                    let visit = self.access_request(&request, Action::Play, address).await?;
                     match hub.watch(&visit) {
                         Ok(viewer) => self.play(viewer, request.sound).await?,
                         Err(refused) => return self.refuse(&refused.to_string()).await,
@@ -102,7 +102,7 @@ impl Connection {
     }
 
     /// The input of the access check.
-    async fn visit<'a>(
+    async fn access_request<'a>(
         &mut self,
         request: &'a Request,
         action: Action,
@@ -200,7 +200,7 @@ impl Connection {
                 }
                 ready = self.socket.readable() => {
                     ready?;
-                    if self.hear()? {
+                    if self.read_player_input()? {
                         break;
                     }
                     self.flush().await?;
@@ -213,7 +213,7 @@ impl Connection {
                 batch.push(chunk.rtmp(sound).clone());
             }
             while !batch.is_empty() {
-                let written = timeout(TAKES_WITHIN, batch.write(&mut self.socket)).await;
+                let written = timeout(WRITE_TIMEOUT, batch.write(&mut self.socket)).await;
                 written.map_err(|_| Fault::Slow)??;
             }
         }
@@ -224,7 +224,7 @@ impl Connection {
     }
 
     /// Handles the little input that a player sends. `true`: it has stopped playing.
-    fn hear(&mut self) -> Result<bool, Fault> {
+    fn read_player_input(&mut self) -> Result<bool, Fault> {
         // Here and not in the connection: thousands of players would keep it for nothing.
         let mut buffer = [0; 2_048];
         match self.socket.try_read(&mut buffer) {
@@ -256,7 +256,7 @@ impl Connection {
 
     async fn flush(&mut self) -> Result<(), Fault> {
         while let Some(bytes) = self.server.poll_output() {
-            let written = timeout(TAKES_WITHIN, self.socket.write_all(&bytes)).await;
+            let written = timeout(WRITE_TIMEOUT, self.socket.write_all(&bytes)).await;
             written.map_err(|_| Fault::Slow)??;
         }
         Ok(())

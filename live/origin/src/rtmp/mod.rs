@@ -2,7 +2,7 @@
 
 mod batch;
 mod connection;
-mod places;
+mod connection_limit;
 mod play;
 mod push;
 
@@ -10,12 +10,12 @@ use std::{sync::Arc, time::Duration};
 
 use tokio::{net::TcpListener, sync::Semaphore, task::JoinSet, time::sleep};
 
-use self::places::Places;
+use self::connection_limit::ConnectionLimit;
 pub use self::{
     play::{PlayError, Player},
-    push::{Push, PushState, Pusher, again_after},
+    push::{Push, PushState, Pusher, retry_backoff},
 };
-use crate::Hub;
+use crate::StreamRegistry;
 
 /// Connections at once: the registry's viewers and publishers, and some that are still saying what
 /// they want.
@@ -26,8 +26,8 @@ const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// Serves publishers and players, so many connections from one address; 0: any number. Ends when
 /// dropped, and every connection with it.
-pub async fn serve(listener: TcpListener, hub: Hub, per_address_max: usize) {
-    let places = Places::new(per_address_max);
+pub async fn serve(listener: TcpListener, hub: StreamRegistry, per_address_max: usize) {
+    let places = ConnectionLimit::new(per_address_max);
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     let mut connections = JoinSet::new();
     loop {

@@ -12,7 +12,7 @@ use tokio::{
     time::timeout,
 };
 
-use crate::dial::{Dialer, Pipe};
+use crate::connect::{Dialer, TcpOrTls};
 
 /// A server of which nothing comes for this long, or that takes nothing, has gone.
 const SILENT_FOR_MAX: Duration = Duration::from_secs(15);
@@ -37,7 +37,7 @@ pub enum PlayError {
 /// One stream that another server sends.
 pub struct Player {
     client: Client,
-    pipe: Box<dyn Pipe>,
+    pipe: Box<dyn TcpOrTls>,
     buffer: Vec<u8>,
 }
 
@@ -73,7 +73,7 @@ impl Player {
 
     /// Why the stream's audio is not passed on, if it is not.
     #[must_use]
-    pub fn left_out(&self) -> Option<FlvError> {
+    pub fn dropped_audio(&self) -> Option<FlvError> {
         self.client.dropped_audio()
     }
 

@@ -12,18 +12,18 @@ use tokio::{
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::{
-    Hub,
+    StreamRegistry,
     clock::Clock,
-    dial::{Dialer, Pipe},
-    hub::Viewer,
+    connect::{Dialer, TcpOrTls},
+    registry::Viewer,
 };
 
 /// The peer must have accepted the stream within this time after connecting.
 const ACCEPTS_WITHIN: Duration = Duration::from_secs(10);
 /// A server that takes nothing for this long has gone.
-const TAKES_WITHIN: Duration = Duration::from_secs(10);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often it is looked whether the stream is there, while it is not.
-const LOOKS_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Between the first tries; each time twice as long, up to the second.
 const AGAIN_AFTER_MIN: Duration = Duration::from_secs(1);
 const AGAIN_AFTER_MAX: Duration = Duration::from_secs(30);
@@ -56,7 +56,7 @@ pub enum PushState {
 /// Begins pushes.
 #[derive(Clone)]
 pub struct Pusher {
-    hub: Hub,
+    hub: StreamRegistry,
     dialer: Dialer,
 }
 
@@ -69,7 +69,7 @@ pub struct Push {
 impl Pusher {
     /// Pushes streams of `hub`.
     #[must_use]
-    pub const fn new(hub: Hub, dialer: Dialer) -> Self {
+    pub const fn new(hub: StreamRegistry, dialer: Dialer) -> Self {
         Self { hub, dialer }
     }
 
@@ -155,7 +155,7 @@ struct Supervisor {
 /// How long to wait after so many failures in a row, before another server is tried again: 1 s,
 /// then twice as long each time, up to 30 s.
 #[must_use]
-pub fn again_after(failures: u32) -> Duration {
+pub fn retry_backoff(failures: u32) -> Duration {
     let doubled = 1_u32.checked_shl(failures.saturating_sub(1)).unwrap_or(u32::MAX);
     AGAIN_AFTER_MIN.saturating_mul(doubled).min(AGAIN_AFTER_MAX)
 }
@@ -165,14 +165,14 @@ impl Supervisor {
         let mut failures = 0;
         while let Some(viewer) = self.viewer().await {
             if *self.state.borrow() == PushState::Idle {
-                self.tell(PushState::Connecting);
+                self.set_state(PushState::Connecting);
             }
             let began = self.clock.now();
             let fault = match self.attempt(viewer).await {
                 Ok(Done::Stopped) => return,
                 Ok(Done::StreamEnded) => {
                     failures = 0;
-                    self.tell(PushState::Idle);
+                    self.set_state(PushState::Idle);
                     continue;
                 }
                 Err(fault) => fault,
@@ -185,19 +185,19 @@ impl Supervisor {
             metrics::counter!("stoa_live_push_failures_total").increment(1);
             tracing::warn!(stream = %self.stream, target = %self.target, %fault, "a push failed");
             let reason = fault.to_string().into();
-            self.tell(if failures > FAILURES_MAX {
+            self.set_state(if failures > FAILURES_MAX {
                 PushState::Failed { reason }
             } else {
                 PushState::Recovering { reason }
             });
             tokio::select! {
-                () = sleep(again_after(failures)) => {}
+                () = sleep(retry_backoff(failures)) => {}
                 () = self.stop.cancelled() => return,
             }
         }
     }
 
-    fn tell(&self, state: PushState) {
+    fn set_state(&self, state: PushState) {
         self.state.send_if_modified(|now| {
             let news = *now != state;
             *now = state;
@@ -211,9 +211,9 @@ impl Supervisor {
             if let Ok(viewer) = self.pusher.hub.read_as(&self.stream) {
                 return Some(viewer);
             }
-            self.tell(PushState::Idle);
+            self.set_state(PushState::Idle);
             tokio::select! {
-                () = sleep(LOOKS_EVERY) => {}
+                () = sleep(POLL_INTERVAL) => {}
                 () = self.stop.cancelled() => return None,
             }
         }
@@ -233,7 +233,7 @@ impl Supervisor {
             connected = connecting => connected?,
             () = self.stop.cancelled() => return Ok(Done::Stopped),
         };
-        self.tell(PushState::Live);
+        self.set_state(PushState::Live);
         tracing::info!(stream = %self.stream, target = %self.target, "push started");
         self.send(viewer, client, pipe).await
     }
@@ -242,7 +242,7 @@ impl Supervisor {
         &self,
         mut viewer: Viewer,
         mut client: Client,
-        mut pipe: Box<dyn Pipe>,
+        mut pipe: Box<dyn TcpOrTls>,
     ) -> Result<Done, Fault> {
         let mut buffer = [0; 2_048];
         loop {
@@ -265,7 +265,7 @@ impl Supervisor {
             }
             flush(&mut client, &mut pipe).await?;
             if let Some(done) = done {
-                let _ = timeout(TAKES_WITHIN, pipe.shutdown()).await;
+                let _ = timeout(WRITE_TIMEOUT, pipe.shutdown()).await;
                 return Ok(done);
             }
         }
@@ -273,7 +273,7 @@ impl Supervisor {
 }
 
 /// Runs the session until the server accepts the stream.
-async fn accepted(client: &mut Client, pipe: &mut Box<dyn Pipe>) -> Result<(), Fault> {
+async fn accepted(client: &mut Client, pipe: &mut Box<dyn TcpOrTls>) -> Result<(), Fault> {
     let mut buffer = vec![0; 4_096];
     loop {
         flush(client, pipe).await?;
@@ -305,25 +305,25 @@ fn hear(client: &mut Client, bytes: &[u8]) -> Result<bool, Fault> {
     Ok(ready)
 }
 
-async fn flush(client: &mut Client, pipe: &mut Box<dyn Pipe>) -> Result<(), Fault> {
+async fn flush(client: &mut Client, pipe: &mut Box<dyn TcpOrTls>) -> Result<(), Fault> {
     while let Some(bytes) = client.poll_output() {
         let sent = async {
             pipe.write_all(&bytes).await?;
             pipe.flush().await
         };
-        timeout(TAKES_WITHIN, sent).await.map_err(|_| Fault::Stalled)??;
+        timeout(WRITE_TIMEOUT, sent).await.map_err(|_| Fault::Stalled)??;
     }
     Ok(())
 }
 
 #[cfg(test)]
 mod tests {
-    use super::again_after;
+    use super::retry_backoff;
 
     #[test]
     fn each_try_waits_twice_as_long_up_to_half_a_minute() {
-        let waits: Vec<_> = (1..=8).map(|failures| again_after(failures).as_secs()).collect();
+        let waits: Vec<_> = (1..=8).map(|failures| retry_backoff(failures).as_secs()).collect();
         assert_eq!(waits, [1, 2, 4, 8, 16, 30, 30, 30]);
-        assert_eq!(again_after(u32::MAX).as_secs(), 30);
+        assert_eq!(retry_backoff(u32::MAX).as_secs(), 30);
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! Codemap: `local_proxy` the connection to the server; this file converts the media to units.
 
-mod hop;
+mod local_proxy;
 
 use std::{
     collections::VecDeque, fmt, io, net::SocketAddr, panic::AssertUnwindSafe, sync::Arc,
@@ -30,8 +30,8 @@ use retina::{
 use tokio::time::timeout;
 use url::Url;
 
-use self::hop::Hop;
-use crate::dial::Dialer;
+use self::local_proxy::LocalProxy;
+use crate::connect::Dialer;
 
 /// A server must have begun to send within this time.
 const BEGINS_WITHIN: Duration = Duration::from_secs(10);
@@ -63,7 +63,7 @@ pub enum RtspError {
     #[error("there is neither H.264 nor HEVC nor AAC in the stream")]
     NoMedia,
     /// A video frame exceeds the size limit.
-    #[error("the server sends a frame larger than {} MB", hop::PIECE_MAX >> 20)]
+    #[error("the server sends a frame larger than {} MB", local_proxy::FRAME_BYTES_MAX >> 20)]
     TooLarge,
     /// The server timed out.
     #[error("the server has been silent for 15 s")]
@@ -84,7 +84,7 @@ impl From<retina::Error> for RtspError {
 /// One stream that another server sends.
 pub struct Player {
     session: Demuxed,
-    hop: Hop,
+    hop: LocalProxy,
     /// Indexes of the video and the audio stream in the session.
     video: Option<usize>,
     audio: Option<usize>,
@@ -107,8 +107,8 @@ impl Player {
 
     async fn connect(dialer: &Dialer, from: &Url, at: &[SocketAddr]) -> Result<Self, RtspError> {
         let host = from.host_str().ok_or(RtspError::Address)?.trim_matches(['[', ']']);
-        let hop = Hop::new(dialer.dial(host, at, from.scheme() == "rtsps").await?).await?;
-        let near = hop.near(from).ok_or(RtspError::Address)?;
+        let hop = LocalProxy::new(dialer.dial(host, at, from.scheme() == "rtsps").await?).await?;
+        let near = hop.local_url(from).ok_or(RtspError::Address)?;
         let options = SessionOptions::default()
             .creds(credentials(from).ok_or(RtspError::Address)?)
             .user_agent("Stoa".to_owned());
@@ -123,7 +123,7 @@ impl Player {
             had_keyframe: false,
             ready: VecDeque::new(),
         };
-        player.tell_sound()?;
+        player.emit_audio_config()?;
         Ok(player)
     }
 
@@ -149,13 +149,13 @@ impl Player {
     fn take(&mut self, item: CodecItem) {
         match item {
             CodecItem::VideoFrame(frame) => {
-                self.hop.on_piece();
-                self.take_picture(frame);
+                self.hop.on_frame();
+                self.take_video(frame);
             }
             CodecItem::AudioFrame(frame) => {
                 // A video frame may still be incomplete while audio arrives.
                 if self.video.is_none() {
-                    self.hop.on_piece();
+                    self.hop.on_frame();
                 }
                 let data = Bytes::copy_from_slice(frame.data());
                 self.push(MediaKind::Audio, micros(frame.timestamp()), true, data);
@@ -165,13 +165,13 @@ impl Player {
         }
     }
 
-    fn take_picture(&mut self, frame: VideoFrame) {
+    fn take_video(&mut self, frame: VideoFrame) {
         // The library knows only IDR pictures of HEVC.
         let stream = self.session.streams().get(frame.stream_id());
         let is_hevc = stream.is_some_and(|stream| stream.encoding_name() == "h265");
         let keyframe = frame.is_random_access_point() || is_hevc && hevc::is_keyframe(frame.data());
         if frame.has_new_parameters() || !self.had_keyframe {
-            self.tell_picture(frame.stream_id());
+            self.emit_video_config(frame.stream_id());
         }
         self.had_keyframe |= keyframe;
         if self.had_keyframe {
@@ -191,7 +191,7 @@ impl Player {
     }
 
     /// Emits the configuration of the following video frames.
-    fn tell_picture(&mut self, stream: usize) {
+    fn emit_video_config(&mut self, stream: usize) {
         let parameters = self.session.streams().get(stream).and_then(|stream| stream.parameters());
         let Some(ParametersRef::Video(video)) = parameters else { return };
         let record = Bytes::copy_from_slice(video.extra_data());
@@ -211,7 +211,7 @@ impl Player {
     }
 
     /// Emits the audio configuration, which never changes.
-    fn tell_sound(&mut self) -> Result<(), RtspError> {
+    fn emit_audio_config(&mut self) -> Result<(), RtspError> {
         let stream = self.audio.and_then(|audio| self.session.streams().get(audio));
         let Some(stream) = stream else { return Ok(()) };
         let Some(ParametersRef::Audio(audio)) = stream.parameters() else {

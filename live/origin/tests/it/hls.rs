@@ -3,16 +3,16 @@
 use std::net::SocketAddr;
 
 use live_core::media::Unit;
-use live_origin::{Hls, Hub, doors, hls};
+use live_origin::{Hls, StreamRegistry, hls, http};
 use proto::media::MediaKind;
 use tokio::net::TcpListener;
 
 use crate::parts::{self, check_times, probe};
 
-async fn serve(hub: Hub, hls: Hls) -> SocketAddr {
+async fn serve(hub: StreamRegistry, hls: Hls) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(async move { axum::serve(listener, doors::router(hub, hls)).await });
+    tokio::spawn(async move { axum::serve(listener, http::router(hub, hls)).await });
     address
 }
 

@@ -16,7 +16,7 @@ use live_core::{
         read::{BoxWalker, FileSection},
     },
 };
-use live_origin::{Hub, hub};
+use live_origin::{StreamRegistry, registry};
 use tokio::process::Command;
 
 /// Frames of 320x180, 30 a second with B-frames and a key frame every 2 s, and a tone in AAC.
@@ -47,10 +47,10 @@ pub(crate) async fn stream(seconds: u32) -> Vec<Unit> {
 }
 
 /// A registry without access control.
-pub(crate) fn hub() -> Hub {
+pub(crate) fn hub() -> StreamRegistry {
     let open = live_core::url_signing::AccessRules { open: true, ..Default::default() };
-    let gate = live_core::url_signing::StreamAccess { push: open.clone(), play: open };
-    Hub::new(hub::Config { gate, ..hub::Config::default() })
+    let access = live_core::url_signing::StreamAccess { push: open.clone(), play: open };
+    StreamRegistry::new(registry::Config { access, ..registry::Config::default() })
 }
 
 /// A packet as ffprobe sees it; times in seconds.

@@ -7,16 +7,20 @@ use live_core::{
     record::{Rules, is_name},
 };
 use live_origin::{
-    Hub,
-    hub::Publisher,
-    record::{Config, Event, Recordings, Wanted},
+    StreamRegistry,
+    record::{Config, Event, RecordingOptions, Recordings},
+    registry::Publisher,
 };
 use proto::media::MediaKind;
 use tokio::sync::mpsc;
 
 use crate::parts::{self, check_times, pictures_in, probe};
 
-async fn open(hub: &Hub, folder: &Path, rules: Rules) -> (Recordings, mpsc::Receiver<Event>) {
+async fn open(
+    hub: &StreamRegistry,
+    folder: &Path,
+    rules: Rules,
+) -> (Recordings, mpsc::Receiver<Event>) {
     let (events, heard) = mpsc::channel(16);
     let config = Config { rules, ..Config::new(folder.to_owned()) };
     (Recordings::open(hub.clone(), config, events).await.unwrap(), heard)
@@ -61,7 +65,7 @@ async fn a_recording_is_whole_in_several_files_and_joined_in_one() {
     let (hub, folder) = (parts::hub(), tempfile::tempdir().unwrap());
     let rules = Rules { file_for: Duration::from_secs(3), ..Rules::default() };
     let (recordings, mut events) = open(&hub, folder.path(), rules).await;
-    let recording = recordings.start(&"show".into(), Wanted::default());
+    let recording = recordings.start(&"show".into(), RecordingOptions::default());
     let publisher = hub.publish_as(&"show".into()).unwrap();
     let units = parts::stream(10).await;
     play(&publisher, &units, folder.path()).await;
@@ -109,7 +113,7 @@ async fn a_recording_is_whole_in_several_files_and_joined_in_one() {
 async fn what_a_killed_recorder_wrote_plays_and_is_finished_at_the_next_start() {
     let (hub, folder) = (parts::hub(), tempfile::tempdir().unwrap());
     let (recordings, mut events) = open(&hub, folder.path(), Rules::default()).await;
-    let recording = recordings.start(&"show".into(), Wanted::default());
+    let recording = recordings.start(&"show".into(), RecordingOptions::default());
     let publisher = hub.publish_as(&"show".into()).unwrap();
     let units = parts::stream(9).await;
     play(&publisher, &units, folder.path()).await;
@@ -149,7 +153,7 @@ async fn a_folder_that_cannot_be_written_is_told_once() {
     let place = folder.path().join("recordings");
     let (recordings, mut events) = open(&hub, &place, Rules::default()).await;
     std::fs::remove_dir(&place).unwrap();
-    let recording = recordings.start(&"show".into(), Wanted::default());
+    let recording = recordings.start(&"show".into(), RecordingOptions::default());
     let publisher = hub.publish_as(&"show".into()).unwrap();
     for unit in parts::stream(3).await {
         publisher.push(unit);
@@ -192,7 +196,7 @@ async fn on_a_small_disk(disk: &Path) {
     let (events, mut heard) = mpsc::channel(16);
     let config = Config { retry_every: Duration::from_millis(50), ..Config::new(disk.to_owned()) };
     let recordings = Recordings::open(hub.clone(), config, events).await.unwrap();
-    let recording = recordings.start(&"show".into(), Wanted::default());
+    let recording = recordings.start(&"show".into(), RecordingOptions::default());
     let units = parts::stream(20).await;
     let publishing = tokio::spawn(async move {
         let mut frames = tokio::time::interval(Duration::from_millis(1));

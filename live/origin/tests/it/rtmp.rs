@@ -7,7 +7,7 @@ use live_core::{
     rtmp::{Client, ClientEvent, RtmpError},
 };
 use live_origin::{
-    Dialer, Hub,
+    Dialer, StreamRegistry,
     rtmp::{self, Player, PushState, Pusher},
 };
 use proto::media::MediaKind;
@@ -21,7 +21,7 @@ use tokio::{
 
 use crate::parts::{self, check_times, probe, run, until};
 
-async fn serve(hub: &Hub) -> SocketAddr {
+async fn serve(hub: &StreamRegistry) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(rtmp::serve(listener, hub.clone(), 0));
@@ -242,7 +242,7 @@ async fn a_publisher_that_sends_nothing_is_told_so_and_its_stream_is_free() {
 
 #[tokio::test]
 async fn who_may_not_publish_or_play_hears_why() {
-    let closed = Hub::new(live_origin::hub::Config::default());
+    let closed = StreamRegistry::new(live_origin::registry::Config::default());
     let address = serve(&closed).await;
     for (path, why) in
         [("live/show?txSecret=1&txTime=5", "signature is wrong"), ("app/show", "rtmp://HOST/live")]

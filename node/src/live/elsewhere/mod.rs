@@ -17,8 +17,8 @@ use cluster::{
 };
 use live_core::gop_cache::NewUnits;
 use live_origin::{
-    Hub,
-    hub::{Fetch, Refused},
+    StreamRegistry,
+    registry::{RemotePull, StreamError},
 };
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
@@ -50,15 +50,15 @@ enum Said {
 }
 
 /// Serves streams of this node to others, and those of others here.
-pub(crate) fn start(log: &ClusterHandle, hub: &Hub) {
+pub(crate) fn start(log: &ClusterHandle, hub: &StreamRegistry) {
     tokio::spawn(tell(log.clone(), hub.clone()));
     tokio::spawn(hear(log.subscribe_channel(LIVE), log.peers(), hub.clone()));
     tokio::spawn(serve(log.incoming_streams(LIVE), hub.clone()));
-    tokio::spawn(fetch_all(log.clone(), hub.fetches()));
+    tokio::spawn(fetch_all(log.clone(), hub.remote_pulls()));
 }
 
 /// Announces this node's streams to the others.
-async fn tell(log: ClusterHandle, hub: Hub) {
+async fn tell(log: ClusterHandle, hub: StreamRegistry) {
     let (mut changes, mut peers) = (hub.changes(), log.peers());
     let mut again = interval(TELLS_EVERY);
     again.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -78,7 +78,7 @@ async fn tell(log: ClusterHandle, hub: Hub) {
     }
 }
 
-fn told_of(hub: &Hub) -> Vec<StreamName> {
+fn told_of(hub: &StreamRegistry) -> Vec<StreamName> {
     let mut streams = hub.published();
     if let Some(more) = streams.len().checked_sub(TOLD_MAX).filter(|more| *more > 0) {
         metrics::counter!("stoa_live_streams_unannounced_total").increment(more as u64);
@@ -101,7 +101,7 @@ fn send(log: &ClusterHandle, peers: &Peers, streams: &[StreamName]) {
 async fn hear(
     mut frames: mpsc::Receiver<(NodeId, Bytes)>,
     mut peers: watch::Receiver<Peers>,
-    hub: Hub,
+    hub: StreamRegistry,
 ) {
     let mut known: BTreeMap<NodeId, Vec<StreamName>> = BTreeMap::new();
     let mut looks = interval(LOOKS_EVERY);
@@ -127,12 +127,12 @@ async fn hear(
                 }
             }
             _ = looks.tick() => {
-                hub.fetch_broken();
+                hub.pull_interrupted();
                 continue;
             }
         }
-        hub.set_elsewhere(places(&known));
-        hub.fetch_broken();
+        hub.set_remote_streams(places(&known));
+        hub.pull_interrupted();
     }
 }
 
@@ -148,7 +148,7 @@ fn places(known: &BTreeMap<NodeId, Vec<StreamName>>) -> BTreeMap<StreamName, Nod
 }
 
 /// Sends streams to nodes that ask for them.
-async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, hub: Hub) {
+async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, hub: StreamRegistry) {
     while let Some((node, line)) = lines.recv().await {
         let hub = hub.clone();
         tokio::spawn(async move {
@@ -160,7 +160,7 @@ async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, hub: Hub) {
 }
 
 /// Sends one stream until it ends, or is not sent to this node any more.
-async fn give(hub: &Hub, mut line: NodeStream) -> Result<(), LinkError> {
+async fn give(hub: &StreamRegistry, mut line: NodeStream) -> Result<(), LinkError> {
     let Some(stream) = line.receive::<StreamName>().await? else { return Ok(()) };
     let mut changes = hub.changes();
     if hub.publisher_of(&stream).is_some()
@@ -178,14 +178,14 @@ async fn give(hub: &Hub, mut line: NodeStream) -> Result<(), LinkError> {
             }
         }
     }
-    if hub.follow_as(&stream).is_err_and(|refused| refused == Refused::Ended) {
+    if hub.follow_as(&stream).is_err_and(|refused| refused == StreamError::Ended) {
         line.send(&Said::Ended).await?;
     }
     Ok(())
 }
 
 /// Fetches what is wanted here. The hub sees to it that there are not too many.
-async fn fetch_all(log: ClusterHandle, mut fetches: mpsc::Receiver<Fetch>) {
+async fn fetch_all(log: ClusterHandle, mut fetches: mpsc::Receiver<RemotePull>) {
     while let Some(fetch) = fetches.recv().await {
         let log = log.clone();
         tokio::spawn(async move {
@@ -198,7 +198,7 @@ async fn fetch_all(log: ClusterHandle, mut fetches: mpsc::Receiver<Fetch>) {
 }
 
 /// Fetches one stream until it ends, is sent to this node, or has had no viewers for a while.
-async fn take(log: &ClusterHandle, Fetch { from, into }: Fetch) -> Result<(), LinkError> {
+async fn take(log: &ClusterHandle, RemotePull { from, into }: RemotePull) -> Result<(), LinkError> {
     let mut line = log.open_stream(from, LIVE).await?;
     line.send(into.name()).await?;
     let mut watched_at = Instant::now();

@@ -5,8 +5,8 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit};
 use live_origin::{
-    Hub,
-    hub::{self, Follower, Publisher},
+    StreamRegistry,
+    registry::{self, FrameReader, Publisher},
 };
 use proto::{
     id::{NodeId, StreamName},
@@ -27,8 +27,8 @@ const NODE: NodeId = NodeId(1);
 
 /// Two nodes' streams, with the links of one node that reaches itself between them.
 struct Pair {
-    there: Hub,
-    here: Hub,
+    there: StreamRegistry,
+    here: StreamRegistry,
     /// What `there` says that it has.
     told: mpsc::Sender<(NodeId, Bytes)>,
     _peers: watch::Sender<Peers>,
@@ -45,11 +45,14 @@ impl Pair {
         let data = tempfile::tempdir().unwrap();
         let journal = journal::start(cluster::Config::alone(NODE, data.path().into())).await;
         let journal = journal.unwrap();
-        let (there, here) = (Hub::new(hub::Config::default()), Hub::new(hub::Config::default()));
+        let (there, here) = (
+            StreamRegistry::new(registry::Config::default()),
+            StreamRegistry::new(registry::Config::default()),
+        );
         let (told, frames) = mpsc::channel(8);
         let (peers, seen) = watch::channel(Peers::from([(NODE, 1)]));
         tokio::spawn(serve(journal.log.incoming_streams(LIVE), there.clone()));
-        tokio::spawn(fetch_all(journal.log.clone(), here.fetches()));
+        tokio::spawn(fetch_all(journal.log.clone(), here.remote_pulls()));
         tokio::spawn(hear(frames, seen, here.clone()));
         Self { there, here, told, _peers: peers, _journal: journal, _data: data }
     }
@@ -60,7 +63,7 @@ impl Pair {
         let frame = postcard::to_stdvec(&streams).unwrap().into();
         self.told.send((NODE, frame)).await.unwrap();
         let known = async {
-            while self.here.elsewhere().into_keys().collect::<Vec<_>>() != streams {
+            while self.here.remote_streams().into_keys().collect::<Vec<_>>() != streams {
                 tokio::task::yield_now().await;
             }
         };
@@ -87,7 +90,7 @@ fn frame(at_ms: u64) -> Frame {
 }
 
 /// Follows until a frame of each kind has come.
-async fn hears_both(follower: &mut Follower) {
+async fn hears_both(follower: &mut FrameReader) {
     let (mut units, mut opus) = (0, 0);
     while units < 2 || opus < 1 {
         let fresh = timeout(WITHIN, follower.next()).await.expect("something comes");

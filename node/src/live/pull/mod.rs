@@ -16,7 +16,7 @@ use std::{
 };
 
 use gateway::mixes::{Pull as Told, PullState};
-use live_origin::{Dialer, Hub, hub::Publisher, rtmp::again_after};
+use live_origin::{Dialer, StreamRegistry, registry::Publisher, rtmp::retry_backoff};
 use proto::id::StreamName;
 use tokio::{
     sync::watch,
@@ -40,7 +40,7 @@ const STEADY_AFTER: Duration = Duration::from_secs(30);
 pub(crate) struct Pulls(Arc<Shared>);
 
 struct Shared {
-    hub: Hub,
+    hub: StreamRegistry,
     /// `None`: the system's certificates cannot be read.
     dialer: Option<Dialer>,
     /// Whether sources may be on this machine or in private networks.
@@ -76,7 +76,7 @@ impl Pulls {
     ///
     /// # Errors
     /// The file cannot be read.
-    pub(crate) fn open(hub: &Hub, data: &Path, inside: bool) -> io::Result<Self> {
+    pub(crate) fn open(hub: &StreamRegistry, data: &Path, inside: bool) -> io::Result<Self> {
         let file = data.join(PULLS);
         let kept: BTreeMap<StreamName, String> = read_kept(&file)?;
         let dialer = Dialer::new().inspect_err(|error| {
@@ -186,7 +186,7 @@ impl Supervisor {
             tracing::warn!(stream = %self.stream, source = %self.source, %fault, "pull failed, will retry");
             self.state.send_replace(PullState::Failed { reason: fault.to_string() });
             tokio::select! {
-                () = sleep(again_after(failures)) => {}
+                () = sleep(retry_backoff(failures)) => {}
                 () = stop.cancelled() => return,
             }
         }

@@ -16,7 +16,7 @@ use live_core::{
 };
 use live_origin::{
     Dialer,
-    hub::Refused,
+    registry::StreamError,
     rtmp::{self, PlayError},
     rtsp::{self, RtspError},
 };
@@ -80,7 +80,7 @@ pub(super) enum Fault {
     #[error("the source stream has ended")]
     Ended,
     #[error(transparent)]
-    Refused(#[from] Refused),
+    Refused(#[from] StreamError),
     #[error("another publisher has taken the stream over")]
     TakenOver,
 }
@@ -180,7 +180,7 @@ impl Reader {
     /// Why some of the stream is not passed on.
     pub(super) fn left_out(&self) -> Option<String> {
         match self {
-            Self::Rtmp(player) => player.left_out().map(|error| error.to_string()),
+            Self::Rtmp(player) => player.dropped_audio().map(|error| error.to_string()),
             Self::Flv(flv) => flv.1.dropped_audio().map(|error| error.to_string()),
             Self::Hls(segments) => segments.left_out(),
             Self::Rtsp(_) => None,

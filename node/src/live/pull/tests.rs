@@ -7,7 +7,7 @@ use live_core::{
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
     url_signing::{AccessRules, StreamAccess},
 };
-use live_origin::{Hls, Hub, doors, hls, hub, rtmp};
+use live_origin::{Hls, StreamRegistry, hls, http, registry, rtmp};
 use proto::media::MediaKind;
 use tokio::{net::TcpListener, time::timeout};
 
@@ -18,7 +18,7 @@ const WITHIN: Duration = Duration::from_secs(20);
 
 /// Another server, with RTMP and HTTP of its own.
 struct Server {
-    hub: Hub,
+    hub: StreamRegistry,
     rtmp: SocketAddr,
     http: SocketAddr,
 }
@@ -26,13 +26,13 @@ struct Server {
 impl Server {
     async fn new() -> Self {
         let open = AccessRules { open: true, ..AccessRules::default() };
-        let gate = StreamAccess { push: open.clone(), play: open };
-        let hub = Hub::new(hub::Config { gate, ..hub::Config::default() });
+        let access = StreamAccess { push: open.clone(), play: open };
+        let hub = StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
         let listen = async || TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (by_rtmp, by_http) = (listen().await, listen().await);
         let (rtmp, http) = (by_rtmp.local_addr().unwrap(), by_http.local_addr().unwrap());
         tokio::spawn(rtmp::serve(by_rtmp, hub.clone(), 0));
-        let routes = doors::router(hub.clone(), Hls::new(hub.clone(), hls::Config::default()));
+        let routes = http::router(hub.clone(), Hls::new(hub.clone(), hls::Config::default()));
         tokio::spawn(async move { axum::serve(by_http, routes).await });
         Self { hub, rtmp, http }
     }
@@ -67,7 +67,7 @@ async fn becomes(pulls: &Pulls, name: &str, is: impl Fn(&PullState) -> bool) {
 #[tokio::test]
 async fn streams_are_fetched_by_rtmp_and_by_http_until_somebody_ends_that() {
     let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
-    let here = Hub::new(hub::Config::default());
+    let here = StreamRegistry::new(registry::Config::default());
     let pulls = Pulls::open(&here, data.path(), true).unwrap();
     let _sending = server.send("show");
     let sources = [
@@ -88,7 +88,8 @@ async fn streams_are_fetched_by_rtmp_and_by_http_until_somebody_ends_that() {
 #[tokio::test]
 async fn a_source_that_breaks_off_is_told_with_its_reason_and_fetched_again() {
     let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
-    let pulls = Pulls::open(&Hub::new(hub::Config::default()), data.path(), true).unwrap();
+    let pulls =
+        Pulls::open(&StreamRegistry::new(registry::Config::default()), data.path(), true).unwrap();
     let source = || format!("rtmp://{}/live/show", server.rtmp).parse().unwrap();
     assert_eq!(pulls.begin("show".into(), source()), Begun::Now);
     let says = |state: &PullState, word| match state {
@@ -106,7 +107,7 @@ async fn a_source_that_breaks_off_is_told_with_its_reason_and_fetched_again() {
 #[tokio::test]
 async fn what_is_fetched_is_remembered_and_nothing_is_fetched_from_within_the_house() {
     let data = tempfile::tempdir().unwrap();
-    let here = Hub::new(hub::Config::default());
+    let here = StreamRegistry::new(registry::Config::default());
     let pulls = Pulls::open(&here, data.path(), false).unwrap();
     pulls.begin("show".into(), "rtmp://127.0.0.1/live/secret".parse().unwrap());
     pulls.remember().await.unwrap();

@@ -7,8 +7,8 @@
 //! Codemap: `stream` state of one stream; `publisher` write handle; `viewer` read handles;
 //! `remote_streams` pulls from other nodes.
 
-mod elsewhere;
 mod publisher;
+mod remote_streams;
 mod stream;
 mod viewer;
 
@@ -31,15 +31,15 @@ use proto::id::StreamName;
 use tokio::sync::watch;
 
 pub use self::{
-    elsewhere::Fetch,
     publisher::Publisher,
-    stream::Part,
-    viewer::{Follower, Viewer},
+    remote_streams::RemotePull,
+    stream::FaultStage,
+    viewer::{FrameReader, Viewer},
 };
 use self::{
-    elsewhere::{Elsewhere, Place},
+    remote_streams::{PullPermit, RemoteStreams},
     stream::Stream,
-    viewer::Purpose,
+    viewer::ReaderKind,
 };
 use crate::clock::{Clock, unix_s};
 
@@ -53,7 +53,7 @@ const KEY_LETTERS: usize = 24;
 #[derive(Clone, Debug)]
 pub struct Config {
     /// Access rules for push and play.
-    pub gate: StreamAccess,
+    pub access: StreamAccess,
     /// How much of a stream is written to viewers at once: half of it is added to their latency.
     pub flush_every: Duration,
     /// Most streams, those with a reserved name included.
@@ -68,7 +68,7 @@ impl Default for Config {
     /// All access denied; 100 ms; 10 000 streams; 20 000 viewers; 500 copies.
     fn default() -> Self {
         Self {
-            gate: StreamAccess::default(),
+            access: StreamAccess::default(),
             flush_every: Duration::from_millis(100),
             streams_max: 10_000,
             viewers_max: 20_000,
@@ -79,7 +79,7 @@ impl Default for Config {
 
 /// Why a publisher or viewer is not served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
+pub enum StreamError {
     /// The access check failed.
     #[error(transparent)]
     Denied(#[from] AccessDenied),
@@ -99,11 +99,11 @@ pub enum Refused {
 
 /// All streams of a node. Cheap to clone.
 #[derive(Clone)]
-pub struct Hub {
-    shared: Arc<Shared>,
+pub struct StreamRegistry {
+    shared: Arc<RegistryInner>,
 }
 
-struct Shared {
+struct RegistryInner {
     config: Config,
     clock: Clock,
     streams: RwLock<BTreeMap<StreamName, Arc<Stream>>>,
@@ -112,12 +112,12 @@ struct Shared {
     keys: RwLock<BTreeMap<String, StreamName>>,
     /// Counts publish and unpublish events.
     changes: watch::Sender<u64>,
-    elsewhere: RwLock<Elsewhere>,
+    elsewhere: RwLock<RemoteStreams>,
 }
 
 /// What is known of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Info {
+pub struct StreamInfo {
     /// Its name.
     pub name: StreamName,
     /// Whether it has a publisher now.
@@ -134,12 +134,12 @@ pub struct Info {
     pub faults: Vec<String>,
 }
 
-impl Hub {
+impl StreamRegistry {
     /// A registry without streams.
     #[must_use]
     pub fn new(config: Config) -> Self {
-        let elsewhere = RwLock::new(Elsewhere::new(config.copies_max));
-        let shared = Shared {
+        let elsewhere = RwLock::new(RemoteStreams::new(config.copies_max));
+        let shared = RegistryInner {
             config,
             clock: Clock::start(),
             streams: RwLock::default(),
@@ -156,7 +156,7 @@ impl Hub {
     ///
     /// # Errors
     /// Access is denied, another publisher holds the stream, or there are too many streams.
-    pub fn publish(&self, visit: &AccessRequest<'_>) -> Result<Publisher, Refused> {
+    pub fn publish(&self, visit: &AccessRequest<'_>) -> Result<Publisher, StreamError> {
         let (address, published) = (visit.address.map(tracing::field::display), self.admit(visit));
         match &published {
             Ok(publisher) => {
@@ -169,13 +169,13 @@ impl Hub {
         published
     }
 
-    fn admit(&self, visit: &AccessRequest<'_>) -> Result<Publisher, Refused> {
+    fn admit(&self, visit: &AccessRequest<'_>) -> Result<Publisher, StreamError> {
         let Some(name) = read(&self.shared.keys).get(visit.stream).cloned() else {
             self.check(visit)?;
             return self.publish_as(&visit.stream.into());
         };
         // The key replaces a signature; the address lists still apply.
-        let rules = &self.shared.config.gate.push;
+        let rules = &self.shared.config.access.push;
         let until_s = unix_s() + KEY_SIGNS_FOR_S;
         let query = rules.keys.first().map(|key| url_signing::sign(key, name.as_str(), until_s));
         let query = query.unwrap_or_default();
@@ -201,7 +201,7 @@ impl Hub {
             log.on_ended(self.shared.clock.now());
             drop(log);
             stream.announce();
-            self.tell_change();
+            self.notify_change();
         }
     }
 
@@ -211,7 +211,7 @@ impl Hub {
         self.shared.changes.subscribe()
     }
 
-    fn tell_change(&self) {
+    fn notify_change(&self) {
         self.shared.changes.send_modify(|count| *count = count.wrapping_add(1));
     }
 
@@ -236,22 +236,22 @@ impl Hub {
     ///
     /// # Errors
     /// As [`Self::publish`].
-    pub fn publish_as(&self, name: &StreamName) -> Result<Publisher, Refused> {
+    pub fn publish_as(&self, name: &StreamName) -> Result<Publisher, StreamError> {
         self.take(name, None)
     }
 
     /// Takes a stream over; with a permit, for a pull from another node.
-    fn take(&self, name: &StreamName, place: Option<Place>) -> Result<Publisher, Refused> {
+    fn take(&self, name: &StreamName, place: Option<PullPermit>) -> Result<Publisher, StreamError> {
         if !is_name(name.as_str()) {
             return Err(AccessDenied::Name.into());
         }
         let now = self.shared.clock.now();
         let mut streams = write(&self.shared.streams);
         let Some(stream) = streams.get(name).cloned() else {
-            streams.retain(|_, stream| !stream.is_forgotten(now));
+            streams.retain(|_, stream| !stream.is_expired(now));
             if streams.len() >= self.shared.config.streams_max {
                 metrics::counter!("stoa_live_streams_refused_total").increment(1);
-                return Err(Refused::Full);
+                return Err(StreamError::Full);
             }
             let log = GopCache::new(now, self.shared.config.flush_every);
             let stream = Arc::new(Stream::new(name.clone(), log));
@@ -266,7 +266,7 @@ impl Hub {
             Some(_) => !log.is_live(),
         };
         if !gives_way {
-            return Err(Refused::Busy);
+            return Err(StreamError::Busy);
         }
         log.on_resumed(now);
         // Under the lock: nothing of the one before comes between.
@@ -275,9 +275,14 @@ impl Hub {
         Ok(self.publisher(stream, ticket, place))
     }
 
-    fn publisher(&self, stream: Arc<Stream>, ticket: usize, place: Option<Place>) -> Publisher {
+    fn publisher(
+        &self,
+        stream: Arc<Stream>,
+        ticket: usize,
+        place: Option<PullPermit>,
+    ) -> Publisher {
         tracing::info!(stream = %stream.name, copied = place.is_some(), "stream published");
-        self.tell_change();
+        self.notify_change();
         let (hub, is_coded) = (self.clone(), AtomicBool::new(false));
         Publisher { hub, stream, ticket, ended: false, is_coded, _place: place }
     }
@@ -286,7 +291,7 @@ impl Hub {
     ///
     /// # Errors
     /// Access is denied, there is nothing to watch, or there are too many viewers.
-    pub fn watch(&self, visit: &AccessRequest<'_>) -> Result<Viewer, Refused> {
+    pub fn watch(&self, visit: &AccessRequest<'_>) -> Result<Viewer, StreamError> {
         self.check(visit)?;
         self.watch_as(&visit.stream.into())
     }
@@ -295,15 +300,15 @@ impl Hub {
     ///
     /// # Errors
     /// As [`Self::watch`].
-    pub fn watch_as(&self, name: &StreamName) -> Result<Viewer, Refused> {
+    pub fn watch_as(&self, name: &StreamName) -> Result<Viewer, StreamError> {
         let stream = self.watched(name)?;
         if self.shared.viewers.fetch_add(1, Ordering::Relaxed) >= self.shared.config.viewers_max {
             self.shared.viewers.fetch_sub(1, Ordering::Relaxed);
             metrics::counter!("stoa_live_viewers_refused_total").increment(1);
-            return Err(Refused::Full);
+            return Err(StreamError::Full);
         }
         stream.viewers.fetch_add(1, Ordering::Relaxed);
-        Ok(Viewer::new(self.clone(), stream, Purpose::Watch))
+        Ok(Viewer::new(self.clone(), stream, ReaderKind::Watch))
     }
 
     /// Reads a stream that is published here for an internal component, such as a recorder. Is no
@@ -311,8 +316,8 @@ impl Hub {
     ///
     /// # Errors
     /// There is nothing to read.
-    pub fn read_as(&self, name: &StreamName) -> Result<Viewer, Refused> {
-        Ok(Viewer::new(self.clone(), self.published_here(name)?, Purpose::Keep))
+    pub fn read_as(&self, name: &StreamName) -> Result<Viewer, StreamError> {
+        Ok(Viewer::new(self.clone(), self.published_here(name)?, ReaderKind::Keep))
     }
 
     /// Reads a stream for an internal component that serves viewers, wherever it is published. Is
@@ -320,8 +325,8 @@ impl Hub {
     ///
     /// # Errors
     /// There is nothing to read.
-    pub fn read_for_viewers(&self, name: &StreamName) -> Result<Viewer, Refused> {
-        Ok(Viewer::new(self.clone(), self.watched(name)?, Purpose::Serve))
+    pub fn read_for_viewers(&self, name: &StreamName) -> Result<Viewer, StreamError> {
+        Ok(Viewer::new(self.clone(), self.watched(name)?, ReaderKind::Serve))
     }
 
     /// Follows a stream that is published here frame by frame, for an internal component that
@@ -329,38 +334,38 @@ impl Hub {
     ///
     /// # Errors
     /// There is nothing to follow.
-    pub fn follow_as(&self, name: &StreamName) -> Result<Follower, Refused> {
-        Ok(Follower::new(self.clone(), self.published_here(name)?, Purpose::Keep))
+    pub fn follow_as(&self, name: &StreamName) -> Result<FrameReader, StreamError> {
+        Ok(FrameReader::new(self.clone(), self.published_here(name)?, ReaderKind::Keep))
     }
 
     /// As [`Self::follow_as`], for a part that serves viewers, wherever the stream is published.
     ///
     /// # Errors
     /// There is nothing to follow.
-    pub fn follow_for_viewers(&self, name: &StreamName) -> Result<Follower, Refused> {
-        Ok(Follower::new(self.clone(), self.watched(name)?, Purpose::Serve))
+    pub fn follow_for_viewers(&self, name: &StreamName) -> Result<FrameReader, StreamError> {
+        Ok(FrameReader::new(self.clone(), self.watched(name)?, ReaderKind::Serve))
     }
 
     /// Counts a connectionless (HLS) viewer for some seconds. `who` is a stable hash of the viewer.
-    pub(crate) fn see(&self, name: &StreamName, who: u64) {
+    pub(crate) fn record_hls_viewer(&self, name: &StreamName, who: u64) {
         if let Some(stream) = read(&self.shared.streams).get(name) {
             stream.crowd().record(self.shared.clock.now(), who);
         }
     }
 
-    fn running(&self, name: &StreamName) -> Result<Arc<Stream>, Refused> {
-        let stream = read(&self.shared.streams).get(name).cloned().ok_or(Refused::NotFound)?;
+    fn running(&self, name: &StreamName) -> Result<Arc<Stream>, StreamError> {
+        let stream = read(&self.shared.streams).get(name).cloned().ok_or(StreamError::NotFound)?;
         let is_over = read(&stream.log).is_over(self.shared.clock.now());
-        if is_over { Err(Refused::Ended) } else { Ok(stream) }
+        if is_over { Err(StreamError::Ended) } else { Ok(stream) }
     }
 
-    fn published_here(&self, name: &StreamName) -> Result<Arc<Stream>, Refused> {
+    fn published_here(&self, name: &StreamName) -> Result<Arc<Stream>, StreamError> {
         let stream = self.running(name)?;
-        if stream.is_copy() { Err(Refused::NotFound) } else { Ok(stream) }
+        if stream.is_copy() { Err(StreamError::NotFound) } else { Ok(stream) }
     }
 
     /// Records why a stage loses media, for status queries; `None` clears the fault.
-    pub fn set_fault(&self, name: &StreamName, part: Part, fault: Option<String>) {
+    pub fn set_fault(&self, name: &StreamName, part: FaultStage, fault: Option<String>) {
         if let Some(stream) = read(&self.shared.streams).get(name) {
             stream.set_fault(part, fault);
         }
@@ -368,13 +373,13 @@ impl Hub {
 
     /// What is known of a stream.
     #[must_use]
-    pub fn info(&self, name: &StreamName) -> Option<Info> {
+    pub fn info(&self, name: &StreamName) -> Option<StreamInfo> {
         read(&self.shared.streams).get(name).map(|stream| stream.info(self.shared.clock.now()))
     }
 
     /// Every stream, by name.
     #[must_use]
-    pub fn list(&self) -> Vec<Info> {
+    pub fn list(&self) -> Vec<StreamInfo> {
         let now = self.shared.clock.now();
         read(&self.shared.streams).values().map(|stream| stream.info(now)).collect()
     }
@@ -383,7 +388,7 @@ impl Hub {
     /// open.
     #[must_use]
     pub fn sign(&self, stream: &StreamName, until_s: u64) -> String {
-        let rules = &self.shared.config.gate.play;
+        let rules = &self.shared.config.access.play;
         match rules.keys.first().filter(|_| !rules.open) {
             Some(key) => url_signing::sign(key, stream.as_str(), until_s),
             None => String::new(),
@@ -392,16 +397,16 @@ impl Hub {
 
     /// Whether shared caches may serve viewers: not with referrer or address lists, which caches do
     /// not check.
-    pub(crate) fn is_for_caches(&self) -> bool {
-        self.shared.config.gate.play.is_cacheable()
+    pub(crate) fn is_cacheable(&self) -> bool {
+        self.shared.config.access.play.is_cacheable()
     }
 
     /// The access check, which is the same for every endpoint.
     ///
     /// # Errors
     /// [`StreamError::Denied`].
-    pub fn check(&self, visit: &AccessRequest<'_>) -> Result<(), Refused> {
-        self.shared.config.gate.check(visit, unix_s()).map_err(|denied| {
+    pub fn check(&self, visit: &AccessRequest<'_>) -> Result<(), StreamError> {
+        self.shared.config.access.check(visit, unix_s()).map_err(|denied| {
             metrics::counter!("stoa_live_denied_total").increment(1);
             tracing::debug!(stream = visit.stream, %denied, "access denied");
             denied.into()
@@ -409,7 +414,7 @@ impl Hub {
     }
 }
 
-impl fmt::Debug for Hub {
+impl fmt::Debug for StreamRegistry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Hub").field("streams", &read(&self.shared.streams).len()).finish()
     }

@@ -13,7 +13,7 @@ use proto::{
     media::MediaKind,
 };
 
-use super::{Config, Hub, Publisher, Refused};
+use super::{Config, Publisher, StreamError, StreamRegistry};
 
 fn show() -> StreamName {
     "show".into()
@@ -35,7 +35,7 @@ fn play(publisher: &Publisher, from_ms: u64, until_ms: u64) {
 
 #[tokio::test]
 async fn what_is_published_is_seen_by_all_who_watch() {
-    let hub = Hub::new(Config::default());
+    let hub = StreamRegistry::new(Config::default());
     let publisher = hub.publish_as(&show()).unwrap();
     begin(&publisher);
     let mut viewers: Vec<_> = (0..10).map(|_| hub.watch_as(&show()).unwrap()).collect();
@@ -51,12 +51,12 @@ async fn what_is_published_is_seen_by_all_who_watch() {
     }
     drop(viewers);
     assert_eq!(hub.info(&show()).unwrap().viewers, 0);
-    assert_eq!(hub.watch_as(&show()).unwrap_err(), Refused::Ended);
+    assert_eq!(hub.watch_as(&show()).unwrap_err(), StreamError::Ended);
 }
 
 #[tokio::test]
 async fn parts_of_the_program_read_a_stream_and_are_no_viewers() {
-    let hub = Hub::new(Config { viewers_max: 1, ..Config::default() });
+    let hub = StreamRegistry::new(Config { viewers_max: 1, ..Config::default() });
     let publisher = hub.publish_as(&show()).unwrap();
     begin(&publisher);
     play(&publisher, 0, 120);
@@ -66,14 +66,14 @@ async fn parts_of_the_program_read_a_stream_and_are_no_viewers() {
     assert!(recorder.next().await.is_some());
     drop(recorder);
     assert_eq!(hub.info(&show()).unwrap().viewers, 1, "only who is counted leaves the counts");
-    assert_eq!(hub.watch_as(&show()).unwrap_err(), Refused::Full);
+    assert_eq!(hub.watch_as(&show()).unwrap_err(), StreamError::Full);
     drop(viewer);
     assert_eq!(hub.info(&show()).unwrap().viewers, 0);
 }
 
 #[tokio::test]
 async fn a_follower_does_not_wait_for_a_chunk() {
-    let hub = Hub::new(Config::default());
+    let hub = StreamRegistry::new(Config::default());
     let publisher = hub.publish_as(&show()).unwrap();
     begin(&publisher);
     play(&publisher, 0, 20);
@@ -86,12 +86,12 @@ async fn a_follower_does_not_wait_for_a_chunk() {
     assert_eq!(hub.info(&show()).unwrap().viewers, 0);
     publisher.end();
     assert_eq!(follower.next().await, None);
-    assert_eq!(hub.follow_as(&show()).unwrap_err(), Refused::Ended);
+    assert_eq!(hub.follow_as(&show()).unwrap_err(), StreamError::Ended);
 }
 
 #[tokio::test(start_paused = true)]
 async fn who_watches_a_broken_push_stays_for_its_publisher() {
-    let hub = Hub::new(Config::default());
+    let hub = StreamRegistry::new(Config::default());
     let publisher = hub.publish_as(&show()).unwrap();
     begin(&publisher);
     play(&publisher, 0, 200);
@@ -106,9 +106,9 @@ async fn who_watches_a_broken_push_stays_for_its_publisher() {
 
 #[test]
 fn a_second_publisher_waits_until_the_first_is_gone() {
-    let hub = Hub::new(Config::default());
+    let hub = StreamRegistry::new(Config::default());
     let first = hub.publish_as(&show()).unwrap();
-    assert_eq!(hub.publish_as(&show()).unwrap_err(), Refused::Busy);
+    assert_eq!(hub.publish_as(&show()).unwrap_err(), StreamError::Busy);
     drop(first);
     let second = hub.publish_as(&show()).unwrap();
     assert!(hub.info(&show()).unwrap().live);
@@ -122,11 +122,11 @@ fn a_second_publisher_waits_until_the_first_is_gone() {
 
 #[test]
 fn streams_and_viewers_have_a_limit() {
-    let hub = Hub::new(Config { streams_max: 1, viewers_max: 1, ..Config::default() });
+    let hub = StreamRegistry::new(Config { streams_max: 1, viewers_max: 1, ..Config::default() });
     let _publisher = hub.publish_as(&show()).unwrap();
-    assert_eq!(hub.publish_as(&"other".into()).unwrap_err(), Refused::Full);
+    assert_eq!(hub.publish_as(&"other".into()).unwrap_err(), StreamError::Full);
     let viewer = hub.watch_as(&show()).unwrap();
-    assert_eq!(hub.watch_as(&show()).unwrap_err(), Refused::Full);
+    assert_eq!(hub.watch_as(&show()).unwrap_err(), StreamError::Full);
     drop(viewer);
     assert!(hub.watch_as(&show()).is_ok());
 }
@@ -134,8 +134,8 @@ fn streams_and_viewers_have_a_limit() {
 #[test]
 fn doors_ask_the_gate() {
     let rules = AccessRules { keys: vec!["key".into()], ..AccessRules::default() };
-    let hub = Hub::new(Config {
-        gate: StreamAccess { push: rules.clone(), play: rules },
+    let hub = StreamRegistry::new(Config {
+        access: StreamAccess { push: rules.clone(), play: rules },
         ..Config::default()
     });
     let visit = AccessRequest {
@@ -145,19 +145,19 @@ fn doors_ask_the_gate() {
         referer: None,
         address: None,
     };
-    assert_eq!(hub.publish(&visit).unwrap_err(), Refused::Denied(AccessDenied::Unsigned));
+    assert_eq!(hub.publish(&visit).unwrap_err(), StreamError::Denied(AccessDenied::Unsigned));
     let query = sign("key", "show", u64::from(u32::MAX));
     let signed = AccessRequest { query: &query, ..visit };
     let _publisher = hub.publish(&signed).unwrap();
-    assert_eq!(hub.watch(&visit).unwrap_err(), Refused::Denied(AccessDenied::Unsigned));
+    assert_eq!(hub.watch(&visit).unwrap_err(), StreamError::Denied(AccessDenied::Unsigned));
     assert!(hub.watch(&AccessRequest { action: Action::Play, ..signed }).is_ok());
 }
 
 #[tokio::test]
 async fn a_key_stands_for_a_name_until_it_is_taken_back() {
     let push = AccessRules { keys: vec!["main".into()], ..AccessRules::default() };
-    let hub = Hub::new(Config {
-        gate: StreamAccess { push, ..StreamAccess::default() },
+    let hub = StreamRegistry::new(Config {
+        access: StreamAccess { push, ..StreamAccess::default() },
         ..Config::default()
     });
     let with = |stream| {
@@ -185,10 +185,10 @@ fn opus() -> AudioConfig {
 
 #[tokio::test]
 async fn a_stream_of_another_node_is_fetched_once_for_all_who_watch() {
-    let hub = Hub::new(Config::default());
-    let mut fetches = hub.fetches();
-    assert_eq!(hub.watch_as(&show()).unwrap_err(), Refused::NotFound);
-    hub.set_elsewhere(BTreeMap::from([(show(), NodeId(2))]));
+    let hub = StreamRegistry::new(Config::default());
+    let mut fetches = hub.remote_pulls();
+    assert_eq!(hub.watch_as(&show()).unwrap_err(), StreamError::NotFound);
+    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
     let mut viewers: Vec<_> = (0..3).map(|_| hub.watch_as(&show()).unwrap()).collect();
     viewers.push(hub.read_for_viewers(&show()).unwrap());
     let fetch = fetches.try_recv().unwrap();
@@ -206,17 +206,17 @@ async fn a_stream_of_another_node_is_fetched_once_for_all_who_watch() {
 
 #[tokio::test]
 async fn what_is_fetched_is_for_viewers_alone_and_gives_way_to_a_push() {
-    let hub = Hub::new(Config::default());
-    let mut fetches = hub.fetches();
-    hub.set_elsewhere(BTreeMap::from([(show(), NodeId(2))]));
+    let hub = StreamRegistry::new(Config::default());
+    let mut fetches = hub.remote_pulls();
+    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
     let mut viewer = hub.watch_as(&show()).unwrap();
     let copy = fetches.try_recv().unwrap().into;
     begin(&copy);
     play(&copy, 500_000, 500_120);
     assert!(viewer.next().await.is_some());
     assert!(hub.info(&show()).unwrap().copied);
-    assert_eq!(hub.read_as(&show()).unwrap_err(), Refused::NotFound, "to record or push it");
-    assert_eq!(hub.follow_as(&show()).unwrap_err(), Refused::NotFound, "to pass it on");
+    assert_eq!(hub.read_as(&show()).unwrap_err(), StreamError::NotFound, "to record or push it");
+    assert_eq!(hub.follow_as(&show()).unwrap_err(), StreamError::NotFound, "to pass it on");
     assert_eq!((hub.publisher_of(&show()), hub.published()), (None, Vec::new()));
 
     let push = hub.publish_as(&show()).expect("a copy gives way");
@@ -246,20 +246,20 @@ async fn what_is_fetched_is_for_viewers_alone_and_gives_way_to_a_push() {
 
 #[tokio::test(start_paused = true)]
 async fn who_watches_a_stream_whose_node_dies_goes_on_with_the_next_that_has_it() {
-    let hub = Hub::new(Config::default());
-    let mut fetches = hub.fetches();
-    hub.set_elsewhere(BTreeMap::from([(show(), NodeId(2))]));
+    let hub = StreamRegistry::new(Config::default());
+    let mut fetches = hub.remote_pulls();
+    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
     let mut viewer = hub.watch_as(&show()).unwrap();
     let first = fetches.try_recv().unwrap().into;
     begin(&first);
     play(&first, 0, 120);
     drop(first);
-    hub.set_elsewhere(BTreeMap::new());
-    hub.fetch_broken();
+    hub.set_remote_streams(BTreeMap::new());
+    hub.pull_interrupted();
     assert!(fetches.try_recv().is_err(), "it is nowhere");
     while tokio::time::timeout(Duration::from_millis(1), viewer.next()).await.is_ok() {}
-    hub.set_elsewhere(BTreeMap::from([(show(), NodeId(3))]));
-    hub.fetch_broken();
+    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(3))]));
+    hub.pull_interrupted();
     let next = fetches.try_recv().unwrap();
     assert_eq!(next.from, NodeId(3));
     begin(&next.into);
@@ -267,18 +267,18 @@ async fn who_watches_a_stream_whose_node_dies_goes_on_with_the_next_that_has_it(
     assert!(viewer.next().await.is_some(), "the viewer stayed and goes on");
     drop(viewer);
     drop(next);
-    hub.fetch_broken();
+    hub.pull_interrupted();
     assert!(fetches.try_recv().is_err(), "nobody waits for it");
 }
 
 #[test]
 fn a_node_fetches_so_many_streams_and_no_more() {
-    let hub = Hub::new(Config { copies_max: 1, ..Config::default() });
-    let mut fetches = hub.fetches();
+    let hub = StreamRegistry::new(Config { copies_max: 1, ..Config::default() });
+    let mut fetches = hub.remote_pulls();
     let other = StreamName::from("other");
-    hub.set_elsewhere(BTreeMap::from([(show(), NodeId(2)), (other.clone(), NodeId(2))]));
+    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(2)), (other.clone(), NodeId(2))]));
     let _viewer = hub.watch_as(&show()).unwrap();
-    assert_eq!(hub.watch_as(&other).unwrap_err(), Refused::Full);
+    assert_eq!(hub.watch_as(&other).unwrap_err(), StreamError::Full);
     fetches.try_recv().unwrap().into.end();
     assert!(hub.watch_as(&other).is_ok());
 }

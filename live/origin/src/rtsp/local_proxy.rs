@@ -21,24 +21,24 @@ use tokio_util::task::AbortOnDropHandle;
 use url::Url;
 
 use super::RtspError;
-use crate::dial::Pipe;
+use crate::connect::TcpOrTls;
 
 /// Most bytes of one video frame, and of the audio that comes with it.
-pub(super) const PIECE_MAX: usize = 32 << 20;
+pub(super) const FRAME_BYTES_MAX: usize = 32 << 20;
 /// Bytes read at once.
 const READ_BYTES: usize = 64 * 1024;
 
 /// One connection that goes through here. It ends when this is dropped.
-pub(super) struct Hop {
+pub(super) struct LocalProxy {
     at: SocketAddr,
     /// Bytes that came since the last video frame was complete.
     since: Arc<AtomicUsize>,
     _task: AbortOnDropHandle<io::Result<()>>,
 }
 
-impl Hop {
+impl LocalProxy {
     /// Waits for the client, and takes it to the server at the other end of `far`.
-    pub(super) async fn new(far: Box<dyn Pipe>) -> io::Result<Self> {
+    pub(super) async fn new(far: Box<dyn TcpOrTls>) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let at = listener.local_addr()?;
         let since = Arc::new(AtomicUsize::new(0));
@@ -47,7 +47,7 @@ impl Hop {
     }
 
     /// Where the client finds what is at `far`. `None`: that is no address of a host.
-    pub(super) fn near(&self, far: &Url) -> Option<Url> {
+    pub(super) fn local_url(&self, far: &Url) -> Option<Url> {
         // The scheme of an address cannot be changed to any other.
         let rest = far.as_str().split_once("://")?.1;
         let mut near: Url = format!("rtsp://{rest}").parse().ok()?;
@@ -59,13 +59,13 @@ impl Hop {
     }
 
     /// A video frame is complete.
-    pub(super) fn on_piece(&self) {
+    pub(super) fn on_frame(&self) {
         self.since.store(0, Ordering::Relaxed);
     }
 
     /// Whether the connection ended because a frame was too large.
     pub(super) fn is_full(&self) -> bool {
-        self.since.load(Ordering::Relaxed) > PIECE_MAX
+        self.since.load(Ordering::Relaxed) > FRAME_BYTES_MAX
     }
 
     /// Why the client really failed.
@@ -76,7 +76,7 @@ impl Hop {
 
 async fn carry(
     listener: TcpListener,
-    far: Box<dyn Pipe>,
+    far: Box<dyn TcpOrTls>,
     since: Arc<AtomicUsize>,
 ) -> io::Result<()> {
     let (mut near, _) = listener.accept().await?;
@@ -101,7 +101,7 @@ async fn answer(
         let count = from.read(&mut buffer).await?;
         let came = buffer.get(..count).filter(|came| !came.is_empty());
         let Some(came) = came else { return Ok(()) };
-        if since.fetch_add(count, Ordering::Relaxed) + count > PIECE_MAX {
+        if since.fetch_add(count, Ordering::Relaxed) + count > FRAME_BYTES_MAX {
             return Ok(());
         }
         to.write_all(came).await?;

@@ -11,19 +11,19 @@ use live_core::{
 use proto::{id::StreamName, time::Instant};
 use tokio_util::sync::CancellationToken;
 
-use super::{Event, Shared, Subject, disk::Disk};
+use super::{Event, RecordingSource, RecordingsInner, disk::Disk};
 use crate::{
     clock::{Clock, unix_ms, unix_ms_before},
-    hub::{Part, Viewer},
+    registry::{FaultStage, Viewer},
 };
 
 /// A stream that begins is found within this time; the registry keeps its beginning for longer.
-const LOOKS_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-pub(super) struct Follower {
-    shared: Arc<Shared>,
+pub(super) struct RecordingTask {
+    shared: Arc<RecordingsInner>,
     stream: StreamName,
-    subject: Subject,
+    subject: RecordingSource,
     recorder: Recorder,
     disk: Disk,
     clock: Clock,
@@ -34,11 +34,11 @@ pub(super) struct Follower {
     synced_at: Instant,
 }
 
-impl Follower {
+impl RecordingTask {
     pub(super) fn new(
-        shared: Arc<Shared>,
+        shared: Arc<RecordingsInner>,
         stream: StreamName,
-        subject: Subject,
+        subject: RecordingSource,
         recorder: Recorder,
     ) -> Self {
         Self {
@@ -55,7 +55,7 @@ impl Follower {
     }
 
     pub(super) async fn run(mut self, stopped: CancellationToken) {
-        let mut looks = tokio::time::interval(LOOKS_EVERY);
+        let mut looks = tokio::time::interval(POLL_INTERVAL);
         // What came before it was asked for does not belong to it.
         let mut has_waited = false;
         loop {
@@ -120,11 +120,11 @@ impl Follower {
             return;
         }
         let text = fault.map(|fault| format!("the stream cannot be recorded: {fault}"));
-        self.shared.hub.set_fault(&self.stream, Part::Recording, text.clone());
+        self.shared.hub.set_fault(&self.stream, FaultStage::Recording, text.clone());
         if let Some(reason) = text {
             metrics::counter!("stoa_recording_failures_total").increment(1);
             let subject = self.subject.clone();
-            self.shared.tell(Event::Failed { subject, reason, full: false });
+            self.shared.emit(Event::Failed { subject, reason, full: false });
         }
     }
 
@@ -170,7 +170,7 @@ impl Follower {
         self.recorder.abandon();
         metrics::counter!("stoa_recording_failures_total").increment(1);
         if self.failed_until.is_none() {
-            self.shared.tell(Event::Failed {
+            self.shared.emit(Event::Failed {
                 subject: self.subject.clone(),
                 reason: error.to_string(),
                 full: error.kind() == std::io::ErrorKind::StorageFull,

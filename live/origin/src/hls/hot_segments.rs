@@ -21,16 +21,16 @@ const BYTES_MIN: usize = 32 * 1024;
 
 /// The recently requested segments of one stream.
 #[derive(Debug, Default)]
-pub(super) struct Wanted(Mutex<VecDeque<Asked>>);
+pub(super) struct HotSegments(Mutex<VecDeque<SegmentDemand>>);
 
 #[derive(Debug)]
-struct Asked {
+struct SegmentDemand {
     name: String,
     times: u32,
     file: Option<Arc<File>>,
 }
 
-impl Wanted {
+impl HotSegments {
     /// Counts a request for a segment, and returns its file if it is hot.
     pub(super) fn file(&self, name: &str, bytes: &Bytes) -> Option<Arc<File>> {
         if bytes.len() < BYTES_MIN {
@@ -38,11 +38,9 @@ impl Wanted {
         }
         let mut all = self.locked();
         let place = all.iter().position(|asked| asked.name == name);
-        let mut asked = place.and_then(|place| all.remove(place)).unwrap_or_else(|| Asked {
-            name: name.to_owned(),
-            times: 0,
-            file: None,
-        });
+        let mut asked = place
+            .and_then(|place| all.remove(place))
+            .unwrap_or_else(|| SegmentDemand { name: name.to_owned(), times: 0, file: None });
         asked.times = asked.times.saturating_add(1);
         let (is_due, file) = (asked.times == ASKED_MIN, asked.file.clone());
         if all.len() >= REMEMBERED_MAX {
@@ -69,7 +67,7 @@ impl Wanted {
         self.locked().clear();
     }
 
-    fn locked(&self) -> MutexGuard<'_, VecDeque<Asked>> {
+    fn locked(&self) -> MutexGuard<'_, VecDeque<SegmentDemand>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -88,7 +86,7 @@ mod tests {
 
     #[test]
     fn what_many_ask_for_becomes_a_file_until_others_are_asked_for() {
-        let (wanted, bytes) = (Wanted::default(), Bytes::from(vec![7; BYTES_MIN]));
+        let (wanted, bytes) = (HotSegments::default(), Bytes::from(vec![7; BYTES_MIN]));
         let times = |name: &str, count| -> Vec<bool> {
             (0..count).map(|_| wanted.file(name, &bytes).is_some()).collect()
         };

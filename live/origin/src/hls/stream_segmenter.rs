@@ -17,10 +17,10 @@ use live_core::{
 use proto::time::Instant;
 use tokio::sync::watch;
 
-use super::wanted::Wanted;
+use super::hot_segments::HotSegments;
 use crate::clock::{unix_ms, unix_ms_before};
 
-pub(super) struct Making {
+pub(super) struct StreamSegmenter {
     segmenter: RwLock<Segmenter>,
     edge: watch::Sender<LiveEdge>,
     /// Time of the last request, in microseconds of the clock.
@@ -28,10 +28,10 @@ pub(super) struct Making {
     /// The latest playlist and what it carries: most viewers ask for the same one.
     text: Mutex<Option<(LiveEdge, String, Bytes)>>,
     /// Its frequently requested files.
-    pub(super) wanted: Wanted,
+    pub(super) hot_segments: HotSegments,
 }
 
-impl Making {
+impl StreamSegmenter {
     pub(super) fn new(settings: Settings) -> Self {
         let segmenter = Segmenter::new(settings, unix_ms());
         Self {
@@ -39,7 +39,7 @@ impl Making {
             segmenter: RwLock::new(segmenter),
             asked_us: AtomicU64::new(0),
             text: Mutex::default(),
-            wanted: Wanted::default(),
+            hot_segments: HotSegments::default(),
         }
     }
 
@@ -55,7 +55,7 @@ impl Making {
         *self.edge.borrow()
     }
 
-    pub(super) fn news(&self) -> watch::Receiver<LiveEdge> {
+    pub(super) fn updates(&self) -> watch::Receiver<LiveEdge> {
         self.edge.subscribe()
     }
 

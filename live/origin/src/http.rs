@@ -15,43 +15,43 @@ use axum::{
 };
 use live_core::url_signing::{AccessRequest, Action};
 
-use crate::{Error, Hls, Hub, flv, hls};
+use crate::{Error, Hls, StreamRegistry, flv, hls};
 
 /// Routes for HTTP playback.
-pub fn router(hub: Hub, hls: Hls) -> Router {
+pub fn router(hub: StreamRegistry, hls: Hls) -> Router {
     Router::new()
-        .route("/live/{file}", get(by_ending))
+        .route("/live/{file}", get(by_extension))
         .route("/live/{stream}/{file}", get(of_stream))
         .with_state((hub, hls))
 }
 
 /// A viewer's request, taken apart.
-pub(crate) struct Asked {
+pub(crate) struct StreamRequest {
     pub(crate) parts: Parts,
     pub(crate) address: Option<SocketAddr>,
 }
 
-impl Asked {
+impl StreamRequest {
     pub(crate) fn of(parts: Parts) -> Self {
         let address = parts.extensions.get().map(|ConnectInfo(address)| *address);
         Self { parts, address }
     }
 
     /// A hash of client address and user agent, most likely unique to the viewer.
-    pub(crate) fn who(&self) -> u64 {
+    pub(crate) fn viewer_hash(&self) -> u64 {
         let mut hasher = DefaultHasher::new();
         self.address.map(|address| address.ip()).hash(&mut hasher);
-        self.program().hash(&mut hasher);
+        self.user_agent().hash(&mut hasher);
         hasher.finish()
     }
 
     /// The `User-Agent` header.
-    pub(crate) fn program(&self) -> Option<&str> {
+    pub(crate) fn user_agent(&self) -> Option<&str> {
         text(&self.parts.headers, &header::USER_AGENT)
     }
 
     /// The input of the access check.
-    pub(crate) fn visit<'a>(&'a self, stream: &'a str) -> AccessRequest<'a> {
+    pub(crate) fn access_request<'a>(&'a self, stream: &'a str) -> AccessRequest<'a> {
         AccessRequest {
             action: Action::Play,
             stream,
@@ -63,16 +63,16 @@ impl Asked {
 }
 
 /// Chooses the `Cache-Control` value: public if shared caches are allowed, else private.
-pub(crate) fn caching(hub: &Hub, [shared, own]: [&'static str; 2]) -> &'static str {
-    if hub.is_for_caches() { shared } else { own }
+pub(crate) fn caching(hub: &StreamRegistry, [shared, own]: [&'static str; 2]) -> &'static str {
+    if hub.is_cacheable() { shared } else { own }
 }
 
-async fn by_ending(
-    State((hub, hls)): State<(Hub, Hls)>,
+async fn by_extension(
+    State((hub, hls)): State<(StreamRegistry, Hls)>,
     Path(file): Path<String>,
     request: Request,
 ) -> Response {
-    let asked = Asked::of(request.into_parts().0);
+    let asked = StreamRequest::of(request.into_parts().0);
     match file.rsplit_once('.') {
         Some((stream, "flv")) => flv::play(&hub, stream, asked).await,
         Some((stream, "m3u8")) => answer(hls::main_playlist(&hls, stream, &asked).await),
@@ -81,16 +81,16 @@ async fn by_ending(
 }
 
 async fn of_stream(
-    State((_, hls)): State<(Hub, Hls)>,
+    State((_, hls)): State<(StreamRegistry, Hls)>,
     Path((stream, file)): Path<(String, String)>,
     request: Request,
 ) -> Response {
-    let asked = Asked::of(request.into_parts().0);
+    let asked = StreamRequest::of(request.into_parts().0);
     answer(hls::file(&hls, &stream, &file, &asked).await)
 }
 
-fn answer(found: Result<hls::Found, Error>) -> Response {
-    hls::for_all_pages(found).response.map(Body::from)
+fn answer(found: Result<hls::HlsResource, Error>) -> Response {
+    hls::with_cors(found).response.map(Body::from)
 }
 
 fn text<'a>(headers: &'a HeaderMap, name: &header::HeaderName) -> Option<&'a str> {

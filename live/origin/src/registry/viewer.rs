@@ -9,11 +9,11 @@ use std::{
 use live_core::gop_cache::{BROKEN_FOR_MAX, Chunk, Cursor, NewUnits, Read, UnitReader};
 use tokio::{sync::watch, time::timeout};
 
-use super::{Hub, read, stream::Stream};
+use super::{StreamRegistry, read, stream::Stream};
 
 /// What a stream is read for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
+pub(super) enum ReaderKind {
     /// A viewer, included in the viewer counts.
     Watch,
     /// Serves viewers that are counted separately.
@@ -22,7 +22,7 @@ pub(super) enum Purpose {
     Keep,
 }
 
-impl Purpose {
+impl ReaderKind {
     /// Whether a stream is not for it: another node's, by now.
     fn excludes(self, stream: &Stream) -> bool {
         self == Self::Keep && stream.is_copy()
@@ -31,18 +31,18 @@ impl Purpose {
 
 /// A viewer of one stream, or an internal component that reads it as one.
 pub struct Viewer {
-    hub: Hub,
+    hub: StreamRegistry,
     stream: Arc<Stream>,
     cursor: Cursor,
     news: watch::Receiver<u64>,
     skips: u64,
     behind: Duration,
-    purpose: Purpose,
+    purpose: ReaderKind,
 }
 
 impl Viewer {
-    pub(super) fn new(hub: Hub, stream: Arc<Stream>, purpose: Purpose) -> Self {
-        let news = stream.news.subscribe();
+    pub(super) fn new(hub: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
+        let news = stream.updates.subscribe();
         let (cursor, behind) = (Cursor::START, Duration::ZERO);
         Self { hub, stream, cursor, news, skips: 0, behind, purpose }
     }
@@ -124,7 +124,7 @@ impl Viewer {
 
 impl Drop for Viewer {
     fn drop(&mut self) {
-        if self.purpose == Purpose::Watch {
+        if self.purpose == ReaderKind::Watch {
             self.stream.viewers.fetch_sub(1, Ordering::Relaxed);
             self.hub.shared.viewers.fetch_sub(1, Ordering::Relaxed);
         }
@@ -138,16 +138,16 @@ impl fmt::Debug for Viewer {
 }
 
 /// Reads a stream frame by frame, to forward it.
-pub struct Follower {
-    hub: Hub,
+pub struct FrameReader {
+    hub: StreamRegistry,
     stream: Arc<Stream>,
     tail: UnitReader,
     news: watch::Receiver<()>,
-    purpose: Purpose,
+    purpose: ReaderKind,
 }
 
-impl Follower {
-    pub(super) fn new(hub: Hub, stream: Arc<Stream>, purpose: Purpose) -> Self {
+impl FrameReader {
+    pub(super) fn new(hub: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
         let news = stream.frames.subscribe();
         Self { hub, stream, tail: UnitReader::default(), news, purpose }
     }
@@ -170,7 +170,7 @@ impl Follower {
     }
 }
 
-impl fmt::Debug for Follower {
+impl fmt::Debug for FrameReader {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Follower").field("stream", &self.stream.name).finish_non_exhaustive()
     }

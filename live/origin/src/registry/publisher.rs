@@ -12,23 +12,23 @@ use live_core::media::{Frame, Unit};
 use proto::id::StreamName;
 
 use super::{
-    Hub,
-    elsewhere::Place,
-    stream::{Part, Stream},
+    StreamRegistry,
+    remote_streams::PullPermit,
+    stream::{FaultStage, Stream},
     write,
 };
 
 /// A publisher's hold on a stream. Dropping it means that the push was interrupted;
 /// [`Publisher::end`], that this was all.
 pub struct Publisher {
-    pub(super) hub: Hub,
+    pub(super) hub: StreamRegistry,
     pub(super) stream: Arc<Stream>,
     pub(super) ticket: usize,
     pub(super) ended: bool,
     /// Media has arrived and its codecs were logged.
     pub(super) is_coded: AtomicBool,
     /// Set for a pull from another node; held until drop.
-    pub(super) _place: Option<Place>,
+    pub(super) _place: Option<PullPermit>,
 }
 
 impl Publisher {
@@ -82,7 +82,7 @@ impl Publisher {
 
     /// Takes note of why some of what is sent cannot be passed on.
     pub fn set_fault(&self, fault: Option<String>) {
-        self.stream.set_fault(Part::Input, fault);
+        self.stream.set_fault(FaultStage::Input, fault);
     }
 
     /// The stream's name.
@@ -111,7 +111,7 @@ impl Drop for Publisher {
         }
         drop(log);
         self.stream.announce();
-        self.hub.tell_change();
+        self.hub.notify_change();
         tracing::info!(stream = %self.stream.name, ended = self.ended, "stream unpublished");
     }
 }

@@ -6,7 +6,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::Listed;
+use super::RecordingFile;
 
 /// What happens to recordings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,37 +14,37 @@ pub enum Event {
     /// A file begins.
     FileOpened {
         /// The recording's source.
-        subject: Subject,
+        subject: RecordingSource,
     },
     /// A file is finished and can be had.
     FileClosed {
         /// The recording's source.
-        subject: Subject,
+        subject: RecordingSource,
         /// The file.
-        file: Listed,
+        file: RecordingFile,
     },
     /// A screenshot was saved.
-    Shot {
+    Screenshot {
         /// The screenshot's source.
-        subject: Subject,
+        subject: RecordingSource,
         /// The file, a JPEG.
-        file: Listed,
+        file: RecordingFile,
     },
     /// A finished file is in the store.
     Stored {
         /// The source, if this process recorded it.
-        subject: Subject,
+        subject: RecordingSource,
         /// What it was called when it was finished: where that name was taken it got another.
         was: String,
         /// The file; without length and times if this process did not record it.
-        file: Listed,
+        file: RecordingFile,
         /// Where, such as `s3://bucket/folder/name`.
         location: String,
     },
     /// Nothing can be written; emitted once, until a file begins again. What is written stays.
     Failed {
         /// The recording's source.
-        subject: Subject,
+        subject: RecordingSource,
         /// The operating system's error message.
         reason: String,
         /// Whether the disk is full.
@@ -53,7 +53,7 @@ pub enum Event {
     /// Recording of this source has ended on this node. Always its last event.
     Over {
         /// The recording's source.
-        subject: Subject,
+        subject: RecordingSource,
         /// The screenshots that were taken.
         shots: Thumbnails,
     },
@@ -61,7 +61,7 @@ pub enum Event {
 
 /// The source of a recording.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Subject {
+pub struct RecordingSource {
     /// The stream; `None`: unknown.
     pub stream: Option<StreamName>,
     /// The egress, if any.

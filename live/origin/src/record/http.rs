@@ -14,7 +14,7 @@ use live_core::record::is_name;
 use proto::error::ErrorCode;
 use serde::Deserialize;
 
-use super::{Listed, Page, Recordings, download, join::Missing};
+use super::{Page, RecordingFile, Recordings, download, join::Missing};
 use crate::Error;
 
 /// Most recordings on a page.
@@ -23,7 +23,7 @@ const PAGE_MAX: usize = 100;
 const JOINED_MAX: usize = 100;
 
 #[derive(Debug, Deserialize)]
-struct Which {
+struct ListQuery {
     /// Only names that begin like this, such as with a stream's name.
     #[serde(default)]
     prefix: String,
@@ -56,15 +56,15 @@ impl Recordings {
 
 async fn list(
     State(recordings): State<Recordings>,
-    Query(which): Query<Which>,
+    Query(which): Query<ListQuery>,
 ) -> Result<Json<Page>, Error> {
     Ok(Json(listed(&recordings, which).await.map_err(|error| failed(&error))?))
 }
 
 /// What is on the disk and in the store.
-async fn listed(recordings: &Recordings, which: Which) -> io::Result<Page> {
+async fn listed(recordings: &Recordings, which: ListQuery) -> io::Result<Page> {
     let limit = which.limit.unwrap_or(PAGE_MAX).clamp(1, PAGE_MAX);
-    let Which { prefix, after, .. } = which;
+    let ListQuery { prefix, after, .. } = which;
     let stored = match &recordings.shared.store {
         // One more says whether there is a next page.
         Some(store) => store.list(&prefix, &after, limit + 1).await?,
@@ -72,8 +72,8 @@ async fn listed(recordings: &Recordings, which: Which) -> io::Result<Page> {
     };
     let here = recordings.blocking(move |shared| shared.list(&prefix, &after, limit));
     let mut page = here.await?;
-    let is_new = |file: &Listed| page.recordings.iter().all(|known| known.name != file.name);
-    let stored: Vec<Listed> = stored.into_iter().filter(is_new).collect();
+    let is_new = |file: &RecordingFile| page.recordings.iter().all(|known| known.name != file.name);
+    let stored: Vec<RecordingFile> = stored.into_iter().filter(is_new).collect();
     page.recordings.extend(stored);
     page.recordings.sort_by(|one, other| one.name.cmp(&other.name));
     if page.recordings.len() > limit {
@@ -102,7 +102,7 @@ async fn delete(
         },
         None => here,
     };
-    recordings.shared.shelf.on_changed();
+    recordings.shared.store_listing.on_changed();
     deleted.map(|()| StatusCode::NO_CONTENT).map_err(|error| failed(&error))
 }
 
@@ -114,7 +114,7 @@ fn missing(error: io::Error) -> io::Result<()> {
 async fn join(
     State(recordings): State<Recordings>,
     body: Bytes,
-) -> Result<(StatusCode, Json<Listed>), Error> {
+) -> Result<(StatusCode, Json<RecordingFile>), Error> {
     // Whatever type it says it has: `curl -d` says that it is a form.
     let Join { recordings: names, name } =
         serde_json::from_slice(&body).map_err(|error| malformed(error.to_string()))?;

@@ -12,7 +12,7 @@ use super::store::Store;
 use crate::clock::unix_ms;
 
 /// Most cached listings.
-const QUESTIONS_MAX: usize = 256;
+const QUERIES_MAX: usize = 256;
 /// What other nodes store is seen after so many milliseconds.
 const KNOWN_FOR_MS: u64 = 10_000;
 /// Most files that are looked at, screenshots too. Later files need a start time in the request.
@@ -20,7 +20,7 @@ const LOOKED_AT_MAX: usize = 20_000;
 
 /// Recent S3 listings.
 #[derive(Debug, Default)]
-pub(super) struct Shelf {
+pub(super) struct StoreListingCache {
     /// Counts what this node has put into the store or taken away.
     changes: AtomicU64,
     /// By what names begin with, and after which.
@@ -34,7 +34,7 @@ struct Answer {
     asked: Option<(u64, u64)>,
 }
 
-impl Shelf {
+impl StoreListingCache {
     /// Invalidates the cache. Called before a file leaves the disk, so that it is always listed
     /// somewhere.
     pub(super) fn on_changed(&self) {
@@ -73,7 +73,7 @@ impl Shelf {
 
     fn answer(&self, question: [String; 2]) -> Arc<tokio::sync::Mutex<Answer>> {
         let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
-        if answers.len() >= QUESTIONS_MAX && !answers.contains_key(&question) {
+        if answers.len() >= QUERIES_MAX && !answers.contains_key(&question) {
             answers.clear();
         }
         Arc::clone(answers.entry(question).or_default())

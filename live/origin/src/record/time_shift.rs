@@ -24,12 +24,12 @@ use live_core::{
     utc::Utc,
 };
 
-use super::{Recordings, Shared, download, files, store::Store};
+use super::{Recordings, RecordingsInner, download, files, store::Store};
 use crate::{
     Error,
-    doors::{Asked, caching},
     hls::CACHE_LATEST,
-    hub::Refused,
+    http::{StreamRequest, caching},
+    registry::StreamError,
 };
 
 /// Files whose contents are known without looking again; and most files in one playlist.
@@ -44,7 +44,7 @@ const CARRIED_BYTES_MAX: usize = 1_024;
 impl Recordings {
     /// `GET /live/{stream}/recorded/index.m3u8?start=&end=`, in seconds since 1970, and the files
     /// that it names. The stream's play rules apply.
-    pub fn shifted(&self) -> Router {
+    pub fn time_shift_router(&self) -> Router {
         Router::new()
             .route("/live/{stream}/recorded/index.m3u8", get(index))
             .route("/live/{stream}/recorded/{start}", get(file))
@@ -58,17 +58,17 @@ async fn index(
     request: Request,
 ) -> Response {
     let answer = async {
-        let asked = Asked::of(request.into_parts().0);
-        recordings.shared.hub.check(&asked.visit(&stream))?;
-        let span = Span::parse(asked.parts.uri.query().unwrap_or_default());
+        let asked = StreamRequest::of(request.into_parts().0);
+        recordings.shared.hub.check(&asked.access_request(&stream))?;
+        let span = TimeRange::parse(asked.parts.uri.query().unwrap_or_default());
         let found = recordings.playlist_of(&stream, &span).await;
-        let text = found.map_err(|error| super::doors::failed(&error))?;
-        let text = text.ok_or(Refused::NotFound)?;
+        let text = found.map_err(|error| super::http::failed(&error))?;
+        let text = text.ok_or(StreamError::NotFound)?;
         let kind = (header::CONTENT_TYPE, "application/vnd.apple.mpegurl");
         let cache = caching(&recordings.shared.hub, CACHE_LATEST);
         Ok(([kind, (header::CACHE_CONTROL, cache)], text).into_response())
     };
-    for_all_pages(answer.await)
+    with_cors(answer.await)
 }
 
 async fn file(
@@ -77,25 +77,25 @@ async fn file(
     request: Request,
 ) -> Response {
     let answer = async {
-        let asked = Asked::of(request.into_parts().0);
-        recordings.shared.hub.check(&asked.visit(&stream))?;
+        let asked = StreamRequest::of(request.into_parts().0);
+        recordings.shared.hub.check(&asked.access_request(&stream))?;
         let named = recordings.named(&stream, &start).await;
-        let name = named.map_err(|error| super::doors::failed(&error))?;
+        let name = named.map_err(|error| super::http::failed(&error))?;
         let name = name.ok_or_else(Error::not_found)?;
         let found = download::download(&recordings.shared, &name, &asked.parts.headers).await;
-        found.map_err(|error| super::doors::failed(&error))
+        found.map_err(|error| super::http::failed(&error))
     };
-    for_all_pages(answer.await)
+    with_cors(answer.await)
 }
 
 /// What is asked for, in milliseconds since 1970, and what else the query says.
-struct Span {
+struct TimeRange {
     from_ms: u64,
     until_ms: u64,
     carried: String,
 }
 
-impl Span {
+impl TimeRange {
     fn parse(query: &str) -> Self {
         let mut span = Self { from_ms: 0, until_ms: u64::MAX, carried: String::new() };
         let ms = |seconds: &str| seconds.parse::<u64>().ok().map(|s| s.saturating_mul(1_000));
@@ -131,7 +131,7 @@ impl Recordings {
     }
 
     /// The playlist of what was recorded then.
-    async fn playlist_of(&self, stream: &str, span: &Span) -> io::Result<Option<String>> {
+    async fn playlist_of(&self, stream: &str, span: &TimeRange) -> io::Result<Option<String>> {
         let named = |ms: u64| Utc::from_unix_ms(ms).compact();
         let first = named(span.from_ms.saturating_sub(FILE_MS_MAX));
         // Viewers of the same day share one query.
@@ -171,7 +171,7 @@ impl Recordings {
     async fn parts_stored(&self, stream: &str, question: [String; 2]) -> Parts {
         let Some(store) = &self.shared.store else { return Parts::new() };
         let is_part = |name: &str| started(stream, name).is_some();
-        let names = self.shared.shelf.names(store, question, is_part).await;
+        let names = self.shared.store_listing.names(store, question, is_part).await;
         let part = |name: &String| Some((started(stream, name)?.to_owned(), name.clone()));
         names.iter().filter_map(part).collect()
     }
@@ -198,7 +198,7 @@ impl Recordings {
     }
 }
 
-impl Shared {
+impl RecordingsInner {
     /// What is in a file on this disk. Only what is new since the last time is read.
     fn chapters(&self, known_as: &str, name: &str) -> io::Result<Arc<VodSegmentIndex>> {
         let file = File::open(self.config.folder.join(name))?;
@@ -233,7 +233,7 @@ impl Shared {
         if let Some(known) = self.known(&name) {
             return Ok(known);
         }
-        Ok(self.know(&name, Arc::new(store.chapters(&name).await?)))
+        Ok(self.know(&name, Arc::new(store.segment_index(&name).await?)))
     }
 
     fn known(&self, known_as: &str) -> Option<Arc<VodSegmentIndex>> {
@@ -256,7 +256,7 @@ fn is_time(text: &str) -> bool {
 }
 
 /// Adds CORS headers for any origin, also on errors.
-fn for_all_pages(answer: Result<Response, Error>) -> Response {
+fn with_cors(answer: Result<Response, Error>) -> Response {
     let mut response = answer.unwrap_or_else(|error| error.into_response());
     let all = HeaderValue::from_static("*");
     response.headers_mut().insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, all);

@@ -15,8 +15,8 @@ use tokio_rustls::TlsConnector;
 const CONNECTS_WITHIN: Duration = Duration::from_secs(10);
 
 /// A connection of either kind.
-pub(crate) trait Pipe: AsyncRead + AsyncWrite + Unpin + Send {}
-impl<P: AsyncRead + AsyncWrite + Unpin + Send> Pipe for P {}
+pub(crate) trait TcpOrTls: AsyncRead + AsyncWrite + Unpin + Send {}
+impl<P: AsyncRead + AsyncWrite + Unpin + Send> TcpOrTls for P {}
 
 /// Connects to other servers.
 #[derive(Clone)]
@@ -48,16 +48,16 @@ impl Dialer {
         host: &str,
         at: impl ToSocketAddrs,
         secured: bool,
-    ) -> io::Result<Box<dyn Pipe>> {
+    ) -> io::Result<Box<dyn TcpOrTls>> {
         let connecting = async {
             let socket = TcpStream::connect(at).await?;
             socket.set_nodelay(true)?;
             if !secured {
-                return Ok(Box::new(socket) as Box<dyn Pipe>);
+                return Ok(Box::new(socket) as Box<dyn TcpOrTls>);
             }
             let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
             let pipe = TlsConnector::from(Arc::clone(&self.tls)).connect(name, socket).await?;
-            Ok(Box::new(pipe) as Box<dyn Pipe>)
+            Ok(Box::new(pipe) as Box<dyn TcpOrTls>)
         };
         timeout(CONNECTS_WITHIN, connecting)
             .await

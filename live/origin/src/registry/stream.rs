@@ -12,11 +12,11 @@ use live_core::{gop_cache::GopCache, hls::ViewerEstimate};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::watch;
 
-use super::{Info, read};
+use super::{StreamInfo, read};
 
 /// The stage at which a stream loses media.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Part {
+pub enum FaultStage {
     /// What its publisher sends.
     Input,
     /// Its segments.
@@ -30,7 +30,7 @@ pub(super) struct Stream {
     pub(super) name: StreamName,
     pub(super) log: RwLock<GopCache>,
     /// Counts what there is to read; its value says which publisher owns the stream.
-    pub(super) news: watch::Sender<u64>,
+    pub(super) updates: watch::Sender<u64>,
     /// Notifies frame readers of every frame.
     pub(super) frames: watch::Sender<()>,
     pub(super) owner: AtomicUsize,
@@ -40,7 +40,7 @@ pub(super) struct Stream {
     /// Viewers without a connection: they ask for playlists.
     pub(super) crowd: Mutex<ViewerEstimate>,
     /// Human-readable faults of the latest publisher's stream, by stage.
-    faults: Mutex<BTreeMap<Part, String>>,
+    faults: Mutex<BTreeMap<FaultStage, String>>,
 }
 
 impl Stream {
@@ -48,7 +48,7 @@ impl Stream {
         Self {
             name,
             log: RwLock::new(log),
-            news: watch::Sender::new(0),
+            updates: watch::Sender::new(0),
             frames: watch::Sender::new(()),
             owner: AtomicUsize::new(0),
             is_copy: AtomicBool::new(false),
@@ -58,10 +58,10 @@ impl Stream {
         }
     }
 
-    pub(super) fn info(&self, now: Instant) -> Info {
+    pub(super) fn info(&self, now: Instant) -> StreamInfo {
         let log = read(&self.log);
         let (video, audio) = log.configs();
-        Info {
+        StreamInfo {
             name: self.name.clone(),
             live: log.is_live(),
             copied: self.is_copy(),
@@ -89,7 +89,7 @@ impl Stream {
     }
 
     /// Whether the entry can be removed. The name of a pulled copy is not reserved.
-    pub(super) fn is_forgotten(&self, now: Instant) -> bool {
+    pub(super) fn is_expired(&self, now: Instant) -> bool {
         let log = read(&self.log);
         log.is_expired(now) || self.is_copy() && log.is_over(now)
     }
@@ -108,7 +108,7 @@ impl Stream {
     }
 
     /// Records a fault and logs it once; `None` clears it.
-    pub(super) fn set_fault(&self, part: Part, fault: Option<String>) {
+    pub(super) fn set_fault(&self, part: FaultStage, fault: Option<String>) {
         let mut faults = self.faults();
         if faults.get(&part) == fault.as_ref() {
             return;
@@ -124,12 +124,12 @@ impl Stream {
         }
     }
 
-    fn faults(&self) -> MutexGuard<'_, BTreeMap<Part, String>> {
+    fn faults(&self) -> MutexGuard<'_, BTreeMap<FaultStage, String>> {
         self.faults.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(super) fn announce(&self) {
-        self.news.send_modify(|count| *count = count.wrapping_add(1));
+        self.updates.send_modify(|count| *count = count.wrapping_add(1));
         self.frames.send_replace(());
     }
 }

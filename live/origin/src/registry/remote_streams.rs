@@ -8,14 +8,14 @@ use std::{collections::BTreeMap, sync::Arc};
 use proto::id::{NodeId, StreamName};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use super::{Hub, Publisher, Refused, read, stream::Stream, write};
+use super::{Publisher, StreamError, StreamRegistry, read, stream::Stream, write};
 
 /// Streams that are wanted and whose fetching has not begun.
 const FETCHES_MAX: usize = 64;
 
 /// A stream that is to be fetched from another node.
 #[derive(Debug)]
-pub struct Fetch {
+pub struct RemotePull {
     /// The node that has it.
     pub from: NodeId,
     /// Where it goes. When this is dropped, viewers wait for the stream as for any push that was
@@ -24,60 +24,60 @@ pub struct Fetch {
 }
 
 /// The streams of other nodes, and the queue of pulls.
-pub(super) struct Elsewhere {
+pub(super) struct RemoteStreams {
     streams: BTreeMap<StreamName, NodeId>,
-    fetches: Option<mpsc::Sender<Fetch>>,
+    fetches: Option<mpsc::Sender<RemotePull>>,
     places: Arc<Semaphore>,
 }
 
 /// A permit for one pulled copy; released on drop.
-pub(super) struct Place {
+pub(super) struct PullPermit {
     _permit: OwnedSemaphorePermit,
 }
 
-impl Elsewhere {
+impl RemoteStreams {
     /// Starts with no known remote streams.
     pub(super) fn new(copies_max: usize) -> Self {
         let places = Arc::new(Semaphore::new(copies_max));
         Self { streams: BTreeMap::new(), fetches: None, places }
     }
 
-    fn place(&self) -> Option<Place> {
+    fn acquire_permit(&self) -> Option<PullPermit> {
         let permit = Arc::clone(&self.places).try_acquire_owned().ok()?;
         metrics::gauge!("stoa_live_remote_streams").increment(1.0);
-        Some(Place { _permit: permit })
+        Some(PullPermit { _permit: permit })
     }
 }
 
-impl Drop for Place {
+impl Drop for PullPermit {
     fn drop(&mut self) {
         metrics::gauge!("stoa_live_remote_streams").decrement(1.0);
     }
 }
 
-impl Hub {
+impl StreamRegistry {
     /// Subscribes to pulls of remote streams that local viewers request from now on.
     #[must_use]
-    pub fn fetches(&self) -> mpsc::Receiver<Fetch> {
+    pub fn remote_pulls(&self) -> mpsc::Receiver<RemotePull> {
         let (sender, fetches) = mpsc::channel(FETCHES_MAX);
         write(&self.shared.elsewhere).fetches = Some(sender);
         fetches
     }
 
     /// Sets which streams other nodes have, and where.
-    pub fn set_elsewhere(&self, streams: BTreeMap<StreamName, NodeId>) {
+    pub fn set_remote_streams(&self, streams: BTreeMap<StreamName, NodeId>) {
         write(&self.shared.elsewhere).streams = streams;
     }
 
     /// Which streams other nodes have, and where.
     #[must_use]
-    pub fn elsewhere(&self) -> BTreeMap<StreamName, NodeId> {
+    pub fn remote_streams(&self) -> BTreeMap<StreamName, NodeId> {
         read(&self.shared.elsewhere).streams.clone()
     }
 
     /// Pulls streams that were interrupted here and continue on another node, if viewers still
     /// wait.
-    pub fn fetch_broken(&self) {
+    pub fn pull_interrupted(&self) {
         let now = self.shared.clock.now();
         let is_broken = |stream: &&Arc<Stream>| {
             let log = read(&stream.log);
@@ -94,31 +94,31 @@ impl Hub {
     }
 
     /// A stream for viewers: a local one, or one that can be pulled.
-    pub(super) fn watched(&self, name: &StreamName) -> Result<Arc<Stream>, Refused> {
+    pub(super) fn watched(&self, name: &StreamName) -> Result<Arc<Stream>, StreamError> {
         let here = self.running(name);
         if here.is_ok() {
             return here;
         }
         match self.fetch(name) {
             // Busy: a concurrent caller won.
-            Ok(()) | Err(Refused::Busy) => self.running(name),
-            Err(Refused::NotFound) => here,
+            Ok(()) | Err(StreamError::Busy) => self.running(name),
+            Err(StreamError::NotFound) => here,
             Err(refused) => Err(refused),
         }
     }
 
-    fn fetch(&self, name: &StreamName) -> Result<(), Refused> {
+    fn fetch(&self, name: &StreamName) -> Result<(), StreamError> {
         let elsewhere = read(&self.shared.elsewhere);
-        let from = elsewhere.streams.get(name).copied().ok_or(Refused::NotFound)?;
-        let fetches = elsewhere.fetches.clone().ok_or(Refused::NotFound)?;
-        let place = elsewhere.place();
+        let from = elsewhere.streams.get(name).copied().ok_or(StreamError::NotFound)?;
+        let fetches = elsewhere.fetches.clone().ok_or(StreamError::NotFound)?;
+        let place = elsewhere.acquire_permit();
         drop(elsewhere);
         let full = || {
             metrics::counter!("stoa_live_remote_streams_refused_total").increment(1);
-            Refused::Full
+            StreamError::Full
         };
         let into = self.take(name, Some(place.ok_or_else(full)?))?;
-        fetches.try_send(Fetch { from, into }).map_err(|refused| {
+        fetches.try_send(RemotePull { from, into }).map_err(|refused| {
             refused.into_inner().into.end();
             full()
         })

@@ -11,53 +11,53 @@ use live_core::url_signing::Network;
 
 /// Limits the connections of each address.
 #[derive(Debug)]
-pub(super) struct Places {
+pub(super) struct ConnectionLimit {
     each_max: usize,
     taken: Taken,
 }
 
-type Taken = Arc<Mutex<BTreeMap<Network, Holder>>>;
+type Taken = Arc<Mutex<BTreeMap<Network, AddressUsage>>>;
 
 /// The connections of one address.
 #[derive(Debug, Default)]
-struct Holder {
+struct AddressUsage {
     count: usize,
     /// Reaching the limit was already logged.
-    is_told: bool,
+    is_logged: bool,
 }
 
 /// The permit of one connection; released on drop.
 #[derive(Debug)]
-pub(super) struct Place {
+pub(super) struct ConnectionPermit {
     of: Network,
     taken: Taken,
 }
 
-impl Places {
+impl ConnectionLimit {
     /// 0: any number.
     pub(super) fn new(each_max: usize) -> Self {
         Self { each_max, taken: Taken::default() }
     }
 
     /// Acquires a permit; `None`: the address is at its limit.
-    pub(super) fn take(&self, address: IpAddr) -> Option<Place> {
+    pub(super) fn take(&self, address: IpAddr) -> Option<ConnectionPermit> {
         let of = Network::of_subscriber(address);
         let mut taken = lock(&self.taken);
         let holder = taken.entry(of).or_default();
         if self.each_max > 0 && holder.count >= self.each_max {
             metrics::counter!("stoa_rtmp_address_limited_total").increment(1);
-            if !mem::replace(&mut holder.is_told, true) {
+            if !mem::replace(&mut holder.is_logged, true) {
                 let most = self.each_max;
                 tracing::warn!(%of, most, "an address has as many RTMP connections as live.rtmp_per_address allows; more are closed");
             }
             return None;
         }
         holder.count += 1;
-        Some(Place { of, taken: Arc::clone(&self.taken) })
+        Some(ConnectionPermit { of, taken: Arc::clone(&self.taken) })
     }
 }
 
-impl Drop for Place {
+impl Drop for ConnectionPermit {
     fn drop(&mut self) {
         let mut taken = lock(&self.taken);
         if let Some(holder) = taken.get_mut(&self.of) {
@@ -69,7 +69,7 @@ impl Drop for Place {
     }
 }
 
-fn lock(taken: &Taken) -> MutexGuard<'_, BTreeMap<Network, Holder>> {
+fn lock(taken: &Taken) -> MutexGuard<'_, BTreeMap<Network, AddressUsage>> {
     taken.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -79,7 +79,7 @@ mod tests {
 
     #[test]
     fn one_address_takes_no_places_from_others_and_gets_its_own_back() {
-        let places = Places::new(2);
+        let places = ConnectionLimit::new(2);
         let [busy, other] = ["192.0.2.1", "192.0.2.2"].map(|text| text.parse().unwrap());
         let (first, _second) = (places.take(busy).unwrap(), places.take(busy).unwrap());
         assert!(places.take(busy).is_none());
@@ -91,9 +91,9 @@ mod tests {
 
     #[test]
     fn nothing_is_kept_of_addresses_that_have_gone() {
-        let places = Places::new(0);
+        let places = ConnectionLimit::new(0);
         let address = "2001:db8::1".parse().unwrap();
-        let all: Vec<Place> = (0..100).map(|_| places.take(address).unwrap()).collect();
+        let all: Vec<ConnectionPermit> = (0..100).map(|_| places.take(address).unwrap()).collect();
         drop(all);
         assert!(lock(&places.taken).is_empty());
     }
