@@ -16,7 +16,7 @@ use live_core::{
     worker_protocol::FromMixer,
 };
 
-use crate::pipe::Outlet;
+use crate::pipe::NodeSender;
 
 /// Larger images are refused by the decoder, before it takes memory for them: 4096 times 4096.
 const PIXELS_MAX: &str = "16777216";
@@ -31,14 +31,14 @@ pub(crate) struct Images {
 
 impl Images {
     /// Decodes a file. An invalid image is skipped and reported to the node.
-    pub(crate) fn take(&mut self, name: String, file: &[u8], out: &Outlet) {
+    pub(crate) fn take(&mut self, name: String, file: &[u8], out: &NodeSender) {
         self.version = self.version.wrapping_add(1);
         match decode(file) {
             Ok(picture) => drop(self.decoded.insert(name, picture)),
             Err(error) => {
                 tracing::warn!(name, %error, "image decoding failed; image skipped");
                 self.decoded.remove(&name);
-                out.offer(FromMixer::NoImage { name });
+                out.try_send(FromMixer::NoImage { name });
             }
         }
     }
@@ -72,7 +72,7 @@ fn decode(file: &[u8]) -> anyhow::Result<Decoded> {
 }
 
 /// The image with premultiplied alpha.
-fn multiplied(picture: &Decoded) -> Result<Decoded, Error> {
+fn premultiplied(picture: &Decoded) -> Result<Decoded, Error> {
     let (format, width, height) = (picture.format(), picture.width(), picture.height());
     let (to, how) = (Pixel::RGBA, Flags::BILINEAR);
     let mut rgba = Decoded::empty();
@@ -87,11 +87,11 @@ fn multiplied(picture: &Decoded) -> Result<Decoded, Error> {
 }
 
 /// Scales an image to even dimensions.
-pub(crate) fn sticker(
+pub(crate) fn to_overlay(
     picture: &Decoded,
     (width, height): (u32, u32),
 ) -> Result<ImageOverlay, Error> {
-    let (from, to) = (multiplied(picture)?, Pixel::YUVA420P);
+    let (from, to) = (premultiplied(picture)?, Pixel::YUVA420P);
     let mut scaled = Decoded::empty();
     Context::get(from.format(), from.width(), from.height(), to, width, height, Flags::BICUBIC)?
         .run(&from, &mut scaled)?;

@@ -14,18 +14,18 @@
 //! Three threads: one reads, one encodes video, and [`worker`] does the rest by the clock. The
 //! mixing logic is in `live_core::mix`.
 
+mod audio_transcoder;
 mod clock;
+mod compositor;
 mod decode;
 mod encode;
 mod image;
-mod paint;
-mod pictures;
+mod overlays;
 mod pipe;
-mod recode;
 mod sandbox;
 mod sei;
-mod surround;
 mod text;
+mod video_transcoder;
 mod worker;
 
 use std::{io, sync::mpsc, thread};
@@ -50,15 +50,15 @@ fn main() -> anyhow::Result<()> {
     }
     let mode = std::env::args().nth(1).unwrap_or_default();
     if mode == "opus" {
-        return recode::run(io::stdin().lock(), io::stdout().lock());
+        return audio_transcoder::run(io::stdin().lock(), io::stdout().lock());
     }
     if mode == "still" {
-        return pictures::still(io::stdin().lock(), io::stdout().lock());
+        return video_transcoder::still(io::stdin().lock(), io::stdout().lock());
     }
     let (out, sent) = pipe::outlet();
     let writer = thread::spawn(move || pipe::write(io::stdout().lock(), &sent));
     if mode == "pictures" {
-        pictures::run(io::stdin().lock(), &out)?;
+        video_transcoder::run(io::stdin().lock(), &out)?;
     } else {
         let (received, messages) = mpsc::sync_channel(MESSAGES_MAX);
         thread::spawn(move || {

@@ -16,18 +16,18 @@ const READ_BYTES: usize = 64 * 1024;
 
 /// The sending end of the channel to the node.
 #[derive(Clone)]
-pub(crate) struct Outlet(SyncSender<FromMixer>);
+pub(crate) struct NodeSender(SyncSender<FromMixer>);
 
 /// Creates the channel to the node; the receiver yields the messages to write.
-pub(crate) fn outlet() -> (Outlet, Receiver<FromMixer>) {
+pub(crate) fn outlet() -> (NodeSender, Receiver<FromMixer>) {
     let (to, from) = mpsc::sync_channel(UNREAD_MAX);
-    (Outlet(to), from)
+    (NodeSender(to), from)
 }
 
-impl Outlet {
+impl NodeSender {
     /// Sends a message unless too many wait; returns whether it was taken. The clock never stands
     /// still for the node.
-    pub(crate) fn offer(&self, message: FromMixer) -> bool {
+    pub(crate) fn try_send(&self, message: FromMixer) -> bool {
         match self.0.try_send(message) {
             Ok(()) => true,
             // Without a reader the process is about to end: its input ends too.

@@ -64,11 +64,11 @@ pub(crate) fn enter() -> anyhow::Result<()> {
     let bound = |most| Rlimit { current: Some(most), maximum: Some(most) };
     setrlimit(Resource::Data, bound(DATA_BYTES_MAX)).context("cannot bound memory")?;
     setrlimit(Resource::Core, bound(0)).context("cannot forbid core dumps")?;
-    shut_in()
+    apply_seccomp()
 }
 
 /// Applies the seccomp filter to this thread and those it starts. This also sets `no_new_privs`.
-fn shut_in() -> anyhow::Result<()> {
+fn apply_seccomp() -> anyhow::Result<()> {
     let only_if = |argument, mask: u64, value| {
         let is = SeccompCmpOp::MaskedEq(mask);
         SeccompRule::new(vec![SeccompCondition::new(argument, SeccompCmpArgLen::Qword, is, value)?])
@@ -97,7 +97,7 @@ fn shut_in() -> anyhow::Result<()> {
 mod tests {
     use std::{fs::File, net::TcpListener, process::Command, thread};
 
-    use super::shut_in;
+    use super::apply_seccomp;
 
     #[test]
     fn whoever_is_shut_in_computes_and_finds_no_files_sockets_or_programs() {
@@ -110,7 +110,7 @@ mod tests {
         };
         assert_eq!(tries(), ([true; 3], 1_u64 << 24), "all of it works outside");
         // Only the thread is sandboxed, and what it starts.
-        let inside = thread::spawn(move || shut_in().map(|()| tries())).join().unwrap();
+        let inside = thread::spawn(move || apply_seccomp().map(|()| tries())).join().unwrap();
         assert_eq!(inside.unwrap(), ([false; 3], 1 << 24));
     }
 }

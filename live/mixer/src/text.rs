@@ -28,12 +28,12 @@ const LETTERS_MAX: usize = 128;
 /// Everything that letters are drawn with.
 pub(crate) struct Fonts {
     own: Option<FontArc>,
-    more: Vec<Shelved>,
+    more: Vec<LazyFont>,
 }
 
 /// A font that is open and not read before a name needs it: several megabytes, of which most mixes
 /// need none.
-struct Shelved {
+struct LazyFont {
     file: File,
     bytes: usize,
     font: OnceCell<Option<FontArc>>,
@@ -45,7 +45,7 @@ impl Fonts {
     pub(crate) fn open() -> Self {
         let own = FontArc::try_from_slice(LETTERS);
         let own = own.inspect_err(|error| tracing::error!(%error, "the font cannot be read")).ok();
-        let more = MORE.iter().filter_map(|path| Shelved::open(path).ok());
+        let more = MORE.iter().filter_map(|path| LazyFont::open(path).ok());
         Self { own, more: more.collect() }
     }
 
@@ -75,12 +75,12 @@ impl Fonts {
     /// The first font that has a letter.
     fn font(&self, letter: char) -> Option<&FontArc> {
         let has = |font: &&FontArc| font.glyph_id(letter).0 != 0;
-        let more = self.more.iter().filter_map(Shelved::font);
+        let more = self.more.iter().filter_map(LazyFont::font);
         self.own.iter().chain(more).find(has)
     }
 }
 
-impl Shelved {
+impl LazyFont {
     fn open(path: &str) -> io::Result<Self> {
         let file = File::open(path)?;
         let bytes = usize::try_from(file.metadata()?.len()).unwrap_or(0);

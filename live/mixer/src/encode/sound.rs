@@ -17,7 +17,7 @@ use live_core::{
 };
 use proto::{egress::AudioSpec, media::MediaKind, unit::Bitrate};
 
-use crate::pipe::Outlet;
+use crate::pipe::NodeSender;
 
 /// Samples in a frame of AAC-LC.
 const AAC_SAMPLES: usize = 1_024;
@@ -35,13 +35,13 @@ const OPUS_COMPLEXITY: i32 = 5;
 
 /// Audio that is not yet enough for a frame.
 #[derive(Default)]
-struct Waiting {
+struct SampleBuffer {
     /// Where the first sample lies on the timeline.
     first: u64,
     samples: VecDeque<Sample>,
 }
 
-impl Waiting {
+impl SampleBuffer {
     fn add(&mut self, first: u64, sound: &[Sample]) {
         // Where the timeline has a gap, what was left before it makes no frame any more.
         if first != self.first + self.samples.len() as u64 {
@@ -65,17 +65,17 @@ impl Waiting {
 /// Both encoders.
 pub(crate) struct SoundEncoders {
     aac: encoder::audio::Encoder,
-    for_aac: Waiting,
+    for_aac: SampleBuffer,
     block: Block,
     opus: opus::Encoder,
-    for_opus: Waiting,
+    for_opus: SampleBuffer,
     wants_opus: bool,
-    out: Outlet,
+    out: NodeSender,
 }
 
 impl SoundEncoders {
     /// Opens the encoders and emits the AAC configuration.
-    pub(crate) fn start(spec: &AudioSpec, out: Outlet) -> anyhow::Result<Self> {
+    pub(crate) fn start(spec: &AudioSpec, out: NodeSender) -> anyhow::Result<Self> {
         let channels = spec.channels.clamp(1, 2);
         let layout = if channels == 1 { ChannelLayout::MONO } else { ChannelLayout::STEREO };
         let format = Format::F32(Type::Planar);
@@ -97,10 +97,10 @@ impl SoundEncoders {
         out.send(FromMixer::Unit(Unit::Audio(Arc::new(config))));
         Ok(Self {
             aac: audio.open_with(Dictionary::from_iter([("aac_coder", coder)]))?,
-            for_aac: Waiting::default(),
+            for_aac: SampleBuffer::default(),
             block,
             opus,
-            for_opus: Waiting::default(),
+            for_opus: SampleBuffer::default(),
             wants_opus: false,
             out,
         })
@@ -128,7 +128,7 @@ impl SoundEncoders {
         self.for_opus.add(first, sound);
         while let Some((first, samples)) = self.for_opus.take::<OPUS_SAMPLES>() {
             let data = self.opus.encode_vec_float(samples.as_flattened(), OPUS_BYTES_MAX)?;
-            unread += u32::from(!self.out.offer(FromMixer::Opus(frame(first, data.into()))));
+            unread += u32::from(!self.out.try_send(FromMixer::Opus(frame(first, data.into()))));
         }
         Ok(unread)
     }
@@ -148,7 +148,7 @@ impl SoundEncoders {
             let first = packet.pts().and_then(|pts| u64::try_from(pts).ok());
             if let (Some(first), Some(data)) = (first, packet.data()) {
                 let unit = Unit::Frame(frame(first, Bytes::copy_from_slice(data)));
-                unread += u32::from(!self.out.offer(FromMixer::Unit(unit)));
+                unread += u32::from(!self.out.try_send(FromMixer::Unit(unit)));
             }
         }
         unread

@@ -12,12 +12,12 @@ use ffmpeg_next::{
 };
 use live_core::worker_protocol::FromMixer;
 
-use crate::pipe::Outlet;
+use crate::pipe::NodeSender;
 
 /// Encodes a frame and hands it over, on a thread of its own: the stream does not wait for it.
-pub(crate) fn send(picture: Picture, out: Outlet) {
+pub(crate) fn send(picture: Picture, out: NodeSender) {
     thread::spawn(move || match jpeg(&picture) {
-        Ok(jpeg) => drop(out.offer(FromMixer::Screenshot(jpeg))),
+        Ok(jpeg) => drop(out.try_send(FromMixer::Screenshot(jpeg))),
         Err(error) => tracing::warn!(%error, "screenshot failed"),
     });
 }

@@ -19,16 +19,16 @@ use live_core::{
 use proto::{egress::VideoSpec, media::MediaKind};
 
 use super::h264::H264;
-use crate::{paint::Sheet, pipe::Outlet};
+use crate::{compositor::OutputFrame, pipe::NodeSender};
 
 /// Number of output buffers: one is encoded while the next is painted. When both are in use, the
 /// processor is late and a frame is left out.
-const SHEETS: usize = 2;
+const OUTPUT_FRAMES: usize = 2;
 
 /// A frame to be encoded.
 pub(crate) struct Job {
     /// The composited frame.
-    pub(crate) sheet: Sheet,
+    pub(crate) sheet: OutputFrame,
     /// When it is seen.
     pub(crate) time: Time,
     /// Whether decoding must be possible from here on.
@@ -40,7 +40,7 @@ pub(crate) struct Job {
 /// The encoder, on its own thread.
 pub(crate) struct VideoEncoder {
     jobs: SyncSender<Job>,
-    free: Receiver<Sheet>,
+    free: Receiver<OutputFrame>,
     thread: JoinHandle<anyhow::Result<()>>,
     /// Whether the first frame has been sent.
     has_begun: Arc<AtomicBool>,
@@ -48,12 +48,12 @@ pub(crate) struct VideoEncoder {
 
 impl VideoEncoder {
     /// Opens the encoder.
-    pub(crate) fn start(spec: &VideoSpec, out: Outlet) -> anyhow::Result<Self> {
+    pub(crate) fn start(spec: &VideoSpec, out: NodeSender) -> anyhow::Result<Self> {
         let encoder = H264::open(spec)?;
-        let (jobs, to_do) = mpsc::sync_channel(SHEETS);
-        let (done, free) = mpsc::sync_channel(SHEETS);
-        for _ in 0..SHEETS {
-            done.send(Sheet::new(spec.width.into(), spec.height.into()))?;
+        let (jobs, to_do) = mpsc::sync_channel(OUTPUT_FRAMES);
+        let (done, free) = mpsc::sync_channel(OUTPUT_FRAMES);
+        for _ in 0..OUTPUT_FRAMES {
+            done.send(OutputFrame::new(spec.width.into(), spec.height.into()))?;
         }
         let fps = u32::from(spec.fps);
         let has_begun = Arc::new(AtomicBool::new(false));
@@ -67,7 +67,7 @@ impl VideoEncoder {
 
     /// An output frame to paint on, which may have been painted on before; `None`: all are being
     /// encoded.
-    pub(crate) fn free(&self) -> Option<Sheet> {
+    pub(crate) fn free(&self) -> Option<OutputFrame> {
         self.free.try_recv().ok()
     }
 
@@ -91,13 +91,13 @@ impl VideoEncoder {
 struct Thread {
     encoder: H264,
     fps: u32,
-    out: Outlet,
+    out: NodeSender,
     config: Option<VideoConfig>,
     begun: Arc<AtomicBool>,
 }
 
 impl Thread {
-    fn run(mut self, jobs: &Receiver<Job>, done: &SyncSender<Sheet>) -> anyhow::Result<()> {
+    fn run(mut self, jobs: &Receiver<Job>, done: &SyncSender<OutputFrame>) -> anyhow::Result<()> {
         while let Ok(Job { mut sheet, time, keyframe, sei }) = jobs.recv() {
             let frame = i64::try_from(time.as_ticks(self.fps)).unwrap_or(i64::MAX);
             let coded = self.encoder.encode(&mut sheet.frame, frame, keyframe)?;

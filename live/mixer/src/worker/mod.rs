@@ -2,11 +2,11 @@
 //!
 //! It is clock-driven, so output continues regardless of input.
 
-mod camera;
-mod listener;
-mod microphone;
-mod picture;
-mod views;
+mod audio_input;
+mod audio_mixer;
+mod layer_requests;
+mod video_input;
+mod video_output;
 
 use std::{
     collections::BTreeMap,
@@ -29,21 +29,28 @@ use proto::{
     time::Instant,
 };
 
-use self::{camera::Camera, listener::Listener, picture::Screen, views::Views};
-use crate::{clock, image::Images, pipe::Outlet, text::Fonts};
+use self::{
+    audio_mixer::AudioMixer, layer_requests::LayerRequests, video_input::VideoInput,
+    video_output::VideoOutput,
+};
+use crate::{clock, image::Images, pipe::NodeSender, text::Fonts};
 
 /// Messages that are taken before the clock is looked at again.
 const AT_ONCE_MAX: usize = 512;
 /// Interval of active speaker detection and layer requests.
 const LISTEN_EVERY: Duration = Duration::from_millis(100);
 /// Interval of statistics reports to the node.
-const FIGURES_EVERY: Duration = Duration::from_secs(1);
+const STATS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Mixes until the node says stop, or says no more.
 ///
 /// # Errors
 /// An encoder cannot be opened or fails: the node starts another worker.
-pub(crate) fn run(messages: &Receiver<ToMixer>, out: &Outlet, fonts: Fonts) -> anyhow::Result<()> {
+pub(crate) fn run(
+    messages: &Receiver<ToMixer>,
+    out: &NodeSender,
+    fonts: Fonts,
+) -> anyhow::Result<()> {
     let mut images = Images::default();
     let spec = loop {
         match messages.recv() {
@@ -62,54 +69,60 @@ pub(crate) fn run(messages: &Receiver<ToMixer>, out: &Outlet, fonts: Fonts) -> a
 
 struct Worker {
     spec: EgressSpec,
-    out: Outlet,
-    people: MixParticipants,
+    out: NodeSender,
+    participants: MixParticipants,
     scene: Scene,
     /// Participants or the specification changed since the scene was arranged.
     is_stale: bool,
     clocks: BTreeMap<Identity, SenderClocks>,
-    cameras: BTreeMap<TrackKey, Camera>,
-    listener: Listener,
-    views: Views,
+    cameras: BTreeMap<TrackKey, VideoInput>,
+    listener: AudioMixer,
+    views: LayerRequests,
     images: Images,
-    screen: Option<Screen>,
-    figures: WorkerStats,
+    screen: Option<VideoOutput>,
+    stats: WorkerStats,
     next: Next,
 }
 
 /// When what is done now and then is done next.
 struct Next {
     listen: Instant,
-    figures: Instant,
+    stats: Instant,
 }
 
 impl Worker {
-    fn start(spec: EgressSpec, images: Images, fonts: Fonts, out: Outlet) -> anyhow::Result<Self> {
+    fn start(
+        spec: EgressSpec,
+        images: Images,
+        fonts: Fonts,
+        out: NodeSender,
+    ) -> anyhow::Result<Self> {
         let now = clock::now();
-        let screen = spec.video.map(|video| Screen::start(video, now, Rc::new(fonts), out.clone()));
+        let screen =
+            spec.video.map(|video| VideoOutput::start(video, now, Rc::new(fonts), out.clone()));
         let screen = screen.transpose()?;
-        let heard_from = screen.as_ref().map_or(now, Screen::sound_began);
-        let listener = Listener::start(&spec.audio, heard_from, out.clone())?;
+        let heard_from = screen.as_ref().map_or(now, VideoOutput::sound_began);
+        let listener = AudioMixer::start(&spec.audio, heard_from, out.clone())?;
         Ok(Self {
             spec,
             out,
-            people: MixParticipants::default(),
+            participants: MixParticipants::default(),
             scene: Scene::default(),
             is_stale: true,
             clocks: BTreeMap::new(),
             cameras: BTreeMap::new(),
             listener,
-            views: Views::default(),
+            views: LayerRequests::default(),
             images,
             screen,
-            figures: WorkerStats::default(),
-            next: Next { listen: now, figures: now + FIGURES_EVERY },
+            stats: WorkerStats::default(),
+            next: Next { listen: now, stats: now + STATS_INTERVAL },
         })
     }
 
     /// Takes messages until something is due.
     fn receive(&mut self, messages: &Receiver<ToMixer>) -> ControlFlow<()> {
-        let picture = self.screen.as_ref().map_or(Instant(u64::MAX), Screen::due_at);
+        let picture = self.screen.as_ref().map_or(Instant(u64::MAX), VideoOutput::due_at);
         let wait = picture.min(self.listener.due_at()).since(clock::now());
         let first = match messages.recv_timeout(wait) {
             Ok(message) => message,
@@ -134,22 +147,22 @@ impl Worker {
                 self.is_stale = true;
             }
             ToMixer::Member { identity, name } => {
-                self.people.enter(&identity, &name);
+                self.participants.enter(&identity, &name);
                 self.is_stale = true;
             }
             ToMixer::Left { identity } => {
                 self.clocks.remove(&identity);
-                self.people.leave(&identity).into_iter().for_each(|track| self.end(track));
+                self.participants.leave(&identity).into_iter().for_each(|track| self.end(track));
             }
             ToMixer::Track(info) => {
                 if info.muted {
                     self.end(info.track);
                 }
-                self.people.publish(info);
+                self.participants.publish(info);
                 self.is_stale = true;
             }
             ToMixer::TrackEnded { track } => {
-                self.people.unpublish(track);
+                self.participants.unpublish(track);
                 self.end(track);
             }
             ToMixer::Opus { wanted } => self.listener.want_opus(wanted),
@@ -166,7 +179,9 @@ impl Worker {
     }
 
     fn take_packet(&mut self, now: Instant, packet: &Packet) {
-        let Some(info) = self.people.track(packet.track).filter(|info| !info.muted) else { return };
+        let Some(info) = self.participants.track(packet.track).filter(|info| !info.muted) else {
+            return;
+        };
         let clocks = self.clocks.entry(info.identity.clone()).or_default();
         match info.kind {
             // A track without a video input is not visible.
@@ -183,22 +198,23 @@ impl Worker {
     fn run(&mut self, now: Instant) -> anyhow::Result<()> {
         // Players and recorders take what comes first for all there is: audio alone.
         let is_early = self.screen.as_ref().is_some_and(|screen| !screen.has_begun());
-        self.listener.mix(now, is_early, &mut self.figures.packets_lost)?;
+        self.listener.mix(now, is_early, &mut self.stats.packets_lost)?;
         if now >= self.next.listen {
             self.next.listen = now + LISTEN_EVERY;
-            self.is_stale |= self.people.update_speaker(now, |track| self.listener.loudness(track));
-            self.views.tell(now, &self.cameras, &self.out);
+            self.is_stale |=
+                self.participants.update_speaker(now, |track| self.listener.loudness(track));
+            self.views.send_changes(now, &self.cameras, &self.out);
         }
         if std::mem::take(&mut self.is_stale) {
             self.arrange()?;
-            self.views.tell(now, &self.cameras, &self.out);
+            self.views.send_changes(now, &self.cameras, &self.out);
         }
         self.show(now)?;
-        if now >= self.next.figures {
-            self.next.figures = now + FIGURES_EVERY;
+        if now >= self.next.stats {
+            self.next.stats = now + STATS_INTERVAL;
             let inputs = self.cameras.len() + self.listener.microphones();
-            self.figures.inputs = u32::try_from(inputs).unwrap_or(u32::MAX);
-            self.out.offer(FromMixer::Stats(std::mem::take(&mut self.figures)));
+            self.stats.inputs = u32::try_from(inputs).unwrap_or(u32::MAX);
+            self.out.try_send(FromMixer::Stats(std::mem::take(&mut self.stats)));
         }
         Ok(())
     }
@@ -210,10 +226,10 @@ impl Worker {
             return Ok(());
         };
         screen.change(video)?;
-        self.scene.arrange(&self.spec.layout, screen.size(), &self.people);
+        self.scene.arrange(&self.spec.layout, screen.size(), &self.participants);
         screen.arrange(&self.scene, &self.spec.canvas, &self.images);
-        screen.shoot(self.spec.screenshots);
-        let wanted = self.scene.wanted_layers(&self.people);
+        screen.set_screenshots(self.spec.screenshots);
+        let wanted = self.scene.wanted_layers(&self.participants);
         self.cameras.retain(|track, _| wanted.contains_key(track));
         for (track, quality) in &wanted {
             self.cameras.entry(*track).or_default().prefer(*quality);
@@ -227,29 +243,29 @@ impl Worker {
         let Some(screen) = &mut self.screen else { return Ok(()) };
         let until = screen.due_at();
         for (track, camera) in &mut self.cameras {
-            if let Some(quality) = camera.run(now, until, &mut self.figures.packets_lost) {
-                self.out.offer(FromMixer::Keyframe { track: *track, quality });
+            if let Some(quality) = camera.run(now, until, &mut self.stats.packets_lost) {
+                self.out.try_send(FromMixer::Keyframe { track: *track, quality });
             }
         }
-        let (cameras, people, listener) = (&self.cameras, &self.people, &self.listener);
+        let (cameras, people, listener) = (&self.cameras, &self.participants, &self.listener);
         let outcome = screen.run(
             now,
             &self.scene,
-            |tile| tile.track.and_then(|track| cameras.get(&track)?.shown()),
+            |tile| tile.track.and_then(|track| cameras.get(&track)?.latest_frame()),
             |tile| {
                 let person = people.iter().find(|person| person.identity == tile.identity);
                 let tracks = person.into_iter().flat_map(|person| &person.tracks);
                 tracks.map(|track| listener.loudness(track.track)).max().unwrap_or(0)
             },
         )?;
-        self.figures.frames += outcome.encoded;
-        self.figures.frames_late += outcome.late;
+        self.stats.frames += outcome.encoded;
+        self.stats.frames_late += outcome.late;
         Ok(())
     }
 
     /// Sends what is in the encoders.
     fn finish(self) -> anyhow::Result<()> {
         self.listener.finish()?;
-        self.screen.map_or(Ok(()), Screen::finish)
+        self.screen.map_or(Ok(()), VideoOutput::finish)
     }
 }

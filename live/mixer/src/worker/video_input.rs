@@ -10,7 +10,7 @@ use live_core::{
 };
 use proto::{media::Quality, time::Instant};
 
-use crate::{decode::VideoDecoder, paint::Shown};
+use crate::{compositor::NumberedFrame, decode::VideoDecoder};
 
 /// Frames that wait to be due; at 60 a second more than the jitter buffer's delay.
 const WAITING_MAX: usize = 60;
@@ -27,7 +27,7 @@ enum Step {
 
 /// One visible video track.
 #[derive(Default)]
-pub(crate) struct Camera {
+pub(crate) struct VideoInput {
     receiver: Receiver,
     waiting: VecDeque<(Instant, Step)>,
     decoder: Option<VideoDecoder>,
@@ -39,7 +39,7 @@ pub(crate) struct Camera {
     asked_at: Option<Instant>,
 }
 
-impl Camera {
+impl VideoInput {
     /// Chooses the largest encoding wanted.
     pub(crate) fn prefer(&mut self, quality: Quality) {
         self.receiver.prefer(quality);
@@ -56,7 +56,7 @@ impl Camera {
     }
 
     /// The newest frame.
-    pub(crate) fn shown(&self) -> Shown<'_> {
+    pub(crate) fn latest_frame(&self) -> NumberedFrame<'_> {
         self.picture.as_ref().map(|picture| (self.number, picture))
     }
 
@@ -82,7 +82,7 @@ impl Camera {
             Step::Config(_) => None,
         });
         if self.waiting.len() > WAITING_MAX || too_late == Some(true) {
-            self.leave_out();
+            self.skip_to_keyframe();
         }
         while self.waiting.front().is_some_and(|(play_at, _)| *play_at <= until) {
             let Some((_, step)) = self.waiting.pop_front() else { break };
@@ -97,7 +97,7 @@ impl Camera {
     }
 
     /// Drops what waits up to the last key frame; configurations stay.
-    fn leave_out(&mut self) {
+    fn skip_to_keyframe(&mut self) {
         let is_key = |step: &Step| matches!(step, Step::Frame(frame) if frame.keyframe);
         let key = self.waiting.iter().rposition(|(_, step)| is_key(step)).filter(|at| *at > 0);
         self.is_lost = key.is_none();

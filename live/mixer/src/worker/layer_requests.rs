@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, time::Duration};
 use live_core::worker_protocol::FromMixer;
 use proto::{id::TrackKey, media::Quality, time::Instant};
 
-use super::camera::Camera;
-use crate::pipe::Outlet;
+use super::video_input::VideoInput;
+use crate::pipe::NodeSender;
 
 /// After this long a larger encoding is given up though the smaller one has not begun: it may only
 /// begin then.
@@ -14,18 +14,18 @@ const LOWER_AFTER: Duration = Duration::from_secs(1);
 
 /// The wanted layers, and those last requested from the node.
 #[derive(Default)]
-pub(crate) struct Views {
+pub(crate) struct LayerRequests {
     wanted: BTreeMap<TrackKey, Quality>,
-    told: BTreeMap<TrackKey, Told>,
+    told: BTreeMap<TrackKey, RequestedLayer>,
 }
 
-struct Told {
+struct RequestedLayer {
     quality: Quality,
     /// Since when less is wanted.
     too_much_since: Option<Instant>,
 }
 
-impl Views {
+impl LayerRequests {
     /// Takes what the scene needs.
     pub(crate) fn want(&mut self, wanted: BTreeMap<TrackKey, Quality>) {
         self.wanted = wanted;
@@ -33,13 +33,13 @@ impl Views {
 
     /// Sends changed requests to the node. A smaller encoding is first waited for, so that no tile
     /// freezes.
-    pub(crate) fn tell(
+    pub(crate) fn send_changes(
         &mut self,
         now: Instant,
-        cameras: &BTreeMap<TrackKey, Camera>,
-        out: &Outlet,
+        cameras: &BTreeMap<TrackKey, VideoInput>,
+        out: &NodeSender,
     ) {
-        let offer = |track, quality_max| out.offer(FromMixer::View { track, quality_max });
+        let offer = |track, quality_max| out.try_send(FromMixer::View { track, quality_max });
         self.told.retain(|track, _| self.wanted.contains_key(track) || !offer(*track, None));
         for (track, quality) in &self.wanted {
             let is_news = match self.told.get_mut(track) {
@@ -50,12 +50,13 @@ impl Views {
                 }
                 Some(told) => {
                     let since = *told.too_much_since.get_or_insert(now);
-                    let comes = cameras.get(track).and_then(Camera::quality);
+                    let comes = cameras.get(track).and_then(VideoInput::quality);
                     comes.is_some_and(|comes| comes <= *quality) || now.since(since) >= LOWER_AFTER
                 }
             };
             if is_news && offer(*track, Some(*quality)) {
-                self.told.insert(*track, Told { quality: *quality, too_much_since: None });
+                self.told
+                    .insert(*track, RequestedLayer { quality: *quality, too_much_since: None });
             }
         }
     }

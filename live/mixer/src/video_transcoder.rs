@@ -26,7 +26,7 @@ use proto::{egress::VideoSpec, media::MediaKind, unit::Bitrate};
 
 use crate::{
     encode::{self, Job, VideoEncoder},
-    pipe::Outlet,
+    pipe::NodeSender,
 };
 
 /// How much is read at once.
@@ -44,7 +44,7 @@ const BITS_EACH: u64 = 2;
 ///
 /// # Errors
 /// The node uses another protocol or is gone, or a codec cannot be opened.
-pub(crate) fn run(mut from: impl Read, out: &Outlet) -> anyhow::Result<()> {
+pub(crate) fn run(mut from: impl Read, out: &NodeSender) -> anyhow::Result<()> {
     let (mut buffer, mut chunk) = (BytesMut::new(), vec![0; READ_BYTES]);
     let mut source: Option<Source> = None;
     let mut canvas: Option<Canvas> = None;
@@ -222,7 +222,7 @@ struct Canvas {
 }
 
 impl Canvas {
-    fn open(picture: &Picture, out: &Outlet) -> anyhow::Result<Self> {
+    fn open(picture: &Picture, out: &NodeSender) -> anyhow::Result<Self> {
         let (format, width, height) = (picture.format(), picture.width(), picture.height());
         let longest = width.max(height).max(SIDE_MAX);
         let side = |pixels: u32| {

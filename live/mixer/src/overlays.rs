@@ -5,8 +5,8 @@ use live_core::mix::{Area, Crop, ImageOverlay, Mask, Surface as _, VideoFrame, e
 use proto::egress::{Canvas, Colour, Fit, Logo};
 
 use crate::{
-    image::{Images, sticker},
-    paint::Sheet,
+    compositor::OutputFrame,
+    image::{Images, to_overlay},
     text::Fonts,
 };
 
@@ -14,29 +14,29 @@ use crate::{
 pub(crate) const WHITE: Colour = Colour { red: 255, green: 255, blue: 255 };
 
 /// The background and the overlays.
-pub(crate) struct Surround {
+pub(crate) struct Overlays {
     /// The canvas without tiles.
-    pub(crate) ground: VideoFrame,
-    over: Vec<(Over, Area)>,
+    pub(crate) background: VideoFrame,
+    over: Vec<(Overlay, Area)>,
 }
 
 /// An overlay above all tiles.
-enum Over {
+enum Overlay {
     Text(Mask),
     Logo(ImageOverlay),
 }
 
-impl Surround {
+impl Overlays {
     /// Renders them for a canvas of this size; missing images are skipped.
     pub(crate) fn new(size: (u32, u32), canvas: &Canvas, images: &Images, fonts: &Fonts) -> Self {
         let (width, height) = size;
         let whole = Area { x: 0, y: 0, width, height };
-        let mut ground = VideoFrame::new(width, height);
-        ground.fill(&whole, canvas.background);
+        let mut background = VideoFrame::new(width, height);
+        background.fill(&whole, canvas.background);
         let mut over = Vec::new();
         let backdrop = canvas.backdrop.as_deref().and_then(|name| images.get(name));
         if let Some(picture) = backdrop {
-            log(fill(&mut ground, &whole, picture));
+            log(fill(&mut background, &whole, picture));
         }
         if let Some(logo) = &canvas.logo
             && let Some(picture) = images.get(&logo.image)
@@ -48,18 +48,18 @@ impl Surround {
         if text.width > 0 {
             let x = even(width.saturating_sub(text.width + line / 2));
             let area = Area { x, y: even(line / 2), width: text.width, height: text.height() };
-            over.push((Over::Text(text), area));
+            over.push((Overlay::Text(text), area));
         }
-        Self { ground, over }
+        Self { background, over }
     }
 
     /// Draws the overlays on a frame, which saves the pixels beneath.
-    pub(crate) fn cover(&self, sheet: &mut Sheet) {
+    pub(crate) fn cover(&self, sheet: &mut OutputFrame) {
         for (over, area) in &self.over {
             sheet.keep(area);
             match over {
-                Over::Text(text) => sheet.draw_mask(text, (area.x, area.y), WHITE),
-                Over::Logo(logo) => sheet.blend(logo, (area.x, area.y)),
+                Overlay::Text(text) => sheet.draw_mask(text, (area.x, area.y), WHITE),
+                Overlay::Logo(logo) => sheet.blend(logo, (area.x, area.y)),
             }
         }
     }
@@ -68,17 +68,17 @@ impl Surround {
 /// Fills the canvas with an image; what stands out is cut off, unless that would be most of it.
 fn fill(ground: &mut VideoFrame, whole: &Area, picture: &Decoded) -> Result<(), Error> {
     let cut = Crop::new((picture.width(), picture.height()), whole, Some(Fit::Cover));
-    let scaled = sticker(picture, (even(cut.width), even(cut.height)))?;
+    let scaled = to_overlay(picture, (even(cut.width), even(cut.height)))?;
     let seen = Area { x: cut.x, y: cut.y, ..cut.area };
     ground.blend(&scaled.part(&seen), (cut.area.x, cut.area.y));
     Ok(())
 }
 
-fn logo(size: (u32, u32), logo: &Logo, picture: &Decoded) -> Result<(Over, Area), Error> {
+fn logo(size: (u32, u32), logo: &Logo, picture: &Decoded) -> Result<(Overlay, Area), Error> {
     let area = place_logo(size, (picture.width(), picture.height()), logo);
-    let mut sticker = sticker(picture, (area.width, area.height))?;
+    let mut sticker = to_overlay(picture, (area.width, area.height))?;
     sticker.alpha.fade(logo.opacity_percent);
-    Ok((Over::Logo(sticker), area))
+    Ok((Overlay::Logo(sticker), area))
 }
 
 fn log<T>(made: Result<T, Error>) -> Option<T> {

@@ -9,26 +9,26 @@ use proto::{
 };
 
 use crate::{
+    compositor::{Compositor, NumberedFrame},
     encode::{Job, VideoEncoder, still},
     image::Images,
-    paint::{Painter, Shown},
-    pipe::Outlet,
+    pipe::NodeSender,
     sei,
     text::Fonts,
 };
 
 /// Produces the stream's video.
-pub(crate) struct Screen {
+pub(crate) struct VideoOutput {
     spec: VideoSpec,
     fonts: Rc<Fonts>,
     pictures: VideoClock,
-    painter: Painter,
+    painter: Compositor,
     encoder: VideoEncoder,
     /// Whether an encoder before this one has sent a frame.
     has_begun: bool,
     /// The scene version last signalled to viewers.
-    told: Option<u32>,
-    out: Outlet,
+    signalled_scene: Option<u32>,
+    out: NodeSender,
     /// How often a JPEG is taken, and when the next one is.
     shots: Option<(Screenshots, Instant)>,
 }
@@ -42,22 +42,22 @@ pub(crate) struct Outcome {
     pub(crate) late: u32,
 }
 
-impl Screen {
+impl VideoOutput {
     /// Opens the encoder and begins the timeline.
     pub(crate) fn start(
         spec: VideoSpec,
         began: Instant,
         fonts: Rc<Fonts>,
-        out: Outlet,
+        out: NodeSender,
     ) -> anyhow::Result<Self> {
         Ok(Self {
             spec,
             pictures: VideoClock::new(began, spec.fps.into(), spec.keyframe_every),
-            painter: Painter::new(size(&spec), Rc::clone(&fonts)),
+            painter: Compositor::new(size(&spec), Rc::clone(&fonts)),
             fonts,
             encoder: VideoEncoder::start(&spec, out.clone())?,
             has_begun: false,
-            told: None,
+            signalled_scene: None,
             out,
             shots: None,
         })
@@ -73,7 +73,7 @@ impl Screen {
         self.has_begun = self.has_begun();
         // What is in the old one goes out before anything of the new one.
         std::mem::replace(&mut self.encoder, next).finish()?;
-        self.painter = Painter::new(size(&spec), Rc::clone(&self.fonts));
+        self.painter = Compositor::new(size(&spec), Rc::clone(&self.fonts));
         self.pictures.change(spec.fps.into(), spec.keyframe_every);
         self.spec = spec;
         Ok(())
@@ -105,7 +105,7 @@ impl Screen {
     }
 
     /// Takes a JPEG so often from now on.
-    pub(crate) fn shoot(&mut self, shots: Option<Screenshots>) {
+    pub(crate) fn set_screenshots(&mut self, shots: Option<Screenshots>) {
         if self.shots.map(|(shots, _)| shots) != shots {
             self.shots = shots.map(|shots| (shots, self.pictures.due_at() + shots.every));
         }
@@ -116,7 +116,7 @@ impl Screen {
         &mut self,
         now: Instant,
         scene: &Scene,
-        shown: impl Fn(&Tile) -> Shown<'a>,
+        shown: impl Fn(&Tile) -> NumberedFrame<'a>,
         volume: impl Fn(&Tile) -> u32,
     ) -> anyhow::Result<Outcome> {
         let Some(tick) = self.pictures.take(now) else { return Ok(Outcome::default()) };
@@ -132,9 +132,9 @@ impl Screen {
             *at = now + shots.every;
             still::send(sheet.frame.clone(), self.out.clone());
         }
-        let is_news = keyframe || self.told != Some(scene.version);
+        let is_news = keyframe || self.signalled_scene != Some(scene.version);
         let sei = is_news.then(|| sei::nal(scene, self.size(), time, volume)).flatten();
-        self.told = Some(scene.version);
+        self.signalled_scene = Some(scene.version);
         self.encoder.encode(Job { sheet, time, keyframe, sei })?;
         Ok(Outcome { encoded: 1, late })
     }

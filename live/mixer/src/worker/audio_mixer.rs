@@ -9,22 +9,22 @@ use live_core::{
 };
 use proto::{egress::AudioSpec, id::TrackKey, time::Instant};
 
-use super::microphone::Microphone;
-use crate::{encode::SoundEncoders, pipe::Outlet};
+use super::audio_input::AudioInput;
+use crate::{encode::SoundEncoders, pipe::NodeSender};
 
 /// Samples that are mixed at once: 10 ms.
 const BLOCK: usize = 480;
 
-pub(super) struct Listener {
-    microphones: BTreeMap<TrackKey, Microphone>,
+pub(super) struct AudioMixer {
+    microphones: BTreeMap<TrackKey, AudioInput>,
     sound: AudioMix,
     samples: AudioClock,
     encoders: SoundEncoders,
 }
 
-impl Listener {
+impl AudioMixer {
     /// Opens the encoders; the timeline began at `began`.
-    pub(super) fn start(spec: &AudioSpec, began: Instant, out: Outlet) -> anyhow::Result<Self> {
+    pub(super) fn start(spec: &AudioSpec, began: Instant, out: NodeSender) -> anyhow::Result<Self> {
         Ok(Self {
             microphones: BTreeMap::new(),
             sound: AudioMix::default(),
@@ -54,7 +54,7 @@ impl Listener {
     pub(super) fn take(&mut self, now: Instant, clocks: &mut SenderClocks, packet: &Packet) {
         let microphone = match self.microphones.entry(packet.track) {
             Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(free) => match Microphone::new() {
+            Entry::Vacant(free) => match AudioInput::new() {
                 Ok(opened) => free.insert(opened),
                 Err(error) => return tracing::error!(%error, "cannot open audio decoder"),
             },

@@ -34,7 +34,7 @@ const OPUS_BYTES_MAX: usize = 1_275;
 const OPUS_RATE: i32 = 96_000;
 /// Times of publishers are whole milliseconds and jump about: only beyond this does audio follow
 /// them, in samples.
-const ASTRAY_MAX: u64 = 4_800;
+const DRIFT_MAX: u64 = 4_800;
 /// The resampler may hand out this many samples more than its rate says.
 const RESAMPLED_EXTRA: usize = 256;
 
@@ -54,7 +54,7 @@ pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()>
         buffer.extend_from_slice(chunk.get(..count).unwrap_or_default());
         while let Some(unit) = worker_protocol::read::<Unit>(&mut buffer)? {
             match (unit, &mut recoder) {
-                (Unit::Audio(config), _) => recoder = Some(Recoder::open(&config)?),
+                (Unit::Audio(config), _) => recoder = Some(AudioTranscoder::open(&config)?),
                 (Unit::Frame(frame), Some(recoder)) if frame.kind == MediaKind::Audio => {
                     recoder.take(&frame, &mut out)?;
                 }
@@ -70,7 +70,7 @@ pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()>
 }
 
 /// Transcodes one stream's audio.
-struct Recoder {
+struct AudioTranscoder {
     record: bytes::Bytes,
     decoder: decoder::Audio,
     decoded: Block,
@@ -81,7 +81,7 @@ struct Recoder {
     waiting: VecDeque<Sample>,
 }
 
-impl Recoder {
+impl AudioTranscoder {
     fn open(config: &AudioConfig) -> anyhow::Result<Self> {
         if config.codec != AudioCodec::Aac {
             bail!("only AAC can be transcoded");
@@ -130,7 +130,7 @@ impl Recoder {
     /// The next samples are heard at `at`: where the timeline jumps, audio does too.
     fn place(&mut self, at: u64) {
         let expected = self.first + self.waiting.len() as u64;
-        if expected.abs_diff(at) > ASTRAY_MAX {
+        if expected.abs_diff(at) > DRIFT_MAX {
             self.waiting.clear();
             self.first = at;
         }

@@ -17,20 +17,20 @@ use proto::egress::{Canvas, Colour};
 use crate::{
     decode::view,
     image::Images,
-    surround::{Surround, WHITE},
+    overlays::{Overlays, WHITE},
     text::Fonts,
 };
 
 /// Background of the name of a participant without video.
-const NOBODY: Colour = Colour { red: 45, green: 48, blue: 54 };
+const PLACEHOLDER: Colour = Colour { red: 45, green: 48, blue: 54 };
 /// Lower boxes have no room for a name.
 const NAMED_HEIGHT_MIN: u32 = 80;
 
 /// A decoded frame and its number: another number is another frame.
-pub(crate) type Shown<'a> = Option<(u64, &'a Decoded)>;
+pub(crate) type NumberedFrame<'a> = Option<(u64, &'a Decoded)>;
 
 /// A frame for the encoder, and what was painted on it last.
-pub(crate) struct Sheet {
+pub(crate) struct OutputFrame {
     /// The frame, in the canvas's format.
     pub(crate) frame: Decoded,
     /// For which arrangement it was painted; 0: for none.
@@ -42,7 +42,7 @@ pub(crate) struct Sheet {
     covered: Vec<(VideoFrame, Area)>,
 }
 
-impl Sheet {
+impl OutputFrame {
     /// An empty one of even sides.
     pub(crate) fn new(width: u32, height: u32) -> Self {
         let frame = Decoded::new(Pixel::YUV420P, width, height);
@@ -62,7 +62,7 @@ impl Sheet {
     }
 }
 
-impl Surface for Sheet {
+impl Surface for OutputFrame {
     fn plane_mut(&mut self, plane: usize) -> (&mut [u8], usize) {
         let stride = self.frame.stride(plane);
         (self.frame.data_mut(plane), stride)
@@ -70,13 +70,13 @@ impl Surface for Sheet {
 }
 
 /// Composites a scene into output frames.
-pub(crate) struct Painter {
+pub(crate) struct Compositor {
     size: (u32, u32),
     fonts: Rc<Fonts>,
-    surround: Surround,
+    surround: Overlays,
     /// What that was made of.
     around: Option<(Canvas, u32)>,
-    boxes: Vec<Painted>,
+    boxes: Vec<TileState>,
     overlaps: bool,
     /// The scene's version that boxes are for.
     arranged: Option<u32>,
@@ -85,15 +85,15 @@ pub(crate) struct Painter {
 }
 
 /// What is kept for a box.
-struct Painted {
+struct TileState {
     name: Mask,
     scaler: Option<Scaler>,
 }
 
-impl Painter {
+impl Compositor {
     /// For a canvas of this size.
     pub(crate) fn new(size: (u32, u32), fonts: Rc<Fonts>) -> Self {
-        let surround = Surround::new(size, &Canvas::default(), &Images::default(), &fonts);
+        let surround = Overlays::new(size, &Canvas::default(), &Images::default(), &fonts);
         Self {
             size,
             fonts,
@@ -110,7 +110,7 @@ impl Painter {
     pub(crate) fn arrange(&mut self, scene: &Scene, canvas: &Canvas, images: &Images) {
         let around = Some((canvas.clone(), images.version));
         if self.around != around {
-            self.surround = Surround::new(self.size, canvas, images, &self.fonts);
+            self.surround = Overlays::new(self.size, canvas, images, &self.fonts);
             self.around = around;
         } else if self.arranged == Some(scene.version) {
             return;
@@ -120,20 +120,24 @@ impl Painter {
         self.overlaps = scene.overlaps();
         let name = |tile: &Tile| self.name(tile, canvas.names);
         self.boxes =
-            scene.tiles.iter().map(|tile| Painted { name: name(tile), scaler: None }).collect();
+            scene.tiles.iter().map(|tile| TileState { name: name(tile), scaler: None }).collect();
     }
 
     /// Paints on an output frame what is new to it. `pictures` finds what a box is to show.
     pub(crate) fn paint<'a>(
         &mut self,
         scene: &Scene,
-        pictures: impl Fn(&Tile) -> Shown<'a>,
-        sheet: &mut Sheet,
+        pictures: impl Fn(&Tile) -> NumberedFrame<'a>,
+        sheet: &mut OutputFrame,
     ) {
         let is_fresh = sheet.round != self.round;
         if is_fresh {
             let (width, height) = self.size;
-            sheet.copy(&self.surround.ground.view(), (0, 0), &Area { x: 0, y: 0, width, height });
+            sheet.copy(
+                &self.surround.background.view(),
+                (0, 0),
+                &Area { x: 0, y: 0, width, height },
+            );
             sheet.round = self.round;
             sheet.covered.clear();
             sheet.shown.clear();
@@ -154,7 +158,7 @@ impl Painter {
             // Boxes that lie over one another are painted together, from the lowest up.
             if *shown != wanted || is_new && self.overlaps {
                 match picture {
-                    Some(picture) => painted.paint(tile, picture, &self.surround.ground, sheet),
+                    Some(picture) => painted.paint(tile, picture, &self.surround.background, sheet),
                     None => paint_name(&self.fonts, tile, sheet),
                 }
                 *shown = wanted;
@@ -173,14 +177,14 @@ impl Painter {
     }
 }
 
-impl Painted {
+impl TileState {
     /// The frame, and the name over it.
     fn paint(
         &mut self,
         tile: &Tile,
         (number, picture): (u64, &Decoded),
         ground: &VideoFrame,
-        sheet: &mut Sheet,
+        sheet: &mut OutputFrame,
     ) {
         let cut = Crop::new((picture.width(), picture.height()), &tile.area, tile.fit);
         if cut.area != tile.area {
@@ -216,8 +220,8 @@ impl Painted {
 }
 
 /// The name alone, in the middle.
-fn paint_name(fonts: &Fonts, tile: &Tile, sheet: &mut Sheet) {
-    sheet.fill(&tile.area, NOBODY);
+fn paint_name(fonts: &Fonts, tile: &Tile, sheet: &mut OutputFrame) {
+    sheet.fill(&tile.area, PLACEHOLDER);
     let height = even((tile.area.height / 8).max(12));
     let text = fonts.line(&tile.name, height, tile.area.width);
     let at = tile.area.centred(text.width, text.height());
@@ -274,7 +278,7 @@ mod tests {
         media::{MediaKind, Source},
     };
 
-    use super::{Painter, Sheet};
+    use super::{Compositor, OutputFrame};
     use crate::{decode::view, image::Images, text::Fonts};
 
     /// Luma of a pixel.
@@ -309,7 +313,7 @@ mod tests {
         let layout = Layout::Custom(vec![region(10_000, 0), region(5_000, 1)]);
         let mut scene = Scene::default();
         scene.arrange(&layout, (640, 360), &people);
-        let mut painter = Painter::new((640, 360), Rc::new(Fonts::open()));
+        let mut painter = Compositor::new((640, 360), Rc::new(Fonts::open()));
         let canvas = Canvas { names: true, watermark: "Stoa live".into(), ..Canvas::default() };
         painter.arrange(&scene, &canvas, &Images::default());
         let [mut dark, mut light] = [(); 2].map(|()| Decoded::new(Pixel::YUV420P, 320, 180));
@@ -320,7 +324,7 @@ mod tests {
         let whole = Area { x: 0, y: 0, width: 640, height: 360 };
         let mut seen: Vec<VideoFrame> = Vec::new();
         // Two output frames take turns, as they do between compositor and encoder.
-        let mut sheets = [(); 2].map(|()| Sheet::new(640, 360));
+        let mut sheets = [(); 2].map(|()| OutputFrame::new(640, 360));
         for (turn, number) in [1, 1, 2, 2, 2].into_iter().enumerate() {
             let shown = |key: Option<TrackKey>| match key {
                 // Only the lower one moves.

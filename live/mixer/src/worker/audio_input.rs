@@ -10,12 +10,12 @@ use proto::time::Instant;
 use crate::decode::SoundDecoder;
 
 /// One audio track of the mix.
-pub(crate) struct Microphone {
+pub(crate) struct AudioInput {
     receiver: Receiver,
     decoder: SoundDecoder,
 }
 
-impl Microphone {
+impl AudioInput {
     /// Opens a decoder.
     pub(crate) fn new() -> anyhow::Result<Self> {
         Ok(Self { receiver: Receiver::new(), decoder: SoundDecoder::new()? })
