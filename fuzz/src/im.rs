@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use gateway::im::{
-    op::{self, Asker},
+    requests::{self, RequestActor},
     wire::{Codec, pb},
 };
 use proto::im::id::{ClientKey, UserId};
@@ -19,15 +19,15 @@ pub fn frame(data: &[u8]) {
 
 fn request(body: pb::client_frame::Body) {
     let Ok(user) = UserId::try_from("ada") else { return };
-    let asker = Asker { user: &user, key: ClientKey([7; 16]) };
+    let asker = RequestActor { user: &user, key: ClientKey([7; 16]) };
     if let pb::client_frame::Body::Batch(batch) = body {
         for body in batch.frames.into_iter().filter_map(|frame| frame.body) {
-            let _ = op::read(body, &asker);
+            let _ = requests::read(body, &asker);
         }
         return;
     }
     // Everything that is asked asks for something.
-    if let Ok(Some(asked)) = op::read(body, &asker) {
+    if let Ok(Some(asked)) = requests::read(body, &asker) {
         assert!(asked.action.is_some() || asked.ask.is_some(), "a request that asks nothing");
     }
 }

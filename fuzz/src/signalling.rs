@@ -7,7 +7,7 @@ use gateway::{
         data,
         signal::{Moment, Output, Profile, Signal, decode_frame},
     },
-    node::Joined,
+    node_api::Joined,
 };
 use livekit_protocol as pb;
 use proto::{

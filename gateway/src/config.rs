@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use proto::{media::Codec, room::RoomSettings};
 
-use crate::{auth::Keys, limit::Limits, mixes::Live};
+use crate::{auth::Keys, egress::LiveConfig, rate_limit::Limits};
 
 /// Gateway configuration. Everything has a default except the keys, without which no client is
 /// admitted.
@@ -37,7 +37,7 @@ pub struct Config {
     /// that sets it.
     pub behind_proxy: bool,
     /// Egress and live streaming.
-    pub live: Live,
+    pub live: LiveConfig,
     /// Rate and resource limits.
     pub limits: Limits,
 }
@@ -64,7 +64,7 @@ impl Default for Config {
             resume_after_max: Duration::from_secs(15),
             dual_pc_agents: Vec::new(),
             behind_proxy: false,
-            live: Live::default(),
+            live: LiveConfig::default(),
             limits: Limits::default(),
         }
     }

@@ -12,7 +12,7 @@ use proto::{
 };
 use serde_json::json;
 
-use crate::{auth::AuthError, im::wire::Fault, node::Refusal};
+use crate::{auth::AuthError, im::wire::FieldError, node_api::NodeError};
 
 /// Why a request was not served.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -45,7 +45,7 @@ pub enum Error {
     Malformed(&'static str),
     /// A request field has an invalid value.
     #[error("the request could not be read: {0}")]
-    Field(Fault),
+    Field(FieldError),
     /// The path has no such method.
     #[error("method not allowed for this path")]
     MethodUnknown,
@@ -83,7 +83,7 @@ pub enum Error {
     Unsupported(&'static str),
     /// The node refused the request.
     #[error(transparent)]
-    Refused(#[from] Refusal),
+    Refused(#[from] NodeError),
     /// The chat state machine rejected the request.
     #[error(transparent)]
     Rejected(#[from] Reject),
@@ -147,7 +147,7 @@ pub enum Error {
 impl Error {
     /// An error for an invalid field value.
     pub(crate) fn field(place: &str, cause: impl fmt::Display) -> Self {
-        Self::Field(Fault::new(place, cause))
+        Self::Field(FieldError::new(place, cause))
     }
 
     /// The stable code.
@@ -415,7 +415,7 @@ mod tests {
 
     #[test]
     fn a_missing_room_is_told_by_the_sentence_clients_look_for() {
-        let refusal = Refusal {
+        let refusal = NodeError {
             code: ErrorCode::RoomNotFound,
             message: "gone".to_owned(),
             retry: Retry::Never,

@@ -36,23 +36,23 @@
 
 pub mod auth;
 mod body;
+mod client_address;
 pub mod clock;
 pub mod config;
+pub mod egress;
 pub mod error;
-pub mod files;
-mod heads;
 pub mod im;
-mod ingresses;
-pub mod limit;
+mod ingress;
 mod listen;
 pub mod livekit;
-pub mod mixes;
-pub mod node;
-mod peer;
+mod long_headers;
+pub mod node_api;
+pub mod rate_limit;
 mod rest;
 mod route_aliases;
+pub mod sendfile;
 mod server;
-mod shared;
+mod state;
 #[cfg(test)]
 mod testing;
 mod web;
@@ -63,4 +63,4 @@ pub use clock::Clock;
 pub use config::{Config, IceServer, Webhook};
 pub use error::Error;
 pub use server::Gateway;
-pub(crate) use shared::Shared;
+pub(crate) use state::ApiState;

@@ -16,11 +16,11 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt as _;
 
 use crate::{
+    client_address::ClientAddress,
     clock::Clock,
-    files::{Begun, Files},
-    heads::{Heads, Tokens},
-    limit::Limits,
-    peer::Peer,
+    long_headers::{ExtractedTokens, LongHeaderStream},
+    rate_limit::Limits,
+    sendfile::{Files, PrefixedStream},
 };
 
 /// Bytes of a connection's read buffer, and so of a request's head without a long token: join
@@ -33,7 +33,7 @@ const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);
 
 /// The services behind the listener.
 #[derive(Clone)]
-pub(crate) struct Doors {
+pub(crate) struct Services {
     pub(crate) router: Router,
     /// The `sendfile` fast path.
     pub(crate) files: Option<Files>,
@@ -46,7 +46,7 @@ pub(crate) struct Doors {
 /// Serves `doors` on `listener` until `shutdown` is ready, then lets open requests end.
 pub(crate) async fn serve(
     listener: TcpListener,
-    doors: Doors,
+    doors: Services,
     limits: Limits,
     shutdown: impl Future<Output = ()>,
 ) {
@@ -72,8 +72,8 @@ pub(crate) async fn serve(
         };
         let (doors, closing) = (doors.clone(), closing.clone());
         open.spawn(async move {
-            let peer = Peer { address, is_proxy: doors.behind_proxy };
-            if let Err(error) = converse(socket, peer, doors, limits, closing).await {
+            let peer = ClientAddress { address, is_proxy: doors.behind_proxy };
+            if let Err(error) = serve_connection(socket, peer, doors, limits, closing).await {
                 tracing::debug!(%address, %error, "connection failed");
             }
             drop(permit);
@@ -88,16 +88,16 @@ pub(crate) async fn serve(
 }
 
 /// One connection until it ends or becomes a socket.
-async fn converse(
+async fn serve_connection(
     socket: TcpStream,
-    peer: Peer,
-    Doors { router, files, clock, .. }: Doors,
+    peer: ClientAddress,
+    Services { router, files, clock, .. }: Services,
     limits: Limits,
     closing: CancellationToken,
 ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     // Signal frames are small and wait for nothing. What is not taken in time is seen by the kernel
     // alone: it holds the bytes.
-    let patience = SockRef::from(&socket).set_tcp_user_timeout(Some(limits.takes_within));
+    let patience = SockRef::from(&socket).set_tcp_user_timeout(Some(limits.send_timeout));
     if let Err(error) = socket.set_nodelay(true).and(patience) {
         tracing::debug!(address = %peer.address, %error, "socket option refused");
     }
@@ -109,12 +109,12 @@ async fn converse(
                 None => return Ok(()),
             }
         }
-        None => Begun::new(socket, Bytes::new()),
+        None => PrefixedStream::new(socket, Bytes::new()),
     };
-    let tokens = Tokens::default();
-    let socket = Heads::new(socket, tokens.clone());
+    let tokens = ExtractedTokens::default();
+    let socket = LongHeaderStream::new(socket, tokens.clone());
     let service = service_fn(move |mut request: hyper::Request<Incoming>| {
-        let held = tokens.give_back(request.headers_mut());
+        let held = tokens.restore(request.headers_mut());
         request.extensions_mut().insert(held);
         let client = peer.client(request.headers());
         request.extensions_mut().insert(client);
@@ -171,11 +171,11 @@ mod tests {
         };
         let endless = Arc::new(endless);
         let router = Router::new().route("/endless", get(move || endless()));
-        let limits = Limits { takes_within: Duration::from_secs(1), ..Limits::default() };
+        let limits = Limits { send_timeout: Duration::from_secs(1), ..Limits::default() };
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut viewer = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let clock = Clock::system();
-        let doors = Doors { router, files: None, clock, behind_proxy: false };
+        let doors = Services { router, files: None, clock, behind_proxy: false };
         tokio::spawn(serve(listener, doors, limits, std::future::pending()));
         viewer.write_all(b"GET /endless HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
         let ended = timeout(WITHIN, gone.recv()).await.expect("the answer is given up");

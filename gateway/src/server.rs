@@ -16,12 +16,14 @@ use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
 use crate::{
-    Config, Shared,
+    ApiState, Config,
     clock::Clock,
     error::{Error, Problem},
-    files::Files,
-    limit::Limits,
-    listen, livekit, node, route_aliases, web, whip,
+    listen, livekit, node_api,
+    rate_limit::Limits,
+    route_aliases,
+    sendfile::Files,
+    web, whip,
 };
 
 /// Browsers may remember for a day what cross-origin requests are allowed.
@@ -30,15 +32,15 @@ const CORS_AGE_MAX: Duration = Duration::from_secs(86_400);
 /// All HTTP and WebSocket endpoints of a node.
 #[derive(Clone, Debug)]
 pub struct Gateway {
-    shared: Shared,
+    shared: ApiState,
     files: Option<Files>,
 }
 
 impl Gateway {
     /// A gateway that reaches the node through `requests`.
     #[must_use]
-    pub fn new(config: Config, requests: node::Requests, clock: Clock) -> Self {
-        Self { shared: Shared::new(config, requests, clock), files: None }
+    pub fn new(config: Config, requests: node_api::Requests, clock: Clock) -> Self {
+        Self { shared: ApiState::new(config, requests, clock), files: None }
     }
 
     /// Adds the `sendfile` fast path.
@@ -47,7 +49,7 @@ impl Gateway {
         Self { files: Some(files), ..self }
     }
 
-    pub(crate) const fn shared(&self) -> &Shared {
+    pub(crate) const fn shared(&self) -> &ApiState {
         &self.shared
     }
 
@@ -69,10 +71,10 @@ impl Gateway {
         Router::new()
             .fallback_service(routes)
             .layer(DefaultBodyLimit::max(body_bytes_max))
-            .layer(middleware::from_fn_with_state(request_after_max, hurry))
+            .layer(middleware::from_fn_with_state(request_after_max, enforce_timeout))
             .layer(middleware::map_request(resolve_alias))
-            .layer(middleware::from_fn(identify))
-            .layer(middleware::map_request(mend_path))
+            .layer(middleware::from_fn(assign_request_id))
+            .layer(middleware::map_request(normalise_path))
             .layer(cors())
             .layer(middleware::from_fn(complete))
     }
@@ -89,7 +91,7 @@ impl Gateway {
     ) -> io::Result<()> {
         let address = listener.local_addr()?;
         tracing::info!(%address, "HTTP server started");
-        let doors = listen::Doors {
+        let doors = listen::Services {
             router: self.router_with(extra),
             files: self.files.clone(),
             clock: self.shared.clock.clone(),
@@ -152,7 +154,7 @@ fn is_for_media(path: &str) -> bool {
 
 /// Collapses doubled slashes in front of the path: clients append `/rtc` to URLs that end in one.
 /// Encoders are given URLs of WHIP and WHEP that end in one.
-async fn mend_path(request: Request) -> Request {
+async fn normalise_path(request: Request) -> Request {
     let path = request.uri().path();
     let mut mended = path.trim_start_matches('/');
     if is_for_media(path) {
@@ -182,7 +184,11 @@ fn with_path(mut request: Request, path: &str) -> Request {
 }
 
 /// Gives up on a request whose body or answer does not come.
-async fn hurry(State(after_max): State<Duration>, request: Request, next: Next) -> Response {
+async fn enforce_timeout(
+    State(after_max): State<Duration>,
+    request: Request,
+    next: Next,
+) -> Response {
     match timeout(after_max, next.run(request)).await {
         Ok(response) => response,
         Err(_) => {
@@ -193,7 +199,7 @@ async fn hurry(State(after_max): State<Duration>, request: Request, next: Next) 
 }
 
 /// Gives each request an id that is in the log and in error bodies.
-async fn identify(request: Request, next: Next) -> Response {
+async fn assign_request_id(request: Request, next: Next) -> Response {
     let id = format!("rq_{:016x}", rand::random::<u64>());
     let (method, path) = (request.method().clone(), request.uri().path().to_owned());
     let response = next.run(request).await;

@@ -16,7 +16,7 @@ use tokio::{net::TcpListener, sync::mpsc};
 use crate::{
     Clock, Config, Gateway,
     auth::{Keys, Token, VideoGrant},
-    node::{Answer, Call, Refusal, Request},
+    node_api::{Answer, Call, NodeError, Request},
 };
 
 pub(crate) const KEY: &str = "devkey";
@@ -73,7 +73,7 @@ impl Calls {
 /// Answers calls as `answer` says and keeps their text.
 pub(crate) fn answer_calls(
     mut requests: mpsc::Receiver<Request>,
-    answer: impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'static,
+    answer: impl Fn(&Call) -> Result<Answer, NodeError> + Send + 'static,
 ) -> Calls {
     let calls = Calls::default();
     let seen = calls.clone();
@@ -158,26 +158,26 @@ pub(crate) fn publication(sid: &str, source: Source) -> Publication {
 }
 
 /// A minimal fake node that applies egress commands.
-pub(crate) fn mixes() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'static {
+pub(crate) fn egresses() -> impl Fn(&Call) -> Result<Answer, NodeError> + Send + 'static {
     let mixes = Mutex::new(Vec::<Egress>::new());
     let refuse = |code: ErrorCode| {
-        Err(Refusal { code, message: code.text().to_owned(), retry: Retry::Never })
+        Err(NodeError { code, message: code.text().to_owned(), retry: Retry::Never })
     };
     move |call| {
         let mut mixes = mixes.lock().unwrap();
         let command = match call {
-            Call::Mixes { room } => {
+            Call::Egresses { room } => {
                 let is_meant = |mix: &&Egress| room.as_ref().is_none_or(|room| *room == mix.room);
-                return Ok(Answer::Mixes(mixes.iter().filter(is_meant).cloned().collect()));
+                return Ok(Answer::Egresses(mixes.iter().filter(is_meant).cloned().collect()));
             }
-            Call::Mix(command) => command,
+            Call::Egress(command) => command,
             other => panic!("{other:?} is not about mixes"),
         };
         if let egress::command::Action::Start(start) = &command.action {
             if start.room.as_str() == "busy" {
                 return refuse(ErrorCode::AlreadyLive);
             }
-            mixes.push(mix(&command.egress, start));
+            mixes.push(egress(&command.egress, start));
         }
         let mix = mixes.iter_mut().find(|mix| mix.id == command.egress);
         let Some(mix) = mix else { return refuse(ErrorCode::MixNotFound) };
@@ -195,11 +195,11 @@ pub(crate) fn mixes() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'sta
             }
             _ => {}
         }
-        Ok(Answer::Mix(Box::new(mix.clone())))
+        Ok(Answer::Egress(Box::new(mix.clone())))
     }
 }
 
-fn mix(id: &EgressId, start: &egress::command::Start) -> Egress {
+fn egress(id: &EgressId, start: &egress::command::Start) -> Egress {
     let (egress::command::StreamNaming::Exactly(stream)
     | egress::command::StreamNaming::Again { or: stream }) = &start.stream;
     let timed_out =
@@ -223,7 +223,7 @@ fn mix(id: &EgressId, start: &egress::command::Start) -> Egress {
 }
 
 /// A minimal fake node that applies ingress commands.
-pub(crate) fn ingresses() -> impl Fn(&Call) -> Result<Answer, Refusal> + Send + 'static {
+pub(crate) fn ingresses() -> impl Fn(&Call) -> Result<Answer, NodeError> + Send + 'static {
     let all = Mutex::new(Vec::<Ingress>::new());
     move |call| {
         let mut all = all.lock().unwrap();

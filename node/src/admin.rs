@@ -19,7 +19,7 @@ use cluster::{ChangeError, ClusterHandle, Member, Role, link::Peers};
 use gateway::{
     Error,
     auth::{AuthError, Keys},
-    node::Refusal,
+    node_api::NodeError,
 };
 use proto::{
     error::{ErrorCode, Retry},
@@ -334,5 +334,5 @@ fn unchanged(error: ChangeError) -> Error {
 }
 
 fn refused(code: ErrorCode, message: String, retry: Retry) -> Error {
-    Error::Refused(Refusal { code, message, retry })
+    Error::Refused(NodeError { code, message, retry })
 }

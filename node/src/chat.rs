@@ -15,7 +15,9 @@ use cluster::{
     ClusterHandle, Role,
     link::{Peers, channel::Channel},
 };
-use gateway::im::port::{Answered, Back, ChangeBack, Notice, Refused, Relay, Request};
+use gateway::im::node_api::{
+    CommandReply, CompletedCommand, NodeEvent, PeerMessage, ReplySender, Request, RequestError,
+};
 use proto::{
     id::NodeId,
     im::{Action, Actor, Answer, Command, Query, QueryKind, Reply, limit::EXPIRE_ROWS_MAX},
@@ -44,7 +46,7 @@ struct Waiting(Arc<Mutex<Ledger>>);
 #[derive(Default)]
 struct Ledger {
     next: u64,
-    backs: BTreeMap<u64, ChangeBack>,
+    backs: BTreeMap<u64, CommandReply>,
 }
 
 impl Waiting {
@@ -52,7 +54,7 @@ impl Waiting {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn enter(&self, back: ChangeBack) -> u64 {
+    fn enter(&self, back: CommandReply) -> u64 {
         let mut ledger = self.ledger();
         let tag = ledger.next;
         ledger.next += 1;
@@ -60,7 +62,7 @@ impl Waiting {
         tag
     }
 
-    fn refuse(&self, tag: u64, refused: Refused) {
+    fn refuse(&self, tag: u64, refused: RequestError) {
         let back = self.ledger().backs.remove(&tag);
         if let Some(back) = back {
             back.send(Err(refused));
@@ -70,8 +72,12 @@ impl Waiting {
 
 impl Ledger {
     /// The reply for the caller waiting under a tag, if this node proposed the command.
-    fn answered(&mut self, tag: Option<u64>, reply: Result<Reply, Refused>) -> Option<Answered> {
-        self.backs.remove(&tag?).map(|back| Answered { back, reply })
+    fn answered(
+        &mut self,
+        tag: Option<u64>,
+        reply: Result<Reply, RequestError>,
+    ) -> Option<CompletedCommand> {
+        self.backs.remove(&tag?).map(|back| CompletedCommand { back, reply })
     }
 }
 
@@ -80,7 +86,7 @@ pub(crate) fn start(
     log: &ClusterHandle,
     requests: mpsc::Receiver<Request>,
     news: mpsc::Receiver<Vec<ChatNews>>,
-    notices: mpsc::Sender<Notice>,
+    notices: mpsc::Sender<NodeEvent>,
 ) {
     let waiting = Waiting::default();
     tokio::spawn(ask(log.clone(), requests, waiting.clone()));
@@ -106,7 +112,7 @@ async fn ask(log: ClusterHandle, mut requests: mpsc::Receiver<Request>, waiting:
                     let _ = back.send(Err(refused(&cluster::ProposeError::Overloaded)));
                 }
             },
-            Request::Relay(relay) => send(&log, relay),
+            Request::SendToPeer(relay) => send(&log, relay),
         }
     }
 }
@@ -117,21 +123,26 @@ fn propose(log: &ClusterHandle, tag: u64, command: Command) -> Result<(), cluste
     log.try_propose(journal::chat_tag(tag), Bytes::from(entry))
 }
 
-fn refused(refusal: &cluster::ProposeError) -> Refused {
+fn refused(refusal: &cluster::ProposeError) -> RequestError {
     match refusal {
-        cluster::ProposeError::Unknown => Refused::Unknown,
-        refusal => Refused::Refusal(journal::refusal(refusal)),
+        cluster::ProposeError::Unknown => RequestError::Unknown,
+        refusal => RequestError::Refusal(journal::refusal(refusal)),
     }
 }
 
 /// Reading may wait for a disk: it happens beside the tasks that must not.
-fn read(log: ClusterHandle, query: Query, back: Back<Box<Answer>>, permit: OwnedSemaphorePermit) {
+fn read(
+    log: ClusterHandle,
+    query: Query,
+    back: ReplySender<Box<Answer>>,
+    permit: OwnedSemaphorePermit,
+) {
     tokio::task::spawn_blocking(move || {
         let _held = permit;
         let now = log.now();
         let answer = log.read(|view| im::query(view, now, &query));
         let answer = match answer {
-            Ok(answer) => answer.map(Box::new).map_err(Refused::from),
+            Ok(answer) => answer.map(Box::new).map_err(RequestError::from),
             Err(error) => {
                 tracing::error!(%error, "chat state is unreadable");
                 Err(refused(&cluster::ProposeError::Stopping))
@@ -142,7 +153,7 @@ fn read(log: ClusterHandle, query: Query, back: Back<Box<Answer>>, permit: Owned
     });
 }
 
-fn send(log: &ClusterHandle, relay: Relay) {
+fn send(log: &ClusterHandle, relay: PeerMessage) {
     let me = log.node();
     let to: Vec<NodeId> = match relay.to {
         Some(node) => vec![node],
@@ -159,13 +170,13 @@ fn send(log: &ClusterHandle, relay: Relay) {
 /// Hands over what was applied, a round at once: every hand-over may wake a thread.
 async fn tell(
     mut news: mpsc::Receiver<Vec<ChatNews>>,
-    notices: mpsc::Sender<Notice>,
+    notices: mpsc::Sender<NodeEvent>,
     waiting: Waiting,
 ) {
     while let Some(round) = news.recv().await {
         let skipped = round.iter().any(|news| matches!(news, ChatNews::Restored));
         let notice = notice_of(round, &mut waiting.ledger());
-        if skipped && notices.send(Notice::Skipped).await.is_err() {
+        if skipped && notices.send(NodeEvent::Skipped).await.is_err() {
             return;
         }
         if let Some(notice) = notice
@@ -176,7 +187,7 @@ async fn tell(
     }
 }
 
-fn notice_of(round: Vec<ChatNews>, ledger: &mut Ledger) -> Option<Notice> {
+fn notice_of(round: Vec<ChatNews>, ledger: &mut Ledger) -> Option<NodeEvent> {
     let (mut events, mut answers) = (Vec::new(), Vec::new());
     for news in round {
         match news {
@@ -185,7 +196,7 @@ fn notice_of(round: Vec<ChatNews>, ledger: &mut Ledger) -> Option<Notice> {
                     events.append(&mut outcome.events);
                     outcome.reply
                 });
-                answers.extend(ledger.answered(tag, reply.map_err(Refused::from)));
+                answers.extend(ledger.answered(tag, reply.map_err(RequestError::from)));
             }
             ChatNews::Refused { tag, refusal } => {
                 answers.extend(ledger.answered(Some(tag), Err(refused(&refusal))));
@@ -195,14 +206,14 @@ fn notice_of(round: Vec<ChatNews>, ledger: &mut Ledger) -> Option<Notice> {
         }
     }
     let says_something = !events.is_empty() || !answers.is_empty();
-    says_something.then(|| Notice::Applied(events, answers))
+    says_something.then(|| NodeEvent::Applied(events, answers))
 }
 
 /// Soft state of other nodes, and when they come and go.
 async fn pass_on(
     log: ClusterHandle,
     mut frames: mpsc::Receiver<(NodeId, Bytes)>,
-    notices: mpsc::Sender<Notice>,
+    notices: mpsc::Sender<NodeEvent>,
 ) {
     let mut peers = log.peers();
     let mut known = Peers::new();
@@ -224,7 +235,7 @@ async fn pass_on(
             },
             _ = again.tick() => quorum_news(&mut has_quorum, &log, &known).into_iter().collect(),
             frame = frames.recv() => match frame {
-                Some((from, frame)) => vec![Notice::Relayed { from, frame }],
+                Some((from, frame)) => vec![NodeEvent::FromPeer { from, frame }],
                 None => return,
             },
         };
@@ -236,13 +247,13 @@ async fn pass_on(
     }
 }
 
-fn quorum_news(known: &mut bool, log: &ClusterHandle, peers: &Peers) -> Option<Notice> {
+fn quorum_news(known: &mut bool, log: &ClusterHandle, peers: &Peers) -> Option<NodeEvent> {
     let nodes = log.status().nodes;
     let voters = nodes.iter().filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| *node);
     let has_quorum = has_quorum(voters, log.node(), peers);
     let changed = *known != has_quorum;
     *known = has_quorum;
-    changed.then_some(Notice::Quorum(has_quorum))
+    changed.then_some(NodeEvent::Quorum(has_quorum))
 }
 
 /// Whether a node and those it has links to are a majority of the voters.
@@ -256,11 +267,11 @@ fn has_quorum(voters: impl Iterator<Item = NodeId>, me: NodeId, peers: &Peers) -
 }
 
 /// A node with a new link may have restarted, so it gets the full state again.
-fn link_news(known: &mut Peers, seen: Peers) -> Vec<Notice> {
+fn link_news(known: &mut Peers, seen: Peers) -> Vec<NodeEvent> {
     let gone = known.keys().filter(|node| !seen.contains_key(node));
-    let mut news: Vec<Notice> = gone.map(|node| Notice::NodeDown(*node)).collect();
+    let mut news: Vec<NodeEvent> = gone.map(|node| NodeEvent::NodeDown(*node)).collect();
     let came = seen.iter().filter(|(node, link)| known.get(node) != Some(link));
-    news.extend(came.map(|(node, _)| Notice::NodeUp(*node)));
+    news.extend(came.map(|(node, _)| NodeEvent::NodeUp(*node)));
     *known = seen;
     news
 }
@@ -300,7 +311,7 @@ fn is_due(log: &ClusterHandle, now: LogTime) -> bool {
 mod tests {
     use std::collections::BTreeMap;
 
-    use gateway::im::port::Notice::{NodeDown, NodeUp};
+    use gateway::im::node_api::NodeEvent::{NodeDown, NodeUp};
     use proto::id::NodeId;
 
     use super::{has_quorum, link_news};

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use cluster::{ClusterHandle, Event, LinkConfig, LogEvents, Member, Start, link::pki::Identity};
-use gateway::node::Refusal;
+use gateway::node_api::NodeError;
 use proto::{
     error::{ErrorCode, Retry},
     id::NodeId,
@@ -46,7 +46,7 @@ pub(crate) enum RoomNews {
         /// The tag it was proposed under.
         tag: u64,
         /// Why, and what to do.
-        refusal: Refusal,
+        refusal: NodeError,
     },
     /// The rows were replaced.
     Restored,
@@ -186,7 +186,7 @@ fn sort_one(event: Event<Outcome>, for_chat: &mut Vec<ChatNews>) -> Option<RoomN
 }
 
 /// Converts a proposal error into a gateway error.
-pub(crate) fn refusal(refusal: &cluster::ProposeError) -> Refusal {
+pub(crate) fn refusal(refusal: &cluster::ProposeError) -> NodeError {
     let code = match refusal {
         cluster::ProposeError::TooLarge { .. } => ErrorCode::RequestTooLarge,
         cluster::ProposeError::Stopping => ErrorCode::NodeDraining,
@@ -201,5 +201,5 @@ pub(crate) fn refusal(refusal: &cluster::ProposeError) -> Refusal {
         | cluster::ProposeError::Unknown
         | cluster::ProposeError::Overloaded => Retry::After(RETRY_AFTER),
     };
-    Refusal { code, message: refusal.to_string(), retry }
+    NodeError { code, message: refusal.to_string(), retry }
 }

@@ -7,7 +7,7 @@
 use std::{collections::VecDeque, future::Future};
 
 use bytes::Bytes;
-use gateway::node::Refusal;
+use gateway::node_api::NodeError;
 use proto::{
     egress,
     id::NodeId,
@@ -66,7 +66,7 @@ pub(crate) enum Happened {
         /// The command id.
         ticket: Ticket,
         /// Why, and what to do.
-        refusal: Refusal,
+        refusal: NodeError,
     },
     /// The state was replaced; the events in between are skipped.
     Restored,
@@ -116,7 +116,7 @@ pub(crate) struct Replicated {
     log: cluster::ClusterHandle,
     news: mpsc::Receiver<RoomNews>,
     /// Commands that did not get as far as the log.
-    refused: VecDeque<(Ticket, Refusal)>,
+    refused: VecDeque<(Ticket, NodeError)>,
     /// Follows the log by applying the same commands.
     venue: Venue,
 }

@@ -11,7 +11,7 @@ use cluster::link::channel::Channel;
 use gateway::{
     Clock, Gateway,
     auth::Keys,
-    im::{self, Chat, Mint, Secret, mailbox::Close},
+    im::{self, Chat, Mint, Secret, resume_buffer::Close},
     webhook::Webhooks,
 };
 use live_origin::record::Recordings;
@@ -79,7 +79,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let webhooks = webhooks(&doors, &clock)?;
     let (stop_sessions, sessions_stopped) = watch::channel(false);
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
-    let calls = im::Calls::default();
+    let calls = im::OpenRooms::default();
     let (mixing, asks) = mixes::start(worker, config.images(), hub.clone(), recordings.clone());
     let control = tokio::spawn(Control::run(Parts {
         replica: Replicated::follow(journal.log.clone(), journal.rooms)?,
@@ -146,7 +146,7 @@ async fn routes(
     log: &cluster::ClusterHandle,
     origin: Origin,
     (webhooks, asks): (&Webhooks, mpsc::Sender<Ask>),
-) -> anyhow::Result<(axum::Router, gateway::files::Files)> {
+) -> anyhow::Result<(axum::Router, gateway::sendfile::Files)> {
     let keys = config.keys.clone().into_iter().collect();
     let admin = admin::router(log.clone(), config.data.clone(), keys, config.warnings());
     let told = Told { webhooks: webhooks.clone(), asks };
@@ -227,10 +227,13 @@ fn door_config(config: &Config, streams: Streams) -> gateway::Config {
     let all = [Codec::Opus, Codec::Vp8, Codec::H264, Codec::Vp9, Codec::Av1];
     let chosen: Vec<Codec> =
         config.rtc.codecs.iter().filter_map(|mime| Codec::from_mime(mime)).collect();
-    let usual = gateway::limit::Limits::default();
-    let limits = gateway::limit::Limits {
+    let usual = gateway::rate_limit::Limits::default();
+    let limits = gateway::rate_limit::Limits {
         sockets_max: config.limit.sockets_max,
-        joins: gateway::limit::Pace { per_second: config.limit.joins_per_second, ..usual.joins },
+        joins: gateway::rate_limit::Rate {
+            per_second: config.limit.joins_per_second,
+            ..usual.joins
+        },
         ..usual
     };
     gateway::Config {
@@ -254,9 +257,9 @@ fn door_config(config: &Config, streams: Streams) -> gateway::Config {
         }),
         codecs: if chosen.is_empty() { all.to_vec() } else { chosen },
         room_defaults: config.room_settings(),
-        live: gateway::mixes::Live {
+        live: gateway::egress::LiveConfig {
             rtmp_port: config.rtmp().port(),
-            allowance: Quota {
+            quota: Quota {
                 egresses: config.egress.active_per_key,
                 minutes: config.egress.minutes_per_key,
             },

@@ -10,7 +10,7 @@ use proto::error::ErrorCode;
 use serde::Deserialize;
 
 mod claims;
-mod fault;
+mod invalid_claim;
 #[cfg(test)]
 mod tests;
 
@@ -134,7 +134,9 @@ impl Keys {
         let key = DecodingKey::from_secret(secret.as_bytes());
         let token: Token = jsonwebtoken::decode(token, &key, &validation())
             .map_err(|error| match on_decode_error(error.kind()) {
-                AuthError::Malformed => fault::find(token, &key).unwrap_or(AuthError::Malformed),
+                AuthError::Malformed => {
+                    invalid_claim::find(token, &key).unwrap_or(AuthError::Malformed)
+                }
                 error => error,
             })?
             .claims;

@@ -20,22 +20,25 @@ use tokio::{
 };
 
 use super::{
-    calls::CallNews,
     config::Config,
     hub::Hub,
-    live::{LeaseAsk, Live},
-    mailbox::{Close, Mailbox},
+    live_chat::{LeaseRequest, LiveChats},
     mint::Mint,
+    node_api::{
+        CommandReply, CompletedCommand, InFlight, NodeEvent, NodeEvents, PeerMessage, Request,
+        RequestError, Requests,
+    },
+    open_rooms::OpenRoomEvent,
     password::Hasher,
-    port::{Answered, ChangeBack, InFlight, Notice, Notices, Refused, Relay, Request, Requests},
+    resume_buffer::{Close, ResumeBuffer},
     socket,
     token::{Tokens, User},
     wire::pb,
 };
-use crate::{Gateway, Shared, error::Error, rest};
+use crate::{ApiState, Gateway, error::Error, rest};
 
 /// Node events handled per acquisition of the hub's lock.
-const NOTICES_AT_ONCE: usize = 128;
+const EVENTS_PER_BATCH: usize = 128;
 
 /// Chat on a node. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -44,19 +47,19 @@ pub struct Chat(Arc<Inner>);
 /// What all sockets and requests share; opaque.
 #[derive(Debug)]
 pub struct Inner {
-    pub(crate) shared: Shared,
+    pub(crate) shared: ApiState,
     pub(crate) config: Config,
     pub(crate) tokens: Tokens,
     pub(crate) hasher: Hasher,
     pub(crate) mint: Mint,
     /// Requests, and refreshes of tokens.
-    pub(crate) attempts: rest::attempts::Attempts,
+    pub(crate) attempts: rest::rate_limit::RequestLimits,
     /// Logins and sign-ups, which cost a hash each.
-    pub(crate) entries: rest::attempts::Attempts,
-    pub(crate) replays: rest::replay::Replays,
+    pub(crate) entries: rest::rate_limit::RequestLimits,
+    pub(crate) replays: rest::idempotency::IdempotencyCache,
     requests: Requests,
     hub: Mutex<Hub>,
-    live: Mutex<Live>,
+    live: Mutex<LiveChats>,
     /// A timer may have become earlier.
     earlier: Notify,
 }
@@ -71,8 +74,8 @@ impl Deref for Chat {
 
 /// A request that was put into the node's queue.
 pub(crate) enum Pending {
-    Change(oneshot::Receiver<Result<Reply, Refused>>),
-    Question(oneshot::Receiver<Result<Box<Answer>, Refused>>),
+    Change(oneshot::Receiver<Result<Reply, RequestError>>),
+    Question(oneshot::Receiver<Result<Box<Answer>, RequestError>>),
 }
 
 impl Chat {
@@ -80,7 +83,7 @@ impl Chat {
     #[must_use]
     pub fn new(gateway: &Gateway, config: Config, requests: Requests, mint: Mint) -> Self {
         let shared = gateway.shared().clone();
-        let live = Live::new(config.node, shared.clock.now().0);
+        let live = LiveChats::new(config.node, shared.clock.now().0);
         let tokens = Tokens::new(&config.secret, shared.config.keys.clone());
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         Self(Arc::new(Inner {
@@ -88,9 +91,9 @@ impl Chat {
             tokens,
             hasher: Hasher::new(processors),
             mint,
-            attempts: rest::attempts::Attempts::default(),
-            entries: rest::attempts::Attempts::default(),
-            replays: rest::replay::Replays::default(),
+            attempts: rest::rate_limit::RequestLimits::default(),
+            entries: rest::rate_limit::RequestLimits::default(),
+            replays: rest::idempotency::IdempotencyCache::default(),
             requests,
             hub: Mutex::default(),
             live: Mutex::new(live),
@@ -105,18 +108,18 @@ impl Chat {
     }
 
     /// Delivers node events and runs timers. Ends when the node closes its queue.
-    pub async fn run(self, mut notices: Notices) {
-        let mut taken = Vec::with_capacity(NOTICES_AT_ONCE);
+    pub async fn run(self, mut notices: NodeEvents) {
+        let mut taken = Vec::with_capacity(EVENTS_PER_BATCH);
         loop {
             let hub_at = self.hub.lock().unwrap_or_else(PoisonError::into_inner).poll_timeout();
             let live_at = self.live.lock().unwrap_or_else(PoisonError::into_inner).poll_timeout();
             let due = hub_at.into_iter().chain(live_at).min();
             tokio::select! {
-                count = notices.recv_many(&mut taken, NOTICES_AT_ONCE) => {
+                count = notices.recv_many(&mut taken, EVENTS_PER_BATCH) => {
                     if count == 0 {
                         break;
                     }
-                    self.on_notices(taken.drain(..));
+                    self.on_node_events(taken.drain(..));
                 }
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {}
                 () = self.earlier.notified() => {}
@@ -141,16 +144,18 @@ impl Chat {
         self.hub.lock().unwrap_or_else(PoisonError::into_inner).counts()
     }
 
-    fn on_calls(&self, news: Vec<CallNews>) {
+    fn on_calls(&self, news: Vec<OpenRoomEvent>) {
         let now = Instant::now();
         self.live(|live| {
             for news in news {
                 match news {
-                    CallNews::Opened(room) if self.is_for_its_call(&room) => {
-                        live.close_to_strangers(now, &room);
+                    OpenRoomEvent::Opened(room) if self.is_for_its_call(&room) => {
+                        live.require_room_token(now, &room);
                     }
-                    CallNews::Opened(_) => {}
-                    CallNews::Removed(room, identity) => live.follow_removal(now, &room, &identity),
+                    OpenRoomEvent::Opened(_) => {}
+                    OpenRoomEvent::Removed(room, identity) => {
+                        live.follow_removal(now, &room, &identity)
+                    }
                 }
             }
         });
@@ -162,44 +167,46 @@ impl Chat {
         *live_in_calls && !live_in_calls_open && calls.is_open(room)
     }
 
-    fn on_notices(&self, notices: impl Iterator<Item = Notice>) {
+    fn on_node_events(&self, notices: impl Iterator<Item = NodeEvent>) {
         let now = Instant::now();
         let (mut for_live, mut answers) = (Vec::new(), Vec::new());
         let ((), asleep) = self.hub_quietly(|hub| {
             for notice in notices {
                 match notice {
-                    Notice::Applied(events, answered) => {
+                    NodeEvent::Applied(events, answered) => {
                         count_messages(&events);
                         events.iter().for_each(|event| hub.handle_event(event));
-                        for_live.extend(events.into_iter().filter_map(live_news));
+                        for_live.extend(events.into_iter().filter_map(live_chat_events));
                         answers.extend(answered);
                     }
-                    Notice::Skipped => {
+                    NodeEvent::Skipped => {
                         tracing::warn!("log gap after snapshot; disconnecting all chat sessions");
                         hub.close_all(Close::Draining);
-                        for_live.push(LiveNews::Skipped);
+                        for_live.push(LiveChatEvent::Skipped);
                     }
-                    Notice::Relayed { from, frame } => {
-                        let frames = hub.handle_relay(now, from, &frame);
-                        for_live.extend(frames.map(|frames| LiveNews::Frames(from, frames)));
+                    NodeEvent::FromPeer { from, frame } => {
+                        let frames = hub.handle_peer_message(now, from, &frame);
+                        for_live.extend(frames.map(|frames| LiveChatEvent::Frames(from, frames)));
                     }
-                    Notice::NodeUp(node) => {
+                    NodeEvent::NodeUp(node) => {
                         hub.node_up(now, node);
-                        for_live.push(LiveNews::Up(node));
+                        for_live.push(LiveChatEvent::Up(node));
                     }
-                    Notice::NodeDown(node) => {
+                    NodeEvent::NodeDown(node) => {
                         hub.node_down(now, node);
-                        for_live.push(LiveNews::Down(node));
+                        for_live.push(LiveChatEvent::Down(node));
                     }
-                    Notice::Quorum(has) => for_live.push(LiveNews::Quorum(has)),
+                    NodeEvent::Quorum(has) => for_live.push(LiveChatEvent::Quorum(has)),
                 }
             }
         });
         if !for_live.is_empty() {
-            self.live(|live| for_live.into_iter().for_each(|news| tell_live(live, now, news)));
+            self.live(|live| {
+                for_live.into_iter().for_each(|news| notify_live_chats(live, now, news))
+            });
         }
         // Replies first, then wake-ups for events: a session that gets both writes once.
-        for Answered { back, reply } in answers {
+        for CompletedCommand { back, reply } in answers {
             back.send(reply);
         }
         wake(&asleep);
@@ -213,27 +220,27 @@ impl Chat {
     }
 
     /// As [`Self::hub`], but returns the sessions to wake.
-    fn hub_quietly<T>(&self, ask: impl FnOnce(&mut Hub) -> T) -> (T, Vec<Arc<Mailbox>>) {
+    fn hub_quietly<T>(&self, ask: impl FnOnce(&mut Hub) -> T) -> (T, Vec<Arc<ResumeBuffer>>) {
         let mut hub = self.hub.lock().unwrap_or_else(PoisonError::into_inner);
         let before = hub.poll_timeout();
         let answer = ask(&mut hub);
-        let (relays, after) = (hub.drain_relays(), hub.poll_timeout());
+        let (relays, after) = (hub.drain_peer_messages(), hub.poll_timeout());
         let asleep = hub.drain_asleep();
         drop(hub);
-        self.send_relays(relays);
+        self.send_to_peers(relays);
         self.hurry(before, after);
         (answer, asleep)
     }
 
     /// Runs `ask` on the live chats and sends the resulting peer messages and lease requests.
-    pub(crate) fn live<T>(&self, ask: impl FnOnce(&mut Live) -> T) -> T {
+    pub(crate) fn live<T>(&self, ask: impl FnOnce(&mut LiveChats) -> T) -> T {
         let mut live = self.live.lock().unwrap_or_else(PoisonError::into_inner);
         let before = live.poll_timeout();
         let answer = ask(&mut live);
         let (relays, leases) = live.drain(Instant::now());
         let after = live.poll_timeout();
         drop(live);
-        self.send_relays(relays);
+        self.send_to_peers(relays);
         for lease in leases {
             tokio::spawn(self.clone().ask_lease(lease));
         }
@@ -242,9 +249,9 @@ impl Chat {
     }
 
     /// Soft state that does not get through is lost.
-    fn send_relays(&self, relays: Vec<Relay>) {
+    fn send_to_peers(&self, relays: Vec<PeerMessage>) {
         for relay in relays {
-            if self.requests.try_send(Request::Relay(relay)).is_err() {
+            if self.requests.try_send(Request::SendToPeer(relay)).is_err() {
                 metrics::counter!("stoa_im_node_messages_dropped_total").increment(1);
             }
         }
@@ -266,7 +273,7 @@ impl Chat {
         }
     }
 
-    async fn ask_lease(self, ask: LeaseAsk) {
+    async fn ask_lease(self, ask: LeaseRequest) {
         let action = Action::Live { room: ask.room.clone(), action: ask.action.clone() };
         let reply = self.change(Command { actor: Self::by_backend(None), action }).await;
         let answer = match reply {
@@ -283,9 +290,9 @@ impl Chat {
     }
 
     /// Puts a change into the node's queue, in order.
-    pub(crate) async fn begin_change(&self, command: Command) -> Result<Pending, Error> {
+    pub(crate) async fn start_command(&self, command: Command) -> Result<Pending, Error> {
         let (back, reply) = oneshot::channel();
-        let back = ChangeBack::Asker(back);
+        let back = CommandReply::Caller(back);
         self.put(Request::Propose { command: Box::new(command), back }).await?;
         Ok(Pending::Change(reply))
     }
@@ -310,13 +317,13 @@ impl Chat {
             }
             TrySendError::Closed(()) => Error::Draining,
         })?;
-        let back = ChangeBack::Session(asked());
+        let back = CommandReply::Session(asked());
         place.send(Request::Propose { command: Box::new(command), back });
         Ok(())
     }
 
     /// Puts a query into the node's queue, in order.
-    pub(crate) async fn begin_question(&self, query: Query) -> Result<Pending, Error> {
+    pub(crate) async fn start_query(&self, query: Query) -> Result<Pending, Error> {
         let (back, answer) = oneshot::channel();
         self.put(Request::Query { query: Box::new(query), back }).await?;
         Ok(Pending::Question(answer))
@@ -340,15 +347,15 @@ impl Chat {
 
     /// Proposes a command and waits for its reply.
     pub(crate) async fn change(&self, command: Command) -> Result<Reply, Error> {
-        let Pending::Change(reply) = self.begin_change(command).await? else {
+        let Pending::Change(reply) = self.start_command(command).await? else {
             return Err(Error::Internal);
         };
         self.reply(reply).await
     }
 
     /// Runs a query and waits for its result.
-    pub(crate) async fn question(&self, query: Query) -> Result<Box<Answer>, Error> {
-        let Pending::Question(answer) = self.begin_question(query).await? else {
+    pub(crate) async fn query(&self, query: Query) -> Result<Box<Answer>, Error> {
+        let Pending::Question(answer) = self.start_query(query).await? else {
             return Err(Error::Internal);
         };
         self.answer(answer).await
@@ -357,7 +364,7 @@ impl Chat {
     /// A change may have been made even if its answer does not come.
     pub(crate) async fn reply(
         &self,
-        reply: oneshot::Receiver<Result<Reply, Refused>>,
+        reply: oneshot::Receiver<Result<Reply, RequestError>>,
     ) -> Result<Reply, Error> {
         let patience = self.shared.config.limits.answer_after_max;
         match tokio::time::timeout(patience, reply).await {
@@ -368,7 +375,7 @@ impl Chat {
 
     pub(crate) async fn answer(
         &self,
-        answer: oneshot::Receiver<Result<Box<Answer>, Refused>>,
+        answer: oneshot::Receiver<Result<Box<Answer>, RequestError>>,
     ) -> Result<Box<Answer>, Error> {
         let patience = self.shared.config.limits.answer_after_max;
         match tokio::time::timeout(patience, answer).await {
@@ -382,7 +389,7 @@ impl Chat {
     pub(crate) async fn check_access(&self, user: &User) -> Result<(), Error> {
         let kind =
             QueryKind::Access { user: user.user.clone(), session: user.login, epoch: user.epoch };
-        let answer = self.question(Query { viewer: None, kind }).await?;
+        let answer = self.query(Query { viewer: None, kind }).await?;
         let Answer::Access(access) = *answer else { return Err(Error::Internal) };
         let name = || user.user.clone();
         match access.state {
@@ -398,7 +405,7 @@ impl Chat {
     /// Fetches a user's groups for the hub.
     pub(crate) async fn load(&self, name: &UserId) -> Result<(), Error> {
         let query = Query { viewer: None, kind: QueryKind::Memberships(name.clone()) };
-        let answer = self.question(query).await?;
+        let answer = self.query(query).await?;
         let Answer::Memberships(groups) = *answer else { return Err(Error::Internal) };
         self.hub(|hub| hub.load(name, groups));
         Ok(())
@@ -415,7 +422,7 @@ impl Chat {
     }
 }
 
-fn wake(asleep: &[Arc<Mailbox>]) {
+fn wake(asleep: &[Arc<ResumeBuffer>]) {
     asleep.iter().for_each(|mailbox| mailbox.wake_for_items());
 }
 
@@ -428,7 +435,7 @@ fn count_messages(events: &[Event]) {
 }
 
 /// An event for the live chats, handled in order.
-enum LiveNews {
+enum LiveChatEvent {
     Frames(NodeId, pb::LiveFrames),
     Held(LiveChatId, LiveChatLease),
     Ended(LiveChatId, u64, bool),
@@ -438,22 +445,22 @@ enum LiveNews {
     Skipped,
 }
 
-fn live_news(event: Event) -> Option<LiveNews> {
+fn live_chat_events(event: Event) -> Option<LiveChatEvent> {
     match event {
-        Event::LiveHeld { room, lease } => Some(LiveNews::Held(room, lease)),
-        Event::LiveEnded { room, epoch, closed } => Some(LiveNews::Ended(room, epoch, closed)),
+        Event::LiveHeld { room, lease } => Some(LiveChatEvent::Held(room, lease)),
+        Event::LiveEnded { room, epoch, closed } => Some(LiveChatEvent::Ended(room, epoch, closed)),
         _ => None,
     }
 }
 
-fn tell_live(live: &mut Live, now: Instant, news: LiveNews) {
+fn notify_live_chats(live: &mut LiveChats, now: Instant, news: LiveChatEvent) {
     match news {
-        LiveNews::Frames(from, frames) => live.handle_frames(now, from, frames),
-        LiveNews::Held(room, lease) => live.handle_lease(now, &room, &lease, true),
-        LiveNews::Ended(room, epoch, closed) => live.handle_end(now, &room, epoch, closed),
-        LiveNews::Up(node) => live.node_up(now, node),
-        LiveNews::Down(node) => live.node_down(now, node),
-        LiveNews::Quorum(has) => live.set_quorum(now, has),
-        LiveNews::Skipped => live.lose_track(now),
+        LiveChatEvent::Frames(from, frames) => live.handle_frames(now, from, frames),
+        LiveChatEvent::Held(room, lease) => live.handle_lease(now, &room, &lease, true),
+        LiveChatEvent::Ended(room, epoch, closed) => live.handle_end(now, &room, epoch, closed),
+        LiveChatEvent::Up(node) => live.node_up(now, node),
+        LiveChatEvent::Down(node) => live.node_down(now, node),
+        LiveChatEvent::Quorum(has) => live.set_quorum(now, has),
+        LiveChatEvent::Skipped => live.lose_track(now),
     }
 }

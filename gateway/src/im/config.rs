@@ -4,7 +4,7 @@ use std::{fmt, time::Duration};
 
 use proto::id::NodeId;
 
-use super::Calls;
+use super::OpenRooms;
 
 /// Configuration of chat.
 #[derive(Clone, Debug)]
@@ -15,15 +15,15 @@ pub struct Config {
     /// Allows self-service sign-up.
     pub sign_up: bool,
     /// How long an access token is good.
-    pub access_lives: Duration,
+    pub access_ttl: Duration,
     /// How long a refresh token is good.
-    pub refresh_lives: Duration,
+    pub refresh_ttl: Duration,
     /// A room token also admits to the live chat of the same name, which ends with the room.
     pub live_in_calls: bool,
     /// Any account may join a room's live chat without the room token.
     pub live_in_calls_open: bool,
     /// The open rooms, maintained by the node.
-    pub calls: Calls,
+    pub calls: OpenRooms,
     /// This node.
     pub node: NodeId,
     /// Bounds of what clients may use.
@@ -37,11 +37,11 @@ impl Config {
         Self {
             secret,
             sign_up: false,
-            access_lives: Duration::from_mins(15),
-            refresh_lives: Duration::from_hours(24 * 30),
+            access_ttl: Duration::from_mins(15),
+            refresh_ttl: Duration::from_hours(24 * 30),
             live_in_calls: true,
             live_in_calls_open: false,
-            calls: Calls::default(),
+            calls: OpenRooms::default(),
             node: NodeId::default(),
             limits: Limits::default(),
         }

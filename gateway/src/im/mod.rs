@@ -6,22 +6,22 @@
 //! [`send_queue`] (backpressure for slow clients), [`live_chat`] (ephemeral messages), [`wire`]
 //! (codecs), [`token`].
 
-pub mod calls;
 mod chat;
 pub mod config;
 pub mod hub;
-pub mod live;
-pub mod mailbox;
+pub mod live_chat;
 pub mod mint;
-pub mod op;
-pub mod outbox;
+pub mod node_api;
+pub mod open_rooms;
 mod password;
-pub mod port;
+pub mod requests;
+pub mod resume_buffer;
+pub mod send_queue;
 pub mod socket;
 pub mod token;
 pub mod wire;
 
-pub use calls::Calls;
 pub use chat::Chat;
 pub use config::{Config, Limits, RestLimits, Secret};
 pub use mint::Mint;
+pub use open_rooms::OpenRooms;

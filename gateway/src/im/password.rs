@@ -19,7 +19,7 @@ pub(crate) const BYTES_MIN: usize = 8;
 pub(crate) const BYTES_MAX: usize = 256;
 
 /// A hash of no password, so that an unknown account takes as long as a known one.
-const NOBODY: &str = "$argon2id$v=19$m=19456,t=2,p=1$c3RvYS1ub2JvZHktMDA$mQ8v1C1m6W2mZ1YyN4nJZ7p0Q3k5b0w2G1k1sT8mX1E";
+const DUMMY_HASH: &str = "$argon2id$v=19$m=19456,t=2,p=1$c3RvYS1ub2JvZHktMDA$mQ8v1C1m6W2mZ1YyN4nJZ7p0Q3k5b0w2G1k1sT8mX1E";
 
 /// Hashes and checks passwords.
 #[derive(Clone, Debug)]
@@ -65,7 +65,7 @@ impl Hasher {
         }
         self.run(move || {
             let known = hash.is_some();
-            let hash = hash.as_deref().unwrap_or(NOBODY);
+            let hash = hash.as_deref().unwrap_or(DUMMY_HASH);
             let hash = PasswordHash::new(hash).map_err(|_| Error::Internal)?;
             let is_it =
                 |form: &String| Argon2::default().verify_password(form.as_bytes(), &hash).is_ok();

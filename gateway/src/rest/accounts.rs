@@ -23,16 +23,16 @@ use proto::{
 use tokio::time::Instant;
 
 use super::{
-    document::Extra,
     handle::{
-        Rows, backend, called, caller, encode, idempotency, message, object, query_of, respond,
+        Rows, backend, called, caller, encode, idempotency_key, message, object, query_of, respond,
         rows,
     },
-    replay,
+    idempotency,
+    openapi::Extra,
 };
 use crate::{
     error::Error,
-    im::{Chat, op, op::output, wire::pb},
+    im::{Chat, requests, requests::output, wire::pb},
     livekit::join::address,
 };
 
@@ -131,7 +131,7 @@ pub(super) fn router() -> Router<Chat> {
     Router::new()
         .route("/v1/accounts", post(create).get(list))
         .route("/v1/accounts/import", post(import))
-        .route("/v1/accounts/{user}", get(tell).delete(delete))
+        .route("/v1/accounts/{user}", get(show).delete(delete))
         .route("/v1/accounts/{user}/state", patch(set_state))
         .route("/v1/accounts/{user}/password", put(set_password))
         .route("/v1/presence", get(presence))
@@ -144,7 +144,7 @@ async fn create(State(chat): State<Chat>, request: Request) -> Response {
 async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, sign_up): (_, pb::SignUp) = message(request, "SignUp").await?;
     let query = parts.uri.query();
-    let token = crate::shared::token_of(&parts.headers, query);
+    let token = crate::state::token_of(&parts.headers, query);
     let is_backend = match token {
         None => false,
         Some(_) => caller(chat, &parts.headers, query).await?.is_backend(),
@@ -159,8 +159,9 @@ async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
         chat.entries.minute(Instant::now(), name, per_minute)?;
     }
     let who = if is_backend { "backend".to_owned() } else { format!("address {address}") };
-    let key = idempotency(&who, &parts.headers)?;
-    let key = key.map_or_else(|| chat.mint.key(chat.shared.clock.now()), |key| replay::key(&key));
+    let key = idempotency_key(&who, &parts.headers)?;
+    let key =
+        key.map_or_else(|| chat.mint.key(chat.shared.clock.now()), |key| idempotency::key(&key));
     if sign_up.password.is_empty() && !is_backend {
         return Err(Error::PasswordWeak);
     }
@@ -170,12 +171,12 @@ async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let profile = Box::new(profile);
     let action = AccountAction::Create { key, credential, profile, rules };
     by_backend(chat, &user, action).await?;
-    told(chat, user).await
+    account_response(chat, user).await
 }
 
 /// An account to be made. Hashing waits its turn.
 async fn account(chat: &Chat, sign_up: pb::SignUp) -> Result<NewAccount, Error> {
-    let user = op::user(&sign_up.user)?;
+    let user = requests::user(&sign_up.user)?;
     let credential = if sign_up.password.is_empty() {
         Credential::External
     } else {
@@ -184,8 +185,8 @@ async fn account(chat: &Chat, sign_up: pb::SignUp) -> Result<NewAccount, Error> 
     Ok(NewAccount {
         user,
         credential,
-        profile: op::profile(sign_up.profile.unwrap_or_default())?,
-        rules: op::read_rules(&sign_up.rules.unwrap_or_default())?,
+        profile: requests::profile(sign_up.profile.unwrap_or_default())?,
+        rules: requests::read_rules(&sign_up.rules.unwrap_or_default())?,
     })
 }
 
@@ -194,11 +195,11 @@ async fn by_backend(chat: &Chat, user: &UserId, action: AccountAction) -> Result
     chat.change(Command { actor: Chat::by_backend(None), action }).await
 }
 
-async fn told(chat: &Chat, user: UserId) -> Result<Bytes, Error> {
+async fn account_response(chat: &Chat, user: UserId) -> Result<Bytes, Error> {
     let query = Query { viewer: None, kind: QueryKind::Account(user.clone()) };
-    let answer = chat.question(query).await?;
+    let answer = chat.query(query).await?;
     let Answer::Account(account) = *answer else { return Err(Error::Internal) };
-    encode(&op::write_account(user.as_str(), &account))
+    encode(&requests::write_account(user.as_str(), &account))
 }
 
 /// The part of a list that a query asks for.
@@ -228,11 +229,11 @@ async fn list(State(chat): State<Chat>, request: Request) -> Response {
 async fn try_list(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, _, _) = object(request).await?;
     caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
-    let page = page_of(parts.uri.query(), |text| op::id("after", text))?;
-    let answer = chat.question(Query { viewer: None, kind: QueryKind::Accounts(page) }).await?;
+    let page = page_of(parts.uri.query(), |text| requests::id("after", text))?;
+    let answer = chat.query(Query { viewer: None, kind: QueryKind::Accounts(page) }).await?;
     let Answer::Accounts(page) = *answer else { return Err(Error::Internal) };
     let (accounts, next) =
-        output::rows(&page, |user, account| op::write_account(user.as_str(), account));
+        output::rows(&page, |user, account| requests::write_account(user.as_str(), account));
     encode(&pb::Accounts { accounts, next })
 }
 
@@ -262,7 +263,7 @@ async fn try_import(chat: &Chat, request: Request) -> Result<Bytes, Error> {
         }
     }
     let step = |accounts| Action::ImportAccounts { accounts };
-    let outcomes = super::import::in_steps(chat, accounts, step).await?;
+    let outcomes = super::import::in_batches(chat, accounts, step).await?;
     let mut outcomes = outcomes.iter();
     let accounts = rows.into_iter().map(|(user, wrong)| match wrong {
         Some(error) => refused(user, error.code(), error.to_string()),
@@ -300,15 +301,15 @@ fn imported(user: String, outcome: &ImportResult) -> pb::ImportedOne {
     }
 }
 
-async fn tell(State(chat): State<Chat>, Path(user): Path<String>, request: Request) -> Response {
+async fn show(State(chat): State<Chat>, Path(user): Path<String>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
         let caller = caller(&chat, &parts.headers, parts.uri.query()).await?;
-        let user = op::user(&user)?;
+        let user = requests::user(&user)?;
         if caller.user.as_ref() != Some(&user) {
             caller.backend_only()?;
         }
-        told(&chat, user).await
+        account_response(&chat, user).await
     };
     respond(Box::pin(answer).await)
 }
@@ -317,7 +318,7 @@ async fn delete(State(chat): State<Chat>, Path(user): Path<String>, request: Req
     let answer = async {
         let (parts, _, _) = object(request).await?;
         let caller = caller(&chat, &parts.headers, parts.uri.query()).await?;
-        let user = op::user(&user)?;
+        let user = requests::user(&user)?;
         let action = Action::Account { user, action: AccountAction::Delete };
         chat.change(Command { actor: caller.actor(), action }).await?;
         encode(&pb::Done {})
@@ -333,7 +334,7 @@ async fn set_state(
     let answer = async {
         let set: pb::StateSet = backend(&chat, request, "StateSet").await?;
         let state = if set.disabled { AccountState::Disabled } else { AccountState::Active };
-        by_backend(&chat, &op::user(&user)?, AccountAction::SetState { state }).await?;
+        by_backend(&chat, &requests::user(&user)?, AccountAction::SetState { state }).await?;
         encode(&pb::Done {})
     };
     respond(Box::pin(answer).await)
@@ -349,7 +350,7 @@ async fn set_password(
 
 async fn try_set_password(chat: &Chat, user: &str, request: Request) -> Result<Bytes, Error> {
     let (caller, set): (_, pb::PasswordSet) = called(chat, request, "PasswordSet").await?;
-    let user = op::user(user)?;
+    let user = requests::user(user)?;
     let keep = match caller.token() {
         None => Keep::Nothing,
         Some(own) if own.user == user => {
@@ -375,7 +376,8 @@ async fn try_presence(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let pairs = query_of(parts.uri.query(), &["users"])?;
     let lists = pairs.iter().filter(|(name, _)| name == "users").map(|(_, list)| list);
     let names = lists.flat_map(|list| list.split(',')).filter(|name| !name.is_empty());
-    let users = names.map(|name| op::id("users", name)).collect::<Result<BTreeSet<_>, _>>()?;
+    let users =
+        names.map(|name| requests::id("users", name)).collect::<Result<BTreeSet<_>, _>>()?;
     if users.len() > proto::im::limit::PAGE_MAX {
         return Err(Error::TooMany { what: "users", limit: proto::im::limit::PAGE_MAX });
     }

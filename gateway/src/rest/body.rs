@@ -44,7 +44,7 @@ pub(super) fn unpacked(headers: &HeaderMap, body: Bytes) -> Result<Bytes, Error>
 pub(super) fn object(headers: &HeaderMap, body: &[u8]) -> Result<Map<String, Value>, Error> {
     let cause = match json::parse(body) {
         Ok(Value::Object(fields)) => return Ok(fields),
-        Ok(other) => format!("an object is expected, not {}", normalise::sort(&other)),
+        Ok(other) => format!("an object is expected, not {}", normalise::type_name(&other)),
         Err(error) => no_json(headers, body).unwrap_or_else(|| error.to_string()),
     };
     Err(Error::field("the body is not a JSON object", cause))

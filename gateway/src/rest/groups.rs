@@ -11,12 +11,12 @@ use proto::im::{Answer, Query, id::GroupId, query::QueryKind};
 
 use super::{
     accounts::page_of,
-    document::Extra,
     handle::{caller, encode, object, respond},
+    openapi::Extra,
 };
 use crate::{
     error::Error,
-    im::{Chat, op, op::output, wire::pb},
+    im::{Chat, requests, requests::output, wire::pb},
 };
 
 pub(super) const EXTRAS: &[Extra] = &[Extra {
@@ -42,9 +42,9 @@ async fn list(State(chat): State<Chat>, request: Request) -> Response {
 async fn try_list(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, _, _) = object(request).await?;
     caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
-    let page = page_of(parts.uri.query(), |text| op::id::<GroupId>("after", text))?;
-    let answer = chat.question(Query { viewer: None, kind: QueryKind::Groups(page) }).await?;
+    let page = page_of(parts.uri.query(), |text| requests::id::<GroupId>("after", text))?;
+    let answer = chat.query(Query { viewer: None, kind: QueryKind::Groups(page) }).await?;
     let Answer::Groups(page) = *answer else { return Err(Error::Internal) };
-    let (groups, next) = output::rows(&page, op::write_plain);
+    let (groups, next) = output::rows(&page, requests::write_plain);
     encode(&pb::Groups { groups, next })
 }

@@ -20,30 +20,31 @@ use serde_json::{Map, Value};
 use tokio::time::Instant;
 
 use super::{
-    body, document,
-    replay::{self, Name},
+    body,
+    idempotency::{self, Name},
+    openapi,
     routes::{Acting, Route},
 };
 use crate::{
     error::Error,
     im::{
         Chat,
-        op::{self, Asked, Asker, output},
+        requests::{self, ChatRequest, RequestActor, output},
         token::{Bearer, User},
         wire::{
-            Fault,
-            normalise::{self, Door, Passed},
+            FieldError,
+            normalise::{self, IgnoredKeys, Transport},
             pb,
         },
     },
-    shared::token_of,
+    state::token_of,
 };
 
 /// Longest idempotency key, in bytes.
 const KEY_BYTES_MAX: usize = 128;
 
 /// Pagination parameters of this and other APIs.
-const PLACES: &[&str] =
+const PAGINATION_PARAMETERS: &[&str] =
     &["after", "before", "cursor", "from", "next", "offset", "page", "skip", "start"];
 
 /// The query of a request, in order.
@@ -135,7 +136,7 @@ pub(super) async fn caller(
         Bearer::Backend => {
             chat.attempts.second(now, "backend".to_owned(), limits.backend_per_second)?;
             let named = pairs(query)?.into_iter().find(|(name, _)| name == "as");
-            let named = named.map(|(_, name)| op::id("as", &with_plus(&name))).transpose()?;
+            let named = named.map(|(_, name)| requests::id("as", &with_plus(&name))).transpose()?;
             Ok(Caller { user: named, bearer: Bearer::Backend })
         }
     }
@@ -171,9 +172,9 @@ fn check_parameter(
         return Ok(());
     }
     let is_given = |other: &str| given.iter().any(|(name, _)| name == other);
-    let meant = known.iter().find(|other| !is_given(other) && normalise::is_slip(name, other));
+    let meant = known.iter().find(|other| !is_given(other) && normalise::is_typo(name, other));
     let is_first = matches!((name, value), (_, "" | "0") | ("page", "1"));
-    let goes_on = PLACES.contains(&name) && !is_first && known.contains(&"limit");
+    let goes_on = PAGINATION_PARAMETERS.contains(&name) && !is_first && known.contains(&"limit");
     let cause = match meant {
         Some(meant) => format!("there is no such parameter; did you mean {meant}?"),
         None if goes_on => {
@@ -230,7 +231,7 @@ pub(super) type Row<T> = Result<T, Error>;
 pub(super) struct Rows<T> {
     pub(super) rows: Vec<Row<T>>,
     /// What was ignored in each.
-    pub(super) passed: Vec<Passed>,
+    pub(super) passed: Vec<IgnoredKeys>,
 }
 
 impl<T> Rows<T> {
@@ -258,12 +259,12 @@ pub(super) async fn rows<T: DeserializeOwned>(
     if given.is_null() {
         fields.remove(list);
     }
-    normalise::mend(message, &mut fields, Door::Rest).map_err(Error::Field)?;
+    normalise::normalise_fields(message, &mut fields, Transport::Rest).map_err(Error::Field)?;
     let given = match given {
         Value::Null => Vec::new(),
         Value::Array(rows) => rows,
         other => {
-            let cause = format!("a list is expected, not {}", normalise::sort(&other));
+            let cause = format!("a list is expected, not {}", normalise::type_name(&other));
             return Err(Error::field(list, cause));
         }
     };
@@ -273,12 +274,12 @@ pub(super) async fn rows<T: DeserializeOwned>(
     let of = normalise::rows_of(message, list).unwrap_or_default();
     let read = |row| match row {
         Value::Object(mut fields) => {
-            let passed = normalise::mend(of, &mut fields, Door::Rest)?;
+            let passed = normalise::normalise_fields(of, &mut fields, Transport::Rest)?;
             Ok((normalise::typed(fields)?, passed))
         }
         other => {
-            let cause = format!("an object is expected, not {}", normalise::sort(&other));
-            Err(Fault::new("", cause))
+            let cause = format!("an object is expected, not {}", normalise::type_name(&other));
+            Err(FieldError::new("", cause))
         }
     };
     let mut rows = Rows { rows: Vec::with_capacity(given.len()), passed: Vec::new() };
@@ -287,7 +288,7 @@ pub(super) async fn rows<T: DeserializeOwned>(
             Ok((row, passed)) => (Ok(row), passed),
             Err(fault) => {
                 let fault = fault.within(&format!("{list}[{index}]"));
-                (Err(Error::Field(fault)), Passed::default())
+                (Err(Error::Field(fault)), IgnoredKeys::default())
             }
         };
         rows.rows.push(row);
@@ -321,16 +322,16 @@ pub(super) fn parse<T: DeserializeOwned>(
     name: &str,
     fields: Map<String, Value>,
 ) -> Result<T, Error> {
-    normalise::read(name, fields, Door::Rest).map_err(Error::Field)
+    normalise::read(name, fields, Transport::Rest).map_err(Error::Field)
 }
 
 /// The idempotency key of a request, with whose it is.
-pub(super) fn idempotency(caller: &str, headers: &HeaderMap) -> Result<Option<Name>, Error> {
+pub(super) fn idempotency_key(caller: &str, headers: &HeaderMap) -> Result<Option<Name>, Error> {
     let Some(key) = headers.get("idempotency-key") else { return Ok(None) };
     if key.is_empty() || key.len() > KEY_BYTES_MAX {
         return Err(Error::Malformed("the idempotency key must have 1 to 128 bytes"));
     }
-    Ok(Some(replay::name(&[caller.as_bytes(), key.as_bytes()])))
+    Ok(Some(idempotency::name(&[caller.as_bytes(), key.as_bytes()])))
 }
 
 async fn serve(
@@ -348,9 +349,9 @@ async fn serve(
     let now = Instant::now();
     let acting = caller.user.as_ref().map_or("", |user| user.as_str());
     let name = format!("{} {acting}", caller.name());
-    let key = if route.is_question() { None } else { idempotency(&name, &parts.headers)? };
+    let key = if route.is_query() { None } else { idempotency_key(&name, &parts.headers)? };
     let target = parts.uri.path().as_bytes();
-    let asked = replay::name(&[route.method.as_bytes(), target, &bytes]);
+    let asked = idempotency::name(&[route.method.as_bytes(), target, &bytes]);
     if let Some(key) = &key
         && let Some(answer) = chat.replays.find(now, key, &asked)?
     {
@@ -375,23 +376,23 @@ fn add_query(
     query: Option<&str>,
     fields: &mut Map<String, Value>,
 ) -> Result<(), Error> {
-    if !route.is_question() {
+    if !route.is_query() {
         return check_body(route, &pairs(query)?, fields);
     }
-    for (name, text) in query_of(query, &document::parameters(route))? {
-        let Some(kind) = document::kind(route.request, &name) else { continue };
+    for (name, text) in query_of(query, &openapi::parameters(route))? {
+        let Some(kind) = openapi::kind(route.request, &name) else { continue };
         let value = match kind {
-            document::Kind::Flag => match text.as_str() {
+            openapi::Kind::Flag => match text.as_str() {
                 "true" => Value::Bool(true),
                 "false" => Value::Bool(false),
                 _ => return Err(Error::field(&name, "this is neither true nor false")),
             },
-            document::Kind::List => {
+            openapi::Kind::List => {
                 let items = text.split(',').filter(|item| !item.is_empty());
                 items.map(|item| Value::String(with_plus(item))).collect()
             }
-            document::Kind::Text if matches!(&*name, "words" | "reaction") => Value::String(text),
-            document::Kind::Text => Value::String(with_plus(&text)),
+            openapi::Kind::Text if matches!(&*name, "words" | "reaction") => Value::String(text),
+            openapi::Kind::Text => Value::String(with_plus(&text)),
         };
         fields.insert(name, value);
     }
@@ -404,7 +405,7 @@ fn check_body(
     query: &[(String, String)],
     fields: &Map<String, Value>,
 ) -> Result<(), Error> {
-    let parameters = document::parameters(route);
+    let parameters = openapi::parameters(route);
     let meant = query.iter().find(|(name, _)| parameters.contains(&name.as_str()));
     match meant.filter(|_| fields.is_empty()) {
         Some((name, _)) => Err(Error::field(name, "this belongs in the body, not in the query")),
@@ -419,17 +420,17 @@ fn frame(
 ) -> Result<pb::client_frame::Body, Error> {
     // If the request has no key of its own, the state's key is derived from the idempotency key.
     let own = if route.frame == "send" { "cmid" } else { "key" };
-    let has_key =
-        document::kind(route.request, own).is_some() && route.frame != "groupAttributeSet";
+    let has_key = openapi::kind(route.request, own).is_some() && route.frame != "groupAttributeSet";
     if has_key && !fields.contains_key(own) {
-        let key = key.map(replay::key).unwrap_or_default();
+        let key = key.map(idempotency::key).unwrap_or_default();
         if key != ClientKey::default() {
             use base64::Engine as _;
             let text = base64::engine::general_purpose::STANDARD.encode(key.0);
             fields.insert(own.to_owned(), Value::String(text));
         }
     }
-    let passed = normalise::mend(route.request, &mut fields, Door::Rest).map_err(Error::Field)?;
+    let passed = normalise::normalise_fields(route.request, &mut fields, Transport::Rest)
+        .map_err(Error::Field)?;
     let in_path = |name: &str| route.path.contains(&format!("{{{name}}}"));
     if let Some(key) = passed.first()
         && route.method == "PATCH"
@@ -450,7 +451,7 @@ async fn ask(
     key: Option<&Name>,
 ) -> Result<Bytes, Error> {
     let fresh = chat.mint.key(chat.shared.clock.now());
-    let key = key.map_or(fresh, replay::key);
+    let key = key.map_or(fresh, idempotency::key);
     // A back end on its own asks nothing that needs a user: the table says so.
     let nobody = || UserId::try_from("-").map_err(|_| Error::Internal);
     let user = match &caller.user {
@@ -463,8 +464,8 @@ async fn ask(
     {
         send.cmid = key.0.to_vec().into();
     }
-    let asked = op::read(body, &Asker { user: &user, key })?;
-    let Asked { action, ask, about } = asked.ok_or(Error::Unsupported("this request"))?;
+    let asked = requests::read(body, &RequestActor { user: &user, key })?;
+    let ChatRequest { action, ask, about } = asked.ok_or(Error::Unsupported("this request"))?;
     let viewer = if caller.is_backend() { None } else { Some(user) };
     let told = match (action, ask) {
         (None, None) => None,
@@ -472,12 +473,10 @@ async fn ask(
             let reply = chat.change(Command { actor: caller.actor(), action }).await?;
             Some(output::reply(reply, &about))
         }
-        (None, Some(kind)) => {
-            output::answer(&*chat.question(Query { viewer, kind }).await?, &about)
-        }
+        (None, Some(kind)) => output::answer(&*chat.query(Query { viewer, kind }).await?, &about),
         (Some(action), Some(kind)) => {
             let reply = chat.change(Command { actor: caller.actor(), action }).await?;
-            output::completed(&*chat.question(Query { viewer, kind }).await?, &reply, &about)
+            output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &about)
         }
     };
     json(told.ok_or(Error::Internal)?)

@@ -17,19 +17,19 @@ use proto::{
 
 use super::{
     handle::Row,
-    import::{STEP, in_steps, outcome, refused},
+    import::{STEP, in_batches, outcome, refused},
 };
 use crate::{
     error::Error,
     im::{
         Chat,
-        op::{self, time},
+        requests::{self, time},
         wire::pb,
     },
 };
 
 /// Imports messages into a conversation, in order, and returns each row's result.
-pub(super) async fn bring(
+pub(super) async fn import_messages(
     chat: &Chat,
     conversation: &ConversationId,
     given: Vec<Row<pb::MessageImport>>,
@@ -40,11 +40,11 @@ pub(super) async fn bring(
     let mut waiting: Vec<ImportedMessage> = Vec::new();
     let step = |messages| Action::ImportMessages { conversation: conversation.clone(), messages };
     for row in given {
-        let answers = row.as_ref().ok().and_then(Answered::of);
+        let answers = row.as_ref().ok().and_then(ReplyTarget::of);
         // The reply's target has a sequence number only once it is imported.
         if waiting.len() >= STEP || answers.as_ref().is_some_and(|answers| !done.knows(answers)) {
             let keys: Vec<ClientKey> = waiting.iter().map(|message| message.key).collect();
-            let outcomes = in_steps(chat, std::mem::take(&mut waiting), step).await?;
+            let outcomes = in_batches(chat, std::mem::take(&mut waiting), step).await?;
             done.fill(keys, outcomes.iter().map(outcome));
         }
         match row.and_then(|one| sent(one, has_times, now)) {
@@ -58,7 +58,7 @@ pub(super) async fn bring(
         }
     }
     let keys: Vec<ClientKey> = waiting.iter().map(|message| message.key).collect();
-    let outcomes = in_steps(chat, waiting, step).await?;
+    let outcomes = in_batches(chat, waiting, step).await?;
     done.fill(keys, outcomes.iter().map(outcome));
     Ok(done.rows.into_iter().map(Option::unwrap_or_default).collect())
 }
@@ -70,33 +70,33 @@ fn sent(one: pb::MessageImport, has_times: bool, now: LogTime) -> Row<ImportedMe
         return Err(Error::field("at", "this is missing, and other rows have it"));
     }
     if !one.reply_to_cmid.is_empty() {
-        op::key("replyToCmid", &one.reply_to_cmid)?;
+        requests::key("replyToCmid", &one.reply_to_cmid)?;
     }
     let options = one.options.map(|options| pb::Options { reply_to: None, ..options });
     Ok(ImportedMessage {
-        sender: op::id("sender", &one.sender)?,
-        key: op::key("cmid", &one.cmid)?,
+        sender: requests::id("sender", &one.sender)?,
+        key: requests::key("cmid", &one.cmid)?,
         at: time::past("at", one.at, now)?,
-        content: op::read_content(one.content)?,
-        options: op::read_options(options)?,
+        content: requests::read_content(one.content)?,
+        options: requests::read_options(options)?,
     })
 }
 
 /// The message that another one replies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Answered {
+enum ReplyTarget {
     /// The one of an earlier row.
     Row(ClientKey),
     /// The one with this sequence number.
-    Place(Sequence),
+    Sequence(Sequence),
 }
 
-impl Answered {
+impl ReplyTarget {
     fn of(one: &pb::MessageImport) -> Option<Self> {
         if let Ok(key) = one.reply_to_cmid.as_ref().try_into() {
             return Some(Self::Row(ClientKey(key)));
         }
-        one.options.as_ref()?.reply_to.map(Sequence).map(Self::Place)
+        one.options.as_ref()?.reply_to.map(Sequence).map(Self::Sequence)
     }
 }
 
@@ -129,10 +129,10 @@ impl Rows {
     }
 
     /// Whether no row that waits can change which message is meant.
-    fn knows(&self, answered: &Answered) -> bool {
+    fn knows(&self, answered: &ReplyTarget) -> bool {
         match answered {
-            Answered::Row(key) => self.places.contains_key(key),
-            Answered::Place(seq) => {
+            ReplyTarget::Row(key) => self.places.contains_key(key),
+            ReplyTarget::Sequence(seq) => {
                 let first = self.rows.iter().flatten().find_map(|row| row.seq);
                 first.is_some_and(|first| seq.0 < first) || self.rows.iter().all(Option::is_some)
             }
@@ -140,17 +140,17 @@ impl Rows {
     }
 
     /// The target's sequence number, or why it is unknown.
-    fn place(&self, answered: &Answered) -> Result<Sequence, String> {
+    fn place(&self, answered: &ReplyTarget) -> Result<Sequence, String> {
         match answered {
-            Answered::Row(key) => self.places.get(key).copied().ok_or_else(|| {
+            ReplyTarget::Row(key) => self.places.get(key).copied().ok_or_else(|| {
                 "replyToCmid was left out: no earlier row imported such a message".to_owned()
             }),
-            Answered::Place(seq) if self.moved_from().is_some_and(|from| seq.0 >= from) => {
+            ReplyTarget::Sequence(seq) if self.moved_from().is_some_and(|from| seq.0 >= from) => {
                 Err(format!(
                     "replyTo was left out: a row before this one was refused, so that {seq} may be another message; name it by replyToCmid"
                 ))
             }
-            Answered::Place(seq) => Ok(*seq),
+            ReplyTarget::Sequence(seq) => Ok(*seq),
         }
     }
 
@@ -177,7 +177,7 @@ mod tests {
         time::LogTime,
     };
 
-    use super::{Answered, Rows, outcome, sent};
+    use super::{ReplyTarget, Rows, outcome, sent};
     use crate::im::wire::pb;
 
     const fn key(number: u8) -> ClientKey {
@@ -199,22 +199,22 @@ mod tests {
     #[test]
     fn a_reply_is_never_tied_to_another_message_than_was_meant() {
         let done = rows(&[placed(8), ImportResult::Refused(Reject::OutOfOrder), placed(9)]);
-        let place = |seq| done.place(&Answered::Place(Sequence(seq)));
+        let place = |seq| done.place(&ReplyTarget::Sequence(Sequence(seq)));
         assert_eq!((place(7), place(8)), (Ok(Sequence(7)), Ok(Sequence(8))));
         assert!(place(9).unwrap_err().contains("replyToCmid"), "it was counted as 10");
-        assert_eq!(done.place(&Answered::Row(key(2))), Ok(Sequence(9)));
-        assert!(done.place(&Answered::Row(key(1))).is_err(), "it was refused");
+        assert_eq!(done.place(&ReplyTarget::Row(key(2))), Ok(Sequence(9)));
+        assert!(done.place(&ReplyTarget::Row(key(1))).is_err(), "it was refused");
         let first = rows(&[ImportResult::Refused(Reject::OutOfOrder), placed(1)]);
-        assert!(first.place(&Answered::Place(Sequence(1))).is_err());
-        assert_eq!(rows(&[placed(1)]).place(&Answered::Place(Sequence(1))), Ok(Sequence(1)));
+        assert!(first.place(&ReplyTarget::Sequence(Sequence(1))).is_err());
+        assert_eq!(rows(&[placed(1)]).place(&ReplyTarget::Sequence(Sequence(1))), Ok(Sequence(1)));
     }
 
     #[test]
     fn what_was_left_out_is_said_in_the_row() {
         let mut done = rows(&[placed(1)]);
-        assert!(done.knows(&Answered::Place(Sequence(1))));
+        assert!(done.knows(&ReplyTarget::Sequence(Sequence(1))));
         done.wait(Some("left out".to_owned()));
-        assert!(!done.knows(&Answered::Place(Sequence(2))), "it may be the one that waits");
+        assert!(!done.knows(&ReplyTarget::Sequence(Sequence(2))), "it may be the one that waits");
         done.fill(vec![key(5)], [outcome(&placed(2))].into_iter());
         assert_eq!(done.rows[1].as_ref().unwrap().message, "left out");
     }

@@ -21,16 +21,16 @@ use proto::{
 };
 
 use super::{
-    document::Extra,
     handle::{Row, Rows, encode, respond, rows},
     history,
+    openapi::Extra,
 };
 use crate::{
     error::Error,
     im::{
         Chat,
-        op::{self, output::member_failed, time},
-        wire::{normalise::Passed, pb},
+        requests::{self, output::member_failed, time},
+        wire::{normalise::IgnoredKeys, pb},
     },
 };
 
@@ -73,7 +73,7 @@ pub(super) fn router() -> Router<Chat> {
 }
 
 /// Imports rows in batches, in order; an invalid row does not fail the others.
-async fn bring<T>(
+async fn import_rows<T>(
     chat: &Chat,
     Rows { rows, passed }: Rows<T>,
     step: impl Fn(Vec<T>) -> Action,
@@ -89,14 +89,14 @@ async fn bring<T>(
             Err(error) => told.push(Some(refused(&error))),
         }
     }
-    let outcomes = in_steps(chat, good, step).await?;
+    let outcomes = in_batches(chat, good, step).await?;
     let mut outcomes = outcomes.iter().map(outcome);
     let rows = told.into_iter().map(|told| told.or_else(|| outcomes.next()).unwrap_or_default());
-    tell(rows.collect(), &passed)
+    import_response(rows.collect(), &passed)
 }
 
 /// The answer, which also says what was ignored in rows that came in.
-fn tell(mut rows: Vec<pb::ImportedRow>, passed: &[Passed]) -> Result<Bytes, Error> {
+fn import_response(mut rows: Vec<pb::ImportedRow>, passed: &[IgnoredKeys]) -> Result<Bytes, Error> {
     for (row, passed) in rows.iter_mut().zip(passed) {
         if row.outcome == "created" {
             note(&mut row.message, passed);
@@ -106,7 +106,7 @@ fn tell(mut rows: Vec<pb::ImportedRow>, passed: &[Passed]) -> Result<Bytes, Erro
 }
 
 /// Adds what was ignored in a row to what is said of it.
-pub(super) fn note(message: &mut String, passed: &Passed) {
+pub(super) fn note(message: &mut String, passed: &IgnoredKeys) {
     if passed.first().is_some() {
         let gap = if message.is_empty() { "" } else { "; " };
         message.push_str(&format!("{gap}{passed}"));
@@ -114,7 +114,7 @@ pub(super) fn note(message: &mut String, passed: &Passed) {
 }
 
 /// Imports valid rows, with one command per batch.
-pub(super) async fn in_steps<T>(
+pub(super) async fn in_batches<T>(
     chat: &Chat,
     rows: Vec<T>,
     step: impl Fn(Vec<T>) -> Action,
@@ -164,15 +164,15 @@ async fn friends(State(chat): State<Chat>, request: Request) -> Response {
         let now = chat.shared.clock.now();
         let given = rows(&chat, request, ("FriendsImport", "friends")).await?;
         let rows = given.map(|row| friendship(row, now));
-        bring(&chat, rows, |friends| Action::ImportFriends { friends }).await
+        import_rows(&chat, rows, |friends| Action::ImportFriends { friends }).await
     };
     respond(Box::pin(answer).await)
 }
 
 fn friendship(one: pb::FriendshipImport, now: LogTime) -> Row<NewFriendship> {
     Ok(NewFriendship {
-        user: op::user(&one.user)?,
-        peer: op::id("peer", &one.peer)?,
+        user: requests::user(&one.user)?,
+        peer: requests::id("peer", &one.peer)?,
         remark: one.remark,
         peer_remark: one.peer_remark,
         source: one.source,
@@ -191,13 +191,13 @@ async fn groups(State(chat): State<Chat>, request: Request) -> Response {
             return Err(Error::TooMany { what, limit: IMPORT_MAX });
         }
         let rows = given.map(|row| group(row, now));
-        bring(&chat, rows, |groups| Action::ImportGroups { groups }).await
+        import_rows(&chat, rows, |groups| Action::ImportGroups { groups }).await
     };
     respond(Box::pin(answer).await)
 }
 
 fn group(one: pb::GroupImport, now: LogTime) -> Row<OldGroup> {
-    let kind = op::read_kind(one.kind());
+    let kind = requests::read_kind(one.kind());
     let info = GroupInfo {
         name: one.name,
         avatar: one.avatar,
@@ -205,15 +205,15 @@ fn group(one: pb::GroupImport, now: LogTime) -> Row<OldGroup> {
         notice: Announcement { text: one.notice, ..Announcement::default() },
         custom: one.custom,
     };
-    let members = one.members.iter().map(|user| op::id("members", user));
+    let members = one.members.iter().map(|user| requests::id("members", user));
     Ok(OldGroup {
-        group: op::id("id", &one.id)?,
-        owner: op::id("owner", &one.owner)?,
+        group: requests::id("id", &one.id)?,
+        owner: requests::id("owner", &one.owner)?,
         new: NewGroup {
             key: ClientKey::default(),
             kind,
             info,
-            rules: one.rules.as_ref().map(op::read_group_rules).transpose()?,
+            rules: one.rules.as_ref().map(requests::read_group_rules).transpose()?,
             members: members.collect::<Result<_, _>>()?,
         },
         created_at: time::past("createdAt", one.created_at, now)?,
@@ -228,25 +228,25 @@ async fn members(
     let answer = async {
         let now = chat.shared.clock.now();
         let given = rows(&chat, request, ("MembersImport", "members")).await?;
-        let group = op::group_id(&group)?;
+        let group = requests::group_id(&group)?;
         let rows = given.map(|row| member(row, now));
         let step = |members| {
             let action = GroupAction::Import { members };
             Action::Group { group: group.clone(), action }
         };
-        bring(&chat, rows, step).await
+        import_rows(&chat, rows, step).await
     };
     respond(Box::pin(answer).await)
 }
 
 fn member(one: pb::MemberImport, now: LogTime) -> Row<NewMember> {
-    let role = op::read_role(one.role());
+    let role = requests::read_role(one.role());
     Ok(NewMember {
-        user: op::user(&one.user)?,
+        user: requests::user(&one.user)?,
         role,
         card: one.card,
         joined_at: time::past("joinedAt", one.joined_at, now)?,
-        muted_until: time::moment("mutedUntil", one.muted_until)?,
+        muted_until: time::timestamp("mutedUntil", one.muted_until)?,
     })
 }
 
@@ -257,9 +257,9 @@ async fn messages(
 ) -> Response {
     let answer = async {
         let given = rows(&chat, request, ("MessagesImport", "messages")).await?;
-        let conversation = op::conversation(&conversation)?;
-        let rows = history::bring(&chat, &conversation, given.rows).await?;
-        tell(rows, &given.passed)
+        let conversation = requests::conversation(&conversation)?;
+        let rows = history::import_messages(&chat, &conversation, given.rows).await?;
+        import_response(rows, &given.passed)
     };
     respond(Box::pin(answer).await)
 }

@@ -16,17 +16,17 @@ use proto::{
 use tokio::time::Instant;
 
 use super::{
-    document::Extra,
-    handle::{encode, idempotency, object, parse, respond},
+    handle::{encode, idempotency_key, object, parse, respond},
+    openapi::Extra,
 };
 use crate::{
     auth::Claims,
+    egress::StreamClient,
     error::Error,
     im::{Chat, wire::pb},
-    ingresses::{Entrance, check_rights, ingress_id, stream_key},
+    ingress::{IngestUrl, check_rights, ingress_id, stream_key},
     livekit::join::address,
-    mixes::Watcher,
-    node::Refusal,
+    node_api::NodeError,
 };
 
 const ALL: &str = "/v1/rooms/{room}/ingress";
@@ -66,14 +66,14 @@ pub(super) fn router() -> Router<Chat> {
 }
 
 /// A request whose token allows ingresses of its room.
-struct Asked {
+struct AuthorizedRequest {
     room: RoomName,
     claims: Claims,
     parts: Parts,
     given: pb::IngressSpec,
 }
 
-impl Asked {
+impl AuthorizedRequest {
     async fn read(chat: &Chat, room: String, request: Request) -> Result<Self, Error> {
         let (parts, fields, _) = object(request).await?;
         let claims = chat.shared.authorize(&parts.headers, parts.uri.query())?;
@@ -98,25 +98,25 @@ impl Asked {
         let Parts { headers, extensions, uri, .. } = &self.parts;
         let address = address(extensions);
         let referer = headers.get(header::REFERER).and_then(|value| value.to_str().ok());
-        let watcher = Watcher { query: uri.query().unwrap_or_default(), referer, address };
+        let watcher = StreamClient { query: uri.query().unwrap_or_default(), referer, address };
         let origin = chat.shared.config.live.origin.as_ref();
         if origin.is_some_and(|origin| origin.admits(name, &watcher)) {
             return Ok(());
         }
         let code = ErrorCode::StreamDenied;
-        Err(Refusal { code, message: code.text().to_owned(), retry: Retry::Never }.into())
+        Err(NodeError { code, message: code.text().to_owned(), retry: Retry::Never }.into())
     }
 
-    fn tell(&self, chat: &Chat, ingress: &Ingress) -> pb::Ingress {
-        told(ingress, chat.shared.entrance(&self.parts.headers, ingress))
+    fn response(&self, chat: &Chat, ingress: &Ingress) -> pb::Ingress {
+        to_wire(ingress, chat.shared.ingest_url(&self.parts.headers, ingress))
     }
 }
 
 async fn create(State(chat): State<Chat>, Path(room): Path<String>, request: Request) -> Response {
     let answer = async {
-        let asked = Asked::read(&chat, room, request).await?;
+        let asked = AuthorizedRequest::read(&chat, room, request).await?;
         let of = format!("ingresses of {}", asked.claims.key);
-        let key = idempotency(&of, &asked.parts.headers)?;
+        let key = idempotency_key(&of, &asked.parts.headers)?;
         // The same key makes the same ingress, whichever node is asked.
         let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
         let id = ingress_id(bits.unwrap_or_else(rand::random));
@@ -135,7 +135,7 @@ async fn create(State(chat): State<Chat>, Path(room): Path<String>, request: Req
         if ingress.guest.room != asked.room {
             return Err(Error::KeyReused);
         }
-        encode(&asked.tell(&chat, &ingress))
+        encode(&asked.response(&chat, &ingress))
     };
     let mut response = respond(Box::pin(answer).await);
     if response.status() == StatusCode::OK {
@@ -146,10 +146,10 @@ async fn create(State(chat): State<Chat>, Path(room): Path<String>, request: Req
 
 async fn list(State(chat): State<Chat>, Path(room): Path<String>, request: Request) -> Response {
     let answer = async {
-        let asked = Asked::read(&chat, room, request).await?;
+        let asked = AuthorizedRequest::read(&chat, room, request).await?;
         let all = chat.shared.ingresses(&asked.claims).await?.into_iter();
         let all = all.filter(|one| one.guest.room == asked.room);
-        encode(&pb::Ingresses { ingresses: all.map(|one| asked.tell(&chat, &one)).collect() })
+        encode(&pb::Ingresses { ingresses: all.map(|one| asked.response(&chat, &one)).collect() })
     };
     respond(Box::pin(answer).await)
 }
@@ -160,9 +160,9 @@ async fn show(
     request: Request,
 ) -> Response {
     let answer = async {
-        let asked = Asked::read(&chat, room, request).await?;
+        let asked = AuthorizedRequest::read(&chat, room, request).await?;
         let ingress = asked.ingress(&chat, &id).await?;
-        encode(&asked.tell(&chat, &ingress))
+        encode(&asked.response(&chat, &ingress))
     };
     respond(Box::pin(answer).await)
 }
@@ -173,15 +173,15 @@ async fn change(
     request: Request,
 ) -> Response {
     let answer = async {
-        let asked = Asked::read(&chat, room, request).await?;
+        let asked = AuthorizedRequest::read(&chat, room, request).await?;
         if asked.given.input.is_some() || asked.given.stream.is_some() {
             return Err(Error::Malformed("the input cannot be changed; create another ingress"));
         }
         let before = asked.ingress(&chat, &id).await?;
         let guest = Box::new(changed(before.guest, &asked.given));
         let update = Action::Update { guest };
-        let ingress = chat.shared.ask_ingress(before.id, update).await?;
-        encode(&asked.tell(&chat, &ingress.ok_or(Error::NotFound)?))
+        let ingress = chat.shared.change_ingress(before.id, update).await?;
+        encode(&asked.response(&chat, &ingress.ok_or(Error::NotFound)?))
     };
     respond(Box::pin(answer).await)
 }
@@ -192,9 +192,9 @@ async fn remove(
     request: Request,
 ) -> Response {
     let answer = async {
-        let asked = Asked::read(&chat, room, request).await?;
+        let asked = AuthorizedRequest::read(&chat, room, request).await?;
         let ingress = asked.ingress(&chat, &id).await?;
-        chat.shared.ask_ingress(ingress.id, Action::Delete).await?;
+        chat.shared.change_ingress(ingress.id, Action::Delete).await?;
         encode(&pb::Done {})
     };
     let answer: Result<Bytes, Error> = Box::pin(answer).await;
@@ -222,7 +222,7 @@ fn changed(guest: IngressParticipant, given: &pb::IngressSpec) -> IngressPartici
     }
 }
 
-fn told(ingress: &Ingress, entrance: Entrance) -> pb::Ingress {
+fn to_wire(ingress: &Ingress, entrance: IngestUrl) -> pb::Ingress {
     let IngressParticipant { room, identity, name, metadata, label, enabled } =
         ingress.guest.clone();
     let (state, fault) = match &ingress.state {

@@ -7,21 +7,21 @@
 //! The OpenAPI document is generated from the same table and the schema.
 
 mod accounts;
-pub(crate) mod attempts;
-pub(crate) mod audience;
 mod body;
-mod bypass;
-mod document;
+mod egress;
 mod groups;
 mod handle;
 mod history;
+pub(crate) mod idempotency;
 mod import;
 mod ingress;
-mod live;
-pub(crate) mod replay;
+mod live_chat;
+mod openapi;
+pub(crate) mod rate_limit;
 mod routes;
 mod sessions;
 mod settings;
+pub(crate) mod viewers;
 
 use axum::Router;
 
@@ -35,15 +35,15 @@ pub(crate) fn router(chat: Chat) -> Router {
     }
     router
         .merge(accounts::router())
-        .merge(audience::router())
-        .merge(bypass::router())
+        .merge(viewers::router())
+        .merge(egress::router())
         .merge(groups::router())
         .merge(import::router())
         .merge(ingress::router())
-        .merge(live::router())
+        .merge(live_chat::router())
         .merge(sessions::router())
         .merge(settings::router())
-        .merge(document::router())
+        .merge(openapi::router())
         .method_not_allowed_fallback(|| async { Error::MethodUnknown })
         .with_state(chat)
 }

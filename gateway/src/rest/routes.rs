@@ -48,7 +48,7 @@ impl Route {
     }
 
     /// Whether it changes nothing.
-    pub(crate) const fn is_question(&self) -> bool {
+    pub(crate) const fn is_query(&self) -> bool {
         matches!(self.method.as_bytes(), b"GET")
     }
 }

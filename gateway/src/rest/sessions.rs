@@ -25,13 +25,13 @@ use proto::{
 use tokio::time::Instant;
 
 use super::{
-    document::Extra,
     handle::{caller, encode, message, object, respond},
+    openapi::Extra,
 };
 use crate::{
     error::Error,
     im::{
-        Chat, op,
+        Chat, requests,
         token::{Access, refresh_hash},
         wire::pb,
     },
@@ -98,13 +98,13 @@ async fn log_in(State(chat): State<Chat>, request: Request) -> Response {
 async fn try_log_in(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, asked): (_, pb::LogIn) = message(request, "LogIn").await?;
     let query = parts.uri.query();
-    let is_backend = match crate::shared::token_of(&parts.headers, query) {
+    let is_backend = match crate::state::token_of(&parts.headers, query) {
         None => false,
         Some(_) => caller(chat, &parts.headers, query).await?.is_backend(),
     };
-    let platform = op::read_platform(asked.platform());
-    let user: UserId = op::user(&asked.user)?;
-    let device: DeviceId = op::id("device", &asked.device)?;
+    let platform = requests::read_platform(asked.platform());
+    let user: UserId = requests::user(&asked.user)?;
+    let device: DeviceId = requests::id("device", &asked.device)?;
     if !is_backend {
         let name = format!("log-in {user}");
         chat.entries.minute(Instant::now(), name, chat.config.limits.rest.logins_per_minute)?;
@@ -133,7 +133,7 @@ pub(super) async fn check_password(
     password: String,
 ) -> Result<(), Error> {
     let query = Query { viewer: None, kind: QueryKind::Credential(user.clone()) };
-    let (hash, state) = match chat.question(query).await {
+    let (hash, state) = match chat.query(query).await {
         Ok(answer) => match *answer {
             Answer::Credential(Credential::Password(hash), state, _) => (Some(hash), state),
             Answer::Credential(Credential::External, state, _) => (None, state),
@@ -182,7 +182,7 @@ fn named(token: &str) -> Option<(UserId, DeviceId, SessionId)> {
     let mut parts = token.split(':');
     let user = parts.next()?.parse().ok()?;
     let device = parts.next()?.parse().ok()?;
-    let session = op::session(parts.next()?).ok()?;
+    let session = requests::session(parts.next()?).ok()?;
     parts.next().filter(|random| !random.is_empty())?;
     Some((user, device, session))
 }
@@ -193,12 +193,12 @@ fn refresh_token(
     chat: &Chat,
 ) -> (String, LogTime) {
     let token = format!("{user}:{device}:{session}:{random}");
-    (token, chat.shared.clock.now() + chat.config.refresh_lives)
+    (token, chat.shared.clock.now() + chat.config.refresh_ttl)
 }
 
 fn pair(chat: &Chat, access: Access, refresh: String, until: LogTime) -> Result<Bytes, Error> {
     let now_s = chat.now_s();
-    let lives: Duration = chat.config.access_lives;
+    let lives: Duration = chat.config.access_ttl;
     let expires_at_s = now_s.saturating_add(lives.as_secs());
     encode(&pb::TokenPair {
         user: access.user.to_string(),

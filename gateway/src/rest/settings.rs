@@ -14,14 +14,14 @@ use proto::im::{
 };
 
 use super::{
-    document::Extra,
     handle::{backend, caller, encode, object, respond},
+    openapi::Extra,
 };
 use crate::{
     error::Error,
     im::{
         Chat,
-        op::{self, output::millis},
+        requests::{self, output::millis},
         wire::pb,
     },
 };
@@ -52,10 +52,10 @@ pub(super) const EXTRAS: &[Extra] = &[
 ];
 
 pub(super) fn router() -> Router<Chat> {
-    Router::new().route("/v1/settings", get(tell).patch(change))
+    Router::new().route("/v1/settings", get(show).patch(change))
 }
 
-async fn tell(State(chat): State<Chat>, request: Request) -> Response {
+async fn show(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
         caller(&chat, &parts.headers, parts.uri.query()).await?;
@@ -76,7 +76,7 @@ async fn change(State(chat): State<Chat>, request: Request) -> Response {
 }
 
 async fn settings(chat: &Chat) -> Result<Settings, Error> {
-    let answer = chat.question(Query { viewer: None, kind: QueryKind::Settings }).await?;
+    let answer = chat.query(Query { viewer: None, kind: QueryKind::Settings }).await?;
     let Answer::Settings(settings) = *answer else { return Err(Error::Internal) };
     Ok(settings)
 }
@@ -97,7 +97,7 @@ fn apply(mut settings: Settings, change: &pb::Settings) -> Result<Settings, Erro
     ];
     for (window, field, asked) in windows {
         if let Some(asked) = asked {
-            *window = op::time::lasting(field, asked)?;
+            *window = requests::time::duration(field, asked)?;
         }
     }
     if let Some(asked) = change.retention_ms {

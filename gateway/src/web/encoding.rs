@@ -48,7 +48,7 @@ pub(super) fn accepted(headers: &HeaderMap) -> Vec<Encoding> {
     let wishes: Vec<(&str, u16)> = lines
         .filter_map(|line| line.to_str().ok())
         .flat_map(|line| line.split(','))
-        .map(wish)
+        .map(parse_entry)
         .collect();
     let weight = |encoding: Encoding| {
         let find = |test: &dyn Fn(&str) -> bool| {
@@ -73,7 +73,7 @@ const LEAST: u16 = 1;
 
 /// One entry, such as `gzip;q=0.8`. A weight that cannot be read refuses the coding, which is
 /// always safe.
-fn wish(entry: &str) -> (&str, u16) {
+fn parse_entry(entry: &str) -> (&str, u16) {
     let mut parts = entry.split(';').map(str::trim);
     let name = parts.next().unwrap_or_default();
     let weight = parts.find_map(|part| part.strip_prefix("q=").or_else(|| part.strip_prefix("Q=")));

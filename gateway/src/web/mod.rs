@@ -20,7 +20,7 @@ use axum::{
     routing::{any, get, post},
 };
 
-use crate::{Shared, error::Error, node::Call};
+use crate::{ApiState, error::Error, node_api::Call};
 
 /// The node must answer a readiness probe within this. Longer hides a stuck node, shorter flaps
 /// under load.
@@ -42,7 +42,7 @@ const PERMISSIONS: &str = "camera=(self), microphone=(self), display-capture=(se
     speaker-selection=(self), screen-wake-lock=(self), autoplay=(self), fullscreen=(self), picture-in-picture=(self)";
 
 /// Routes of the pages, health answers and tokens of `--dev`.
-pub(crate) fn router(shared: Shared) -> Router {
+pub(crate) fn router(shared: ApiState) -> Router {
     let pages = Router::new()
         .route("/", any(index))
         .route("/{*path}", any(asset))
@@ -119,14 +119,14 @@ async fn healthz() -> &'static str {
 }
 
 /// The node takes new sessions.
-async fn readyz(State(shared): State<Shared>) -> Response {
+async fn readyz(State(shared): State<ApiState>) -> Response {
     match ready(&shared).await {
         Ok(()) => "ready".into_response(),
         Err(error) => error.into_response(),
     }
 }
 
-async fn ready(shared: &Shared) -> Result<(), Error> {
+async fn ready(shared: &ApiState) -> Result<(), Error> {
     if shared.draining() {
         return Err(Error::Draining);
     }

@@ -10,11 +10,11 @@ use super::{
 };
 use crate::{
     auth::Claims,
-    node::Answer,
+    node_api::Answer,
     testing::{self, NOW_S, Served},
 };
 
-fn answering() -> impl Fn(&crate::node::Call) -> Result<Answer, crate::node::Refusal> {
+fn answering() -> impl Fn(&crate::node_api::Call) -> Result<Answer, crate::node_api::NodeError> {
     |_| Ok(Answer::Rooms(Vec::new()))
 }
 

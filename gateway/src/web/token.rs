@@ -10,7 +10,7 @@ use proto::room::model::NAME_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Shared,
+    ApiState,
     auth::{Token, VideoGrant},
     error::Error,
 };
@@ -20,7 +20,7 @@ const VALID_SECS: u64 = 6 * 60 * 60;
 
 /// A request for a demo token.
 #[derive(Debug, Deserialize)]
-pub(super) struct Wish {
+pub(super) struct DemoTokenRequest {
     #[serde(default)]
     room: String,
     #[serde(default)]
@@ -34,21 +34,21 @@ pub(super) struct Wish {
 
 /// An issued demo token.
 #[derive(Debug, Serialize)]
-pub(super) struct Ticket {
+pub(super) struct DemoToken {
     token: String,
     url: String,
 }
 
 /// Issues a token to any caller, in `--dev`; otherwise there is no such resource.
 pub(super) async fn issue(
-    State(shared): State<Shared>,
+    State(shared): State<ApiState>,
     headers: HeaderMap,
     body: Bytes,
-) -> Result<Json<Ticket>, Error> {
+) -> Result<Json<DemoToken>, Error> {
     if !shared.config.dev {
         return Err(Error::NotFound);
     }
-    let wish: Wish = serde_json::from_slice(&body)
+    let wish: DemoTokenRequest = serde_json::from_slice(&body)
         .map_err(|_| Error::Malformed("JSON with room, identity and name is expected"))?;
     let expires_at = shared.clock.now().as_secs().saturating_add(VALID_SECS);
     let token = if wish.console { operator(expires_at) } else { participant(wish, expires_at)? };
@@ -56,7 +56,7 @@ pub(super) async fn issue(
         tracing::error!(%error, "a token for the page cannot be signed");
         Error::Internal
     })?;
-    Ok(Json(Ticket { token, url: socket_url(&headers) }))
+    Ok(Json(DemoToken { token, url: socket_url(&headers) }))
 }
 
 /// What the console needs: every room, egress, chat, and the nodes.
@@ -72,8 +72,8 @@ fn operator(expires_at: u64) -> Token {
     Token { exp: Some(expires_at), video: Some(video), other: claims.into(), ..Token::default() }
 }
 
-fn participant(wish: Wish, expires_at: u64) -> Result<Token, Error> {
-    let Wish { room, identity, name, console: _ } = wish;
+fn participant(wish: DemoTokenRequest, expires_at: u64) -> Result<Token, Error> {
+    let DemoTokenRequest { room, identity, name, console: _ } = wish;
     if room.is_empty() {
         return Err(Error::RoomMissing);
     }

@@ -23,7 +23,7 @@ use tokio::time::Instant;
 use super::{AGE_MAX, Inner, WebhookKind, queue::Item};
 use crate::{
     auth::Token,
-    livekit::{convert, egress, ingress, twirp::known},
+    livekit::{convert, egress, ingress, twirp::unknown_enums},
 };
 
 /// First retry delay; each further one doubles.
@@ -63,20 +63,20 @@ pub(super) fn event(
         event: kind.event().to_owned(),
         id: format!("EV_{:016x}", rand::random::<u64>()),
         room: Some(convert::room(room)),
-        participant: participant.map(|p| known::participant(convert::participant_info(p))),
-        track: track.map(|t| known::track(convert::track_info(t))),
+        participant: participant.map(|p| unknown_enums::participant(convert::participant_info(p))),
+        track: track.map(|t| unknown_enums::track(convert::track_info(t))),
         ..pb::WebhookEvent::default()
     }
 }
 
 /// Builds the event for a participant that left, with the reason.
 pub(super) fn left_event(room: &Room, gone: &Participant, reason: LeaveReason) -> pb::WebhookEvent {
-    let participant = Some(known::participant(convert::left_info(gone, reason)));
+    let participant = Some(unknown_enums::participant(convert::left_info(gone, reason)));
     pb::WebhookEvent { participant, ..event(WebhookKind::ParticipantLeft, room, None, None) }
 }
 
 /// Describes what happened to an egress, likewise.
-pub(super) fn mix_event(kind: WebhookKind, mix: &Egress) -> pb::WebhookEvent {
+pub(super) fn egress_event(kind: WebhookKind, mix: &Egress) -> pb::WebhookEvent {
     pb::WebhookEvent {
         event: kind.event().to_owned(),
         id: format!("EV_{:016x}", rand::random::<u64>()),

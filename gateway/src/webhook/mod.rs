@@ -6,7 +6,7 @@
 
 mod deliver;
 mod queue;
-mod recorded;
+mod recording;
 #[cfg(test)]
 mod tests;
 
@@ -32,7 +32,7 @@ use tokio::{
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use self::queue::{Item, Push, Queues};
-pub use self::recorded::Recorded;
+pub use self::recording::RecordingInfo;
 use crate::{auth::Keys, clock::Clock, config::Webhook};
 
 /// Most events that wait for one address and one room.
@@ -236,8 +236,8 @@ impl Webhooks {
     }
 
     /// Queues an egress event for every URL. Never blocks.
-    pub fn notify_mix(&self, kind: WebhookKind, mix: &Egress) {
-        self.send(&mix.room, || deliver::mix_event(kind, mix));
+    pub fn notify_egress(&self, kind: WebhookKind, mix: &Egress) {
+        self.send(&mix.room, || deliver::egress_event(kind, mix));
     }
 
     /// Queues an ingress event for every URL. Never blocks.
@@ -246,7 +246,7 @@ impl Webhooks {
     }
 
     /// Queues a recording event for every URL. Never blocks.
-    pub fn notify_recording(&self, kind: WebhookKind, recorded: &Recorded) {
+    pub fn notify_recording(&self, kind: WebhookKind, recorded: &RecordingInfo) {
         self.send_with(&recorded.queue(), || (recorded.event(kind), recorded.json()));
     }
 
@@ -281,7 +281,7 @@ impl Webhooks {
         receiver
     }
 
-    fn enqueue(&self, url: usize, room: &RoomName, event: Arc<queue::Told>) {
+    fn enqueue(&self, url: usize, room: &RoomName, event: Arc<queue::WebhookPayload>) {
         let inner = &self.inner;
         match inner.queues.push(url, room, Item::new(event)) {
             Push::Full => {

@@ -12,12 +12,12 @@ use tokio::time::Instant;
 use super::{QUEUE_MAX, QUEUED_TOTAL_MAX};
 
 /// An event and our extension field `recording`.
-pub(super) type Told = (pb::WebhookEvent, Option<serde_json::Value>);
+pub(super) type WebhookPayload = (pb::WebhookEvent, Option<serde_json::Value>);
 
 /// An event that waits.
 pub(super) struct Item {
     /// What to send; `num_dropped` is filled in when it is sent.
-    pub(super) event: Arc<Told>,
+    pub(super) event: Arc<WebhookPayload>,
     /// Since when it waits.
     pub(super) since: Instant,
     /// How many events were dropped right before it.
@@ -25,7 +25,7 @@ pub(super) struct Item {
 }
 
 impl Item {
-    pub(super) fn new(event: Arc<Told>) -> Self {
+    pub(super) fn new(event: Arc<WebhookPayload>) -> Self {
         Self { event, since: Instant::now(), dropped_before: 0 }
     }
 }

@@ -24,19 +24,19 @@ use tokio::{
 };
 
 use super::{
-    Door, Doors, SDP, Trickled, created,
-    negotiation::judge,
+    MediaDirection, SDP, TrickleRequest, WhipState, created,
+    negotiation::restart_credentials,
     offer::{OFFER_BYTES_MAX, ice_of, is_refused, parse_offer, restarted},
     refusal::NOTHING_RETRY_AFTER,
     sdpfrag::write_fragment,
-    session::Patched,
+    session::PatchOutcome,
 };
 use crate::{
-    Shared,
+    ApiState,
+    egress::StreamClient,
     error::Error,
     livekit::join,
-    mixes::Watcher,
-    node::{Refusal, ViewerMessage},
+    node_api::{NodeError, ViewerMessage},
 };
 
 /// Codecs of live streams, independent of those configured for rooms.
@@ -71,24 +71,29 @@ impl Ice {
 
 /// Begins to watch.
 pub(super) async fn watch(
-    State(doors): State<Doors>,
+    State(doors): State<WhipState>,
     Path(stream): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
-    doors.enter(Door::Whep, stream, request).await.map_err(super::to_viewer)
+    doors.enter(MediaDirection::Whep, stream, request).await.map_err(super::to_viewer)
 }
 
 /// Begins to send.
 pub(super) async fn publish(
-    State(doors): State<Doors>,
+    State(doors): State<WhipState>,
     Path(stream): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
-    doors.enter(Door::Whip, stream, request).await
+    doors.enter(MediaDirection::Whip, stream, request).await
 }
 
-impl Doors {
-    async fn enter(&self, door: Door, stream: String, request: Request) -> Result<Response, Error> {
+impl WhipState {
+    async fn enter(
+        &self,
+        door: MediaDirection,
+        stream: String,
+        request: Request,
+    ) -> Result<Response, Error> {
         let shared = &self.shared;
         if shared.draining() {
             return Err(Error::Draining);
@@ -98,15 +103,15 @@ impl Doors {
         let stream = StreamName::from(stream);
         let refusal = |code: ErrorCode| {
             let message = code.text().to_owned();
-            Error::Refused(Refusal { code, message, retry: Retry::Never })
+            Error::Refused(NodeError { code, message, retry: Retry::Never })
         };
         let origin = shared.config.live.origin.as_ref();
         let origin = origin.ok_or_else(|| refusal(ErrorCode::StreamNotFound))?;
         let text = |value: Option<&str>| value.unwrap_or_default().to_owned();
         let referer = request.headers().get(header::REFERER).map(|value| value.to_str().ok());
         let (query, referer) = (text(request.uri().query()), referer.map(text));
-        let who = Watcher { query: &query, referer: referer.as_deref(), address };
-        if door == Door::Whep && !origin.admits(&stream, &who) {
+        let who = StreamClient { query: &query, referer: referer.as_deref(), address };
+        if door == MediaDirection::Whep && !origin.admits(&stream, &who) {
             return Err(refusal(ErrorCode::StreamDenied));
         }
         super::media_type(request.headers(), SDP)?;
@@ -117,8 +122,8 @@ impl Doors {
         // It was read as text a moment ago.
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
         let messages = match door {
-            Door::Whep => origin.watch(&stream).map_err(not_yet)?,
-            Door::Whip => origin.publish(&stream, &who)?,
+            MediaDirection::Whep => origin.watch(&stream).map_err(not_yet)?,
+            MediaDirection::Whip => origin.publish(&stream, &who)?,
         };
         let answer = ask(shared, &messages, offer.clone()).await?;
         if is_refused(&answer) {
@@ -127,16 +132,16 @@ impl Doors {
         }
         let ice = Ice { offer, ufrag: parsed.ufrag, generation: 1 };
         let etag = ice.etag();
-        let id = self.viewers.seat(messages, ice);
+        let id = self.viewers.register(messages, ice);
         created(&shared.config, &format!("{resource}/{id}"), &etag, answer)
     }
 }
 
 /// A missing stream may start soon, and players honour `Retry-After`.
-fn not_yet(refusal: Refusal) -> Refusal {
+fn not_yet(refusal: NodeError) -> NodeError {
     match refusal.code {
         ErrorCode::StreamNotFound => {
-            Refusal { retry: Retry::After(NOTHING_RETRY_AFTER), ..refusal }
+            NodeError { retry: Retry::After(NOTHING_RETRY_AFTER), ..refusal }
         }
         _ => refusal,
     }
@@ -144,30 +149,30 @@ fn not_yet(refusal: Refusal) -> Refusal {
 
 /// Takes candidates, or restarts ICE.
 pub(super) async fn patch(
-    State(doors): State<Doors>,
+    State(doors): State<WhipState>,
     Path((_, id)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Error> {
     let viewer = doors.viewers.lock().get(&id).cloned().ok_or(Error::NotFound)?;
-    let Trickled { fragment, if_match } = Trickled::read(request).await?;
+    let TrickleRequest { fragment, if_match } = TrickleRequest::read(request).await?;
     let mut ice = viewer.ice.lock().await;
     let etag = ice.etag();
     let now = (ice.ufrag.as_deref(), etag.as_str());
-    let Some((ufrag, pwd)) = judge(&fragment, if_match.as_deref(), now)? else {
+    let Some((ufrag, pwd)) = restart_credentials(&fragment, if_match.as_deref(), now)? else {
         viewer.trickle(fragment.candidates).await?;
-        return Patched::Trickled.respond();
+        return PatchOutcome::Trickled.respond();
     };
     let offer = restarted(&ice.offer, &ufrag, &pwd);
     let answer = ask(&doors.shared, &viewer.messages, offer.clone()).await?;
     *ice = Ice { offer, ufrag: Some(ufrag), generation: ice.generation + 1 };
     viewer.trickle(fragment.candidates).await?;
     let fragment = write_fragment(&ice_of(&answer));
-    Patched::Restarted { fragment, etag: ice.etag() }.respond()
+    PatchOutcome::Restarted { fragment, etag: ice.etag() }.respond()
 }
 
 /// Whether a session is there.
 pub(super) async fn find(
-    State(doors): State<Doors>,
+    State(doors): State<WhipState>,
     Path((_, id)): Path<(String, String)>,
 ) -> Result<StatusCode, Error> {
     let is_there = doors.viewers.lock().contains_key(&id);
@@ -176,7 +181,7 @@ pub(super) async fn find(
 
 /// Ends watching or sending.
 pub(super) async fn end(
-    State(doors): State<Doors>,
+    State(doors): State<WhipState>,
     Path((_, id)): Path<(String, String)>,
 ) -> Result<Response, Error> {
     doors.viewers.lock().remove(&id).ok_or(Error::NotFound)?;
@@ -185,7 +190,7 @@ pub(super) async fn end(
 
 /// Has an offer answered.
 async fn ask(
-    shared: &Shared,
+    shared: &ApiState,
     messages: &mpsc::Sender<ViewerMessage>,
     sdp: String,
 ) -> Result<String, Error> {
@@ -208,7 +213,7 @@ impl Viewer {
 
 impl Viewers {
     /// Gives a viewer a resource under a new secret name, until either side ends it.
-    fn seat(self: &Arc<Self>, messages: mpsc::Sender<ViewerMessage>, ice: Ice) -> String {
+    fn register(self: &Arc<Self>, messages: mpsc::Sender<ViewerMessage>, ice: Ice) -> String {
         // 128 bits of the thread's cryptographic generator: unguessable.
         let id = format!("{:032x}", rand::random::<u128>());
         let (seat, left) = oneshot::channel();

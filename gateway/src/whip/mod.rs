@@ -10,17 +10,17 @@
 //! tracks and errors; `sessions` is the registry; `live` serves publishers and viewers of live
 //! streams; this file is HTTP.
 
-mod announce;
-mod choose;
 mod live;
 mod negotiation;
 pub mod offer;
+mod offered_tracks;
 mod refusal;
 pub mod sdpfrag;
 mod session;
-mod table;
+mod sessions;
 #[cfg(test)]
 mod tests;
+mod track_selection;
 
 use std::sync::Arc;
 
@@ -45,18 +45,18 @@ use tokio::{sync::oneshot, time::Instant};
 use self::{
     offer::{Direction, OFFER_BYTES_MAX, Offer, SdpError, parse_offer},
     sdpfrag::{FRAGMENT_BYTES_MAX, Fragment, parse_fragment},
-    session::{Command, Opened, Patch, Patched, Session, Wish},
-    table::{Handle, Table},
+    session::{Command, CreatedResource, Patch, PatchOutcome, SessionRequest, WhipResource},
+    sessions::{Handle, SessionTable},
 };
 use crate::{
-    Shared,
+    ApiState,
     auth::Claims,
     body,
     config::{Config, IceServer},
     error::Error,
     livekit::join,
-    node::Refusal,
-    shared::token_of,
+    node_api::NodeError,
+    state::token_of,
 };
 
 /// The media type of offers and answers.
@@ -70,7 +70,7 @@ const ACCEPT_PATCH: HeaderName = HeaderName::from_static("accept-patch");
 
 /// The direction of media.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Door {
+enum MediaDirection {
     /// Into the room.
     Whip,
     /// Out of the room.
@@ -78,16 +78,16 @@ enum Door {
 }
 
 #[derive(Clone)]
-struct Doors {
-    shared: Shared,
-    table: Arc<Table>,
+struct WhipState {
+    shared: ApiState,
+    table: Arc<SessionTable>,
     viewers: Arc<live::Viewers>,
 }
 
 /// Routes of WHIP and WHEP.
-pub(crate) fn router(shared: Shared) -> Router {
-    let doors = Doors { shared, table: Arc::default(), viewers: Arc::default() };
-    let resource = || -> MethodRouter<Doors> { patch(patch_session).delete(end_session) };
+pub(crate) fn router(shared: ApiState) -> Router {
+    let doors = WhipState { shared, table: Arc::default(), viewers: Arc::default() };
+    let resource = || -> MethodRouter<WhipState> { patch(patch_session).delete(end_session) };
     Router::new()
         .route("/whip/{room}", post(publish).get(endpoint).layer(map_response(accept_offers)))
         .route("/whip/{room}/{session}", resource().get(find_session))
@@ -128,37 +128,37 @@ async fn endpoint() -> Response {
 
 /// Nothing is fetched from a session either, but that it is there.
 async fn find_session(
-    State(doors): State<Doors>,
+    State(doors): State<WhipState>,
     Path((_, id)): Path<(String, String)>,
 ) -> Result<StatusCode, Error> {
     doors.table.find(&id).map(|_| StatusCode::NO_CONTENT).ok_or(Error::NotFound)
 }
 
 async fn publish(
-    State(doors): State<Doors>,
+    State(doors): State<WhipState>,
     Path(room): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
-    let wish = doors.admit(Door::Whip, room, None, request).await?;
+    let wish = doors.admit(MediaDirection::Whip, room, None, request).await?;
     doors.open(wish).await
 }
 
 /// What a viewer may ask for besides its offer.
 #[derive(Debug, Default, Deserialize)]
-struct View {
+struct WhepQuery {
     /// The publisher to watch; absent: any.
     participant: Option<String>,
 }
 
 async fn watch(
-    State(doors): State<Doors>,
+    State(doors): State<WhipState>,
     Path(room): Path<String>,
-    Query(view): Query<View>,
+    Query(view): Query<WhepQuery>,
     request: Request,
 ) -> Result<Response, Error> {
     let whose = view.participant.filter(|name| !name.is_empty());
     let whose = whose.map(|name| Identity::from(name.as_str()));
-    let wish = doors.admit(Door::Whep, room, whose, request).await.map_err(to_viewer)?;
+    let wish = doors.admit(MediaDirection::Whep, room, whose, request).await.map_err(to_viewer)?;
     doors.open(wish).await.map_err(to_viewer)
 }
 
@@ -172,9 +172,12 @@ fn to_viewer(error: Error) -> Error {
     }
 }
 
-async fn patch_session(State(doors): State<Doors>, request: Request) -> Result<Response, Error> {
+async fn patch_session(
+    State(doors): State<WhipState>,
+    request: Request,
+) -> Result<Response, Error> {
     let handle = doors.find(request.headers(), request.uri()).await?;
-    let Trickled { fragment, if_match } = Trickled::read(request).await?;
+    let TrickleRequest { fragment, if_match } = TrickleRequest::read(request).await?;
     let (reply, patched) = oneshot::channel();
     let patch = Box::new(Patch { fragment, if_match, reply });
     let sent = handle.commands.send(Command::Patch(patch)).await;
@@ -182,7 +185,7 @@ async fn patch_session(State(doors): State<Doors>, request: Request) -> Result<R
     patched.await.map_err(|_| Error::NotFound)??.respond()
 }
 
-async fn end_session(State(doors): State<Doors>, request: Request) -> Result<Response, Error> {
+async fn end_session(State(doors): State<WhipState>, request: Request) -> Result<Response, Error> {
     let handle = doors.find(request.headers(), request.uri()).await?;
     let (reply, ended) = oneshot::channel();
     let sent = handle.commands.send(Command::End { reply }).await;
@@ -192,15 +195,15 @@ async fn end_session(State(doors): State<Doors>, request: Request) -> Result<Res
     Ok(StatusCode::OK.into_response())
 }
 
-impl Doors {
+impl WhipState {
     /// Checks everything that can be checked before the node is asked.
     async fn admit(
         &self,
-        door: Door,
+        door: MediaDirection,
         room: String,
         whose: Option<Identity>,
         request: Request,
-    ) -> Result<Wish, Error> {
+    ) -> Result<SessionRequest, Error> {
         if self.shared.draining() {
             return Err(Error::Draining);
         }
@@ -218,8 +221,8 @@ impl Doors {
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
         let mut grant = claims.grant.clone();
         match door {
-            Door::Whip => grant.kind = ParticipantKind::Ingress,
-            Door::Whep => {
+            MediaDirection::Whip => grant.kind = ParticipantKind::Ingress,
+            MediaDirection::Whep => {
                 grant.permission.hidden = true;
                 grant.permission.can_publish = false;
                 grant.permission.can_publish_data = false;
@@ -228,20 +231,31 @@ impl Doors {
         let create = claims.room_settings(&self.shared.config.room_defaults);
         // The key of an ingress is no token: it is revoked with its ingress.
         let token = (!claims.key.is_empty()).then(|| claims.dates());
-        Ok(Wish { door, resource, room, identity, whose, grant, token, create, offer, parsed })
+        Ok(SessionRequest {
+            door,
+            resource,
+            room,
+            identity,
+            whose,
+            grant,
+            token,
+            create,
+            offer,
+            parsed,
+        })
     }
 
     /// Opens a session and answers with its resource.
-    async fn open(&self, wish: Wish) -> Result<Response, Error> {
+    async fn open(&self, wish: SessionRequest) -> Result<Response, Error> {
         let resource = wish.resource.clone();
         let since = self.shared.clock.now();
         let owner = (wish.room.clone(), wish.identity.clone());
-        let (seat, commands) = self.table.seat(owner, since)?;
+        let (seat, commands) = self.table.register(owner, since)?;
         let (reply, opened) = oneshot::channel();
         let id = seat.id().to_owned();
         // A task of its own: a client that hangs up half-way must not leave a participant behind.
-        tokio::spawn(Session::run(self.shared.clone(), wish, seat, commands, reply));
-        let Opened { answer, etag } = opened.await.map_err(|_| Error::Internal)??;
+        tokio::spawn(WhipResource::run(self.shared.clone(), wish, seat, commands, reply));
+        let CreatedResource { answer, etag } = opened.await.map_err(|_| Error::Internal)??;
         created(&self.shared.config, &format!("{resource}/{id}"), &etag, answer)
     }
 
@@ -273,12 +287,12 @@ impl Doors {
 }
 
 /// What was patched into a session.
-struct Trickled {
+struct TrickleRequest {
     fragment: Fragment,
     if_match: Option<String>,
 }
 
-impl Trickled {
+impl TrickleRequest {
     async fn read(request: Request) -> Result<Self, Error> {
         media_type(request.headers(), SDP_FRAGMENT)?;
         let if_match = request.headers().get(header::IF_MATCH);
@@ -288,7 +302,7 @@ impl Trickled {
     }
 }
 
-impl Patched {
+impl PatchOutcome {
     fn respond(self) -> Result<Response, Error> {
         match self {
             Self::Trickled => Ok(StatusCode::NO_CONTENT.into_response()),
@@ -331,7 +345,11 @@ fn links(server: &IceServer) -> impl Iterator<Item = String> {
 }
 
 /// The room and identity a token is good for at an endpoint.
-fn entitled(claims: &Claims, door: Door, room: &str) -> Result<(RoomName, Identity), Error> {
+fn entitled(
+    claims: &Claims,
+    door: MediaDirection,
+    room: &str,
+) -> Result<(RoomName, Identity), Error> {
     if room.len() > NAME_BYTES_MAX {
         return Err(Error::NameTooLong { what: "the room's name", limit: NAME_BYTES_MAX });
     }
@@ -344,13 +362,13 @@ fn entitled(claims: &Claims, door: Door, room: &str) -> Result<(RoomName, Identi
         return Err(Error::WrongRoom);
     }
     match door {
-        Door::Whip if !grant.permission.can_publish => {
+        MediaDirection::Whip if !grant.permission.can_publish => {
             return Err(Error::GrantMissing("canPublish"));
         }
-        Door::Whep if !grant.permission.can_subscribe => {
+        MediaDirection::Whep if !grant.permission.can_subscribe => {
             return Err(Error::GrantMissing("canSubscribe"));
         }
-        Door::Whip | Door::Whep => {}
+        MediaDirection::Whip | MediaDirection::Whep => {}
     }
     let identity = claims.identity.clone().ok_or(Error::IdentityMissing)?;
     if identity.as_str().len() > NAME_BYTES_MAX {
@@ -361,12 +379,12 @@ fn entitled(claims: &Claims, door: Door, room: &str) -> Result<(RoomName, Identi
 
 /// An offer with those of its sections alone that the endpoint can use; refused when there are
 /// none.
-fn usable(door: Door, mut offer: Offer, codecs: &[Codec]) -> Result<Offer, Error> {
+fn usable(door: MediaDirection, mut offer: Offer, codecs: &[Codec]) -> Result<Offer, Error> {
     let (fits, message): (fn(Direction) -> bool, _) = match door {
-        Door::Whip => {
+        MediaDirection::Whip => {
             (Direction::sends, "the offer sends nothing: WHIP needs sendonly audio or video")
         }
-        Door::Whep => {
+        MediaDirection::Whep => {
             (Direction::receives, "the offer receives nothing: WHEP needs recvonly audio or video")
         }
     };
@@ -386,7 +404,7 @@ fn usable(door: Door, mut offer: Offer, codecs: &[Codec]) -> Result<Offer, Error
 }
 
 fn unacceptable(message: String) -> Error {
-    Refusal { code: ErrorCode::SdpUnacceptable, message, retry: Retry::Never }.into()
+    NodeError { code: ErrorCode::SdpUnacceptable, message, retry: Retry::Never }.into()
 }
 
 fn media_type(headers: &HeaderMap, wanted: &'static str) -> Result<(), Error> {
@@ -402,7 +420,7 @@ async fn read(request: Request, limit: usize) -> Result<Vec<u8>, Error> {
 
 fn malformed(error: SdpError) -> Error {
     let code = ErrorCode::SdpMalformed;
-    Error::Refused(Refusal { code, message: error.to_string(), retry: Retry::Never })
+    Error::Refused(NodeError { code, message: error.to_string(), retry: Retry::Never })
 }
 
 fn value(text: &str) -> Result<HeaderValue, Error> {

@@ -16,7 +16,7 @@ const WAITS_MAX: u32 = 10;
 
 /// Checks a fragment against the current ICE session's ufrag and ETag. Returns the new ufrag and
 /// password for an ICE restart, or `None` if it only trickles candidates.
-pub(super) fn judge(
+pub(super) fn restart_credentials(
     fragment: &Fragment,
     if_match: Option<&str>,
     (ufrag, etag): (Option<&str>, &str),

@@ -9,7 +9,7 @@ use proto::{
 
 use crate::{
     error::Error,
-    node::{Leave, Refusal},
+    node_api::{Leave, NodeError},
 };
 
 /// A viewer of a room without tracks may ask again after this long.
@@ -19,21 +19,21 @@ pub(super) const NOTHING_RETRY_AFTER: Duration = Duration::from_secs(2);
 pub(super) fn nothing_published() -> Error {
     let code = ErrorCode::NothingPublished;
     let message = "no published track matches this offer".to_owned();
-    Error::Refused(Refusal { code, message, retry: Retry::After(NOTHING_RETRY_AFTER) })
+    Error::Refused(NodeError { code, message, retry: Retry::After(NOTHING_RETRY_AFTER) })
 }
 
 /// What is published cannot be received by any codec of the viewer's offer.
 pub(super) fn nothing_fits() -> Error {
     let code = ErrorCode::SdpUnacceptable;
     let message = "the published tracks use none of the codecs of this offer".to_owned();
-    Error::Refused(Refusal { code, message, retry: Retry::Never })
+    Error::Refused(NodeError { code, message, retry: Retry::Never })
 }
 
 /// None of the sections that a client sends on was taken.
 pub(super) fn nothing_taken() -> Error {
     let code = ErrorCode::SdpUnacceptable;
     let message = "no codec of the offer can be used with its parameters".to_owned();
-    Error::Refused(Refusal { code, message, retry: Retry::Never })
+    Error::Refused(NodeError { code, message, retry: Retry::Never })
 }
 
 /// A fragment is meant for an ICE session that is over.
@@ -41,7 +41,7 @@ pub(super) fn precondition_failed() -> Error {
     let code = ErrorCode::PreconditionFailed;
     let message =
         "the entity tag or user name fragment is not of the current ICE session".to_owned();
-    Error::Refused(Refusal { code, message, retry: Retry::Never })
+    Error::Refused(NodeError { code, message, retry: Retry::Never })
 }
 
 /// Why a session ended before it was up.
@@ -60,5 +60,5 @@ pub(super) fn left(leave: &Leave) -> Error {
             (ErrorCode::StaleSession, "the session ended before it was established")
         }
     };
-    Error::Refused(Refusal { code, message: message.to_owned(), retry: Retry::Never })
+    Error::Refused(NodeError { code, message: message.to_owned(), retry: Retry::Never })
 }

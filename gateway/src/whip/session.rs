@@ -14,27 +14,27 @@ use tokio::{
 };
 
 use super::{
-    Door,
-    announce::{Sources, publication, sending},
-    choose::{Slots, Viewer, something_to_watch},
-    negotiation::{Negotiation, judge},
+    MediaDirection,
+    negotiation::{Negotiation, restart_credentials},
     offer::{Offer, ice_of, restarted},
+    offered_tracks::{Sources, publication, sending},
     refusal::{left, nothing_published, nothing_taken},
     sdpfrag::{Fragment, write_fragment},
-    table::Seat,
+    sessions::SessionGuard,
+    track_selection::{Slots, Viewer, something_to_watch},
 };
 use crate::{
-    Shared,
+    ApiState,
     error::Error,
-    node::{Call, Join, Joined, Message, Pc, PublishIntent, Request, SessionEvent},
+    node_api::{Call, Join, Joined, Message, Pc, PublishIntent, Request, SessionEvent},
 };
 
 /// Most tracks a viewer is remembered to have been refused.
 const REFUSED_MAX: usize = 256;
 
 /// A validated WHIP or WHEP request.
-pub(super) struct Wish {
-    pub(super) door: Door,
+pub(super) struct SessionRequest {
+    pub(super) door: MediaDirection,
     pub(super) resource: String,
     pub(super) room: RoomName,
     pub(super) identity: Identity,
@@ -48,7 +48,7 @@ pub(super) struct Wish {
 
 /// A session that is up.
 #[derive(Debug)]
-pub(super) struct Opened {
+pub(super) struct CreatedResource {
     pub(super) answer: String,
     pub(super) etag: String,
 }
@@ -65,19 +65,19 @@ pub(super) enum Command {
 pub(super) struct Patch {
     pub(super) fragment: Fragment,
     pub(super) if_match: Option<String>,
-    pub(super) reply: oneshot::Sender<Result<Patched, Error>>,
+    pub(super) reply: oneshot::Sender<Result<PatchOutcome, Error>>,
 }
 
 /// What a fragment did.
 #[derive(Debug)]
-pub(super) enum Patched {
+pub(super) enum PatchOutcome {
     Trickled,
     Restarted { fragment: String, etag: String },
 }
 
 /// A joined participant.
-pub(super) struct Session {
-    shared: Shared,
+pub(super) struct WhipResource {
+    shared: ApiState,
     room: RoomName,
     sid: ParticipantSid,
     events: mpsc::Receiver<SessionEvent>,
@@ -96,14 +96,14 @@ pub(super) struct Session {
     over: bool,
 }
 
-impl Session {
+impl WhipResource {
     /// Runs a session from its first offer to its end. Reports through `reply` whether it came up.
     pub(super) async fn run(
-        shared: Shared,
-        wish: Wish,
-        seat: Seat,
+        shared: ApiState,
+        wish: SessionRequest,
+        seat: SessionGuard,
         mut commands: mpsc::Receiver<Command>,
-        reply: oneshot::Sender<Result<Opened, Error>>,
+        reply: oneshot::Sender<Result<CreatedResource, Error>>,
     ) {
         let mut session = match Self::join(shared, &wish).await {
             Ok(session) => session,
@@ -123,9 +123,9 @@ impl Session {
         session.leave().await;
     }
 
-    async fn join(shared: Shared, wish: &Wish) -> Result<Self, Error> {
+    async fn join(shared: ApiState, wish: &SessionRequest) -> Result<Self, Error> {
         let slots = Slots::of(&wish.parsed);
-        let viewer = (wish.door == Door::Whep).then(|| Viewer {
+        let viewer = (wish.door == MediaDirection::Whep).then(|| Viewer {
             identity: wish.identity.clone(),
             whose: wish.whose.clone(),
             slots,
@@ -156,8 +156,8 @@ impl Session {
             offer: wish.offer.clone(),
             ufrag: wish.parsed.ufrag.clone(),
             sending: match wish.door {
-                Door::Whip => sending(&wish.parsed),
-                Door::Whep => Vec::new(),
+                MediaDirection::Whip => sending(&wish.parsed),
+                MediaDirection::Whep => Vec::new(),
             },
             request: 0,
             generation: 1,
@@ -180,29 +180,29 @@ impl Session {
         })
     }
 
-    async fn establish(&mut self, wish: &Wish) -> Result<Opened, Error> {
+    async fn establish(&mut self, wish: &SessionRequest) -> Result<CreatedResource, Error> {
         match wish.door {
-            Door::Whip => self.announce(&wish.parsed).await?,
-            Door::Whep => {
+            MediaDirection::Whip => self.announce(&wish.parsed).await?,
+            MediaDirection::Whep => {
                 if !self.follow().await? {
                     return Err(nothing_published());
                 }
             }
         }
         let answer = self.negotiate().await?;
-        self.take_back().await?;
-        Ok(Opened { answer, etag: self.etag() })
+        self.unpublish_rejected().await?;
+        Ok(CreatedResource { answer, etag: self.etag() })
     }
 
     /// Ends the tracks of sections that were refused, such as for a profile of a codec: nothing
     /// will come of them.
-    async fn take_back(&mut self) -> Result<(), Error> {
+    async fn unpublish_rejected(&mut self) -> Result<(), Error> {
         let sending = self.negotiation.sending.iter();
         let refused = sending.filter(|(mid, ..)| self.refused.contains(mid));
         let refused: Vec<String> = refused.map(|(_, cid, _)| cid.clone()).collect();
         for cid in &refused {
             if let Some(track) = self.published.remove(cid) {
-                self.tell(Message::Unpublish { track }).await?;
+                self.send_to_node(Message::Unpublish { track }).await?;
             }
         }
         let is_left = self.viewer.is_some() || !self.published.is_empty();
@@ -219,7 +219,7 @@ impl Session {
             self.unaccepted.insert(cid.clone());
             let publication = publication(section, sources.next(section.kind));
             let intent = PublishIntent { cid, publication, backup_of: None };
-            self.tell(Message::Publish(Box::new(intent))).await?;
+            self.send_to_node(Message::Publish(Box::new(intent))).await?;
         }
         Ok(())
     }
@@ -235,7 +235,7 @@ impl Session {
             sending: self.negotiation.sending.clone(),
             codecs: Vec::new(),
         };
-        self.tell(message).await?;
+        self.send_to_node(message).await?;
         let until = Instant::now() + self.shared.config.limits.answer_after_max;
         let mut answered = None;
         loop {
@@ -276,13 +276,13 @@ impl Session {
             let again_at = self.negotiation.again_at;
             tokio::select! {
                 () = sleep_until(again_at.unwrap_or_else(Instant::now)), if again_at.is_some() => {
-                    self.keep_up().await;
+                    self.reconcile().await;
                 }
                 event = self.events.recv() => match event {
                     None => self.over = true,
                     Some(event) => {
                         self.on_event(event);
-                        self.keep_up().await;
+                        self.reconcile().await;
                     }
                 },
                 command = commands.recv() => match command {
@@ -359,7 +359,7 @@ impl Session {
             | SessionEvent::Quality(_)
             | SessionEvent::StreamState(_)
             | SessionEvent::FirstSubscriber { .. }
-            | SessionEvent::Wanted { .. }
+            | SessionEvent::SubscribedQuality { .. }
             | SessionEvent::Access { .. }
             | SessionEvent::Updated { .. }
             | SessionEvent::DataFromClient { .. } => {}
@@ -367,7 +367,7 @@ impl Session {
     }
 
     /// After events: watches what should be watched now, and offers again where the node wants it.
-    async fn keep_up(&mut self) {
+    async fn reconcile(&mut self) {
         if self.over {
             return;
         }
@@ -418,12 +418,12 @@ impl Session {
         &mut self,
         fragment: Fragment,
         if_match: Option<&str>,
-    ) -> Result<Patched, Error> {
+    ) -> Result<PatchOutcome, Error> {
         let etag = self.etag();
         let now = (self.negotiation.ufrag.as_deref(), etag.as_str());
-        match judge(&fragment, if_match, now)? {
+        match restart_credentials(&fragment, if_match, now)? {
             Some((ufrag, pwd)) => self.restart(&ufrag, &pwd, fragment.candidates).await,
-            None => self.trickle(fragment.candidates).await.map(|()| Patched::Trickled),
+            None => self.trickle(fragment.candidates).await.map(|()| PatchOutcome::Trickled),
         }
     }
 
@@ -432,7 +432,7 @@ impl Session {
         ufrag: &str,
         pwd: &str,
         candidates: Vec<String>,
-    ) -> Result<Patched, Error> {
+    ) -> Result<PatchOutcome, Error> {
         let offer = restarted(&self.negotiation.offer, ufrag, pwd);
         let before = std::mem::replace(&mut self.negotiation.offer, offer);
         let answer = match self.negotiate().await {
@@ -445,12 +445,15 @@ impl Session {
         self.negotiation.ufrag = Some(ufrag.to_owned());
         self.negotiation.generation += 1;
         self.trickle(candidates).await?;
-        Ok(Patched::Restarted { fragment: write_fragment(&ice_of(&answer)), etag: self.etag() })
+        Ok(PatchOutcome::Restarted {
+            fragment: write_fragment(&ice_of(&answer)),
+            etag: self.etag(),
+        })
     }
 
     async fn trickle(&self, candidates: Vec<String>) -> Result<(), Error> {
         for candidate in candidates {
-            self.tell(Message::Candidate { pc: Pc::Publisher, candidate }).await?;
+            self.send_to_node(Message::Candidate { pc: Pc::Publisher, candidate }).await?;
         }
         Ok(())
     }
@@ -460,12 +463,12 @@ impl Session {
             return;
         }
         let reason = LeaveReason::ClientInitiated;
-        if let Err(error) = self.tell(Message::Leave { reason }).await {
+        if let Err(error) = self.send_to_node(Message::Leave { reason }).await {
             tracing::debug!(participant = %self.sid, %error, "could not send the leave message to the node");
         }
     }
 
-    async fn tell(&self, message: Message) -> Result<(), Error> {
+    async fn send_to_node(&self, message: Message) -> Result<(), Error> {
         let request = Request::Session { session: self.sid.clone(), message };
         let patience = self.shared.config.limits.answer_after_max;
         let sent = self.shared.requests.send_timeout(request, patience).await;

@@ -5,8 +5,8 @@ use std::{io::Write as _, time::Duration};
 use gateway::{
     Config,
     auth::{Keys, Token, VideoGrant},
-    limit::{Limits, Pace},
-    node::{Refusal, Request},
+    node_api::{NodeError, Request},
+    rate_limit::{Limits, Rate},
 };
 use proto::error::{ErrorCode, Retry};
 use tokio::{
@@ -17,7 +17,7 @@ use tokio::{
 
 use crate::{
     client::{Client, Refused},
-    node::{NOW_S, Node, PATIENCE, config, keys, token},
+    node_api::{NOW_S, Node, PATIENCE, config, keys, token},
 };
 
 /// One request by hand: status, headers and body as text.
@@ -118,7 +118,7 @@ async fn the_nodes_refusal_decides_the_status() {
         (ErrorCode::Internal, 500, "Internal"),
     ];
     for (code, status, text) in table {
-        let refusal = Refusal { code, message: "no".to_owned(), retry: Retry::Never };
+        let refusal = NodeError { code, message: "no".to_owned(), retry: Retry::Never };
         let path = format!("/rtc?access_token={}", token("ada"));
         let address = node.address.clone();
         let (client, ()) = tokio::join!(Client::connect(&address, &path), node.refuse(refusal));
@@ -143,7 +143,7 @@ async fn a_draining_node_lets_nobody_new_in() {
 
 #[tokio::test]
 async fn joins_beyond_the_limit_of_an_address_are_told_to_wait() {
-    let limits = Limits { joins: Pace { per_second: 1, burst: 1 }, ..Limits::default() };
+    let limits = Limits { joins: Rate { per_second: 1, burst: 1 }, ..Limits::default() };
     let node = Node::start(Config { limits, ..config() }).await;
     assert_eq!(refused(&node, "/rtc?access_token=x").await.0, 401);
     let response = get(&node.address, "/rtc/validate?access_token=x").await;

@@ -8,6 +8,6 @@ mod http;
 #[cfg(test)]
 mod im;
 #[cfg(test)]
-mod node;
+mod node_api;
 #[cfg(test)]
 mod session;

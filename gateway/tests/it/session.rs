@@ -6,8 +6,8 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE};
 use futures_util::SinkExt as _;
 use gateway::{
     Config,
-    limit::Limits,
-    node::{Leave, Message, Moved, SessionEvent},
+    node_api::{Leave, Message, Moved, SessionEvent},
+    rate_limit::Limits,
 };
 use livekit_protocol as pb;
 use pb::{signal_request::Message as Signal, signal_response::Message as Response};
@@ -17,7 +17,7 @@ use tokio_tungstenite::tungstenite;
 
 use crate::{
     client::Client,
-    node::{Node, Peer, config, token},
+    node_api::{Node, Peer, config, token},
 };
 
 async fn joined(node: &mut Node, identity: &str) -> (Client, Peer) {
@@ -55,7 +55,7 @@ async fn a_participant_joins_gets_a_fresh_token_and_its_pings_answered() {
     );
     assert!(!peer.join.auto_subscribe && !peer.join.single_pc);
     let Some(Response::RefreshToken(fresh)) = client.next().await else { panic!() };
-    assert!(crate::node::keys().verify(&fresh, crate::node::NOW_S).is_ok());
+    assert!(crate::node_api::keys().verify(&fresh, crate::node_api::NOW_S).is_ok());
     client.send(Signal::PingReq(pb::Ping { timestamp: 7, rtt: 1 })).await;
     let Some(Response::PongResp(pong)) = client.next().await else { panic!() };
     assert_eq!(pong.last_ping_timestamp, 7);
@@ -216,7 +216,7 @@ async fn text_frames_are_not_spoken() {
 
 #[tokio::test]
 async fn a_client_that_does_not_read_loses_its_socket_and_nothing_else() {
-    let limits = Limits { outbox_messages_max: 4, ..Limits::default() };
+    let limits = Limits { send_queue_messages_max: 4, ..Limits::default() };
     let mut node = Node::start(Config { limits, ..config() }).await;
     let (client, peer) = joined(&mut node, "ada").await;
     let sdp = "x".repeat(1024 * 1024);
@@ -232,7 +232,7 @@ async fn a_client_that_does_not_read_loses_its_socket_and_nothing_else() {
 
 #[tokio::test]
 async fn messages_larger_than_the_outbox_still_go_out_one_by_one() {
-    let limits = Limits { outbox_bytes_max: 1024, ..Limits::default() };
+    let limits = Limits { send_queue_bytes_max: 1024, ..Limits::default() };
     let mut node = Node::start(Config { limits, ..config() }).await;
     let (mut client, peer) = joined(&mut node, "ada").await;
     for id in 1..4 {
@@ -251,7 +251,7 @@ async fn who_was_moved_comes_back_under_its_new_name() {
     let moved = Moved { room, participant, others: Vec::new() };
     peer.tell(SessionEvent::Moved(Box::new(moved))).await;
     let Some(Response::RoomMoved(moved)) = client.news().await else { panic!() };
-    assert!(crate::node::keys().verify(&moved.token, crate::node::NOW_S).is_ok());
+    assert!(crate::node_api::keys().verify(&moved.token, crate::node_api::NOW_S).is_ok());
     drop(client);
     let mut client = back(&node, "ada", "PA_moved").await;
     node.resync(&peer).await;

@@ -1,6 +1,6 @@
 //! Handlers for applied log commands and their events.
 
-use gateway::node::{Joined, Leave, Refusal, Reply, SessionEvent};
+use gateway::node_api::{Joined, Leave, NodeError, Reply, SessionEvent};
 use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::Mid,
@@ -98,7 +98,7 @@ impl<R: Replica> Control<R> {
     }
 
     /// The command of a continuation was refused, by the state machine or on its way there.
-    pub(super) fn refuse(&mut self, then: Continuation, refusal: Refusal) {
+    pub(super) fn refuse(&mut self, then: Continuation, refusal: NodeError) {
         match then {
             Continuation::None => {}
             Continuation::Insist { command } => {
@@ -136,7 +136,7 @@ impl<R: Replica> Control<R> {
     fn open_session(
         &mut self,
         at: LogTime,
-        join: gateway::node::Join,
+        join: gateway::node_api::Join,
         (sid, reply): (ParticipantSid, Reply<Joined>),
         feeds: Feeds,
     ) {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use gateway::{
     auth::LEEWAY_S,
-    node::{Answer, Call, Refusal, Reply, SessionEvent},
+    node_api::{Answer, Call, NodeError, Reply, SessionEvent},
 };
 use proto::{
     error::{ErrorCode, Retry},
@@ -66,9 +66,9 @@ impl<R: Replica> Control<R> {
             Call::MoveParticipant { room, identity, destination } => {
                 self.leave_for(&room, &identity, destination, reply);
             }
-            Call::Mix(command) => self.on_mix_call(&command, reply),
-            Call::Mixes { room } => {
-                let _ = reply.send(Ok(Answer::Mixes(self.mixes_of(room.as_ref()))));
+            Call::Egress(command) => self.on_mix_call(&command, reply),
+            Call::Egresses { room } => {
+                let _ = reply.send(Ok(Answer::Egresses(self.mixes_of(room.as_ref()))));
             }
             Call::Ingress(command) => self.on_ingress_call(&command, reply),
             Call::Ingresses => {
@@ -135,7 +135,7 @@ impl<R: Replica> Control<R> {
     }
 
     /// Reads the answer from the state, after the command was applied.
-    pub(super) fn answer(&mut self, then: Then) -> Result<Answer, Refusal> {
+    pub(super) fn answer(&mut self, then: Then) -> Result<Answer, NodeError> {
         match then {
             Then::Done => Ok(Answer::Done),
             Then::Room(room) => self
@@ -164,7 +164,7 @@ impl<R: Replica> Control<R> {
         Answer::Participants(self.replica.state().participants(room).cloned().collect())
     }
 
-    fn participant_of(&self, room: &RoomName, identity: &Identity) -> Result<Answer, Refusal> {
+    fn participant_of(&self, room: &RoomName, identity: &Identity) -> Result<Answer, NodeError> {
         let found = self.replica.state().participant(room, identity).cloned();
         found
             .map(|p| Answer::Participant(Box::new(p)))
@@ -172,15 +172,15 @@ impl<R: Replica> Control<R> {
     }
 
     /// Without a leader joins fail, but an election is no reason to send clients elsewhere.
-    fn readiness(&self) -> Result<Answer, Refusal> {
+    fn readiness(&self) -> Result<Answer, NodeError> {
         if self.others.leaderless() {
             let retry = Retry::After(READY_RETRY_AFTER);
-            return Err(Refusal { retry, ..refusal(ErrorCode::NoLeader) });
+            return Err(NodeError { retry, ..refusal(ErrorCode::NoLeader) });
         }
         Ok(Answer::Done)
     }
 
-    fn send_from_outside(&self, data: Data) -> Result<Answer, Refusal> {
+    fn send_from_outside(&self, data: Data) -> Result<Answer, NodeError> {
         if self.replica.state().room(&data.room).is_none() {
             return Err(refusal_of(&Reject::RoomNotFound { room: data.room }));
         }
@@ -247,8 +247,8 @@ fn participant_call(call: Call) -> Option<(Command, Then)> {
         | Call::RemoveParticipant { .. }
         | Call::SendData { .. }
         | Call::MoveParticipant { .. }
-        | Call::Mix(_)
-        | Call::Mixes { .. }
+        | Call::Egress(_)
+        | Call::Egresses { .. }
         | Call::Ingress(_)
         | Call::Ingresses => None,
     }

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use gateway::{
-    node::{Answer, Join, Joined, Leave, Message, Reply},
+    node_api::{Answer, Join, Joined, Leave, Message, Reply},
     webhook::WebhookKind,
 };
 use proto::{
@@ -140,7 +140,7 @@ impl<R: Replica> Control<R> {
             Err(reject) => {
                 let refusal = super::refusal(reject.code());
                 let message = reject.to_string();
-                self.refuse(then, gateway::node::Refusal { message, ..refusal });
+                self.refuse(then, gateway::node_api::NodeError { message, ..refusal });
             }
         }
     }

@@ -204,7 +204,7 @@ impl<R: Replica> Control<R> {
 }
 
 /// How a session's peer is to be opened.
-pub(super) fn peer_config(join: &gateway::node::Join) -> PeerConfig {
+pub(super) fn peer_config(join: &gateway::node_api::Join) -> PeerConfig {
     PeerConfig {
         mode: if join.single_pc { PeerMode::Single } else { PeerMode::Dual },
         codecs: join.codecs.clone(),

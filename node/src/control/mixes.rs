@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use gateway::{
-    node::{Answer, Refusal, Reply},
+    node_api::{Answer, NodeError, Reply},
     webhook::WebhookKind,
 };
 use proto::{
@@ -55,10 +55,10 @@ impl<R: Replica> Control<R> {
     }
 
     /// An egress as it is.
-    pub(super) fn mix_of(&self, mix: &EgressId) -> Result<Answer, Refusal> {
+    pub(super) fn mix_of(&self, mix: &EgressId) -> Result<Answer, NodeError> {
         let found = self.replica.mixes().egress(mix).cloned();
         let missing = || refusal_of(&Reject::EgressNotFound { egress: mix.clone() });
-        found.map(|mix| Answer::Mix(Box::new(mix))).ok_or_else(missing)
+        found.map(|mix| Answer::Egress(Box::new(mix))).ok_or_else(missing)
     }
 
     /// The egresses of a room, or all.
@@ -96,7 +96,7 @@ impl<R: Replica> Control<R> {
                 EventKind::Forgotten => None,
             };
             if let Some(kind) = kind.filter(|_| self.replica.leads()) {
-                self.webhooks.notify_mix(kind, &mix);
+                self.webhooks.notify_egress(kind, &mix);
             }
             // Those in the room see whether they are watched.
             if let Some(room) = self.replica.state().room(&mix.room) {
@@ -211,6 +211,6 @@ impl<R: Replica> Control<R> {
     }
 }
 
-fn refusal_of(reject: &Reject) -> Refusal {
-    Refusal { code: reject.code(), message: reject.to_string(), retry: Retry::Never }
+fn refusal_of(reject: &Reject) -> NodeError {
+    NodeError { code: reject.code(), message: reject.to_string(), retry: Retry::Never }
 }

@@ -31,8 +31,8 @@ use std::collections::BTreeMap;
 use across::Others;
 pub(crate) use across::{Across, lines};
 use gateway::{
-    im::Calls,
-    node::{Answer, Join, Joined, Leave, Refusal, Reply, Request, SessionEvent},
+    im::OpenRooms,
+    node_api::{Answer, Join, Joined, Leave, NodeError, Reply, Request, SessionEvent},
     webhook::Webhooks,
 };
 pub(crate) use ingress::{Bring, Bringing, Feed, Plan, Plans, track_name};
@@ -70,7 +70,7 @@ pub(crate) struct Parts<R> {
     /// The webhook sender.
     pub(crate) webhooks: Webhooks,
     /// The open rooms, shared with chat.
-    pub(crate) calls: Calls,
+    pub(crate) calls: OpenRooms,
     /// Settings of rooms that do not say otherwise.
     pub(crate) room_settings: RoomSettings,
     /// Whether a join opens a room.
@@ -146,7 +146,7 @@ pub(crate) struct Control<R> {
     replica: R,
     shards: Vec<ShardHandle>,
     webhooks: Webhooks,
-    calls: Calls,
+    calls: OpenRooms,
     room_settings: RoomSettings,
     auto_create: bool,
     sessions: BTreeMap<ParticipantSid, Session>,
@@ -251,7 +251,7 @@ impl<R: Replica> Control<R> {
 
     /// Publishes the set of open rooms to chat.
     fn tell_calls(&self) {
-        self.calls.are(self.replica.state().rooms().map(|room| room.name));
+        self.calls.replace_all(self.replica.state().rooms().map(|room| room.name));
     }
 
     fn submit(&mut self, command: &Command, then: Continuation) {
@@ -332,12 +332,12 @@ impl<R: Replica> Control<R> {
 }
 
 /// Converts a state machine rejection into a gateway error.
-fn refusal_of(reject: &Reject) -> Refusal {
-    Refusal { code: reject.code(), message: reject.to_string(), retry: Retry::Never }
+fn refusal_of(reject: &Reject) -> NodeError {
+    NodeError { code: reject.code(), message: reject.to_string(), retry: Retry::Never }
 }
 
-fn refusal(code: ErrorCode) -> Refusal {
-    Refusal { code, message: code.text().to_owned(), retry: Retry::Never }
+fn refusal(code: ErrorCode) -> NodeError {
+    NodeError { code, message: code.text().to_owned(), retry: Retry::Never }
 }
 
 #[cfg(test)]

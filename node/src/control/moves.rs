@@ -1,7 +1,7 @@
 //! Moving a participant to another room: it leaves one and enters the other, keeps its connections,
 //! and publishes the same tracks again under the same sids.
 
-use gateway::node::{Answer, Moved, Refusal, Reply, SessionEvent};
+use gateway::node_api::{Answer, Moved, NodeError, Reply, SessionEvent};
 use proto::{
     id::{Identity, ParticipantSid, RoomName},
     media::Mid,
@@ -75,8 +75,8 @@ impl<R: Replica> Control<R> {
     }
 
     /// The other room refused: the participant has left the first and is in none.
-    pub(super) fn strand(&mut self, moving: &Moving, reply: Reply<Answer>, refusal: Refusal) {
-        let leave = gateway::node::Leave { reason: LeaveReason::Removed, rejoin: false };
+    pub(super) fn strand(&mut self, moving: &Moving, reply: Reply<Answer>, refusal: NodeError) {
+        let leave = gateway::node_api::Leave { reason: LeaveReason::Removed, rejoin: false };
         self.drop_session(&moving.from, Some(leave));
         let _ = reply.send(Err(refusal));
     }

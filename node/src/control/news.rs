@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gateway::node::{SessionEvent, Speaker};
+use gateway::node_api::{SessionEvent, Speaker};
 use proto::{
     egress::{Egress, EgressState},
     grant::Permission,

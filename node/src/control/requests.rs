@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use gateway::node::{
-    Join, Joined, Message, Pc, PublishIntent, Refusal, Reply, Request, SessionEvent, Simulation,
+use gateway::node_api::{
+    Join, Joined, Message, NodeError, Pc, PublishIntent, Reply, Request, SessionEvent, Simulation,
 };
 use proto::{
     error::ErrorCode,
@@ -48,16 +48,21 @@ impl<R: Replica> Control<R> {
         room: &RoomName,
         identity: &Identity,
         token: Option<&TokenDates>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), NodeError> {
         if !token.is_some_and(|token| self.replica.state().is_revoked(room, identity, token)) {
             return Ok(());
         }
         let message = "the participant was removed from the room, and the token revoked";
-        Err(Refusal { message: message.to_owned(), ..refusal(ErrorCode::TokenExpired) })
+        Err(NodeError { message: message.to_owned(), ..refusal(ErrorCode::TokenExpired) })
     }
 
     /// Whether a participant could join now.
-    fn check_join(&self, room: &RoomName, identity: Identity, grant: Grant) -> Result<(), Refusal> {
+    fn check_join(
+        &self,
+        room: &RoomName,
+        identity: Identity,
+        grant: Grant,
+    ) -> Result<(), NodeError> {
         let may_create = self.auto_create || grant.room_create;
         let newcomer = described(mint::participant_sid(), identity, grant);
         let state = self.replica.state();
@@ -121,7 +126,7 @@ impl<R: Replica> Control<R> {
                 self.submit_for(sid, action, Continuation::None);
             }
             Message::View { tracks, settings } => self.on_view(sid, tracks, settings),
-            Message::KeepPictures => self.shard(shard, ShardCommand::NeverPauseVideo { peer }),
+            Message::DisableVideoPause => self.shard(shard, ShardCommand::NeverPauseVideo { peer }),
             Message::SetAudience { audience, by_session } => {
                 self.on_audience(sid, audience, by_session);
             }
@@ -301,7 +306,7 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    pub(super) fn negotiation_refused(error: &sfu_shard::Error) -> Refusal {
+    pub(super) fn negotiation_refused(error: &sfu_shard::Error) -> NodeError {
         // The library says which line or attribute is wrong.
         let why = std::error::Error::source(error).map(ToString::to_string).unwrap_or_default();
         let end = why.floor_char_boundary(REASON_BYTES_MAX);
@@ -309,7 +314,7 @@ impl<R: Replica> Control<R> {
             None | Some("") => error.to_string(),
             Some(why) => format!("{error}: {why}"),
         };
-        Refusal { code: error.code(), message, retry: proto::error::Retry::Never }
+        NodeError { code: error.code(), message, retry: proto::error::Retry::Never }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use gateway::node::{Section, SessionEvent, Speaker};
+use gateway::node_api::{Section, SessionEvent, Speaker};
 use proto::{
     error::ErrorCode,
     id::{Identity, ParticipantSid, PeerId, ShardId, TrackKey},
@@ -203,7 +203,7 @@ impl<R: Replica> Control<R> {
         };
         let publication = self.replica.state().track(&track.room, &track.sid);
         let codec = publication.and_then(|(_, publication)| publication.codec);
-        let event = SessionEvent::Wanted { track: track.sid, codec, quality_max };
+        let event = SessionEvent::SubscribedQuality { track: track.sid, codec, quality_max };
         self.tell(&track.publisher, event);
     }
 

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use gateway::node::{Join, Joined, Leave, Message, PublishIntent, Refusal, SessionEvent};
+use gateway::node_api::{Join, Joined, Leave, Message, NodeError, PublishIntent, SessionEvent};
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, ParticipantSid},
@@ -159,7 +159,7 @@ impl Carrier {
         }
     }
 
-    async fn enter(&self) -> Option<Result<Member, Refusal>> {
+    async fn enter(&self) -> Option<Result<Member, NodeError>> {
         let IngressParticipant { room, identity, name, metadata, .. } = self.plan.guest.clone();
         let (events_out, events) = mpsc::channel(EVENTS_MAX);
         let (feeds_out, feeds) = mpsc::channel(FEEDS_MAX);

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use gateway::node::{Joined, Leave, Message, SessionEvent};
+use gateway::node_api::{Joined, Leave, Message, SessionEvent};
 use live_core::media::{Frame, Time, Unit, VideoCodec, VideoConfig};
 use live_origin::{
     StreamRegistry,

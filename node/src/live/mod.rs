@@ -16,7 +16,7 @@ use axum::Router;
 use cluster::ClusterHandle;
 use gateway::{
     auth::Keys,
-    files::{Answer, Files},
+    sendfile::{FileResponse, Files},
     webhook::Webhooks,
 };
 use live_core::{
@@ -185,7 +185,7 @@ fn files(hls: Hls) -> Files {
         let hls = hls.clone();
         async move {
             let hls::HlsResponse { response, file } = hls.answer(request).await?;
-            Some(Answer { response, file })
+            Some(FileResponse { response, file })
         }
     })
 }

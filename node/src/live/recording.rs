@@ -14,8 +14,8 @@ use bytes::Bytes;
 use gateway::{
     Error,
     auth::{AuthError, Keys},
-    node::Refusal,
-    webhook::{Recorded, WebhookKind},
+    node_api::NodeError,
+    webhook::{RecordingInfo, WebhookKind},
 };
 use live_core::url_signing::is_name;
 use live_origin::record::{Event, RecordingFile, RecordingSource, Recordings};
@@ -83,7 +83,7 @@ async fn start(
     }
     if wish.as_ref().is_some_and(Wish::has_screenshots) && !desk.studio.is_open() {
         let (code, retry) = (ErrorCode::LiveDisabled, Retry::Never);
-        return Err(Refusal { code, message: code.text().to_owned(), retry }.into());
+        return Err(NodeError { code, message: code.text().to_owned(), retry }.into());
     }
     match desk.start(stream.into(), wish).await.map_err(|error| unremembered(&error))? {
         Begun::Now => Ok(StatusCode::CREATED),
@@ -96,7 +96,7 @@ async fn start(
 pub(super) fn read_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
     serde_json::from_slice(body).map_err(|error| {
         let (code, message) = (ErrorCode::MalformedRequest, error.to_string());
-        Refusal { code, message, retry: Retry::Never }.into()
+        NodeError { code, message, retry: Retry::Never }.into()
     })
 }
 
@@ -148,7 +148,7 @@ pub(super) async fn report(
                 let fault = if full { "the disk is full".to_owned() } else { reason };
                 let recorded = recorded(subject, RecordingFile::default(), String::new());
                 let began_at = log_time();
-                let failed = Recorded { fault: Some(fault), began_at, ..recorded };
+                let failed = RecordingInfo { fault: Some(fault), began_at, ..recorded };
                 (WebhookKind::RecordingFailed, failed)
             }
         };
@@ -184,9 +184,9 @@ fn of_mix(event: &Event, place: &Place, has_store: bool) -> Option<Ask> {
     Some(Ask::File { mix: subject.mix.clone()?, was: was.clone(), file })
 }
 
-fn recorded(subject: RecordingSource, file: RecordingFile, location: String) -> Recorded {
+fn recorded(subject: RecordingSource, file: RecordingFile, location: String) -> RecordingInfo {
     let RecordingSource { stream, mix, room } = subject;
     let RecordingFile { name, bytes, began_s, lasts_ms } = file;
     let began_at = LogTime(began_s.saturating_mul(1_000));
-    Recorded { stream, mix, room, name, bytes, began_at, lasts_ms, location, fault: None }
+    RecordingInfo { stream, mix, room, name, bytes, began_at, lasts_ms, location, fault: None }
 }

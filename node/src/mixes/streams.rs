@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use gateway::{
-    mixes::{Origin, Stream, Watcher},
-    node::{Refusal, ViewerMessage},
+    egress::{Origin, Stream, StreamClient},
+    node_api::{NodeError, ViewerMessage},
 };
 use live_core::url_signing::{AccessRequest, Action};
 use live_origin::{StreamRegistry, registry::StreamInfo};
@@ -47,7 +47,7 @@ impl Origin for Streams {
         self.hub.sign(stream, now_s + WATCHED_FOR_S)
     }
 
-    fn admits(&self, stream: &StreamName, watcher: &Watcher<'_>) -> bool {
+    fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
         self.hub.check(&visit(Action::Play, stream, watcher)).is_ok()
     }
 
@@ -77,20 +77,20 @@ impl Origin for Streams {
         streams.into_values().collect()
     }
 
-    fn watch(&self, stream: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, Refusal> {
+    fn watch(&self, stream: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
         self.whep.watch(stream)
     }
 
     fn publish(
         &self,
         stream: &StreamName,
-        who: &Watcher<'_>,
-    ) -> Result<mpsc::Sender<ViewerMessage>, Refusal> {
+        who: &StreamClient<'_>,
+    ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
         self.whep.publish(&visit(Action::Push, stream, who))
     }
 }
 
-fn visit<'a>(action: Action, stream: &'a StreamName, who: &Watcher<'a>) -> AccessRequest<'a> {
-    let Watcher { query, referer, address } = *who;
+fn visit<'a>(action: Action, stream: &'a StreamName, who: &StreamClient<'a>) -> AccessRequest<'a> {
+    let StreamClient { query, referer, address } = *who;
     AccessRequest { action, stream: stream.as_str(), query, referer, address: Some(address) }
 }

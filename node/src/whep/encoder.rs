@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use gateway::node::{Refusal, Reply, ViewerMessage};
+use gateway::node_api::{NodeError, Reply, ViewerMessage};
 use live_core::{
     media::Unit,
     rtp::{Receiver, ReceiverEvent, SenderClocks, opus_config},
@@ -166,7 +166,7 @@ impl Encoder {
             }
             Event::Refused { request: Some(request), error, .. } => {
                 let (code, message) = (error.code(), error.to_string());
-                self.answer(request, Err(Refusal { code, message, retry: Retry::Never }));
+                self.answer(request, Err(NodeError { code, message, retry: Retry::Never }));
                 return self.request > 1;
             }
             Event::Failed { .. } => return false,
@@ -263,7 +263,7 @@ impl Encoder {
         }
     }
 
-    fn answer(&mut self, request: u32, answer: Result<String, Refusal>) {
+    fn answer(&mut self, request: u32, answer: Result<String, NodeError>) {
         if request == self.request
             && let Some(reply) = self.waiting.take()
         {

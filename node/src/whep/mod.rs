@@ -22,7 +22,7 @@ use std::{
     },
 };
 
-use gateway::node::{Refusal, ViewerMessage};
+use gateway::node_api::{NodeError, ViewerMessage};
 use live_core::url_signing::AccessRequest;
 use live_origin::{StreamRegistry, registry::StreamError};
 use proto::{
@@ -93,7 +93,7 @@ impl Whep {
     pub(crate) fn watch(
         &self,
         stream: &StreamName,
-    ) -> Result<mpsc::Sender<ViewerMessage>, Refusal> {
+    ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
         let (feed, state) = self.0.join(stream).map_err(refusal_of)?;
         let seat = self.0.hub.watch_as(stream).map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());
@@ -116,7 +116,7 @@ impl Whep {
     pub(crate) fn publish(
         &self,
         visit: &AccessRequest<'_>,
-    ) -> Result<mpsc::Sender<ViewerMessage>, Refusal> {
+    ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
         let publisher = self.0.hub.publish(visit).map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());
         let (events_out, events) = mpsc::channel(MESSAGES_MAX);
@@ -222,7 +222,7 @@ async fn sort(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Event)
     }
 }
 
-fn refusal_of(refused: StreamError) -> Refusal {
+fn refusal_of(refused: StreamError) -> NodeError {
     let (code, retry) = match refused {
         StreamError::Denied(_) => (ErrorCode::StreamDenied, Retry::Never),
         StreamError::Busy => (ErrorCode::StreamBusy, Retry::Never),
@@ -230,7 +230,7 @@ fn refusal_of(refused: StreamError) -> Refusal {
         StreamError::Ended => (ErrorCode::StreamEnded, Retry::Never),
         StreamError::Full => (ErrorCode::NodeOverloaded, Retry::After(FULL_RETRY_AFTER)),
     };
-    Refusal { code, message: refused.to_string(), retry }
+    NodeError { code, message: refused.to_string(), retry }
 }
 
 /// A panic while a lock was held left whole values behind: every change under these locks is one

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use gateway::node::ViewerMessage;
+use gateway::node_api::ViewerMessage;
 use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
 use live_origin::{StreamRegistry, registry};
 use proto::{

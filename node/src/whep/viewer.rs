@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use gateway::node::{Refusal, Reply, ViewerMessage};
+use gateway::node_api::{NodeError, Reply, ViewerMessage};
 use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId},
@@ -86,7 +86,7 @@ impl Viewer {
                     Event::Answer { request, sdp, .. } => self.answer(request, Ok(sdp)),
                     Event::Refused { request: Some(request), error, .. } => {
                         let (code, message) = (error.code(), error.to_string());
-                        self.answer(request, Err(Refusal { code, message, retry: Retry::Never }));
+                        self.answer(request, Err(NodeError { code, message, retry: Retry::Never }));
                     }
                     Event::Connected { .. } => away_until = None,
                     Event::Disconnected { .. } => away_until = Some(Instant::now() + AWAY_MAX),
@@ -128,7 +128,7 @@ impl Viewer {
     }
 
     /// Opens the peer, and has it receive what the stream has.
-    async fn open(&mut self) -> Result<(), Refusal> {
+    async fn open(&mut self) -> Result<(), NodeError> {
         let known = self.state.wait_for(|state| !matches!(state, State::Starting));
         let state = match timeout(KNOWN_WITHIN, known).await {
             Ok(Ok(state)) => state.clone(),
@@ -156,7 +156,7 @@ impl Viewer {
         Ok(())
     }
 
-    fn answer(&mut self, request: u32, answer: Result<String, Refusal>) {
+    fn answer(&mut self, request: u32, answer: Result<String, NodeError>) {
         if request == self.request
             && let Some(reply) = self.waiting.take()
         {
@@ -166,9 +166,9 @@ impl Viewer {
     }
 }
 
-fn unfit(why: &str) -> Refusal {
+fn unfit(why: &str) -> NodeError {
     let (code, retry) = (ErrorCode::UnsupportedRequest, Retry::Never);
-    Refusal { code, message: why.to_owned(), retry }
+    NodeError { code, message: why.to_owned(), retry }
 }
 
 /// Why a stream cannot be watched over WebRTC, for those who cannot change it.

@@ -9,9 +9,9 @@ use proto::im::{
 
 use super::Hub;
 use crate::im::{
-    mailbox::{Close, Mailbox},
-    op::output,
-    outbox::Item,
+    requests::output,
+    resume_buffer::{Close, ResumeBuffer},
+    send_queue::Item,
     wire::{
         Encoded,
         pb::{self, server_frame::Body},
@@ -36,15 +36,15 @@ impl Hub {
                     read: read.0,
                     delivered: delivered.0,
                 }));
-                for member in self.chatty(conversation) {
-                    self.tell(member, &mut frame, Item::Receipt);
+                for member in self.small_group_members(conversation) {
+                    self.notify(member, &mut frame, Item::Receipt);
                 }
             }
             Event::Changed { user, user_seq, entity } => {
                 let (entity, id, _) = output::entity(entity);
                 let changed = pb::Changed { user_seq: user_seq.0, entity: entity.into(), id };
                 let mut frame = Encoded::new(Body::Changed(changed));
-                self.tell(user, &mut frame, |frame| Item::Change(frame, *user_seq));
+                self.notify(user, &mut frame, |frame| Item::Change(frame, *user_seq));
             }
             Event::SessionEnded { user, session, reason, .. } => {
                 let close = end(*reason);
@@ -54,7 +54,7 @@ impl Hub {
             Event::Joined { group, users } => self.on_joined(group, users),
             Event::Left { group, users, by } => self.on_left(group, users, by.as_ref()),
             Event::GroupChanged { group, part, version, user, key } => {
-                self.tell_group(
+                self.notify_group(
                     group,
                     Body::GroupChanged(pb::GroupChanged {
                         group: group.to_string(),
@@ -69,7 +69,7 @@ impl Hub {
             Event::Trimmed { conversation, first } => {
                 let trimmed =
                     pb::Trimmed { conversation: conversation.to_string(), first: first.0 };
-                self.tell_all(conversation, Body::Trimmed(trimmed), &Item::Receipt);
+                self.fan_out(conversation, Body::Trimmed(trimmed), &Item::Receipt);
             }
             // Live chats are not the hub's.
             Event::Configured | Event::LiveHeld { .. } | Event::LiveEnded { .. } => {}
@@ -90,13 +90,15 @@ impl Hub {
                 let here = [pair.low(), pair.high()].map(|name| self.users.get(name));
                 if here.iter().any(Option::is_some) {
                     let mut frame = push();
-                    here.into_iter().flatten().for_each(|user| self.hand(user, &mut frame, item));
+                    here.into_iter()
+                        .flatten()
+                        .for_each(|user| self.enqueue(user, &mut frame, item));
                 }
             }
             ConversationId::Group(group) => {
                 if let Some(members) = self.groups.get(group) {
                     let mut frame = push();
-                    members.iter().for_each(|name| self.tell(name, &mut frame, item));
+                    members.iter().for_each(|name| self.notify(name, &mut frame, item));
                 }
             }
         }
@@ -117,14 +119,15 @@ impl Hub {
             }),
         };
         let item = |frame| Item::MessageChanged(frame, conversation.clone(), message.seq);
-        self.tell_all(conversation, body, &item);
+        self.fan_out(conversation, body, &item);
     }
 
     fn on_account(&self, name: &UserId, state: AccountState, epoch: u32) {
         match state {
             AccountState::Active => {
                 let close = Close::Unauthorized(proto::error::ErrorCode::SessionEnded);
-                let old = |mailbox: &Mailbox| mailbox.owner.epoch.is_some_and(|own| own < epoch);
+                let old =
+                    |mailbox: &ResumeBuffer| mailbox.owner.epoch.is_some_and(|own| own < epoch);
                 self.close_where(name, close, old);
             }
             AccountState::Disabled => {
@@ -145,7 +148,7 @@ impl Hub {
         let joined = users.iter().take(NAMED_MAX).map(ToString::to_string).collect();
         let group_name = group.to_string();
         let changed = pb::MembersChanged { group: group_name, joined, ..Default::default() };
-        self.tell_group(group, Body::MembersChanged(changed));
+        self.notify_group(group, Body::MembersChanged(changed));
     }
 
     fn on_left(&mut self, group: &GroupId, users: &[UserId], by: Option<&UserId>) {
@@ -153,7 +156,7 @@ impl Hub {
         let by = by.map(ToString::to_string).unwrap_or_default();
         let group_name = group.to_string();
         let changed = pb::MembersChanged { group: group_name, left, by, joined: Vec::new() };
-        self.tell_group(group, Body::MembersChanged(changed));
+        self.notify_group(group, Body::MembersChanged(changed));
         for name in users {
             self.set_member(name, group, false);
         }
@@ -162,7 +165,7 @@ impl Hub {
     fn on_dismissed(&mut self, group: &GroupId) {
         let part = pb::GroupPart::Dismissed.into();
         let changed = pb::GroupChanged { group: group.to_string(), part, ..Default::default() };
-        self.tell_group(group, Body::GroupChanged(changed));
+        self.notify_group(group, Body::GroupChanged(changed));
         let members = self.groups.remove(group).unwrap_or_default();
         for name in &members {
             if let Some(user) = self.users.get_mut(name) {
@@ -195,11 +198,11 @@ impl Hub {
         }
     }
 
-    fn tell_group(&self, group: &GroupId, body: Body) {
-        self.tell_all(&ConversationId::Group(group.clone()), body, &Item::Receipt);
+    fn notify_group(&self, group: &GroupId, body: Body) {
+        self.fan_out(&ConversationId::Group(group.clone()), body, &Item::Receipt);
     }
 
-    fn tell_all(
+    fn fan_out(
         &self,
         conversation: &ConversationId,
         body: Body,
@@ -209,18 +212,18 @@ impl Hub {
         match conversation {
             ConversationId::Private(pair) => {
                 for name in [pair.low(), pair.high()] {
-                    self.tell(name, &mut frame, item);
+                    self.notify(name, &mut frame, item);
                 }
             }
             ConversationId::Group(group) => {
                 for name in self.groups.get(group).into_iter().flatten() {
-                    self.tell(name, &mut frame, item);
+                    self.notify(name, &mut frame, item);
                 }
             }
         }
     }
 
-    fn close_where(&self, name: &UserId, close: Close, which: impl Fn(&Mailbox) -> bool) {
+    fn close_where(&self, name: &UserId, close: Close, which: impl Fn(&ResumeBuffer) -> bool) {
         for mailbox in self.users.get(name).into_iter().flat_map(|user| &user.sessions) {
             if which(mailbox) {
                 mailbox.close(close);

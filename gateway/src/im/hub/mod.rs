@@ -22,18 +22,18 @@ use proto::{
 use tokio::time::Instant;
 
 mod deliver;
-mod elsewhere;
 pub mod presence;
+mod remote_presence;
 #[cfg(test)]
 mod tests;
 
-use elsewhere::Elsewhere;
-use presence::{Published, Wish};
+use presence::{PresenceSetting, VisiblePresence};
+use remote_presence::RemoteState;
 
 use super::{
-    mailbox::{Close, Mailbox},
-    outbox::Item,
-    port::Relay,
+    node_api::PeerMessage,
+    resume_buffer::{Close, ResumeBuffer},
+    send_queue::Item,
     wire::{
         Encoded,
         pb::{self, server_frame::Body},
@@ -43,7 +43,7 @@ use super::{
 /// Most sessions of a user on one node; the oldest is closed for a new one.
 pub const SESSIONS_MAX: usize = 8;
 /// Most local members of a group for typing indicators and receipts to be pushed.
-pub const CHATTY_MEMBERS_MAX: usize = 100;
+pub const SMALL_GROUP_MEMBERS_MAX: usize = 100;
 /// Most users a user may watch.
 pub const SUBSCRIPTIONS_MAX: usize = 500;
 
@@ -56,7 +56,7 @@ pub struct Hub {
     /// Local presence subscribers, by watched user.
     watchers: BTreeMap<UserId, BTreeSet<UserId>>,
     /// Soft state reported by other nodes.
-    elsewhere: Elsewhere,
+    remote: RemoteState,
     /// Users whose presence may have changed.
     dirty: BTreeSet<UserId>,
     /// Users whose last socket closed, by the time they are published as offline.
@@ -64,31 +64,31 @@ pub struct Hub {
     flush_at: Option<Instant>,
     /// When local presence is next sent to other nodes and remote entries are expired.
     refresh_at: Option<Instant>,
-    relays: Vec<Relay>,
+    relays: Vec<PeerMessage>,
     /// Sessions that have something new and were not woken yet.
-    asleep: RefCell<Vec<Arc<Mailbox>>>,
+    asleep: RefCell<Vec<Arc<ResumeBuffer>>>,
 }
 
 /// A user with at least one session here, or with one that was here a moment ago.
 #[derive(Debug, Default)]
 struct User {
-    sessions: Vec<Arc<Mailbox>>,
+    sessions: Vec<Arc<ResumeBuffer>>,
     /// Sessions that have a socket.
     live: usize,
     groups: BTreeSet<GroupId>,
     /// Membership changes seen while the groups are loading.
     loading: Option<BTreeMap<GroupId, bool>>,
     watches: BTreeSet<UserId>,
-    wish: Wish,
+    wish: PresenceSetting,
     /// The presence last published.
-    told: Published,
+    last_published: VisiblePresence,
     /// When the user is published as offline, after the last socket closed.
     offline_at: Option<Instant>,
 }
 
 impl Hub {
     /// A session comes in. True: the user's groups are not known, and [`Self::load`] must follow.
-    pub fn attach(&mut self, now: Instant, mailbox: Arc<Mailbox>) -> bool {
+    pub fn attach(&mut self, now: Instant, mailbox: Arc<ResumeBuffer>) -> bool {
         let name = mailbox.owner.user.clone();
         let user = self.users.entry(name.clone()).or_default();
         let is_new = user.sessions.is_empty() && user.groups.is_empty();
@@ -106,7 +106,7 @@ impl Hub {
         user.sessions.push(mailbox);
         if is_new {
             user.loading.get_or_insert_default();
-            user.wish = self.elsewhere.wish(&name).unwrap_or_default();
+            user.wish = self.remote.setting(&name).unwrap_or_default();
         }
         let must_load = user.loading.is_some();
         self.connected(now, &name);
@@ -152,7 +152,7 @@ impl Hub {
     }
 
     /// A session is over.
-    pub fn detach(&mut self, mailbox: &Mailbox) {
+    pub fn detach(&mut self, mailbox: &ResumeBuffer) {
         let name = &mailbox.owner.user;
         let Some(user) = self.users.get_mut(name) else { return };
         user.sessions.retain(|other| other.id != mailbox.id);
@@ -161,7 +161,7 @@ impl Hub {
 
     /// The session of that name, if it is the owner's.
     #[must_use]
-    pub fn session(&self, name: &UserId, id: u128) -> Option<Arc<Mailbox>> {
+    pub fn session(&self, name: &UserId, id: u128) -> Option<Arc<ResumeBuffer>> {
         self.users.get(name)?.sessions.iter().find(|mailbox| mailbox.id == id).cloned()
     }
 
@@ -201,19 +201,19 @@ impl Hub {
             user: name.to_string(),
             typing,
         };
-        self.relay(None, pb::relay::What::Typing(push.clone()));
-        self.tell_typing(name, conversation, push);
+        self.send_to_peers(None, pb::relay::What::Typing(push.clone()));
+        self.notify_typing(name, conversation, push);
     }
 
-    fn tell_typing(&self, name: &UserId, conversation: &ConversationId, push: pb::TypingPush) {
+    fn notify_typing(&self, name: &UserId, conversation: &ConversationId, push: pb::TypingPush) {
         let mut frame = Encoded::new(Body::Typing(push));
-        for other in self.chatty(conversation).filter(|other| *other != name) {
-            self.tell(other, &mut frame, Item::Typing);
+        for other in self.small_group_members(conversation).filter(|other| *other != name) {
+            self.notify(other, &mut frame, Item::Typing);
         }
     }
 
     /// A frame of another node; what is for live chats is handed back.
-    pub fn handle_relay(
+    pub fn handle_peer_message(
         &mut self,
         now: Instant,
         from: NodeId,
@@ -231,14 +231,14 @@ impl Hub {
             }
             pb::relay::What::Wish(wish) => {
                 if let Ok(name) = UserId::try_from(wish.user.as_str()) {
-                    self.adopt(now, &name, Wish::read(&wish));
-                    self.elsewhere.wished(now, from, name, Wish::read(&wish));
+                    self.adopt(now, &name, PresenceSetting::read(&wish));
+                    self.remote.record_setting(now, from, name, PresenceSetting::read(&wish));
                 }
             }
             pb::relay::What::Wishes(wishes) => {
                 for wish in wishes.presences {
                     if let Ok(name) = UserId::try_from(wish.user.as_str()) {
-                        self.elsewhere.wished(now, from, name, Wish::read(&wish));
+                        self.remote.record_setting(now, from, name, PresenceSetting::read(&wish));
                     }
                 }
                 self.refresh_by(now + presence::REFRESH_EVERY);
@@ -246,8 +246,8 @@ impl Hub {
             pb::relay::What::Typing(push) => {
                 let (user, conversation) = (push.user.parse(), push.conversation.parse());
                 if let (Ok(user), Ok(conversation)) = (user, conversation) {
-                    self.elsewhere.types(now, from, (&user, &conversation), push.typing);
-                    self.tell_typing(&user, &conversation, push);
+                    self.remote.record_typing(now, from, (&user, &conversation), push.typing);
+                    self.notify_typing(&user, &conversation, push);
                 }
             }
             pb::relay::What::Live(frames) => return Some(frames),
@@ -257,22 +257,22 @@ impl Hub {
 
     /// Sessions to be woken by [`ResumeBuffer::wake_for_items`]: only after everything is queued,
     /// so that each wakes and writes once.
-    pub fn drain_asleep(&mut self) -> Vec<Arc<Mailbox>> {
+    pub fn drain_asleep(&mut self) -> Vec<Arc<ResumeBuffer>> {
         self.asleep.take()
     }
 
     /// Drains the messages for other nodes, in order.
-    pub fn drain_relays(&mut self) -> Vec<Relay> {
+    pub fn drain_peer_messages(&mut self) -> Vec<PeerMessage> {
         std::mem::take(&mut self.relays)
     }
 
-    fn relay(&mut self, to: Option<NodeId>, what: pb::relay::What) {
+    fn send_to_peers(&mut self, to: Option<NodeId>, what: pb::relay::What) {
         let frame = pb::Relay { what: Some(what) }.encode_to_vec().into();
-        self.relays.push(Relay { to, frame });
+        self.relays.push(PeerMessage { to, frame });
     }
 
     /// Local members who receive typing indicators and receipts: none in large groups.
-    fn chatty<'a>(
+    fn small_group_members<'a>(
         &'a self,
         conversation: &'a ConversationId,
     ) -> Box<dyn Iterator<Item = &'a UserId> + 'a> {
@@ -280,19 +280,19 @@ impl Hub {
             ConversationId::Private(pair) => Box::new([pair.low(), pair.high()].into_iter()),
             ConversationId::Group(group) => {
                 let members = self.groups.get(group);
-                let members = members.filter(|members| members.len() <= CHATTY_MEMBERS_MAX);
+                let members = members.filter(|members| members.len() <= SMALL_GROUP_MEMBERS_MAX);
                 Box::new(members.into_iter().flatten())
             }
         }
     }
 
-    fn tell(&self, name: &UserId, frame: &mut Encoded, item: impl Fn(Bytes) -> Item) {
+    fn notify(&self, name: &UserId, frame: &mut Encoded, item: impl Fn(Bytes) -> Item) {
         if let Some(user) = self.users.get(name) {
-            self.hand(user, frame, item);
+            self.enqueue(user, frame, item);
         }
     }
 
-    fn hand(&self, user: &User, frame: &mut Encoded, item: impl Fn(Bytes) -> Item) {
+    fn enqueue(&self, user: &User, frame: &mut Encoded, item: impl Fn(Bytes) -> Item) {
         for mailbox in &user.sessions {
             if mailbox.put(item(frame.frame(mailbox.codec))) {
                 self.asleep.borrow_mut().push(Arc::clone(mailbox));
@@ -303,13 +303,16 @@ impl Hub {
     /// Removes a user without sessions once it was published as offline.
     fn forget_if_gone(&mut self, name: &UserId) {
         let Some(user) = self.users.get(name) else { return };
-        if !user.sessions.is_empty() || user.live > 0 || user.told != Published::default() {
+        if !user.sessions.is_empty()
+            || user.live > 0
+            || user.last_published != VisiblePresence::default()
+        {
             return;
         }
         let Some(user) = self.users.remove(name) else { return };
-        if user.wish != Wish::default() {
-            let presences = vec![Wish::default().told(name)];
-            self.relay(None, pb::relay::What::Wishes(pb::Presences { presences }));
+        if user.wish != PresenceSetting::default() {
+            let presences = vec![PresenceSetting::default().to_wire(name)];
+            self.send_to_peers(None, pb::relay::What::Wishes(pb::Presences { presences }));
         }
         for group in &user.groups {
             if let Some(members) = self.groups.get_mut(group) {

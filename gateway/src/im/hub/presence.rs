@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::{Hub, SUBSCRIPTIONS_MAX};
 use crate::im::{
-    outbox::Item,
+    send_queue::Item,
     wire::{
         Encoded,
         pb::{self, server_frame::Body},
@@ -23,37 +23,37 @@ pub const OFFLINE_AFTER: Duration = Duration::from_secs(5);
 /// Interval for resending local presence, in case a node joined later or a frame was lost.
 pub const REFRESH_EVERY: Duration = Duration::from_secs(30);
 /// Lifetime of another node's report: the node may have died silently.
-pub const BELIEVED_FOR: Duration = Duration::from_secs(90);
+pub const REMOTE_TTL: Duration = Duration::from_secs(90);
 /// Remaining lifetime of a node's earlier reports once its link is re-established.
-pub const DOUBTED_FOR: Duration = Duration::from_secs(5);
+pub const STALE_TTL: Duration = Duration::from_secs(5);
 /// Longest text beside a status, in bytes.
 pub const TEXT_BYTES_MAX: usize = 64;
 /// Users in one frame to another node.
-const RELAYED_MAX: usize = 500;
+const USERS_PER_FRAME_MAX: usize = 500;
 
 /// The presence that a user has set.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wish {
+pub struct PresenceSetting {
     /// The status; never `Offline`.
     pub status: pb::Status,
     /// Status text.
     pub text: String,
 }
 
-impl Default for Wish {
+impl Default for PresenceSetting {
     fn default() -> Self {
         Self { status: pb::Status::Online, text: String::new() }
     }
 }
 
-impl Wish {
+impl PresenceSetting {
     /// Parses another node's report.
     #[must_use]
     pub fn read(presence: &pb::Presence) -> Self {
         Self { status: presence.status(), text: presence.text.clone() }
     }
 
-    pub(super) fn told(&self, name: &UserId) -> pb::Presence {
+    pub(super) fn to_wire(&self, name: &UserId) -> pb::Presence {
         let status = self.status.into();
         pb::Presence { user: name.to_string(), status, text: self.text.clone() }
     }
@@ -61,15 +61,15 @@ impl Wish {
 
 /// Presence as other users see it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Published {
+pub struct VisiblePresence {
     /// The status; never `Invisible`.
     pub status: pb::Status,
     /// Status text.
     pub text: String,
 }
 
-impl Published {
-    fn told(&self, name: &UserId) -> pb::Presence {
+impl VisiblePresence {
+    fn to_wire(&self, name: &UserId) -> pb::Presence {
         let status = self.status.into();
         pb::Presence { user: name.to_string(), status, text: self.text.clone() }
     }
@@ -95,7 +95,7 @@ impl Hub {
         &mut self,
         now: Instant,
         name: &UserId,
-        wish: Wish,
+        wish: PresenceSetting,
     ) -> Result<(), PresenceError> {
         if wish.text.len() > TEXT_BYTES_MAX {
             return Err(PresenceError::TextTooLong);
@@ -103,17 +103,17 @@ impl Hub {
         if wish.status == pb::Status::Offline {
             return Err(PresenceError::Offline);
         }
-        self.relay(None, pb::relay::What::Wish(wish.told(name)));
+        self.send_to_peers(None, pb::relay::What::Wish(wish.to_wire(name)));
         self.adopt(now, name, wish);
         Ok(())
     }
 
-    pub(super) fn adopt(&mut self, now: Instant, name: &UserId, wish: Wish) {
+    pub(super) fn adopt(&mut self, now: Instant, name: &UserId, wish: PresenceSetting) {
         let Some(user) = self.users.get_mut(name) else { return };
-        let presences = pb::Presences { presences: vec![wish.told(name)] };
+        let presences = pb::Presences { presences: vec![wish.to_wire(name)] };
         user.wish = wish;
         let mut frame = Encoded::new(Body::Presence(presences));
-        self.tell(name, &mut frame, |frame| Item::Presence(frame, name.clone()));
+        self.notify(name, &mut frame, |frame| Item::Presence(frame, name.clone()));
         self.mark(now, name);
     }
 
@@ -149,25 +149,25 @@ impl Hub {
     /// The presence of users, as others see it.
     #[must_use]
     pub fn presences(&self, names: &BTreeSet<UserId>) -> pb::Presences {
-        let one = |name: &UserId| self.seen(name).told(name);
+        let one = |name: &UserId| self.seen(name).to_wire(name);
         pb::Presences { presences: names.iter().map(one).collect() }
     }
 
     /// Here or on another node.
-    fn seen(&self, name: &UserId) -> Published {
-        let here = self.users.get(name).map(|user| &user.told);
-        let mut all = here.into_iter().chain(self.elsewhere.presences(name));
+    fn seen(&self, name: &UserId) -> VisiblePresence {
+        let here = self.users.get(name).map(|user| &user.last_published);
+        let mut all = here.into_iter().chain(self.remote.presences(name));
         all.find(|seen| seen.status != pb::Status::Offline).cloned().unwrap_or_default()
     }
 
     /// A user's visible presence, from local state only.
-    fn present(&self, now: Instant, name: &UserId) -> Published {
-        let Some(user) = self.users.get(name) else { return Published::default() };
+    fn present(&self, now: Instant, name: &UserId) -> VisiblePresence {
+        let Some(user) = self.users.get(name) else { return VisiblePresence::default() };
         let is_here = user.live > 0 || user.offline_at.is_some_and(|at| at > now);
         if !is_here || user.wish.status == pb::Status::Invisible {
-            return Published::default();
+            return VisiblePresence::default();
         }
-        Published { status: user.wish.status, text: user.wish.text.clone() }
+        VisiblePresence { status: user.wish.status, text: user.wish.text.clone() }
     }
 
     pub(super) fn mark(&mut self, now: Instant, name: &UserId) {
@@ -209,16 +209,16 @@ impl Hub {
         for name in std::mem::take(&mut self.dirty) {
             let present = self.present(now, &name);
             let Some(user) = self.users.get_mut(&name) else { continue };
-            if user.told != present {
-                user.told = present.clone();
-                news.push(present.told(&name));
-                self.tell_watchers(&name);
+            if user.last_published != present {
+                user.last_published = present.clone();
+                news.push(present.to_wire(&name));
+                self.notify_watchers(&name);
             }
             self.forget_if_gone(&name);
         }
-        for some in news.chunks(RELAYED_MAX) {
+        for some in news.chunks(USERS_PER_FRAME_MAX) {
             let presences = pb::Presences { presences: some.to_vec() };
-            self.relay(None, pb::relay::What::Presence(presences));
+            self.send_to_peers(None, pb::relay::What::Presence(presences));
         }
     }
 
@@ -228,41 +228,41 @@ impl Hub {
 
     /// Resends local presence and expires remote entries. The timer stops when no node has users.
     fn refresh(&mut self, now: Instant) {
-        self.tell_node(None);
-        for (name, node) in self.elsewhere.expired(now) {
-            self.change_elsewhere(&name, |hub| hub.elsewhere.forget(&name, node));
+        self.sync_node(None);
+        for (name, node) in self.remote.expired(now) {
+            self.update_remote(&name, |hub| hub.remote.forget(&name, node));
         }
-        let anybody = !self.users.is_empty() || !self.elsewhere.is_empty();
+        let anybody = !self.users.is_empty() || !self.remote.is_empty();
         self.refresh_at = anybody.then(|| now + REFRESH_EVERY);
     }
 
     /// Applies a change and notifies the user's subscribers if it is visible.
-    fn change_elsewhere(&mut self, name: &UserId, change: impl FnOnce(&mut Self)) {
+    fn update_remote(&mut self, name: &UserId, change: impl FnOnce(&mut Self)) {
         let before = self.seen(name);
         change(self);
         if self.seen(name) != before {
-            self.tell_watchers(name);
+            self.notify_watchers(name);
         }
     }
 
-    fn tell_watchers(&self, name: &UserId) {
+    fn notify_watchers(&self, name: &UserId) {
         let Some(watchers) = self.watchers.get(name) else { return };
-        let presences = pb::Presences { presences: vec![self.seen(name).told(name)] };
+        let presences = pb::Presences { presences: vec![self.seen(name).to_wire(name)] };
         let mut frame = Encoded::new(Body::Presence(presences));
         for watcher in watchers {
-            self.tell(watcher, &mut frame, |frame| Item::Presence(frame, name.clone()));
+            self.notify(watcher, &mut frame, |frame| Item::Presence(frame, name.clone()));
         }
     }
 
     pub(super) fn handle_presence(&mut self, now: Instant, from: NodeId, presence: &pb::Presence) {
         let Ok(name) = UserId::try_from(presence.user.as_str()) else { return };
         let status = presence.status();
-        self.change_elsewhere(&name, |hub| {
+        self.update_remote(&name, |hub| {
             if status == pb::Status::Offline {
-                hub.elsewhere.forget(&name, from);
+                hub.remote.forget(&name, from);
             } else {
-                let published = Published { status, text: presence.text.clone() };
-                hub.elsewhere.seen(now, from, &name, published);
+                let published = VisiblePresence { status, text: presence.text.clone() };
+                hub.remote.record_presence(now, from, &name, published);
             }
         });
         self.refresh_by(now + REFRESH_EVERY);
@@ -271,42 +271,44 @@ impl Hub {
     /// A link to another node came up: sends it local presence. It may have restarted, so its
     /// earlier reports expire soon unless it repeats them.
     pub fn node_up(&mut self, now: Instant, node: NodeId) {
-        self.tell_node(Some(node));
-        if self.elsewhere.doubt(now, node) {
-            self.refresh_by(now + DOUBTED_FOR);
+        self.sync_node(Some(node));
+        if self.remote.mark_stale(now, node) {
+            self.refresh_by(now + STALE_TTL);
         }
     }
 
-    fn tell_node(&mut self, node: Option<NodeId>) {
-        let present = |user: &super::User| user.told.status != pb::Status::Offline;
+    fn sync_node(&mut self, node: Option<NodeId>) {
+        let present = |user: &super::User| user.last_published.status != pb::Status::Offline;
         let here = self.users.iter().filter(|(_, user)| present(user));
-        let all: Vec<pb::Presence> = here.map(|(name, user)| user.told.told(name)).collect();
-        let wishing = self.users.iter().filter(|(_, user)| user.wish != Wish::default());
-        let wishes: Vec<pb::Presence> = wishing.map(|(name, user)| user.wish.told(name)).collect();
+        let all: Vec<pb::Presence> =
+            here.map(|(name, user)| user.last_published.to_wire(name)).collect();
+        let wishing = self.users.iter().filter(|(_, user)| user.wish != PresenceSetting::default());
+        let wishes: Vec<pb::Presence> =
+            wishing.map(|(name, user)| user.wish.to_wire(name)).collect();
         // Settings first, so that a user who connects there meanwhile is not shown with the wrong
         // status.
-        for some in wishes.chunks(RELAYED_MAX) {
+        for some in wishes.chunks(USERS_PER_FRAME_MAX) {
             let presences = pb::Presences { presences: some.to_vec() };
-            self.relay(node, pb::relay::What::Wishes(presences));
+            self.send_to_peers(node, pb::relay::What::Wishes(presences));
         }
-        for some in all.chunks(RELAYED_MAX) {
+        for some in all.chunks(USERS_PER_FRAME_MAX) {
             let presences = pb::Presences { presences: some.to_vec() };
-            self.relay(node, pb::relay::What::Presence(presences));
+            self.send_to_peers(node, pb::relay::What::Presence(presences));
         }
     }
 
     /// Another node is down: clears the presence and typing indicators of its users.
     pub fn node_down(&mut self, now: Instant, node: NodeId) {
-        for name in self.elsewhere.users_of(node) {
-            self.change_elsewhere(&name, |hub| hub.elsewhere.forget(&name, node));
+        for name in self.remote.users_of(node) {
+            self.update_remote(&name, |hub| hub.remote.forget(&name, node));
         }
-        for (user, conversation) in self.elsewhere.forget_node(now, node) {
+        for (user, conversation) in self.remote.forget_node(now, node) {
             let push = pb::TypingPush {
                 conversation: conversation.to_string(),
                 user: user.to_string(),
                 typing: false,
             };
-            self.tell_typing(&user, &conversation, push);
+            self.notify_typing(&user, &conversation, push);
         }
     }
 }

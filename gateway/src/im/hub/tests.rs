@@ -21,11 +21,12 @@ use tokio::time::Instant;
 use super::{
     Hub, SESSIONS_MAX, SUBSCRIPTIONS_MAX,
     presence::{
-        BELIEVED_FOR, COALESCE_FOR, DOUBTED_FOR, OFFLINE_AFTER, PresenceError, REFRESH_EVERY, Wish,
+        COALESCE_FOR, OFFLINE_AFTER, PresenceError, PresenceSetting, REFRESH_EVERY, REMOTE_TTL,
+        STALE_TTL,
     },
 };
 use crate::im::{
-    mailbox::{Close, Mailbox, Owner},
+    resume_buffer::{Close, Owner, ResumeBuffer},
     wire::{
         Codec,
         pb::{self, server_frame::Body},
@@ -55,7 +56,7 @@ impl World {
         Self { hub: Hub::default(), now: Instant::now(), sessions: 0 }
     }
 
-    fn attach(&mut self, name: &str, device: &str) -> Arc<Mailbox> {
+    fn attach(&mut self, name: &str, device: &str) -> Arc<ResumeBuffer> {
         self.sessions += 1;
         let owner = Owner {
             user: user(name),
@@ -63,12 +64,12 @@ impl World {
             login: Some(SessionId(self.sessions)),
             epoch: Some(1),
         };
-        let mailbox = Arc::new(Mailbox::new(self.sessions.into(), owner, Codec::Protobuf));
+        let mailbox = Arc::new(ResumeBuffer::new(self.sessions.into(), owner, Codec::Protobuf));
         self.hub.attach(self.now, Arc::clone(&mailbox));
         mailbox
     }
 
-    fn enter(&mut self, name: &str, groups: &[&str]) -> Arc<Mailbox> {
+    fn enter(&mut self, name: &str, groups: &[&str]) -> Arc<ResumeBuffer> {
         let mailbox = self.attach(name, name);
         self.hub.load(&user(name), groups.iter().map(|name| group(name)));
         mailbox
@@ -80,17 +81,17 @@ impl World {
     }
 
     fn relayed(&mut self) -> Vec<Bytes> {
-        self.hub.drain_relays().into_iter().map(|relay| relay.frame).collect()
+        self.hub.drain_peer_messages().into_iter().map(|relay| relay.frame).collect()
     }
 }
 
-fn leave(world: &mut World, mailbox: &Mailbox) {
+fn leave(world: &mut World, mailbox: &ResumeBuffer) {
     world.hub.disconnected(world.now, &mailbox.owner.user);
     world.hub.detach(mailbox);
 }
 
 /// The frames that a session received, as text.
-fn told(mailbox: &Mailbox) -> Vec<String> {
+fn told(mailbox: &ResumeBuffer) -> Vec<String> {
     let mut words = Vec::new();
     while let Some(frame) = mailbox.take(Instant::now()) {
         let frame = pb::ServerFrame::decode(frame.as_ref()).unwrap();
@@ -272,7 +273,7 @@ fn presence_is_told_once_a_second_and_absence_after_a_while() {
     let watched = world.hub.watch(&user("ada"), [user("bob")].into()).unwrap();
     assert_eq!(watched.presences[0].status(), pb::Status::Offline);
     let bob = world.enter("bob", &[]);
-    let wish = |status, text: &str| Wish { status, text: text.to_owned() };
+    let wish = |status, text: &str| PresenceSetting { status, text: text.to_owned() };
     world.hub.set_presence(world.now, &user("bob"), wish(pb::Status::Away, "lunch")).unwrap();
     assert!(told(&ada).is_empty());
     world.pass(COALESCE_FOR);
@@ -312,7 +313,7 @@ fn the_invisible_are_offline_to_others_and_themselves_to_their_devices() {
     world.hub.watch(&user("ada"), [user("bob")].into()).unwrap();
     let bob = world.enter("bob", &[]);
     world.pass(COALESCE_FOR);
-    let invisible = Wish { status: pb::Status::Invisible, text: String::new() };
+    let invisible = PresenceSetting { status: pb::Status::Invisible, text: String::new() };
     world.hub.set_presence(world.now, &user("bob"), invisible).unwrap();
     world.pass(COALESCE_FOR);
     assert_eq!(told(&ada), ["bob Online", "bob Offline"]);
@@ -326,7 +327,7 @@ fn what_cannot_be_wished_for_is_refused() {
     let mut world = World::new();
     world.enter("ada", &[]);
     let set = |world: &mut World, status, text: String| {
-        world.hub.set_presence(world.now, &user("ada"), Wish { status, text })
+        world.hub.set_presence(world.now, &user("ada"), PresenceSetting { status, text })
     };
     let long = "x".repeat(65);
     let refused = set(&mut world, pb::Status::Online, long);
@@ -347,17 +348,17 @@ fn two_nodes_see_the_same_presence_and_typing() {
     there.hub.typing(&user("bob"), &conversation("g:team"), true);
     there.hub.typing(&user("bob"), &conversation("g:other"), true);
     for frame in there.relayed() {
-        here.hub.handle_relay(here.now, NodeId(2), &frame);
+        here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
     assert_eq!(told(&ada), ["bob Online", "bob types true"]);
     here.hub.node_down(here.now, NodeId(2));
     assert_eq!(told(&ada), ["bob Offline", "bob types false"]);
     there.hub.node_up(there.now, NodeId(1));
     for frame in there.relayed() {
-        here.hub.handle_relay(here.now, NodeId(2), &frame);
+        here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
     assert_eq!(told(&ada), ["bob Online"]);
-    here.hub.handle_relay(here.now, NodeId(2), &Bytes::from_static(b"\xff\xff"));
+    here.hub.handle_peer_message(here.now, NodeId(2), &Bytes::from_static(b"\xff\xff"));
 }
 
 #[test]
@@ -365,10 +366,10 @@ fn a_wish_on_one_node_holds_on_all() {
     let (mut here, mut there) = (World::new(), World::new());
     let phone = here.enter("ada", &[]);
     there.enter("ada", &[]);
-    let busy = Wish { status: pb::Status::Busy, text: String::new() };
+    let busy = PresenceSetting { status: pb::Status::Busy, text: String::new() };
     there.hub.set_presence(there.now, &user("ada"), busy).unwrap();
     for frame in there.relayed() {
-        here.hub.handle_relay(here.now, NodeId(2), &frame);
+        here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
     assert_eq!(told(&phone), ["ada Busy"]);
 }
@@ -379,13 +380,13 @@ fn an_invisible_user_who_comes_in_on_another_node_is_invisible_there() {
     let ada = here.enter("ada", &[]);
     here.hub.watch(&user("ada"), [user("bob")].into()).unwrap();
     let bob = there.enter("bob", &[]);
-    let invisible = Wish { status: pb::Status::Invisible, text: String::new() };
+    let invisible = PresenceSetting { status: pb::Status::Invisible, text: String::new() };
     there.hub.set_presence(there.now, &user("bob"), invisible).unwrap();
     // That message was lost; it is resent when a link comes up.
     there.relayed();
     there.hub.node_up(there.now, NodeId(1));
     for frame in there.relayed() {
-        here.hub.handle_relay(here.now, NodeId(2), &frame);
+        here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
     let second = here.enter("bob", &[]);
     here.pass(COALESCE_FOR);
@@ -396,7 +397,7 @@ fn an_invisible_user_who_comes_in_on_another_node_is_invisible_there() {
     there.pass(OFFLINE_AFTER);
     here.pass(OFFLINE_AFTER);
     for frame in there.relayed() {
-        here.hub.handle_relay(here.now, NodeId(2), &frame);
+        here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
     here.enter("bob", &[]);
     here.pass(COALESCE_FOR);
@@ -412,7 +413,7 @@ fn a_node_that_started_anew_is_believed_what_it_tells_again() {
     there.enter("eve", &[]);
     there.pass(COALESCE_FOR);
     for frame in there.relayed() {
-        here.hub.handle_relay(here.now, NodeId(2), &frame);
+        here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
     assert_eq!(told(&ada), ["bob Online", "eve Online"]);
     let mut anew = World::new();
@@ -421,9 +422,9 @@ fn a_node_that_started_anew_is_believed_what_it_tells_again() {
     here.hub.node_up(here.now, NodeId(2));
     anew.hub.node_up(anew.now, NodeId(1));
     for frame in anew.relayed() {
-        here.hub.handle_relay(here.now, NodeId(2), &frame);
+        here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
-    here.pass(DOUBTED_FOR);
+    here.pass(STALE_TTL);
     assert_eq!(told(&ada), ["eve Offline"]);
 }
 
@@ -438,13 +439,13 @@ fn a_node_is_believed_as_long_as_it_tells_again() {
     here.hub.watch(&user("ada"), [user("bob")].into()).unwrap();
     there.pass(REFRESH_EVERY);
     for frame in there.relayed() {
-        here.hub.handle_relay(here.now, NodeId(2), &frame);
+        here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
     assert_eq!(told(&ada), ["bob Online"]);
     for _ in 0..2 {
         here.pass(REFRESH_EVERY);
     }
     assert!(told(&ada).is_empty());
-    here.pass(BELIEVED_FOR);
+    here.pass(REMOTE_TTL);
     assert_eq!(told(&ada), ["bob Offline"]);
 }

@@ -11,15 +11,15 @@ use crate::{
     error::Error,
     im::{
         chat::Chat,
-        live::{Opens, Speaker},
-        mailbox::{Mailbox, Owner},
+        live_chat::{AccessProof, ChatMember},
+        resume_buffer::{Owner, ResumeBuffer},
         wire::Codec,
     },
-    rest::audience::tokens::{WATCHES, says},
+    rest::viewers::tokens::{WATCHES, has_claim},
 };
 
 /// What stands in the place of an account; nothing that needs an account is done with it.
-const NOBODY: &str = "guest";
+const PLACEHOLDER_USER: &str = "guest";
 /// Longest name, in characters.
 const NAME_CHARS_MAX: usize = 64;
 
@@ -27,7 +27,7 @@ const NAME_CHARS_MAX: usize = 64;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Guest {
     pub(super) room: LiveChatId,
-    pub(super) speaker: Speaker,
+    pub(super) speaker: ChatMember,
     pub(super) expires_at_s: u64,
 }
 
@@ -37,7 +37,7 @@ impl Guest {
         let claims = chat.shared.config.keys.verify(token, chat.now_s()).ok()?;
         let flag = |name: &str| claims.token.other.get(name).and_then(Value::as_bool);
         let is_for_chat = flag("im") == Some(true) || flag("imAdmin") == Some(true);
-        let is_guest = claims.grant.room_join || says(&claims, WATCHES);
+        let is_guest = claims.grant.room_join || has_claim(&claims, WATCHES);
         if is_for_chat || !is_guest || !chat.config.live_in_calls {
             return None;
         }
@@ -48,17 +48,17 @@ impl Guest {
             (_, None) => Err(Error::IdentityMissing),
             (Some(Ok(room)), Some(identity)) => Ok(Self {
                 room,
-                speaker: Speaker {
+                speaker: ChatMember {
                     id: identity.to_string(),
                     // A stream viewer remains a viewer when removed from the call.
-                    opens: if claims.grant.room_join {
-                        Opens::Token(identity)
+                    proof: if claims.grant.room_join {
+                        AccessProof::Token(identity)
                     } else {
-                        Opens::Pass
+                        AccessProof::ViewerToken
                     },
                     name: claims.grant.name.chars().take(NAME_CHARS_MAX).collect(),
                     guest: true,
-                    may_speak: claims.grant.permission.can_publish_data,
+                    may_send: claims.grant.permission.can_publish_data,
                     at: 0,
                 },
                 expires_at_s: claims.expires_at_s,
@@ -67,21 +67,21 @@ impl Guest {
     }
 
     /// The guest as a live chat member, from `at` on.
-    pub(super) fn speaker_in(&self, room: &LiveChatId, at: u64) -> Result<Speaker, Error> {
+    pub(super) fn speaker_in(&self, room: &LiveChatId, at: u64) -> Result<ChatMember, Error> {
         if self.room == *room {
-            Ok(Speaker { at, ..self.speaker.clone() })
+            Ok(ChatMember { at, ..self.speaker.clone() })
         } else {
             Err(Error::WrongRoom)
         }
     }
 
     /// Creates the guest's buffer. Guests cannot resume: live chat frames are not retained.
-    pub(super) fn mailbox(chat: &Chat, codec: Codec) -> Result<Arc<Mailbox>, Error> {
-        let user = NOBODY.parse().map_err(|_| Error::Internal)?;
-        let device = DeviceId::try_from(NOBODY).map_err(|_| Error::Internal)?;
+    pub(super) fn mailbox(chat: &Chat, codec: Codec) -> Result<Arc<ResumeBuffer>, Error> {
+        let user = PLACEHOLDER_USER.parse().map_err(|_| Error::Internal)?;
+        let device = DeviceId::try_from(PLACEHOLDER_USER).map_err(|_| Error::Internal)?;
         let owner = Owner { user, device, login: None, epoch: None };
         let id = u128::from_be_bytes(chat.mint.bytes());
-        Ok(Arc::new(Mailbox::new(id, owner, codec)))
+        Ok(Arc::new(ResumeBuffer::new(id, owner, codec)))
     }
 
     /// Whether a newer token is of the same identity in the same call.

@@ -10,9 +10,9 @@ use axum::{
     routing::get,
 };
 
-mod entry;
+mod connect;
+mod frame_socket;
 mod guest;
-mod pipe;
 mod session;
 
 use super::{
@@ -20,7 +20,7 @@ use super::{
     token::{Bearer, User},
     wire::Codec,
 };
-use crate::{error::Error, livekit::join::address, shared::token_of};
+use crate::{error::Error, livekit::join::address, state::token_of};
 
 /// Bytes read from a socket at once: one buffer a socket, and most sockets are idle.
 const READ_BYTES: usize = 2 * 1024;
@@ -50,7 +50,7 @@ async fn open(
             return Err(Error::Draining);
         }
         let user = match token_of(&parts.headers, parts.uri.query()) {
-            Some(token) => Some(who_of(&chat, &token)?),
+            Some(token) => Some(authenticate(&chat, &token)?),
             None => None,
         };
         Ok((user, shared.keeper.socket()?))
@@ -72,8 +72,9 @@ async fn open(
         None if !asked => Codec::Json,
         None => return Error::Unsupported("no supported subprotocol was offered").into_response(),
     };
-    upgrade
-        .on_upgrade(move |socket| entry::enter(chat, pipe::Pipe::new(socket, codec), user, permit))
+    upgrade.on_upgrade(move |socket| {
+        connect::enter(chat, frame_socket::FrameSocket::new(socket, codec), user, permit)
+    })
 }
 
 /// A WebSocket as chat has it: small buffers, and no frame beyond the limit. Public for the example
@@ -88,15 +89,15 @@ pub fn tuned(upgrade: WebSocketUpgrade, frame_bytes_max: usize) -> WebSocketUpgr
 }
 
 /// The authenticated client.
-enum Who {
+enum Principal {
     User(User),
     Guest(Box<guest::Guest>),
 }
 
-fn who_of(chat: &Chat, token: &str) -> Result<Who, Error> {
+fn authenticate(chat: &Chat, token: &str) -> Result<Principal, Error> {
     match guest::Guest::read(chat, token) {
-        Some(guest) => guest.map(Box::new).map(Who::Guest),
-        None => user_of(chat, token).map(Who::User),
+        Some(guest) => guest.map(Box::new).map(Principal::Guest),
+        None => user_of(chat, token).map(Principal::User),
     }
 }
 

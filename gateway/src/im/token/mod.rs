@@ -209,7 +209,7 @@ impl Tokens {
         Ok(User {
             user: UserId::try_from(claims.sub).map_err(|_| AuthError::Malformed)?,
             device: Some(DeviceId::try_from(claims.did).map_err(|_| AuthError::Malformed)?),
-            login: Some(super::op::session(&claims.sid).map_err(|_| AuthError::Malformed)?),
+            login: Some(super::requests::session(&claims.sid).map_err(|_| AuthError::Malformed)?),
             epoch: Some(claims.epoch),
             expires_at_s: claims.exp,
         })

@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use serde_json::{Map, Value};
 
 use super::{
-    Misread, Unreadable,
-    normalise::{self, Door, Fault},
+    DecodeError, PartialFrame,
+    normalise::{self, FieldError, Transport},
     pb,
 };
 
@@ -21,7 +21,7 @@ const REPLACEMENT: &[u8] = b"fffd";
 /// The input is not JSON.
 pub(crate) fn parse(bytes: &[u8]) -> serde_json::Result<Value> {
     let bytes = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
-    serde_json::from_slice(bytes).or_else(|error| match whole_letters(bytes) {
+    serde_json::from_slice(bytes).or_else(|error| match replace_lone_surrogates(bytes) {
         Cow::Owned(mended) => serde_json::from_slice(&mended),
         Cow::Borrowed(_) => Err(error),
     })
@@ -29,7 +29,7 @@ pub(crate) fn parse(bytes: &[u8]) -> serde_json::Result<Value> {
 
 /// Replaces lone surrogates: UTF-16 programs may cut a string inside a pair, leaving `\ud83d` alone
 /// in the JSON.
-fn whole_letters(bytes: &[u8]) -> Cow<'_, [u8]> {
+fn replace_lone_surrogates(bytes: &[u8]) -> Cow<'_, [u8]> {
     let mut mended = Cow::Borrowed(bytes);
     let mut at = 0;
     while let Some(found) = bytes.get(at..).and_then(|rest| rest.iter().position(|b| *b == b'\\')) {
@@ -54,26 +54,26 @@ fn escape(bytes: &[u8], place: usize) -> Option<u16> {
 }
 
 /// Reads a frame that the generated types refused.
-pub(super) fn frame(bytes: &[u8]) -> Result<pb::ClientFrame, Unreadable> {
-    let Ok(Value::Object(mut fields)) = parse(bytes) else { return Err(Unreadable::Frame) };
+pub(super) fn frame(bytes: &[u8]) -> Result<pb::ClientFrame, DecodeError> {
+    let Ok(Value::Object(mut fields)) = parse(bytes) else { return Err(DecodeError::Frame) };
     let frames = fields.get_mut("batch").and_then(|batch| batch.get_mut("frames"));
     let Some(frames) = frames.and_then(Value::as_array_mut).map(std::mem::take) else {
         return one(fields).map_err(|misread| match misread {
             Some(fault) => {
-                Unreadable::Requests(Box::new(Misread { faults: vec![fault], rest: None }))
+                DecodeError::Requests(Box::new(PartialFrame { faults: vec![fault], rest: None }))
             }
-            None => Unreadable::Frame,
+            None => DecodeError::Frame,
         });
     };
     // An invalid entry does not fail the others.
     let mut faults = Vec::new();
     let mut good = Vec::with_capacity(frames.len());
     for frame in frames {
-        let Value::Object(frame) = frame else { return Err(Unreadable::Frame) };
+        let Value::Object(frame) = frame else { return Err(DecodeError::Frame) };
         match one(frame) {
             Ok(frame) => good.push(frame),
             Err(Some(fault)) => faults.push(fault),
-            Err(None) => return Err(Unreadable::Frame),
+            Err(None) => return Err(DecodeError::Frame),
         }
     }
     let rid = number(&fields).unwrap_or_default();
@@ -82,13 +82,13 @@ pub(super) fn frame(bytes: &[u8]) -> Result<pb::ClientFrame, Unreadable> {
     if faults.is_empty() {
         return Ok(rest);
     }
-    Err(Unreadable::Requests(Box::new(Misread { faults, rest: Some(rest) })))
+    Err(DecodeError::Requests(Box::new(PartialFrame { faults, rest: Some(rest) })))
 }
 
 /// One frame, or its number and what is wrong with it; `None`: it cannot be answered.
-fn one(fields: Map<String, Value>) -> Result<pb::ClientFrame, Option<(u32, Fault)>> {
+fn one(fields: Map<String, Value>) -> Result<pb::ClientFrame, Option<(u32, FieldError)>> {
     let rid = number(&fields);
-    normalise::read("ClientFrame", fields, Door::Socket)
+    normalise::read("ClientFrame", fields, Transport::Socket)
         .map_err(|fault| rid.map(|rid| (rid, fault)))
 }
 

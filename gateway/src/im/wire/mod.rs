@@ -12,7 +12,7 @@ pub(crate) mod normalise;
 #[cfg(test)]
 mod tests;
 
-pub use normalise::Fault;
+pub use normalise::FieldError;
 /// Types generated from the schema.
 pub use schema as pb;
 
@@ -25,20 +25,20 @@ const FRAMES_TAG: u32 = 1;
 
 /// A frame could not be read.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
-pub enum Unreadable {
+pub enum DecodeError {
     /// Not a valid frame.
     #[error("the frame could not be read")]
     Frame,
     /// A valid frame that contains invalid requests.
     #[error("a request could not be read")]
-    Requests(Box<Misread>),
+    Requests(Box<PartialFrame>),
 }
 
 /// A frame with requests that cannot be read.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Misread {
+pub struct PartialFrame {
     /// Their numbers, and what is wrong with them.
-    pub faults: Vec<(u32, Fault)>,
+    pub faults: Vec<(u32, FieldError)>,
     /// The others of a batch.
     pub rest: Option<pb::ClientFrame>,
 }
@@ -82,15 +82,15 @@ impl Codec {
     ///
     /// # Errors
     /// [`DecodeError`] when it is not a frame of the schema, or requests in it are not.
-    pub fn decode(self, frame: &[u8]) -> Result<pb::ClientFrame, Unreadable> {
+    pub fn decode(self, frame: &[u8]) -> Result<pb::ClientFrame, DecodeError> {
         match self {
             Self::Protobuf => pb::ClientFrame::decode(frame).map_err(|error| {
                 let rid = Number::decode(frame).map_or(0, |number| number.rid);
                 if rid == 0 {
-                    return Unreadable::Frame;
+                    return DecodeError::Frame;
                 }
-                let faults = vec![(rid, Fault::new("", error))];
-                Unreadable::Requests(Box::new(Misread { faults, rest: None }))
+                let faults = vec![(rid, FieldError::new("", error))];
+                DecodeError::Requests(Box::new(PartialFrame { faults, rest: None }))
             }),
             // Nearly every frame is as the schema has it; the others cost more.
             Self::Json => serde_json::from_slice(frame).or_else(|_| json::frame(frame)),

@@ -53,16 +53,16 @@ const HARMLESS: &[&str] = &["Platform", "Priority"];
 
 /// An invalid field and its path.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fault {
+pub struct FieldError {
     /// The field, such as `accounts[3].user`; empty for the whole.
-    pub place: String,
+    pub path: String,
     /// What is wrong with it.
     pub cause: String,
 }
 
 /// Where a message comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Door {
+pub(crate) enum Transport {
     /// The socket.
     Socket,
     /// The REST API, which refuses every unknown name of an enumeration.
@@ -71,9 +71,9 @@ pub(crate) enum Door {
 
 /// Keys that were ignored because no field has them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Passed(Vec<String>);
+pub(crate) struct IgnoredKeys(Vec<String>);
 
-impl Passed {
+impl IgnoredKeys {
     fn add(&mut self, key: &str) {
         let key = quoted(key);
         if self.0.len() < NAMED_MAX && !self.0.contains(&key) {
@@ -87,7 +87,7 @@ impl Passed {
     }
 }
 
-impl fmt::Display for Passed {
+impl fmt::Display for IgnoredKeys {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ignored, no such fields: {}", self.0.join(", "))
     }
@@ -109,9 +109,9 @@ enum Kind {
 type Fields = BTreeMap<String, Kind>;
 type Messages = BTreeMap<String, Fields>;
 
-impl Fault {
+impl FieldError {
     pub(crate) fn new(place: impl Into<String>, cause: impl fmt::Display) -> Self {
-        Self { place: place.into(), cause: cause.to_string() }
+        Self { path: place.into(), cause: cause.to_string() }
     }
 
     fn here(cause: impl fmt::Display) -> Self {
@@ -120,18 +120,18 @@ impl Fault {
 
     /// The same, seen from the object or list around it.
     pub(crate) fn within(mut self, outer: &str) -> Self {
-        let dot = if self.place.is_empty() || self.place.starts_with('[') { "" } else { "." };
-        self.place = format!("{outer}{dot}{}", self.place);
+        let dot = if self.path.is_empty() || self.path.starts_with('[') { "" } else { "." };
+        self.path = format!("{outer}{dot}{}", self.path);
         self
     }
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for FieldError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.place.is_empty() {
+        if self.path.is_empty() {
             return f.write_str(&self.cause);
         }
-        write!(f, "{}: {}", self.place, self.cause)
+        write!(f, "{}: {}", self.path, self.cause)
     }
 }
 
@@ -139,12 +139,12 @@ impl fmt::Display for Fault {
 ///
 /// # Errors
 /// The first [`FieldError`].
-pub(crate) fn mend(
+pub(crate) fn normalise_fields(
     message: &str,
     fields: &mut Map<String, Value>,
-    door: Door,
-) -> Result<Passed, Fault> {
-    let mut mender = Mender { messages: messages(), door, passed: Passed::default() };
+    door: Transport,
+) -> Result<IgnoredKeys, FieldError> {
+    let mut mender = Normaliser { messages: messages(), door, passed: IgnoredKeys::default() };
     mender.message(message, fields)?;
     Ok(mender.passed)
 }
@@ -156,26 +156,26 @@ pub(crate) fn mend(
 pub(crate) fn read<T: DeserializeOwned>(
     message: &str,
     mut fields: Map<String, Value>,
-    door: Door,
-) -> Result<T, Fault> {
-    mend(message, &mut fields, door)?;
+    door: Transport,
+) -> Result<T, FieldError> {
+    normalise_fields(message, &mut fields, door)?;
     typed(fields)
 }
 
 /// What is said of a key that no field of a message has.
-pub(crate) fn no_field(message: &str, key: &str) -> Fault {
+pub(crate) fn no_field(message: &str, key: &str) -> FieldError {
     let known = messages().get(message).into_iter().flatten();
     let names: Vec<&str> = known.map(|(name, _)| name.as_str()).collect();
     let cause = format!("there is no such field; there are {}", names.join(", "));
-    Fault::new(quoted(key), cause)
+    FieldError::new(quoted(key), cause)
 }
 
 /// Reads fields that were normalised.
 ///
 /// # Errors
 /// A [`FieldError`] where two fields exclude each other.
-pub(crate) fn typed<T: DeserializeOwned>(fields: Map<String, Value>) -> Result<T, Fault> {
-    serde_json::from_value(Value::Object(fields)).map_err(Fault::here)
+pub(crate) fn typed<T: DeserializeOwned>(fields: Map<String, Value>) -> Result<T, FieldError> {
+    serde_json::from_value(Value::Object(fields)).map_err(FieldError::here)
 }
 
 /// The message of which a list consists.
@@ -229,14 +229,14 @@ pub(crate) fn whole(value: &Value) -> Option<i128> {
     }
 }
 
-struct Mender {
+struct Normaliser {
     messages: &'static Messages,
-    door: Door,
-    passed: Passed,
+    door: Transport,
+    passed: IgnoredKeys,
 }
 
-impl Mender {
-    fn message(&mut self, name: &str, fields: &mut Map<String, Value>) -> Result<(), Fault> {
+impl Normaliser {
+    fn message(&mut self, name: &str, fields: &mut Map<String, Value>) -> Result<(), FieldError> {
         let Some(known) = self.messages.get(name) else { return Ok(()) };
         fields.retain(|_, value| !value.is_null());
         rename(name, fields);
@@ -255,7 +255,7 @@ impl Mender {
         Ok(())
     }
 
-    fn value(&mut self, kind: &Kind, value: &mut Value) -> Result<(), Fault> {
+    fn value(&mut self, kind: &Kind, value: &mut Value) -> Result<(), FieldError> {
         match (kind, &mut *value) {
             (Kind::Message(name), Value::Object(fields)) => self.message(name, fields),
             (Kind::Map(of), Value::Object(entries)) => {
@@ -278,18 +278,18 @@ impl Mender {
                 let number = whole(value).filter(|number| (*least..=*most).contains(number));
                 let number = number.ok_or_else(|| {
                     let given = quoted(&value.to_string());
-                    Fault::here(format!("{given} is not an integer from {least} to {most}"))
+                    FieldError::here(format!("{given} is not an integer from {least} to {most}"))
                 })?;
                 *value = Value::String(number.to_string());
                 Ok(())
             }
             (Kind::Name { names, is_harmless }, Value::String(name)) if !names.contains(name) => {
-                if *is_harmless && self.door == Door::Socket {
+                if *is_harmless && self.door == Transport::Socket {
                     *value = Value::from(0);
                     return Ok(());
                 }
                 let name = quoted(name);
-                Err(Fault::here(format!("{name} is none of {}", names.join(", "))))
+                Err(FieldError::here(format!("{name} is none of {}", names.join(", "))))
             }
             (Kind::Name { .. }, Value::String(_)) => Ok(()),
             (Kind::Name { names, .. }, Value::Number(number)) => {
@@ -297,11 +297,13 @@ impl Mender {
                 if place.is_some_and(|place| place < names.len()) {
                     return Ok(());
                 }
-                Err(Fault::here(format!("{number} is none of {}", names.join(", "))))
+                Err(FieldError::here(format!("{number} is none of {}", names.join(", "))))
             }
-            (kind, other) => {
-                Err(Fault::here(format!("{} is expected, not {}", kind.words(), sort(other))))
-            }
+            (kind, other) => Err(FieldError::here(format!(
+                "{} is expected, not {}",
+                kind.words(),
+                type_name(other)
+            ))),
         }
     }
 }
@@ -312,14 +314,14 @@ fn check_odd(
     known: &Fields,
     fields: &Map<String, Value>,
     key: &str,
-) -> Result<(), Fault> {
+) -> Result<(), FieldError> {
     if ONE_OF.contains(&message) && fields.keys().any(|field| field != "rid") {
         return Ok(());
     }
     let mut absent = known.keys().filter(|field| !fields.contains_key(*field));
-    if let Some(meant) = absent.find(|field| is_slip(key, field)) {
+    if let Some(meant) = absent.find(|field| is_typo(key, field)) {
         let cause = format!("there is no such field; did you mean {meant}?");
-        return Err(Fault::new(quoted(key), cause));
+        return Err(FieldError::new(quoted(key), cause));
     }
     let deciding = DECIDING.iter().find(|(name, _)| *name == message).map(|(_, fields)| *fields);
     let acts = |deciding: &[&str]| !deciding.iter().any(|field| fields.contains_key(*field));
@@ -394,7 +396,7 @@ fn messages() -> &'static Messages {
 
 /// Whether a key looks like a misspelt field. Words differ from others by a letter or two as well:
 /// the shorter a name is, the less may be wrong with it.
-pub(crate) fn is_slip(key: &str, field: &str) -> bool {
+pub(crate) fn is_typo(key: &str, field: &str) -> bool {
     let plain = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
     // Nothing longer is a typo, and comparing costs the product of both lengths.
     if is_own(key) || key.len() > field.len() + 4 {
@@ -411,10 +413,10 @@ pub(crate) fn is_slip(key: &str, field: &str) -> bool {
     forms.into_iter().flatten().any(|key| strsim::osa_distance(key, &field) <= most)
 }
 
-fn check_base64(text: &str) -> Result<(), Fault> {
+fn check_base64(text: &str) -> Result<(), FieldError> {
     let read: Result<BytesDeserialize<Vec<u8>>, value::Error> =
         BytesDeserialize::deserialize(text.into_deserializer());
-    read.map(|_| ()).map_err(|_| Fault::here("this is not base64"))
+    read.map(|_| ()).map_err(|_| FieldError::here("this is not base64"))
 }
 
 /// What a request holds, short enough to be repeated.
@@ -426,7 +428,7 @@ pub(crate) fn quoted(text: &str) -> String {
 }
 
 /// What a value of JSON is.
-pub(crate) const fn sort(value: &Value) -> &'static str {
+pub(crate) const fn type_name(value: &Value) -> &'static str {
     match value {
         Value::Null => "null",
         Value::Bool(_) => "true or false",

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use prost::Message as _;
 
-use super::{Codec, Encoded, Unreadable, pb};
+use super::{Codec, DecodeError, Encoded, pb};
 
 fn hint(head: u64) -> pb::server_frame::Body {
     pb::server_frame::Body::Hint(pb::Hint {
@@ -58,16 +58,16 @@ fn both_codecs_read_the_same_request() {
 
 #[test]
 fn what_is_not_a_frame_is_refused() {
-    assert_eq!(Codec::Json.decode(b"[]"), Err(Unreadable::Frame));
-    assert_eq!(Codec::Json.decode(br#"{"rid":"x","ping":{}}"#), Err(Unreadable::Frame));
-    assert_eq!(Codec::Protobuf.decode(&[0xff; 9]), Err(Unreadable::Frame));
+    assert_eq!(Codec::Json.decode(b"[]"), Err(DecodeError::Frame));
+    assert_eq!(Codec::Json.decode(br#"{"rid":"x","ping":{}}"#), Err(DecodeError::Frame));
+    assert_eq!(Codec::Protobuf.decode(&[0xff; 9]), Err(DecodeError::Frame));
     let deep = format!("{{\"send\":{}", "{\"content\":".repeat(5_000));
-    assert_eq!(Codec::Json.decode(deep.as_bytes()), Err(Unreadable::Frame));
+    assert_eq!(Codec::Json.decode(deep.as_bytes()), Err(DecodeError::Frame));
 }
 
 /// What is said of the requests of a frame that cannot be read, and how many others there are.
 fn misread(codec: Codec, frame: &[u8]) -> (Vec<(u32, String)>, usize) {
-    let Err(Unreadable::Requests(misread)) = codec.decode(frame) else { panic!("it was read") };
+    let Err(DecodeError::Requests(misread)) = codec.decode(frame) else { panic!("it was read") };
     let others = match misread.rest.and_then(|frame| frame.body) {
         Some(pb::client_frame::Body::Batch(batch)) => batch.frames.len(),
         _ => 0,

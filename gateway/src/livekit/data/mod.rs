@@ -11,7 +11,7 @@ use proto::{
     media::Delivery,
 };
 
-mod behalf;
+mod attribution;
 #[cfg(test)]
 mod tests;
 
@@ -48,7 +48,7 @@ pub struct Sender<'a> {
 
 /// A message as its receivers get it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rewritten {
+pub struct RewrittenPacket {
     /// The new bytes.
     pub payload: Bytes,
     /// Recipients; if `to_sids` is empty too, all other participants.
@@ -81,10 +81,10 @@ pub fn rewrite(
     packet: &[u8],
     delivery: Delivery,
     sender: Sender<'_>,
-) -> Result<Rewritten, DataError> {
+) -> Result<RewrittenPacket, DataError> {
     let (sid, identity) =
         if sender.hidden { ("", "") } else { (sender.sid.as_str(), sender.identity.as_str()) };
-    let speaker = if sender.agent { behalf::speaker(packet, sender.identity)? } else { None };
+    let speaker = if sender.agent { attribution::speaker(packet, sender.identity)? } else { None };
     let mut out = Vec::with_capacity(packet.len() + sid.len() + identity.len() + 16);
     let mut to = Receivers::default();
     let mut sequence = 0;
@@ -102,8 +102,8 @@ pub fn rewrite(
                 to.add(name)?;
                 out.extend_from_slice(field.raw);
             }
-            (tag, Value::Bytes(text)) if speaker.is_some() && behalf::is_text(tag) => {
-                put_bytes(tag, &behalf::generated(tag, text)?, &mut out);
+            (tag, Value::Bytes(text)) if speaker.is_some() && attribution::is_text(tag) => {
+                put_bytes(tag, &attribution::generated(tag, text)?, &mut out);
             }
             (SEQUENCE, Value::Varint(number)) => {
                 // uint32 on the wire: higher bits are dropped, as every decoder does.
@@ -119,7 +119,7 @@ pub fn rewrite(
     }
     put_text(SENDER_IDENTITY, speaker.unwrap_or(identity), &mut out);
     put_text(SENDER_SID, sid, &mut out);
-    Ok(Rewritten { payload: out.into(), to: to.names, to_sids: to.sids, sequence })
+    Ok(RewrittenPacket { payload: out.into(), to: to.names, to_sids: to.sids, sequence })
 }
 
 /// The inner message of applications, whose deprecated copies of the sender's names are still read

@@ -8,7 +8,11 @@ use super::*;
 
 const SID: &str = "PA_sender";
 
-fn rewritten(packet: &[u8], delivery: Delivery, hidden: bool) -> Result<Rewritten, DataError> {
+fn rewritten(
+    packet: &[u8],
+    delivery: Delivery,
+    hidden: bool,
+) -> Result<RewrittenPacket, DataError> {
     let (sid, identity) = (ParticipantSid::from(SID), Identity::from("ada"));
     rewrite(packet, delivery, Sender { sid: &sid, identity: &identity, hidden, agent: false })
 }

@@ -30,10 +30,10 @@ use super::{
     signal::{DIALECT_VERSION, PROTOCOL, Profile},
 };
 use crate::{
-    Shared,
+    ApiState,
     auth::Claims,
     error::Error,
-    node::{self, Joined},
+    node_api::{self, Joined},
 };
 
 pub mod params;
@@ -50,7 +50,7 @@ const WRITE_BYTES: usize = 4 * 1024;
 const WRITE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Routes of the room signalling.
-pub(crate) fn router(shared: Shared) -> Router {
+pub(crate) fn router(shared: ApiState) -> Router {
     Router::new()
         .route("/rtc", get(enter))
         .route("/rtc/", get(enter))
@@ -62,19 +62,19 @@ pub(crate) fn router(shared: Shared) -> Router {
 }
 
 async fn enter(
-    State(shared): State<Shared>,
+    State(shared): State<ApiState>,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
     request: Request,
 ) -> Response {
     let (parts, _) = request.into_parts();
     let Ok(upgrade) = upgrade else { return Error::NotFound.plain() };
-    match Box::pin(let_in(&shared, &parts, upgrade)).await {
+    match Box::pin(admit(&shared, &parts, upgrade)).await {
         Ok(response) => response,
         Err(error) => refuse(&parts, &error),
     }
 }
 
-async fn validate(State(shared): State<Shared>, request: Request) -> Response {
+async fn validate(State(shared): State<ApiState>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
     match check(&shared, &parts).await {
         Ok(()) => "success".into_response(),
@@ -109,23 +109,23 @@ fn refuse(parts: &Parts, error: &Error) -> Response {
     error.plain()
 }
 
-async fn check(shared: &Shared, parts: &Parts) -> Result<(), Error> {
-    let visit = Visit::read(shared, parts)?;
+async fn check(shared: &ApiState, parts: &Parts) -> Result<(), Error> {
+    let visit = AuthorizedJoin::read(shared, parts)?;
     if shared.draining() {
         return Err(Error::Draining);
     }
     let (token, grant) = (visit.claims.dates(), Box::new(visit.claims.grant));
     let (room, identity) = (visit.room, visit.identity);
-    let ask = |reply| node::Request::Validate { room, identity, grant, token, reply };
+    let ask = |reply| node_api::Request::Validate { room, identity, grant, token, reply };
     Ok(shared.ask(ask).await?)
 }
 
-async fn let_in(
-    shared: &Shared,
+async fn admit(
+    shared: &ApiState,
     parts: &Parts,
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
-    let visit = Visit::read(shared, parts)?;
+    let visit = AuthorizedJoin::read(shared, parts)?;
     let permit = shared.keeper.socket()?;
     let limit = shared.config.limits.frame_bytes_max;
     let upgrade = upgrade
@@ -135,7 +135,7 @@ async fn let_in(
         .write_buffer_size(WRITE_BYTES)
         .max_write_buffer_size(WRITE_BYTES_MAX);
     if let Some(resume) = visit.attempt.resume.clone() {
-        return Ok(come_back(shared, visit, &resume, permit, upgrade));
+        return Ok(resume_session(shared, visit, &resume, permit, upgrade));
     }
     if shared.draining() {
         return Err(Error::Draining);
@@ -149,13 +149,13 @@ async fn let_in(
 
 /// Brings the participant in and starts its session, which waits for the socket. It does so in a
 /// task of its own: a client that hangs up half way leaves no participant behind without a session.
-async fn join(shared: &Shared, visit: Visit) -> Result<mpsc::Sender<Arrival>, Error> {
+async fn join(shared: &ApiState, visit: AuthorizedJoin) -> Result<mpsc::Sender<Arrival>, Error> {
     let shared = shared.clone();
     let task = tokio::spawn(async move {
         let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
         let join = visit.join(&shared, events_tx);
         let joined =
-            shared.ask(|reply| node::Request::Join { join: Box::new(join), reply }).await?;
+            shared.ask(|reply| node_api::Request::Join { join: Box::new(join), reply }).await?;
         tracing::info!(room = %visit.room, identity = %visit.identity, participant = %joined.participant.sid, "participant joined");
         Ok(start(&shared, visit, joined, events))
     });
@@ -163,10 +163,10 @@ async fn join(shared: &Shared, visit: Visit) -> Result<mpsc::Sender<Arrival>, Er
 }
 
 fn start(
-    shared: &Shared,
-    visit: Visit,
+    shared: &ApiState,
+    visit: AuthorizedJoin,
     joined: Joined,
-    events: mpsc::Receiver<node::SessionEvent>,
+    events: mpsc::Receiver<node_api::SessionEvent>,
 ) -> mpsc::Sender<Arrival> {
     let profile = visit.profile(shared);
     let key = visit.claims.key;
@@ -174,9 +174,9 @@ fn start(
 }
 
 /// Resumes a session. An unknown session is reported over the socket, where clients expect it.
-fn come_back(
-    shared: &Shared,
-    visit: Visit,
+fn resume_session(
+    shared: &ApiState,
+    visit: AuthorizedJoin,
     resume: &Resume,
     permit: OwnedSemaphorePermit,
     upgrade: WebSocketUpgrade,
@@ -193,20 +193,20 @@ fn come_back(
             },
             None => arrival,
         };
-        session::turn_away(arrival, &sid).await;
+        session::reject_unknown(arrival, &sid).await;
     })
 }
 
 /// An authorized join request.
-struct Visit {
+struct AuthorizedJoin {
     claims: Claims,
     room: RoomName,
     identity: Identity,
     attempt: Attempt,
 }
 
-impl Visit {
-    fn read(shared: &Shared, parts: &Parts) -> Result<Self, Error> {
+impl AuthorizedJoin {
+    fn read(shared: &ApiState, parts: &Parts) -> Result<Self, Error> {
         let address = address(&parts.extensions);
         shared.keeper.join(tokio::time::Instant::now(), address)?;
         let query = parts.uri.query();
@@ -229,11 +229,15 @@ impl Visit {
         {
             return Err(Error::NotFound);
         }
-        let (room, identity) = place(&claims)?;
+        let (room, identity) = room_and_identity(&claims)?;
         Ok(Self { claims, room, identity, attempt })
     }
 
-    fn join(&self, shared: &Shared, events: mpsc::Sender<node::SessionEvent>) -> node::Join {
+    fn join(
+        &self,
+        shared: &ApiState,
+        events: mpsc::Sender<node_api::SessionEvent>,
+    ) -> node_api::Join {
         let mut grant = self.claims.grant.clone();
         if grant.permission.can_update_metadata {
             if !self.attempt.metadata.is_empty() {
@@ -242,7 +246,7 @@ impl Visit {
             grant.attributes.extend(self.attempt.attributes.clone());
         }
         let (unusable, _) = client::disabled_codecs(&self.attempt.client);
-        node::Join {
+        node_api::Join {
             room: self.room.clone(),
             identity: self.identity.clone(),
             grant,
@@ -257,7 +261,7 @@ impl Visit {
         }
     }
 
-    fn profile(&self, shared: &Shared) -> Profile {
+    fn profile(&self, shared: &ApiState) -> Profile {
         let config = &shared.config;
         let (unusable, unpublishable) = client::disabled_codecs(&self.attempt.client);
         let codecs = without(&without(&config.codecs, &unusable), &unpublishable);
@@ -293,7 +297,7 @@ impl Visit {
             dev: config.dev,
             resume_after_max: config.resume_after_max,
             single_pc: self.attempt.single_pc,
-            keeps_pictures: !self.attempt.allow_pause,
+            never_pause_video: !self.attempt.allow_pause,
             protocol: self.attempt.client.protocol.max(PROTOCOL_MIN),
             data_bytes_max: config.limits.data_bytes_max,
             token: self.claims.token.clone(),
@@ -317,7 +321,7 @@ fn needs_two_connections(attempt: &Attempt, codecs: &[Codec]) -> bool {
 }
 
 /// The room and identity that a token grants.
-fn place(claims: &Claims) -> Result<(RoomName, Identity), Error> {
+fn room_and_identity(claims: &Claims) -> Result<(RoomName, Identity), Error> {
     if !claims.grant.room_join {
         return Err(Error::GrantMissing("roomJoin"));
     }

@@ -13,8 +13,8 @@ use proto::{
     room::{Publication, model::NAME_BYTES_MAX},
 };
 
-use super::{convert, sdp::Sending};
-use crate::node::PublishIntent;
+use super::{convert, sdp::SendingSection};
+use crate::node_api::PublishIntent;
 
 #[cfg(test)]
 mod tests;
@@ -28,7 +28,7 @@ const CODECS_MAX: usize = 8;
 
 /// What becomes of an announcement.
 #[derive(Clone, Debug)]
-pub enum Announced {
+pub enum AnnounceOutcome {
     /// It goes to the node.
     Publish(Box<PublishIntent>),
     /// It waits until the earlier track of the same id has ended.
@@ -74,34 +74,34 @@ impl Uplink {
     }
 
     /// Takes an announcement.
-    pub fn announce(&mut self, request: pb::AddTrackRequest) -> Announced {
+    pub fn announce(&mut self, request: pb::AddTrackRequest) -> AnnounceOutcome {
         let Some(kind) = convert::media_kind(request.r#type) else {
-            return Announced::Unsupported;
+            return AnnounceOutcome::Unsupported;
         };
         if !self.codecs.iter().any(|codec| codec.kind() == kind) {
-            return Announced::Unsupported;
+            return AnnounceOutcome::Unsupported;
         }
         if !is_valid(&request) {
-            return Announced::Invalid;
+            return AnnounceOutcome::Invalid;
         }
         if let Some(track) = self.tracks.get_mut(&request.cid) {
             if track.queue.len() >= QUEUED_MAX {
-                return Announced::LimitExceeded;
+                return AnnounceOutcome::LimitExceeded;
             }
             track.queue.push_back(request);
-            return Announced::Queued;
+            return AnnounceOutcome::Queued;
         }
         if self.tracks.values().filter(|track| !track.offered).count() >= PENDING_MAX {
-            return Announced::LimitExceeded;
+            return AnnounceOutcome::LimitExceeded;
         }
-        Announced::Publish(Box::new(self.insert(request, kind, VecDeque::new())))
+        AnnounceOutcome::Publish(Box::new(self.insert(request, kind, VecDeque::new())))
     }
 
     /// Takes the sending sections of an offer. Returns their mapping for the node, and
     /// announcements whose turn has come because an earlier track of their id is no longer sent.
     pub fn offered(
         &mut self,
-        sections: Vec<Sending>,
+        sections: Vec<SendingSection>,
     ) -> (Vec<(Mid, String, MediaKind)>, Vec<PublishIntent>) {
         let named: BTreeSet<String> =
             sections.iter().filter_map(|section| self.canonical(section.cid.as_deref()?)).collect();
@@ -132,7 +132,7 @@ impl Uplink {
     /// The preferred video codec of each section of the last offer: as announced, or as sent once
     /// that is known.
     #[must_use]
-    pub fn wished(&self) -> Vec<(Mid, Codec)> {
+    pub fn preferred_codecs(&self) -> Vec<(Mid, Codec)> {
         let of = |cid: &String| self.tracks.get(cid)?.codec;
         let wished = self.sections.iter().filter_map(|(mid, cid)| Some((*mid, of(cid)?)));
         wished.filter(|(_, codec)| codec.kind() == MediaKind::Video).collect()
@@ -228,7 +228,7 @@ impl Uplink {
 
     fn resolve(
         &self,
-        section: &Sending,
+        section: &SendingSection,
         named: &BTreeSet<String>,
         taken: &BTreeSet<String>,
     ) -> Option<String> {

@@ -8,9 +8,9 @@ fn add(cid: &str, kind: pb::TrackType) -> pb::AddTrackRequest {
     pb::AddTrackRequest { cid: cid.to_owned(), r#type: kind.into(), ..Default::default() }
 }
 
-fn section(mid: &str, kind: MediaKind, cid: &str) -> Sending {
+fn section(mid: &str, kind: MediaKind, cid: &str) -> SendingSection {
     let cid = (!cid.is_empty()).then(|| cid.to_owned());
-    Sending { mid: Mid::new(mid).unwrap(), kind, cid }
+    SendingSection { mid: Mid::new(mid).unwrap(), kind, cid }
 }
 
 fn uplink() -> Uplink {
@@ -18,7 +18,7 @@ fn uplink() -> Uplink {
 }
 
 fn publish(uplink: &mut Uplink, cid: &str, sid: &str) -> Publication {
-    let Announced::Publish(intent) = uplink.announce(add(cid, pb::TrackType::Video)) else {
+    let AnnounceOutcome::Publish(intent) = uplink.announce(add(cid, pb::TrackType::Video)) else {
         panic!("not published")
     };
     let publication = Publication { sid: sid.into(), ..intent.publication };
@@ -56,7 +56,7 @@ fn an_id_of_a_codec_stands_for_its_track() {
         cid: "cam-vp8".into(),
         ..Default::default()
     }];
-    assert!(matches!(uplink.announce(request), Announced::Publish(_)));
+    assert!(matches!(uplink.announce(request), AnnounceOutcome::Publish(_)));
     assert_eq!(offer(&mut uplink, &[("0", "cam-vp8")]).0, pairs(&[("0", "cam")]));
 }
 
@@ -67,16 +67,16 @@ fn a_track_is_wished_for_by_its_first_codec_until_another_is_known() {
         let codec = |codec: &str| pb::SimulcastCodec { codec: codec.into(), ..Default::default() };
         let mut request = add(cid, pb::TrackType::Video);
         request.simulcast_codecs = codecs.map(codec).to_vec();
-        assert!(matches!(uplink.announce(request), Announced::Publish(_)));
+        assert!(matches!(uplink.announce(request), AnnounceOutcome::Publish(_)));
     }
     offer(&mut uplink, &[("0", "cam"), ("1", "screen"), ("2", "old")]);
     let mid = |mid| Mid::new(mid).unwrap();
     // AV1 is not allowed here.
-    assert_eq!(uplink.wished(), [(mid("0"), Codec::H264), (mid("1"), Codec::Vp8)]);
+    assert_eq!(uplink.preferred_codecs(), [(mid("0"), Codec::H264), (mid("1"), Codec::Vp8)]);
     let sent = publish(&mut uplink, "late", "TR_late");
     uplink.learn(&Publication { codec: Some(Codec::Vp8), ..sent });
     offer(&mut uplink, &[("0", "cam"), ("3", "late")]);
-    assert_eq!(uplink.wished(), [(mid("0"), Codec::H264), (mid("3"), Codec::Vp8)]);
+    assert_eq!(uplink.preferred_codecs(), [(mid("0"), Codec::H264), (mid("3"), Codec::Vp8)]);
 }
 
 #[test]
@@ -118,10 +118,13 @@ fn the_same_id_waits_until_its_track_is_no_longer_sent() {
     publish(&mut uplink, "cam", "TR_1");
     offer(&mut uplink, &[("0", "cam")]);
     for _ in 0..QUEUED_MAX {
-        assert!(matches!(uplink.announce(add("cam", pb::TrackType::Video)), Announced::Queued));
+        assert!(matches!(
+            uplink.announce(add("cam", pb::TrackType::Video)),
+            AnnounceOutcome::Queued
+        ));
     }
     let more = uplink.announce(add("cam", pb::TrackType::Video));
-    assert!(matches!(more, Announced::LimitExceeded));
+    assert!(matches!(more, AnnounceOutcome::LimitExceeded));
     assert_eq!(offer(&mut uplink, &[]).1, 1, "the first that waited has its turn");
     assert!(!uplink.owns("TR_1"));
 }
@@ -133,7 +136,7 @@ fn an_id_is_free_again_after_its_track_ended() {
     offer(&mut uplink, &[("0", "cam")]);
     offer(&mut uplink, &[]);
     let again = uplink.announce(add("cam", pb::TrackType::Video));
-    assert!(matches!(again, Announced::Publish(_)));
+    assert!(matches!(again, AnnounceOutcome::Publish(_)));
 }
 
 #[test]
@@ -141,19 +144,19 @@ fn tracks_that_are_announced_and_never_sent_have_a_limit() {
     let mut uplink = uplink();
     for n in 0..PENDING_MAX {
         let announced = uplink.announce(add(&format!("t{n}"), pb::TrackType::Video));
-        assert!(matches!(announced, Announced::Publish(_)));
+        assert!(matches!(announced, AnnounceOutcome::Publish(_)));
     }
     let more = uplink.announce(add("more", pb::TrackType::Video));
-    assert!(matches!(more, Announced::LimitExceeded));
+    assert!(matches!(more, AnnounceOutcome::LimitExceeded));
 }
 
 #[test]
 fn announcements_that_make_no_sense_are_refused() {
     let mut uplink = uplink();
-    assert!(matches!(uplink.announce(add("d", pb::TrackType::Data)), Announced::Unsupported));
-    assert!(matches!(uplink.announce(add("", pb::TrackType::Audio)), Announced::Invalid));
+    assert!(matches!(uplink.announce(add("d", pb::TrackType::Data)), AnnounceOutcome::Unsupported));
+    assert!(matches!(uplink.announce(add("", pb::TrackType::Audio)), AnnounceOutcome::Invalid));
     let long = "x".repeat(NAME_BYTES_MAX + 1);
-    assert!(matches!(uplink.announce(add(&long, pb::TrackType::Audio)), Announced::Invalid));
+    assert!(matches!(uplink.announce(add(&long, pb::TrackType::Audio)), AnnounceOutcome::Invalid));
 }
 
 #[test]

@@ -18,7 +18,7 @@ pub const CANDIDATE_BYTES_MAX: usize = 4096;
 
 /// A section of an offer that the client sends on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sending {
+pub struct SendingSection {
     /// The section's mid.
     pub mid: Mid,
     /// What it carries.
@@ -31,7 +31,7 @@ pub struct Sending {
 ///
 /// Sections without a usable mid, rejected ones and data channels are left out.
 #[must_use]
-pub fn sending(sdp: &str) -> Vec<Sending> {
+pub fn sending(sdp: &str) -> Vec<SendingSection> {
     let mut sections = Vec::new();
     let mut section: Option<Section<'_>> = None;
     for line in sdp.lines() {
@@ -180,10 +180,10 @@ impl<'a> Section<'a> {
     }
 
     /// Port 0 rejects a section, unless it only says that it rides in a bundle.
-    fn sending(self) -> Option<Sending> {
+    fn sending(self) -> Option<SendingSection> {
         let live = self.sends && (!self.port_zero || self.bundle_only);
         let (kind, mid) = (self.kind.filter(|_| live)?, self.mid?);
-        Some(Sending { mid, kind, cid: self.cid.map(str::to_owned) })
+        Some(SendingSection { mid, kind, cid: self.cid.map(str::to_owned) })
     }
 }
 

@@ -24,14 +24,14 @@ use tokio::{
 
 use super::signal::{Moment, Output, Profile, Signal, leave_request};
 use crate::{
-    Shared,
+    ApiState,
     auth::Token,
-    node::{Answer, Call, Joined, Leave, Message, Request, SessionEvent},
+    node_api::{Answer, Call, Joined, Leave, Message, Request, SessionEvent},
 };
 
-mod link;
+mod signal_socket;
 
-use link::{Incoming, Link};
+use signal_socket::{Incoming, SignalSocket};
 
 /// A socket for a session.
 pub(crate) struct Arrival {
@@ -86,7 +86,7 @@ impl Registry {
 }
 
 /// Starts a session. Its first socket goes to the sender that is returned.
-pub(crate) fn start(shared: &Shared, entry: Entry) -> mpsc::Sender<Arrival> {
+pub(crate) fn start(shared: &ApiState, entry: Entry) -> mpsc::Sender<Arrival> {
     let (arrivals_tx, arrivals) = mpsc::channel(1);
     let handle = Handle {
         room: entry.joined.room.name.clone(),
@@ -99,7 +99,7 @@ pub(crate) fn start(shared: &Shared, entry: Entry) -> mpsc::Sender<Arrival> {
     metrics::gauge!("stoa_gateway_sessions").increment(1.0);
     let session = Session {
         shared: shared.clone(),
-        registered: Registered { shared: shared.clone(), sid },
+        registered: RegistryGuard { shared: shared.clone(), sid },
         signal: Signal::new(now, entry.profile, entry.joined, entry.opening),
         key: entry.key,
         events: entry.events,
@@ -112,21 +112,21 @@ pub(crate) fn start(shared: &Shared, entry: Entry) -> mpsc::Sender<Arrival> {
 }
 
 /// Notifies a client that its session is unknown, so that it rejoins.
-pub(crate) async fn turn_away(arrival: Arrival, sid: &ParticipantSid) {
+pub(crate) async fn reject_unknown(arrival: Arrival, sid: &ParticipantSid) {
     tracing::info!(participant = %sid, "unknown session; client must rejoin");
     let leave =
         leave_request(pb::DisconnectReason::StateMismatch, pb::leave_request::Action::Reconnect);
-    link::say_and_close(arrival, encode(Response::Leave(leave))).await;
+    signal_socket::send_and_close(arrival, encode(Response::Leave(leave))).await;
 }
 
 struct Session {
-    shared: Shared,
-    registered: Registered,
+    shared: ApiState,
+    registered: RegistryGuard,
     signal: Signal,
     key: String,
     events: mpsc::Receiver<SessionEvent>,
     arrivals: mpsc::Receiver<Arrival>,
-    link: Option<Link>,
+    link: Option<SignalSocket>,
     greeted: bool,
 }
 
@@ -180,7 +180,7 @@ impl Session {
             Some(arrival) = self.arrivals.recv() => Input::Arrival(arrival),
             // Until `join` was sent, events wait in their queue.
             event = self.events.recv(), if self.greeted => Input::Event(event),
-            incoming = link::next(&mut self.link) => Input::Socket(incoming),
+            incoming = signal_socket::next(&mut self.link) => Input::Socket(incoming),
             () = wait => Input::Timeout,
         }
     }
@@ -190,7 +190,7 @@ impl Session {
     fn on_arrival(&mut self, now: Moment, arrival: Arrival) {
         let Arrival { socket, permit, opening } = arrival;
         self.greeted = true;
-        self.link = Some(Link::new(socket, permit, &self.shared.config.limits));
+        self.link = Some(SignalSocket::new(socket, permit, &self.shared.config.limits));
         self.signal.handle_connected(now);
         for request in opening {
             self.signal.handle_request(now, request);
@@ -219,7 +219,7 @@ impl Session {
                     self.send(Response::RoomMoved(*response));
                 }
                 Output::Node(message) => {
-                    if self.tell(*message).await == Flow::Over {
+                    if self.send_to_node(*message).await == Flow::Over {
                         return Flow::Over;
                     }
                 }
@@ -246,7 +246,7 @@ impl Session {
         }
     }
 
-    async fn tell(&self, message: Message) -> Flow {
+    async fn send_to_node(&self, message: Message) -> Flow {
         let session = self.registered.sid.clone();
         let sent = self.shared.requests.send(Request::Session { session, message }).await;
         if sent.is_ok() { Flow::On } else { Flow::Over }
@@ -273,12 +273,12 @@ impl Session {
 }
 
 /// A session's entry in the registry, gone with it.
-struct Registered {
-    shared: Shared,
+struct RegistryGuard {
+    shared: ApiState,
     sid: ParticipantSid,
 }
 
-impl Registered {
+impl RegistryGuard {
     fn rename(&mut self, sid: ParticipantSid, room: Option<RoomName>) {
         let mut sessions = self.shared.sessions.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(mut handle) = sessions.remove(&self.sid) {
@@ -290,7 +290,7 @@ impl Registered {
     }
 }
 
-impl Drop for Registered {
+impl Drop for RegistryGuard {
     fn drop(&mut self) {
         metrics::gauge!("stoa_gateway_sessions").decrement(1.0);
         self.shared.sessions.remove(&self.sid);
@@ -312,12 +312,12 @@ fn encode(response: Response) -> bytes::Bytes {
     pb::SignalResponse { message: Some(response) }.encode_to_vec().into()
 }
 
-fn moment(shared: &Shared) -> Moment {
+fn moment(shared: &ApiState) -> Moment {
     let since = Instant::now().saturating_duration_since(shared.started);
     let micros = u64::try_from(since.as_micros()).unwrap_or(u64::MAX);
     Moment { at: proto::time::Instant(micros), wall: shared.clock.now() }
 }
 
-fn instant(shared: &Shared, at: proto::time::Instant) -> Instant {
+fn instant(shared: &ApiState, at: proto::time::Instant) -> Instant {
     shared.started + Duration::from_micros(at.0)
 }

@@ -13,11 +13,11 @@ use proto::{
     room::{LeaveReason, Participant, ParticipantState, Publication},
 };
 
-use super::{DEPARTED_MAX, Link, Me, Moment, Output, Signal, request::reason_of};
+use super::{DEPARTED_MAX, Moment, Output, SelfInfo, Signal, SocketState, request::reason_of};
 use crate::{
     auth::Description,
     livekit::{convert, data, sdp},
-    node::{Leave, Message, Moved, Refusal, Section, SessionEvent, Speaker},
+    node_api::{Leave, Message, Moved, NodeError, Section, SessionEvent, Speaker},
 };
 
 /// Protocol number from which clients follow into another room.
@@ -35,7 +35,7 @@ impl Signal {
                 let refused = sections.iter().filter(|section| !section.inbound);
                 // The client hears of it when the node has ended them.
                 for track in self.uplink.answered(refused.map(|section| section.mid).collect()) {
-                    self.tell(Message::Unpublish { track });
+                    self.send_to_node(Message::Unpublish { track });
                 }
             }
             SessionEvent::Offer { sdp, sections } => {
@@ -77,8 +77,8 @@ impl Signal {
                 let track_sid = track.to_string();
                 self.send(Response::TrackSubscribed(pb::TrackSubscribed { track_sid }));
             }
-            SessionEvent::Wanted { track, codec, quality_max } => {
-                self.on_wanted(&track, codec, quality_max);
+            SessionEvent::SubscribedQuality { track, codec, quality_max } => {
+                self.on_subscribed_quality(&track, codec, quality_max);
             }
             SessionEvent::Access { publisher, track, allowed } => {
                 let update = pb::SubscriptionPermissionUpdate {
@@ -113,12 +113,12 @@ impl Signal {
 
     /// The protocol has no message for a refused offer; a client without an answer would wait 15 s
     /// and join again.
-    fn on_negotiation_refused(&mut self, request: Option<u32>, refusal: &Refusal) {
+    fn on_negotiation_refused(&mut self, request: Option<u32>, refusal: &NodeError) {
         tracing::warn!(participant = %self.me.sid, ?request, %refusal, "negotiation refused");
         if request.is_none() && refusal.code == ErrorCode::CandidateMalformed {
             return;
         }
-        self.tell(Message::Leave { reason: LeaveReason::MediaFailed });
+        self.send_to_node(Message::Leave { reason: LeaveReason::MediaFailed });
         self.leave(pb::DisconnectReason::MediaFailure, Action::Reconnect);
     }
 
@@ -127,11 +127,11 @@ impl Signal {
         let track = Some(convert::track_info(publication));
         self.send(Response::TrackPublished(pb::TrackPublishedResponse { cid, track }));
         if !is_possible {
-            self.tell(Message::Unpublish { track: publication.sid.clone() });
+            self.send_to_node(Message::Unpublish { track: publication.sid.clone() });
         }
     }
 
-    fn on_publish_refused(&mut self, cid: &str, refusal: Refusal) {
+    fn on_publish_refused(&mut self, cid: &str, refusal: NodeError) {
         let (request, next) = self.uplink.refused(cid);
         let echo = request.map(Echo::AddTrack);
         self.respond(0, reason_of(refusal.code), &refusal.message, echo);
@@ -176,7 +176,7 @@ impl Signal {
         if infos.is_empty() {
             return;
         }
-        if matches!(self.link, Link::Lost { .. }) {
+        if matches!(self.link, SocketState::Lost { .. }) {
             let left = i32::from(convert::participant_state(ParticipantState::Disconnected));
             for info in infos.into_iter().filter(|info| info.state == left) {
                 if self.missed.departed.len() < DEPARTED_MAX {
@@ -228,7 +228,12 @@ impl Signal {
     }
 
     #[expect(deprecated, reason = "clients without codec lists read the plain qualities")]
-    fn on_wanted(&mut self, track: &TrackSid, codec: Option<Codec>, quality_max: Option<Quality>) {
+    fn on_subscribed_quality(
+        &mut self,
+        track: &TrackSid,
+        codec: Option<Codec>,
+        quality_max: Option<Quality>,
+    ) {
         let known = self.uplink.kind_of(track);
         if known.is_some_and(|(kind, _)| kind == MediaKind::Audio) {
             return;
@@ -252,7 +257,7 @@ impl Signal {
         }));
     }
 
-    fn on_subscription_refused(&mut self, track: &TrackSid, refusal: &Refusal) {
+    fn on_subscription_refused(&mut self, track: &TrackSid, refusal: &NodeError) {
         let err = match refusal.code {
             ErrorCode::TrackNotFound => pb::SubscriptionError::SeTrackNotfound,
             ErrorCode::SdpUnacceptable | ErrorCode::UnsupportedRequest => {
@@ -266,7 +271,7 @@ impl Signal {
         }));
     }
 
-    fn on_updated(&mut self, request: u32, result: Result<(), Refusal>) {
+    fn on_updated(&mut self, request: u32, result: Result<(), NodeError>) {
         let Some(update) = self.updates.pending.remove(&request) else { return };
         let id = update.request_id;
         match result {
@@ -313,15 +318,15 @@ impl Signal {
             }
             self.data_sequence = rewritten.sequence;
         }
-        let data::Rewritten { to, to_sids, payload, .. } = rewritten;
-        self.tell(Message::Data { delivery, to, to_sids, payload });
+        let data::RewrittenPacket { to, to_sids, payload, .. } = rewritten;
+        self.send_to_node(Message::Data { delivery, to, to_sids, payload });
     }
 
     fn on_moved(&mut self, now: Moment, moved: Moved) {
-        self.me = Me::of(&moved.participant, &moved.room);
+        self.me = SelfInfo::of(&moved.participant, &moved.room);
         self.uplink.rename(&moved.participant.publications);
         if self.profile.protocol < PROTOCOL_MOVES {
-            self.tell(Message::Leave { reason: LeaveReason::Moved });
+            self.send_to_node(Message::Leave { reason: LeaveReason::Moved });
             self.leave(pb::DisconnectReason::Migration, Action::Disconnect);
             return;
         }

@@ -25,7 +25,7 @@ use proto::{
 use super::{convert, negotiate::Uplink};
 use crate::{
     auth::{Description, Token},
-    node::{Joined, Message},
+    node_api::{Joined, Message},
 };
 
 mod event;
@@ -107,7 +107,7 @@ pub struct Profile {
     /// One peer connection or two.
     pub single_pc: bool,
     /// The client asked that its subscribed video is never paused.
-    pub keeps_pictures: bool,
+    pub never_pause_video: bool,
     /// The client's protocol number.
     pub protocol: i32,
     /// Largest data message in bytes.
@@ -146,8 +146,8 @@ pub enum Output {
 #[derive(Debug)]
 pub struct Signal {
     profile: Profile,
-    me: Me,
-    link: Link,
+    me: SelfInfo,
+    link: SocketState,
     uplink: Uplink,
     updates: Updates,
     offers: u32,
@@ -157,13 +157,13 @@ pub struct Signal {
     refresh_at: Instant,
     refreshed_at: Option<Instant>,
     fault: Option<ResumeFault>,
-    missed: Missed,
+    missed: MissedEvents,
     outputs: VecDeque<Output>,
 }
 
 /// The session's own participant.
 #[derive(Debug)]
-struct Me {
+struct SelfInfo {
     sid: ParticipantSid,
     identity: Identity,
     kind: ParticipantKind,
@@ -174,7 +174,7 @@ struct Me {
 
 /// Whether there is a socket.
 #[derive(Debug)]
-enum Link {
+enum SocketState {
     /// The first one is expected.
     Expected { joined: Box<Joined>, opening: Vec<pb::signal_request::Message>, until: Instant },
     /// There is one.
@@ -201,7 +201,7 @@ struct Updates {
 
 /// Events during a disconnection that a full update does not cover.
 #[derive(Debug, Default)]
-struct Missed {
+struct MissedEvents {
     responses: VecDeque<Response>,
     departed: BTreeMap<ParticipantSid, pb::ParticipantInfo>,
 }
@@ -223,8 +223,8 @@ impl Signal {
         let uplink = Uplink::new(profile.codecs.clone());
         let until = now.at + profile.resume_after_max;
         Self {
-            me: Me::of(&joined.participant, &joined.room),
-            link: Link::Expected { joined: Box::new(joined), opening, until },
+            me: SelfInfo::of(&joined.participant, &joined.room),
+            link: SocketState::Expected { joined: Box::new(joined), opening, until },
             uplink,
             updates: Updates::default(),
             offers: 0,
@@ -233,7 +233,7 @@ impl Signal {
             refresh_at: now.at + REFRESH_EVERY,
             refreshed_at: None,
             fault: None,
-            missed: Missed::default(),
+            missed: MissedEvents::default(),
             outputs: VecDeque::new(),
             profile,
         }
@@ -241,44 +241,44 @@ impl Signal {
 
     /// A socket connected, for the join or a resume.
     pub fn handle_connected(&mut self, now: Moment) {
-        match std::mem::replace(&mut self.link, Link::Up) {
-            Link::Expected { joined, opening, until: _ } => {
+        match std::mem::replace(&mut self.link, SocketState::Up) {
+            SocketState::Expected { joined, opening, until: _ } => {
                 self.send(Response::Join(self.join_response(&joined)));
                 self.refresh(now);
-                if self.profile.keeps_pictures {
-                    self.tell(Message::KeepPictures);
+                if self.profile.never_pause_video {
+                    self.send_to_node(Message::DisableVideoPause);
                 }
                 opening.into_iter().for_each(|message| self.on_request(now, message));
             }
-            Link::Up | Link::Lost { .. } => self.on_resumed(now),
-            Link::Over => self.end(),
+            SocketState::Up | SocketState::Lost { .. } => self.on_resumed(now),
+            SocketState::Over => self.end(),
         }
     }
 
     /// The socket broke or was closed without a good-bye.
     pub fn handle_disconnected(&mut self, now: Moment) {
-        if matches!(self.link, Link::Up) {
-            self.link = Link::Lost { until: now.at + self.profile.resume_after_max };
+        if matches!(self.link, SocketState::Up) {
+            self.link = SocketState::Lost { until: now.at + self.profile.resume_after_max };
         }
     }
 
     /// A request of the client.
     pub fn handle_request(&mut self, now: Moment, request: pb::signal_request::Message) {
-        if matches!(self.link, Link::Up) {
+        if matches!(self.link, SocketState::Up) {
             self.on_request(now, request);
         }
     }
 
     /// An event of the node.
-    pub fn handle_event(&mut self, now: Moment, event: crate::node::SessionEvent) {
-        if !matches!(self.link, Link::Over) {
+    pub fn handle_event(&mut self, now: Moment, event: crate::node_api::SessionEvent) {
+        if !matches!(self.link, SocketState::Over) {
             self.on_event(now, event);
         }
     }
 
     /// The answer to [`Output::Resync`]: the room and its participants, as they are now.
     pub fn handle_roster(&mut self, room: Option<&Room>, participants: &[Participant]) {
-        let Missed { responses, mut departed } = std::mem::take(&mut self.missed);
+        let MissedEvents { responses, mut departed } = std::mem::take(&mut self.missed);
         let mut infos = Vec::with_capacity(participants.len() + departed.len());
         for participant in participants.iter().filter(|p| self.sees(p)) {
             departed.remove(&participant.sid);
@@ -303,12 +303,17 @@ impl Signal {
     /// The time of [`Self::poll_timeout`] has come.
     pub fn handle_timeout(&mut self, now: Moment) {
         match &self.link {
-            Link::Expected { until, .. } | Link::Lost { until } if *until <= now.at => {
-                self.tell(Message::Leave { reason: LeaveReason::SignalLost });
+            SocketState::Expected { until, .. } | SocketState::Lost { until }
+                if *until <= now.at =>
+            {
+                self.send_to_node(Message::Leave { reason: LeaveReason::SignalLost });
                 self.end();
             }
-            Link::Up if self.refresh_at <= now.at => self.refresh(now),
-            Link::Expected { .. } | Link::Lost { .. } | Link::Up | Link::Over => {}
+            SocketState::Up if self.refresh_at <= now.at => self.refresh(now),
+            SocketState::Expected { .. }
+            | SocketState::Lost { .. }
+            | SocketState::Up
+            | SocketState::Over => {}
         }
     }
 
@@ -321,9 +326,9 @@ impl Signal {
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
         match &self.link {
-            Link::Expected { until, .. } | Link::Lost { until } => Some(*until),
-            Link::Up => Some(self.refresh_at),
-            Link::Over => None,
+            SocketState::Expected { until, .. } | SocketState::Lost { until } => Some(*until),
+            SocketState::Up => Some(self.refresh_at),
+            SocketState::Over => None,
         }
     }
 
@@ -344,7 +349,7 @@ impl Signal {
             return;
         }
         self.outputs.push_back(Output::Resync(self.me.room.clone()));
-        self.tell(Message::Resumed);
+        self.send_to_node(Message::Resumed);
         self.refresh(now);
     }
 
@@ -411,7 +416,7 @@ impl Signal {
         self.refresh_at = now.at + REFRESH_EVERY;
         self.refreshed_at = Some(now.at);
         let token = self.fresh_token(now);
-        if matches!(self.link, Link::Up) {
+        if matches!(self.link, SocketState::Up) {
             self.outputs.push_back(Output::Refresh(Box::new(token)));
         }
     }
@@ -423,13 +428,13 @@ impl Signal {
 
     fn send(&mut self, response: Response) {
         match self.link {
-            Link::Up => self.outputs.push_back(Output::Send(Box::new(response))),
-            Link::Lost { .. } => self.missed.keep(response),
-            Link::Expected { .. } | Link::Over => {}
+            SocketState::Up => self.outputs.push_back(Output::Send(Box::new(response))),
+            SocketState::Lost { .. } => self.missed.keep(response),
+            SocketState::Expected { .. } | SocketState::Over => {}
         }
     }
 
-    fn tell(&mut self, message: Message) {
+    fn send_to_node(&mut self, message: Message) {
         self.outputs.push_back(Output::Node(Box::new(message)));
     }
 
@@ -440,12 +445,12 @@ impl Signal {
     }
 
     fn end(&mut self) {
-        self.link = Link::Over;
+        self.link = SocketState::Over;
         self.outputs.push_back(Output::End);
     }
 }
 
-impl Me {
+impl SelfInfo {
     fn of(participant: &Participant, room: &Room) -> Self {
         Self {
             sid: participant.sid.clone(),
@@ -458,7 +463,7 @@ impl Me {
     }
 }
 
-impl Missed {
+impl MissedEvents {
     /// Keeps what a client would wait for in vain; the rest is in the full update.
     fn keep(&mut self, response: Response) {
         let awaited = matches!(

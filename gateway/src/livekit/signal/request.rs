@@ -24,10 +24,10 @@ use super::{Moment, Output, ResumeFault, Signal, UPDATES_MAX};
 use crate::{
     livekit::{
         convert,
-        negotiate::Announced,
+        negotiate::AnnounceOutcome,
         sdp::{self, SDP_BYTES_MAX},
     },
-    node::{Message, Pc, PublishIntent, Simulation},
+    node_api::{Message, Pc, PublishIntent, Simulation},
 };
 
 impl Signal {
@@ -42,12 +42,12 @@ impl Signal {
             Request::Subscription(subscription) => self.on_subscription(&subscription),
             Request::TrackSetting(settings) => self.on_track_setting(&settings),
             Request::Leave(_) => {
-                self.tell(Message::Leave { reason: LeaveReason::ClientInitiated });
+                self.send_to_node(Message::Leave { reason: LeaveReason::ClientInitiated });
                 self.end();
             }
             Request::SubscriptionPermission(permission) => {
                 let (audience, by_session) = audience(permission);
-                self.tell(Message::SetAudience { audience, by_session });
+                self.send_to_node(Message::SetAudience { audience, by_session });
             }
             Request::SyncState(state) => self.on_sync_state(&state),
             Request::Simulate(scenario) => self.on_simulate(scenario),
@@ -75,20 +75,20 @@ impl Signal {
 
     fn on_offer(&mut self, offer: pb::SessionDescription) {
         if offer.sdp.len() > SDP_BYTES_MAX {
-            self.tell(Message::Leave { reason: LeaveReason::MediaFailed });
+            self.send_to_node(Message::Leave { reason: LeaveReason::MediaFailed });
             self.leave(pb::DisconnectReason::MediaFailure, Action::Disconnect);
             return;
         }
         let (sending, next) = self.uplink.offered(sdp::sending(&offer.sdp));
-        let codecs = self.uplink.wished();
+        let codecs = self.uplink.preferred_codecs();
         let sdp = sdp::without_codecs(offer.sdp, &self.profile.unpublishable);
-        self.tell(Message::Offer { request: offer.id, sdp, sending, codecs });
+        self.send_to_node(Message::Offer { request: offer.id, sdp, sending, codecs });
         self.publish(next);
     }
 
     fn on_answer(&mut self, answer: pb::SessionDescription) {
         if answer.sdp.len() <= SDP_BYTES_MAX {
-            self.tell(Message::Answer { sdp: answer.sdp });
+            self.send_to_node(Message::Answer { sdp: answer.sdp });
         }
     }
 
@@ -104,30 +104,34 @@ impl Signal {
             Pc::Publisher
         };
         if !candidate.candidate.is_empty() {
-            self.tell(Message::Candidate { pc, candidate: candidate.candidate });
+            self.send_to_node(Message::Candidate { pc, candidate: candidate.candidate });
         }
     }
 
     fn on_add_track(&mut self, request: pb::AddTrackRequest) {
         let (reason, message) = match self.uplink.announce(request.clone()) {
-            Announced::Publish(intent) => return self.publish([*intent]),
-            Announced::Queued => (Reason::Queued, ""),
-            Announced::LimitExceeded => (Reason::LimitExceeded, "too many tracks are announced"),
-            Announced::Unsupported => (Reason::UnsupportedType, "unsupported track type"),
-            Announced::Invalid => (Reason::InvalidRequest, "an id is missing, or a name too long"),
+            AnnounceOutcome::Publish(intent) => return self.publish([*intent]),
+            AnnounceOutcome::Queued => (Reason::Queued, ""),
+            AnnounceOutcome::LimitExceeded => {
+                (Reason::LimitExceeded, "too many tracks are announced")
+            }
+            AnnounceOutcome::Unsupported => (Reason::UnsupportedType, "unsupported track type"),
+            AnnounceOutcome::Invalid => {
+                (Reason::InvalidRequest, "an id is missing, or a name too long")
+            }
         };
         self.respond(0, reason, message, Echo::AddTrack(request));
     }
 
     pub(super) fn publish(&mut self, intents: impl IntoIterator<Item = PublishIntent>) {
         for intent in intents {
-            self.tell(Message::Publish(Box::new(intent)));
+            self.send_to_node(Message::Publish(Box::new(intent)));
         }
     }
 
     fn on_mute(&mut self, mute: pb::MuteTrackRequest) {
         if self.uplink.owns(&mute.sid) {
-            self.tell(Message::Mute { track: mute.sid.into(), muted: mute.muted });
+            self.send_to_node(Message::Mute { track: mute.sid.into(), muted: mute.muted });
         } else {
             self.respond(0, Reason::NotFound, "no such track of yours", Echo::Mute(mute));
         }
@@ -138,20 +142,20 @@ impl Signal {
         let tracks: BTreeSet<TrackSid> =
             subscription.track_sids.iter().chain(nested).map(|sid| sid.as_str().into()).collect();
         if !tracks.is_empty() {
-            self.tell(Message::Subscribe { tracks, subscribed: subscription.subscribe });
+            self.send_to_node(Message::Subscribe { tracks, subscribed: subscription.subscribe });
         }
     }
 
     fn on_track_setting(&mut self, settings: &pb::UpdateTrackSettings) {
         let tracks = settings.track_sids.iter().map(|sid| sid.as_str().into()).collect();
-        self.tell(Message::View { tracks, settings: view(settings) });
+        self.send_to_node(Message::View { tracks, settings: view(settings) });
     }
 
     fn on_sync_state(&mut self, state: &pb::SyncState) {
         let published = state.publish_tracks.iter().filter_map(|track| track.track.as_ref());
         for track in published {
             if !self.uplink.owns(&track.sid) {
-                self.tell(Message::Leave { reason: LeaveReason::SignalLost });
+                self.send_to_node(Message::Leave { reason: LeaveReason::SignalLost });
                 self.leave(pb::DisconnectReason::StateMismatch, Action::Reconnect);
                 return;
             }
@@ -177,13 +181,13 @@ impl Signal {
             attributes: update.attributes.clone().into_iter().collect::<BTreeMap<_, _>>(),
         };
         self.updates.pending.insert(request, update);
-        self.tell(message);
+        self.send_to_node(message);
     }
 
     fn on_update_audio_track(&mut self, update: pb::UpdateLocalAudioTrack) {
         if self.uplink.owns(&update.track_sid) {
             let track = update.track_sid.into();
-            self.tell(Message::UpdateTrack { track, audio_features: update.features });
+            self.send_to_node(Message::UpdateTrack { track, audio_features: update.features });
         } else {
             let echo = Echo::UpdateAudioTrack(update);
             self.respond(0, Reason::NotFound, "no such track of yours", echo);
@@ -196,18 +200,18 @@ impl Signal {
         match scenario {
             Scenario::SpeakerUpdate(seconds) => {
                 let seconds = u32::try_from(seconds).unwrap_or_default();
-                self.tell(Message::Simulate(Simulation::Speakers { seconds }));
+                self.send_to_node(Message::Simulate(Simulation::Speakers { seconds }));
             }
             Scenario::NodeFailure(_) => {
-                self.tell(Message::Simulate(Simulation::NodeFailure));
+                self.send_to_node(Message::Simulate(Simulation::NodeFailure));
                 self.end();
             }
             Scenario::ServerLeave(_) => {
-                self.tell(Message::Leave { reason: LeaveReason::ServerShutdown });
+                self.send_to_node(Message::Leave { reason: LeaveReason::ServerShutdown });
                 self.leave(pb::DisconnectReason::ServerShutdown, Action::Disconnect);
             }
             Scenario::LeaveRequestFullReconnect(_) => {
-                self.tell(Message::Leave { reason: LeaveReason::SignalLost });
+                self.send_to_node(Message::Leave { reason: LeaveReason::SignalLost });
                 self.leave(pb::DisconnectReason::UnknownReason, Action::Reconnect);
             }
             Scenario::Migration(_) | Scenario::SwitchCandidateProtocol(_) => {
@@ -217,7 +221,7 @@ impl Signal {
             }
             Scenario::SubscriberBandwidth(bps) => {
                 let bps = u64::try_from(bps).unwrap_or_default();
-                self.tell(Message::Simulate(Simulation::SubscriberBandwidth { bps }));
+                self.send_to_node(Message::Simulate(Simulation::SubscriberBandwidth { bps }));
             }
             Scenario::DisconnectSignalOnResume(_) => {
                 self.fault = Some(ResumeFault::AfterReconnect);

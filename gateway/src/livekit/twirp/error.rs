@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::{
     error::{Error, status_of},
-    node::Refusal,
+    node_api::NodeError,
 };
 
 /// Longest text of a parser that is repeated in a message.
@@ -202,8 +202,8 @@ impl From<Error> for TwirpError {
     }
 }
 
-impl From<Refusal> for TwirpError {
-    fn from(refusal: Refusal) -> Self {
+impl From<NodeError> for TwirpError {
+    fn from(refusal: NodeError) -> Self {
         Self::from(Error::Refused(refusal))
     }
 }

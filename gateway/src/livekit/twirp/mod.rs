@@ -6,15 +6,15 @@
 //! error format, [`deduplicate`] idempotency for `SendData`.
 
 mod body;
+mod deduplicate;
 mod egress;
 mod error;
 mod ingress;
-pub(crate) mod known;
-mod nonce;
 mod room;
 mod spelling;
 #[cfg(test)]
 mod tests;
+pub(crate) mod unknown_enums;
 
 use std::sync::Arc;
 
@@ -27,8 +27,8 @@ use axum::{
 };
 use proto::id::RoomName;
 
-use self::{body::Form, error::TwirpError, nonce::Nonces, room::Caller};
-use crate::{Shared, auth::Claims, error::Error};
+use self::{body::Form, deduplicate::RecentNonces, error::TwirpError, room::Caller};
+use crate::{ApiState, auth::Claims, error::Error};
 
 /// Services of this API that other programs serve elsewhere in the field, and that are not part of
 /// this one.
@@ -38,12 +38,12 @@ const SERVICES_ABSENT: [&str; 3] =
 /// What every call needs.
 #[derive(Clone)]
 struct Api {
-    shared: Shared,
-    nonces: Arc<Nonces>,
+    shared: ApiState,
+    nonces: Arc<RecentNonces>,
 }
 
 /// Routes of the server API.
-pub(crate) fn router(shared: Shared) -> Router {
+pub(crate) fn router(shared: ApiState) -> Router {
     let api = Api { shared, nonces: Arc::default() };
     Router::new().route("/twirp/{*path}", any(serve)).with_state(api)
 }

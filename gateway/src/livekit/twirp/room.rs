@@ -12,11 +12,11 @@ use proto::{
     room::{Participant, RoomSettings, model::NAME_BYTES_MAX},
 };
 
-use super::{Api, Rights, body::Form, error::TwirpError, known, spelling::Shape};
+use super::{Api, Rights, body::Form, error::TwirpError, spelling::Shape, unknown_enums};
 use crate::{
     error::Error,
     livekit::convert,
-    node::{Answer, Call, Refusal},
+    node_api::{Answer, Call, NodeError},
 };
 
 /// Larger times since 1970 are milliseconds by mistake: this is the year 5138.
@@ -147,11 +147,11 @@ impl Caller<'_> {
         if !muted && !self.api.shared.config.enable_remote_unmute {
             let code = ErrorCode::RemoteUnmuteDisabled;
             let message = "remote unmute not enabled".to_owned();
-            return Err(Refusal { code, message, retry: Retry::Never }.into());
+            return Err(NodeError { code, message, retry: Retry::Never }.into());
         }
         match self.ask(Call::MuteTrack { room, identity, track, muted }).await? {
             Answer::Track(track) => {
-                let track = Some(known::track(convert::track_info(&track)));
+                let track = Some(unknown_enums::track(convert::track_info(&track)));
                 self.form.write_as(Shape::Muted, &pb::MuteRoomTrackResponse { track })
             }
             other => unexpected(&other),
@@ -267,7 +267,7 @@ impl Caller<'_> {
 }
 
 fn info(participant: &Participant) -> pb::ParticipantInfo {
-    known::participant(convert::participant_info(participant))
+    unknown_enums::participant(convert::participant_info(participant))
 }
 
 /// A back end's data packet as clients receive it: without a sender.

@@ -11,17 +11,17 @@ use proto::{
 use serde_json::{Value, json};
 
 use super::{
+    deduplicate::{NONCES_MAX, RecentNonces},
     error::{TwirpCode, TwirpError},
-    nonce::{NONCES_MAX, Nonces},
 };
 use crate::{
     auth::{Token, VideoGrant},
     error::Error,
-    node::{Answer, Call, Refusal},
+    node_api::{Answer, Call, NodeError},
     testing::{self, Calls},
 };
 
-fn answer(call: &Call) -> Result<Answer, Refusal> {
+fn answer(call: &Call) -> Result<Answer, NodeError> {
     let camera = || testing::publication("TR_VC1", Source::Camera);
     let ada = || {
         let mut ada = testing::participant("ada", &[("TR_VC1", Source::Camera)]);
@@ -42,7 +42,7 @@ fn answer(call: &Call) -> Result<Answer, Refusal> {
         | Call::MoveParticipant { .. } => Answer::Done,
         Call::ListParticipants { .. } => Answer::Participants(vec![ada()]),
         Call::Participant { identity, .. } if identity.as_str() == "nobody" => {
-            return Err(Refusal {
+            return Err(NodeError {
                 code: ErrorCode::ParticipantNotFound,
                 message: "participant does not exist: nobody".to_owned(),
                 retry: Retry::Never,
@@ -52,7 +52,7 @@ fn answer(call: &Call) -> Result<Answer, Refusal> {
             Answer::Participant(Box::new(ada()))
         }
         Call::MuteTrack { .. } => Answer::Track(Box::new(camera())),
-        Call::Mix(_) | Call::Mixes { .. } | Call::Ingress(_) | Call::Ingresses => {
+        Call::Egress(_) | Call::Egresses { .. } | Call::Ingress(_) | Call::Ingresses => {
             panic!("{call:?} is for the tests of egress and ingress")
         }
     })
@@ -377,7 +377,7 @@ fn a_data_call_carries_a_user_packet_from_nobody() {
 
 #[test]
 fn nonces_are_bounded_and_may_be_released() {
-    let nonces = Nonces::default();
+    let nonces = RecentNonces::default();
     let room = RoomName::from("a");
     let nonce = |n: usize| (n as u128).to_be_bytes();
     assert!((0..=NONCES_MAX).all(|n| nonces.claim(&room, &nonce(n))));

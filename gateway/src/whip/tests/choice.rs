@@ -12,8 +12,8 @@ use super::receiving;
 use crate::{
     testing::participant,
     whip::{
-        choose::{Slots, Viewer},
         offer::parse_offer,
+        track_selection::{Slots, Viewer},
     },
 };
 

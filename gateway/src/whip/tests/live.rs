@@ -11,8 +11,8 @@ use tokio::sync::mpsc;
 
 use super::{SENDING, receiving};
 use crate::{
-    mixes::{Origin, Stream, Watcher},
-    node::{Refusal, ViewerMessage},
+    egress::{Origin, Stream, StreamClient},
+    node_api::{NodeError, ViewerMessage},
     testing,
 };
 
@@ -27,7 +27,7 @@ impl Origin for Show {
         String::new()
     }
 
-    fn admits(&self, _: &StreamName, watcher: &Watcher<'_>) -> bool {
+    fn admits(&self, _: &StreamName, watcher: &StreamClient<'_>) -> bool {
         watcher.query == "word=friend"
     }
 
@@ -35,10 +35,10 @@ impl Origin for Show {
         Vec::new()
     }
 
-    fn watch(&self, stream: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, Refusal> {
+    fn watch(&self, stream: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
         if stream.as_str() != "show" {
             let code = ErrorCode::StreamEnded;
-            return Err(Refusal { code, message: code.text().to_owned(), retry: Retry::Never });
+            return Err(NodeError { code, message: code.text().to_owned(), retry: Retry::Never });
         }
         let (messages, inbox) = mpsc::channel(8);
         self.0.try_send(inbox).unwrap();
@@ -48,11 +48,11 @@ impl Origin for Show {
     fn publish(
         &self,
         stream: &StreamName,
-        who: &Watcher<'_>,
-    ) -> Result<mpsc::Sender<ViewerMessage>, Refusal> {
+        who: &StreamClient<'_>,
+    ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
         if !self.admits(stream, who) {
             let code = ErrorCode::StreamDenied;
-            return Err(Refusal { code, message: code.text().to_owned(), retry: Retry::Never });
+            return Err(NodeError { code, message: code.text().to_owned(), retry: Retry::Never });
         }
         self.watch(stream)
     }

@@ -3,7 +3,7 @@
 
 mod bodies;
 mod choice;
-mod doors;
+mod endpoints;
 mod live;
 
 /// What OBS and the like send: one audio and one video track, bundled.

@@ -12,7 +12,7 @@ use gateway::{
     auth::{Keys, Token},
     im::{
         self, Chat, Mint, Secret,
-        port::{Notice, Refused, Request},
+        node_api::{NodeEvent, Request, RequestError},
         wire::pb::{self, client_frame, server_frame::Body},
     },
 };
@@ -41,14 +41,14 @@ pub(crate) const NOW_S: u64 = 1_800_000_000;
 const PATIENCE: Duration = Duration::from_secs(20);
 
 type Changes = Arc<Mutex<Vec<Command>>>;
-type Answering = Arc<dyn Fn(&Command) -> Option<Result<Reply, Refused>> + Send + Sync>;
-type Telling = Arc<dyn Fn(&Query) -> Option<Result<Box<Answer>, Refused>> + Send + Sync>;
+type Answering = Arc<dyn Fn(&Command) -> Option<Result<Reply, RequestError>> + Send + Sync>;
+type Telling = Arc<dyn Fn(&Query) -> Option<Result<Box<Answer>, RequestError>> + Send + Sync>;
 
 /// A served gateway with chat, and the script behind it.
 pub(crate) struct World {
     pub(crate) address: String,
     pub(crate) chat: Chat,
-    pub(crate) notices: mpsc::Sender<Notice>,
+    pub(crate) notices: mpsc::Sender<NodeEvent>,
     changes: Changes,
 }
 
@@ -104,7 +104,7 @@ impl World {
     }
 
     pub(crate) async fn tell(&self, event: Event) {
-        self.notices.send(Notice::Applied(vec![event], Vec::new())).await.unwrap();
+        self.notices.send(NodeEvent::Applied(vec![event], Vec::new())).await.unwrap();
     }
 
     /// A client that is in.
@@ -119,7 +119,7 @@ impl World {
 
 /// Grants every lease request.
 fn live(
-    notices: &mpsc::Sender<Notice>,
+    notices: &mpsc::Sender<NodeEvent>,
     leases: &mut BTreeMap<LiveChatId, LiveChatLease>,
     room: &LiveChatId,
     action: &LiveChatAction,
@@ -132,14 +132,14 @@ fn live(
             LiveChatLease { holder: *holder, epoch: NOW_S, until, restrictions: Vec::new() };
         leases.insert(room.clone(), lease.clone());
         let event = Event::LiveHeld { room: room.clone(), lease };
-        notices.try_send(Notice::Applied(vec![event], Vec::new())).unwrap();
+        notices.try_send(NodeEvent::Applied(vec![event], Vec::new())).unwrap();
     }
     Reply::Live(leases.get(room).cloned())
 }
 
 async fn node(
     mut asks: mpsc::Receiver<Request>,
-    notices: mpsc::Sender<Notice>,
+    notices: mpsc::Sender<NodeEvent>,
     script: Script,
     changes: Changes,
 ) {
@@ -161,7 +161,7 @@ async fn node(
                     message.content_of(&send.content);
                     let conversation = send.conversation.clone();
                     let event = Event::Message { conversation, message: Box::new(message) };
-                    notices.try_send(Notice::Applied(vec![event], Vec::new())).unwrap();
+                    notices.try_send(NodeEvent::Applied(vec![event], Vec::new())).unwrap();
                     Ok(Reply::Sent { seq, at: LogTime(NOW_S * 1000), duplicate: false })
                 });
                 back.send(answer);
@@ -180,7 +180,7 @@ async fn node(
                 });
                 let _ = back.send(answer);
             }
-            Request::Relay(_) => {}
+            Request::SendToPeer(_) => {}
         }
     }
 }

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use futures_util::SinkExt as _;
 use gateway::im::{
-    port::{Notice, Refused},
+    node_api::{NodeEvent, RequestError},
     wire::pb::{self, client_frame, server_frame::Body},
 };
 use proto::im::{
@@ -71,7 +71,7 @@ async fn a_batch_is_answered_one_by_one() {
 async fn a_refusal_is_told_with_its_code_and_what_to_do() {
     let script = Script {
         answer: Arc::new(|command| match &command.action {
-            Action::Send(send) if send.options.no_push => Some(Err(Refused::Unknown)),
+            Action::Send(send) if send.options.no_push => Some(Err(RequestError::Unknown)),
             Action::Send(_) => Some(Err(Reject::Blocked.into())),
             _ => None,
         }),
@@ -200,7 +200,7 @@ async fn revoked_and_disabled_accounts_lose_their_sockets_at_once() {
 async fn when_the_log_was_skipped_everybody_connects_again() {
     let world = World::start(Script::default()).await;
     let mut ada = world.enter("ada", "phone").await;
-    world.notices.send(Notice::Skipped).await.unwrap();
+    world.notices.send(NodeEvent::Skipped).await.unwrap();
     assert_eq!(ada.closed().await, 4503);
     let mut again = Client::open(&world, "stoa.im.v1.pb").await;
     let resume = pb::Resume { session: ada.session.clone(), push: 0 };
@@ -278,7 +278,7 @@ async fn who_reads_slowly_is_told_where_things_stand() {
         })
     };
     for from in (1..=last).step_by(100) {
-        world.notices.send(Notice::Applied(events(from).collect(), Vec::new())).await.unwrap();
+        world.notices.send(NodeEvent::Applied(events(from).collect(), Vec::new())).await.unwrap();
     }
     world
         .tell(Event::Changed {

@@ -1,6 +1,6 @@
 //! Tests of ingress in the control loop.
 
-use gateway::node::{Answer, Call, Join, Joined, Message, PublishIntent, SessionEvent};
+use gateway::node_api::{Answer, Call, Join, Joined, Message, PublishIntent, SessionEvent};
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::ParticipantSid,

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, atomic::Ordering};
 
-use gateway::node::{Answer, Call, Message, Refusal, SessionEvent};
+use gateway::node_api::{Answer, Call, Message, NodeError, SessionEvent};
 use proto::{
     egress::{
         self, Egress, EgressSpec, EgressState,
@@ -33,10 +33,10 @@ fn start() -> Action {
 }
 
 impl House {
-    async fn mix(&self, action: Action) -> Result<Egress, Refusal> {
+    async fn mix(&self, action: Action) -> Result<Egress, NodeError> {
         let command = egress::Command { egress: "MX_1".into(), action };
-        match self.call(Call::Mix(Box::new(command))).await? {
-            Answer::Mix(mix) => Ok(*mix),
+        match self.call(Call::Egress(Box::new(command))).await? {
+            Answer::Egress(mix) => Ok(*mix),
             answer => panic!("{answer:?} is no mix"),
         }
     }
@@ -61,7 +61,8 @@ async fn a_mix_is_run_here_and_what_is_said_of_it_is_seen() {
     let report = Ask::Report { mix, epoch, health, version: 1, pushes: Vec::new() };
     house.asks.send(report).await.unwrap();
     house.held(|mix| mix.state == EgressState::Live).await;
-    let Ok(Answer::Mixes(mixes)) = house.call(Call::Mixes { room: Some(room()) }).await else {
+    let Ok(Answer::Egresses(mixes)) = house.call(Call::Egresses { room: Some(room()) }).await
+    else {
         panic!("mixes are listed");
     };
     assert_eq!(mixes[0].state, EgressState::Live);
@@ -137,7 +138,7 @@ async fn a_stopping_node_gives_its_mixes_up() {
     house.stop.send_replace(true);
     let given_up = house.held.wait_for(|held| held.is_empty());
     timeout(WITHIN, given_up).await.expect("nothing is run here").unwrap();
-    let Ok(Answer::Mixes(mixes)) = house.call(Call::Mixes { room: None }).await else {
+    let Ok(Answer::Egresses(mixes)) = house.call(Call::Egresses { room: None }).await else {
         panic!("mixes are listed");
     };
     assert_eq!(mixes[0].holder, None);

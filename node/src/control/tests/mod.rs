@@ -10,9 +10,9 @@ use cluster::link::Peers;
 use gateway::{
     Clock,
     auth::Keys,
-    im::Calls,
-    node::{
-        Answer, Call, Join, Joined, Leave, Message, PublishIntent, Refusal, Request, SessionEvent,
+    im::OpenRooms,
+    node_api::{
+        Answer, Call, Join, Joined, Leave, Message, NodeError, PublishIntent, Request, SessionEvent,
     },
     webhook::Webhooks,
 };
@@ -121,7 +121,7 @@ fn house_with(replica: Local) -> House {
         shard_events,
         requests,
         webhooks,
-        calls: Calls::default(),
+        calls: OpenRooms::default(),
         room_settings: RoomSettings::default(),
         auto_create: true,
         census,
@@ -149,7 +149,7 @@ fn house_with(replica: Local) -> House {
 }
 
 impl House {
-    async fn try_join(&self, identity: &str, permission: Permission) -> Result<Guest, Refusal> {
+    async fn try_join(&self, identity: &str, permission: Permission) -> Result<Guest, NodeError> {
         self.join_with(identity, permission, None).await
     }
 
@@ -158,7 +158,7 @@ impl House {
         identity: &str,
         permission: Permission,
         token: Option<TokenDates>,
-    ) -> Result<Guest, Refusal> {
+    ) -> Result<Guest, NodeError> {
         let (events_out, events) = mpsc::channel(64);
         let join = Join {
             room: "standup".into(),
@@ -189,7 +189,7 @@ impl House {
         self.requests.send(request).await.unwrap();
     }
 
-    async fn call(&self, call: Call) -> Result<Answer, Refusal> {
+    async fn call(&self, call: Call) -> Result<Answer, NodeError> {
         let (reply, answer) = oneshot::channel();
         self.requests.send(Request::Api { call, reply }).await.unwrap();
         tokio::time::timeout(WITHIN, answer).await.unwrap().unwrap()

@@ -8,7 +8,7 @@ use axum::{
     routing::{delete, post},
 };
 use bytes::Bytes;
-use gateway::{Error, auth::Keys, node::Refusal};
+use gateway::{Error, auth::Keys, node_api::NodeError};
 use live_core::url_signing::is_name;
 use proto::error::{ErrorCode, Retry};
 use serde::Deserialize;
@@ -53,7 +53,7 @@ async fn begin(State(pulls): State<Pulls>, body: Bytes) -> Result<StatusCode, Er
             let message =
                 "the stream is pulled from another source: stop that pull first".to_owned();
             let (code, retry) = (ErrorCode::StreamBusy, Retry::Never);
-            Err(Refusal { code, message, retry }.into())
+            Err(NodeError { code, message, retry }.into())
         }
         Begun::Full => Err(Error::Overloaded),
     }

@@ -15,7 +15,7 @@ use std::{
     time::Duration,
 };
 
-use gateway::mixes::{Pull as Told, PullState};
+use gateway::egress::{Pull as Told, PullState};
 use live_origin::{Dialer, StreamRegistry, registry::Publisher, rtmp::retry_backoff};
 use proto::id::StreamName;
 use tokio::{

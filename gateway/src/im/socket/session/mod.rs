@@ -13,27 +13,27 @@ use tokio::{
     time::{Instant, sleep_until, timeout},
 };
 
-mod soft;
+mod soft_state;
 
 use super::{
-    entry::Admitted,
+    connect::Connected,
+    frame_socket::{FrameSocket, Incoming},
     guest::Guest,
-    pipe::{Incoming, Pipe},
     user_of,
 };
 use crate::{
     error::Error,
     im::{
         chat::{Chat, Pending},
-        mailbox::{Close, Mailbox},
-        op::{self, Asked, Asker, output},
-        port::InFlight,
+        node_api::InFlight,
+        requests::{self, ChatRequest, RequestActor, output},
+        resume_buffer::{Close, ResumeBuffer},
         wire::{
-            Misread,
+            PartialFrame,
             pb::{self, client_frame::Body, server_frame::Body as Told},
         },
     },
-    limit::Bucket,
+    rate_limit::TokenBucket,
 };
 
 /// Frames in one batch of a client.
@@ -41,17 +41,17 @@ pub(super) const BATCH_FRAMES_MAX: usize = 64;
 /// Pings that may go unanswered.
 const MISSES_MAX: u32 = 2;
 
-type Answering = BoxFuture<'static, (u32, Told)>;
-type Answers = FuturesUnordered<Answering>;
+type ResponseFuture = BoxFuture<'static, (u32, Told)>;
+type Answers = FuturesUnordered<ResponseFuture>;
 
-pub(super) struct Session {
+pub(super) struct ChatConnection {
     chat: Chat,
-    pipe: Pipe,
-    mailbox: Arc<Mailbox>,
+    pipe: FrameSocket,
+    mailbox: Arc<ResumeBuffer>,
     /// Which of the session's sockets this is.
     socket: u64,
     answers: Answers,
-    rates: Rates,
+    rates: ClientLimits,
     ping_at: Instant,
     misses: u32,
     expires_at: Instant,
@@ -60,21 +60,21 @@ pub(super) struct Session {
 }
 
 /// The client's rate limits.
-struct Rates {
-    frames: Bucket,
-    sends: Bucket,
-    pulls: Bucket,
+struct ClientLimits {
+    frames: TokenBucket,
+    sends: TokenBucket,
+    pulls: TokenBucket,
     refused: u32,
 }
 
-impl Session {
-    pub(super) fn new(chat: Chat, pipe: Pipe, admitted: Admitted) -> Self {
-        let Admitted { mailbox, socket, expires_at_s, guest } = admitted;
+impl ChatConnection {
+    pub(super) fn new(chat: Chat, pipe: FrameSocket, admitted: Connected) -> Self {
+        let Connected { mailbox, socket, expires_at_s, guest } = admitted;
         let (now, limits) = (Instant::now(), &chat.config.limits);
-        let rates = Rates {
-            frames: Bucket::full(now, limits.frames_burst),
-            sends: Bucket::full(now, limits.sends_burst),
-            pulls: Bucket::full(now, limits.pulls_burst),
+        let rates = ClientLimits {
+            frames: TokenBucket::full(now, limits.frames_burst),
+            sends: TokenBucket::full(now, limits.sends_burst),
+            pulls: TokenBucket::full(now, limits.pulls_burst),
             refused: 0,
         };
         let ping_at = now + jittered(limits.ping_every);
@@ -85,7 +85,7 @@ impl Session {
 
     pub(super) async fn run(mut self, permit: OwnedSemaphorePermit) {
         metrics::gauge!("stoa_im_sockets").increment(1.0);
-        let close = self.converse().await;
+        let close = self.event_loop().await;
         metrics::gauge!("stoa_im_sockets").decrement(1.0);
         drop(permit);
         let Self { chat, pipe, mailbox, socket, guest, .. } = self;
@@ -108,7 +108,7 @@ impl Session {
     }
 
     /// Until the socket is to be closed; `None`: another socket has taken the session over.
-    async fn converse(&mut self) -> Option<Close> {
+    async fn event_loop(&mut self) -> Option<Close> {
         let in_flight_max = self.chat.config.limits.in_flight_max;
         let mut timer = pin!(sleep_until(self.ping_at.min(self.expires_at)));
         loop {
@@ -210,7 +210,7 @@ impl Session {
     }
 
     /// Says what is wrong with requests, and serves the others of their batch.
-    async fn on_misread(&mut self, misread: Misread) -> Result<(), Close> {
+    async fn on_misread(&mut self, misread: PartialFrame) -> Result<(), Close> {
         for (rid, fault) in misread.faults {
             let refused = self.admit(None).and(Err(Error::Field(fault)));
             self.on_result(rid, refused)?;
@@ -238,7 +238,7 @@ impl Session {
             return Err(Error::GrantMissing("im"));
         }
         let asking = asking(&self.chat, &self.mailbox, body)?;
-        let Asking { change: Some(change), then: None, about } = asking else {
+        let NodeRequest { change: Some(change), then: None, about } = asking else {
             return Err(Error::Internal);
         };
         let asked = || InFlight::new(&self.mailbox, (self.socket, rid), about);
@@ -298,7 +298,7 @@ impl Session {
             metrics::counter!("stoa_im_frames_limited_total").increment(1);
             Error::RateLimited { after }
         };
-        let Rates { frames, sends, pulls, refused } = &mut self.rates;
+        let ClientLimits { frames, sends, pulls, refused } = &mut self.rates;
         frames.take(now, limits.frames_per_second, limits.frames_burst).map_err(limited)?;
         match body {
             Some(Body::Send(_)) => {
@@ -340,7 +340,7 @@ impl Session {
             // A guest may use only its room's live chat.
             _ if self.guest.is_some() => Err(Error::GrantMissing("im")),
             Body::Typing(typing) => {
-                let conversation = op::conversation(&typing.conversation)?;
+                let conversation = requests::conversation(&typing.conversation)?;
                 let name = &self.mailbox.owner.user;
                 self.chat.hub(|hub| hub.typing(name, &conversation, typing.typing));
                 Ok(None)
@@ -349,10 +349,10 @@ impl Session {
                 self.serve_presence(body).map(Some)
             }
             other => {
-                let Asking { change, then, about } = asking(&self.chat, &self.mailbox, other)?;
+                let NodeRequest { change, then, about } = asking(&self.chat, &self.mailbox, other)?;
                 let (pending, then) = match (change, then) {
-                    (Some(change), then) => (self.chat.begin_change(change).await?, then),
-                    (None, Some(query)) => (self.chat.begin_question(query).await?, None),
+                    (Some(change), then) => (self.chat.start_command(change).await?, then),
+                    (None, Some(query)) => (self.chat.start_query(query).await?, None),
                     (None, None) => return Err(Error::Internal),
                 };
                 self.answers.push(answering(&self.chat, rid, pending, then, about));
@@ -392,7 +392,7 @@ impl Session {
 
 /// The session has lost its socket. It waits for its client for a while if it may, and then is
 /// over.
-async fn end(chat: &Chat, mailbox: &Arc<Mailbox>, socket: u64, close: Close) {
+async fn end(chat: &Chat, mailbox: &Arc<ResumeBuffer>, socket: u64, close: Close) {
     let name = &mailbox.owner.user;
     chat.live(|live| live.leave_all(Instant::now(), mailbox.id));
     chat.hub(|hub| hub.disconnected(Instant::now(), name));
@@ -418,25 +418,25 @@ async fn end(chat: &Chat, mailbox: &Arc<Mailbox>, socket: u64, close: Close) {
 }
 
 /// What a request asks of the node: a change, a query, or one after the other.
-struct Asking {
+struct NodeRequest {
     change: Option<Command>,
     then: Option<Query>,
     about: String,
 }
 
-fn asking(chat: &Chat, mailbox: &Mailbox, body: Body) -> Result<Asking, Error> {
+fn asking(chat: &Chat, mailbox: &ResumeBuffer, body: Body) -> Result<NodeRequest, Error> {
     let owner = &mailbox.owner;
     let key = chat.mint.key(chat.shared.clock.now());
-    let asker = Asker { user: &owner.user, key };
-    let asked = op::read(body, &asker)?.ok_or(Error::Unsupported("this request"))?;
-    let Asked { action, ask, about } = asked;
+    let asker = RequestActor { user: &owner.user, key };
+    let asked = requests::read(body, &asker)?.ok_or(Error::Unsupported("this request"))?;
+    let ChatRequest { action, ask, about } = asked;
     let (user, session, epoch) = (owner.user.clone(), owner.login, owner.epoch);
     let change = action.map(|action| {
         let actor = Actor::User { user, session, epoch };
         Command { actor, action }
     });
     let then = ask.map(|kind| Query { viewer: Some(owner.user.clone()), kind });
-    Ok(Asking { change, then, about })
+    Ok(NodeRequest { change, then, about })
 }
 
 /// The answer to what was put into the node's queue. Requests of a session keep their order.
@@ -446,7 +446,7 @@ fn answering(
     pending: Pending,
     then: Option<Query>,
     about: String,
-) -> Answering {
+) -> ResponseFuture {
     let chat = chat.clone();
     let told =
         |told: Result<Told, Error>| told.unwrap_or_else(|error| Told::Error(output::error(&error)));
@@ -475,7 +475,7 @@ async fn complete(
             let reply = chat.reply(reply).await?;
             match then {
                 None => Some(output::reply(reply, about)),
-                Some(query) => output::completed(&*chat.question(query).await?, &reply, about),
+                Some(query) => output::completed(&*chat.query(query).await?, &reply, about),
             }
         }
     };
@@ -493,7 +493,7 @@ fn instant_of(chat: &Chat, now: Instant, at_s: u64) -> Instant {
 
 #[cfg(test)]
 mod tests {
-    use super::Session;
+    use super::ChatConnection;
 
     fn bytes<A, B, F: Future>(_: impl Fn(A, B) -> F) -> usize {
         size_of::<F>()
@@ -502,7 +502,7 @@ mod tests {
     #[test]
     fn an_idle_session_is_small() {
         // Two of these are allocated by the runtime for each socket, next to 2 KiB of read buffer.
-        let bytes = bytes(Session::run);
+        let bytes = bytes(ChatConnection::run);
         assert!(bytes <= 3_072, "{bytes} bytes");
     }
 }

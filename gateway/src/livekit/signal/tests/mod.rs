@@ -18,11 +18,11 @@ use proto::{
 
 use super::*;
 use crate::{
-    node::{Leave, Moved, Pc, Refusal, Section, SessionEvent, Simulation, Speaker},
+    node_api::{Leave, Moved, NodeError, Pc, Section, SessionEvent, Simulation, Speaker},
     testing,
 };
 
-mod life;
+mod lifecycle;
 
 /// A session, the time, and what came out of the last step.
 struct Bench {
@@ -148,8 +148,8 @@ fn add_track(cid: &str) -> Request {
     })
 }
 
-fn refusal(code: ErrorCode) -> Refusal {
-    Refusal { code, message: code.text().to_owned(), retry: Retry::Never }
+fn refusal(code: ErrorCode) -> NodeError {
+    NodeError { code, message: code.text().to_owned(), retry: Retry::Never }
 }
 
 fn offer(id: u32, sdp: &str) -> Request {
@@ -521,7 +521,11 @@ fn wanted_encodings_are_told_per_codec_and_none_means_all_off() {
     for (quality_max, expected) in
         [(None, [false, false, false]), (Some(Quality::Medium), [true, true, false])]
     {
-        bench.event(SessionEvent::Wanted { track: "TR_cam".into(), codec: None, quality_max });
+        bench.event(SessionEvent::SubscribedQuality {
+            track: "TR_cam".into(),
+            codec: None,
+            quality_max,
+        });
         let Response::SubscribedQualityUpdate(update) = bench.said() else { panic!() };
         let enabled: Vec<_> = update.subscribed_qualities.iter().map(|q| q.enabled).collect();
         assert_eq!(enabled, expected);
@@ -602,9 +606,9 @@ fn a_track_of_a_kind_without_codecs_is_refused_at_once() {
 #[test]
 fn the_node_is_told_of_a_client_that_wants_no_pauses() {
     let told = |keeps_pictures| {
-        let mut bench = Bench::new(|profile| profile.keeps_pictures = keeps_pictures);
+        let mut bench = Bench::new(|profile| profile.never_pause_video = keeps_pictures);
         bench.connect();
-        bench.told.iter().any(|message| matches!(message, Message::KeepPictures))
+        bench.told.iter().any(|message| matches!(message, Message::DisableVideoPause))
     };
     assert!(told(true) && !told(false));
 }

@@ -22,10 +22,10 @@ use super::{
     room::{Caller, Outcome, room_name},
 };
 use crate::{
+    egress::{check_rights, egress_id, stream_name},
     error::Error,
     livekit::egress,
-    mixes::{check_rights, mix_id, stream_name},
-    node::Refusal,
+    node_api::NodeError,
 };
 
 impl Caller<'_> {
@@ -59,9 +59,9 @@ impl Caller<'_> {
             stream: StreamNaming::Exactly(stream_name()),
             account: self.rights.claims.key.clone(),
             spec: spec(&request)?,
-            quota: self.api.shared.config.live.allowance,
+            quota: self.api.shared.config.live.quota,
         };
-        self.tell(Action::Start(Box::new(start)), mix_id(rand::random())).await
+        self.egress_response(Action::Start(Box::new(start)), egress_id(rand::random())).await
     }
 
     async fn update_layout(&self, request: pb::UpdateLayoutRequest) -> Outcome {
@@ -71,7 +71,7 @@ impl Caller<'_> {
             spec.layout = layout.clone();
             Ok(())
         };
-        let mix = self.api.shared.change_mix(mix, None, change).await?;
+        let mix = self.api.shared.update_egress_spec(mix, None, change).await?;
         self.form.write(&egress::info(&mix))
     }
 
@@ -89,7 +89,7 @@ impl Caller<'_> {
             spec.targets.extend(new.map(|url| Target { url: url.clone() }));
             Ok(())
         };
-        let mix = self.api.shared.change_mix(mix.clone(), None, change).await?;
+        let mix = self.api.shared.update_egress_spec(mix.clone(), None, change).await?;
         self.form.write(&egress::info(&mix))
     }
 
@@ -102,7 +102,7 @@ impl Caller<'_> {
             None if self.rights.claims.grant.room_record => {}
             None => return Err(Error::GrantMissing("roomRecord").into()),
         }
-        let mixes = self.api.shared.mixes(room).await?;
+        let mixes = self.api.shared.egresses(room).await?;
         let is_meant = |mix: &&Egress| {
             let id = &request.egress_id;
             (id.is_empty() || mix.id.as_str() == id) && (!request.active || mix.runs())
@@ -113,11 +113,11 @@ impl Caller<'_> {
 
     async fn stop_egress(&self, request: pb::StopEgressRequest) -> Outcome {
         let mix = self.running(&request.egress_id).await?;
-        self.tell(Action::Stop, mix.id).await
+        self.egress_response(Action::Stop, mix.id).await
     }
 
-    async fn tell(&self, action: Action, mix: proto::id::EgressId) -> Outcome {
-        let mix = self.api.shared.ask_mix(mix, action).await?;
+    async fn egress_response(&self, action: Action, mix: proto::id::EgressId) -> Outcome {
+        let mix = self.api.shared.change_egress(mix, action).await?;
         self.form.write(&egress::info(&mix))
     }
 
@@ -127,10 +127,10 @@ impl Caller<'_> {
         if !rights.grant.room_record && !rights.grant.room_admin {
             return Err(Error::GrantMissing("roomRecord").into());
         }
-        let mixes = self.api.shared.mixes(rights.grant.room.clone()).await?;
+        let mixes = self.api.shared.egresses(rights.grant.room.clone()).await?;
         let refuse = |code: ErrorCode| {
             let message = code.text().to_owned();
-            TwirpError::from(Refusal { code, message, retry: Retry::Never })
+            TwirpError::from(NodeError { code, message, retry: Retry::Never })
         };
         let mix = mixes.into_iter().find(|mix| mix.id.as_str() == id);
         let mix = mix.ok_or_else(|| refuse(ErrorCode::MixNotFound))?;

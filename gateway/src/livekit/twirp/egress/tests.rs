@@ -13,7 +13,7 @@ struct Api {
 impl Api {
     async fn new(token: String) -> Self {
         let served = testing::serve(testing::config()).await;
-        testing::answer_calls(served.requests, testing::mixes());
+        testing::answer_calls(served.requests, testing::egresses());
         Self { url: served.url, client: reqwest::Client::new(), token }
     }
 

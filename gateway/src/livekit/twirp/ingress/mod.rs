@@ -14,7 +14,7 @@ use super::{
     room::{Caller, Outcome, room_name},
 };
 use crate::{
-    ingresses::{Entrance, check_rights, ingress_id, stream_key},
+    ingress::{IngestUrl, check_rights, ingress_id, stream_key},
     livekit::ingress,
 };
 
@@ -75,7 +75,7 @@ impl Caller<'_> {
         };
         check_rights(self.rights.claims, Some(&guest.room))?;
         let update = Action::Update { guest: Box::new(guest) };
-        let changed = shared.ask_ingress(before.id, update).await?;
+        let changed = shared.change_ingress(before.id, update).await?;
         self.show(&changed.ok_or(crate::Error::NotFound)?)
     }
 
@@ -94,7 +94,7 @@ impl Caller<'_> {
     async fn delete_ingress(&self, request: pb::DeleteIngressRequest) -> Outcome {
         let shared = &self.api.shared;
         let ingress = shared.ingress(self.rights.claims, &request.ingress_id).await?;
-        shared.ask_ingress(ingress.id.clone(), Action::Delete).await?;
+        shared.change_ingress(ingress.id.clone(), Action::Delete).await?;
         self.show(&ingress)
     }
 
@@ -104,7 +104,7 @@ impl Caller<'_> {
 
     /// Includes the stream key: a caller that may manage an ingress may publish to it.
     fn info(&self, ingress: &Ingress) -> pb::IngressInfo {
-        let Entrance { url, key: stream_key } = self.api.shared.entrance(self.headers, ingress);
+        let IngestUrl { url, key: stream_key } = self.api.shared.ingest_url(self.headers, ingress);
         pb::IngressInfo { url, stream_key, ..ingress::info(ingress) }
     }
 }

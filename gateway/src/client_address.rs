@@ -1,0 +1,55 @@
+//! Client IP address: the TCP peer, or `X-Forwarded-For` behind a proxy.
+
+use std::net::{IpAddr, SocketAddr};
+
+use axum::{extract::ConnectInfo, http::HeaderMap};
+
+/// The other end of a connection.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ClientAddress {
+    pub(crate) address: SocketAddr,
+    /// The peer is a proxy that names the client in `X-Forwarded-For`.
+    pub(crate) is_proxy: bool,
+}
+
+impl ClientAddress {
+    /// The client's address, the same for every endpoint. A proxy appends the address it saw, so
+    /// only the last entry can be trusted.
+    pub(crate) fn client(self, headers: &HeaderMap) -> ConnectInfo<SocketAddr> {
+        let forwarded = || {
+            let value = headers.get_all("x-forwarded-for").iter().next_back()?;
+            address_of(value.to_str().ok()?.rsplit(',').next()?.trim())
+        };
+        let client = self.is_proxy.then(forwarded).flatten();
+        ConnectInfo(client.map_or(self.address, |ip| SocketAddr::new(ip, self.address.port())))
+    }
+}
+
+/// An address, which some proxies write with its port.
+fn address_of(text: &str) -> Option<IpAddr> {
+    let with_port = || text.parse().ok().map(|address: SocketAddr| address.ip());
+    text.parse().ok().or_else(with_port)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_proxy_is_believed_and_only_its_own_word() {
+        let address = "10.0.0.1:5000".parse().unwrap();
+        let client = |is_proxy, entries: &[&str]| {
+            let pairs = entries.iter().map(|entry| ("x-forwarded-for", *entry));
+            let headers =
+                pairs.map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap()));
+            ClientAddress { address, is_proxy }.client(&headers.collect()).0.ip().to_string()
+        };
+        assert_eq!(client(false, &["192.0.2.7"]), "10.0.0.1");
+        assert_eq!(client(true, &[]), "10.0.0.1");
+        assert_eq!(client(true, &["unknown"]), "10.0.0.1");
+        assert_eq!(client(true, &["192.0.2.7"]), "192.0.2.7");
+        assert_eq!(client(true, &["forged, 192.0.2.7"]), "192.0.2.7");
+        assert_eq!(client(true, &["192.0.2.1", "192.0.2.2, 192.0.2.7:443"]), "192.0.2.7");
+        assert_eq!(client(true, &["[2001:db8::7]:443"]), "2001:db8::7");
+    }
+}

@@ -1,0 +1,485 @@
+//! Live chat edge: local members, requests pending at the sequencer, and its last known state.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use proto::{id::NodeId, im::live_chat::Restriction};
+use tokio::time::Instant;
+
+use super::{
+    ANSWER_AFTER_MAX, ChatMember, LiveChatError, SEEK_EVERY, TAKE_AFTER,
+    audience_counts::{CatchUp, PushedCounts, ReadRequest, SyncWaiters, Takeovers, Totals},
+    reply::Waiter,
+    ring::Ring,
+};
+use crate::{
+    error::Error,
+    im::{
+        requests::output,
+        resume_buffer::{Close, ResumeBuffer},
+        send_queue::{Item, Priority},
+        wire::{
+            Encoded,
+            pb::{self, server_frame::Body},
+        },
+    },
+};
+
+/// Messages of one room that wait for its holder.
+const PENDING_MAX: usize = 4_096;
+/// Messages of the back end that wait until there is a holder.
+const DEFERRED_MAX: usize = 64;
+/// Most pending joins.
+const JOINING_MAX: usize = 20_000;
+/// Interval for repeating the audience report, in case one was lost.
+const REFRESH_EVERY: Duration = Duration::from_secs(10);
+/// Exponential backoff of repeated takeovers: up to `TAKE_AFTER` times two to the power of this.
+const TAKEOVERS_MAX: u32 = 6;
+/// The backoff resets after this long without a takeover.
+const TAKEOVER_BACKOFF_RESET: Duration = Duration::from_mins(1);
+/// Least interval between catch-up requests.
+const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
+
+#[derive(Debug)]
+struct Waiting {
+    who: Waiter,
+    until: Instant,
+}
+
+#[derive(Debug)]
+struct Member {
+    mailbox: Arc<ResumeBuffer>,
+    speaker: ChatMember,
+}
+
+/// When the lease is asked for, and the epoch that is known to have ended.
+pub(super) type Seek = (Instant, Option<u64>);
+
+/// The audience of a room at this node.
+#[derive(Debug)]
+pub(super) struct Edge {
+    /// The lease holder and its epoch.
+    pub(super) holder: Option<(NodeId, u64)>,
+    pub(super) seek: Option<Seek>,
+    takes: Takeovers,
+    /// The holder has sent its state and is considered reachable.
+    synced: bool,
+    restrained: Vec<Restriction>,
+    audience: BTreeMap<u128, Member>,
+    waits: SyncWaiters,
+    pending: BTreeMap<u64, Waiting>,
+    /// Back-end messages deferred until there is a holder.
+    deferred: Vec<(pb::LiveMessage, Waiting)>,
+    ring: Ring,
+    have: u64,
+    shown: PushedCounts,
+    totals: Totals,
+    missed: CatchUp,
+    refresh_at: Instant,
+}
+
+impl Edge {
+    pub(super) fn new(now: Instant, incarnation: u64) -> Self {
+        Self {
+            holder: None,
+            seek: Some((now, None)),
+            takes: Takeovers::default(),
+            synced: false,
+            restrained: Vec::new(),
+            audience: BTreeMap::new(),
+            waits: SyncWaiters::default(),
+            pending: BTreeMap::new(),
+            deferred: Vec::new(),
+            ring: Ring::default(),
+            have: 0,
+            shown: PushedCounts::default(),
+            totals: Totals { incarnation, ..Totals::default() },
+            missed: CatchUp::default(),
+            refresh_at: now + REFRESH_EVERY,
+        }
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        let waits = !self.pending.is_empty()
+            || !self.deferred.is_empty()
+            || !self.waits.onlookers.is_empty();
+        self.audience.is_empty() && !waits
+    }
+
+    pub(super) fn speaker(&self, session: u128) -> Option<&ChatMember> {
+        self.audience.get(&session).map(|member| &member.speaker)
+    }
+
+    pub(super) fn mailbox(&self, session: u128) -> Option<Arc<ResumeBuffer>> {
+        self.audience.get(&session).map(|member| Arc::clone(&member.mailbox))
+    }
+
+    /// Closes the sessions of all local members.
+    pub(super) fn close_all(&self, close: Close) {
+        for member in self.audience.values() {
+            member.mailbox.close(close);
+        }
+    }
+
+    pub(super) fn sessions(&self) -> Vec<u128> {
+        self.audience.keys().copied().collect()
+    }
+
+    /// The mute or ban that applies to a member at a time, if any.
+    pub(super) fn restriction(&self, speaker: &ChatMember, at_ms: u64) -> Option<&Restriction> {
+        self.restrained.iter().find(|restraint| {
+            (restraint.guest, &restraint.who) == (speaker.guest, &speaker.id)
+                && restraint.until.0 > at_ms
+        })
+    }
+
+    /// Replaces the restrictions. Notifies banned members and returns their sessions.
+    pub(super) fn set_restrictions(&mut self, restrained: &[Restriction], room: &str) -> Vec<u128> {
+        self.restrained = restrained.to_vec();
+        self.kick(room, |speaker| {
+            let restraint = self.restriction(speaker, speaker.at).filter(|restraint| restraint.out);
+            restraint.map(|restraint| LiveChatError::Banned(restraint.until.0))
+        })
+    }
+
+    /// Notifies the members who must leave, with the reason, and returns their sessions.
+    pub(super) fn kick(
+        &self,
+        room: &str,
+        why: impl Fn(&ChatMember) -> Option<LiveChatError>,
+    ) -> Vec<u128> {
+        let ended = Body::LiveEnded(pb::LiveEnded { room: room.to_owned(), removed: true });
+        let mut frame = Encoded::new(ended);
+        let mut gone = Vec::new();
+        for (session, Member { mailbox, speaker }) in &self.audience {
+            let Some(why) = why(speaker) else { continue };
+            gone.push(*session);
+            let waiting: Vec<u32> = self
+                .waits
+                .joining
+                .iter()
+                .filter(|(waiting, ..)| waiting.id == *session)
+                .map(|(_, rid, _)| *rid)
+                .collect();
+            if waiting.is_empty() {
+                mailbox.push(Item::Live(frame.frame(mailbox.codec), Priority::High));
+            }
+            for rid in waiting {
+                let error = Error::from(why);
+                mailbox.answer(rid, Body::Error(output::error(&error)));
+            }
+        }
+        gone
+    }
+
+    /// The last known state, to seed the next sequencer.
+    pub(super) const fn known(&self) -> (&Ring, u64) {
+        (&self.ring, self.shown.likes)
+    }
+
+    fn state(&self, room: &str) -> pb::LiveBatch {
+        pb::LiveBatch {
+            room: room.to_owned(),
+            epoch: self.shown.epoch,
+            messages: self.ring.between(0, u64::MAX),
+            likes: self.shown.likes,
+            audience: self.shown.audience.max(self.audience.len() as u64),
+            ..pb::LiveBatch::default()
+        }
+    }
+
+    /// Adds a member. Replies at once, or when the holder has sent its state.
+    pub(super) fn join(
+        &mut self,
+        now: Instant,
+        (mailbox, rid): (Arc<ResumeBuffer>, u32),
+        speaker: ChatMember,
+        room: &str,
+    ) -> Result<(), LiveChatError> {
+        if self.waits.joining.len() >= JOINING_MAX {
+            return Err(LiveChatError::Unavailable);
+        }
+        let member = Member { mailbox: Arc::clone(&mailbox), speaker };
+        if self.audience.insert(mailbox.id, member).is_none() {
+            self.totals.came = self.totals.came.saturating_add(1);
+        }
+        if self.synced {
+            mailbox.answer(rid, joined(self.state(room)));
+        } else {
+            self.waits.joining.push((mailbox, rid, now + ANSWER_AFTER_MAX));
+        }
+        Ok(())
+    }
+
+    /// Sends the state to a back end, now or once it is synced.
+    pub(super) fn read_state(&mut self, now: Instant, room: &str, back: ReadRequest) {
+        self.waits.onlookers.add(now, back);
+        if self.synced {
+            let state = self.state(room);
+            self.waits.onlookers.reply(&state);
+        }
+    }
+
+    /// Removes a member. Returns whether it was present.
+    pub(super) fn leave(&mut self, session: u128) -> bool {
+        self.waits.joining.retain(|(mailbox, ..)| mailbox.id != session);
+        let was_here = self.audience.remove(&session).is_some();
+        self.totals.went = self.totals.went.saturating_add(u32::from(was_here));
+        was_here
+    }
+
+    pub(super) const fn like(&mut self, count: u32) {
+        self.totals.likes = self.totals.likes.saturating_add(count as u64);
+    }
+
+    /// The lease holder, if it can take requests.
+    pub(super) fn ready(&self) -> Option<(NodeId, u64)> {
+        self.holder.filter(|_| self.synced)
+    }
+
+    /// Registers a request that waits for the holder's reply.
+    pub(super) fn wait(&mut self, now: Instant, ticket: u64, who: Waiter) -> Result<(), Waiter> {
+        if self.pending.len() >= PENDING_MAX {
+            return Err(who);
+        }
+        self.pending.insert(ticket, Waiting { who, until: now + ANSWER_AFTER_MAX });
+        Ok(())
+    }
+
+    pub(super) fn answered(&mut self, ticket: u64) -> Option<Waiter> {
+        self.pending.remove(&ticket).map(|waiting| waiting.who)
+    }
+
+    /// Defers a back-end message until there is a holder.
+    pub(super) fn defer(&mut self, now: Instant, message: pb::LiveMessage, who: Waiter) {
+        if self.deferred.len() >= DEFERRED_MAX {
+            return who.reply(Err(LiveChatError::Unavailable));
+        }
+        self.deferred.push((message, Waiting { who, until: now + ANSWER_AFTER_MAX }));
+    }
+
+    pub(super) fn take_deferred(&mut self) -> Vec<(pb::LiveMessage, Waiter)> {
+        let unsaid = std::mem::take(&mut self.deferred);
+        unsaid.into_iter().map(|(message, waiting)| (message, waiting.who)).collect()
+    }
+
+    /// Follows a lease holder. Requests pending at the previous one have an unknown outcome.
+    pub(super) fn follow(&mut self, now: Instant, lease: (NodeId, u64), is_up: bool, life: u64) {
+        if self.holder != Some(lease) {
+            self.mark_unsynced();
+            self.holder = Some(lease);
+            (self.totals.incarnation, self.totals.likes) = (life, 0);
+        }
+        self.seek = None;
+        if !is_up {
+            self.lose(now);
+        }
+    }
+
+    /// The holder cannot be reached: another one is sought after a moment.
+    pub(super) fn lose(&mut self, now: Instant) {
+        self.mark_unsynced();
+        let Some((_, epoch)) = self.holder else { return };
+        if self.takes.at.is_none_or(|at| at + TAKEOVER_BACKOFF_RESET <= now) {
+            self.takes.count = 0;
+        }
+        let rest = TAKE_AFTER * (1 << self.takes.count.min(TAKEOVERS_MAX));
+        self.seek.get_or_insert((now + rest, Some(epoch)));
+    }
+
+    /// The holder is there again.
+    pub(super) fn found(&mut self) {
+        self.seek = None;
+        self.missed.asks = true;
+    }
+
+    /// The lease was forgotten.
+    pub(super) fn orphan(&mut self, now: Instant) {
+        self.mark_unsynced();
+        self.holder = None;
+        self.seek = Some((now, None));
+    }
+
+    pub(super) fn mark_unsynced(&mut self) {
+        self.synced = false;
+        self.missed.asks = true;
+        for (_, waiting) in std::mem::take(&mut self.pending) {
+            waiting.who.reply(Err(LiveChatError::Unknown));
+        }
+    }
+
+    /// The lease to ask for, if it is time; asked again after a while.
+    pub(super) fn seek_due(&mut self, now: Instant, again_after: Duration) -> Option<Option<u64>> {
+        let (at, instead_of) = self.seek?;
+        if at > now {
+            return None;
+        }
+        self.seek = Some((now + again_after, instead_of));
+        if instead_of.is_some() {
+            self.takes.count = self.takes.count.saturating_add(1);
+            self.takes.at = Some(now);
+        }
+        Some(instead_of)
+    }
+
+    /// The totals for the holder.
+    pub(super) fn audience_report(&mut self, now: Instant) -> pb::LiveAttend {
+        self.refresh_at = now + if self.synced { REFRESH_EVERY } else { SEEK_EVERY };
+        let asks = std::mem::take(&mut self.missed.asks) || !self.synced;
+        let is_known = self.holder.is_some_and(|(_, epoch)| epoch == self.shown.epoch);
+        if asks {
+            self.missed.asked_at = Some(now);
+        }
+        pb::LiveAttend {
+            life: self.totals.incarnation,
+            audience: self.audience.len() as u64,
+            likes: self.totals.likes,
+            came: std::mem::take(&mut self.totals.came),
+            went: std::mem::take(&mut self.totals.went),
+            have: asks.then_some(if is_known { self.have } else { 0 }),
+        }
+    }
+
+    /// Fans out the sequencer's broadcast to local members. False: there is a gap to catch up on.
+    pub(super) fn handle_broadcast(
+        &mut self,
+        now: Instant,
+        epoch: u64,
+        told: pb::LiveTold,
+        room: &str,
+    ) -> bool {
+        let is_new = self.shown.epoch != epoch;
+        if !told.whole && (is_new || !self.synced || told.from > self.have) {
+            let asked = self.missed.asked_at.is_some_and(|at| at + ASK_AGAIN_AFTER > now);
+            self.missed.asks |= !asked;
+            return asked;
+        }
+        let was_shown = self.shown.epoch != 0;
+        if is_new {
+            (self.shown.epoch, self.have, self.ring) = (epoch, 0, Ring::default());
+        }
+        let mut fresh = Vec::new();
+        for message in told.messages {
+            if message.offset > self.have {
+                self.have = message.offset;
+                let message = Arc::new(message);
+                self.ring.push(Arc::clone(&message));
+                fresh.push(message);
+            }
+        }
+        self.have = self.have.max(told.head);
+        let corrects = (self.shown.likes, self.shown.audience) != (told.likes, told.audience);
+        (self.shown.likes, self.shown.audience) = (told.likes, told.audience);
+        let batch = pb::LiveBatch {
+            room: room.to_owned(),
+            epoch,
+            messages: Vec::new(),
+            likes: told.likes,
+            audience: told.audience,
+            came: told.came,
+            went: told.went,
+        };
+        if !told.whole || (is_new && was_shown) || (!is_new && (corrects || !fresh.is_empty())) {
+            self.push(&fresh, batch);
+        }
+        if told.whole {
+            self.synced = true;
+            for (mailbox, rid, _) in std::mem::take(&mut self.waits.joining) {
+                mailbox.answer(rid, joined(self.state(room)));
+            }
+            let state = self.state(room);
+            self.waits.onlookers.reply(&state);
+        }
+        true
+    }
+
+    /// One frame per priority that has messages, with the counts in the first.
+    fn push(&self, fresh: &[Arc<pb::LiveMessage>], counts: pb::LiveBatch) {
+        let order = [
+            (pb::Priority::High, Priority::High),
+            (pb::Priority::Normal, Priority::Normal),
+            (pb::Priority::Low, Priority::Low),
+        ];
+        let mut counts = Some(counts);
+        let mut later = None;
+        for (said, class) in order {
+            let messages: Vec<_> = fresh
+                .iter()
+                .filter(|message| message.priority() == said)
+                .map(|message| (**message).clone())
+                .collect();
+            let is_last = class == Priority::Low;
+            if messages.is_empty() && !(is_last && counts.is_some()) {
+                continue;
+            }
+            let Some(first) = counts.take().or_else(|| later.clone()) else { continue };
+            later = Some(pb::LiveBatch { came: 0, went: 0, ..first.clone() });
+            let mut frame = Encoded::new(Body::Live(pb::LiveBatch { messages, ..first }));
+            for member in self.audience.values() {
+                member.mailbox.push(Item::Live(frame.frame(member.mailbox.codec), class));
+            }
+        }
+    }
+
+    /// Notifies all local members that the live chat ended.
+    pub(super) fn close(self, room: &str) {
+        let ended = Body::LiveEnded(pb::LiveEnded { room: room.to_owned(), removed: false });
+        let mut frame = Encoded::new(ended);
+        for member in self.audience.values() {
+            member.mailbox.push(Item::Live(frame.frame(member.mailbox.codec), Priority::High));
+        }
+        let refused = || Body::Error(output::error(&Error::from(LiveChatError::NotJoined)));
+        for (mailbox, rid, _) in self.waits.joining {
+            mailbox.answer(rid, refused());
+        }
+        let unsaid = self.deferred.into_iter().map(|(_, waiting)| waiting);
+        for waiting in self.pending.into_values().chain(unsaid) {
+            waiting.who.reply(Err(LiveChatError::Unknown));
+        }
+    }
+
+    /// Times out pending requests. True: an audience report is due.
+    pub(super) fn expire(&mut self, now: Instant) -> (bool, Vec<u128>) {
+        let mut refused = Vec::new();
+        self.waits.joining.retain(|(mailbox, rid, until)| {
+            let waits = *until > now;
+            if !waits {
+                let error = Error::from(LiveChatError::Unavailable);
+                mailbox.answer(*rid, Body::Error(output::error(&error)));
+                refused.push(mailbox.id);
+            }
+            waits
+        });
+        self.waits.onlookers.expire(now);
+        while let Some(first) = self.pending.first_entry().filter(|first| first.get().until <= now)
+        {
+            first.remove().who.reply(Err(LiveChatError::Unknown));
+        }
+        let (over, unsaid) = std::mem::take(&mut self.deferred)
+            .into_iter()
+            .partition(|(_, waiting): &(_, Waiting)| waiting.until <= now);
+        self.deferred = unsaid;
+        for (_, waiting) in over {
+            waiting.who.reply(Err(LiveChatError::Unavailable));
+        }
+        let refreshes = self.refresh_at <= now;
+        if refreshes {
+            self.refresh_at = now + SEEK_EVERY;
+            self.missed.asks = true;
+        }
+        (refreshes, refused)
+    }
+
+    /// When something is due.
+    pub(super) fn wake_at(&self) -> Instant {
+        let joining = self.waits.joining.first().map(|(.., until)| *until);
+        let pending = self.pending.first_key_value().map(|(_, waiting)| waiting.until);
+        let unsaid = self.deferred.first().map(|(_, waiting)| waiting.until);
+        let seek = self.seek.map(|(at, _)| at);
+        let all = joining.into_iter().chain(pending).chain(unsaid).chain(seek);
+        all.fold(self.refresh_at, Instant::min)
+    }
+}
+
+fn joined(state: pb::LiveBatch) -> Body {
+    Body::LiveJoined(pb::LiveJoined { state: Some(state) })
+}

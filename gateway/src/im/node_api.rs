@@ -1,0 +1,129 @@
+//! Interface between chat and the node: requests, replies and events.
+//!
+//! Requests use one bounded queue, and the node proposes commands in queue order. Events arrive
+//! over another bounded queue in log order. The gateway depends on neither the log nor the cluster.
+
+use bytes::Bytes;
+use proto::{
+    id::NodeId,
+    im::{Answer, Command, Event, Query, Reply, reject::Reject},
+};
+use tokio::sync::{mpsc, oneshot};
+
+pub use super::resume_buffer::in_flight::InFlight;
+use crate::{error::Error, node_api::NodeError};
+
+/// The queue towards the node.
+pub type Requests = mpsc::Sender<Request>;
+
+/// The queue from the node.
+pub type NodeEvents = mpsc::Receiver<NodeEvent>;
+
+/// Why there is no answer.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RequestError {
+    /// The chat state machine rejected it; nothing was changed.
+    #[error(transparent)]
+    Rejected(#[from] Reject),
+    /// The node or cluster refused it; nothing was changed.
+    #[error(transparent)]
+    Refusal(#[from] NodeError),
+    /// The change was proposed, and it is not known whether it was made.
+    #[error("outcome unknown: the request may or may not have taken effect")]
+    Unknown,
+}
+
+impl From<RequestError> for Error {
+    fn from(refused: RequestError) -> Self {
+        match refused {
+            RequestError::Rejected(reject) => Self::Rejected(reject),
+            RequestError::Refusal(refusal) => Self::Refused(refusal),
+            RequestError::Unknown => Self::OutcomeUnknown,
+        }
+    }
+}
+
+/// Reply channel. Dropped without a reply if the node is stopping.
+pub type ReplySender<T> = oneshot::Sender<Result<T, RequestError>>;
+
+/// The destination of a command's reply.
+#[derive(Debug)]
+pub enum CommandReply {
+    /// A waiting caller. Dropped without a reply if the node is stopping.
+    Caller(ReplySender<Reply>),
+    /// A session's resume buffer, as a frame: most commands are messages, whose replies need no
+    /// intermediate task.
+    Session(InFlight),
+}
+
+impl CommandReply {
+    /// Sends the command's result. The caller may be gone.
+    pub fn send(self, reply: Result<Reply, RequestError>) {
+        match self {
+            Self::Caller(back) => drop(back.send(reply)),
+            Self::Session(asked) => asked.answer(reply),
+        }
+    }
+}
+
+/// A request from chat to the node.
+#[derive(Debug)]
+pub enum Request {
+    /// A command. The reply comes with its events, once it is applied on this node.
+    Propose {
+        /// The command and its actor.
+        command: Box<Command>,
+        /// The reply's destination.
+        back: CommandReply,
+    },
+    /// A query. It sees all events delivered so far, and every command acknowledged on this node.
+    Query {
+        /// The query and its viewer.
+        query: Box<Query>,
+        /// The reply channel.
+        back: ReplySender<Box<Answer>>,
+    },
+    /// Soft state for other nodes. May be lost.
+    SendToPeer(PeerMessage),
+}
+
+/// Soft state between the gateways of a cluster: opaque to other components.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerMessage {
+    /// To which node; `None`: to all others.
+    pub to: Option<NodeId>,
+    /// The frame.
+    pub frame: Bytes,
+}
+
+/// A command's reply, sent after its events are queued so that a client receives both at once.
+#[derive(Debug)]
+pub struct CompletedCommand {
+    /// The reply's destination.
+    pub back: CommandReply,
+    /// The command's result.
+    pub reply: Result<Reply, RequestError>,
+}
+
+/// An event from the node.
+#[derive(Debug)]
+pub enum NodeEvent {
+    /// Events of a stretch of the log, in its order, and answers to what was proposed here.
+    Applied(Vec<Event>, Vec<CompletedCommand>),
+    /// Part of the log was skipped, because a snapshot was installed: the missed events are
+    /// unknown.
+    Skipped,
+    /// A frame of another node's gateway.
+    FromPeer {
+        /// From which node.
+        from: NodeId,
+        /// The frame.
+        frame: Bytes,
+    },
+    /// A link to another node came up.
+    NodeUp(NodeId),
+    /// A link to another node broke: its soft state is void.
+    NodeDown(NodeId),
+    /// Whether this node has links to a majority of voters. Assumed true until reported.
+    Quorum(bool),
+}

@@ -1,0 +1,122 @@
+//! Soft-state requests, which bypass the log: presence and live chat.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use proto::im::{id::UserId, live_chat::LiveChatId};
+use tokio::time::Instant;
+
+use super::{Body, ChatConnection, Guest, Told};
+use crate::{
+    error::Error,
+    im::{
+        hub::{
+            SUBSCRIPTIONS_MAX,
+            presence::{PresenceError, PresenceSetting},
+        },
+        live_chat::{AccessProof, ChatMember, LiveChatError},
+        requests,
+        wire::pb,
+    },
+};
+
+impl ChatConnection {
+    pub(super) fn serve_presence(&self, body: Body) -> Result<Told, Error> {
+        let name = &self.mailbox.owner.user;
+        let refused = |error| match error {
+            PresenceError::TextTooLong => {
+                Error::TooMany { what: "the bytes of the text", limit: 64 }
+            }
+            PresenceError::Offline => Error::field(
+                "status",
+                "offline cannot be set; use STATUS_INVISIBLE to appear offline",
+            ),
+            PresenceError::TooMany => {
+                Error::TooMany { what: "subscriptions", limit: SUBSCRIPTIONS_MAX }
+            }
+        };
+        match body {
+            Body::PresenceSet(set) => {
+                let wish = PresenceSetting { status: set.status(), text: set.text };
+                let now = Instant::now();
+                self.chat.hub(|hub| hub.set_presence(now, name, wish)).map_err(refused)?;
+            }
+            Body::PresenceSubscribe(watch) => {
+                let others = users(&watch.users)?;
+                let presences = self.chat.hub(|hub| hub.watch(name, others));
+                return presences.map(Told::Presences).map_err(refused);
+            }
+            Body::PresenceUnsubscribe(watch) => {
+                let others = users(&watch.users)?;
+                self.chat.hub(|hub| hub.stop_watching(name, &others));
+            }
+            _ => return Err(Error::Unsupported("this request")),
+        }
+        Ok(Told::Done(pb::Done {}))
+    }
+
+    /// Answers may come later, through the resume buffer.
+    pub(super) fn serve_live(&self, rid: u32, body: Body) -> Result<Option<Told>, Error> {
+        let (now, session) = (Instant::now(), self.mailbox.id);
+        match body {
+            Body::LiveJoin(join) => {
+                let room = live_room(&join.room)?;
+                let speaker = self.speaker(&room, &join.token)?;
+                let who = (Arc::clone(&self.mailbox), rid);
+                self.chat.live(|live| {
+                    // Checked under the live chat lock, so that a room that opens next sees this
+                    // member.
+                    if speaker.proof == AccessProof::Nothing && self.chat.is_for_its_call(&room) {
+                        return Err(LiveChatError::Closed);
+                    }
+                    live.join(now, who, &room, speaker)
+                })?;
+            }
+            Body::LiveLeave(leave) => {
+                let room = live_room(&leave.room)?;
+                self.chat.live(|live| live.leave(now, session, &room));
+                return Ok(Some(Told::Done(pb::Done {})));
+            }
+            Body::LiveSend(send) => {
+                let room = live_room(&send.room)?;
+                let message = pb::LiveMessage {
+                    at: self.chat.shared.clock.now().0,
+                    priority: send.priority,
+                    content: Some(requests::live_content(send.content)?),
+                    ..pb::LiveMessage::default()
+                };
+                self.chat.live(|live| live.send(now, (session, rid), &room, message))?;
+            }
+            Body::LiveLike(like) => {
+                let room = live_room(&like.room)?;
+                self.chat.live(|live| live.like(now, session, &room, like.count));
+            }
+            _ => return Err(Error::Unsupported("this request")),
+        }
+        Ok(None)
+    }
+
+    /// The client as a live chat member. A room token, if given, sets its permissions.
+    fn speaker(&self, room: &LiveChatId, token: &str) -> Result<ChatMember, Error> {
+        let at = self.chat.shared.clock.now().0;
+        if let Some(guest) = &self.guest {
+            return guest.speaker_in(room, at);
+        }
+        let id = self.mailbox.owner.user.to_string();
+        let own = ChatMember { id, may_send: true, at, ..ChatMember::default() };
+        if token.is_empty() {
+            return Ok(own);
+        }
+        let guest = Guest::read(&self.chat, token).ok_or(Error::GrantMissing("roomJoin"))??;
+        let ChatMember { proof, may_send, .. } = guest.speaker_in(room, at)?;
+        Ok(ChatMember { proof, may_send, ..own })
+    }
+}
+
+fn users(names: &[String]) -> Result<BTreeSet<UserId>, Error> {
+    names.iter().map(|name| requests::id("users", name)).collect()
+}
+
+/// A live chat may be named like a room of calls.
+fn live_room(name: &str) -> Result<LiveChatId, Error> {
+    LiveChatId::try_from(name).map_err(|_| Error::Malformed("room is not a name"))
+}

@@ -1,0 +1,162 @@
+//! Administrative API calls to the node, and their responses.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use proto::{
+    egress::{self, Egress},
+    grant::Permission,
+    id::{Identity, ParticipantSid, RoomName, TrackSid},
+    ingress::{self, Ingress},
+    media::Delivery,
+    room::{Participant, Publication, Room, RoomSettings},
+};
+
+/// A call of an administrator or back end.
+#[derive(Debug)]
+pub enum Call {
+    /// Opens a room, or finds the open one. Answer: [`Answer::Room`].
+    CreateRoom {
+        /// Its name.
+        room: RoomName,
+        /// What to open it with.
+        settings: RoomSettings,
+    },
+    /// Whether the node can take new sessions; refused if not. Answer: [`Answer::Done`].
+    Ready,
+    /// Lists open rooms; empty: all. Answer: [`Answer::Rooms`].
+    ListRooms {
+        /// The room names.
+        names: Vec<RoomName>,
+    },
+    /// Closes a room. Answer: [`Answer::Done`].
+    DeleteRoom {
+        /// The room.
+        room: RoomName,
+    },
+    /// Lists a room's participants. Answer: [`Answer::Participants`].
+    ListParticipants {
+        /// The room.
+        room: RoomName,
+    },
+    /// Finds one participant. Answer: [`Answer::Participant`].
+    Participant {
+        /// The room.
+        room: RoomName,
+        /// The participant's identity.
+        identity: Identity,
+    },
+    /// Removes a participant and refuses its tokens from then on. Answer: [`Answer::Done`].
+    RemoveParticipant {
+        /// The room.
+        room: RoomName,
+        /// The participant's identity.
+        identity: Identity,
+        /// Tokens issued before this time are refused, in seconds since 1970, even for an identity
+        /// that is not in the room; `None`: those that were issued until now.
+        revoke_before_s: Option<u64>,
+    },
+    /// Mutes or unmutes a participant's track. Answer: [`Answer::Track`].
+    MuteTrack {
+        /// The room.
+        room: RoomName,
+        /// The participant's identity.
+        identity: Identity,
+        /// The track.
+        track: TrackSid,
+        /// The new state.
+        muted: bool,
+    },
+    /// Changes a participant. Answer: [`Answer::Participant`].
+    UpdateParticipant {
+        /// The room.
+        room: RoomName,
+        /// The participant's identity.
+        identity: Identity,
+        /// New name, if any.
+        name: Option<String>,
+        /// New metadata, if any.
+        metadata: Option<String>,
+        /// Attributes to set; empty values delete.
+        attributes: BTreeMap<String, String>,
+        /// New rights, if any.
+        permission: Option<Permission>,
+    },
+    /// Subscribes a participant to tracks or takes them away. Answer: [`Answer::Done`].
+    UpdateSubscriptions {
+        /// The room.
+        room: RoomName,
+        /// The participant's identity.
+        identity: Identity,
+        /// The tracks.
+        tracks: BTreeSet<TrackSid>,
+        /// The new state.
+        subscribed: bool,
+    },
+    /// Replaces a room's metadata. Answer: [`Answer::Room`].
+    UpdateRoomMetadata {
+        /// The room.
+        room: RoomName,
+        /// The new metadata.
+        metadata: String,
+    },
+    /// Sends data to participants. Answer: [`Answer::Done`].
+    SendData {
+        /// The room.
+        room: RoomName,
+        /// Reliable or lossy.
+        delivery: Delivery,
+        /// Recipients by identity; if `to_sids` is empty too, all participants.
+        to: Vec<Identity>,
+        /// Recipients by session.
+        to_sids: Vec<ParticipantSid>,
+        /// The payload, already encoded for clients.
+        payload: Bytes,
+    },
+    /// Moves a participant to another room, which is opened if need be. Answer: [`Answer::Done`].
+    MoveParticipant {
+        /// The room.
+        room: RoomName,
+        /// The participant's identity.
+        identity: Identity,
+        /// The destination room.
+        destination: RoomName,
+    },
+    /// An egress command. Answer: [`Answer::Egress`], with the new state.
+    Egress(Box<egress::Command>),
+    /// Lists egresses, including recently ended ones. Answer: [`Answer::Egresses`].
+    Egresses {
+        /// Of which room; `None`: of all.
+        room: Option<RoomName>,
+    },
+    /// An ingress command. Answer: [`Answer::Ingress`], with the new state, or [`Answer::Done`]
+    /// when there is none any more.
+    Ingress(Box<ingress::Command>),
+    /// Lists ingresses. Answer: [`Answer::Ingresses`].
+    Ingresses,
+}
+
+/// The answer to a [`Call`].
+#[derive(Debug)]
+pub enum Answer {
+    /// Done.
+    Done,
+    /// A room.
+    Room(Room),
+    /// Rooms.
+    Rooms(Vec<Room>),
+    /// A participant.
+    Participant(Box<Participant>),
+    /// Participants.
+    Participants(Vec<Participant>),
+    /// A track.
+    Track(Box<Publication>),
+    /// An egress.
+    Egress(Box<Egress>),
+    /// Egresses.
+    Egresses(Vec<Egress>),
+    /// An ingress.
+    Ingress(Box<Ingress>),
+    /// Ingresses.
+    Ingresses(Vec<Ingress>),
+}

@@ -1,0 +1,438 @@
+//! Interface between the gateway and the node: requests, replies and session events.
+//!
+//! The gateway holds no room state. It sends [`Request`]s over one bounded queue and receives each
+//! session's [`SessionEvent`]s over a bounded queue of its own; a session that does not drain its
+//! queue is ended by the node with [`Leave`] and a counter, never buffered without bound.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use proto::{
+    error::{ErrorCode, Retry},
+    grant::Grant,
+    id::{Identity, ParticipantSid, RoomName, TrackSid},
+    media::{Codec, ConnectionQuality, Delivery, MediaKind, Mid, Quality, ViewSettings},
+    room::{
+        LeaveReason, Participant, Publication, Room, RoomSettings,
+        command::TokenDates,
+        model::{Audience, TrackAccess},
+    },
+};
+use tokio::sync::{mpsc, oneshot};
+
+mod call;
+mod viewer;
+
+pub use self::{
+    call::{Answer, Call},
+    viewer::ViewerMessage,
+};
+
+/// Why the node refused, ready for the client.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct NodeError {
+    /// Stable code.
+    pub code: ErrorCode,
+    /// Human-readable cause and remedy. Exposes no internals.
+    pub message: String,
+    /// Whether trying again makes sense.
+    pub retry: Retry,
+}
+
+/// The queue towards the node.
+pub type Requests = mpsc::Sender<Request>;
+
+/// Reply channel. Dropped without a reply if the node is stopping.
+pub type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
+
+/// A request from the gateway to the node.
+#[derive(Debug)]
+pub enum Request {
+    /// A participant joins.
+    Join {
+        /// The join parameters.
+        join: Box<Join>,
+        /// Answered when the participant is in the room.
+        reply: Reply<Joined>,
+    },
+    /// Whether a join would be admitted; nothing changes.
+    Validate {
+        /// The room.
+        room: RoomName,
+        /// The joining identity.
+        identity: Identity,
+        /// Its rights and description.
+        grant: Box<Grant>,
+        /// How old its token is.
+        token: TokenDates,
+        /// Answered at once.
+        reply: Reply<()>,
+    },
+    /// A message of a session that joined. Not answered; results come as [`SessionEvent`]s.
+    Session {
+        /// The session.
+        session: ParticipantSid,
+        /// The message.
+        message: Message,
+    },
+    /// A call of an administrator or back end; rights were already checked.
+    Api {
+        /// The call.
+        call: Call,
+        /// Answered when done.
+        reply: Reply<Answer>,
+    },
+}
+
+/// A join request whose token was already verified.
+#[derive(Debug)]
+pub struct Join {
+    /// The room to join.
+    pub room: RoomName,
+    /// The participant's identity.
+    pub identity: Identity,
+    /// Its rights and description.
+    pub grant: Grant,
+    /// How old its token is; `None`: something else than a token lets it in, which cannot be
+    /// revoked.
+    pub token: Option<TokenDates>,
+    /// One peer connection or two.
+    pub single_pc: bool,
+    /// Whether others' tracks are subscribed by themselves.
+    pub auto_subscribe: bool,
+    /// Opaque client-to-client protocol number.
+    pub client_protocol: i32,
+    /// Opaque client-to-client capabilities.
+    pub capabilities: Vec<i32>,
+    /// Codecs the client is allowed to use here.
+    pub codecs: Vec<Codec>,
+    /// Settings for the room if it has to be opened; `None`: the configured defaults.
+    pub create: Option<RoomSettings>,
+    /// Where the session's events go.
+    pub events: mpsc::Sender<SessionEvent>,
+}
+
+/// The result of a successful join.
+#[derive(Debug)]
+pub struct Joined {
+    /// The joined participant.
+    pub participant: Participant,
+    /// Its room.
+    pub room: Room,
+    /// All other visible participants.
+    pub others: Vec<Participant>,
+}
+
+/// Which peer connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Pc {
+    /// The one the client offers on.
+    Publisher,
+    /// The one the node offers on, in dual mode.
+    Subscriber,
+}
+
+/// A track that a client is about to publish.
+#[derive(Clone, Debug)]
+pub struct PublishIntent {
+    /// The client's own id of the track, also found in its offer.
+    pub cid: String,
+    /// What will be published; `sid` is minted by the node and empty here.
+    pub publication: Publication,
+    /// The sid of the publication this cid belongs to as a second codec, if it is one.
+    pub backup_of: Option<TrackSid>,
+}
+
+/// A message of a session.
+#[derive(Debug)]
+pub enum Message {
+    /// The client's offer; `sending` maps its sending sections to the client's track ids.
+    Offer {
+        /// Echoed in [`SessionEvent::Answer`].
+        request: u32,
+        /// The SDP.
+        sdp: String,
+        /// Sections the client sends on, with its track id and kind.
+        sending: Vec<(Mid, String, MediaKind)>,
+        /// Preferred video codecs, for the sections that have one.
+        codecs: Vec<(Mid, Codec)>,
+    },
+    /// The client's answer to the node's last offer.
+    Answer {
+        /// The SDP.
+        sdp: String,
+    },
+    /// A candidate of the client.
+    Candidate {
+        /// For which connection.
+        pc: Pc,
+        /// In `candidate:` form.
+        candidate: String,
+    },
+    /// A track will come. Answered by [`SessionEvent::Published`] or
+    /// [`SessionEvent::PublishRefused`].
+    Publish(Box<PublishIntent>),
+    /// A track of its own ends.
+    Unpublish {
+        /// The track.
+        track: TrackSid,
+    },
+    /// A track of its own is muted or unmuted.
+    Mute {
+        /// The track.
+        track: TrackSid,
+        /// The new state.
+        muted: bool,
+    },
+    /// Subscribes or unsubscribes.
+    Subscribe {
+        /// The tracks.
+        tracks: BTreeSet<TrackSid>,
+        /// The new state.
+        subscribed: bool,
+    },
+    /// What it wants of tracks it receives.
+    View {
+        /// The tracks.
+        tracks: Vec<TrackSid>,
+        /// The subscription settings.
+        settings: ViewSettings,
+    },
+    /// Never pause subscribed video for lack of bandwidth: the client prefers delay.
+    DisableVideoPause,
+    /// Who may subscribe to its tracks.
+    SetAudience {
+        /// The new audience.
+        audience: Audience,
+        /// Allowed subscribers that are given by sid.
+        by_session: BTreeMap<ParticipantSid, TrackAccess>,
+    },
+    /// Changes its own name, data or attributes. Answered by [`SessionEvent::Updated`].
+    Update {
+        /// Echoed in the answer.
+        request: u32,
+        /// New name, if any.
+        name: Option<String>,
+        /// New metadata, if any.
+        metadata: Option<String>,
+        /// Attributes to set; empty values delete.
+        attributes: BTreeMap<String, String>,
+    },
+    /// Audio features of a track of its own.
+    UpdateTrack {
+        /// The track.
+        track: TrackSid,
+        /// As the client numbers them.
+        audio_features: Vec<i32>,
+    },
+    /// A data message, already rewritten for its receivers.
+    Data {
+        /// Reliable or lossy.
+        delivery: Delivery,
+        /// Recipients; if `to_sids` is empty too, all other participants.
+        to: Vec<Identity>,
+        /// To which sessions.
+        to_sids: Vec<ParticipantSid>,
+        /// The payload.
+        payload: Bytes,
+    },
+    /// The client resumed on a new socket: an ICE restart follows from its side, or is wanted from
+    /// ours in dual mode.
+    Resumed,
+    /// The participant leaves.
+    Leave {
+        /// The reason.
+        reason: LeaveReason,
+    },
+    /// A fault for demonstrations, only in `--dev`.
+    Simulate(Simulation),
+}
+
+/// Faults a client may ask for in `--dev`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Simulation {
+    /// Every participant in the room seems to speak for this many seconds.
+    Speakers {
+        /// The duration.
+        seconds: u32,
+    },
+    /// The node forgets the session, as if it had died.
+    NodeFailure,
+    /// Caps what the session is sent, in bits per second; 0 lifts the cap.
+    SubscriberBandwidth {
+        /// The cap.
+        bps: u64,
+    },
+}
+
+/// A media section as negotiated.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Section {
+    /// The section's mid.
+    pub mid: Mid,
+    /// What it carries.
+    pub kind: MediaKind,
+    /// Whether the client sends on it.
+    pub inbound: bool,
+    /// What the client receives on it: its owner and itself.
+    pub outbound: Option<(ParticipantSid, TrackSid)>,
+}
+
+/// Something a session's client should know.
+#[derive(Clone, Debug)]
+pub enum SessionEvent {
+    /// The answer to the client's offer. Names of outbound tracks are already in the text.
+    Answer {
+        /// The request id.
+        request: u32,
+        /// The SDP.
+        sdp: String,
+        /// What each section carries, in SDP order.
+        sections: Vec<Section>,
+    },
+    /// The node's offer (dual mode).
+    Offer {
+        /// The SDP.
+        sdp: String,
+        /// What each section carries, in SDP order.
+        sections: Vec<Section>,
+    },
+    /// The client should add receiving sections and offer again; 0 and 0: only offer again (single
+    /// mode).
+    SectionsNeeded {
+        /// Audio sections.
+        audio: u32,
+        /// Video sections.
+        video: u32,
+    },
+    /// A session description or candidate was refused.
+    NegotiationRefused {
+        /// Of which request, for an offer.
+        request: Option<u32>,
+        /// The error.
+        refusal: NodeError,
+    },
+    /// A track of its own was accepted.
+    Published {
+        /// The client's own id.
+        cid: String,
+        /// The publication with its sid.
+        publication: Publication,
+    },
+    /// A track of its own was refused.
+    PublishRefused {
+        /// The client's own id.
+        cid: String,
+        /// The error.
+        refusal: NodeError,
+    },
+    /// A track of its own ended by decision of the node or a moderator.
+    Unpublished {
+        /// The track.
+        track: TrackSid,
+    },
+    /// A moderator muted or unmuted a track of its own.
+    Muted {
+        /// The track.
+        track: TrackSid,
+        /// The new state.
+        muted: bool,
+    },
+    /// Participants changed or came; itself included.
+    Participants(Vec<Participant>),
+    /// Participants left, and why.
+    Left(Vec<(Participant, LeaveReason)>),
+    /// The room changed.
+    Room(Room),
+    /// Its rights changed: itself, with the new ones.
+    Permission(Participant),
+    /// Loudness of others (and itself) changed.
+    Speakers(Vec<Speaker>),
+    /// Connection quality of participants.
+    Quality(Vec<(ParticipantSid, ConnectionQuality, f32)>),
+    /// Congestion paused tracks it receives, or they go on.
+    StreamState(Vec<(ParticipantSid, TrackSid, bool)>),
+    /// One of its tracks got its first subscriber.
+    FirstSubscriber {
+        /// The track.
+        track: TrackSid,
+    },
+    /// The highest quality of one of its tracks that any subscriber needs (dynacast); `None` if
+    /// there is no demand.
+    SubscribedQuality {
+        /// The track.
+        track: TrackSid,
+        /// Of which codec.
+        codec: Option<Codec>,
+        /// The largest wanted.
+        quality_max: Option<Quality>,
+    },
+    /// A publisher allowed or forbade it a track.
+    Access {
+        /// The publisher.
+        publisher: ParticipantSid,
+        /// The track.
+        track: TrackSid,
+        /// Whether it is allowed.
+        allowed: bool,
+    },
+    /// A subscription cannot be served.
+    SubscriptionRefused {
+        /// The track.
+        track: TrackSid,
+        /// The error.
+        refusal: NodeError,
+    },
+    /// The answer to [`Message::Update`].
+    Updated {
+        /// The request id.
+        request: u32,
+        /// Done, or why not.
+        result: Result<(), NodeError>,
+    },
+    /// A data message of this session's own client, to be rewritten and sent back as
+    /// [`Message::Data`].
+    DataFromClient {
+        /// How it came.
+        delivery: Delivery,
+        /// The payload.
+        payload: Bytes,
+    },
+    /// It has been moved to another room; everything of the old room is void. The client keeps its
+    /// connections.
+    Moved(Box<Moved>),
+    /// The session is over; nothing follows.
+    Leave(Leave),
+}
+
+/// Where a session was moved.
+#[derive(Clone, Debug)]
+pub struct Moved {
+    /// The new room.
+    pub room: Room,
+    /// Itself, with its new sid.
+    pub participant: Participant,
+    /// The other participants there.
+    pub others: Vec<Participant>,
+}
+
+/// How loud a participant is.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Speaker {
+    /// The participant.
+    pub sid: ParticipantSid,
+    /// Loudness, 0.0..=1.0.
+    pub level: f32,
+    /// Whether it speaks.
+    pub active: bool,
+}
+
+/// How a session ends.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Leave {
+    /// The reason.
+    pub reason: LeaveReason,
+    /// Whether the client should join again by itself.
+    pub rejoin: bool,
+}

@@ -1,0 +1,112 @@
+//! Egress recording, screenshot and passthrough settings: conversion from and to the REST schema.
+
+use std::time::Duration;
+
+use proto::{
+    egress::{EgressSpec, File, PassthroughSource, Recording, Screenshots, VideoSpec},
+    media::Source,
+};
+use serde_json::{Map, Value};
+
+use crate::{error::Error, im::wire::pb};
+
+/// Default screenshot interval.
+const SCREENSHOT_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Applies the given fields to a spec. `fields` distinguishes null from absent.
+pub(super) fn apply(
+    spec: &mut EgressSpec,
+    given: &pb::BypassSpec,
+    fields: &Map<String, Value>,
+) -> Result<(), Error> {
+    if fields.contains_key("recording") {
+        spec.recording = given.recording.as_ref().map(|given| Recording {
+            sound_only: given.audio_only,
+            file_for: match given.file_minutes {
+                0 => Recording::default().file_for,
+                minutes => Duration::from_secs(60 * u64::from(minutes)),
+            },
+            input_name: given.input_name.clone(),
+            names: given.names.clone(),
+        });
+    }
+    if fields.contains_key("screenshots") {
+        spec.screenshots = given.screenshots.map(|given| Screenshots {
+            every: match given.every_seconds {
+                0 => SCREENSHOT_INTERVAL,
+                seconds => Duration::from_secs(seconds.into()),
+            },
+        });
+    }
+    if let Some(transcode) = given.transcode
+        && transcode != spec.passthrough.is_none()
+    {
+        spec.passthrough = (!transcode).then(PassthroughSource::default);
+    }
+    let Some(unmixed) = &mut spec.passthrough else {
+        return if given.source.is_some() || given.alone.is_some() {
+            Err(Error::Malformed("source and alone are for streams that are not transcoded"))
+        } else {
+            Ok(())
+        };
+    };
+    unmixed.alone = given.alone.unwrap_or(unmixed.alone);
+    if let Some(name) = &given.source {
+        unmixed.source = source(name)?;
+    } else if spec.video.is_none() && is_video(unmixed.source) {
+        unmixed.source = Source::Microphone;
+    }
+    // Sizes and rates are the sender's.
+    spec.video = is_video(unmixed.source).then(VideoSpec::default);
+    Ok(())
+}
+
+const fn is_video(source: Source) -> bool {
+    !matches!(source, Source::Microphone | Source::ScreenShareAudio)
+}
+
+fn source(name: &str) -> Result<Source, Error> {
+    Ok(match name {
+        "camera" => Source::Camera,
+        "screen_share" => Source::ScreenShare,
+        "microphone" => Source::Microphone,
+        "screen_share_audio" => Source::ScreenShareAudio,
+        _ => {
+            let wrong = "source is none of camera, screen_share, microphone, screen_share_audio";
+            return Err(Error::Malformed(wrong));
+        }
+    })
+}
+
+pub(super) const fn source_name(source: Source) -> &'static str {
+    match source {
+        Source::Unknown | Source::Camera => "camera",
+        Source::ScreenShare => "screen_share",
+        Source::Microphone => "microphone",
+        Source::ScreenShareAudio => "screen_share_audio",
+    }
+}
+
+pub(super) fn recording(recording: &Recording) -> pb::BypassRecording {
+    pb::BypassRecording {
+        audio_only: recording.sound_only,
+        file_minutes: u32::try_from(recording.file_for.as_secs() / 60).unwrap_or(u32::MAX),
+        input_name: recording.input_name.clone(),
+        names: recording.names.clone(),
+    }
+}
+
+pub(super) fn file(file: &File) -> pb::BypassFile {
+    pb::BypassFile {
+        name: file.name.clone(),
+        bytes: file.bytes,
+        began_at: file.began_at.0,
+        lasts_ms: file.duration_ms,
+        location: file.location.clone(),
+    }
+}
+
+pub(super) fn screenshots(shots: Screenshots) -> pb::BypassScreenshots {
+    let every_seconds = u32::try_from(shots.every.as_secs()).unwrap_or(u32::MAX);
+    pb::BypassScreenshots { every_seconds }
+}

@@ -1,0 +1,182 @@
+//! Tests of viewer chat tokens and invitations.
+
+use std::sync::{Arc, Mutex};
+
+use proto::id::{NodeId, RoomName, StreamName};
+use reqwest::{Client, Method};
+use serde_json::{Value, json};
+use tokio::{net::TcpListener, sync::mpsc};
+
+use super::tokens;
+use crate::{
+    Gateway,
+    auth::{Claims, Token, VideoGrant},
+    egress::{Origin, Stream, StreamClient},
+    error::Error,
+    im::{self, Chat, Mint, Secret},
+    node_api::{NodeError, ViewerMessage},
+    testing::{self, NOW_S},
+};
+
+/// An origin that admits clients with a secret word and records their other details.
+#[derive(Debug, Default)]
+struct FakeOrigin(Mutex<Vec<String>>);
+
+impl Origin for FakeOrigin {
+    fn sign(&self, _: &StreamName, _: u64) -> String {
+        "word=friend".to_owned()
+    }
+
+    fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
+        let StreamClient { query, referer, address } = watcher;
+        self.0.lock().unwrap().push(format!("{stream} {referer:?} {address}"));
+        *query == "word=friend"
+    }
+
+    fn streams(&self) -> Vec<Stream> {
+        let (name, node, faults) = ("show".into(), NodeId(1), Vec::new());
+        vec![Stream { name, live: true, viewers: 17, node, pull: None, faults }]
+    }
+
+    fn watch(&self, _: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
+        unreachable!("nobody watches over WebRTC here")
+    }
+
+    fn publish(
+        &self,
+        _: &StreamName,
+        _: &StreamClient<'_>,
+    ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
+        unreachable!("nobody sends over WebRTC here")
+    }
+}
+
+struct Api {
+    url: String,
+    door: Arc<FakeOrigin>,
+}
+
+impl Api {
+    async fn new() -> Self {
+        let (door, mut config) = (Arc::<FakeOrigin>::default(), testing::config());
+        config.live.origin = Some(Arc::clone(&door) as Arc<dyn Origin>);
+        let (requests_in, requests) = mpsc::channel(64);
+        let gateway = Gateway::new(config, requests_in, testing::clock());
+        testing::answer_calls(requests, testing::egresses());
+        let (chat_requests, _) = mpsc::channel(1);
+        let config = im::Config::new(Secret::from("a secret of chat"));
+        let chat = Chat::new(&gateway, config, chat_requests, Mint::system());
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        tokio::spawn(async move {
+            gateway.serve(listener, chat.router(), std::future::pending()).await.unwrap();
+        });
+        Self { url, door }
+    }
+
+    async fn ask(&self, method: Method, path: &str, token: &str, body: Value) -> (u16, Value) {
+        let mut request = Client::new().request(method, format!("{}/v1{path}", self.url));
+        if !token.is_empty() {
+            request = request.bearer_auth(token);
+        }
+        let response =
+            request.header("referer", "https://a.example/").body(body.to_string()).send();
+        let response = response.await.unwrap();
+        let status = response.status().as_u16();
+        (status, serde_json::from_str(&response.text().await.unwrap()).unwrap())
+    }
+
+    async fn go_live(&self) {
+        let token = testing::recorder(Some("hall"));
+        let begun = self.ask(Method::POST, "/rooms/hall/egress", &token, json!({"stream": "show"}));
+        assert_eq!(begun.await.0, 201);
+    }
+}
+
+fn claims(token: &Token) -> Claims {
+    testing::keys().verify(&testing::keys().sign(None, token).unwrap(), NOW_S).unwrap()
+}
+
+#[tokio::test]
+async fn whoever_may_watch_gets_a_pass_for_the_rooms_chat_and_nothing_else() {
+    let api = Api::new().await;
+    api.go_live().await;
+    let ask = |query: &'static str, token: String| {
+        let path = format!("/streams/show/pass{query}");
+        let api = &api;
+        async move { api.ask(Method::POST, &path, &token, json!({"name": "Eve"})).await }
+    };
+    let (status, refused) = ask("", String::new()).await;
+    assert_eq!((status, &refused["name"]), (403, &json!("StreamDenied")));
+    assert_eq!(api.door.0.lock().unwrap()[0], "show Some(\"https://a.example/\") 127.0.0.1");
+    let (status, pass) = ask("?word=friend", String::new()).await;
+    assert_eq!((status, &pass["room"]), (200, &json!("hall")), "{pass}");
+
+    let token = pass["token"].as_str().unwrap();
+    let read = testing::keys().verify(token, NOW_S).unwrap();
+    assert_eq!(read.grant.name, "Eve");
+    assert!(!read.grant.room_join && !read.grant.room_admin && !read.grant.room_record);
+    assert!(!read.grant.permission.can_publish && !read.grant.permission.can_subscribe);
+    let (_, again) = ask("?word=friend", token.to_owned()).await;
+    assert_eq!(again["identity"], pass["identity"], "who comes back is known");
+    let (_, another) = ask("?word=friend", String::new()).await;
+    assert_ne!(another["identity"], pass["identity"]);
+    let nothing = api.ask(Method::POST, "/streams/other/pass?word=friend", "", json!({})).await;
+    assert_eq!(nothing.0, 404);
+}
+
+#[tokio::test]
+async fn everybody_in_a_room_may_know_that_it_is_watched() {
+    let api = Api::new().await;
+    let ask = |token: String| {
+        let api = &api;
+        async move { api.ask(Method::GET, "/rooms/hall/audience", &token, json!({})).await }
+    };
+    let ada = testing::joiner("ada", "hall");
+    assert_eq!(ask(ada.clone()).await, (200, json!({})));
+    api.go_live().await;
+    let since = (NOW_S * 1_000).to_string();
+    assert_eq!(ask(ada).await, (200, json!({"live": true, "since": since, "viewers": 17})));
+    assert_eq!(ask(testing::joiner("ada", "other")).await.0, 403);
+    let room = Some("hall".to_owned());
+    let nothing = testing::token("ada", VideoGrant { room, ..VideoGrant::default() });
+    assert_eq!(ask(nothing).await.0, 403);
+}
+
+#[tokio::test]
+async fn only_a_host_of_the_room_lets_viewers_in() {
+    let api = Api::new().await;
+    let eve = json!({"identity": "viewer-1"});
+    let recorder = testing::recorder(Some("hall"));
+    for token in [testing::joiner("ada", "hall"), recorder, testing::administrator("other")] {
+        let (status, _) =
+            api.ask(Method::POST, "/rooms/hall/invitations", &token, eve.clone()).await;
+        assert_eq!(status, 403);
+        let path = "/rooms/hall/invitations/viewer-1";
+        assert_eq!(api.ask(Method::DELETE, path, &token, json!({})).await.0, 403);
+    }
+}
+
+#[test]
+fn an_invitation_opens_the_room_with_the_pass_of_the_viewer_it_names_alone() {
+    let (hall, other) = (RoomName::from("hall"), RoomName::from("other"));
+    let pass =
+        |who: &str, room| claims(&tokens::chat_token(None, who.to_owned(), "Eve", room, NOW_S));
+    let invitation = |who, room| claims(&tokens::invitation(who, room, NOW_S));
+    let admit = |pass, invitation| tokens::admission(&pass, &invitation, &hall, NOW_S);
+
+    let token = admit(pass("eve", &hall), invitation("eve", &hall)).unwrap();
+    let Claims { identity, grant, .. } = claims(&token);
+    assert_eq!((identity.unwrap().as_str(), grant.name.as_str()), ("eve", "Eve"));
+    assert_eq!(grant.room, Some(hall.clone()));
+    assert!(grant.room_join && grant.permission.can_publish && !grant.room_admin);
+
+    let missing = |claim| Err(Error::GrantMissing(claim));
+    assert_eq!(admit(pass("mallory", &hall), invitation("eve", &hall)), missing("invited"));
+    assert_eq!(admit(pass("eve", &hall), pass("eve", &hall)), missing("invited"));
+    assert_eq!(admit(invitation("eve", &hall), invitation("eve", &hall)), missing("watches"));
+    assert_eq!(admit(pass("eve", &other), invitation("eve", &hall)), Err(Error::WrongRoom));
+    assert_eq!(admit(pass("eve", &hall), invitation("eve", &other)), Err(Error::WrongRoom));
+    let late = testing::keys().sign(None, &tokens::invitation("eve", &hall, NOW_S - 600)).unwrap();
+    assert!(testing::keys().verify(&late, NOW_S).is_err());
+}

@@ -1,0 +1,92 @@
+//! Tokens for promoting a viewer into a call: chat token, invitation and room token.
+//!
+//! The flow is stateless. An invitation may be public: it is useless without the chat token of the
+//! viewer it names, which only that viewer has.
+
+use proto::id::RoomName;
+use serde_json::Value;
+
+use crate::{
+    auth::{Claims, Token, VideoGrant},
+    error::Error,
+};
+
+/// The claim of a chat token: its bearer may be in the live chat of the call it names.
+pub(crate) const WATCHES: &str = "watches";
+const INVITED: &str = "invited";
+/// Lifetime of a viewer's chat token: an evening.
+const CHAT_TOKEN_S: u64 = 6 * 60 * 60;
+/// Lifetime of an invitation: enough to get ready for the camera.
+const INVITATION_S: u64 = 5 * 60;
+/// Lifetime of the room token, which is refreshed during the call.
+const ADMISSION_S: u64 = 10 * 60;
+
+/// Whether a token has one of the claims above.
+pub(crate) fn has_claim(claims: &Claims, claim: &str) -> bool {
+    claims.token.other.get(claim).and_then(Value::as_bool) == Some(true)
+}
+
+fn token(identity: &str, room: &RoomName, claim: &str, expires_at_s: u64) -> Token {
+    let video = VideoGrant {
+        room: Some(room.to_string()),
+        can_publish: Some(false),
+        can_subscribe: Some(false),
+        can_publish_data: Some(true),
+        ..VideoGrant::default()
+    };
+    Token {
+        sub: identity.to_owned(),
+        exp: Some(expires_at_s),
+        video: Some(video),
+        other: [(claim.to_owned(), true.into())].into(),
+        ..Token::default()
+    }
+}
+
+/// A chat token for a viewer of a room. An earlier token for the same room keeps the identity.
+pub(super) fn chat_token(
+    before: Option<&Claims>,
+    fresh: String,
+    name: &str,
+    room: &RoomName,
+    now_s: u64,
+) -> Token {
+    let known = before
+        .filter(|claims| has_claim(claims, WATCHES) && claims.grant.room.as_ref() == Some(room));
+    let known = known.and_then(|claims| claims.identity.as_ref()).map(ToString::to_string);
+    let pass = token(&known.unwrap_or(fresh), room, WATCHES, now_s.saturating_add(CHAT_TOKEN_S));
+    Token { name: (!name.is_empty()).then(|| name.to_owned()), ..pass }
+}
+
+/// An invitation of one viewer into a room.
+pub(super) fn invitation(identity: &str, room: &RoomName, now_s: u64) -> Token {
+    token(identity, room, INVITED, now_s.saturating_add(INVITATION_S))
+}
+
+/// A room token in exchange for a viewer's chat token and invitation.
+///
+/// # Errors
+/// [`Error::GrantMissing`] or [`Error::WrongRoom`]: the two are not for each other, or not for this
+/// room.
+pub(super) fn admission(
+    pass: &Claims,
+    invitation: &Claims,
+    room: &RoomName,
+    now_s: u64,
+) -> Result<Token, Error> {
+    if !has_claim(pass, WATCHES) {
+        return Err(Error::GrantMissing(WATCHES));
+    }
+    let identity = pass.identity.as_ref().ok_or(Error::IdentityMissing)?;
+    if !has_claim(invitation, INVITED) || invitation.identity.as_ref() != Some(identity) {
+        return Err(Error::GrantMissing(INVITED));
+    }
+    if [pass, invitation].iter().any(|claims| claims.grant.room.as_ref() != Some(room)) {
+        return Err(Error::WrongRoom);
+    }
+    let expires_at_s = now_s.saturating_add(ADMISSION_S);
+    Ok(Token {
+        name: pass.token.name.clone(),
+        ..Token::join(identity.as_str(), room.as_str(), expires_at_s)
+    })
+}

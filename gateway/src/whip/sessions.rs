@@ -1,0 +1,84 @@
+//! Registry of WHIP and WHEP sessions by secret resource id.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use proto::{
+    id::{Identity, RoomName},
+    time::LogTime,
+};
+use tokio::sync::mpsc;
+
+use super::session::Command;
+use crate::error::Error;
+
+/// Most WHIP and WHEP sessions at once.
+pub(super) const SESSIONS_MAX: usize = 4096;
+/// Requests that may wait for one session.
+const COMMANDS_MAX: usize = 8;
+
+/// What a request needs of a session.
+#[derive(Clone, Debug)]
+pub(super) struct Handle {
+    pub(super) room: RoomName,
+    pub(super) identity: Identity,
+    /// When it began.
+    pub(super) since: LogTime,
+    pub(super) commands: mpsc::Sender<Command>,
+}
+
+/// Every session of this gateway.
+#[derive(Debug, Default)]
+pub(super) struct SessionTable {
+    sessions: Mutex<BTreeMap<String, Handle>>,
+}
+
+/// A session's entry in the table, removed on drop.
+#[derive(Debug)]
+pub(super) struct SessionGuard {
+    table: Arc<SessionTable>,
+    id: String,
+}
+
+impl SessionGuard {
+    /// The secret name of the resource.
+    pub(super) fn id(&self) -> &str {
+        &self.id
+    }
+}
+
+impl Drop for SessionGuard {
+    fn drop(&mut self) {
+        self.table.lock().remove(&self.id);
+    }
+}
+
+impl SessionTable {
+    /// Registers a session under a new secret id.
+    pub(super) fn register(
+        self: &Arc<Self>,
+        (room, identity): (RoomName, Identity),
+        since: LogTime,
+    ) -> Result<(SessionGuard, mpsc::Receiver<Command>), Error> {
+        let mut sessions = self.lock();
+        if sessions.len() >= SESSIONS_MAX {
+            metrics::counter!("stoa_gateway_whip_refused_total").increment(1);
+            return Err(Error::Overloaded);
+        }
+        // 128 bits of the thread's cryptographic generator: unguessable.
+        let id = format!("{:032x}", rand::random::<u128>());
+        let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
+        sessions.insert(id.clone(), Handle { room, identity, since, commands });
+        Ok((SessionGuard { table: Arc::clone(self), id }, inbox))
+    }
+
+    pub(super) fn find(&self, id: &str) -> Option<Handle> {
+        self.lock().get(id).cloned()
+    }
+
+    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, Handle>> {
+        self.sessions.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
