@@ -48,7 +48,7 @@ type Shared = State<Arc<Admin>>;
 
 /// A node that is to become part of the cluster.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Newcomer {
+pub(crate) struct AddNodeRequest {
     /// Its id.
     pub(crate) node: u16,
     /// Where other nodes reach it, `host:port`.
@@ -162,7 +162,7 @@ impl Admin {
         if status.leader.is_none() {
             warnings.push(leaderless(status));
         }
-        warnings.extend(last_to_stop(status, peers));
+        warnings.extend(quorum_warning(status, peers));
         if let Some((from, to)) = &status.joint {
             warnings.push(format!(
                 "A change of voters from {} to {} is in progress. The leader finishes it; until then writes need a majority of both.",
@@ -250,7 +250,7 @@ fn leaderless(status: &cluster::Status) -> String {
 }
 
 /// Warns while one more voter that stops would take the majority with it.
-fn last_to_stop(status: &cluster::Status, peers: &Peers) -> Option<String> {
+fn quorum_warning(status: &cluster::Status, peers: &Peers) -> Option<String> {
     let voters = status.nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
     let voters: Vec<NodeId> = voters.map(|(node, _)| *node).collect();
     let is_reached = |node: &NodeId| *node == status.node || peers.contains_key(node);
@@ -273,7 +273,7 @@ fn listed(nodes: &[NodeId]) -> String {
 
 async fn add(State(admin): Shared, headers: HeaderMap, body: Bytes) -> Result<StatusCode, Error> {
     let by = admin.check(&headers)?;
-    let newcomer: Newcomer = serde_json::from_slice(&body)
+    let newcomer: AddNodeRequest = serde_json::from_slice(&body)
         .map_err(|error| refused(ErrorCode::MalformedRequest, error.to_string(), Retry::Never))?;
     let member = Member { address: newcomer.address, http: newcomer.http };
     let role = if newcomer.learner { Role::Learner } else { Role::Voter };

@@ -26,8 +26,8 @@ use proto::{
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use crate::{
-    journal::{self, ChatNews},
-    machine,
+    domains,
+    log_client::{self, ChatCommit},
 };
 
 /// The nodes' channel for soft state of chat.
@@ -41,21 +41,21 @@ const EXPIRE_EVERY: Duration = Duration::from_secs(1);
 
 /// Reply senders of pending commands.
 #[derive(Clone, Default)]
-struct Waiting(Arc<Mutex<Ledger>>);
+struct SharedReplies(Arc<Mutex<PendingReplies>>);
 
 #[derive(Default)]
-struct Ledger {
+struct PendingReplies {
     next: u64,
     backs: BTreeMap<u64, CommandReply>,
 }
 
-impl Waiting {
-    fn ledger(&self) -> MutexGuard<'_, Ledger> {
+impl SharedReplies {
+    fn pending(&self) -> MutexGuard<'_, PendingReplies> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn enter(&self, back: CommandReply) -> u64 {
-        let mut ledger = self.ledger();
+        let mut ledger = self.pending();
         let tag = ledger.next;
         ledger.next += 1;
         ledger.backs.insert(tag, back);
@@ -63,14 +63,14 @@ impl Waiting {
     }
 
     fn refuse(&self, tag: u64, refused: RequestError) {
-        let back = self.ledger().backs.remove(&tag);
+        let back = self.pending().backs.remove(&tag);
         if let Some(back) = back {
             back.send(Err(refused));
         }
     }
 }
 
-impl Ledger {
+impl PendingReplies {
     /// The reply for the caller waiting under a tag, if this node proposed the command.
     fn answered(
         &mut self,
@@ -85,17 +85,17 @@ impl Ledger {
 pub(crate) fn start(
     log: &ClusterHandle,
     requests: mpsc::Receiver<Request>,
-    news: mpsc::Receiver<Vec<ChatNews>>,
+    news: mpsc::Receiver<Vec<ChatCommit>>,
     notices: mpsc::Sender<NodeEvent>,
 ) {
-    let waiting = Waiting::default();
+    let waiting = SharedReplies::default();
     tokio::spawn(ask(log.clone(), requests, waiting.clone()));
-    tokio::spawn(tell(news, notices.clone(), waiting));
-    tokio::spawn(pass_on(log.clone(), log.subscribe_channel(SOFT), notices));
-    tokio::spawn(keep_house(log.clone()));
+    tokio::spawn(notify(news, notices.clone(), waiting));
+    tokio::spawn(forward_node_events(log.clone(), log.subscribe_channel(SOFT), notices));
+    tokio::spawn(run_expiry(log.clone()));
 }
 
-async fn ask(log: ClusterHandle, mut requests: mpsc::Receiver<Request>, waiting: Waiting) {
+async fn ask(log: ClusterHandle, mut requests: mpsc::Receiver<Request>, waiting: SharedReplies) {
     let reads = Arc::new(Semaphore::new(READS_MAX));
     while let Some(request) = requests.recv().await {
         match request {
@@ -119,14 +119,14 @@ async fn ask(log: ClusterHandle, mut requests: mpsc::Receiver<Request>, waiting:
 
 fn propose(log: &ClusterHandle, tag: u64, command: Command) -> Result<(), cluster::ProposeError> {
     // Encoding a command cannot fail.
-    let entry = machine::chat_entry(command).map_err(|_| cluster::ProposeError::Stopping)?;
-    log.try_propose(journal::chat_tag(tag), Bytes::from(entry))
+    let entry = domains::chat_entry(command).map_err(|_| cluster::ProposeError::Stopping)?;
+    log.try_propose(log_client::chat_tag(tag), Bytes::from(entry))
 }
 
 fn refused(refusal: &cluster::ProposeError) -> RequestError {
     match refusal {
         cluster::ProposeError::Unknown => RequestError::Unknown,
-        refusal => RequestError::Refusal(journal::refusal(refusal)),
+        refusal => RequestError::Refusal(log_client::refusal(refusal)),
     }
 }
 
@@ -168,14 +168,14 @@ fn send(log: &ClusterHandle, relay: PeerMessage) {
 }
 
 /// Hands over what was applied, a round at once: every hand-over may wake a thread.
-async fn tell(
-    mut news: mpsc::Receiver<Vec<ChatNews>>,
+async fn notify(
+    mut news: mpsc::Receiver<Vec<ChatCommit>>,
     notices: mpsc::Sender<NodeEvent>,
-    waiting: Waiting,
+    waiting: SharedReplies,
 ) {
     while let Some(round) = news.recv().await {
-        let skipped = round.iter().any(|news| matches!(news, ChatNews::Restored));
-        let notice = notice_of(round, &mut waiting.ledger());
+        let skipped = round.iter().any(|news| matches!(news, ChatCommit::Restored));
+        let notice = notice_of(round, &mut waiting.pending());
         if skipped && notices.send(NodeEvent::Skipped).await.is_err() {
             return;
         }
@@ -187,22 +187,22 @@ async fn tell(
     }
 }
 
-fn notice_of(round: Vec<ChatNews>, ledger: &mut Ledger) -> Option<NodeEvent> {
+fn notice_of(round: Vec<ChatCommit>, ledger: &mut PendingReplies) -> Option<NodeEvent> {
     let (mut events, mut answers) = (Vec::new(), Vec::new());
     for news in round {
         match news {
-            ChatNews::Applied { tag, result } => {
+            ChatCommit::Applied { tag, result } => {
                 let reply = result.map(|mut outcome| {
                     events.append(&mut outcome.events);
                     outcome.reply
                 });
                 answers.extend(ledger.answered(tag, reply.map_err(RequestError::from)));
             }
-            ChatNews::Refused { tag, refusal } => {
+            ChatCommit::Refused { tag, refusal } => {
                 answers.extend(ledger.answered(Some(tag), Err(refused(&refusal))));
             }
             // Nothing is applied in the same round.
-            ChatNews::Restored => {}
+            ChatCommit::Restored => {}
         }
     }
     let says_something = !events.is_empty() || !answers.is_empty();
@@ -210,7 +210,7 @@ fn notice_of(round: Vec<ChatNews>, ledger: &mut Ledger) -> Option<NodeEvent> {
 }
 
 /// Soft state of other nodes, and when they come and go.
-async fn pass_on(
+async fn forward_node_events(
     log: ClusterHandle,
     mut frames: mpsc::Receiver<(NodeId, Bytes)>,
     notices: mpsc::Sender<NodeEvent>,
@@ -227,13 +227,13 @@ async fn pass_on(
             biased;
             changed = peers.changed() => match changed {
                 Ok(()) => {
-                    let mut news = link_news(&mut known, peers.borrow_and_update().clone());
-                    news.extend(quorum_news(&mut has_quorum, &log, &known));
+                    let mut news = link_events(&mut known, peers.borrow_and_update().clone());
+                    news.extend(quorum_event(&mut has_quorum, &log, &known));
                     news
                 }
                 Err(_) => return,
             },
-            _ = again.tick() => quorum_news(&mut has_quorum, &log, &known).into_iter().collect(),
+            _ = again.tick() => quorum_event(&mut has_quorum, &log, &known).into_iter().collect(),
             frame = frames.recv() => match frame {
                 Some((from, frame)) => vec![NodeEvent::FromPeer { from, frame }],
                 None => return,
@@ -247,7 +247,7 @@ async fn pass_on(
     }
 }
 
-fn quorum_news(known: &mut bool, log: &ClusterHandle, peers: &Peers) -> Option<NodeEvent> {
+fn quorum_event(known: &mut bool, log: &ClusterHandle, peers: &Peers) -> Option<NodeEvent> {
     let nodes = log.status().nodes;
     let voters = nodes.iter().filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| *node);
     let has_quorum = has_quorum(voters, log.node(), peers);
@@ -267,7 +267,7 @@ fn has_quorum(voters: impl Iterator<Item = NodeId>, me: NodeId, peers: &Peers) -
 }
 
 /// A node with a new link may have restarted, so it gets the full state again.
-fn link_news(known: &mut Peers, seen: Peers) -> Vec<NodeEvent> {
+fn link_events(known: &mut Peers, seen: Peers) -> Vec<NodeEvent> {
     let gone = known.keys().filter(|node| !seen.contains_key(node));
     let mut news: Vec<NodeEvent> = gone.map(|node| NodeEvent::NodeDown(*node)).collect();
     let came = seen.iter().filter(|(node, link)| known.get(node) != Some(link));
@@ -277,7 +277,7 @@ fn link_news(known: &mut Peers, seen: Peers) -> Vec<NodeEvent> {
 }
 
 /// Proposes expiry commands when due, while this node is the leader.
-async fn keep_house(log: ClusterHandle) {
+async fn run_expiry(log: ClusterHandle) {
     let mut every = tokio::time::interval(EXPIRE_EVERY);
     every.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut failed = log.failed();
@@ -294,12 +294,12 @@ async fn keep_house(log: ClusterHandle) {
         let rows = u32::try_from(EXPIRE_ROWS_MAX).unwrap_or(u32::MAX);
         let action = Action::Expire { rows };
         // No caller waits under this tag; if it is refused, the next round asks again.
-        let _ = propose(&log, HOUSEKEEPING, Command { actor, action });
+        let _ = propose(&log, EXPIRY_TAG, Command { actor, action });
     }
 }
 
 /// Never registered in [`PendingReplies`].
-const HOUSEKEEPING: u64 = u64::MAX >> 1;
+const EXPIRY_TAG: u64 = u64::MAX >> 1;
 
 fn is_due(log: &ClusterHandle, now: LogTime) -> bool {
     let query = Query { viewer: None, kind: QueryKind::NextDue };
@@ -314,7 +314,7 @@ mod tests {
     use gateway::im::node_api::NodeEvent::{NodeDown, NodeUp};
     use proto::id::NodeId;
 
-    use super::{has_quorum, link_news};
+    use super::{has_quorum, link_events};
 
     #[test]
     fn a_quorum_is_a_majority_of_those_who_vote() {
@@ -335,11 +335,11 @@ mod tests {
     fn a_node_whose_link_is_another_one_is_told_as_one_that_came() {
         let (one, two, three) = (NodeId(1), NodeId(2), NodeId(3));
         let mut known = BTreeMap::new();
-        let news = link_news(&mut known, BTreeMap::from([(one, 1), (two, 2)]));
+        let news = link_events(&mut known, BTreeMap::from([(one, 1), (two, 2)]));
         assert!(matches!(news[..], [NodeUp(NodeId(1)), NodeUp(NodeId(2))]), "{news:?}");
-        let news = link_news(&mut known, BTreeMap::from([(two, 4), (three, 3)]));
+        let news = link_events(&mut known, BTreeMap::from([(two, 4), (three, 3)]));
         let expected = [NodeDown(NodeId(1)), NodeUp(NodeId(2)), NodeUp(NodeId(3))];
         assert_eq!(format!("{news:?}"), format!("{expected:?}"));
-        assert!(link_news(&mut known, BTreeMap::from([(two, 4), (three, 3)])).is_empty());
+        assert!(link_events(&mut known, BTreeMap::from([(two, 4), (three, 3)])).is_empty());
     }
 }

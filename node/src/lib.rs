@@ -14,19 +14,19 @@
 
 mod admin;
 mod chat;
+mod cli;
 mod clock;
 mod config;
 mod control;
+mod domains;
+mod egress;
 mod ingress;
-mod journal;
 mod limits;
 mod live;
-mod machine;
+mod live_to_rtp;
+mod log_client;
 mod mint;
-mod mixes;
-mod operate;
-mod packets;
-mod replica;
+mod room_log;
 mod telemetry;
 mod token;
 mod whep;
@@ -70,12 +70,12 @@ enum Command {
     /// Sign the URLs of a live stream.
     Sign(live::sign::Args),
     /// Write the state of a running node to a file.
-    Backup(operate::Backup),
+    Backup(cli::Backup),
     /// Make a new node's data from a backup.
-    Restore(operate::Restore),
+    Restore(cli::Restore),
     /// Make certificates, show nodes, add and remove them.
     #[command(subcommand)]
-    Cluster(operate::Cluster),
+    Cluster(cli::Cluster),
 }
 
 /// Parses the command line, runs the command and returns the exit code of the process.
@@ -98,7 +98,7 @@ fn run(command: Command) -> anyhow::Result<()> {
             let config = Config::load(config.as_deref(), flags)?;
             telemetry::start_log(&config.log)?;
             use_small_pages();
-            allow_files();
+            raise_file_limit();
             runtime()?.block_on(wiring::serve(config))
         }
         Command::Token(args) => token::print(&args),
@@ -120,7 +120,7 @@ fn use_small_pages() {
 
 /// Every connection takes a file, and a log that cannot open one stops the node. Most systems allow
 /// 1024 by default.
-fn allow_files() {
+fn raise_file_limit() {
     use rustix::process::{Resource, getrlimit, setrlimit};
     let mut files = getrlimit(Resource::Nofile);
     files.current = files.maximum;

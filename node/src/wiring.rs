@@ -26,14 +26,14 @@ use tokio::{
 use crate::{
     admin, chat,
     config::Config,
-    control::{Ask, Census, Control, Parts, lines},
+    control::{Control, NodeGauges, Parts, WorkerRequest, data_streams},
+    egress::{self, Streams},
     ingress,
-    journal::{self, ChatNews},
-    live::{Origin, Told},
-    mixes::{self, Streams},
-    packets::Recoders,
-    replica::Replicated,
-    telemetry::Figures,
+    live::{Origin, RecordingListeners},
+    live_to_rtp::Transcoders,
+    log_client::{self, ChatCommit},
+    room_log::LogReplica,
+    telemetry::Metrics,
     whep::Whep,
 };
 
@@ -58,11 +58,12 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     std::fs::create_dir_all(&config.data)
         .with_context(|| format!("creating the data directory {}", config.data.display()))?;
     let addresses = node_addresses(&config);
-    let journal = journal::start(journal::config(&config)?).await.context("starting the log")?;
+    let journal =
+        log_client::start(log_client::config(&config)?).await.context("starting the log")?;
     let shards = start_shards(&config, &addresses)?;
     let (handles, threads) = (shards.handles.clone(), shards.threads);
-    let (census_out, census) = watch::channel(Census::default());
-    let figures = Figures::start(
+    let (census_out, census) = watch::channel(NodeGauges::default());
+    let figures = Metrics::start(
         shards.handles.clone(),
         census.clone(),
         journal.log.clone(),
@@ -71,18 +72,19 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let clock = clock(journal.log.clone());
     let origin = Origin::start(&config, &journal.log).await?;
     let (hub, recordings) = (origin.hub.clone(), origin.recordings.clone());
-    let worker = mixes::worker(&config.egress.worker);
-    let recoders = Recoders::new(worker.clone());
+    let worker = egress::worker(&config.egress.worker);
+    let recoders = Transcoders::new(worker.clone());
     let (whep, shard_events) =
         Whep::start(hub.clone(), recoders.clone(), &shards.handles, shards.events);
-    let doors = door_config(&config, Streams::new(&origin, whep, journal.log.node()));
+    let doors = gateway_config(&config, Streams::new(&origin, whep, journal.log.node()));
     let webhooks = webhooks(&doors, &clock)?;
     let (stop_sessions, sessions_stopped) = watch::channel(false);
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
     let calls = im::OpenRooms::default();
-    let (mixing, asks) = mixes::start(worker, config.images(), hub.clone(), recordings.clone());
+    let (egress_queues, asks) =
+        egress::start(worker, config.images(), hub.clone(), recordings.clone());
     let control = tokio::spawn(Control::run(Parts {
-        replica: Replicated::follow(journal.log.clone(), journal.rooms)?,
+        replica: LogReplica::follow(journal.log.clone(), journal.rooms)?,
         shards: shards.handles,
         shard_events,
         requests,
@@ -90,10 +92,10 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         calls: calls.clone(),
         room_settings: config.room_settings(),
         auto_create: config.room.auto_create,
-        census: census_out,
-        across: lines::connect(&journal.log, DATA),
-        mixing,
-        bringing: ingress::start(hub, recoders, &handles),
+        gauges: census_out,
+        node_channels: data_streams::connect(&journal.log, DATA),
+        egress_queues,
+        ingress_queues: ingress::start(hub, recoders, &handles),
         stop: sessions_stopped,
     }));
     let gateway = Gateway::new(doors, requests_out, clock);
@@ -111,7 +113,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         async move { gateway.serve(listener, extra, wait_for(stopped)).await }
     });
     until_stopped(&config, &gateway, census.clone(), &journal.log).await?;
-    hand_over(&journal.log).await;
+    transfer_leadership(&journal.log).await;
     chat.close_all(Close::Draining);
     stop_sessions.send_replace(true);
     let _ =
@@ -145,11 +147,11 @@ async fn routes(
     config: &Config,
     log: &cluster::ClusterHandle,
     origin: Origin,
-    (webhooks, asks): (&Webhooks, mpsc::Sender<Ask>),
+    (webhooks, requests): (&Webhooks, mpsc::Sender<WorkerRequest>),
 ) -> anyhow::Result<(axum::Router, gateway::sendfile::Files)> {
     let keys = config.keys.clone().into_iter().collect();
     let admin = admin::router(log.clone(), config.data.clone(), keys, config.warnings());
-    let told = Told { webhooks: webhooks.clone(), asks };
+    let told = RecordingListeners { webhooks: webhooks.clone(), requests };
     let (live, files) = origin.open(config, told).await?;
     Ok((admin.merge(live), files))
 }
@@ -176,7 +178,7 @@ async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
 fn start_chat(
     config: im::Config,
     gateway: &Gateway,
-    (log, news): (&cluster::ClusterHandle, mpsc::Receiver<Vec<ChatNews>>),
+    (log, news): (&cluster::ClusterHandle, mpsc::Receiver<Vec<ChatCommit>>),
     webhooks: &Webhooks,
 ) -> Chat {
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
@@ -218,12 +220,12 @@ fn start_shards(config: &Config, addresses: &[IpAddr]) -> anyhow::Result<sfu_sha
         announce: at(config.udp(shard).port()),
         announce_tcp: tcp.map(|tcp| at(tcp.port())).unwrap_or_default(),
         bwe_start: Some(BWE_START),
-        timeouts: config.rtc.patience(),
+        timeouts: config.rtc.timeouts(),
     });
     Ok(sfu_shard::start(configs.collect(), tcp)?)
 }
 
-fn door_config(config: &Config, streams: Streams) -> gateway::Config {
+fn gateway_config(config: &Config, streams: Streams) -> gateway::Config {
     let all = [Codec::Opus, Codec::Vp8, Codec::H264, Codec::Vp9, Codec::Av1];
     let chosen: Vec<Codec> =
         config.rtc.codecs.iter().filter_map(|mime| Codec::from_mime(mime)).collect();
@@ -265,7 +267,7 @@ fn door_config(config: &Config, streams: Streams) -> gateway::Config {
             },
             origin: Some(Arc::new(streams)),
             images: config.images(),
-            is_mixing_disabled: mixes::worker(&config.egress.worker).is_none(),
+            is_mixing_disabled: egress::worker(&config.egress.worker).is_none(),
         },
         limits,
         ..gateway::Config::default()
@@ -298,7 +300,7 @@ fn node_addresses(config: &Config) -> Vec<IpAddr> {
     }
 }
 
-fn announce(config: &Config, addresses: &[IpAddr], figures: &Figures) {
+fn announce(config: &Config, addresses: &[IpAddr], figures: &Metrics) {
     let http = config.http();
     tracing::info!(%http, media = ?figures.media_addresses(), ?addresses, "serving");
     for warning in config.warnings() {
@@ -313,7 +315,7 @@ fn announce(config: &Config, addresses: &[IpAddr], figures: &Figures) {
 async fn drain(
     config: &Config,
     gateway: &Gateway,
-    mut census: watch::Receiver<Census>,
+    mut census: watch::Receiver<NodeGauges>,
 ) -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -342,7 +344,7 @@ async fn drain(
 async fn until_stopped(
     config: &Config,
     gateway: &Gateway,
-    census: watch::Receiver<Census>,
+    census: watch::Receiver<NodeGauges>,
     log: &cluster::ClusterHandle,
 ) -> anyhow::Result<()> {
     let mut failed = log.failed();
@@ -355,7 +357,7 @@ async fn until_stopped(
 }
 
 /// Transfers leadership, so that stopping this node needs no election timeout.
-async fn hand_over(log: &cluster::ClusterHandle) {
+async fn transfer_leadership(log: &cluster::ClusterHandle) {
     let status = log.status();
     // Without a majority, and after its removal, there is nothing to hand over.
     if status.nodes.len() < 2 || status.leader.is_none() {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use sfu_shard::api::Timeouts;
 
 use super::PORT_BASE;
-use crate::{limits::ChatLimits, live::Access};
+use crate::{limits::ChatLimits, live::AccessConfig};
 
 /// Everything an operator can set.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -132,9 +132,9 @@ pub(crate) struct Chat {
 #[serde(default)]
 pub(crate) struct Live {
     /// Access rules for publishers.
-    pub(crate) push: Access,
+    pub(crate) push: AccessConfig,
     /// Access rules for viewers.
-    pub(crate) play: Access,
+    pub(crate) play: AccessConfig,
     /// RTMP connections that one address may have at once; 0: any number.
     pub(crate) rtmp_per_address: usize,
     /// Seconds that viewers of HLS can go back; 10 to 3600. Held in memory for each stream that is
@@ -262,7 +262,7 @@ impl Default for Rtc {
 impl Rtc {
     /// The timeouts of the media threads.
     #[must_use]
-    pub(crate) const fn patience(&self) -> Timeouts {
+    pub(crate) const fn timeouts(&self) -> Timeouts {
         Timeouts {
             track_timeout: Duration::from_secs(self.track_timeout_s),
             peer_timeout: Duration::from_secs(self.participant_timeout_s),
@@ -286,8 +286,8 @@ impl Default for Room {
 impl Default for Live {
     fn default() -> Self {
         Self {
-            push: Access::default(),
-            play: Access::default(),
+            push: AccessConfig::default(),
+            play: AccessConfig::default(),
             rtmp_per_address: 1_000,
             hls_window_s: 60,
             hls_unwatched_s: 0,

@@ -81,7 +81,7 @@ fn no_key_at_all_is_refused_with_what_to_do() {
 
 #[test]
 fn patience_with_the_silent_ends_after_they_were_told_of() {
-    let patience = load("[rtc]\ntrack_timeout_s = 4\n").unwrap().rtc.patience();
+    let patience = load("[rtc]\ntrack_timeout_s = 4\n").unwrap().rtc.timeouts();
     assert_eq!((patience.track_timeout.as_secs(), patience.peer_timeout.as_secs()), (4, 90));
     let error = load("[rtc]\nparticipant_timeout_s = 10\n").unwrap_err().to_string();
     assert!(error.contains("rtc.participant_timeout_s"), "{error}");

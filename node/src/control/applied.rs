@@ -14,30 +14,34 @@ use proto::{
 use sfu_shard::api::Command as ShardCommand;
 
 use super::{
-    Continuation, Control, Feeds, Replica, ingress, media, refusal_of,
-    session::{Activation, Downlink, Session, Uplink},
-    silence::as_seen,
+    Continuation, Control, InjectedTrackSender, Replica, ingress, media, refusal_of,
+    session::{Activation, Downlink, LocalParticipant, Uplink},
+    track_timeout::as_seen,
 };
-use crate::replica::{Applied, Happened};
+use crate::room_log::{AppliedRoomCommand, RoomLogEvent};
 
 /// Media must be up this long after the join. Shorter cuts off slow networks, longer keeps ghosts.
 const ACTIVATE_AFTER_MAX: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Most egress commands queued for a retry.
-const UNHEARD_MAX: usize = 1_024;
+const RETRIES_MAX: usize = 1_024;
 
 impl<R: Replica> Control<R> {
-    pub(super) fn on_happened(&mut self, happened: Happened) {
+    pub(super) fn on_log_event(&mut self, happened: RoomLogEvent) {
         match happened {
-            Happened::Applied(applied) => self.on_applied(applied),
-            Happened::Mixed { ticket, result } => self.on_mixed(ticket, result),
-            Happened::Ingress { ticket, result } => self.on_ingressed(ticket, result),
-            Happened::Refused { ticket, refusal } => {
-                if let Some(then) = self.waiting.remove(&ticket) {
+            RoomLogEvent::Applied(applied) => self.on_applied(applied),
+            RoomLogEvent::Egress { command_id, result } => {
+                self.on_egress_applied(command_id, result)
+            }
+            RoomLogEvent::Ingress { command_id, result } => {
+                self.on_ingress_applied(command_id, result)
+            }
+            RoomLogEvent::Refused { command_id, refusal } => {
+                if let Some(then) = self.waiting.remove(&command_id) {
                     self.refuse(then, refusal);
                 }
             }
-            Happened::Restored => self.on_restored(),
+            RoomLogEvent::Restored => self.on_restored(),
         }
     }
 
@@ -49,38 +53,38 @@ impl<R: Replica> Control<R> {
         for sid in sessions {
             self.end_session(&sid, LeaveReason::SignalLost, true);
         }
-        self.tell_calls();
-        self.hold_mixes();
-        self.plan_ingresses();
+        self.publish_open_rooms();
+        self.load_assigned_egresses();
+        self.update_ingress_targets();
     }
 
-    fn on_applied(&mut self, applied: Applied) {
-        let foreign = applied.ticket.is_none();
-        let then = applied.ticket.and_then(|ticket| self.waiting.remove(&ticket));
+    fn on_applied(&mut self, applied: AppliedRoomCommand) {
+        let foreign = applied.command_id.is_none();
+        let then = applied.command_id.and_then(|ticket| self.waiting.remove(&ticket));
         let result = applied.result.map(|events| {
-            self.tell_back_ends(&events);
+            self.send_webhooks(&events);
             for event in events {
                 self.on_event(event, foreign);
             }
         });
-        self.on_mix_events(applied.mixes);
+        self.on_egress_events(applied.egresses);
         self.on_ingress_events(applied.ingresses);
         let then = then.unwrap_or(Continuation::None);
         match result {
-            Ok(()) => self.go_on(applied.at, then),
+            Ok(()) => self.run_continuation(applied.at, then),
             Err(reject) => self.refuse(then, refusal_of(&reject)),
         }
     }
 
     /// The command of a continuation was applied.
-    pub(super) fn go_on(&mut self, at: LogTime, then: Continuation) {
+    pub(super) fn run_continuation(&mut self, at: LogTime, then: Continuation) {
         match then {
-            Continuation::None | Continuation::Publish { .. } | Continuation::Insist { .. } => {}
+            Continuation::None | Continuation::Publish { .. } | Continuation::Retry { .. } => {}
             Continuation::Join { join, sid, reply, feeds } => {
                 self.open_session(at, *join, (sid, reply), feeds);
             }
             Continuation::Update { session, request } => {
-                self.tell(&session, SessionEvent::Updated { request, result: Ok(()) });
+                self.notify(&session, SessionEvent::Updated { request, result: Ok(()) });
             }
             Continuation::Call { then, reply } => {
                 let answer = self.answer(then);
@@ -88,8 +92,8 @@ impl<R: Replica> Control<R> {
             }
             Continuation::Move { moving, reply } => self.enter(*moving, reply),
             Continuation::Moved { moving, reply } => self.arrive(*moving, reply),
-            Continuation::Mix { mix, reply } => {
-                let _ = reply.send(self.mix_of(&mix));
+            Continuation::Egress { egress, reply } => {
+                let _ = reply.send(self.egress_of(&egress));
             }
             Continuation::Ingress { ingress, reply } => {
                 let _ = reply.send(Ok(self.ingress_of(&ingress)));
@@ -101,28 +105,28 @@ impl<R: Replica> Control<R> {
     pub(super) fn refuse(&mut self, then: Continuation, refusal: NodeError) {
         match then {
             Continuation::None => {}
-            Continuation::Insist { command } => {
-                if self.stage.unheard.len() < UNHEARD_MAX {
-                    self.stage.unheard.push(*command);
+            Continuation::Retry { command } => {
+                if self.egress_rooms.retries.len() < RETRIES_MAX {
+                    self.egress_rooms.retries.push(*command);
                 }
             }
             Continuation::Join { reply, .. } => {
                 let _ = reply.send(Err(refusal));
             }
             Continuation::Update { session, request } => {
-                self.tell(&session, SessionEvent::Updated { request, result: Err(refusal) });
+                self.notify(&session, SessionEvent::Updated { request, result: Err(refusal) });
             }
             Continuation::Publish { session, mid, cid } => {
                 self.unbind(&session, mid);
-                self.tell(&session, SessionEvent::PublishRefused { cid, refusal });
+                self.notify(&session, SessionEvent::PublishRefused { cid, refusal });
             }
             Continuation::Call { reply, .. }
             | Continuation::Move { reply, .. }
-            | Continuation::Mix { reply, .. }
+            | Continuation::Egress { reply, .. }
             | Continuation::Ingress { reply, .. } => {
                 let _ = reply.send(Err(refusal));
             }
-            Continuation::Moved { moving, reply } => self.strand(&moving, reply, refusal),
+            Continuation::Moved { moving, reply } => self.fail_move(&moving, reply, refusal),
         }
     }
 
@@ -138,7 +142,7 @@ impl<R: Replica> Control<R> {
         at: LogTime,
         join: gateway::node_api::Join,
         (sid, reply): (ParticipantSid, Reply<Joined>),
-        feeds: Feeds,
+        feeds: InjectedTrackSender,
     ) {
         let state = self.replica.state();
         let found = state.participant(&join.room, &join.identity).filter(|p| p.sid == sid);
@@ -155,11 +159,11 @@ impl<R: Replica> Control<R> {
             let _ = reply.send(Err(refusal));
             return;
         }
-        let (room, others) = (self.told(room), self.visible_others(&join.room, &sid));
+        let (room, others) = (self.room_for_clients(room), self.visible_others(&join.room, &sid));
         let shard = self.least_loaded_shard();
         let config = feeds.is_none().then(|| media::peer_config(&join));
         let (peer, is_fed) = (self.open_peer(shard, config), feeds.is_some());
-        let session = Session {
+        let session = LocalParticipant {
             room: join.room.clone(),
             identity: join.identity.clone(),
             sid: sid.clone(),
@@ -197,27 +201,27 @@ impl<R: Replica> Control<R> {
     ) -> Vec<Participant> {
         let all = self.replica.state().participants(room);
         let visible = all.filter(|p| p.sid != *except && !p.permission.hidden);
-        visible.map(|p| as_seen(p, except, &self.news.silent)).collect()
+        visible.map(|p| as_seen(p, except, &self.notifications.silent)).collect()
     }
 
     /// Acts on what a command of this node or, if `foreign`, of another one did.
     fn on_event(&mut self, event: Event, foreign: bool) {
         let room = event.room;
-        self.stage.touch(&room);
+        self.egress_rooms.touch(&room);
         match event.kind {
             EventKind::RoomOpened(opened) => {
                 tracing::info!(%room, sid = %opened.sid, "room opened");
                 self.calls.opened(&room);
             }
-            EventKind::RoomChanged(changed) => self.news.room(changed),
+            EventKind::RoomChanged(changed) => self.notifications.room(changed),
             EventKind::RoomClosed(closed, reason) => {
                 tracing::info!(%room, sid = %closed.sid, ?reason, "room closed");
                 self.calls.closed(&room);
-                self.news.forget(&room);
+                self.notifications.forget(&room);
             }
             EventKind::ParticipantJoined(participant) => {
-                self.look_for_split(&room, &participant);
-                self.news.participant(&room, participant);
+                self.check_split_room(&room, &participant);
+                self.notifications.participant(&room, participant);
             }
             EventKind::ParticipantChanged(participant) => {
                 self.on_participant_changed(&room, participant);
@@ -234,7 +238,7 @@ impl<R: Replica> Control<R> {
                     // A moderator called another node. Nothing else changes a participant's tracks
                     // from there.
                     let (track, muted) = (publication.sid.clone(), publication.muted);
-                    self.tell(&owner, SessionEvent::Muted { track, muted });
+                    self.notify(&owner, SessionEvent::Muted { track, muted });
                 }
                 let key = self.index.keys.get(&publication.sid).copied();
                 if let Some(home) = key.and_then(|key| self.index.tracks.get(&key)).map(|t| t.home)
@@ -251,7 +255,7 @@ impl<R: Replica> Control<R> {
             }
             EventKind::AccessChanged { publisher, subscriber, track, allowed } => {
                 if let Some(sid) = self.session_of(&room, &subscriber) {
-                    self.tell(&sid, SessionEvent::Access { publisher, track, allowed });
+                    self.notify(&sid, SessionEvent::Access { publisher, track, allowed });
                 }
             }
             EventKind::TokensRevoked(identity) => {
@@ -294,7 +298,7 @@ impl<R: Replica> Control<R> {
         });
         self.stop_track(&publication.sid);
         if let Some(sid) = bound {
-            self.tell(&sid, SessionEvent::Unpublished { track: publication.sid });
+            self.notify(&sid, SessionEvent::Unpublished { track: publication.sid });
         }
     }
 
@@ -305,11 +309,11 @@ impl<R: Replica> Control<R> {
             if came_up {
                 session.activation = Activation::Active;
             }
-            if self.news.permission_changed(&participant) {
-                self.tell(&participant.sid, SessionEvent::Permission(participant.clone()));
+            if self.notifications.permission_changed(&participant) {
+                self.notify(&participant.sid, SessionEvent::Permission(participant.clone()));
             }
         }
-        self.news.participant(room, participant);
+        self.notifications.participant(room, participant);
     }
 
     fn on_participant_left(&mut self, room: &RoomName, gone: Participant, reason: LeaveReason) {
@@ -318,7 +322,7 @@ impl<R: Replica> Control<R> {
             self.calls.removed(room, &gone.identity);
             self.revoke_undated(&sid);
         }
-        self.news.left(room, gone, reason);
+        self.notifications.left(room, gone, reason);
         if reason != LeaveReason::Moved && self.sessions.contains_key(&sid) {
             // A participant still hosted here was removed while this node was unreachable: it must
             // rejoin.

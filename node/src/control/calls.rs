@@ -16,7 +16,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Continuation, Control, Replica, across::Data, refusal, refusal_of};
+use super::{Continuation, Control, Replica, other_nodes::DataMessage, refusal, refusal_of};
 use crate::mint;
 
 /// Retry delay after a failed readiness check.
@@ -24,7 +24,7 @@ const READY_RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// What to answer once the command is applied.
 #[derive(Debug)]
-pub(super) enum Then {
+pub(super) enum PendingAnswer {
     /// That it is done.
     Done,
     /// The room.
@@ -55,7 +55,7 @@ impl<R: Replica> Control<R> {
                 let _ = reply.send(self.participant_of(&room, &identity));
             }
             Call::SendData { room, delivery, to, to_sids, payload } => {
-                let _ = reply.send(self.send_from_outside(Data {
+                let _ = reply.send(self.send_from_outside(DataMessage {
                     room,
                     delivery,
                     to,
@@ -66,9 +66,9 @@ impl<R: Replica> Control<R> {
             Call::MoveParticipant { room, identity, destination } => {
                 self.leave_for(&room, &identity, destination, reply);
             }
-            Call::Egress(command) => self.on_mix_call(&command, reply),
+            Call::Egress(command) => self.on_egress_call(&command, reply),
             Call::Egresses { room } => {
-                let _ = reply.send(Ok(Answer::Egresses(self.mixes_of(room.as_ref()))));
+                let _ = reply.send(Ok(Answer::Egresses(self.egresses_of(room.as_ref()))));
             }
             Call::Ingress(command) => self.on_ingress_call(&command, reply),
             Call::Ingresses => {
@@ -103,21 +103,21 @@ impl<R: Replica> Control<R> {
             let action = Action::Revoke { identity: identity.clone(), tokens };
             let command = Command { room: room.clone(), action };
             if joined_at.is_none() {
-                self.submit(&command, call_then(Then::Done, reply));
+                self.submit(&command, call_then(PendingAnswer::Done, reply));
                 return;
             }
             self.submit(&command, Continuation::None);
         }
         let action = ParticipantAction::Leave { reason: LeaveReason::Removed };
-        self.submit(&of_participant(room, identity, action), call_then(Then::Done, reply));
+        self.submit(&of_participant(room, identity, action), call_then(PendingAnswer::Done, reply));
     }
 
     fn on_changing_call(&mut self, call: Call, reply: Reply<Answer>) {
         let Some((command, then)) = room_call(call) else { return };
-        if let Then::Twice(second, room, identity) = then {
+        if let PendingAnswer::Twice(second, room, identity) = then {
             // Both halves enter the log in a row; the answer waits for the second.
             self.submit(&command, Continuation::None);
-            self.submit(&second, call_then(Then::Participant(room, identity), reply));
+            self.submit(&second, call_then(PendingAnswer::Participant(room, identity), reply));
             return;
         }
         self.submit(&command, call_then(then, reply));
@@ -135,25 +135,24 @@ impl<R: Replica> Control<R> {
     }
 
     /// Reads the answer from the state, after the command was applied.
-    pub(super) fn answer(&mut self, then: Then) -> Result<Answer, NodeError> {
+    pub(super) fn answer(&mut self, then: PendingAnswer) -> Result<Answer, NodeError> {
         match then {
-            Then::Done => Ok(Answer::Done),
-            Then::Room(room) => self
+            PendingAnswer::Done => Ok(Answer::Done),
+            PendingAnswer::Room(room) => self
                 .replica
                 .state()
                 .room(&room)
                 .map(Answer::Room)
                 .ok_or_else(|| refusal_of(&Reject::RoomNotFound { room })),
-            Then::Participant(room, identity) | Then::Twice(_, room, identity) => {
-                self.participant_of(&room, &identity)
-            }
-            Then::Muted { room, track, muted } => {
+            PendingAnswer::Participant(room, identity)
+            | PendingAnswer::Twice(_, room, identity) => self.participant_of(&room, &identity),
+            PendingAnswer::Muted { room, track, muted } => {
                 let found = self.replica.state().track(&room, &track);
                 let Some((owner, publication)) = found.map(|(o, p)| (o.sid.clone(), p.clone()))
                 else {
                     return Err(refusal_of(&Reject::TrackNotFound { track }));
                 };
-                self.tell(&owner, SessionEvent::Muted { track, muted });
+                self.notify(&owner, SessionEvent::Muted { track, muted });
                 Ok(Answer::Track(Box::new(publication)))
             }
         }
@@ -173,19 +172,19 @@ impl<R: Replica> Control<R> {
 
     /// Without a leader joins fail, but an election is no reason to send clients elsewhere.
     fn readiness(&self) -> Result<Answer, NodeError> {
-        if self.others.leaderless() {
+        if self.other_nodes.leaderless() {
             let retry = Retry::After(READY_RETRY_AFTER);
             return Err(NodeError { retry, ..refusal(ErrorCode::NoLeader) });
         }
         Ok(Answer::Done)
     }
 
-    fn send_from_outside(&self, data: Data) -> Result<Answer, NodeError> {
+    fn send_from_outside(&self, data: DataMessage) -> Result<Answer, NodeError> {
         if self.replica.state().room(&data.room).is_none() {
             return Err(refusal_of(&Reject::RoomNotFound { room: data.room }));
         }
         self.send_here(&data, None);
-        self.send_across(&data);
+        self.send_to_nodes(&data);
         Ok(Answer::Done)
     }
 }
@@ -200,42 +199,44 @@ pub(super) fn until_removal(joined_at: LogTime, now: LogTime) -> RevokedTokens {
 }
 
 /// The command of a call about a room as a whole.
-fn room_call(call: Call) -> Option<(Command, Then)> {
+fn room_call(call: Call) -> Option<(Command, PendingAnswer)> {
     match call {
         Call::CreateRoom { room, settings } => {
             let action = Action::Create { sid: mint::room_sid(), settings };
-            Some((Command { room: room.clone(), action }, Then::Room(room)))
+            Some((Command { room: room.clone(), action }, PendingAnswer::Room(room)))
         }
-        Call::DeleteRoom { room } => Some((Command { room, action: Action::Close }, Then::Done)),
+        Call::DeleteRoom { room } => {
+            Some((Command { room, action: Action::Close }, PendingAnswer::Done))
+        }
         Call::UpdateRoomMetadata { room, metadata } => {
             let action = Action::SetMetadata { metadata };
-            Some((Command { room: room.clone(), action }, Then::Room(room)))
+            Some((Command { room: room.clone(), action }, PendingAnswer::Room(room)))
         }
         call => participant_call(call),
     }
 }
 
 /// The command of a call about one participant; `None` for calls that change nothing.
-fn participant_call(call: Call) -> Option<(Command, Then)> {
+fn participant_call(call: Call) -> Option<(Command, PendingAnswer)> {
     match call {
         Call::MuteTrack { room, identity, track, muted } => {
             let action = ParticipantAction::SetMuted { track: track.clone(), muted };
-            let then = Then::Muted { room: room.clone(), track, muted };
+            let then = PendingAnswer::Muted { room: room.clone(), track, muted };
             Some((of_participant(room, identity, action), then))
         }
         Call::UpdateParticipant { room, identity, name, metadata, attributes, permission } => {
             let action = ParticipantAction::Update { name, metadata, attributes, by_self: false };
             let update = of_participant(room.clone(), identity.clone(), action);
             let Some(permission) = permission else {
-                return Some((update, Then::Participant(room, identity)));
+                return Some((update, PendingAnswer::Participant(room, identity)));
             };
             let action = ParticipantAction::SetPermission { permission };
             let second = of_participant(room.clone(), identity.clone(), action);
-            Some((update, Then::Twice(Box::new(second), room, identity)))
+            Some((update, PendingAnswer::Twice(Box::new(second), room, identity)))
         }
         Call::UpdateSubscriptions { room, identity, tracks, subscribed } => {
             let action = ParticipantAction::SetSubscribed { tracks, subscribed };
-            Some((of_participant(room, identity, action), Then::Done))
+            Some((of_participant(room, identity, action), PendingAnswer::Done))
         }
         Call::CreateRoom { .. }
         | Call::DeleteRoom { .. }
@@ -254,7 +255,7 @@ fn participant_call(call: Call) -> Option<(Command, Then)> {
     }
 }
 
-fn call_then(then: Then, reply: Reply<Answer>) -> Continuation {
+fn call_then(then: PendingAnswer, reply: Reply<Answer>) -> Continuation {
     Continuation::Call { then, reply }
 }
 

@@ -23,14 +23,14 @@ use sfu_shard::api::Command as ShardCommand;
 use tokio::sync::{mpsc, watch};
 
 use super::{Continuation, Control, Replica, Track, media::spec_of, session::Uplink};
-use crate::replica::Ticket;
+use crate::room_log::CommandId;
 
 /// The ingresses to be run by whichever node has the stream.
-pub(crate) type Plans = BTreeMap<IngressId, Plan>;
+pub(crate) type IngressTargets = BTreeMap<IngressId, IngressTarget>;
 
 /// A stream that is to be in a room while it is sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Plan {
+pub(crate) struct IngressTarget {
     pub(crate) stream: StreamName,
     /// The stream key, if the ingress has a stream of its own.
     pub(crate) key: Option<StreamKey>,
@@ -38,25 +38,25 @@ pub(crate) struct Plan {
 }
 
 /// The control loop's ends of the queues to ingress workers.
-pub(crate) struct Bringing {
-    pub(crate) plans: watch::Sender<Plans>,
-    pub(crate) asks: mpsc::Receiver<Bring>,
+pub(crate) struct IngressQueues {
+    pub(crate) plans: watch::Sender<IngressTargets>,
+    pub(crate) asks: mpsc::Receiver<IngressRequest>,
 }
 
 /// A request from an ingress worker.
 #[derive(Debug)]
-pub(crate) enum Bring {
+pub(crate) enum IngressRequest {
     /// Lets a stream into a room.
-    Enter {
+    Join {
         /// The join request.
         join: Box<Join>,
         /// Receives the tracks to inject packets into.
-        feeds: mpsc::Sender<Feed>,
+        feeds: mpsc::Sender<InjectedTrack>,
         /// Answered when it is in.
         reply: Reply<Joined>,
     },
     /// A message of such a session, as clients have them.
-    Say {
+    Message {
         /// The sending session.
         session: ParticipantSid,
         /// The message.
@@ -73,7 +73,7 @@ pub(crate) enum Bring {
 
 /// A published track that wants packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Feed {
+pub(crate) struct InjectedTrack {
     pub(crate) kind: MediaKind,
     pub(crate) track: TrackKey,
     pub(crate) home: ShardId,
@@ -95,11 +95,11 @@ pub(super) fn uplink() -> Uplink {
 }
 
 impl<R: Replica> Control<R> {
-    pub(super) fn on_bring(&mut self, bring: Bring) {
+    pub(super) fn on_ingress_request(&mut self, bring: IngressRequest) {
         match bring {
-            Bring::Enter { join, feeds, reply } => self.on_join(join, reply, Some(feeds)),
-            Bring::Say { session, message } => self.on_message(&session, message),
-            Bring::Report { ingress, fault } => {
+            IngressRequest::Join { join, feeds, reply } => self.on_join(join, reply, Some(feeds)),
+            IngressRequest::Message { session, message } => self.on_message(&session, message),
+            IngressRequest::Report { ingress, fault } => {
                 let command = Command { ingress, action: Action::Report { fault } };
                 self.submit_ingress(&command, Continuation::None);
             }
@@ -112,8 +112,8 @@ impl<R: Replica> Control<R> {
     }
 
     fn submit_ingress(&mut self, command: &Command, then: Continuation) {
-        let ticket = Ticket(self.minted.ticket);
-        self.minted.ticket += 1;
+        let ticket = CommandId(self.ids.ticket);
+        self.ids.ticket += 1;
         self.waiting.insert(ticket, then);
         self.replica.submit_ingress(self.now(), ticket, command);
     }
@@ -125,9 +125,9 @@ impl<R: Replica> Control<R> {
     }
 
     /// A command about an ingress was applied.
-    pub(super) fn on_ingressed(
+    pub(super) fn on_ingress_applied(
         &mut self,
-        ticket: Option<Ticket>,
+        ticket: Option<CommandId>,
         result: Result<Vec<Event>, Reject>,
     ) {
         let then = ticket.and_then(|ticket| self.waiting.remove(&ticket));
@@ -135,7 +135,7 @@ impl<R: Replica> Control<R> {
         match result {
             Ok(events) => {
                 self.on_ingress_events(events);
-                self.go_on(self.now(), then);
+                self.run_continuation(self.now(), then);
             }
             Err(reject) => {
                 let refusal = super::refusal(reject.code());
@@ -157,7 +157,7 @@ impl<R: Replica> Control<R> {
                 }
                 EventKind::Created => None,
             };
-            if let Some(kind) = kind.filter(|_| self.replica.leads()) {
+            if let Some(kind) = kind.filter(|_| self.replica.is_leader()) {
                 self.webhooks.notify_ingress(kind, &ingress);
             }
             // The hosting node removes the participant.
@@ -167,8 +167,8 @@ impl<R: Replica> Control<R> {
                 self.submit_for(&sid, action, Continuation::None);
                 self.drop_session(&sid, Some(leave));
             }
-            let plan = plan_of(&ingress).filter(|_| what != EventKind::Deleted);
-            self.plans.send_if_modified(|plans| match plan {
+            let plan = target_of(&ingress).filter(|_| what != EventKind::Deleted);
+            self.ingress_targets.send_if_modified(|plans| match plan {
                 Some(plan) => plans.insert(ingress.id.clone(), plan.clone()) != Some(plan),
                 None => plans.remove(&ingress.id).is_some(),
             });
@@ -176,25 +176,30 @@ impl<R: Replica> Control<R> {
     }
 
     /// Derives the ingress targets from the state.
-    pub(super) fn plan_ingresses(&self) {
+    pub(super) fn update_ingress_targets(&self) {
         let ingresses = self.replica.ingresses().ingresses();
-        let plans = ingresses.filter_map(|one| Some((one.id.clone(), plan_of(one)?)));
-        self.plans.send_replace(plans.collect());
+        let plans = ingresses.filter_map(|one| Some((one.id.clone(), target_of(one)?)));
+        self.ingress_targets.send_replace(plans.collect());
     }
 
     /// Starts an injected track and notifies its ingress worker.
-    pub(super) fn start_feed(&self, track: TrackKey, of: &Track, publication: &Publication) {
+    pub(super) fn start_injected_track(
+        &self,
+        track: TrackKey,
+        of: &Track,
+        publication: &Publication,
+    ) {
         let spec = spec_of(publication);
         self.shard(of.home, ShardCommand::InjectTrack { track, spec });
         let feeds = self.sessions.get(&of.publisher).and_then(|session| session.feeds.as_ref());
-        let feed = Feed { kind: publication.kind, track, home: of.home };
+        let feed = InjectedTrack { kind: publication.kind, track, home: of.home };
         if feeds.is_some_and(|feeds| feeds.try_send(feed).is_err()) {
             tracing::debug!(publisher = %of.publisher, "ingress worker has gone");
         }
     }
 }
 
-fn plan_of(ingress: &Ingress) -> Option<Plan> {
+fn target_of(ingress: &Ingress) -> Option<IngressTarget> {
     let stream = ingress.stream().filter(|_| ingress.guest.enabled)?;
-    Some(Plan { stream, key: ingress.key().cloned(), guest: ingress.guest.clone() })
+    Some(IngressTarget { stream, key: ingress.key().cloned(), guest: ingress.guest.clone() })
 }

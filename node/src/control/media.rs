@@ -41,8 +41,8 @@ impl<R: Replica> Control<R> {
 
     /// Opens a peer; without a configuration it is one in name only.
     pub(super) fn open_peer(&mut self, shard: ShardId, config: Option<PeerConfig>) -> PeerId {
-        let peer = PeerId(self.minted.peer);
-        self.minted.peer += 1;
+        let peer = PeerId(self.ids.peer);
+        self.ids.peer += 1;
         if let Some(config) = config {
             self.shard(shard, Command::Open { peer, config });
         }
@@ -66,8 +66,8 @@ impl<R: Replica> Control<R> {
         if self.index.keys.contains_key(&publication.sid) {
             return;
         }
-        let key = TrackKey(self.minted.track);
-        self.minted.track += 1;
+        let key = TrackKey(self.ids.track);
+        self.ids.track += 1;
         let track = Track {
             sid: publication.sid.clone(),
             room: session.room.clone(),
@@ -77,7 +77,7 @@ impl<R: Replica> Control<R> {
             speaking: None,
         };
         if session.feeds.is_some() {
-            self.start_feed(key, &track, publication);
+            self.start_injected_track(key, &track, publication);
         } else {
             let (peer, spec) = (session.peer, spec_of(publication));
             self.shard(session.shard, Command::Publish { peer, mid, track: key, spec });
@@ -88,7 +88,7 @@ impl<R: Replica> Control<R> {
 
     /// Ends a publication in the media plane; its subscriptions end with it.
     pub(super) fn stop_track(&mut self, sid: &TrackSid) {
-        self.news.silent.remove(sid);
+        self.notifications.silent.remove(sid);
         let Some(key) = self.index.keys.remove(sid) else {
             return;
         };
@@ -98,7 +98,7 @@ impl<R: Replica> Control<R> {
         for session in self.sessions.values_mut().filter(|s| s.room == track.room) {
             session.downlink.views.remove(sid);
             if session.downlink.tracks.remove(sid) {
-                self.news.subscriptions -= 1;
+                self.notifications.subscriptions -= 1;
             }
         }
         if let Some(publisher) = self.sessions.get_mut(&track.publisher) {
@@ -126,7 +126,7 @@ impl<R: Replica> Control<R> {
             self.shard(shard, Command::Unsubscribe { peer, track: key });
             self.forget_subscription(subscriber, track);
             // A former subscriber would never be notified that the speaker stopped.
-            self.tell_speaking(subscriber, key, false);
+            self.notify_speaking(subscriber, key, false);
             return;
         }
         let Some((owner, publication)) = state.track(&room, track) else {
@@ -137,7 +137,7 @@ impl<R: Replica> Control<R> {
         };
         // Browsers play tracks of one stream in step. With two connections Firefox learns a track's
         // name from its stream alone.
-        let stream = if is_dual { track.as_str() } else { played_with(publication) };
+        let stream = if is_dual { track.as_str() } else { sync_group(publication) };
         let stream = Arc::from(format!("{}|{stream}", owner.sid));
         let msid = TrackNames { stream, track: Arc::from(track.as_str()) };
         let spec = spec_of(publication);
@@ -149,15 +149,15 @@ impl<R: Replica> Control<R> {
             return;
         };
         session.downlink.tracks.insert(track.clone());
-        self.news.subscriptions += 1;
+        self.notifications.subscriptions += 1;
         if let Some(settings) = session.downlink.views.get(track).copied() {
             self.shard(shard, Command::View { peer, track: key, settings });
         }
-        self.tell_speaking(subscriber, key, true);
+        self.notify_speaking(subscriber, key, true);
     }
 
     /// Announces a track's codec to the shards: some subscribers may not support it.
-    pub(super) fn tell_codec(&mut self, key: TrackKey, codec: Codec) {
+    pub(super) fn announce_codec(&mut self, key: TrackKey, codec: Codec) {
         let Some(track) = self.index.tracks.get_mut(&key) else {
             return;
         };
@@ -172,7 +172,7 @@ impl<R: Replica> Control<R> {
         if let Some(session) = self.sessions.get_mut(subscriber)
             && session.downlink.tracks.remove(track)
         {
-            self.news.subscriptions -= 1;
+            self.notifications.subscriptions -= 1;
         }
     }
 
@@ -213,7 +213,7 @@ pub(super) fn peer_config(join: &gateway::node_api::Join) -> PeerConfig {
 }
 
 /// A track's synchronization group: named by its publisher, or implied by its source.
-fn played_with(publication: &Publication) -> &str {
+fn sync_group(publication: &Publication) -> &str {
     // Clients take what begins like a track's id for one.
     let is_usable = |name: &&str| {
         name.len() <= STREAM_NAME_MAX && !name.starts_with("TR") && sdp::is_msid_name(name)

@@ -10,32 +10,36 @@
 //! `move_participant`; `tick` deadlines; `track_timeout` stalled publishers; `egress` assignment;
 //! `egress_rooms` the workers' view of rooms; `ingress`.
 
-mod across;
 mod applied;
 mod calls;
-mod hooks;
+mod egress;
+mod egress_rooms;
 mod ingress;
 mod media;
-mod mixes;
-mod moves;
-mod news;
+mod move_participant;
+mod notifications;
+mod other_nodes;
 mod requests;
 mod session;
 mod shards;
-mod silence;
-mod stage;
 mod tick;
+mod track_timeout;
+mod webhooks;
 
 use std::collections::BTreeMap;
 
-use across::Others;
-pub(crate) use across::{Across, lines};
+use egress_rooms::EgressRooms;
+pub(crate) use egress_rooms::{AssignedEgresses, EgressQueues, Scene, WorkerRequest};
 use gateway::{
     im::OpenRooms,
     node_api::{Answer, Join, Joined, Leave, NodeError, Reply, Request, SessionEvent},
     webhook::Webhooks,
 };
-pub(crate) use ingress::{Bring, Bringing, Feed, Plan, Plans, track_name};
+pub(crate) use ingress::{
+    IngressQueues, IngressRequest, IngressTarget, IngressTargets, InjectedTrack, track_name,
+};
+use other_nodes::OtherNodes;
+pub(crate) use other_nodes::{NodeChannels, data_streams};
 use proto::{
     error::{ErrorCode, Retry},
     id::{
@@ -49,13 +53,11 @@ use proto::{
     },
     time::LogTime,
 };
-use session::Session;
+use session::LocalParticipant;
 use sfu_shard::ShardHandle;
-use stage::Stage;
-pub(crate) use stage::{Ask, Held, Mixing, Scene};
 use tokio::sync::{mpsc, watch};
 
-use crate::replica::{Replica, Ticket};
+use crate::room_log::{CommandId, Replica};
 
 /// What the loop is started with.
 pub(crate) struct Parts<R> {
@@ -76,20 +78,20 @@ pub(crate) struct Parts<R> {
     /// Whether a join opens a room.
     pub(crate) auto_create: bool,
     /// Gauges for metrics.
-    pub(crate) census: watch::Sender<Census>,
+    pub(crate) gauges: watch::Sender<NodeGauges>,
     /// The other nodes.
-    pub(crate) across: Across,
+    pub(crate) node_channels: NodeChannels,
     /// Queues to egress workers.
-    pub(crate) mixing: Mixing,
+    pub(crate) egress_queues: EgressQueues,
     /// Queues to ingress workers.
-    pub(crate) bringing: Bringing,
+    pub(crate) ingress_queues: IngressQueues,
     /// Turns true when every session is to be sent out because the node stops.
     pub(crate) stop: watch::Receiver<bool>,
 }
 
 /// Current counts, for metrics and draining.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Census {
+pub(crate) struct NodeGauges {
     /// Open rooms.
     pub(crate) rooms: usize,
     /// Participants on this node.
@@ -106,27 +108,27 @@ enum Continuation {
     /// Nothing beyond the events.
     None,
     /// Open the session and answer the gateway.
-    Join { join: Box<Join>, sid: ParticipantSid, reply: Reply<Joined>, feeds: Feeds },
+    Join { join: Box<Join>, sid: ParticipantSid, reply: Reply<Joined>, feeds: InjectedTrackSender },
     /// Send the session the result of its update.
     Update { session: ParticipantSid, request: u32 },
     /// Notify the session if its track was refused.
     Publish { session: ParticipantSid, mid: Mid, cid: String },
     /// Answer the server API by what the state holds then.
-    Call { then: calls::Then, reply: Reply<Answer> },
+    Call { then: calls::PendingAnswer, reply: Reply<Answer> },
     /// Second half of a move: the participant has left, bring it into the other room.
-    Move { moving: Box<moves::Moving>, reply: Reply<Answer> },
+    Move { moving: Box<move_participant::MoveState>, reply: Reply<Answer> },
     /// Last part of a move: the participant is there.
-    Moved { moving: Box<moves::Moving>, reply: Reply<Answer> },
+    Moved { moving: Box<move_participant::MoveState>, reply: Reply<Answer> },
     /// Resubmit the command if the log did not accept it.
-    Insist { command: Box<proto::egress::Command> },
+    Retry { command: Box<proto::egress::Command> },
     /// Answer with the egress.
-    Mix { mix: EgressId, reply: Reply<Answer> },
+    Egress { egress: EgressId, reply: Reply<Answer> },
     /// Answer with the ingress.
     Ingress { ingress: IngressId, reply: Reply<Answer> },
 }
 
 /// Delivers injected tracks to a session without a peer.
-type Feeds = Option<mpsc::Sender<Feed>>;
+type InjectedTrackSender = Option<mpsc::Sender<InjectedTrack>>;
 
 /// A publication in this node's media plane.
 #[derive(Clone, Debug)]
@@ -149,15 +151,15 @@ pub(crate) struct Control<R> {
     calls: OpenRooms,
     room_settings: RoomSettings,
     auto_create: bool,
-    sessions: BTreeMap<ParticipantSid, Session>,
+    sessions: BTreeMap<ParticipantSid, LocalParticipant>,
     index: Index,
-    waiting: BTreeMap<Ticket, Continuation>,
-    minted: Minted,
-    news: news::News,
-    census: watch::Sender<Census>,
-    others: Others,
-    stage: Stage,
-    plans: watch::Sender<Plans>,
+    waiting: BTreeMap<CommandId, Continuation>,
+    ids: IdCounters,
+    notifications: notifications::Notifications,
+    gauges: watch::Sender<NodeGauges>,
+    other_nodes: OtherNodes,
+    egress_rooms: EgressRooms,
+    ingress_targets: watch::Sender<IngressTargets>,
 }
 
 /// Lookup tables for sessions and tracks.
@@ -171,7 +173,7 @@ struct Index {
 
 /// Counters that ids are taken from.
 #[derive(Debug, Default)]
-struct Minted {
+struct IdCounters {
     ticket: u64,
     peer: u64,
     track: u64,
@@ -184,9 +186,9 @@ impl<R: Replica> Control<R> {
     /// Runs until the gateway stops. Returns the shards so that they can be stopped.
     pub(crate) async fn run(parts: Parts<R>) -> Vec<ShardHandle> {
         let Parts { mut requests, mut shard_events, mut stop, .. } = parts;
-        let Across { peers, out, mut incoming } = parts.across;
-        let Mixing { is_possible, held, mut asks } = parts.mixing;
-        let Bringing { plans, asks: mut brings } = parts.bringing;
+        let NodeChannels { peers, out, mut incoming } = parts.node_channels;
+        let EgressQueues { has_worker, assigned, requests: mut asks } = parts.egress_queues;
+        let IngressQueues { plans: ingress_targets, asks: mut brings } = parts.ingress_queues;
         let mut control = Self {
             replica: parts.replica,
             shards: parts.shards,
@@ -197,19 +199,19 @@ impl<R: Replica> Control<R> {
             sessions: BTreeMap::new(),
             index: Index::default(),
             waiting: BTreeMap::new(),
-            minted: Minted::default(),
-            news: news::News::default(),
-            census: parts.census,
-            others: Others::new(peers, out),
-            stage: Stage::new(is_possible, held),
-            plans,
+            ids: IdCounters::default(),
+            notifications: notifications::Notifications::default(),
+            gauges: parts.gauges,
+            other_nodes: OtherNodes::new(peers, out),
+            egress_rooms: EgressRooms::new(has_worker, assigned),
+            ingress_targets,
         };
-        control.tell_calls();
+        control.publish_open_rooms();
         // Participants of this node's previous incarnation are gone.
-        control.lose(control.replica.node());
-        control.look_for_leader();
+        control.remove_lost_participants(control.replica.node());
+        control.check_leader();
         control.follow_leader();
-        control.plan_ingresses();
+        control.update_ingress_targets();
         let mut tick = tokio::time::interval(TICK_EVERY);
         tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
@@ -223,40 +225,40 @@ impl<R: Replica> Control<R> {
                     None => return control.shards,
                 },
                 Some((_, frame)) = incoming.recv() => control.on_frame(&frame),
-                Some(ask) = asks.recv() => control.on_ask(ask),
-                Some(bring) = brings.recv() => control.on_bring(bring),
-                happened = control.replica.happened() => control.on_happened(happened),
+                Some(ask) = asks.recv() => control.on_worker_request(ask),
+                Some(bring) = brings.recv() => control.on_ingress_request(bring),
+                happened = control.replica.next_event() => control.on_log_event(happened),
                 _ = tick.tick() => control.on_tick(),
                 Ok(()) = stop.changed() => control.on_stop(),
             }
-            control.settle();
+            control.drain_log();
         }
     }
 
     /// Handles all applied commands, then notifies the sessions.
-    fn settle(&mut self) {
-        while let Some(happened) = self.replica.try_happened() {
-            self.on_happened(happened);
+    fn drain_log(&mut self) {
+        while let Some(happened) = self.replica.try_next_event() {
+            self.on_log_event(happened);
         }
-        self.flush_news();
-        self.set_stage();
-        let census = Census {
+        self.flush_notifications();
+        self.update_scenes();
+        let census = NodeGauges {
             rooms: self.replica.state().rooms().count(),
             participants: self.sessions.len(),
             tracks: self.index.tracks.len(),
-            subscriptions: self.news.subscriptions,
+            subscriptions: self.notifications.subscriptions,
         };
-        self.census.send_if_modified(|old| std::mem::replace(old, census) != census);
+        self.gauges.send_if_modified(|old| std::mem::replace(old, census) != census);
     }
 
     /// Publishes the set of open rooms to chat.
-    fn tell_calls(&self) {
+    fn publish_open_rooms(&self) {
         self.calls.replace_all(self.replica.state().rooms().map(|room| room.name));
     }
 
     fn submit(&mut self, command: &Command, then: Continuation) {
-        let ticket = Ticket(self.minted.ticket);
-        self.minted.ticket += 1;
+        let ticket = CommandId(self.ids.ticket);
+        self.ids.ticket += 1;
         self.waiting.insert(ticket, then);
         self.replica.submit(self.now(), ticket, command);
     }
@@ -287,18 +289,18 @@ impl<R: Replica> Control<R> {
         for sid in sessions {
             self.end_session(&sid, LeaveReason::ServerShutdown, true);
         }
-        self.give_up_mixes();
+        self.release_egress();
     }
 
     /// Queues an event for a session. One that does not keep up is ended: it would miss state for
     /// ever.
-    fn tell(&mut self, sid: &ParticipantSid, event: SessionEvent) {
+    fn notify(&mut self, sid: &ParticipantSid, event: SessionEvent) {
         let Some(session) = self.sessions.get(sid) else {
             return;
         };
         if session.events.try_send(event).is_err() {
             metrics::counter!("stoa_sessions_too_slow_total").increment(1);
-            self.news.stuck.insert(sid.clone());
+            self.notifications.stuck.insert(sid.clone());
         }
     }
 
@@ -311,7 +313,7 @@ impl<R: Replica> Control<R> {
     /// Forgets a session's local half: its peer is closed and its socket is notified.
     fn drop_session(&mut self, sid: &ParticipantSid, leave: Option<Leave>) {
         if let Some(leave) = leave {
-            self.tell(sid, SessionEvent::Leave(leave));
+            self.notify(sid, SessionEvent::Leave(leave));
         }
         let Some(session) = self.sessions.remove(sid) else {
             return;
@@ -325,7 +327,7 @@ impl<R: Replica> Control<R> {
                 self.index.rooms.remove(&session.room);
             }
         }
-        self.news.subscriptions -= session.downlink.tracks.len();
+        self.notifications.subscriptions -= session.downlink.tracks.len();
         self.close_peer(session.shard, session.peer);
         tracing::info!(room = %session.room, participant = %sid, "session ended");
     }

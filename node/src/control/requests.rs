@@ -20,8 +20,8 @@ use proto::{
 use sfu_shard::api::Command as ShardCommand;
 
 use super::{
-    Continuation, Control, Feeds, Replica, refusal, refusal_of,
-    session::{Bound, PENDING_MAX, VIEWS_MAX},
+    Continuation, Control, InjectedTrackSender, Replica, refusal, refusal_of,
+    session::{PENDING_MAX, PublishedSection, VIEWS_MAX},
 };
 use crate::mint;
 
@@ -69,7 +69,12 @@ impl<R: Replica> Control<R> {
         state.may_join(room, &newcomer, may_create).map_err(|reject| refusal_of(&reject))
     }
 
-    pub(super) fn on_join(&mut self, join: Box<Join>, reply: Reply<Joined>, feeds: Feeds) {
+    pub(super) fn on_join(
+        &mut self,
+        join: Box<Join>,
+        reply: Reply<Joined>,
+        feeds: InjectedTrackSender,
+    ) {
         if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
             let _ = reply.send(Err(refusal));
             return;
@@ -168,7 +173,7 @@ impl<R: Replica> Control<R> {
             // version.
             if let Some((_, publication)) = state.track(&session.room, &track) {
                 let publication = publication.clone();
-                self.tell(sid, SessionEvent::Published { cid, publication });
+                self.notify(sid, SessionEvent::Published { cid, publication });
             }
             return;
         }
@@ -181,14 +186,14 @@ impl<R: Replica> Control<R> {
             Ok(()) => None,
         };
         if let Some(refusal) = refused {
-            self.tell(sid, SessionEvent::PublishRefused { cid, refusal });
+            self.notify(sid, SessionEvent::PublishRefused { cid, refusal });
             return;
         }
         publication.sid = mint::track_sid(publication.kind, publication.source);
         if let Some(session) = self.sessions.get_mut(sid) {
             session.uplink.pending.insert(cid.clone(), publication.clone());
         }
-        self.tell(sid, SessionEvent::Published { cid, publication });
+        self.notify(sid, SessionEvent::Published { cid, publication });
         self.bind_publications(sid);
     }
 
@@ -215,7 +220,7 @@ impl<R: Replica> Control<R> {
         let bindable = session.uplink.bindable();
         for (mid, cid, publication) in bindable {
             if let Some(session) = self.sessions.get_mut(sid) {
-                let bound = Bound { track: publication.sid.clone(), cid: cid.clone() };
+                let bound = PublishedSection { track: publication.sid.clone(), cid: cid.clone() };
                 session.uplink.bound.insert(mid, bound);
             }
             let action = ParticipantAction::Publish { publication: Box::new(publication) };
@@ -281,7 +286,7 @@ impl<R: Replica> Control<R> {
         if dual {
             self.shard(shard, ShardCommand::Restart { peer });
         }
-        self.tell_everything(sid);
+        self.send_full_state(sid);
     }
 
     fn on_simulate(&mut self, sid: &ParticipantSid, simulation: Simulation) {

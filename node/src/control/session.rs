@@ -19,7 +19,7 @@ pub(crate) const VIEWS_MAX: usize = 4096;
 
 /// A participant whose signalling and media are on this node.
 #[derive(Debug)]
-pub(crate) struct Session {
+pub(crate) struct LocalParticipant {
     /// Its room.
     pub(crate) room: RoomName,
     /// Its identity.
@@ -43,7 +43,7 @@ pub(crate) struct Session {
     /// How old the token is that it joined with; none for what needs no token.
     pub(crate) token: Option<TokenDates>,
     /// Set for a session without a peer: the receiver injects the packets of its tracks.
-    pub(crate) feeds: Option<mpsc::Sender<super::Feed>>,
+    pub(crate) feeds: Option<mpsc::Sender<super::InjectedTrack>>,
 }
 
 /// How far a session's media has come.
@@ -66,7 +66,7 @@ pub(crate) struct Uplink {
     /// In the client's last offer: the client's id and kind of each sending section.
     pub(crate) offered: BTreeMap<Mid, (String, MediaKind)>,
     /// Announced and offered: published, or being published.
-    pub(crate) bound: BTreeMap<Mid, Bound>,
+    pub(crate) bound: BTreeMap<Mid, PublishedSection>,
     /// Tracks whose first subscriber was reported.
     pub(crate) heard: BTreeSet<TrackSid>,
     /// Counts its reliable data messages until they have arrived; none before its first one.
@@ -75,7 +75,7 @@ pub(crate) struct Uplink {
 
 /// A publication bound to a section of the client's offer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Bound {
+pub(crate) struct PublishedSection {
     /// The publication.
     pub(crate) track: TrackSid,
     /// The client's id of it.
@@ -102,7 +102,7 @@ impl Uplink {
     ///
     /// Another id alone does not end it: browsers change ids when a device is replaced.
     pub(crate) fn ended(&self) -> Vec<(Mid, TrackSid)> {
-        let gone = |mid: &Mid, bound: &Bound| match self.offered.get(mid) {
+        let gone = |mid: &Mid, bound: &PublishedSection| match self.offered.get(mid) {
             None => true,
             Some((cid, _)) => *cid != bound.cid && self.pending.contains_key(cid),
         };
@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn a_publication_ends_when_its_section_sends_nothing_or_something_else() {
         let mut uplink = Uplink::default();
-        let bound = Bound { track: "TR_1".into(), cid: "cam".into() };
+        let bound = PublishedSection { track: "TR_1".into(), cid: "cam".into() };
         uplink.bound.insert(mid("3"), bound);
         uplink.offered.insert(mid("3"), ("cam".into(), MediaKind::Video));
         assert!(uplink.ended().is_empty());

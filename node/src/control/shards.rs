@@ -15,26 +15,28 @@ use sfu_shard::{
     api::{Command as ShardCommand, Event, SpeakerChange},
 };
 
-use super::{Continuation, Control, Replica, across::Data, refusal, session::Activation};
+use super::{
+    Continuation, Control, Replica, other_nodes::DataMessage, refusal, session::Activation,
+};
 
 impl<R: Replica> Control<R> {
     pub(super) fn on_shard_event(&mut self, event: Event) {
         match event {
             Event::Answer { peer, request, sdp, sections } => {
                 let sections = self.sections(sections);
-                self.tell_peer(peer, SessionEvent::Answer { request, sdp, sections });
+                self.notify_peer(peer, SessionEvent::Answer { request, sdp, sections });
             }
             Event::Offer { peer, sdp, sections } => {
                 let sections = self.sections(sections);
-                self.tell_peer(peer, SessionEvent::Offer { sdp, sections });
+                self.notify_peer(peer, SessionEvent::Offer { sdp, sections });
             }
             Event::Refused { peer, request, error } => {
                 tracing::info!(%peer, ?request, %error, "negotiation refused");
                 let refusal = Self::negotiation_refused(&error);
-                self.tell_peer(peer, SessionEvent::NegotiationRefused { request, refusal });
+                self.notify_peer(peer, SessionEvent::NegotiationRefused { request, refusal });
             }
             Event::SectionsNeeded { peer, audio, video } => {
-                self.tell_peer(peer, SessionEvent::SectionsNeeded { audio, video });
+                self.notify_peer(peer, SessionEvent::SectionsNeeded { audio, video });
             }
             Event::Connected { peer, pc } => self.on_connected(peer, pc),
             Event::Disconnected { peer, pc } => {
@@ -45,10 +47,10 @@ impl<R: Replica> Control<R> {
                 if delivery == Delivery::Reliable {
                     self.count_by(peer, flow);
                 }
-                self.tell_peer(peer, SessionEvent::DataFromClient { delivery, payload });
+                self.notify_peer(peer, SessionEvent::DataFromClient { delivery, payload });
             }
             Event::MediaStarted { track, quality: _, codec } => {
-                self.tell_codec(track, codec);
+                self.announce_codec(track, codec);
                 self.on_media_started(track, codec);
             }
             Event::CodecMissing { peer, track, codec } => self.on_codec_missing(peer, track, codec),
@@ -57,10 +59,10 @@ impl<R: Replica> Control<R> {
             Event::StreamState { peer, track, paused } => {
                 if let Some(track) = self.index.tracks.get(&track) {
                     let states = vec![(track.publisher.clone(), track.sid.clone(), paused)];
-                    self.tell_peer(peer, SessionEvent::StreamState(states));
+                    self.notify_peer(peer, SessionEvent::StreamState(states));
                 }
             }
-            Event::TrackTimeout { track, is_silent } => self.on_silence(track, is_silent),
+            Event::TrackTimeout { track, is_silent } => self.on_track_timeout(track, is_silent),
             // An injected track sends its next key frame by itself.
             Event::InjectedKeyframeRequest { track: _ } => {}
             Event::Subscribed { peer: _, track } => self.on_first_packet(track),
@@ -92,9 +94,9 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    fn tell_peer(&mut self, peer: PeerId, event: SessionEvent) {
+    fn notify_peer(&mut self, peer: PeerId, event: SessionEvent) {
         if let Some(sid) = self.index.peers.get(&peer).cloned() {
-            self.tell(&sid, event);
+            self.notify(&sid, event);
         }
     }
 
@@ -146,7 +148,7 @@ impl<R: Replica> Control<R> {
         };
         tracing::info!(%peer, %track, ?codec, "client has not offered the codec of a track");
         let refusal = refusal(ErrorCode::SdpUnacceptable);
-        self.tell_peer(peer, SessionEvent::SubscriptionRefused { track, refusal });
+        self.notify_peer(peer, SessionEvent::SubscriptionRefused { track, refusal });
     }
 
     fn on_speakers(&mut self, changes: &[SpeakerChange]) {
@@ -177,7 +179,7 @@ impl<R: Replica> Control<R> {
                     .map(|(_, who)| who.clone())
                     .collect();
                 if !heard.is_empty() {
-                    self.tell(&sid, SessionEvent::Speakers(heard));
+                    self.notify(&sid, SessionEvent::Speakers(heard));
                 }
             }
         }
@@ -186,14 +188,14 @@ impl<R: Replica> Control<R> {
     /// Notifies one session that a track is, or for that session no longer is, an active speaker.
     /// Only changes are broadcast, so a subscriber arriving mid-sentence would otherwise see no
     /// speaker until the next one.
-    pub(super) fn tell_speaking(&mut self, to: &ParticipantSid, track: TrackKey, hears: bool) {
+    pub(super) fn notify_speaking(&mut self, to: &ParticipantSid, track: TrackKey, hears: bool) {
         let Some(track) = self.index.tracks.get(&track) else {
             return;
         };
         if let Some(level) = track.speaking {
             let sid = track.publisher.clone();
             let speaker = Speaker { sid, level: if hears { level } else { 0.0 }, active: hears };
-            self.tell(to, SessionEvent::Speakers(vec![speaker]));
+            self.notify(to, SessionEvent::Speakers(vec![speaker]));
         }
     }
 
@@ -204,7 +206,7 @@ impl<R: Replica> Control<R> {
         let publication = self.replica.state().track(&track.room, &track.sid);
         let codec = publication.and_then(|(_, publication)| publication.codec);
         let event = SessionEvent::SubscribedQuality { track: track.sid, codec, quality_max };
-        self.tell(&track.publisher, event);
+        self.notify(&track.publisher, event);
     }
 
     fn on_first_packet(&mut self, track: TrackKey) {
@@ -215,7 +217,7 @@ impl<R: Replica> Control<R> {
             return;
         };
         if publisher.uplink.heard.insert(track.sid.clone()) {
-            self.tell(&track.publisher, SessionEvent::FirstSubscriber { track: track.sid });
+            self.notify(&track.publisher, SessionEvent::FirstSubscriber { track: track.sid });
         }
     }
 
@@ -234,7 +236,7 @@ impl<R: Replica> Control<R> {
             };
             let watches = of_tracks.iter().any(|track| session.downlink.tracks.contains(track));
             if sid == of || watches {
-                self.tell(&sid, SessionEvent::Quality(vec![(of.clone(), quality, score)]));
+                self.notify(&sid, SessionEvent::Quality(vec![(of.clone(), quality, score)]));
             }
         }
     }
@@ -264,13 +266,13 @@ impl<R: Replica> Control<R> {
             None => payload,
         };
         let room = session.room.clone();
-        let data = Data { room, delivery, to, to_sids, payload };
+        let data = DataMessage { room, delivery, to, to_sids, payload };
         self.send_here(&data, Some(from));
-        self.relay(&data, flow);
+        self.forward_data(&data, flow);
     }
 
     /// Sends a data message to a room's local participants, but not back to its sender.
-    pub(super) fn send_here(&self, data: &Data, from: Option<&ParticipantSid>) {
+    pub(super) fn send_here(&self, data: &DataMessage, from: Option<&ParticipantSid>) {
         let local = self.index.rooms.get(&data.room).into_iter().flatten();
         let receivers: Vec<ParticipantSid> = local
             .filter(|(identity, sid)| Some(*sid) != from && data.is_for(identity, sid))
@@ -280,14 +282,14 @@ impl<R: Replica> Control<R> {
     }
 
     /// Sends a data message to local sessions, one command per shard.
-    fn send_to(&self, receivers: &[ParticipantSid], data: &Data) {
+    fn send_to(&self, receivers: &[ParticipantSid], data: &DataMessage) {
         let mut shards: BTreeMap<ShardId, Vec<PeerId>> = BTreeMap::new();
         for session in receivers.iter().filter_map(|sid| self.sessions.get(sid)) {
             shards.entry(session.shard).or_default().push(session.peer);
         }
         for (shard, peers) in shards {
             let (delivery, payload) = (data.delivery, data.payload.clone());
-            let may_miss = data.is_for_everybody();
+            let may_miss = data.is_broadcast();
             self.shard(shard, ShardCommand::Send { peers, delivery, payload, may_miss });
         }
     }

@@ -14,15 +14,15 @@ const EXPIRIES_MAX: usize = 64;
 impl<R: Replica> Control<R> {
     pub(super) fn on_tick(&mut self) {
         let now = self.now();
-        if self.replica.leads() {
+        if self.replica.is_leader() {
             self.expire_rooms(now);
-            self.expire_mixes(now);
-            self.assign_mixes();
+            self.expire_egresses(now);
+            self.assign_egresses();
         }
-        self.look_for_leader();
+        self.check_leader();
         self.follow_leader();
-        self.insist_again();
-        self.look_for_lost_nodes();
+        self.resubmit();
+        self.check_lost_nodes();
         let late: Vec<ParticipantSid> = self
             .sessions
             .values()
@@ -34,8 +34,8 @@ impl<R: Replica> Control<R> {
             self.end_session(&sid, LeaveReason::MediaFailed, false);
         }
         self.end_simulated_speakers(now);
-        self.flush_all_news();
-        self.clear_stage();
+        self.flush_all_notifications();
+        self.prune_watchers();
     }
 
     /// Has the log close the rooms whose time has come. What is still on its way from the last tick

@@ -5,9 +5,9 @@
 //!
 //! Codemap: `worker` one stream into one room; this file starts the workers.
 
-mod carrier;
 #[cfg(test)]
 mod tests;
+mod worker;
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -22,43 +22,47 @@ use tokio::{
     task::JoinHandle,
 };
 
-use self::carrier::Carrier;
+use self::worker::IngressWorker;
 use crate::{
-    control::{Bring, Bringing, Plan, Plans},
-    packets::Recoders,
+    control::{IngressQueues, IngressRequest, IngressTarget, IngressTargets},
+    live_to_rtp::Transcoders,
 };
 
 /// Capacity of the workers' request queue to the control loop.
-const ASKS_MAX: usize = 1_024;
+const REQUESTS_MAX: usize = 1_024;
 
 /// State shared by all ingress workers.
-struct Shared {
+struct IngressContext {
     hub: StreamRegistry,
-    recoders: Recoders,
+    recoders: Transcoders,
     shards: Vec<ShardHandle>,
-    asks: mpsc::Sender<Bring>,
+    asks: mpsc::Sender<IngressRequest>,
 }
 
 /// A worker and the publisher it follows.
-struct Berth {
-    plan: Plan,
+struct RunningIngress {
+    plan: IngressTarget,
     /// The publisher's number, as the stream registry counts them.
     push: usize,
     task: JoinHandle<()>,
 }
 
 /// Starts the ingress service and returns the control loop's ends of the queues.
-pub(crate) fn start(hub: StreamRegistry, recoders: Recoders, shards: &[ShardHandle]) -> Bringing {
-    let (plans_out, plans) = watch::channel(Plans::new());
-    let (asks_out, asks) = mpsc::channel(ASKS_MAX);
-    let shared = Shared { hub, recoders, shards: shards.to_vec(), asks: asks_out };
+pub(crate) fn start(
+    hub: StreamRegistry,
+    recoders: Transcoders,
+    shards: &[ShardHandle],
+) -> IngressQueues {
+    let (plans_out, plans) = watch::channel(IngressTargets::new());
+    let (asks_out, asks) = mpsc::channel(REQUESTS_MAX);
+    let shared = IngressContext { hub, recoders, shards: shards.to_vec(), asks: asks_out };
     tokio::spawn(run(Arc::new(shared), plans));
-    Bringing { plans: plans_out, asks }
+    IngressQueues { plans: plans_out, asks }
 }
 
-async fn run(shared: Arc<Shared>, mut plans: watch::Receiver<Plans>) {
+async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTargets>) {
     let mut changes = shared.hub.changes();
-    let mut berths: BTreeMap<IngressId, Berth> = BTreeMap::new();
+    let mut berths: BTreeMap<IngressId, RunningIngress> = BTreeMap::new();
     let mut keys: BTreeMap<String, StreamName> = BTreeMap::new();
     let ends = Arc::new(Notify::new());
     loop {
@@ -82,13 +86,13 @@ async fn run(shared: Arc<Shared>, mut plans: watch::Receiver<Plans>) {
         for (id, plan) in &wanted {
             let Some(push) = shared.hub.publisher_of(&plan.stream) else { continue };
             berths.entry(id.clone()).or_insert_with(|| {
-                let carrier = Carrier::new(Arc::clone(&shared), plans.clone(), id, plan);
+                let carrier = IngressWorker::new(Arc::clone(&shared), plans.clone(), id, plan);
                 let ends = Arc::clone(&ends);
                 let task = tokio::spawn(async move {
                     carrier.run().await;
                     ends.notify_one();
                 });
-                Berth { plan: plan.clone(), push, task }
+                RunningIngress { plan: plan.clone(), push, task }
             });
         }
         tokio::select! {
@@ -100,8 +104,8 @@ async fn run(shared: Arc<Shared>, mut plans: watch::Receiver<Plans>) {
 }
 
 /// The keys that let encoders in.
-fn keys_of(plans: &Plans) -> BTreeMap<String, StreamName> {
-    let keyed = |plan: &Plan| {
+fn keys_of(plans: &IngressTargets) -> BTreeMap<String, StreamName> {
+    let keyed = |plan: &IngressTarget| {
         let StreamKey(key) = plan.key.clone()?;
         Some((key, plan.stream.clone()))
     };

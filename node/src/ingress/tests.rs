@@ -20,8 +20,8 @@ use tokio::{sync::mpsc, time::timeout};
 
 use super::start;
 use crate::{
-    control::{Bring, Bringing, Plan, Plans},
-    packets::Recoders,
+    control::{IngressQueues, IngressRequest, IngressTarget, IngressTargets},
+    live_to_rtp::Transcoders,
 };
 
 /// Everything expected happens within this; it is long because machines that run tests are busy.
@@ -29,13 +29,13 @@ const WITHIN: Duration = Duration::from_secs(20);
 
 struct House {
     hub: StreamRegistry,
-    bringing: Bringing,
+    bringing: IngressQueues,
 }
 
 impl House {
     fn new() -> Self {
         let hub = StreamRegistry::new(registry::Config::default());
-        let bringing = start(hub.clone(), Recoders::new(None), &[]);
+        let bringing = start(hub.clone(), Transcoders::new(None), &[]);
         Self { hub, bringing }
     }
 
@@ -48,8 +48,8 @@ impl House {
             label: String::new(),
             enabled: true,
         };
-        let plan = Plan { stream: "film".into(), key: None, guest };
-        self.bringing.plans.send_replace(Plans::from([("IN_1".into(), plan)]));
+        let plan = IngressTarget { stream: "film".into(), key: None, guest };
+        self.bringing.plans.send_replace(IngressTargets::from([("IN_1".into(), plan)]));
     }
 
     /// Publishes a frame every 40 ms; with `delay`, not in presentation order.
@@ -67,13 +67,15 @@ impl House {
         publisher
     }
 
-    async fn ask(&mut self) -> Bring {
+    async fn ask(&mut self) -> IngressRequest {
         timeout(WITHIN, self.bringing.asks.recv()).await.expect("something is asked").unwrap()
     }
 
     /// Admits the next join request.
     async fn admit(&mut self) -> (ParticipantSid, mpsc::Sender<SessionEvent>) {
-        let Bring::Enter { join, reply, .. } = self.ask().await else { panic!("it enters") };
+        let IngressRequest::Join { join, reply, .. } = self.ask().await else {
+            panic!("it enters")
+        };
         let sid = ParticipantSid::from("PA_1");
         let participant = Participant::new(sid.clone(), join.identity);
         let room = Room {
@@ -91,14 +93,17 @@ impl House {
 
     async fn published(&mut self) -> Publication {
         match self.ask().await {
-            Bring::Say { message: Message::Publish(intent), .. } => intent.publication,
+            IngressRequest::Message { message: Message::Publish(intent), .. } => intent.publication,
             other => panic!("{other:?} publishes nothing"),
         }
     }
 
     async fn leaves(&mut self) {
         let left = self.ask().await;
-        assert!(matches!(left, Bring::Say { message: Message::Leave { .. }, .. }), "{left:?}");
+        assert!(
+            matches!(left, IngressRequest::Message { message: Message::Leave { .. }, .. }),
+            "{left:?}"
+        );
     }
 }
 
@@ -145,7 +150,7 @@ async fn a_changed_plan_has_it_come_in_as_somebody_else() {
     house.plan("hall");
     let mut identities = Vec::new();
     while identities.is_empty() {
-        if let Bring::Enter { join, .. } = house.ask().await {
+        if let IngressRequest::Join { join, .. } = house.ask().await {
             identities.push(join.identity);
         }
     }
@@ -158,10 +163,11 @@ async fn what_cannot_be_brought_in_is_reported_until_it_ends() {
     house.plan("stage");
     let publisher = house.send(80);
     let report = house.ask().await;
-    let is_reordered =
-        |report| matches!(report, Bring::Report { fault: Some(IngressFault::Reordered), .. });
+    let is_reordered = |report| {
+        matches!(report, IngressRequest::Report { fault: Some(IngressFault::Reordered), .. })
+    };
     assert!(is_reordered(report));
     publisher.end();
     let report = house.ask().await;
-    assert!(matches!(report, Bring::Report { fault: None, .. }), "{report:?}");
+    assert!(matches!(report, IngressRequest::Report { fault: None, .. }), "{report:?}");
 }

@@ -1,12 +1,12 @@
 //! This node's live origin: publish and play authorization, listeners, recording and signed URLs.
 
-pub(crate) mod desk;
-pub(crate) mod elsewhere;
-mod place;
+mod public_address;
 pub(crate) mod pull;
 mod recording;
-mod shots;
+pub(crate) mod recording_jobs;
+pub(crate) mod remote_streams;
 pub(crate) mod sign;
+mod thumbnails;
 
 use std::time::Duration;
 
@@ -32,11 +32,14 @@ use live_origin::{
 use serde::{Deserialize, Serialize};
 use tokio::{net::TcpListener, sync::mpsc};
 
-use self::{desk::Desk, place::Place, pull::Pulls, shots::Studio};
+use self::{
+    public_address::PublicAddress, pull::Pulls, recording_jobs::RecordingJobs,
+    thumbnails::Thumbnailer,
+};
 use crate::{
     config::{Config, Live},
-    control::Ask,
-    mixes,
+    control::WorkerRequest,
+    egress,
 };
 
 /// Capacity of the recording event queue.
@@ -47,7 +50,7 @@ const RUNNING: &str = "recording.json";
 /// Access rules for publishing or playing.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Access {
+pub(crate) struct AccessConfig {
     /// Keys that sign URLs, the first one those of this node; a second one lets old URLs live on
     /// while keys change. Empty: derived from the API keys, so that nothing is open and `stoa
     /// sign` makes URLs.
@@ -63,7 +66,7 @@ pub(crate) struct Access {
 }
 
 /// The keys in force: those configured, or one that every node with the same API keys derives.
-pub(crate) fn keys(config: &Config, access: &Access, what: &str) -> Vec<String> {
+pub(crate) fn keys(config: &Config, access: &AccessConfig, what: &str) -> Vec<String> {
     if !access.keys.is_empty() {
         return access.keys.clone();
     }
@@ -75,7 +78,7 @@ pub(crate) fn keys(config: &Config, access: &Access, what: &str) -> Vec<String> 
     vec![sum.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()]
 }
 
-fn rules(config: &Config, access: &Access, what: &str) -> AccessRules {
+fn rules(config: &Config, access: &AccessConfig, what: &str) -> AccessRules {
     AccessRules {
         keys: keys(config, access, what),
         open: access.open || config.dev,
@@ -86,10 +89,10 @@ fn rules(config: &Config, access: &Access, what: &str) -> AccessRules {
 }
 
 /// Consumers of recording events.
-pub(crate) struct Told {
+pub(crate) struct RecordingListeners {
     pub(crate) webhooks: Webhooks,
     /// The control loop, for egress recordings.
-    pub(crate) asks: mpsc::Sender<Ask>,
+    pub(crate) requests: mpsc::Sender<WorkerRequest>,
 }
 
 /// The streams of this node, and what records them.
@@ -97,7 +100,7 @@ pub(crate) struct Origin {
     pub(crate) hub: StreamRegistry,
     pub(crate) recordings: Recordings,
     pub(crate) pulls: Pulls,
-    place: Place,
+    place: PublicAddress,
     /// What happens to recordings.
     events: mpsc::Receiver<record::Event>,
 }
@@ -114,7 +117,7 @@ impl Origin {
             play: rules(config, &config.live.play, "play"),
         };
         let hub = StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
-        elsewhere::start(log, &hub);
+        remote_streams::start(log, &hub);
         let folder = match config.live.recordings.as_os_str() {
             none if none.is_empty() => config.data.join("recordings"),
             _ => config.live.recordings.clone(),
@@ -137,7 +140,7 @@ impl Origin {
             .with_context(|| format!("opening the recordings in {}", folder.display()))?;
         let inside = config.live.pull_private_networks || config.dev;
         let pulls = Pulls::open(&hub, &config.data, inside).context("reading pulls.json")?;
-        let place = Place::new(&config.cluster.http, log);
+        let place = PublicAddress::new(&config.cluster.http, log);
         Ok(Self { hub, recordings, pulls, place, events })
     }
 
@@ -145,7 +148,11 @@ impl Origin {
     ///
     /// # Errors
     /// The port of RTMP is taken, or what is to be recorded cannot be read.
-    pub(crate) async fn open(self, config: &Config, told: Told) -> anyhow::Result<(Router, Files)> {
+    pub(crate) async fn open(
+        self,
+        config: &Config,
+        told: RecordingListeners,
+    ) -> anyhow::Result<(Router, Files)> {
         let Self { hub, recordings, pulls, place, events } = self;
         let address = config.rtmp();
         let listener = TcpListener::bind(address)
@@ -156,9 +163,9 @@ impl Origin {
         tokio::spawn(live_origin::rtmp::serve(listener, hub.clone(), per_address));
         tokio::spawn(recording::report(events, told, place, recordings.has_store()));
         let file = config.data.join(RUNNING);
-        let worker = mixes::worker(&config.egress.worker);
-        let studio = Studio::new(hub.clone(), recordings.clone(), worker);
-        let desk = Desk::open(recordings.clone(), studio, file);
+        let worker = egress::worker(&config.egress.worker);
+        let studio = Thumbnailer::new(hub.clone(), recordings.clone(), worker);
+        let desk = RecordingJobs::open(recordings.clone(), studio, file);
         let desk = desk.context("reading recording.json")?;
         let keys: Keys = config.keys.clone().into_iter().collect();
         let hls = Hls::new(hub.clone(), window(&config.live));

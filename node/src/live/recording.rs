@@ -29,20 +29,20 @@ use serde::{Serialize, de::DeserializeOwned};
 use tokio::sync::mpsc;
 
 use super::{
-    Told,
-    desk::{Begun, Desk, Wish},
-    place::Place,
+    RecordingListeners,
+    public_address::PublicAddress,
+    recording_jobs::{RecordingJobs, RecordingSpec, StartResult},
 };
-use crate::{clock::log_time, control::Ask};
+use crate::{clock::log_time, control::WorkerRequest};
 
 /// What is being recorded.
 #[derive(Debug, Serialize)]
-struct Running {
+struct ActiveRecordings {
     streams: Vec<StreamName>,
 }
 
 /// Routes for the back ends that record: a token with `roomRecord` and no room.
-pub(super) fn router(recordings: &Recordings, desk: Arc<Desk>, keys: Keys) -> Router {
+pub(super) fn router(recordings: &Recordings, desk: Arc<RecordingJobs>, keys: Keys) -> Router {
     Router::new()
         .route("/v1/recordings/running", get(running))
         .route("/v1/streams/{stream}/recording", axum::routing::put(start).delete(stop))
@@ -65,30 +65,30 @@ pub(super) async fn check(
     Ok(next.run(request).await)
 }
 
-async fn running(State(desk): State<Arc<Desk>>) -> Json<Running> {
-    Json(Running { streams: desk.streams() })
+async fn running(State(desk): State<Arc<RecordingJobs>>) -> Json<ActiveRecordings> {
+    Json(ActiveRecordings { streams: desk.streams() })
 }
 
 async fn start(
-    State(desk): State<Arc<Desk>>,
+    State(desk): State<Arc<RecordingJobs>>,
     Path(stream): Path<String>,
     body: Bytes,
 ) -> Result<StatusCode, Error> {
     if !is_name(&stream) {
         return Err(Error::Malformed("a stream's name has 1 to 128 letters, digits, _, - and ."));
     }
-    let wish: Option<Wish> = if body.is_empty() { None } else { Some(read_body(&body)?) };
-    if let Some(fault) = wish.as_ref().and_then(Wish::fault) {
+    let wish: Option<RecordingSpec> = if body.is_empty() { None } else { Some(read_body(&body)?) };
+    if let Some(fault) = wish.as_ref().and_then(RecordingSpec::fault) {
         return Err(Error::Malformed(fault));
     }
-    if wish.as_ref().is_some_and(Wish::has_screenshots) && !desk.studio.is_open() {
+    if wish.as_ref().is_some_and(RecordingSpec::has_screenshots) && !desk.studio.has_worker() {
         let (code, retry) = (ErrorCode::LiveDisabled, Retry::Never);
         return Err(NodeError { code, message: code.text().to_owned(), retry }.into());
     }
-    match desk.start(stream.into(), wish).await.map_err(|error| unremembered(&error))? {
-        Begun::Now => Ok(StatusCode::CREATED),
-        Begun::Before | Begun::Changed => Ok(StatusCode::OK),
-        Begun::Full => Err(Error::Overloaded),
+    match desk.start(stream.into(), wish).await.map_err(|error| persist_error(&error))? {
+        StartResult::Started => Ok(StatusCode::CREATED),
+        StartResult::Unchanged | StartResult::Changed => Ok(StatusCode::OK),
+        StartResult::Full => Err(Error::Overloaded),
     }
 }
 
@@ -101,14 +101,14 @@ pub(super) fn read_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
 }
 
 async fn stop(
-    State(desk): State<Arc<Desk>>,
+    State(desk): State<Arc<RecordingJobs>>,
     Path(stream): Path<String>,
 ) -> Result<StatusCode, Error> {
-    let stopped = desk.stop(&stream).await.map_err(|error| unremembered(&error))?;
+    let stopped = desk.stop(&stream).await.map_err(|error| persist_error(&error))?;
     if stopped { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }
 
-fn unremembered(error: &std::io::Error) -> Error {
+fn persist_error(error: &std::io::Error) -> Error {
     tracing::error!(%error, "could not save recording.json; the change will not survive a restart");
     Error::Internal
 }
@@ -116,14 +116,14 @@ fn unremembered(error: &std::io::Error) -> Error {
 /// Reports recording events by logs and webhooks.
 pub(super) async fn report(
     mut events: mpsc::Receiver<Event>,
-    told: Told,
-    place: Place,
+    told: RecordingListeners,
+    place: PublicAddress,
     has_store: bool,
 ) {
     while let Some(event) = events.recv().await {
-        if let Some(ask) = of_mix(&event, &place, has_store) {
+        if let Some(ask) = egress_report(&event, &place, has_store) {
             // The control loop takes it, or the node is stopping.
-            let _ = told.asks.send(ask).await;
+            let _ = told.requests.send(ask).await;
         }
         let (kind, recorded) = match event {
             Event::FileOpened { subject } => {
@@ -157,12 +157,12 @@ pub(super) async fn report(
 }
 
 /// Where a file is that is on this node.
-fn location(place: &Place, file: &RecordingFile) -> String {
+fn location(place: &PublicAddress, file: &RecordingFile) -> String {
     place.of(&format!("/v1/recordings/{}", file.name))
 }
 
 /// The file report for an egress's replicated state. Thumbnails are counted there, not named.
-fn of_mix(event: &Event, place: &Place, has_store: bool) -> Option<Ask> {
+fn egress_report(event: &Event, place: &PublicAddress, has_store: bool) -> Option<WorkerRequest> {
     let (subject, was, file, location, is_uploading) = match event {
         Event::FileClosed { subject, file } => {
             (subject, &file.name, file, location(place, file), has_store)
@@ -171,7 +171,10 @@ fn of_mix(event: &Event, place: &Place, has_store: bool) -> Option<Ask> {
             (subject, was, file, location.clone(), false)
         }
         Event::Over { subject, shots } => {
-            return Some(Ask::Filed { mix: subject.mix.clone()?, shots: *shots });
+            return Some(WorkerRequest::FilesDone {
+                egress: subject.mix.clone()?,
+                thumbnails: *shots,
+            });
         }
         Event::FileOpened { .. }
         | Event::Screenshot { .. }
@@ -181,7 +184,7 @@ fn of_mix(event: &Event, place: &Place, has_store: bool) -> Option<Ask> {
     let RecordingFile { name, bytes, began_s, lasts_ms: duration_ms } = file.clone();
     let began_at = LogTime(began_s.saturating_mul(1_000));
     let file = Box::new(File { name, bytes, began_at, duration_ms, location, is_uploading });
-    Some(Ask::File { mix: subject.mix.clone()?, was: was.clone(), file })
+    Some(WorkerRequest::File { egress: subject.mix.clone()?, was: was.clone(), file })
 }
 
 fn recorded(subject: RecordingSource, file: RecordingFile, location: String) -> RecordingInfo {

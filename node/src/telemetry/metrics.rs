@@ -16,14 +16,14 @@ use super::{
     process::ProcessStats,
     version,
 };
-use crate::{clock::log_time, control::Census};
+use crate::{clock::log_time, control::NodeGauges};
 
 /// The sources of the node's metrics.
 #[derive(Clone)]
-pub(crate) struct Figures {
+pub(crate) struct Metrics {
     recorder: PrometheusHandle,
     shards: Vec<ShardHandle>,
-    gauges: watch::Receiver<Census>,
+    gauges: watch::Receiver<NodeGauges>,
     log: cluster::ClusterHandle,
     /// The data folder.
     data: PathBuf,
@@ -31,14 +31,14 @@ pub(crate) struct Figures {
     started_at: u64,
 }
 
-impl Figures {
+impl Metrics {
     /// Starts recording.
     ///
     /// # Errors
     /// A recorder is already installed.
     pub(crate) fn start(
         shards: Vec<ShardHandle>,
-        gauges: watch::Receiver<Census>,
+        gauges: watch::Receiver<NodeGauges>,
         log: cluster::ClusterHandle,
         data: PathBuf,
     ) -> anyhow::Result<Self> {
@@ -100,7 +100,7 @@ fn register_series() {
     }
 }
 
-fn collect_rooms(scrape: &mut Exposition, gauges: Census) {
+fn collect_rooms(scrape: &mut Exposition, gauges: NodeGauges) {
     scrape.count("stoa_rooms", &[], gauges.rooms as u64);
     scrape.count("stoa_participants", &[], gauges.participants as u64);
     scrape.count("stoa_tracks", &[], gauges.tracks as u64);

@@ -7,4 +7,4 @@ mod metrics;
 mod process;
 mod version;
 
-pub(crate) use self::{log::start_log, metrics::Figures, version::version};
+pub(crate) use self::{log::start_log, metrics::Metrics, version::version};

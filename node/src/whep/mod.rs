@@ -7,11 +7,11 @@
 //! Codemap: `rtp_feed` that task; `viewer`; `whip_publisher`; this file connects them and
 //! dispatches their events.
 
-mod encoder;
-mod feed;
+mod rtp_feed;
 #[cfg(test)]
 mod tests;
 mod viewer;
+mod whip_publisher;
 
 use std::{
     collections::BTreeMap,
@@ -36,11 +36,11 @@ use sfu_shard::{
 use tokio::sync::{mpsc, watch};
 
 use self::{
-    encoder::Encoder,
-    feed::{Feed, Pump},
+    rtp_feed::{FeedTask, RtpFeed},
     viewer::Viewer,
+    whip_publisher::WhipPublisher,
 };
-use crate::packets::{Recoders, State};
+use crate::live_to_rtp::{State, Transcoders};
 
 /// Peers and tracks from here on are ours; the control loop counts its own from 0.
 const FIRST: u64 = 1 << 48;
@@ -53,26 +53,26 @@ const FULL_RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
 
 /// Serves viewers over WebRTC. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Whep(Arc<Shared>);
+pub(crate) struct Whep(Arc<WhepInner>);
 
-struct Shared {
+struct WhepInner {
     hub: StreamRegistry,
     shards: Vec<ShardHandle>,
     next: AtomicU64,
     viewers: Mutex<BTreeMap<PeerId, mpsc::Sender<Event>>>,
-    feeds: Mutex<BTreeMap<StreamName, Arc<Feed>>>,
-    recoders: Recoders,
+    feeds: Mutex<BTreeMap<StreamName, Arc<RtpFeed>>>,
+    recoders: Transcoders,
 }
 
 impl Whep {
     /// Takes its part out of what the media threads say, and returns the rest.
     pub(crate) fn start(
         hub: StreamRegistry,
-        recoders: Recoders,
+        recoders: Transcoders,
         shards: &[ShardHandle],
         events: Events,
     ) -> (Self, Events) {
-        let shared = Shared {
+        let shared = WhepInner {
             hub,
             shards: shards.to_vec(),
             next: AtomicU64::new(FIRST),
@@ -82,7 +82,7 @@ impl Whep {
         };
         let whep = Self(Arc::new(shared));
         let (out, rest) = mpsc::channel(EVENTS_MAX);
-        tokio::spawn(sort(events, whep.clone(), out));
+        tokio::spawn(dispatch(events, whep.clone(), out));
         (whep, rest)
     }
 
@@ -122,7 +122,7 @@ impl Whep {
         let (events_out, events) = mpsc::channel(MESSAGES_MAX);
         lock(&self.0.viewers).insert(peer, events_out);
         let (messages_out, messages) = mpsc::channel(MESSAGES_MAX);
-        let encoder = Encoder::new(Arc::clone(&self.0), peer, publisher);
+        let encoder = WhipPublisher::new(Arc::clone(&self.0), peer, publisher);
         tokio::spawn(encoder.run(messages, events));
         Ok(messages_out)
     }
@@ -134,7 +134,7 @@ impl fmt::Debug for Whep {
     }
 }
 
-impl Shared {
+impl WhepInner {
     fn take_id(&self) -> u64 {
         self.next.fetch_add(1, Ordering::Relaxed)
     }
@@ -146,7 +146,7 @@ impl Shared {
     }
 
     /// Hands a command to a media thread. A full queue is counted; whether it was taken.
-    fn tell(&self, shard: ShardId, command: Command) -> bool {
+    fn send_command(&self, shard: ShardId, command: Command) -> bool {
         let sent = self.shards.get(usize::from(shard.0)).map(|handle| handle.send(command));
         let taken = matches!(sent, Some(Ok(())));
         if !taken {
@@ -159,21 +159,21 @@ impl Shared {
     fn join(
         self: &Arc<Self>,
         stream: &StreamName,
-    ) -> Result<(Arc<Feed>, watch::Receiver<State>), StreamError> {
+    ) -> Result<(Arc<RtpFeed>, watch::Receiver<State>), StreamError> {
         let mut feeds = lock(&self.feeds);
         if let Some(feed) = feeds.get(stream) {
             return Ok((Arc::clone(feed), feed.state.subscribe()));
         }
         let follower = self.hub.follow_for_viewers(stream)?;
-        let feed = Arc::new(Feed::new(stream.clone(), self));
+        let feed = Arc::new(RtpFeed::new(stream.clone(), self));
         let state = feed.state.subscribe();
         feeds.insert(stream.clone(), Arc::clone(&feed));
-        tokio::spawn(Pump::new(Arc::clone(self), Arc::clone(&feed)).run(follower));
+        tokio::spawn(FeedTask::new(Arc::clone(self), Arc::clone(&feed)).run(follower));
         Ok((feed, state))
     }
 
     /// Forgets a feed: in any case, or only if it has no viewers. Whether it is forgotten.
-    fn leave(&self, feed: &Feed, in_any_case: bool) -> bool {
+    fn leave(&self, feed: &RtpFeed, in_any_case: bool) -> bool {
         let mut feeds = lock(&self.feeds);
         let ends = in_any_case || feed.state.receiver_count() == 0;
         // A feed that was forgotten may have a successor by now.
@@ -185,7 +185,7 @@ impl Shared {
 }
 
 /// Passes events on: those of viewers to them, the others to the control loop.
-async fn sort(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Event)>) {
+async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Event)>) {
     while let Some((shard, event)) = events.recv().await {
         let peer = match &event {
             Event::Answer { peer, .. }

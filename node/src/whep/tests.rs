@@ -15,7 +15,7 @@ use sfu_shard::api::{Command, Event, ShardConfig, Timeouts};
 use tokio::sync::{mpsc, oneshot};
 
 use super::{FIRST, Whep};
-use crate::packets::Recoders;
+use crate::live_to_rtp::Transcoders;
 
 /// Parameter sets of 640x360, baseline.
 const RECORD: &[u8] = &[
@@ -57,7 +57,8 @@ impl World {
         };
         let shards = sfu_shard::start(vec![config], None).unwrap();
         let (events, incoming) = mpsc::channel(64);
-        let (whep, rest) = Whep::start(hub.clone(), Recoders::new(None), &shards.handles, incoming);
+        let (whep, rest) =
+            Whep::start(hub.clone(), Transcoders::new(None), &shards.handles, incoming);
         Self { hub, whep, shards: shards.handles, rest, events }
     }
 

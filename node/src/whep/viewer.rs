@@ -15,8 +15,8 @@ use tokio::{
     time::{Instant, sleep_until, timeout},
 };
 
-use super::{Shared, feed::Feed, lock, refusal_of};
-use crate::packets::State;
+use super::{WhepInner, lock, refusal_of, rtp_feed::RtpFeed};
+use crate::live_to_rtp::State;
 
 /// What streams are sent in.
 const CODECS: [Codec; 3] = [Codec::H264, Codec::Vp8, Codec::Opus];
@@ -29,10 +29,10 @@ pub(super) const AWAY_MAX: Duration = Duration::from_secs(30);
 
 /// One WHEP viewer.
 pub(super) struct Viewer {
-    shared: Arc<Shared>,
+    shared: Arc<WhepInner>,
     peer: PeerId,
     shard: ShardId,
-    feed: Arc<Feed>,
+    feed: Arc<RtpFeed>,
     state: watch::Receiver<State>,
     /// The number of the latest offer; 0: there was none.
     request: u32,
@@ -53,9 +53,9 @@ pub(super) const fn is_of_use(event: &Event) -> bool {
 
 impl Viewer {
     pub(super) fn new(
-        shared: Arc<Shared>,
+        shared: Arc<WhepInner>,
         peer: PeerId,
-        feed: Arc<Feed>,
+        feed: Arc<RtpFeed>,
         state: watch::Receiver<State>,
     ) -> Self {
         let shard = shared.shard_of(peer.0);
@@ -79,7 +79,7 @@ impl Viewer {
                     Some(ViewerMessage::Offer { sdp, reply }) => self.on_offer(sdp, reply).await,
                     Some(ViewerMessage::Candidate { candidate }) => {
                         let (peer, pc) = (self.peer, Pc::Publisher);
-                        self.shared.tell(self.shard, Command::Candidate { peer, pc, candidate });
+                        self.shared.send_command(self.shard, Command::Candidate { peer, pc, candidate });
                     }
                 },
                 Some(event) = events.recv() => match event {
@@ -94,7 +94,7 @@ impl Viewer {
                     _ => {}
                 },
                 changed = self.state.changed(), if may_change => {
-                    let is_live = !matches!(*self.state.borrow(), State::Over | State::Unfit(_));
+                    let is_live = !matches!(*self.state.borrow(), State::Ended | State::Unsupported(_));
                     may_change = changed.is_ok() && is_live;
                     // A viewer without an answer yet gets the reason when it sends its offer.
                     if !may_change && self.request > 0 {
@@ -106,7 +106,7 @@ impl Viewer {
         }
         lock(&self.shared.viewers).remove(&self.peer);
         if self.request > 0 {
-            self.shared.tell(self.shard, Command::Close { peer: self.peer });
+            self.shared.send_command(self.shard, Command::Close { peer: self.peer });
         }
         tracing::debug!(peer = %self.peer, stream = %self.feed.stream, "WHEP viewer left");
     }
@@ -121,7 +121,9 @@ impl Viewer {
         self.request += 1;
         self.waiting = Some(reply);
         let (peer, request) = (self.peer, self.request);
-        if !self.shared.tell(self.shard, Command::Offer { peer, request, sdp, codecs: Vec::new() })
+        if !self
+            .shared
+            .send_command(self.shard, Command::Offer { peer, request, sdp, codecs: Vec::new() })
         {
             self.answer(request, Err(refusal_of(live_origin::registry::StreamError::Full)));
         }
@@ -132,25 +134,26 @@ impl Viewer {
         let known = self.state.wait_for(|state| !matches!(state, State::Starting));
         let state = match timeout(KNOWN_WITHIN, known).await {
             Ok(Ok(state)) => state.clone(),
-            Ok(Err(_)) => State::Over,
+            Ok(Err(_)) => State::Ended,
             Err(_) => State::Starting,
         };
         let (pictures, sound) = match state {
-            State::Live { pictures, sound } => (pictures, sound),
-            State::Unfit(fault) => return Err(unfit(why(fault))),
+            State::Live { video, sound } => (video, sound),
+            State::Unsupported(fault) => return Err(unfit(why(fault))),
             State::Starting => {
                 return Err(unfit("the stream has no playable media yet"));
             }
-            State::Over => return Err(refusal_of(live_origin::registry::StreamError::Ended)),
+            State::Ended => return Err(refusal_of(live_origin::registry::StreamError::Ended)),
         };
         let (peer, home) = (self.peer, self.feed.home);
         let config = PeerConfig { mode: PeerMode::Single, codecs: CODECS.to_vec(), data: false };
-        self.shared.tell(self.shard, Command::Open { peer, config });
+        self.shared.send_command(self.shard, Command::Open { peer, config });
         let tracks = [(&self.feed.pictures, pictures), (&self.feed.sound, sound)];
         for (track, _) in tracks.into_iter().filter(|(_, is_there)| *is_there) {
             let msid = TrackNames { stream: "live".into(), track: track.name.into() };
             let (track, spec) = (track.key, track.spec.clone());
-            self.shared.tell(self.shard, Command::Subscribe { peer, track, home, spec, msid });
+            self.shared
+                .send_command(self.shard, Command::Subscribe { peer, track, home, spec, msid });
         }
         metrics::counter!("stoa_live_webrtc_viewers_total").increment(1);
         Ok(())

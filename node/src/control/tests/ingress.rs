@@ -14,7 +14,7 @@ use tokio::{
 };
 
 use super::{House, WITHIN, house, room};
-use crate::control::{Bring, Feed, Plan, track_name};
+use crate::control::{IngressRequest, IngressTarget, InjectedTrack, track_name};
 
 fn guest(identity: &str) -> IngressParticipant {
     IngressParticipant {
@@ -30,7 +30,7 @@ fn guest(identity: &str) -> IngressParticipant {
 struct Carrier {
     joined: Joined,
     events: mpsc::Receiver<SessionEvent>,
-    feeds: mpsc::Receiver<Feed>,
+    feeds: mpsc::Receiver<InjectedTrack>,
 }
 
 impl House {
@@ -48,7 +48,7 @@ impl House {
         all[0].state.clone()
     }
 
-    async fn plan(&mut self) -> Option<Plan> {
+    async fn plan(&mut self) -> Option<IngressTarget> {
         timeout(WITHIN, self.plans.changed()).await.expect("another plan").unwrap();
         self.plans.borrow_and_update().get("IN_1").cloned()
     }
@@ -71,7 +71,7 @@ impl House {
             events: events_out,
         };
         let (reply, answer) = oneshot::channel();
-        let enter = Bring::Enter { join: Box::new(join), feeds: feeds_out, reply };
+        let enter = IngressRequest::Join { join: Box::new(join), feeds: feeds_out, reply };
         self.brings.send(enter).await.unwrap();
         let joined = timeout(WITHIN, answer).await.unwrap().unwrap().unwrap();
         Carrier { joined, events, feeds }
@@ -83,7 +83,10 @@ impl House {
         let cid = track_name(kind).to_owned();
         let message =
             Message::Publish(Box::new(PublishIntent { cid, publication, backup_of: None }));
-        self.brings.send(Bring::Say { session: session.clone(), message }).await.unwrap();
+        self.brings
+            .send(IngressRequest::Message { session: session.clone(), message })
+            .await
+            .unwrap();
     }
 }
 
@@ -130,7 +133,7 @@ async fn a_stream_that_cannot_come_in_is_said_to_be_so() {
     let input = Input::Stream { name: "film".into() };
     house.ingress(Action::Create { input, guest: Box::new(guest("stage")) }).await.unwrap();
     let fault = Some(IngressFault::Reordered);
-    house.brings.send(Bring::Report { ingress: "IN_1".into(), fault }).await.unwrap();
+    house.brings.send(IngressRequest::Report { ingress: "IN_1".into(), fault }).await.unwrap();
     let said = async { while house.state().await != State::Failed(IngressFault::Reordered) {} };
     timeout(WITHIN, said).await.expect("it is said");
 }

@@ -1,7 +1,7 @@
 //! Control loop tests with real shards on loopback, driven through the gateway's request queue.
 
+mod egress;
 mod ingress;
-mod mixes;
 
 use std::{collections::BTreeMap, sync::atomic::Ordering, time::Duration};
 
@@ -31,9 +31,10 @@ use sfu_shard::api::{Event, ShardConfig, Timeouts};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
-    Across, Ask, Bring, Bringing, Census, Control, Held, Mixing, Parts, Plans, across::Data,
+    AssignedEgresses, Control, EgressQueues, IngressQueues, IngressRequest, IngressTargets,
+    NodeChannels, NodeGauges, Parts, WorkerRequest, other_nodes::DataMessage,
 };
-use crate::replica::{Local, Replica as _, Ticket};
+use crate::room_log::{CommandId, LocalReplica, Replica as _};
 
 /// A test that waits longer than this has failed; nothing here takes a tenth of it.
 const WITHIN: Duration = Duration::from_secs(20);
@@ -47,11 +48,11 @@ struct House {
     relayed: mpsc::Receiver<(NodeId, Bytes)>,
     stop: watch::Sender<bool>,
     /// Assigned egresses and their workers' requests.
-    held: watch::Receiver<Held>,
-    asks: mpsc::Sender<Ask>,
+    held: watch::Receiver<AssignedEgresses>,
+    asks: mpsc::Sender<WorkerRequest>,
     /// Ingress targets and their workers' requests.
-    plans: watch::Receiver<Plans>,
-    brings: mpsc::Sender<Bring>,
+    plans: watch::Receiver<IngressTargets>,
+    brings: mpsc::Sender<IngressRequest>,
     /// Lets tests inject media thread events.
     media: mpsc::Sender<(ShardId, Event)>,
     shards: Vec<sfu_shard::ShardHandle>,
@@ -77,16 +78,16 @@ struct Guest {
 }
 
 fn house() -> House {
-    house_with(Local::default())
+    house_with(LocalReplica::default())
 }
 
-fn house_with(replica: Local) -> House {
-    let (held_out, held) = watch::channel(Held::new());
+fn house_with(replica: LocalReplica) -> House {
+    let (held_out, held) = watch::channel(AssignedEgresses::new());
     let (asks, asked) = mpsc::channel(64);
-    let mixing = Mixing { is_possible: true, held: held_out, asks: asked };
-    let (plans_out, plans) = watch::channel(Plans::new());
+    let egress_queues = EgressQueues { has_worker: true, assigned: held_out, requests: asked };
+    let (plans_out, plans) = watch::channel(IngressTargets::new());
     let (brings, brought) = mpsc::channel(64);
-    let bringing = Bringing { plans: plans_out, asks: brought };
+    let ingress_queues = IngressQueues { plans: plans_out, asks: brought };
     let config = |shard: u8| ShardConfig {
         shard: ShardId(shard),
         shards: 2,
@@ -109,7 +110,7 @@ fn house_with(replica: Local) -> House {
     });
     let (requests_out, requests) = mpsc::channel(64);
     let (stop, stopped) = watch::channel(false);
-    let (census, _) = watch::channel(Census::default());
+    let (gauges, _) = watch::channel(NodeGauges::default());
     let (peers, seen) = watch::channel(Peers::new());
     let (out, relayed) = mpsc::channel(64);
     let (frames, incoming) = mpsc::channel(64);
@@ -124,10 +125,10 @@ fn house_with(replica: Local) -> House {
         calls: OpenRooms::default(),
         room_settings: RoomSettings::default(),
         auto_create: true,
-        census,
-        across: Across { peers: seen, out, incoming },
-        mixing,
-        bringing,
+        gauges,
+        node_channels: NodeChannels { peers: seen, out, incoming },
+        egress_queues,
+        ingress_queues,
         stop: stopped,
     }));
     let (requests, threads) = (requests_out, Some(shards.threads));
@@ -473,15 +474,15 @@ async fn a_session_that_does_not_drain_its_events_is_ended_and_others_go_on() {
 }
 
 /// A replica in which another node carries a participant.
-fn with_somebody_elsewhere(node: NodeId) -> Local {
+fn with_somebody_elsewhere(node: NodeId) -> LocalReplica {
     let participant = Participant { node, ..Participant::new("PA_eve".into(), "eve".into()) };
     let action = Action::Join {
         room_sid: "RM_1".into(),
         create: Some(RoomSettings::default()),
         participant: Box::new(participant),
     };
-    let mut replica = Local::default();
-    replica.submit(LogTime(1), Ticket(u64::MAX), &Command { room: room(), action });
+    let mut replica = LocalReplica::default();
+    replica.submit(LogTime(1), CommandId(u64::MAX), &Command { room: room(), action });
     replica
 }
 
@@ -490,14 +491,14 @@ const ELSEWHERE: NodeId = NodeId(7);
 #[tokio::test]
 async fn data_reaches_those_whom_another_node_carries() {
     let mut house = house_with(with_somebody_elsewhere(ELSEWHERE));
-    let data = |to: &str| Data {
+    let data = |to: &str| DataMessage {
         room: room(),
         delivery: Delivery::Reliable,
         to: vec![to.into()],
         to_sids: Vec::new(),
         payload: Bytes::from_static(b"hello"),
     };
-    let send = |Data { room, delivery, to, to_sids, payload }: Data| Call::SendData {
+    let send = |DataMessage { room, delivery, to, to_sids, payload }: DataMessage| Call::SendData {
         room,
         delivery,
         to,
@@ -508,7 +509,7 @@ async fn data_reaches_those_whom_another_node_carries() {
     house.call(send(data("ada"))).await.unwrap();
     house.call(send(data("eve"))).await.unwrap();
     let relayed = tokio::time::timeout(WITHIN, house.relayed.recv()).await.unwrap().unwrap();
-    let frame = postcard::from_bytes::<Data>(&relayed.1).unwrap();
+    let frame = postcard::from_bytes::<DataMessage>(&relayed.1).unwrap();
     assert_eq!((relayed.0, frame), (ELSEWHERE, data("eve")));
     assert!(house.relayed.is_empty(), "what nobody there is meant to have is not sent there");
 }
@@ -543,7 +544,7 @@ async fn those_whom_a_lost_node_carried_leave_and_those_of_a_linked_one_stay() {
 async fn a_node_is_ready_when_somebody_leads() {
     let led = house();
     assert!(matches!(led.call(Call::Ready).await, Ok(Answer::Done)));
-    let replica = Local::default();
+    let replica = LocalReplica::default();
     replica.leaderless.store(true, Ordering::Relaxed);
     let leaderless = house_with(replica);
     assert_eq!(leaderless.call(Call::Ready).await.unwrap_err().code, ErrorCode::NoLeader);

@@ -3,7 +3,7 @@
 //! Codemap: `source` URLs and readers; `segments` HLS; `http` the endpoints; this file supervises
 //! and persists the pulls.
 
-mod doors;
+mod http;
 mod segments;
 mod source;
 
@@ -24,9 +24,9 @@ use tokio::{
 };
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-pub(super) use self::doors::router;
-use self::source::{Fault, Source};
-use super::desk::{read_kept, write_kept};
+pub(super) use self::http::router;
+use self::source::{PullError, PullUrl};
+use super::recording_jobs::{read_state_file, write_state_file};
 
 /// Most streams that one node fetches.
 const PULLS_MAX: usize = 200;
@@ -37,9 +37,9 @@ const STEADY_AFTER: Duration = Duration::from_secs(30);
 
 /// This node's pulls. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Pulls(Arc<Shared>);
+pub(crate) struct Pulls(Arc<PullsInner>);
 
-struct Shared {
+struct PullsInner {
     hub: StreamRegistry,
     /// `None`: the system's certificates cannot be read.
     dialer: Option<Dialer>,
@@ -53,20 +53,20 @@ struct Shared {
 
 /// One of them. It ends when this is dropped.
 struct Pull {
-    source: Source,
+    source: PullUrl,
     state: watch::Receiver<PullState>,
     _stop: DropGuard,
 }
 
 /// The result of a start request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Begun {
+enum StartResult {
     /// It is fetched from now on.
-    Now,
+    Started,
     /// It was already, from there.
-    Before,
+    Unchanged,
     /// It is fetched from somewhere else.
-    Otherwise,
+    Conflict,
     /// The node fetches as many streams as it can.
     Full,
 }
@@ -78,13 +78,13 @@ impl Pulls {
     /// The file cannot be read.
     pub(crate) fn open(hub: &StreamRegistry, data: &Path, inside: bool) -> io::Result<Self> {
         let file = data.join(PULLS);
-        let kept: BTreeMap<StreamName, String> = read_kept(&file)?;
+        let kept: BTreeMap<StreamName, String> = read_state_file(&file)?;
         let dialer = Dialer::new().inspect_err(|error| {
             tracing::error!(%error, "RTMP and RTSP pulls are unavailable");
         });
         let (hub, dialer) = (hub.clone(), dialer.ok());
         let (running, writing) = (Mutex::default(), Mutex::default());
-        let pulls = Self(Arc::new(Shared { hub, dialer, inside, running, file, writing }));
+        let pulls = Self(Arc::new(PullsInner { hub, dialer, inside, running, file, writing }));
         for (stream, url) in kept {
             match url.parse() {
                 Ok(source) => {
@@ -105,13 +105,17 @@ impl Pulls {
         self.running().iter().map(|(stream, pull)| (stream.clone(), told(pull))).collect()
     }
 
-    fn begin(&self, stream: StreamName, source: Source) -> Begun {
+    fn begin(&self, stream: StreamName, source: PullUrl) -> StartResult {
         let mut running = self.running();
         if let Some(pull) = running.get(&stream) {
-            return if pull.source == source { Begun::Before } else { Begun::Otherwise };
+            return if pull.source == source {
+                StartResult::Unchanged
+            } else {
+                StartResult::Conflict
+            };
         }
         if running.len() >= PULLS_MAX {
-            return Begun::Full;
+            return StartResult::Full;
         }
         let (state, watched) = watch::channel(PullState::Connecting);
         let stop = CancellationToken::new();
@@ -119,7 +123,7 @@ impl Pulls {
         let supervisor = Supervisor { pulls, stream: name, source: from, state };
         tokio::spawn(supervisor.run(stop.clone()));
         running.insert(stream, Pull { source, state: watched, _stop: stop.drop_guard() });
-        Begun::Now
+        StartResult::Started
     }
 
     /// Ends one. `false`: there was none.
@@ -128,7 +132,7 @@ impl Pulls {
     }
 
     /// Persists the current pulls.
-    async fn remember(&self) -> io::Result<()> {
+    async fn persist(&self) -> io::Result<()> {
         let pulls = self.clone();
         let written = tokio::task::spawn_blocking(move || {
             let shared = &pulls.0;
@@ -138,7 +142,7 @@ impl Pulls {
                 running.iter().map(|(stream, pull)| (stream.clone(), pull.source.url.clone()));
             let urls: BTreeMap<StreamName, String> = urls.collect();
             drop(running);
-            write_kept(&shared.file, &serde_json::to_vec(&urls)?)
+            write_state_file(&shared.file, &serde_json::to_vec(&urls)?)
         });
         written.await.map_err(io::Error::other)?
     }
@@ -158,7 +162,7 @@ impl fmt::Debug for Pulls {
 struct Supervisor {
     pulls: Pulls,
     stream: StreamName,
-    source: Source,
+    source: PullUrl,
     state: watch::Sender<PullState>,
 }
 
@@ -192,14 +196,14 @@ impl Supervisor {
         }
     }
 
-    async fn attempt(&self, publisher: &mut Option<Publisher>) -> Fault {
-        self.fetch(publisher).await.err().unwrap_or(Fault::TakenOver)
+    async fn attempt(&self, publisher: &mut Option<Publisher>) -> PullError {
+        self.fetch(publisher).await.err().unwrap_or(PullError::TakenOver)
     }
 
     /// Publishes what comes, from its first piece on, until another publisher takes the stream
     /// over.
-    async fn fetch(&self, publisher: &mut Option<Publisher>) -> Result<(), Fault> {
-        let Shared { hub, dialer, inside, .. } = &*self.pulls.0;
+    async fn fetch(&self, publisher: &mut Option<Publisher>) -> Result<(), PullError> {
+        let PullsInner { hub, dialer, inside, .. } = &*self.pulls.0;
         let mut reader = self.source.open(dialer.as_ref(), *inside).await?;
         let mut unit = reader.next().await?;
         let publisher = publisher.insert(hub.publish_as(&self.stream)?);

@@ -16,7 +16,7 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use super::source::{Fault, ask};
+use super::source::{PullError, http_get};
 
 /// Units that may wait between a rendition and the stream.
 const WAITING_MAX: usize = 64;
@@ -67,7 +67,7 @@ impl Segments {
     }
 
     /// The next piece of the stream, when it is time for it.
-    pub(super) async fn next(&mut self) -> Result<Unit, Fault> {
+    pub(super) async fn next(&mut self) -> Result<Unit, PullError> {
         loop {
             if let Some(renditions) = &mut self.renditions {
                 return renditions.next().await;
@@ -87,8 +87,8 @@ impl Segments {
                 continue;
             }
             match self.waiting.pop_front() {
-                Some(url) => self.segment = Some(ask(url, self.inside).await?),
-                None if self.ended => return Err(Fault::Ended),
+                Some(url) => self.segment = Some(http_get(url, self.inside).await?),
+                None if self.ended => return Err(PullError::Ended),
                 None => self.look().await?,
             }
         }
@@ -102,9 +102,9 @@ impl Segments {
     }
 
     /// Reads the playlist when it may have changed.
-    async fn look(&mut self) -> Result<(), Fault> {
+    async fn look(&mut self) -> Result<(), PullError> {
         sleep_until(self.look_at).await;
-        let mut response = ask(self.playlist.clone(), self.inside).await?;
+        let mut response = http_get(self.playlist.clone(), self.inside).await?;
         let (base, mut text) = (response.url().clone(), Vec::new());
         while let Some(bytes) = response.chunk().await? {
             text.extend_from_slice(&bytes);
@@ -136,7 +136,7 @@ impl Segments {
                 self.ended = media.ended;
                 self.look_at = now + (media.target / 2).max(LOOK_EVERY_MIN);
                 let is_still = now - self.news_at > STILL_FOR_MAX;
-                if is_still { Err(Fault::Ended) } else { Ok(()) }
+                if is_still { Err(PullError::Ended) } else { Ok(()) }
             }
         }
     }
@@ -144,7 +144,7 @@ impl Segments {
 
 /// Video and audio of a stream that are fetched apart, until this is dropped.
 struct Renditions {
-    units: mpsc::Receiver<(MediaKind, Result<Unit, Fault>)>,
+    units: mpsc::Receiver<(MediaKind, Result<Unit, PullError>)>,
     left_out: Option<String>,
     _tasks: JoinSet<()>,
 }
@@ -158,12 +158,15 @@ impl Renditions {
         Self { units, left_out: None, _tasks: tasks }
     }
 
-    async fn next(&mut self) -> Result<Unit, Fault> {
+    async fn next(&mut self) -> Result<Unit, PullError> {
         loop {
-            match self.units.recv().await.ok_or(Fault::Ended)? {
+            match self.units.recv().await.ok_or(PullError::Ended)? {
                 (_, Ok(unit)) => return Ok(unit),
                 // It will never be readable; the video is.
-                (MediaKind::Audio, Err(fault @ (Fault::Segment(_) | Fault::Playlist(_)))) => {
+                (
+                    MediaKind::Audio,
+                    Err(fault @ (PullError::Segment(_) | PullError::Playlist(_))),
+                ) => {
                     self.left_out = Some(format!("the audio cannot be fetched: {fault}"));
                 }
                 (_, Err(fault)) => return Err(fault),
@@ -176,7 +179,7 @@ impl Renditions {
 async fn pass(
     mut from: Segments,
     kind: MediaKind,
-    out: mpsc::Sender<(MediaKind, Result<Unit, Fault>)>,
+    out: mpsc::Sender<(MediaKind, Result<Unit, PullError>)>,
 ) {
     loop {
         let unit = from.next().await;

@@ -37,13 +37,13 @@ const NO_SOURCE: &str = "source is neither rtmp://, rtmps://, rtsp://, rtsps:// 
 /// The address of a stream of another server. What it prints is without the stream's name and what
 /// follows: that is most often a secret.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Source {
+pub(crate) struct PullUrl {
     pub(super) url: String,
-    way: Way,
+    way: PullProtocol,
 }
 
 #[derive(Clone, PartialEq, Eq)]
-enum Way {
+enum PullProtocol {
     Rtmp(Target),
     Flv(Url),
     Hls(Url),
@@ -52,13 +52,13 @@ enum Way {
 
 /// Why a pull failed. Messages are user-facing and contain no secrets.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Fault {
+pub(super) enum PullError {
     #[error(
         "the address resolves to this machine or a private network; live.pull_private_networks allows it"
     )]
-    Inside,
+    PrivateAddress,
     #[error("the system's certificates cannot be read")]
-    Distrustful,
+    NoRootCertificates,
     #[error("host name does not resolve: {0}")]
     Name(#[source] io::Error),
     #[error(transparent)]
@@ -85,18 +85,18 @@ pub(super) enum Fault {
     TakenOver,
 }
 
-impl From<reqwest::Error> for Fault {
+impl From<reqwest::Error> for PullError {
     fn from(error: reqwest::Error) -> Self {
         Self::Http(error.without_url())
     }
 }
 
-impl FromStr for Source {
+impl FromStr for PullUrl {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let way = match text.parse::<Target>() {
-            Ok(target) => Way::Rtmp(target),
+            Ok(target) => PullProtocol::Rtmp(target),
             Err(TargetError::Scheme) => by_url(text)?,
             Err(TargetError::Host | TargetError::Stream | TargetError::Text) => {
                 return Err("source is not like rtmp://host/application/stream");
@@ -106,39 +106,41 @@ impl FromStr for Source {
     }
 }
 
-fn by_url(text: &str) -> Result<Way, &'static str> {
+fn by_url(text: &str) -> Result<PullProtocol, &'static str> {
     let url: Option<Url> = text.parse().ok().filter(|_| text.len() <= URL_BYTES_MAX);
     let url = url.filter(Url::has_host).ok_or(NO_SOURCE)?;
     let is_open = url.username().is_empty() && url.password().is_none();
     match url.scheme() {
         // Cameras want a name and a password.
-        "rtsp" | "rtsps" => Ok(Way::Rtsp(url)),
-        "http" | "https" if is_open && url.path().ends_with(".flv") => Ok(Way::Flv(url)),
-        "http" | "https" if is_open && url.path().ends_with(".m3u8") => Ok(Way::Hls(url)),
+        "rtsp" | "rtsps" => Ok(PullProtocol::Rtsp(url)),
+        "http" | "https" if is_open && url.path().ends_with(".flv") => Ok(PullProtocol::Flv(url)),
+        "http" | "https" if is_open && url.path().ends_with(".m3u8") => Ok(PullProtocol::Hls(url)),
         _ => Err(NO_SOURCE),
     }
 }
 
-impl fmt::Display for Source {
+impl fmt::Display for PullUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&proto::egress::Target { url: self.url.clone() }.masked())
     }
 }
 
-impl fmt::Debug for Source {
+impl fmt::Debug for PullUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)
     }
 }
 
-impl Source {
+impl PullUrl {
     /// Whether it is known to resolve to a private address.
-    pub(super) async fn leads_inside(&self) -> bool {
+    pub(super) async fn resolves_to_private(&self) -> bool {
         let found = match &self.way {
-            Way::Rtmp(target) => resolve(&target.host, target.port, false).await,
-            Way::Flv(url) | Way::Hls(url) | Way::Rtsp(url) => resolve_url(url, false).await,
+            PullProtocol::Rtmp(target) => resolve(&target.host, target.port, false).await,
+            PullProtocol::Flv(url) | PullProtocol::Hls(url) | PullProtocol::Rtsp(url) => {
+                resolve_url(url, false).await
+            }
         };
-        matches!(found, Err(Fault::Inside))
+        matches!(found, Err(PullError::PrivateAddress))
     }
 
     /// Asks for the stream.
@@ -146,37 +148,39 @@ impl Source {
         &self,
         dialer: Option<&Dialer>,
         inside: bool,
-    ) -> Result<Reader, Fault> {
+    ) -> Result<PullReader, PullError> {
         match &self.way {
-            Way::Rtmp(target) => {
-                let dialer = dialer.ok_or(Fault::Distrustful)?;
+            PullProtocol::Rtmp(target) => {
+                let dialer = dialer.ok_or(PullError::NoRootCertificates)?;
                 let at = resolve(&target.host, target.port, inside).await?;
                 let player = rtmp::Player::open(dialer, target.clone(), &at).await?;
-                Ok(Reader::Rtmp(Box::new(player)))
+                Ok(PullReader::Rtmp(Box::new(player)))
             }
-            Way::Rtsp(url) => {
-                let dialer = dialer.ok_or(Fault::Distrustful)?;
+            PullProtocol::Rtsp(url) => {
+                let dialer = dialer.ok_or(PullError::NoRootCertificates)?;
                 let at = resolve_url(url, inside).await?;
-                Ok(Reader::Rtsp(Box::new(rtsp::Player::open(dialer, url, &at).await?)))
+                Ok(PullReader::Rtsp(Box::new(rtsp::Player::open(dialer, url, &at).await?)))
             }
-            Way::Flv(url) => {
-                let response = ask(url.clone(), inside).await?;
-                Ok(Reader::Flv(Box::new((response, Demuxer::default()))))
+            PullProtocol::Flv(url) => {
+                let response = http_get(url.clone(), inside).await?;
+                Ok(PullReader::Flv(Box::new((response, Demuxer::default()))))
             }
-            Way::Hls(url) => Ok(Reader::Hls(Box::new(Segments::new(url.clone(), inside)))),
+            PullProtocol::Hls(url) => {
+                Ok(PullReader::Hls(Box::new(Segments::new(url.clone(), inside))))
+            }
         }
     }
 }
 
 /// An open source stream.
-pub(super) enum Reader {
+pub(super) enum PullReader {
     Rtmp(Box<rtmp::Player>),
     Rtsp(Box<rtsp::Player>),
     Flv(Box<(Response, Demuxer)>),
     Hls(Box<Segments>),
 }
 
-impl Reader {
+impl PullReader {
     /// Why some of the stream is not passed on.
     pub(super) fn left_out(&self) -> Option<String> {
         match self {
@@ -188,10 +192,10 @@ impl Reader {
     }
 
     /// The next piece of the stream.
-    pub(super) async fn next(&mut self) -> Result<Unit, Fault> {
+    pub(super) async fn next(&mut self) -> Result<Unit, PullError> {
         match self {
-            Self::Rtmp(player) => player.next().await?.ok_or(Fault::Ended),
-            Self::Rtsp(player) => player.next().await?.ok_or(Fault::Ended),
+            Self::Rtmp(player) => player.next().await?.ok_or(PullError::Ended),
+            Self::Rtsp(player) => player.next().await?.ok_or(PullError::Ended),
             Self::Hls(segments) => segments.next().await,
             Self::Flv(flv) => {
                 let (response, demuxer) = &mut **flv;
@@ -199,7 +203,7 @@ impl Reader {
                     if let Some(unit) = demuxer.poll_unit()? {
                         return Ok(unit);
                     }
-                    demuxer.handle_input(&response.chunk().await?.ok_or(Fault::Ended)?);
+                    demuxer.handle_input(&response.chunk().await?.ok_or(PullError::Ended)?);
                 }
             }
         }
@@ -207,7 +211,7 @@ impl Reader {
 }
 
 /// Requests a file or stream, following redirects.
-pub(super) async fn ask(mut url: Url, inside: bool) -> Result<Response, Fault> {
+pub(super) async fn http_get(mut url: Url, inside: bool) -> Result<Response, PullError> {
     for _ in 0..=REDIRECTS_MAX {
         let at = resolve_url(&url, inside).await?;
         // Connect to the addresses that were checked, to prevent DNS rebinding.
@@ -225,12 +229,12 @@ pub(super) async fn ask(mut url: Url, inside: bool) -> Result<Response, Fault> {
         }
         let next = response.headers().get(header::LOCATION).filter(|_| status.is_redirection());
         let next = next.and_then(|next| url.join(next.to_str().ok()?).ok());
-        url = next.ok_or(Fault::Status(status))?;
+        url = next.ok_or(PullError::Status(status))?;
     }
-    Err(Fault::Redirected)
+    Err(PullError::Redirected)
 }
 
-async fn resolve_url(url: &Url, inside: bool) -> Result<Vec<SocketAddr>, Fault> {
+async fn resolve_url(url: &Url, inside: bool) -> Result<Vec<SocketAddr>, PullError> {
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
     let of_cameras = if url.scheme() == "rtsps" { 322 } else { 554 };
     let port = url.port_or_known_default().unwrap_or(of_cameras);
@@ -238,17 +242,17 @@ async fn resolve_url(url: &Url, inside: bool) -> Result<Vec<SocketAddr>, Fault> 
 }
 
 /// The addresses of a host, if one may fetch from there.
-async fn resolve(host: &str, port: u16, inside: bool) -> Result<Vec<SocketAddr>, Fault> {
-    let found = tokio::net::lookup_host((host, port)).await.map_err(Fault::Name)?;
+async fn resolve(host: &str, port: u16, inside: bool) -> Result<Vec<SocketAddr>, PullError> {
+    let found = tokio::net::lookup_host((host, port)).await.map_err(PullError::Name)?;
     let found: Vec<SocketAddr> = found.collect();
-    if !inside && found.iter().any(|at| is_inside(at.ip())) {
-        return Err(Fault::Inside);
+    if !inside && found.iter().any(|at| is_private(at.ip())) {
+        return Err(PullError::PrivateAddress);
     }
     Ok(found)
 }
 
 /// Whether an address is of this machine, a private network, or no single machine's.
-fn is_inside(address: IpAddr) -> bool {
+fn is_private(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(v4) => {
             let [a, b, ..] = v4.octets();
@@ -267,7 +271,7 @@ fn is_inside(address: IpAddr) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Source, is_inside};
+    use super::{PullUrl, is_private};
 
     #[test]
     fn a_source_is_rtmp_rtsp_flv_or_hls_and_keeps_its_key_to_itself() {
@@ -278,7 +282,7 @@ mod tests {
             ("http://a.example/key.m3u8", "http://a.example/***"),
             ("rtsp://me:secret@a.example/Streaming/101", "rtsp://a.example/Streaming/***"),
         ] {
-            assert_eq!(format!("{:?}", url.parse::<Source>().unwrap()), shown);
+            assert_eq!(format!("{:?}", url.parse::<PullUrl>().unwrap()), shown);
         }
         for url in [
             "",
@@ -288,7 +292,7 @@ mod tests {
             "http://me:secret@a.example/show.flv",
             "file:///show.flv",
         ] {
-            assert!(url.parse::<Source>().is_err(), "{url}");
+            assert!(url.parse::<PullUrl>().is_err(), "{url}");
         }
     }
 
@@ -309,10 +313,10 @@ mod tests {
             "::ffff:127.0.0.1",
             "::ffff:10.0.0.1",
         ] {
-            assert!(is_inside(inside.parse().unwrap()), "{inside}");
+            assert!(is_private(inside.parse().unwrap()), "{inside}");
         }
         for outside in ["8.8.8.8", "100.128.0.1", "172.32.0.1", "2001:4860:4860::8888"] {
-            assert!(!is_inside(outside.parse().unwrap()), "{outside}");
+            assert!(!is_private(outside.parse().unwrap()), "{outside}");
         }
     }
 }

@@ -11,7 +11,7 @@ use live_origin::{Hls, StreamRegistry, hls, http, registry, rtmp};
 use proto::media::MediaKind;
 use tokio::{net::TcpListener, time::timeout};
 
-use super::{Begun, PullState, Pulls};
+use super::{PullState, Pulls, StartResult};
 
 /// Everything expected happens within this; it is long because machines that run tests are busy.
 const WITHIN: Duration = Duration::from_secs(20);
@@ -75,7 +75,7 @@ async fn streams_are_fetched_by_rtmp_and_by_http_until_somebody_ends_that() {
         ("two", format!("http://{}/live/show.flv", server.http)),
     ];
     for (name, url) in &sources {
-        assert_eq!(pulls.begin((*name).into(), url.parse().unwrap()), Begun::Now);
+        assert_eq!(pulls.begin((*name).into(), url.parse().unwrap()), StartResult::Started);
         becomes(&pulls, name, |state| *state == PullState::Live).await;
         let mut viewer = here.watch_as(&(*name).into()).unwrap();
         assert!(within("something to watch", viewer.next()).await.is_some());
@@ -91,7 +91,7 @@ async fn a_source_that_breaks_off_is_told_with_its_reason_and_fetched_again() {
     let pulls =
         Pulls::open(&StreamRegistry::new(registry::Config::default()), data.path(), true).unwrap();
     let source = || format!("rtmp://{}/live/show", server.rtmp).parse().unwrap();
-    assert_eq!(pulls.begin("show".into(), source()), Begun::Now);
+    assert_eq!(pulls.begin("show".into(), source()), StartResult::Started);
     let says = |state: &PullState, word| match state {
         PullState::Failed { reason } => reason.contains(word),
         PullState::Connecting | PullState::Live => false,
@@ -99,9 +99,9 @@ async fn a_source_that_breaks_off_is_told_with_its_reason_and_fetched_again() {
     becomes(&pulls, "show", |state| says(state, "no such live stream")).await;
     let _sending = server.send("show");
     becomes(&pulls, "show", |state| *state == PullState::Live).await;
-    assert_eq!(pulls.begin("show".into(), source()), Begun::Before);
+    assert_eq!(pulls.begin("show".into(), source()), StartResult::Unchanged);
     let other = "rtmp://other.example/live/show".parse().unwrap();
-    assert_eq!(pulls.begin("show".into(), other), Begun::Otherwise);
+    assert_eq!(pulls.begin("show".into(), other), StartResult::Conflict);
 }
 
 #[tokio::test]
@@ -110,7 +110,7 @@ async fn what_is_fetched_is_remembered_and_nothing_is_fetched_from_within_the_ho
     let here = StreamRegistry::new(registry::Config::default());
     let pulls = Pulls::open(&here, data.path(), false).unwrap();
     pulls.begin("show".into(), "rtmp://127.0.0.1/live/secret".parse().unwrap());
-    pulls.remember().await.unwrap();
+    pulls.persist().await.unwrap();
     assert!(pulls.end("show"));
     let again = Pulls::open(&here, data.path(), false).unwrap();
     becomes(&again, "show", |state| match state {

@@ -1,0 +1,272 @@
+//! Reliable transport of data messages between nodes, with end-to-end backpressure.
+//!
+//! Each node keeps a stream to every other one. A message stays in memory, and counts against its
+//! sender's budget, until the other node acknowledges that its receivers have it. Streams therefore
+//! never block on a slow receiver. A node of an earlier version opens no streams; it gets
+//! best-effort messages.
+
+use std::{
+    collections::BTreeMap,
+    mem,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use bytes::Bytes;
+use cluster::{
+    ClusterHandle,
+    link::{LinkError, Peers, channel::Channel, node_stream::NodeStream},
+};
+use proto::id::NodeId;
+use serde::{Deserialize, Serialize};
+use tokio::sync::{Notify, mpsc};
+
+use super::NodeChannels;
+
+/// Messages that wait for one node at most, and for this one's control loop.
+const WAITING_MAX: usize = 4096;
+
+/// A message on a data stream between nodes.
+#[derive(Debug, Serialize, Deserialize)]
+enum DataStreamMessage {
+    /// A numbered message for the other node's participants.
+    Message { number: u64, frame: Bytes },
+    /// Acknowledges messages that have reached all receivers there.
+    Arrived(Vec<u64>),
+}
+
+/// Delay before reopening a stream that broke while the link stayed up.
+const RETRY_AFTER: Duration = Duration::from_secs(2);
+
+/// Routes to the other nodes.
+#[derive(Clone, Default)]
+struct Routes(Arc<Mutex<State>>);
+
+#[derive(Default)]
+struct State {
+    /// The last message's number.
+    last: u64,
+    ways: BTreeMap<NodeId, Route>,
+    /// Incoming streams per node. A node that opens streams also accepts ours.
+    heard: BTreeMap<NodeId, usize>,
+    arrived: BTreeMap<NodeId, Arc<PendingAcks>>,
+}
+
+/// The route to one node.
+struct Route {
+    /// Which connection it goes over, see [`Peers`].
+    link: u64,
+    queue: mpsc::Sender<(u64, Bytes)>,
+    /// Unacknowledged messages.
+    sent: BTreeMap<u64, Bytes>,
+}
+
+/// Numbers of messages that reached all local receivers and are yet to be acknowledged.
+#[derive(Default)]
+struct PendingAcks {
+    numbers: Mutex<Vec<u64>>,
+    is_new: Notify,
+}
+
+/// Connects the control loop with those of the other nodes.
+pub(crate) fn connect(log: &ClusterHandle, channel: Channel) -> NodeChannels {
+    let (out, frames) = mpsc::channel(WAITING_MAX);
+    let (taken, incoming) = mpsc::channel(WAITING_MAX);
+    let ways = Routes::default();
+    tokio::spawn(receive_legacy(log.subscribe_channel(channel), taken.clone()));
+    tokio::spawn(accept(log.incoming_streams(channel), ways.clone(), taken));
+    tokio::spawn(follow(log.clone(), channel, ways.clone()));
+    tokio::spawn(send(log.clone(), channel, (ways, frames)));
+    NodeChannels { peers: log.peers(), out, incoming }
+}
+
+/// Receives messages from older nodes, which open no streams.
+async fn receive_legacy(
+    mut frames: mpsc::Receiver<(NodeId, Bytes)>,
+    taken: mpsc::Sender<(NodeId, Bytes)>,
+) {
+    while let Some(frame) = frames.recv().await {
+        if taken.send(frame).await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Sends what the control loop has for other nodes.
+async fn send(
+    log: ClusterHandle,
+    channel: Channel,
+    (ways, mut frames): (Routes, mpsc::Receiver<(NodeId, Bytes)>),
+) {
+    while let Some((node, frame)) = frames.recv().await {
+        let is_sent = match ways.send(node, &frame) {
+            Some(is_sent) => is_sent,
+            None => log.send(node, channel, frame).is_ok(),
+        };
+        if !is_sent {
+            metrics::counter!("stoa_data_node_messages_lost_total").increment(1);
+        }
+    }
+}
+
+/// Keeps a stream open to every linked node.
+async fn follow(log: ClusterHandle, channel: Channel, ways: Routes) {
+    let mut peers = log.peers();
+    loop {
+        let seen = peers.borrow_and_update().clone();
+        for (node, queue) in ways.renew(&seen) {
+            tokio::spawn(run_sender(log.clone(), (node, channel), ways.clone(), queue));
+        }
+        if peers.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Sends to one node while its link is up.
+async fn run_sender(
+    log: ClusterHandle,
+    (node, channel): (NodeId, Channel),
+    ways: Routes,
+    mut queue: mpsc::Receiver<(u64, Bytes)>,
+) {
+    let arrived = ways.arrived(node);
+    while !queue.is_closed() {
+        if let Ok(line) = log.open_stream(node, channel).await
+            && send_messages(line, &mut queue, &arrived).await.is_ok()
+        {
+            return;
+        }
+        ways.forget_sent(node);
+        tokio::time::sleep(RETRY_AFTER).await;
+    }
+}
+
+/// Returns when nothing more will come.
+async fn send_messages(
+    mut line: NodeStream,
+    queue: &mut mpsc::Receiver<(u64, Bytes)>,
+    arrived: &PendingAcks,
+) -> Result<(), LinkError> {
+    loop {
+        let said = tokio::select! {
+            next = queue.recv() => match next {
+                Some((number, frame)) => DataStreamMessage::Message { number, frame },
+                None => return Ok(()),
+            },
+            () = arrived.is_new.notified() => DataStreamMessage::Arrived(mem::take(&mut lock(&arrived.numbers))),
+        };
+        line.send(&said).await?;
+    }
+}
+
+/// Accepts streams from other nodes.
+async fn accept(
+    mut lines: mpsc::Receiver<(NodeId, NodeStream)>,
+    ways: Routes,
+    taken: mpsc::Sender<(NodeId, Bytes)>,
+) {
+    while let Some((node, line)) = lines.recv().await {
+        tokio::spawn(receive_messages(node, line, (ways.clone(), taken.clone())));
+    }
+}
+
+async fn receive_messages(
+    node: NodeId,
+    mut line: NodeStream,
+    (ways, taken): (Routes, mpsc::Sender<(NodeId, Bytes)>),
+) {
+    let arrived = ways.arrived(node);
+    *lock(&ways.0).heard.entry(node).or_default() += 1;
+    while let Ok(Some(said)) = line.receive::<DataStreamMessage>().await {
+        match said {
+            DataStreamMessage::Arrived(numbers) => ways.on_arrived(node, &numbers),
+            DataStreamMessage::Message { number, frame } => {
+                let arrived = Arc::clone(&arrived);
+                let frame = Bytes::from_owner(Receipt { frame, number, arrived });
+                if taken.send((node, frame)).await.is_err() {
+                    break;
+                }
+            }
+        }
+    }
+    if let Some(lines) = lock(&ways.0).heard.get_mut(&node) {
+        *lines -= 1;
+    }
+    // No more acknowledgements can arrive.
+    ways.forget_sent(node);
+}
+
+/// A message from another node, acknowledged on drop.
+struct Receipt {
+    frame: Bytes,
+    number: u64,
+    arrived: Arc<PendingAcks>,
+}
+
+impl AsRef<[u8]> for Receipt {
+    fn as_ref(&self) -> &[u8] {
+        &self.frame
+    }
+}
+
+impl Drop for Receipt {
+    fn drop(&mut self) {
+        lock(&self.arrived.numbers).push(self.number);
+        self.arrived.is_new.notify_one();
+    }
+}
+
+impl Routes {
+    /// Queues a frame for a node and returns whether it fit; `None`: the node does not support
+    /// streams.
+    fn send(&self, node: NodeId, frame: &Bytes) -> Option<bool> {
+        let state = &mut *lock(&self.0);
+        state.heard.get(&node).filter(|lines| **lines > 0)?;
+        let way = state.ways.get_mut(&node)?;
+        state.last += 1;
+        let is_sent = way.queue.try_send((state.last, frame.clone())).is_ok();
+        if is_sent {
+            way.sent.insert(state.last, frame.clone());
+        }
+        Some(is_sent)
+    }
+
+    /// Handles another node's acknowledgements.
+    fn on_arrived(&self, node: NodeId, numbers: &[u64]) {
+        if let Some(way) = lock(&self.0).ways.get_mut(&node) {
+            numbers.iter().for_each(|number| drop(way.sent.remove(number)));
+        }
+    }
+
+    fn forget_sent(&self, node: NodeId) {
+        if let Some(way) = lock(&self.0).ways.get_mut(&node) {
+            way.sent.clear();
+        }
+    }
+
+    fn arrived(&self, node: NodeId) -> Arc<PendingAcks> {
+        Arc::clone(lock(&self.0).arrived.entry(node).or_default())
+    }
+
+    /// Drops the routes whose link is gone or replaced, with their messages. Returns the new
+    /// routes.
+    fn renew(&self, seen: &Peers) -> Vec<(NodeId, mpsc::Receiver<(u64, Bytes)>)> {
+        let ways = &mut lock(&self.0).ways;
+        ways.retain(|node, way| seen.get(node) == Some(&way.link));
+        let mut begun = Vec::new();
+        for (node, link) in seen {
+            if ways.contains_key(node) {
+                continue;
+            }
+            let (queue, waiting) = mpsc::channel(WAITING_MAX);
+            ways.insert(*node, Route { link: *link, queue, sent: BTreeMap::new() });
+            begun.push((*node, waiting));
+        }
+        begun
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,226 @@
+//! Failure detection of other nodes, and forwarding of data messages to their participants.
+
+pub(crate) mod data_streams;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use cluster::link::Peers;
+use proto::{
+    id::{Identity, NodeId, ParticipantSid, RoomName},
+    media::Delivery,
+    room::{Command, Participant},
+};
+use serde::{Deserialize, Serialize};
+use sfu_shard::Flow;
+use tokio::sync::{mpsc, watch};
+
+use super::{Continuation, Control, Replica};
+
+/// Ticks of 250 ms between the leader's reachability checks.
+const CHECK_EVERY: u32 = 4;
+/// Failed checks after which a node and its participants are lost. Counted, not timed: a leader
+/// that was paused must not declare all other nodes dead. 10 s is generous: clients of a dead node
+/// reconnect to any node much sooner, and those of a partitioned node continue meanwhile.
+const LOST_AFTER: u32 = 10;
+/// A node that knew no leader for so many ticks is not ready: 3 s, and it takes 2 s to notice that
+/// a leader lost its majority. Many times what an election takes.
+const LEADERLESS_MAX: u32 = 12;
+
+/// A node that knew no leader for so many ticks stops its egresses: 2 s and those 2, in which
+/// another may have taken them over.
+const CUT_OFF_AFTER: u32 = 8;
+
+/// What the control loop needs of the other nodes.
+pub(crate) struct NodeChannels {
+    /// The nodes a link is up to.
+    pub(crate) peers: watch::Receiver<Peers>,
+    /// Frames for their control loops. Each counts against its sender until it is dropped.
+    pub(crate) out: mpsc::Sender<(NodeId, Bytes)>,
+    /// Frames of their control loops.
+    pub(crate) incoming: mpsc::Receiver<(NodeId, Bytes)>,
+}
+
+/// What is known of the other nodes.
+pub(super) struct OtherNodes {
+    peers: watch::Receiver<Peers>,
+    out: mpsc::Sender<(NodeId, Bytes)>,
+    /// For how many ticks no leader is known.
+    leaderless: u32,
+    /// Ticks so far.
+    ticks: u32,
+    /// Failed checks per node, while this node is the leader.
+    silent: BTreeMap<NodeId, u32>,
+}
+
+impl OtherNodes {
+    pub(super) const fn new(
+        peers: watch::Receiver<Peers>,
+        out: mpsc::Sender<(NodeId, Bytes)>,
+    ) -> Self {
+        Self { peers, out, leaderless: LEADERLESS_MAX, ticks: 0, silent: BTreeMap::new() }
+    }
+
+    /// Whether no leader has been known for longer than an election takes, or since the start.
+    pub(super) const fn leaderless(&self) -> bool {
+        self.leaderless >= LEADERLESS_MAX
+    }
+
+    /// Whether the others may go on without this node.
+    pub(super) const fn is_cut_off(&self) -> bool {
+        self.leaderless >= CUT_OFF_AFTER
+    }
+
+    /// The other nodes a link is up to.
+    pub(super) fn reachable(&self) -> BTreeSet<NodeId> {
+        self.peers.borrow().keys().copied().collect()
+    }
+
+    fn is_time(&mut self) -> bool {
+        self.ticks = self.ticks.wrapping_add(1);
+        self.ticks.is_multiple_of(CHECK_EVERY)
+    }
+
+    /// Checks which of `carriers` are out of reach, and returns those that are gone.
+    fn count(&mut self, carriers: BTreeSet<NodeId>) -> Vec<NodeId> {
+        let peers = self.peers.borrow();
+        let silent = carriers.into_iter().filter(|node| !peers.contains_key(node));
+        let counted =
+            silent.map(|node| (node, self.silent.get(&node).map_or(1, |looks| looks + 1)));
+        let (lost, silent): (BTreeMap<_, _>, _) =
+            counted.partition(|(_, looks)| *looks >= LOST_AFTER);
+        drop(peers);
+        self.silent = silent;
+        lost.into_keys().collect()
+    }
+}
+
+/// A data message, as nodes pass it on.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DataMessage {
+    /// In which room.
+    pub(super) room: RoomName,
+    /// The delivery mode.
+    pub(super) delivery: Delivery,
+    /// Recipients; a broadcast if `to_sids` is empty too.
+    pub(super) to: Vec<Identity>,
+    /// For which sessions.
+    pub(super) to_sids: Vec<ParticipantSid>,
+    /// The payload.
+    pub(super) payload: Bytes,
+}
+
+impl DataMessage {
+    /// Whether it names no receivers.
+    pub(super) const fn is_broadcast(&self) -> bool {
+        self.to.is_empty() && self.to_sids.is_empty()
+    }
+
+    /// Whether it is meant for a participant.
+    pub(super) fn is_for(&self, identity: &Identity, sid: &ParticipantSid) -> bool {
+        self.is_broadcast() || self.to.contains(identity) || self.to_sids.contains(sid)
+    }
+}
+
+impl<R: Replica> Control<R> {
+    /// Counts for how long there has been no leader.
+    pub(super) fn check_leader(&mut self) {
+        let led = self.replica.has_leader();
+        let ticks = &mut self.other_nodes.leaderless;
+        *ticks = if led { 0 } else { ticks.saturating_add(1) };
+    }
+
+    /// On the leader: removes the participants of lost nodes.
+    pub(super) fn check_lost_nodes(&mut self) {
+        if !self.replica.is_leader() {
+            self.other_nodes.silent.clear();
+            return;
+        }
+        if !self.other_nodes.is_time() {
+            return;
+        }
+        let mut carriers = self.replica.state().hosting_nodes();
+        carriers.remove(&self.replica.node());
+        for node in self.other_nodes.count(carriers) {
+            self.remove_lost_participants(node);
+        }
+    }
+
+    /// Proposes removing all participants of a node.
+    pub(super) fn remove_lost_participants(&mut self, node: NodeId) {
+        let losses: Vec<Command> = self.replica.state().node_loss_commands(node).collect();
+        if losses.is_empty() {
+            return;
+        }
+        tracing::warn!(node = node.0, rooms = losses.len(), "removing participants of a lost node");
+        for loss in losses {
+            self.submit(&loss, Continuation::None);
+        }
+    }
+
+    /// Sends a data message of the server API to the nodes that host a recipient.
+    pub(super) fn send_to_nodes(&self, data: &DataMessage) {
+        self.forward_data(data, None);
+    }
+
+    /// Sends a data message to the nodes that host a recipient; it counts by `flow` until it has
+    /// arrived there.
+    pub(super) fn forward_data(&self, data: &DataMessage, flow: Option<&Flow>) {
+        let me = self.replica.node();
+        let nodes: BTreeSet<NodeId> = self
+            .replica
+            .state()
+            .participants(&data.room)
+            .filter(|who| who.node != me && data.is_for(&who.identity, &who.sid))
+            .map(|who| who.node)
+            .collect();
+        if nodes.is_empty() {
+            return;
+        }
+        let Ok(frame) = postcard::to_stdvec(data).map(Bytes::from) else { return };
+        let frame = match flow {
+            Some(flow) => flow.count(frame),
+            None => frame,
+        };
+        for node in nodes {
+            if self.other_nodes.out.try_send((node, frame.clone())).is_err() {
+                metrics::counter!("stoa_data_node_messages_lost_total").increment(1);
+            }
+        }
+    }
+
+    /// Warns once of a call whose participants came to be at several nodes: media stays on one, so
+    /// that they neither see nor hear each other. `joined` is the participant who is new.
+    pub(super) fn check_split_room(&self, room: &RoomName, joined: &Participant) {
+        let others =
+            self.replica.state().participants(room).filter(|other| other.sid != joined.sid);
+        let nodes: BTreeSet<NodeId> = others.map(|other| other.node).collect();
+        // The node that the participant joined logs the warning; a third node makes the call no
+        // more split than it was.
+        if joined.node != self.replica.node() || nodes.len() != 1 || nodes.contains(&joined.node) {
+            return;
+        }
+        metrics::counter!("stoa_rooms_split_total").increment(1);
+        let others: Vec<u16> = nodes.iter().map(|node| node.0).collect();
+        tracing::warn!(
+            %room,
+            participant = %joined.sid,
+            node = joined.node.0,
+            ?others,
+            "a call is split: its participants are at several nodes and do not see or hear each other; send all of one room to the same node"
+        );
+    }
+
+    /// What another node's control loop sent.
+    pub(super) fn on_frame(&self, frame: &Bytes) {
+        match postcard::from_bytes::<DataMessage>(frame) {
+            Ok(mut data) => {
+                // The payload comes last. As a part of the frame it triggers the acknowledgement
+                // when dropped.
+                data.payload = frame.slice(frame.len() - data.payload.len()..);
+                self.send_here(&data, None);
+            }
+            Err(error) => tracing::warn!(%error, "malformed frame from another node"),
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! Track timeouts: publishers that stop sending without signalling it. Other participants see such
+//! tracks as muted, which every client displays, until media resumes. Neither the publisher nor the
+//! log is informed.
+
+use std::collections::BTreeSet;
+
+use gateway::webhook::WebhookKind;
+use proto::{
+    id::{ParticipantSid, TrackKey, TrackSid},
+    room::Participant,
+};
+
+use super::{Control, Replica};
+
+impl<R: Replica> Control<R> {
+    /// A local publisher's track timed out or resumed.
+    pub(super) fn on_track_timeout(&mut self, key: TrackKey, is_silent: bool) {
+        let Some(track) = self.index.tracks.get(&key) else { return };
+        let silent = &mut self.notifications.silent;
+        let is_news =
+            if is_silent { silent.insert(track.sid.clone()) } else { silent.remove(&track.sid) };
+        let state = self.replica.state();
+        let (Some(room), Some((owner, publication)), true) =
+            (state.room(&track.room), state.track(&track.room, &track.sid), is_news)
+        else {
+            return;
+        };
+        tracing::info!(participant = %track.publisher, track = %track.sid, is_silent, "track interrupted or resumed");
+        let kind =
+            if is_silent { WebhookKind::TrackInterrupted } else { WebhookKind::TrackResumed };
+        // This is not replicated, so the leader cannot send the webhook.
+        self.webhooks.notify(kind, &room, Some(owner), Some(publication));
+        let owner = owner.clone();
+        self.egress_rooms.touch(&track.room);
+        self.notifications.participant(&track.room, owner);
+    }
+}
+
+/// A participant as others see it: timed-out tracks count as muted.
+pub(super) fn as_seen(
+    participant: &Participant,
+    viewer: &ParticipantSid,
+    silent: &BTreeSet<TrackSid>,
+) -> Participant {
+    let mut seen = participant.clone();
+    if !silent.is_empty() && participant.sid != *viewer {
+        for (sid, publication) in &mut seen.publications {
+            publication.muted |= silent.contains(sid);
+        }
+    }
+    seen
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::{
+        media::{MediaKind, Source},
+        room::Publication,
+    };
+
+    use super::*;
+
+    #[test]
+    fn what_is_silent_counts_as_muted_to_others_alone() {
+        let mut ada = Participant::new("PA_ada".into(), "ada".into());
+        for sid in ["TR_1", "TR_2"] {
+            let publication = Publication::new(sid.into(), MediaKind::Video, Source::Camera);
+            ada.publications.insert(sid.into(), publication);
+        }
+        let muted = |viewer: &str, silent: &[&str]| {
+            let silent = silent.iter().map(|sid| (*sid).into()).collect();
+            let seen = as_seen(&ada, &viewer.into(), &silent);
+            seen.publications.values().map(|publication| publication.muted).collect::<Vec<_>>()
+        };
+        assert_eq!(muted("PA_bob", &["TR_2"]), [false, true]);
+        assert_eq!(muted("PA_ada", &["TR_2"]), [false, false]);
+        assert_eq!(muted("PA_bob", &[]), [false, false]);
+    }
+}

@@ -1,0 +1,301 @@
+//! Egress supervisor: runs and restarts the worker of one egress while it is assigned to this node.
+
+use std::{sync::Arc, time::Duration};
+
+use live_core::worker_protocol::FromMixer;
+use live_origin::registry::{Publisher, StreamError};
+use proto::{
+    egress::{Egress, EgressLease, EgressSpec, command::EgressHealth},
+    id::EgressId,
+};
+use sfu_shard::api::{TapBurst, TapId};
+use tokio::{
+    sync::{mpsc, watch},
+    time::{Instant, sleep_until, timeout_at},
+};
+
+use super::{
+    EgressContext,
+    images::Images,
+    pushes::Pushes,
+    recording::EgressRecording,
+    worker_link::{LinkEvent, WorkerLink},
+};
+use crate::control::{AssignedEgresses, Scene, WorkerRequest};
+
+/// Bursts of packets that may wait for a supervisor.
+const BURSTS_MAX: usize = 1_024;
+/// The first wait before a worker that died is started again; each further one is twice as long.
+const BACKOFF_MIN: Duration = Duration::from_millis(50);
+/// The longest such wait: viewers see a second of nothing at most, besides what a worker needs to
+/// start.
+const BACKOFF_MAX: Duration = Duration::from_millis(800);
+/// An egress whose workers died so many times in a row, with nothing come out of any, has failed.
+const CRASHES_MAX: u32 = 10;
+/// A worker says something every second. One that is silent for this long hangs; a busy machine
+/// starts one in less.
+const SILENT_MAX: Duration = Duration::from_secs(10);
+/// A worker that is asked to end gets this long to send what it has.
+const STOP_WITHIN: Duration = Duration::from_secs(2);
+/// Interval for checking whether the stream is free, after another publisher.
+const NAME_EVERY: Duration = Duration::from_millis(200);
+
+/// Watches over one egress.
+pub(super) struct EgressSupervisor {
+    shared: Arc<EgressContext>,
+    held: watch::Receiver<AssignedEgresses>,
+    id: EgressId,
+    epoch: u64,
+    /// What was reported last.
+    reported: Option<EgressHealth>,
+    pushes: Pushes,
+    kept: EgressRecording,
+    images: Images,
+}
+
+/// How a worker's life ended.
+enum WorkerExit {
+    /// It was asked to.
+    Requested,
+    /// By itself, after something had come out of it, or before.
+    Died { was_live: bool },
+}
+
+impl EgressSupervisor {
+    pub(super) fn new(
+        shared: Arc<EgressContext>,
+        held: watch::Receiver<AssignedEgresses>,
+        mix: &Egress,
+        holder: EgressLease,
+    ) -> Self {
+        let pushes = Pushes::new(shared.pusher.clone());
+        let kept = EgressRecording::new(shared.recordings.clone(), mix);
+        let (id, epoch) = (mix.id.clone(), holder.epoch);
+        let images = Images::default();
+        Self { shared, held, id, epoch, reported: None, pushes, kept, images }
+    }
+
+    /// Runs the egress while it is assigned here, then finishes its recording.
+    pub(super) async fn run(mut self) {
+        self.run_workers().await;
+        self.kept.end().await;
+    }
+
+    /// Runs workers.
+    async fn run_workers(&mut self) {
+        let mut deaths = 0_u32;
+        while let Some(mix) = self.egress() {
+            let Some(publisher) = self.publish(&mix).await else { return };
+            self.pushes.follow(&mix);
+            self.kept.follow(&mix);
+            match self.run_worker(&mix, &publisher).await {
+                WorkerExit::Requested => {
+                    // An ended egress ends its stream; one that moves to another node only
+                    // disconnects.
+                    if self.held.borrow().get(&self.id).is_some_and(|mix| !mix.runs()) {
+                        publisher.end();
+                    }
+                    return;
+                }
+                WorkerExit::Died { was_live } => deaths = if was_live { 1 } else { deaths + 1 },
+            }
+            metrics::counter!("stoa_egress_worker_exits_total").increment(1);
+            tracing::warn!(mix = %self.id, deaths, "egress worker exited");
+            if deaths >= CRASHES_MAX {
+                self.report(EgressHealth::Failed).await;
+                return;
+            }
+            self.report(EgressHealth::Interrupted).await;
+            let wait = BACKOFF_MIN * 2_u32.saturating_pow(deaths - 1);
+            self.pause(wait.min(BACKOFF_MAX)).await;
+        }
+    }
+
+    /// The egress as it is to be made now; `None` when it is no longer held here, or the node
+    /// stops.
+    fn egress(&mut self) -> Option<Egress> {
+        self.held.has_changed().ok()?;
+        let held = self.held.borrow_and_update();
+        let is_mine = |mix: &&Egress| mix.holder.is_some_and(|holder| holder.epoch == self.epoch);
+        held.get(&self.id).filter(|mix| mix.runs()).filter(is_mine).cloned()
+    }
+
+    /// Takes the stream's name, when it is free; `None`: the egress is no longer held here.
+    async fn publish(&mut self, mix: &Egress) -> Option<Publisher> {
+        loop {
+            match self.shared.hub.publish_as(&mix.stream) {
+                Ok(publisher) => return Some(publisher),
+                Err(StreamError::Busy) => {}
+                Err(refused) => {
+                    tracing::warn!(mix = %self.id, %refused, "egress could not publish its stream")
+                }
+            }
+            self.pause(NAME_EVERY).await;
+            self.egress()?;
+        }
+    }
+
+    /// Waits, but not for an egress that is given up meanwhile.
+    async fn pause(&mut self, time: Duration) {
+        let until = Instant::now() + time;
+        while self.egress().is_some() && timeout_at(until, self.held.changed()).await.is_ok() {}
+    }
+
+    /// Runs one worker until it exits.
+    async fn run_worker(&mut self, mix: &Egress, publisher: &Publisher) -> WorkerExit {
+        let mut line = match WorkerLink::open(self.shared.worker.as_deref(), mix) {
+            Ok(line) => line,
+            Err(error) => {
+                tracing::error!(%error, worker = ?self.shared.worker, "egress worker failed to start");
+                return WorkerExit::Died { was_live: false };
+            }
+        };
+        self.specify(&mut line, mix).await;
+        let tap = self.shared.tap();
+        let (scene_out, scene) = watch::channel(Scene::default());
+        let (packets_out, packets) = mpsc::channel(BURSTS_MAX);
+        let room = mix.room.clone();
+        self.request(WorkerRequest::Attach { tap, room, scene: scene_out, packets: packets_out })
+            .await;
+        let end = self.serve(&mut line, publisher, (tap, scene, packets)).await;
+        line.close().await;
+        end
+    }
+
+    /// Lets packets in and frames out until the worker ends.
+    async fn serve(
+        &mut self,
+        line: &mut WorkerLink,
+        publisher: &Publisher,
+        (tap, mut scene, mut packets): (TapId, watch::Receiver<Scene>, mpsc::Receiver<TapBurst>),
+    ) -> WorkerExit {
+        let mut was_live = false;
+        let mut is_asked = false;
+        let mut until = Instant::now() + SILENT_MAX;
+        loop {
+            tokio::select! {
+                moved = line.next_event() => match moved {
+                    LinkEvent::Out => {}
+                    LinkEvent::Closed => break,
+                    LinkEvent::In => {
+                        if !is_asked {
+                            until = Instant::now() + SILENT_MAX;
+                        }
+                        match self.on_worker_output(line, publisher, tap).await {
+                            // Checked on every frame, so that a new viewer gets audio soon.
+                            Some(is_live) => {
+                                was_live |= is_live;
+                                line.want_opus(publisher.is_followed());
+                            }
+                            None => break,
+                        }
+                    }
+                },
+                Ok(()) = scene.changed() => line.send_scene(scene.borrow_and_update().clone()),
+                Some(burst) = packets.recv() => line.send_packets(burst),
+                Ok(()) = self.held.changed(), if !is_asked => match self.egress() {
+                    Some(mix) => {
+                        self.specify(line, &mix).await;
+                        self.kept.follow(&mix);
+                        if self.pushes.follow(&mix) {
+                            self.report_again().await;
+                        }
+                    }
+                    None => {
+                        line.stop();
+                        is_asked = true;
+                        until = Instant::now() + STOP_WITHIN;
+                    }
+                },
+                () = self.pushes.changed() => self.report_again().await,
+                () = sleep_until(until) => break,
+            }
+        }
+        if is_asked { WorkerExit::Requested } else { WorkerExit::Died { was_live } }
+    }
+
+    /// Handles a worker's output and returns whether it included a frame. `None`: the worker is
+    /// unusable.
+    async fn on_worker_output(
+        &mut self,
+        line: &mut WorkerLink,
+        publisher: &Publisher,
+        tap: TapId,
+    ) -> Option<bool> {
+        let mut is_live = false;
+        loop {
+            let message = line.receive().inspect_err(|error| {
+                tracing::error!(mix = %self.id, %error, "egress worker speaks another protocol version");
+            });
+            match message.ok()? {
+                None => return Some(is_live),
+                Some(FromMixer::Unit(unit)) => {
+                    if !publisher.push(unit) {
+                        tracing::warn!(mix = %self.id, "another publisher has taken the stream over");
+                        return None;
+                    }
+                    is_live = true;
+                    if self.reported != Some(EgressHealth::Live) {
+                        self.report(EgressHealth::Live).await;
+                    }
+                }
+                Some(FromMixer::Keyframe { track, quality }) => {
+                    self.request(WorkerRequest::Keyframe { track, quality }).await;
+                }
+                Some(FromMixer::View { track, quality_max }) => {
+                    self.request(WorkerRequest::View { tap, track, quality_max }).await;
+                }
+                Some(FromMixer::Stats(figures)) => {
+                    metrics::counter!("stoa_egress_worker_frames_total")
+                        .increment(figures.frames.into());
+                    metrics::counter!("stoa_egress_worker_frames_late_total")
+                        .increment(figures.frames_late.into());
+                }
+                Some(FromMixer::Opus(frame)) => publisher.push_opus(frame),
+                Some(FromMixer::Screenshot(jpeg)) => {
+                    self.kept.save_thumbnail(jpeg);
+                }
+                Some(FromMixer::NoImage { name }) => {
+                    self.images.miss(name);
+                    let spec = self.held.borrow().get(&self.id).map(|mix| mix.spec.clone());
+                    self.report_missing(&spec.unwrap_or_default()).await;
+                }
+            }
+        }
+    }
+
+    /// Says how to mix, and hands over the images for it first.
+    async fn specify(&mut self, line: &mut WorkerLink, mix: &Egress) {
+        self.images.load(&self.shared.images, line, &mix.spec).await;
+        line.send_spec(&mix.spec);
+        self.report_missing(&mix.spec).await;
+    }
+
+    async fn report_missing(&mut self, spec: &EgressSpec) {
+        if let Some(images) = self.images.missing_update(spec) {
+            self.request(WorkerRequest::MissingImages {
+                egress: self.id.clone(),
+                epoch: self.epoch,
+                images,
+            })
+            .await;
+        }
+    }
+
+    async fn report(&mut self, health: EgressHealth) {
+        self.reported = Some(health);
+        let (version, pushes) = self.pushes.states();
+        let (egress, epoch) = (self.id.clone(), self.epoch);
+        self.request(WorkerRequest::Report { egress, epoch, health, version, pushes }).await;
+    }
+
+    /// Reports the push states, unless there has been no output yet.
+    async fn report_again(&mut self) {
+        self.report(self.reported.unwrap_or(EgressHealth::Interrupted)).await;
+    }
+
+    /// Sends a request to the control loop; it is lost only at shutdown.
+    async fn request(&self, ask: WorkerRequest) {
+        let _ = self.shared.asks.send(ask).await;
+    }
+}

@@ -1,0 +1,173 @@
+//! Message link to an egress worker: a mixer process or an in-process passthrough.
+
+use std::{io, path::Path};
+
+use bytes::Bytes;
+use live_core::worker_protocol::{FromMixer, Packet, SenderClock, ToMixer, WireError};
+use proto::egress::{Egress, EgressSpec};
+use sfu_shard::api::{TapBurst, TapPacket};
+
+use super::{passthrough::PassthroughWorker, worker::Worker};
+use crate::control::Scene;
+
+/// The link to one egress worker.
+pub(super) struct WorkerLink {
+    maker: WorkerKind,
+    scene: Scene,
+    spec: Option<EgressSpec>,
+    wants_opus: bool,
+}
+
+/// The kind of worker.
+enum WorkerKind {
+    /// A process that mixes.
+    Worker(Box<Worker>),
+    /// Tracks are forwarded without mixing.
+    Passthrough(Box<PassthroughWorker>),
+}
+
+/// I/O progress on a link.
+pub(super) enum LinkEvent {
+    /// Something was written.
+    Out,
+    /// Input arrived: call [`WorkerLink::receive`].
+    In,
+    /// The worker has closed its end.
+    Closed,
+}
+
+impl WorkerLink {
+    /// Starts the worker for this egress.
+    ///
+    /// # Errors
+    /// The program cannot be started, or there is none.
+    pub(super) fn open(worker: Option<&Path>, mix: &Egress) -> io::Result<Self> {
+        let maker = match (mix.spec.passthrough, worker) {
+            (Some(_), _) => WorkerKind::Passthrough(Box::new(PassthroughWorker::start())),
+            (None, Some(worker)) => WorkerKind::Worker(Box::new(Worker::open(worker, &mix.id)?)),
+            (None, None) => return Err(io::ErrorKind::NotFound.into()),
+        };
+        Ok(Self { maker, scene: Scene::default(), spec: None, wants_opus: false })
+    }
+
+    /// Waits for I/O progress. Cancel safe.
+    pub(super) async fn next_event(&mut self) -> LinkEvent {
+        match &mut self.maker {
+            WorkerKind::Worker(worker) => worker.next_event().await,
+            WorkerKind::Passthrough(passing) => passing.next_event().await,
+        }
+    }
+
+    /// The next message that has come whole.
+    ///
+    /// # Errors
+    /// The worker speaks another protocol version.
+    pub(super) fn receive(&mut self) -> Result<Option<FromMixer>, WireError> {
+        match &mut self.maker {
+            WorkerKind::Worker(worker) => worker.receive(),
+            WorkerKind::Passthrough(passing) => Ok(passing.receive()),
+        }
+    }
+
+    /// The images that a spec has and the one before it had not. Passthrough workers show none.
+    pub(super) fn new_images(&self, spec: &EgressSpec) -> Vec<String> {
+        let is_mixed = matches!(self.maker, WorkerKind::Worker(_));
+        let before = |name: &str| {
+            let known = self.spec.as_ref();
+            known.is_some_and(|known| known.canvas.images().any(|other| other == name))
+        };
+        let names = spec.canvas.images().filter(|name| is_mixed && !before(name));
+        names.map(ToOwned::to_owned).collect()
+    }
+
+    /// Sends an image, ahead of the spec that uses it.
+    pub(super) fn send_image(&mut self, name: String, file: Bytes) {
+        self.send(&ToMixer::Image { name, file });
+    }
+
+    /// Sends the spec if it changed.
+    pub(super) fn send_spec(&mut self, spec: &EgressSpec) {
+        if self.spec.as_ref() != Some(spec) {
+            self.send(&ToMixer::Spec(Box::new(spec.clone())));
+            self.spec = Some(spec.clone());
+        }
+    }
+
+    /// Sends the changes in the room.
+    pub(super) fn send_scene(&mut self, scene: Scene) {
+        let before = std::mem::take(&mut self.scene);
+        let gone = before.tracks.keys().filter(|track| !scene.tracks.contains_key(track));
+        gone.for_each(|track| self.send(&ToMixer::TrackEnded { track: *track }));
+        let left = before.members.keys().filter(|who| !scene.members.contains_key(*who));
+        left.for_each(|who| self.send(&ToMixer::Left { identity: who.clone() }));
+        for (identity, name) in &scene.members {
+            if before.members.get(identity) != Some(name) {
+                let (identity, name) = (identity.clone(), name.clone());
+                self.send(&ToMixer::Member { identity, name });
+            }
+        }
+        for (key, track) in &scene.tracks {
+            if before.tracks.get(key) != Some(track) {
+                self.send(&ToMixer::Track(track.clone()));
+            }
+        }
+        self.scene = scene;
+    }
+
+    /// Sends whether Opus output is needed, if that changed.
+    pub(super) fn want_opus(&mut self, wanted: bool) {
+        if self.wants_opus != wanted {
+            self.send(&ToMixer::Opus { wanted });
+            self.wants_opus = wanted;
+        }
+    }
+
+    /// Passes packets on, as many as the worker keeps up with.
+    pub(super) fn send_packets(&mut self, burst: TapBurst) {
+        for packet in burst.packets {
+            let kind = packet.codec.kind();
+            if matches!(&self.maker, WorkerKind::Worker(worker) if worker.is_behind(kind)) {
+                metrics::counter!("stoa_egress_worker_packets_dropped_total").increment(1);
+                continue;
+            }
+            self.send(&ToMixer::Rtp(packet_of(packet)));
+        }
+    }
+
+    /// Asks the worker to end.
+    pub(super) fn stop(&mut self) {
+        self.send(&ToMixer::Stop);
+    }
+
+    /// Ends the worker, one way or the other.
+    pub(super) async fn close(self) {
+        match self.maker {
+            WorkerKind::Worker(worker) => worker.close().await,
+            WorkerKind::Passthrough(_) => {}
+        }
+    }
+
+    fn send(&mut self, message: &ToMixer) {
+        match &mut self.maker {
+            WorkerKind::Worker(worker) => worker.send(message),
+            WorkerKind::Passthrough(passing) => passing.take(message),
+        }
+    }
+}
+
+/// Converts a tapped packet for the depacketizer.
+pub(crate) fn packet_of(packet: TapPacket) -> Packet {
+    let clock = packet.sender_clock;
+    Packet {
+        track: packet.track,
+        quality: packet.quality,
+        seq: packet.seq,
+        time: packet.time,
+        marker: packet.marker,
+        codec: packet.codec,
+        arrived_us: packet.arrived_at.0,
+        sender_clock: clock
+            .map(|clock| SenderClock { wallclock_us: clock.wallclock_us, time: clock.time }),
+        payload: Bytes::from_owner(packet.payload),
+    }
+}

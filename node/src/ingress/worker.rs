@@ -1,0 +1,268 @@
+//! Ingress worker: publishes one stream into one room.
+
+use std::{sync::Arc, time::Duration};
+
+use gateway::node_api::{Join, Joined, Leave, Message, NodeError, PublishIntent, SessionEvent};
+use proto::{
+    grant::{Grant, ParticipantKind, Permission},
+    id::{IngressId, ParticipantSid},
+    ingress::{IngressFault, IngressParticipant},
+    media::{Codec, Encoding, MediaKind, Quality, Source},
+    room::{LeaveReason, Publication},
+    unit::Bitrate,
+};
+use sfu_shard::api::InjectedPacket;
+use tokio::{
+    sync::{mpsc, oneshot, watch},
+    time::Instant,
+};
+
+use super::IngressContext;
+use crate::{
+    control::{IngressRequest, IngressTarget, IngressTargets, InjectedTrack, track_name},
+    live_to_rtp::{self, RtpSource, State},
+};
+
+/// Capacity of a worker's event queue, drained with each unit of the stream.
+const EVENTS_MAX: usize = 256;
+/// Each room yields two injected tracks: video and audio.
+const FEEDS_MAX: usize = 16;
+/// Delay before rejoining a room that refused or dropped the stream.
+const RETRY_AFTER: Duration = Duration::from_secs(2);
+
+/// A stream without video for this long is audio-only.
+const AUDIO_ONLY_AFTER: Duration = Duration::from_secs(1);
+
+/// Publishes one stream into one room.
+pub(super) struct IngressWorker {
+    shared: Arc<IngressContext>,
+    plans: watch::Receiver<IngressTargets>,
+    id: IngressId,
+    plan: IngressTarget,
+    packets: RtpSource,
+    member: Option<Member>,
+    /// Earliest time of the next join.
+    enter_at: Instant,
+    /// The last fault reported.
+    reported: Option<IngressFault>,
+}
+
+/// The ingress participant.
+struct Member {
+    sid: ParticipantSid,
+    events: mpsc::Receiver<SessionEvent>,
+    feeds: mpsc::Receiver<InjectedTrack>,
+    pictures: Track,
+    sound: Track,
+}
+
+#[derive(Default)]
+struct Track {
+    is_published: bool,
+    feed: Option<InjectedTrack>,
+}
+
+impl IngressWorker {
+    pub(super) fn new(
+        shared: Arc<IngressContext>,
+        plans: watch::Receiver<IngressTargets>,
+        id: &IngressId,
+        plan: &IngressTarget,
+    ) -> Self {
+        Self {
+            packets: RtpSource::new(plan.stream.clone(), shared.recoders.clone())
+                .with_video_transcoding(),
+            shared,
+            plans,
+            id: id.clone(),
+            plan: plan.clone(),
+            member: None,
+            enter_at: Instant::now(),
+            reported: None,
+        }
+    }
+
+    /// Runs until the stream ends, the ingress is no longer wanted, or its participant is removed.
+    pub(super) async fn run(mut self) {
+        let Ok(mut follower) = self.shared.hub.follow_as(&self.plan.stream) else { return };
+        tracing::info!(stream = %self.plan.stream, room = %self.plan.guest.room, "ingress started");
+        let alone_at = Instant::now() + AUDIO_ONLY_AFTER;
+        loop {
+            let fresh = tokio::select! {
+                fresh = self.packets.next(&mut follower) => fresh,
+                leave = left(&mut self.member) => {
+                    self.member = None;
+                    self.enter_at = Instant::now() + RETRY_AFTER;
+                    if leave.rejoin { continue } else { break }
+                }
+                changed = self.plans.changed() => {
+                    let is_wanted = self.plans.borrow_and_update().get(&self.id) == Some(&self.plan);
+                    if changed.is_ok() && is_wanted { continue } else { break }
+                }
+            };
+            let Some(fresh) = fresh else { break };
+            let packets = self.packets.take(&fresh, Instant::now().into_std());
+            match self.packets.state() {
+                // Video may be announced after audio, and may turn out to be unsupported.
+                State::Live { video: false, .. } if Instant::now() < alone_at => {}
+                State::Live { video, sound } => self.join_and_publish(video, sound).await,
+                State::Unsupported(fault) => {
+                    self.leave().await;
+                    self.report(Some(fault)).await;
+                }
+                State::Starting | State::Ended => {}
+            }
+            self.feed(packets);
+        }
+        self.leave().await;
+        self.report(None).await;
+        tracing::info!(stream = %self.plan.stream, room = %self.plan.guest.room, "ingress stopped");
+    }
+
+    async fn leave(&mut self) {
+        if let Some(member) = self.member.take() {
+            let message = Message::Leave { reason: LeaveReason::ClientInitiated };
+            self.request(IngressRequest::Message { session: member.sid, message }).await;
+        }
+    }
+
+    /// Joins the room and publishes the available tracks.
+    async fn join_and_publish(&mut self, pictures: bool, sound: bool) {
+        if self.member.is_none() && Instant::now() >= self.enter_at {
+            self.enter_at = Instant::now() + RETRY_AFTER;
+            match self.enter().await {
+                Some(Ok(member)) => (self.member, self.reported) = (Some(member), None),
+                Some(Err(refusal)) => {
+                    tracing::warn!(ingress = %self.id, %refusal, "ingress could not join the room");
+                    self.report(Some(IngressFault::Room)).await;
+                }
+                // The node stops.
+                None => {}
+            }
+        }
+        let picture = self.packets.video_format().filter(|_| pictures);
+        let Some(member) = &mut self.member else { return };
+        let mut new = Vec::new();
+        if let Some(picture) = picture
+            && !std::mem::replace(&mut member.pictures.is_published, true)
+        {
+            new.push(camera(picture));
+        }
+        if sound && !std::mem::replace(&mut member.sound.is_published, true) {
+            new.push(microphone());
+        }
+        let session = member.sid.clone();
+        for publication in new {
+            let cid = track_name(publication.kind).to_owned();
+            let intent = PublishIntent { cid, publication, backup_of: None };
+            let (session, message) = (session.clone(), Message::Publish(Box::new(intent)));
+            self.request(IngressRequest::Message { session, message }).await;
+        }
+    }
+
+    async fn enter(&self) -> Option<Result<Member, NodeError>> {
+        let IngressParticipant { room, identity, name, metadata, .. } = self.plan.guest.clone();
+        let (events_out, events) = mpsc::channel(EVENTS_MAX);
+        let (feeds_out, feeds) = mpsc::channel(FEEDS_MAX);
+        let permission = Permission { can_subscribe: false, ..Permission::default() };
+        let grant = Grant {
+            room_join: true,
+            // The creator of the ingress expects the room to exist.
+            room_create: true,
+            permission,
+            kind: ParticipantKind::Ingress,
+            name,
+            metadata,
+            ..Grant::default()
+        };
+        let join = Box::new(Join {
+            room,
+            identity,
+            grant,
+            single_pc: true,
+            auto_subscribe: false,
+            client_protocol: 0,
+            capabilities: Vec::new(),
+            codecs: Vec::new(),
+            token: None,
+            create: None,
+            events: events_out,
+        });
+        let (reply, answer) = oneshot::channel();
+        self.request(IngressRequest::Join { join, feeds: feeds_out, reply }).await;
+        let member = |joined: Joined| {
+            let sid = joined.participant.sid;
+            let (pictures, sound) = (Track::default(), Track::default());
+            Member { sid, events, feeds, pictures, sound }
+        };
+        answer.await.ok().map(|answer| answer.map(member))
+    }
+
+    /// Hands packets to the media threads that want them.
+    fn feed(&mut self, [pictures, sound]: [Vec<InjectedPacket>; 2]) {
+        let Some(member) = &mut self.member else { return };
+        while let Ok(feed) = member.feeds.try_recv() {
+            let track = match feed.kind {
+                MediaKind::Video => &mut member.pictures,
+                MediaKind::Audio => &mut member.sound,
+            };
+            track.feed = Some(feed);
+        }
+        for (track, packets) in [(&member.pictures, pictures), (&member.sound, sound)] {
+            let Some(InjectedTrack { track, home, .. }) = track.feed else { continue };
+            let Some(shard) = self.shared.shards.get(usize::from(home.0)) else { continue };
+            for command in live_to_rtp::feed(track, packets) {
+                if shard.send(command).is_err() {
+                    metrics::counter!("stoa_shard_commands_refused_total").increment(1);
+                }
+            }
+        }
+    }
+
+    /// Reports a fault once.
+    async fn report(&mut self, fault: Option<IngressFault>) {
+        if std::mem::replace(&mut self.reported, fault) != fault {
+            self.request(IngressRequest::Report { ingress: self.id.clone(), fault }).await;
+        }
+    }
+
+    /// Sends a request to the control loop; it is lost only at shutdown.
+    async fn request(&self, ask: IngressRequest) {
+        let _ = self.shared.asks.send(ask).await;
+    }
+}
+
+/// Waits until the participant is removed from the room. Cancel safe.
+async fn left(member: &mut Option<Member>) -> Leave {
+    let Some(member) = member else { return std::future::pending().await };
+    loop {
+        match member.events.recv().await {
+            Some(SessionEvent::Leave(leave)) => return leave,
+            Some(SessionEvent::Moved(moved)) => member.sid = moved.participant.sid,
+            Some(SessionEvent::PublishRefused { cid, refusal }) => {
+                tracing::warn!(participant = %member.sid, cid, %refusal, "ingress could not publish a track");
+            }
+            Some(_) => {}
+            // Notified late or never: it must rejoin.
+            None => return Leave { reason: LeaveReason::SignalLost, rejoin: true },
+        }
+    }
+}
+
+fn camera((codec, width, height): (Codec, u32, u32)) -> Publication {
+    let encoding = Encoding { quality: Quality::Low, width, height, bitrate: Bitrate::ZERO };
+    Publication {
+        codec: Some(codec),
+        encodings: vec![encoding],
+        ..Publication::new("".into(), MediaKind::Video, Source::Camera)
+    }
+}
+
+fn microphone() -> Publication {
+    Publication {
+        codec: Some(Codec::Opus),
+        stereo: true,
+        disable_red: true,
+        ..Publication::new("".into(), MediaKind::Audio, Source::Microphone)
+    }
+}

@@ -1,0 +1,51 @@
+//! This node's public address, for file URLs that other nodes hand out.
+
+use cluster::ClusterHandle;
+
+/// This node's address for clients.
+pub(super) struct PublicAddress {
+    configured: String,
+    log: ClusterHandle,
+}
+
+impl PublicAddress {
+    /// Uses the configured address, or else the one given when the node was added to the cluster.
+    pub(super) fn new(configured: &str, log: &ClusterHandle) -> Self {
+        Self { configured: configured.to_owned(), log: log.clone() }
+    }
+
+    /// The URL of a path of this node's API; just the path if no public address is known.
+    pub(super) fn of(&self, path: &str) -> String {
+        if !self.configured.is_empty() {
+            return joined(&self.configured, path);
+        }
+        let nodes = self.log.status().nodes;
+        nodes
+            .get(&self.log.node())
+            .map_or_else(|| path.to_owned(), |(member, _)| joined(&member.http, path))
+    }
+}
+
+fn joined(http: &str, path: &str) -> String {
+    // A wildcard listen address is not a public address.
+    let is_nowhere = ["//0.0.0.0", "//[::]"].iter().any(|everywhere| http.contains(everywhere));
+    let http = if is_nowhere { "" } else { http.trim_end_matches('/') };
+    format!("{http}{path}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::joined;
+
+    #[test]
+    fn a_file_has_an_address_where_its_node_has_one() {
+        let address = |http| joined(http, "/v1/recordings/show.mp4");
+        assert_eq!(
+            address("https://b.example.org/"),
+            "https://b.example.org/v1/recordings/show.mp4"
+        );
+        for nowhere in ["", "http://0.0.0.0:7880", "http://[::]:7880"] {
+            assert_eq!(address(nowhere), "/v1/recordings/show.mp4");
+        }
+    }
+}

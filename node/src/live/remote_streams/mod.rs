@@ -1,0 +1,226 @@
+//! Stream relay between nodes: every node serves every live stream of the cluster. Nodes announce
+//! their streams; a node with viewers pulls one copy, frame by frame, while it is watched.
+//!
+//! Announcements are soft state, repeated on change, on each new link, and periodically. When a
+//! node dies, remote viewers wait as for any interrupted publisher and resume when another node has
+//! the stream.
+
+#[cfg(test)]
+mod tests;
+
+use std::{collections::BTreeMap, time::Duration};
+
+use bytes::Bytes;
+use cluster::{
+    ClusterHandle,
+    link::{LinkError, Peers, channel::Channel, node_stream::NodeStream},
+};
+use live_core::gop_cache::NewUnits;
+use live_origin::{
+    StreamRegistry,
+    registry::{RemotePull, StreamError},
+};
+use proto::id::{NodeId, StreamName};
+use serde::{Deserialize, Serialize};
+use tokio::{
+    sync::{mpsc, watch},
+    time::{Instant, MissedTickBehavior, interval, sleep},
+};
+
+/// The nodes' channel for this.
+const LIVE: Channel = Channel(3);
+/// Most streams announced: as many names as fit into a message at their longest.
+const ANNOUNCED_MAX: usize = 8_000;
+/// A message may be lost, so everything is announced again this often.
+const ANNOUNCE_EVERY: Duration = Duration::from_secs(10);
+/// Between two messages: streams may come and go by hundreds.
+const ANNOUNCE_GAP_MIN: Duration = Duration::from_millis(100);
+/// Interval for checking whether an interrupted stream continues on another node.
+const CHECK_EVERY: Duration = Duration::from_millis(250);
+/// A copy without viewers is kept this long: viewers reload pages, and HLS players only poll.
+const IDLE_MAX: Duration = Duration::from_secs(30);
+
+/// What a node sends of a stream that another asked for by its name.
+#[derive(Serialize, Deserialize)]
+enum StreamMessage {
+    /// What is new; first the newest key frame and what came since.
+    Fresh(NewUnits),
+    /// The stream has ended. Without this the push broke off.
+    Ended,
+}
+
+/// Serves streams of this node to others, and those of others here.
+pub(crate) fn start(log: &ClusterHandle, hub: &StreamRegistry) {
+    tokio::spawn(announce(log.clone(), hub.clone()));
+    tokio::spawn(receive_announcements(log.subscribe_channel(LIVE), log.peers(), hub.clone()));
+    tokio::spawn(serve(log.incoming_streams(LIVE), hub.clone()));
+    tokio::spawn(fetch_all(log.clone(), hub.remote_pulls()));
+}
+
+/// Announces this node's streams to the others.
+async fn announce(log: ClusterHandle, hub: StreamRegistry) {
+    let (mut changes, mut peers) = (hub.changes(), log.peers());
+    let mut again = interval(ANNOUNCE_EVERY);
+    again.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut told = (Peers::new(), Vec::new());
+    loop {
+        let is_due = tokio::select! {
+            changed = changes.changed() => if changed.is_err() { return } else { false },
+            changed = peers.changed() => if changed.is_err() { return } else { false },
+            _ = again.tick() => true,
+        };
+        let now = (peers.borrow_and_update().clone(), announced_streams(&hub));
+        if is_due || now != told {
+            told = now;
+            send(&log, &told.0, &told.1);
+        }
+        sleep(ANNOUNCE_GAP_MIN).await;
+    }
+}
+
+fn announced_streams(hub: &StreamRegistry) -> Vec<StreamName> {
+    let mut streams = hub.published();
+    if let Some(more) = streams.len().checked_sub(ANNOUNCED_MAX).filter(|more| *more > 0) {
+        metrics::counter!("stoa_live_streams_unannounced_total").increment(more as u64);
+        streams.truncate(ANNOUNCED_MAX);
+    }
+    streams
+}
+
+fn send(log: &ClusterHandle, peers: &Peers, streams: &[StreamName]) {
+    // Names can always be written.
+    let Ok(frame) = postcard::to_stdvec(streams) else { return };
+    let frame = Bytes::from(frame);
+    for node in peers.keys() {
+        // What is lost is announced again.
+        let _ = log.send(*node, LIVE, frame.clone());
+    }
+}
+
+/// Tracks the announcements of other nodes while they are linked.
+async fn receive_announcements(
+    mut frames: mpsc::Receiver<(NodeId, Bytes)>,
+    mut peers: watch::Receiver<Peers>,
+    hub: StreamRegistry,
+) {
+    let mut known: BTreeMap<NodeId, Vec<StreamName>> = BTreeMap::new();
+    let mut looks = interval(CHECK_EVERY);
+    looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        tokio::select! {
+            // Links first: what a node says is worth nothing before it is there.
+            biased;
+            changed = peers.changed() => {
+                if changed.is_err() {
+                    return;
+                }
+                let linked = peers.borrow_and_update();
+                known.retain(|node, _| linked.contains_key(node));
+            }
+            frame = frames.recv() => {
+                let Some((from, frame)) = frame else { return };
+                // A node with another version may say it otherwise.
+                let Ok(streams) = postcard::from_bytes(&frame) else { continue };
+                let before = known.insert(from, streams);
+                if before.as_ref() == known.get(&from) {
+                    continue;
+                }
+            }
+            _ = looks.tick() => {
+                hub.pull_interrupted();
+                continue;
+            }
+        }
+        hub.set_remote_streams(locations(&known));
+        hub.pull_interrupted();
+    }
+}
+
+/// Where each stream is; of one that several nodes have, the first.
+fn locations(known: &BTreeMap<NodeId, Vec<StreamName>>) -> BTreeMap<StreamName, NodeId> {
+    let mut places = BTreeMap::new();
+    for (node, streams) in known {
+        for stream in streams {
+            places.entry(stream.clone()).or_insert(*node);
+        }
+    }
+    places
+}
+
+/// Sends streams to nodes that ask for them.
+async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, hub: StreamRegistry) {
+    while let Some((node, line)) = lines.recv().await {
+        let hub = hub.clone();
+        tokio::spawn(async move {
+            if let Err(error) = send_stream(&hub, line).await {
+                tracing::debug!(node = node.0, %error, "stream relay to another node ended");
+            }
+        });
+    }
+}
+
+/// Sends one stream until it ends, or is not sent to this node any more.
+async fn send_stream(hub: &StreamRegistry, mut line: NodeStream) -> Result<(), LinkError> {
+    let Some(stream) = line.receive::<StreamName>().await? else { return Ok(()) };
+    let mut changes = hub.changes();
+    if hub.publisher_of(&stream).is_some()
+        && let Ok(mut follower) = hub.follow_as(&stream)
+    {
+        loop {
+            tokio::select! {
+                biased;
+                fresh = follower.next() => match fresh {
+                    Some(fresh) => line.send(&StreamMessage::Fresh(fresh)).await?,
+                    None => break,
+                },
+                // An interrupted publisher may reconnect to another node, so do not wait here.
+                _ = changes.changed() => if hub.publisher_of(&stream).is_none() { break },
+            }
+        }
+    }
+    if hub.follow_as(&stream).is_err_and(|refused| refused == StreamError::Ended) {
+        line.send(&StreamMessage::Ended).await?;
+    }
+    Ok(())
+}
+
+/// Fetches what is wanted here. The hub sees to it that there are not too many.
+async fn fetch_all(log: ClusterHandle, mut fetches: mpsc::Receiver<RemotePull>) {
+    while let Some(fetch) = fetches.recv().await {
+        let log = log.clone();
+        tokio::spawn(async move {
+            let (stream, from) = (fetch.into.name().clone(), fetch.from.0);
+            if let Err(error) = pull_stream(&log, fetch).await {
+                tracing::info!(%stream, from, %error, "stream relay from another node interrupted");
+            }
+        });
+    }
+}
+
+/// Fetches one stream until it ends, is sent to this node, or has had no viewers for a while.
+async fn pull_stream(
+    log: &ClusterHandle,
+    RemotePull { from, into }: RemotePull,
+) -> Result<(), LinkError> {
+    let mut line = log.open_stream(from, LIVE).await?;
+    line.send(into.name()).await?;
+    let mut watched_at = Instant::now();
+    while let Some(said) = line.receive().await? {
+        let StreamMessage::Fresh(NewUnits { units, opus }) = said else {
+            into.end();
+            return Ok(());
+        };
+        if !units.into_iter().all(|unit| into.push(unit)) {
+            return Ok(());
+        }
+        opus.into_iter().for_each(|frame| into.push_opus(frame));
+        let now = Instant::now();
+        if into.is_watched() {
+            watched_at = now;
+        } else if now - watched_at >= IDLE_MAX {
+            into.end();
+            return Ok(());
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,141 @@
+//! Tests of the stream relay between nodes.
+
+use std::{sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit};
+use live_origin::{
+    StreamRegistry,
+    registry::{self, FrameReader, Publisher},
+};
+use proto::{
+    id::{NodeId, StreamName},
+    media::MediaKind,
+};
+use tempfile::TempDir;
+use tokio::{
+    sync::{mpsc, watch},
+    time::timeout,
+};
+
+use super::{LIVE, Peers, fetch_all, locations, receive_announcements, serve};
+use crate::log_client::{self, LogClient};
+
+/// Everything expected happens within this; it is long because machines that run tests are busy.
+const WITHIN: Duration = Duration::from_secs(20);
+const NODE: NodeId = NodeId(1);
+
+/// Two nodes' streams, with the links of one node that reaches itself between them.
+struct Pair {
+    there: StreamRegistry,
+    here: StreamRegistry,
+    /// What `there` says that it has.
+    told: mpsc::Sender<(NodeId, Bytes)>,
+    _peers: watch::Sender<Peers>,
+    _journal: LogClient,
+    _data: TempDir,
+}
+
+fn show() -> StreamName {
+    "show".into()
+}
+
+impl Pair {
+    async fn new() -> Self {
+        let data = tempfile::tempdir().unwrap();
+        let journal = log_client::start(cluster::Config::alone(NODE, data.path().into())).await;
+        let journal = journal.unwrap();
+        let (there, here) = (
+            StreamRegistry::new(registry::Config::default()),
+            StreamRegistry::new(registry::Config::default()),
+        );
+        let (told, frames) = mpsc::channel(8);
+        let (peers, seen) = watch::channel(Peers::from([(NODE, 1)]));
+        tokio::spawn(serve(journal.log.incoming_streams(LIVE), there.clone()));
+        tokio::spawn(fetch_all(journal.log.clone(), here.remote_pulls()));
+        tokio::spawn(receive_announcements(frames, seen, here.clone()));
+        Self { there, here, told, _peers: peers, _journal: journal, _data: data }
+    }
+
+    /// Says what is there, and waits until that is known here.
+    async fn tell(&self) {
+        let streams = self.there.published();
+        let frame = postcard::to_stdvec(&streams).unwrap().into();
+        self.told.send((NODE, frame)).await.unwrap();
+        let known = async {
+            while self.here.remote_streams().into_keys().collect::<Vec<_>>() != streams {
+                tokio::task::yield_now().await;
+            }
+        };
+        timeout(WITHIN, known).await.expect("it is known");
+    }
+
+    /// Publishes a second of audio there, as it is and as Opus.
+    fn publish(&self) -> Publisher {
+        let publisher = self.there.publish_as(&show()).unwrap();
+        let record = Bytes::from_static(&[0x11, 0x90]);
+        let config = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
+        publisher.push(Unit::Audio(Arc::new(config)));
+        for at in (0..1_000).step_by(20) {
+            publisher.push(Unit::Frame(frame(at)));
+            publisher.push_opus(frame(at));
+        }
+        publisher
+    }
+}
+
+fn frame(at_ms: u64) -> Frame {
+    let (at, data) = (Time::from_ms(at_ms), Bytes::from_static(&[1, 2, 3]));
+    Frame { kind: MediaKind::Audio, dts: at, pts: at, keyframe: true, data }
+}
+
+/// Follows until a frame of each kind has come.
+async fn hears_both(follower: &mut FrameReader) {
+    let (mut units, mut opus) = (0, 0);
+    while units < 2 || opus < 1 {
+        let fresh = timeout(WITHIN, follower.next()).await.expect("something comes");
+        let fresh = fresh.expect("the live goes on");
+        (units, opus) = (units + fresh.units.len(), opus + fresh.opus.len());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stream_is_watched_at_a_node_that_does_not_have_it_until_it_ends() {
+    let pair = Pair::new().await;
+    let publisher = pair.publish();
+    pair.tell().await;
+    let _seat = pair.here.watch_as(&show()).unwrap();
+    let mut follower = pair.here.follow_for_viewers(&show()).unwrap();
+    hears_both(&mut follower).await;
+    assert!(pair.here.published().is_empty(), "it is not offered to others again");
+    publisher.end();
+    let ends = async { while follower.next().await.is_some() {} };
+    timeout(WITHIN, ends).await.expect("who watches is told of the end");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn who_watches_elsewhere_goes_on_when_the_encoder_comes_back() {
+    let pair = Pair::new().await;
+    let publisher = pair.publish();
+    pair.tell().await;
+    let _seat = pair.here.watch_as(&show()).unwrap();
+    let mut follower = pair.here.follow_for_viewers(&show()).unwrap();
+    hears_both(&mut follower).await;
+    drop(publisher);
+    let breaks = async {
+        while pair.here.info(&show()).unwrap().live {
+            tokio::task::yield_now().await;
+        }
+    };
+    timeout(WITHIN, breaks).await.expect("the break is noticed");
+    let _again = pair.publish();
+    pair.tell().await;
+    hears_both(&mut follower).await;
+}
+
+#[test]
+fn a_stream_that_several_nodes_have_is_fetched_from_the_first() {
+    let known = [(NodeId(3), vec![show()]), (NodeId(2), vec!["a".into(), show()])].into();
+    let expected = [("a".into(), NodeId(2)), (show(), NodeId(2))].into();
+    assert_eq!(locations(&known), expected);
+}

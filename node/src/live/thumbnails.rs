@@ -1,0 +1,155 @@
+//! Thumbnails (screenshots) of live streams on request, including streams not otherwise decoded
+//! here. A worker process decodes one key frame and sees nothing else.
+
+use std::{
+    io,
+    path::{Path, PathBuf},
+    process::Stdio,
+    sync::Arc,
+    time::Duration,
+};
+
+use bytes::{Bytes, BytesMut};
+use live_core::{
+    media::Unit,
+    worker_protocol::{self, FromMixer},
+};
+use live_origin::{
+    StreamRegistry,
+    record::{RecordingSource, Recordings},
+};
+use proto::{id::StreamName, media::MediaKind};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    process::Command,
+    sync::Semaphore,
+    task::JoinHandle,
+    time::{MissedTickBehavior, interval, timeout},
+};
+
+/// Thumbnails that are made at once; others wait. Each is a process for some hundredths of a
+/// second.
+const WORKERS_MAX: usize = 2;
+/// A stream that has video has a key frame within this time.
+const KEYFRAME_WITHIN: Duration = Duration::from_secs(10);
+/// A worker that takes longer is ended.
+const RENDER_WITHIN: Duration = Duration::from_secs(10);
+
+/// Takes thumbnails of streams. Cheap to clone.
+#[derive(Clone, Debug)]
+pub(super) struct Thumbnailer {
+    hub: StreamRegistry,
+    recordings: Recordings,
+    /// The program that decodes, if there is one.
+    worker: Option<Arc<Path>>,
+    turns: Arc<Semaphore>,
+}
+
+/// A stream of which thumbnails are taken whenever it is live, until this is dropped.
+#[derive(Debug)]
+pub(super) struct ThumbnailJob(JoinHandle<()>);
+
+impl Drop for ThumbnailJob {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+impl Thumbnailer {
+    pub(super) fn new(
+        hub: StreamRegistry,
+        recordings: Recordings,
+        worker: Option<PathBuf>,
+    ) -> Self {
+        let (worker, turns) = (worker.map(Arc::from), Arc::new(Semaphore::new(WORKERS_MAX)));
+        Self { hub, recordings, worker, turns }
+    }
+
+    /// Whether there is anything to decode with.
+    pub(super) const fn has_worker(&self) -> bool {
+        self.worker.is_some()
+    }
+
+    /// Starts taking thumbnails at an interval.
+    pub(super) fn start_job(&self, stream: &StreamName, every: Duration) -> Option<ThumbnailJob> {
+        let (studio, worker) = (self.clone(), self.worker.clone()?);
+        let subject =
+            RecordingSource { stream: Some(stream.clone()), ..RecordingSource::default() };
+        let mut turns = interval(every);
+        turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        Some(ThumbnailJob(tokio::spawn(async move {
+            loop {
+                turns.tick().await;
+                match studio.take(&worker, &subject).await {
+                    Ok(Some(jpeg)) => studio.recordings.save_screenshot(subject.clone(), jpeg),
+                    Ok(None) => {}
+                    Err(error) => {
+                        metrics::counter!("stoa_live_screenshot_failures_total").increment(1);
+                        tracing::warn!(?subject, %error, "screenshot failed");
+                    }
+                }
+            }
+        })))
+    }
+
+    /// What a stream shows now, as JPEG; `None`: nothing.
+    async fn take(&self, worker: &Path, subject: &RecordingSource) -> io::Result<Option<Bytes>> {
+        let Some(stream) = &subject.stream else { return Ok(None) };
+        let Ok(Some(picture)) = timeout(KEYFRAME_WITHIN, newest(&self.hub, stream)).await else {
+            return Ok(None);
+        };
+        let _turn = self.turns.acquire().await.map_err(io::Error::other)?;
+        timeout(RENDER_WITHIN, render_jpeg(worker, &picture)).await?.map(Some)
+    }
+}
+
+/// A stream's video configuration and its newest key frame; `None`: it is not live.
+async fn newest(hub: &StreamRegistry, stream: &StreamName) -> Option<[Unit; 2]> {
+    let mut viewer = hub.read_as(stream).ok()?;
+    let mut config = None;
+    loop {
+        for unit in viewer.next().await?.units() {
+            match unit {
+                Unit::Video(_) => config = Some(unit.clone()),
+                Unit::Frame(frame) if frame.kind == MediaKind::Video && frame.keyframe => {
+                    if let Some(config) = config {
+                        return Some([config, unit.clone()]);
+                    }
+                }
+                Unit::Audio(_) | Unit::Frame(_) | Unit::Data(_) => {}
+            }
+        }
+    }
+}
+
+/// Has a worker make a JPEG of a key frame.
+async fn render_jpeg(worker: &Path, picture: &[Unit]) -> io::Result<Bytes> {
+    let mut child = Command::new(worker)
+        .arg("still")
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .kill_on_drop(true)
+        .spawn()?;
+    let closed = || io::Error::other("the worker has no pipes");
+    let (mut stdin, mut stdout) =
+        (child.stdin.take().ok_or_else(closed)?, child.stdout.take().ok_or_else(closed)?);
+    let mut bytes = Vec::new();
+    for unit in picture {
+        worker_protocol::write(unit, &mut bytes).map_err(io::Error::other)?;
+    }
+    stdin.write_all(&bytes).await?;
+    // It begins when it has all.
+    drop(stdin);
+    let mut made = BytesMut::new();
+    while stdout.read_buf(&mut made).await? > 0 {
+        if made.len() > worker_protocol::MESSAGE_BYTES_MAX {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+    }
+    child.wait().await?;
+    match worker_protocol::read(&mut made).map_err(io::Error::other)? {
+        Some(FromMixer::Screenshot(jpeg)) => Ok(jpeg),
+        _ => Err(io::Error::other("the key frame cannot be decoded")),
+    }
+}

@@ -1,0 +1,94 @@
+//! WebRTC compatibility check of a stream's codecs. Pure.
+
+use std::sync::Arc;
+
+use live_core::media::{AudioCodec, AudioConfig, Time, Unit, VideoConfig};
+use proto::{ingress::IngressFault, media::MediaKind};
+
+/// Frames needed to detect reordering (B-frames).
+const PROBE_FRAMES: u32 = 3;
+
+/// How a stream is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum State {
+    /// It is not known yet how the stream is coded.
+    Starting,
+    /// It can be sent.
+    Live { video: bool, sound: bool },
+    /// It cannot be sent over WebRTC as it is.
+    Unsupported(IngressFault),
+    /// The stream has ended.
+    Ended,
+}
+
+/// What is known of how a stream is coded.
+#[derive(Debug, Default)]
+pub(super) struct StreamCodecs {
+    /// The video configuration.
+    pub(super) video: Option<Arc<VideoConfig>>,
+    /// The stream's own audio.
+    sound: Option<Arc<AudioConfig>>,
+    /// The same audio comes as Opus, or will.
+    pub(super) has_opus: bool,
+    pictures_seen: u32,
+    latest: Time,
+    is_reordered: bool,
+}
+
+impl StreamCodecs {
+    pub(super) fn learn(&mut self, unit: &Unit) {
+        match unit {
+            // Said again, because nothing had come for a while.
+            Unit::Video(config) if self.video.as_ref() == Some(config) => {}
+            Unit::Video(config) => {
+                let (sound, has_opus) = (self.sound.take(), self.has_opus);
+                let video = Some(Arc::clone(config));
+                *self = Self { video, sound, has_opus, ..Self::default() };
+            }
+            Unit::Audio(config) => self.sound = Some(Arc::clone(config)),
+            Unit::Frame(frame) if frame.kind == MediaKind::Video => {
+                self.is_reordered |= frame.pts < self.latest;
+                self.latest = self.latest.max(frame.pts);
+                self.pictures_seen = self.pictures_seen.saturating_add(1);
+            }
+            Unit::Frame(_) | Unit::Data(_) => {}
+        }
+    }
+
+    /// Whether the stream's own audio can be sent.
+    pub(super) fn is_opus(&self) -> bool {
+        self.sound.as_ref().is_some_and(|config| config.codec == AudioCodec::Opus)
+    }
+
+    /// How the stream's own audio is coded, if it cannot be sent.
+    pub(super) fn aac(&self) -> Option<Arc<AudioConfig>> {
+        self.sound.clone().filter(|config| config.codec == AudioCodec::Aac)
+    }
+
+    /// Whether there is audio that can be sent.
+    pub(super) fn has_sound(&self) -> bool {
+        self.has_opus || self.is_opus()
+    }
+
+    /// `is_sendable`: the video codec has a packetizer.
+    pub(super) fn state(&self, is_sendable: bool) -> State {
+        let sound = self.has_sound();
+        if self.video.is_none() {
+            return match self.sound {
+                _ if sound => State::Live { video: false, sound },
+                Some(_) => State::Unsupported(IngressFault::Sound),
+                None => State::Starting,
+            };
+        }
+        if !is_sendable {
+            return State::Unsupported(IngressFault::Codec);
+        }
+        if self.is_reordered {
+            return State::Unsupported(IngressFault::Reordered);
+        }
+        if self.pictures_seen < PROBE_FRAMES {
+            return State::Starting;
+        }
+        State::Live { video: true, sound }
+    }
+}
