@@ -18,6 +18,6 @@ impl std::error::Error for Fault {}
 ///
 /// # Errors
 /// It does not hold.
-pub fn hold(holds: bool, fault: impl FnOnce() -> String) -> Result<(), Fault> {
+pub fn require(holds: bool, fault: impl FnOnce() -> String) -> Result<(), Fault> {
     if holds { Ok(()) } else { Err(Fault(fault())) }
 }

@@ -12,10 +12,10 @@
 //! whole cluster; `link` a network path with loss, delay and a rate limit; `media` calls over such
 //! paths; `shape` such a path in real time.
 
-pub mod dice;
 pub mod fault;
 pub mod link;
 pub mod media;
 pub mod pure;
+pub mod rng;
 pub mod shape;
 pub mod sim;

@@ -2,9 +2,8 @@
 
 use anyhow::Result;
 use chaos::media::{
-    downlink, matrix,
-    narrow::{shares, steady, steps},
-    uplink,
+    bandwidth_limits::{shares, steady, steps},
+    downlink, matrix, uplink,
 };
 use clap::{Args, ValueEnum};
 use proto::unit::Bitrate;

@@ -4,7 +4,7 @@ use core::net::SocketAddr;
 use std::{io, thread};
 
 use anyhow::Result;
-use chaos::shape::{Order, Shaper, Weather};
+use chaos::shape::{LinkConditions, Shaper, ShaperCommand};
 use clap::Args;
 use tokio::{
     runtime,
@@ -29,7 +29,7 @@ pub(crate) struct Shape {
     #[arg(long, default_value_t = 1)]
     seed: u64,
     #[command(flatten)]
-    weather: Weather,
+    weather: LinkConditions,
 }
 
 /// Relays until the input ends.
@@ -49,14 +49,14 @@ pub(crate) fn shape(args: Shape) -> Result<()> {
 }
 
 /// Each line is a change; an empty one asks what happened so far. Every line is answered.
-fn follow(orders: &mpsc::Sender<Order>) {
+fn follow(orders: &mpsc::Sender<ShaperCommand>) {
     for line in io::stdin().lines().map_while(Result::ok) {
         let (order, count) = if line.trim().is_empty() {
             let (tell, count) = oneshot::channel();
-            (Order::Count(tell), Some(count))
+            (ShaperCommand::Count(tell), Some(count))
         } else {
-            match Weather::read(&line) {
-                Ok(weather) => (Order::Change(weather), None),
+            match LinkConditions::read(&line) {
+                Ok(weather) => (ShaperCommand::Change(weather), None),
                 Err(error) => {
                     say(&format!("not understood: {}", error.kind()));
                     continue;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail};
 use chaos::{
     fault::Fault,
-    pure::{self, Calls, Chat, Replicated},
+    pure::{self, Calls, Chat, StateMachine},
     sim,
 };
 use clap::{Args, ValueEnum};
@@ -60,7 +60,7 @@ impl What {
     }
 }
 
-fn replicas<M: Replicated>(seed: u64) -> Result<String, Fault> {
+fn replicas<M: StateMachine>(seed: u64) -> Result<String, Fault> {
     pure::simulate::<M>(seed, COMMANDS).map(|report| format!("{report:?}"))
 }
 

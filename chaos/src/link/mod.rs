@@ -7,7 +7,7 @@ use core::time::Duration;
 
 use proto::{time::Instant, unit::Bitrate};
 
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 /// How packets get lost, apart from a full queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub enum Loss {
 
 /// What a path does to packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Terms {
+pub struct LinkParams {
     /// Propagation delay.
     pub delay: Duration,
     /// Losses that have nothing to do with what is sent.
@@ -44,7 +44,7 @@ pub struct Terms {
     pub outage: Option<(Duration, Duration)>,
 }
 
-impl Default for Terms {
+impl Default for LinkParams {
     /// A clean path without delay.
     fn default() -> Self {
         Self {
@@ -81,8 +81,8 @@ const SPELL_STEPS_MAX: u64 = 5_000;
 /// The path.
 #[derive(Clone, Debug)]
 pub struct Link {
-    terms: Terms,
-    dice: Dice,
+    params: LinkParams,
+    dice: Rng,
     /// When all that is in the queue has left it.
     free_at: Instant,
     /// The latest arrival, which others must not overtake.
@@ -96,10 +96,10 @@ pub struct Link {
 impl Link {
     /// A path whose impairments follow from a seed.
     #[must_use]
-    pub const fn new(terms: Terms, seed: u64) -> Self {
+    pub const fn new(params: LinkParams, seed: u64) -> Self {
         Self {
-            terms,
-            dice: Dice::new(seed),
+            params,
+            dice: Rng::new(seed),
             free_at: Instant(0),
             latest: Instant(0),
             held: (Duration::ZERO, Instant(0)),
@@ -108,33 +108,33 @@ impl Link {
     }
 
     /// Changes what the path does, from now on. What is in the queue stays there.
-    pub const fn change(&mut self, terms: Terms) {
-        self.terms = terms;
+    pub const fn change(&mut self, terms: LinkParams) {
+        self.params = terms;
     }
 
     /// What the path does.
     #[must_use]
-    pub const fn terms(&self) -> &Terms {
-        &self.terms
+    pub const fn params(&self) -> &LinkParams {
+        &self.params
     }
 
     /// Sends a packet. Times must not go back.
     pub fn send(&mut self, now: Instant, bytes: usize) -> Fate {
         let Some(left) = self.pass_queue(now, bytes) else { return Fate::Dropped };
-        let is_out = self.terms.outage.is_some_and(|(every, lasting)| {
+        let is_out = self.params.outage.is_some_and(|(every, lasting)| {
             u128::from(now.0) % every.as_micros().max(1) < lasting.as_micros()
         });
         if self.is_lost(now) || is_out {
             return Fate::Lost;
         }
         let arrives = self.arrival(left);
-        let again = self.dice.below(1000) < self.terms.duplicated;
+        let again = self.dice.below(1000) < self.params.duplicated;
         Fate::Arrives(arrives, again.then(|| self.arrival(left)))
     }
 
     fn pass_queue(&mut self, now: Instant, bytes: usize) -> Option<Instant> {
-        let Some(rate) = self.terms.rate else { return Some(now) };
-        if self.free_at.since(now) > self.terms.queue {
+        let Some(rate) = self.params.rate else { return Some(now) };
+        if self.free_at.since(now) > self.params.queue {
             return None;
         }
         let us = (bytes as u64 * 8_000_000).checked_div(rate.as_bps()).unwrap_or(u64::MAX / 2);
@@ -143,7 +143,7 @@ impl Link {
     }
 
     fn is_lost(&mut self, now: Instant) -> bool {
-        match self.terms.loss {
+        match self.params.loss {
             Loss::Independent(permille) => self.dice.below(1000) < permille,
             Loss::Bursty { permille, spell } => self.is_bad(now, permille, spell),
         }
@@ -170,16 +170,16 @@ impl Link {
     }
 
     fn arrival(&mut self, left: Instant) -> Instant {
-        let jitter = u64::try_from(self.terms.jitter.as_micros()).unwrap_or(u64::MAX);
-        if !self.terms.is_ordered {
-            return left + self.terms.delay + Duration::from_micros(self.dice.between(0, jitter));
+        let jitter = u64::try_from(self.params.jitter.as_micros()).unwrap_or(u64::MAX);
+        if !self.params.is_ordered {
+            return left + self.params.delay + Duration::from_micros(self.dice.between(0, jitter));
         }
         if jitter > 0 && left >= self.held.1 {
             let stays = Duration::from_micros(self.dice.between(HELD_US.0, HELD_US.1));
             self.held = (Duration::from_micros(self.dice.between(0, jitter)), left + stays);
         }
         let held = if jitter > 0 { self.held.0 } else { Duration::ZERO };
-        self.latest = self.latest.max(left + self.terms.delay + held);
+        self.latest = self.latest.max(left + self.params.delay + held);
         self.latest
     }
 }

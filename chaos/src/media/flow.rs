@@ -10,7 +10,7 @@ use sfu_rtp::{
     twcc::Report,
 };
 
-use crate::link::{Fate, Link, Terms};
+use crate::link::{Fate, Link, LinkParams};
 
 /// Time between two looks at all clocks.
 pub const TICK: Duration = Duration::from_millis(1);
@@ -47,7 +47,7 @@ pub struct Sample {
     /// What arrived.
     pub arrived: Bitrate,
     /// The highest one-way delay of a delivered packet.
-    pub way: Duration,
+    pub delay: Duration,
     /// Packets lost or dropped.
     pub lost: u32,
     /// The highest layer that was sent, from 1; 0: nothing.
@@ -98,7 +98,7 @@ struct Receiver {
 impl Flow {
     /// A flow whose estimate begins at `start`; `back` is its feedback path.
     #[must_use]
-    pub fn new(now: Instant, start: Bitrate, demand: Demand, back: Terms, seed: u64) -> Self {
+    pub fn new(now: Instant, start: Bitrate, demand: Demand, back: LinkParams, seed: u64) -> Self {
         let config = Config { start, min: Bitrate::from_kbps(30), max: Bitrate::from_kbps(50_000) };
         Self {
             estimator: Estimator::new(config, now),
@@ -265,7 +265,7 @@ impl Flow {
             estimate: self.estimator.estimate(),
             sent: Bitrate::from_bytes(sums.sent, span),
             arrived: Bitrate::from_bytes(sums.arrived, span),
-            way: sums.way,
+            delay: sums.way,
             lost: sums.lost,
             layer: self.layer + 1,
         });

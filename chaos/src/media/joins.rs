@@ -13,7 +13,7 @@ use proto::{
 use sfu_core::{Config, Core, FrameInfo, Input, Output, Packet, SlotId, SubscriberId, Track};
 
 use super::playout::FRAME_US;
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 const CAMERA: TrackKey = TrackKey(1);
 const TICK: Duration = Duration::from_millis(1);
@@ -27,7 +27,7 @@ const ESTIMATE: Bitrate = Bitrate::from_kbps(4_000);
 
 /// The arrival pattern.
 #[derive(Clone, Copy, Debug)]
-pub struct Terms {
+pub struct JoinParams {
     /// From the SFU to the camera and back.
     pub round_trip: Duration,
     /// Mean time between joins.
@@ -40,7 +40,7 @@ pub struct Terms {
 
 /// The result.
 #[derive(Clone, Debug, Default)]
-pub struct Seen {
+pub struct JoinStats {
     /// From each subscription to its first frame, shortest first.
     pub waits: Vec<Duration>,
     /// Key frames that the camera made of its largest encoding.
@@ -61,13 +61,13 @@ struct Scene {
     kept: [Vec<Packet>; 3],
     /// Waiting subscriptions and their start times.
     waiting: Vec<(SlotId, Instant)>,
-    seen: Seen,
+    seen: JoinStats,
 }
 
 /// Adds viewers until all have a frame or time runs out.
 #[must_use]
-pub fn run(terms: &Terms, seed: u64) -> Seen {
-    let mut dice = Dice::new(seed);
+pub fn run(terms: &JoinParams, seed: u64) -> JoinStats {
+    let mut dice = Rng::new(seed);
     let mut scene = Scene::new(terms);
     let every = u64::try_from(terms.every.as_micros()).unwrap_or(0);
     let (mut next, mut come_at) = (0, Instant(2_000_000));
@@ -90,7 +90,7 @@ pub fn run(terms: &Terms, seed: u64) -> Seen {
 }
 
 impl Scene {
-    fn new(terms: &Terms) -> Self {
+    fn new(terms: &JoinParams) -> Self {
         let mut scene = Self {
             core: Core::new(Config::default()),
             now: Instant(0),
@@ -102,7 +102,7 @@ impl Scene {
             coming: VecDeque::new(),
             kept: <[Vec<Packet>; 3]>::default(),
             waiting: Vec::new(),
-            seen: Seen::default(),
+            seen: JoinStats::default(),
         };
         let encoding = |quality: Quality| {
             let larger = u32::try_from(quality.index()).unwrap_or(0);

@@ -2,8 +2,8 @@
 
 use core::{fmt::Write as _, time::Duration};
 
-use super::{Got, Outcome, Path};
-use crate::link::{Loss, Terms};
+use super::{Outcome, Path, PlayoutStats};
+use crate::link::{LinkParams, Loss};
 
 /// Thousandths of packets that get lost.
 pub const LOSSES: [u64; 6] = [0, 100, 200, 400, 600, 700];
@@ -17,19 +17,19 @@ const SPELL: Duration = Duration::from_millis(40);
 /// The mean of some calls.
 fn mean(outcomes: &[Outcome]) -> Outcome {
     let count = outcomes.len().max(1);
-    let share = |what: fn(&Got) -> u64| {
-        outcomes.iter().map(|outcome| what(&outcome.got)).sum::<u64>() / count as u64
+    let share = |what: fn(&PlayoutStats) -> u64| {
+        outcomes.iter().map(|outcome| what(&outcome.playout)).sum::<u64>() / count as u64
     };
-    let took = outcomes.iter().map(|outcome| outcome.got.took).sum::<Duration>();
-    let got = Got {
+    let took = outcomes.iter().map(|outcome| outcome.playout.took).sum::<Duration>();
+    let playout = PlayoutStats {
         concealed: share(|got| got.concealed),
         missing: share(|got| got.missing),
-        fps: outcomes.iter().map(|outcome| outcome.got.fps).sum::<f64>() / count as f64,
+        fps: outcomes.iter().map(|outcome| outcome.playout.fps).sum::<f64>() / count as f64,
         frozen: share(|got| got.frozen),
         took: took / u32::try_from(count).unwrap_or(1),
     };
-    let spent = outcomes.iter().map(|outcome| outcome.spent).sum::<f64>() / count as f64;
-    Outcome { got, spent }
+    let overhead = outcomes.iter().map(|outcome| outcome.overhead).sum::<f64>() / count as f64;
+    Outcome { playout, overhead }
 }
 
 /// Lets calls run over all paths, each with some seeds.
@@ -50,7 +50,7 @@ pub fn table(title: &str, seeds: u64, call: impl Fn(&Path) -> Outcome) -> String
         let kind = if is_bursty { " in bursts" } else { "" };
         let _infallible = write!(table, "\n| {} %{kind} |", loss / 10);
         for (rtt, jitter) in columns() {
-            let terms = Terms {
+            let params = LinkParams {
                 delay: Duration::from_millis(rtt / 2),
                 loss: if is_bursty {
                     Loss::Bursty { permille: loss, spell: SPELL }
@@ -58,10 +58,10 @@ pub fn table(title: &str, seeds: u64, call: impl Fn(&Path) -> Outcome) -> String
                     Loss::Independent(loss)
                 },
                 jitter: Duration::from_millis(jitter),
-                ..Terms::default()
+                ..LinkParams::default()
             };
             let outcomes: Vec<Outcome> =
-                (1..=seeds).map(|seed| call(&Path { terms, seed })).collect();
+                (1..=seeds).map(|seed| call(&Path { params, seed })).collect();
             let _infallible = write!(table, " {} |", cell(&mean(&outcomes)));
         }
     }
@@ -72,13 +72,13 @@ pub fn table(title: &str, seeds: u64, call: impl Fn(&Path) -> Outcome) -> String
 /// byte.
 fn cell(outcome: &Outcome) -> String {
     let percent = |permille: u64| permille as f64 / 10.0;
-    let Outcome { got, spent } = outcome;
+    let Outcome { playout, overhead: spent } = outcome;
     format!(
         "{:.1} {:.1} **{:.0}** {:.0} {} {spent:.1}",
-        percent(got.concealed),
-        percent(got.missing),
-        got.fps,
-        percent(got.frozen),
-        got.took.as_millis()
+        percent(playout.concealed),
+        percent(playout.missing),
+        playout.fps,
+        percent(playout.frozen),
+        playout.took.as_millis()
     )
 }

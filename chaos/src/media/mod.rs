@@ -5,22 +5,22 @@
 //! `uplink` browser to SFU; `downlink` SFU to browser; `matrix` calls over many paths; `flow`
 //! congestion control alone; `bandwidth_limits` bottlenecks; `joins` time to first frame.
 
+pub mod audio;
+pub mod bandwidth_limits;
 pub mod downlink;
 pub mod flow;
 pub mod joins;
 pub mod matrix;
-pub mod narrow;
 pub mod playout;
 pub mod publisher;
-pub mod sound;
+pub mod subscriber;
 pub mod timing;
 pub mod uplink;
 pub mod viewer;
-pub mod watch;
 
 use core::time::Duration;
 
-use crate::link::{Link, Terms};
+use crate::link::{Link, LinkParams};
 
 #[cfg(test)]
 mod tests;
@@ -40,7 +40,7 @@ pub const KEY_EVERY: Duration = Duration::from_millis(500);
 #[derive(Clone, Copy, Debug)]
 pub struct Path {
     /// Both directions.
-    pub terms: Terms,
+    pub params: LinkParams,
     /// Seed of the random impairments.
     pub seed: u64,
 }
@@ -49,19 +49,19 @@ impl Path {
     /// The measured round-trip time: jitter counts with its mean.
     #[must_use]
     pub fn round_trip(&self) -> Duration {
-        self.terms.delay * 2 + self.terms.jitter
+        self.params.delay * 2 + self.params.jitter
     }
 
     /// The links in both directions; their impairments have nothing to do with each other.
     #[must_use]
     pub fn links(&self) -> [Link; 2] {
-        [self.seed, self.seed + 1_000].map(|seed| Link::new(self.terms, seed))
+        [self.seed, self.seed + 1_000].map(|seed| Link::new(self.params, seed))
     }
 }
 
 /// Playout quality of a call. Shares are in thousandths.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Got {
+pub struct PlayoutStats {
     /// Audio that was not there when it had to be played.
     pub concealed: u64,
     /// Video packets that were not there when they had to be shown.
@@ -78,7 +78,7 @@ pub struct Got {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Outcome {
     /// The viewer's playout quality.
-    pub got: Got,
+    pub playout: PlayoutStats,
     /// Bytes sent for each byte of media.
-    pub spent: f64,
+    pub overhead: f64,
 }

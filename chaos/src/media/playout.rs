@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::time::Instant;
 
-use super::{BEGINNING, CALL, ENDING, Got, sound::Sound, timing::Timing};
+use super::{BEGINNING, CALL, ENDING, PlayoutStats, audio::AudioPlayout, timing::Timing};
 
 /// Time between frames, in microseconds.
 pub const FRAME_US: u64 = 33_333;
@@ -24,7 +24,7 @@ const BLIND_FOR: Duration = Duration::from_millis(200);
 
 /// What a payload says of itself; the first bytes of each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Piece {
+pub struct PayloadHeader {
     /// Which frame, or which 20 ms of audio.
     pub number: u32,
     /// Its place in it, and how many there are.
@@ -33,7 +33,7 @@ pub struct Piece {
     pub is_key: bool,
 }
 
-impl Piece {
+impl PayloadHeader {
     /// Bytes that it takes.
     pub const LEN: usize = 7;
 
@@ -62,7 +62,7 @@ impl Piece {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Picture {
+struct Frame {
     /// Which parts came, as bits.
     came: u64,
     parts: u8,
@@ -74,9 +74,9 @@ struct Picture {
 
 /// Frames: shown in their order, each at its moment or when it can be.
 #[derive(Debug)]
-pub struct Pictures {
+pub struct VideoPlayout {
     timing: Timing,
-    waiting: BTreeMap<u32, Picture>,
+    waiting: BTreeMap<u32, Frame>,
     /// Frames that were shown and may be needed.
     shown: BTreeSet<u32>,
     next: u32,
@@ -100,7 +100,7 @@ pub fn is_counted(number: u32) -> bool {
     (Instant(0) + BEGINNING..Instant(0) + CALL - ENDING).contains(&recorded(number))
 }
 
-impl Pictures {
+impl VideoPlayout {
     /// Nothing was shown yet.
     #[must_use]
     pub fn new(round_trip: Duration) -> Self {
@@ -117,13 +117,13 @@ impl Pictures {
     }
 
     /// Takes a part of a frame; `was_asked`: it was missed and asked for.
-    pub fn on_piece(&mut self, now: Instant, piece: Piece, was_asked: bool) {
+    pub fn on_piece(&mut self, now: Instant, piece: PayloadHeader, was_asked: bool) {
         if piece.number < self.next {
             return;
         }
         let (part, parts) = piece.part;
         let is_key = piece.is_key;
-        let new = Picture { came: 0, parts, is_key, was_asked: false, whole_at: None };
+        let new = Frame { came: 0, parts, is_key, was_asked: false, whole_at: None };
         let picture = self.waiting.entry(piece.number).or_insert(new);
         if is_key && !picture.is_key {
             // Another encoding begins here.
@@ -173,8 +173,8 @@ impl Pictures {
     }
 
     /// The first frame that is whole and whose own needs were shown.
-    fn showable(&self) -> Option<(u32, Picture)> {
-        let can = |(number, picture): &(&u32, &Picture)| {
+    fn showable(&self) -> Option<(u32, Frame)> {
+        let can = |(number, picture): &(&u32, &Frame)| {
             let back = NEEDS.get(**number as usize % 4).copied().unwrap_or(1);
             let needs = number.checked_sub(back);
             picture.whole_at.is_some()
@@ -211,51 +211,51 @@ impl Pictures {
 
 /// One viewer's audio and video playout.
 #[derive(Debug)]
-pub struct Audience {
-    sound: Sound,
+pub struct Player {
+    sound: AudioPlayout,
     /// What is shown.
-    pub pictures: Pictures,
+    pub video: VideoPlayout,
 }
 
-impl Audience {
+impl Player {
     /// A player that knows the round-trip time.
     #[must_use]
     pub fn new(round_trip: Duration) -> Self {
-        Self { sound: Sound::default(), pictures: Pictures::new(round_trip) }
+        Self { sound: AudioPlayout::default(), video: VideoPlayout::new(round_trip) }
     }
 
     /// Takes audio.
-    pub fn on_sound(&mut self, now: Instant, piece: Piece) {
+    pub fn on_sound(&mut self, now: Instant, piece: PayloadHeader) {
         self.sound.on_piece(now, piece.number);
     }
 
     /// Takes a part of a frame; `was_asked`: it was missed and asked for.
-    pub fn on_picture(&mut self, now: Instant, piece: Piece, was_asked: bool) {
-        self.pictures.on_piece(now, piece, was_asked);
+    pub fn on_video(&mut self, now: Instant, piece: PayloadHeader, was_asked: bool) {
+        self.video.on_piece(now, piece, was_asked);
     }
 
     /// The sender asks for frames to be shown later than they could.
     pub const fn on_playout_delay(&mut self, delay: Duration) {
-        self.pictures.timing.asked = delay;
+        self.video.timing.asked = delay;
     }
 
     /// Plays what is due. Returns whether a key frame must be asked for.
     pub fn tick(&mut self, now: Instant) -> bool {
-        self.sound.tick(now, self.pictures.timing.due_after().unwrap_or_default());
-        self.pictures.tick(now)
+        self.sound.tick(now, self.video.timing.due_after().unwrap_or_default());
+        self.video.tick(now)
     }
 
     /// What it was like, when so many parts of counted frames were sent.
     #[must_use]
-    pub fn judge(&self, parts: u64) -> Got {
+    pub fn stats(&self, parts: u64) -> PlayoutStats {
         let (from, to) = (Instant(0) + BEGINNING, Instant(0) + CALL);
-        let (fps, frozen) = self.pictures.flow(from, to);
-        let shown = self.pictures.moments.iter().filter(|(at, _)| *at >= from);
+        let (fps, frozen) = self.video.flow(from, to);
+        let shown = self.video.moments.iter().filter(|(at, _)| *at >= from);
         let mut took: Vec<Duration> = shown.map(|(_, took)| *took).collect();
         took.sort_unstable();
-        Got {
+        PlayoutStats {
             concealed: self.sound.concealed(),
-            missing: 1000 - (self.pictures.in_time * 1000 / parts.max(1)).min(1000),
+            missing: 1000 - (self.video.in_time * 1000 / parts.max(1)).min(1000),
             fps,
             frozen,
             took: took.get(took.len() / 2).copied().unwrap_or_default(),
@@ -267,14 +267,14 @@ impl Audience {
 mod tests {
     use super::*;
 
-    fn piece(number: u32) -> Piece {
-        Piece { number, part: (0, 1), is_key: number == 0 }
+    fn piece(number: u32) -> PayloadHeader {
+        PayloadHeader { number, part: (0, 1), is_key: number == 0 }
     }
 
     #[test]
     fn a_picture_of_the_upper_layers_may_be_missing_and_one_of_the_lowest_may_not() {
         for (missing, shown) in [(5, 11), (4, 4)] {
-            let mut pictures = Pictures::new(Duration::ZERO);
+            let mut pictures = VideoPlayout::new(Duration::ZERO);
             let there = (0..12).filter(|number| *number != missing);
             there.for_each(|nth| pictures.on_piece(Instant(0), piece(nth), false));
             pictures.tick(Instant(2_000_000));
@@ -288,7 +288,7 @@ mod tests {
 
     #[test]
     fn gaps_count_as_browsers_count_them() {
-        let mut pictures = Pictures::new(Duration::ZERO);
+        let mut pictures = VideoPlayout::new(Duration::ZERO);
         let moments = (0..300_u64).filter(|nth| !(100..130).contains(nth));
         pictures.moments = moments.map(|nth| (Instant(nth * FRAME_US), Duration::ZERO)).collect();
         let (fps, frozen) = pictures.flow(Instant(0), Instant(300 * FRAME_US));

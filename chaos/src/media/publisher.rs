@@ -15,7 +15,7 @@ use sfu_rtp::{
     srtp::{Opener, Sealer},
 };
 
-use super::playout::{FRAME_US, Piece, SOUND_US, is_counted};
+use super::playout::{FRAME_US, PayloadHeader, SOUND_US, is_counted};
 
 /// Payload types as browsers choose them.
 pub const OPUS: u8 = 111;
@@ -58,12 +58,12 @@ pub const IDS: ExtensionIds = ExtensionIds {
 /// 20 ms of audio.
 pub(super) fn sound(number: u32) -> Vec<u8> {
     let mut sound = Vec::new();
-    Piece { number, part: (0, 1), is_key: false }.write(SOUND_BYTES, &mut sound);
+    PayloadHeader { number, part: (0, 1), is_key: false }.write(SOUND_BYTES, &mut sound);
     sound
 }
 
 /// The payloads of a frame of a camera with this rate.
-pub(super) fn picture(number: u32, is_key: bool, rate: Bitrate) -> Vec<Vec<u8>> {
+pub(super) fn frame_payloads(number: u32, is_key: bool, rate: Bitrate) -> Vec<Vec<u8>> {
     let mean = usize::try_from(rate.as_bps() / 240).unwrap_or(0);
     let size = SIZES.get(number as usize % 4).copied().unwrap_or(100);
     let bytes = if is_key { mean * KEY_TIMES } else { mean * size / 100 }.max(100);
@@ -71,7 +71,7 @@ pub(super) fn picture(number: u32, is_key: bool, rate: Bitrate) -> Vec<Vec<u8>> 
     let as_u8 = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
     let part = |part| {
         let mut payload = Vec::new();
-        let piece = Piece { number, part: (as_u8(part), as_u8(parts)), is_key };
+        let piece = PayloadHeader { number, part: (as_u8(part), as_u8(parts)), is_key };
         piece.write(bytes / parts, &mut payload);
         payload
     };
@@ -80,7 +80,7 @@ pub(super) fn picture(number: u32, is_key: bool, rate: Bitrate) -> Vec<Vec<u8>> 
 
 /// A packet that may be asked for.
 #[derive(Debug)]
-struct Kept {
+struct StoredPacket {
     seq: u64,
     time: RtpTime,
     marker: bool,
@@ -94,7 +94,7 @@ struct Kept {
 #[derive(Debug, Default)]
 struct Source {
     next: u64,
-    kept: VecDeque<Kept>,
+    kept: VecDeque<StoredPacket>,
 }
 
 /// The browser.
@@ -142,10 +142,10 @@ impl Publisher {
     /// Hands over what is recorded by now.
     pub fn tick(&mut self, now: Instant, send: &mut impl FnMut(&[u8])) {
         while u64::from(self.next[0]) * SOUND_US <= now.0 {
-            self.record_sound(now, send);
+            self.capture_audio(now, send);
         }
         while u64::from(self.next[1]) * FRAME_US <= now.0 {
-            self.record_picture(now, send);
+            self.capture_frame(now, send);
         }
         for source in &mut self.sources {
             while source.kept.front().is_some_and(|kept| now.since(kept.sent_at) > KEPT_FOR) {
@@ -154,7 +154,7 @@ impl Publisher {
         }
     }
 
-    fn record_sound(&mut self, now: Instant, send: &mut impl FnMut(&[u8])) {
+    fn capture_audio(&mut self, now: Instant, send: &mut impl FnMut(&[u8])) {
         let number = self.next[0];
         self.next[0] += 1;
         let sound = sound(number);
@@ -167,13 +167,13 @@ impl Publisher {
         self.send(now, 0, (RED, RtpTime(number.wrapping_mul(960)), false), payload, send);
     }
 
-    fn record_picture(&mut self, now: Instant, send: &mut impl FnMut(&[u8])) {
+    fn capture_frame(&mut self, now: Instant, send: &mut impl FnMut(&[u8])) {
         let number = self.next[1];
         self.next[1] += 1;
         // A key frame is made where the lowest layer has its turn.
         let is_key = self.wants_key && number.is_multiple_of(4);
         self.wants_key &= !is_key;
-        let parts = picture(number, is_key, self.video);
+        let parts = frame_payloads(number, is_key, self.video);
         self.parts += if is_counted(number) { parts.len() as u64 } else { 0 };
         let last = parts.len().saturating_sub(1);
         for (nth, part) in parts.into_iter().enumerate() {
@@ -196,7 +196,7 @@ impl Publisher {
         source.next += 1;
         self.write(from, (payload_type, time, marker), seq, &payload, send);
         if let Some(source) = self.sources.get_mut(from).filter(|_| from < 2) {
-            let kept = Kept { seq, time, marker, payload, sent_at: now, again_at: None };
+            let kept = StoredPacket { seq, time, marker, payload, sent_at: now, again_at: None };
             source.kept.push_back(kept);
         }
     }
@@ -252,7 +252,7 @@ impl Publisher {
         let Some(source) = self.sources.get_mut(from) else { return };
         let kept = source.kept.iter_mut().rev().find(|kept| kept.seq & 0xffff == u64::from(seq));
         let is_on_its_way =
-            |kept: &Kept| kept.again_at.is_some_and(|at| now.since(at) < round_trip);
+            |kept: &StoredPacket| kept.again_at.is_some_and(|at| now.since(at) < round_trip);
         let Some(kept) = kept.filter(|kept| !is_on_its_way(kept)) else { return };
         kept.again_at = Some(now);
         let (time, marker, seq) = (kept.time, kept.marker, kept.seq);

@@ -21,9 +21,9 @@ use sfu_rtp::{
 use super::{
     CALL, KEY_EVERY, Outcome, Path,
     publisher::{IDS, OPUS, Publisher, RED, RTX, SOURCES, VIDEO},
-    watch::{PICTURES, SOUND, Stamp, Watch},
+    subscriber::{AUDIO_STREAM, SimSubscriber, Stamp, VIDEO_STREAM},
 };
-use crate::link::{Fate, Link, Loss, Terms};
+use crate::link::{Fate, Link, LinkParams, Loss};
 
 /// Bytes of RTCP in a datagram.
 const RTCP_MAX: usize = 1_100;
@@ -64,9 +64,9 @@ impl SsrcResolver for Sections {
 
 /// Datagrams in flight, in no order.
 #[derive(Default)]
-pub struct Way(Vec<(Instant, Vec<u8>)>);
+pub struct InFlight(Vec<(Instant, Vec<u8>)>);
 
-impl Way {
+impl InFlight {
     /// Sends one over a link; returns whether it arrives.
     pub fn send(&mut self, now: Instant, link: &mut Link, datagram: &[u8]) -> bool {
         let Fate::Arrives(at, again) = link.send(now, datagram.len()) else { return false };
@@ -104,7 +104,7 @@ pub fn send_rtcp(sealer: &mut Sealer, mut packets: &[u8], mut send: impl FnMut(&
 }
 
 /// The path from the SFU to a viewer with a good link.
-const NEXT_DOOR: Terms = Terms {
+const GOOD_LINK: LinkParams = LinkParams {
     delay: Duration::from_millis(5),
     loss: Loss::Independent(0),
     jitter: Duration::ZERO,
@@ -119,12 +119,14 @@ const NEXT_DOOR: Terms = Terms {
 #[must_use]
 pub fn run(path: &Path, video: Bitrate) -> Outcome {
     let [client, (opener, mut sealer)] = keys();
-    let next_door = Path { terms: NEXT_DOOR, seed: path.seed };
-    let Some(mut watch) = Watch::new(Instant(0), &next_door) else { return Outcome::default() };
+    let next_door = Path { params: GOOD_LINK, seed: path.seed };
+    let Some(mut watch) = SimSubscriber::new(Instant(0), &next_door) else {
+        return Outcome::default();
+    };
     watch.session.target_rates(video.percent(150), video.percent(200));
     let mut publisher = Publisher::new(client, video, path.round_trip());
     let [mut up, mut down] = path.links();
-    let (mut rising, mut falling) = (Way::default(), Way::default());
+    let (mut rising, mut falling) = (InFlight::default(), InFlight::default());
     let mut inbound = Inbound::new();
     inbound.set_negotiated(payloads(), IDS);
     let mut out = Vec::new();
@@ -139,7 +141,8 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
         }
         while let Some(mut datagram) = rising.receive(now) {
             let mut take = |media: MediaPacket<'_>| {
-                let stream = if media.encoding == EncodingId(0) { SOUND } else { PICTURES };
+                let stream =
+                    if media.encoding == EncodingId(0) { AUDIO_STREAM } else { VIDEO_STREAM };
                 let MediaPacket { seq, time, marker, payload, .. } = media;
                 watch.send(now, stream, Stamp { seq, time, marker }, &Arc::from(payload));
             };
@@ -147,7 +150,7 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
                 inbound.handle_rtp(now, &opener, &mut datagram, &mut Sections, &mut take);
         }
         let mut wants_key = false;
-        watch.tick(now, None, &mut |event| wants_key |= event == Event::Keyframe(PICTURES));
+        watch.tick(now, None, &mut |event| wants_key |= event == Event::Keyframe(VIDEO_STREAM));
         if wants_key && now >= key_at {
             key_at = now + KEY_EVERY;
             inbound.request_keyframe(EncodingId(1));
@@ -161,6 +164,6 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
         }
         now = now + Duration::from_millis(1);
     }
-    let spent = publisher.sent_bytes as f64 / publisher.media_bytes.max(1) as f64;
-    Outcome { got: watch.audience.judge(publisher.parts), spent }
+    let overhead = publisher.sent_bytes as f64 / publisher.media_bytes.max(1) as f64;
+    Outcome { playout: watch.player.stats(publisher.parts), overhead }
 }

@@ -14,13 +14,13 @@ use sfu_rtp::{
 };
 
 use super::{
-    playout::{Audience, Piece},
+    playout::{PayloadHeader, Player},
     publisher::{IDS, RED, RTX, SOURCES},
     uplink::send_rtcp,
 };
 
 /// Each packet is asked for so often.
-const ASKED_MAX: u32 = 10;
+const NACKS_MAX: u32 = 10;
 /// Requests leave in steps of this time.
 const STEP: Duration = Duration::from_millis(20);
 /// With more missing than this a browser asks for a key frame instead.
@@ -30,7 +30,7 @@ const REPORT_EVERY: Duration = Duration::from_secs(1);
 
 /// What a viewer knows of a source.
 #[derive(Debug, Default)]
-struct Heard {
+struct ReceiveState {
     newest: Option<u64>,
     first: u64,
     received: u64,
@@ -48,7 +48,7 @@ pub struct Viewer {
     sealer: Sealer,
     round_trip: Duration,
     /// Audio, video and RTX.
-    heard: [Heard; 3],
+    heard: [ReceiveState; 3],
     arrivals: Arrivals,
     step_at: Instant,
     report_at: Instant,
@@ -72,7 +72,7 @@ impl Viewer {
     }
 
     /// Takes a datagram. The sources are numbered as those of a publisher.
-    pub fn on_datagram(&mut self, now: Instant, datagram: &mut [u8], audience: &mut Audience) {
+    pub fn on_datagram(&mut self, now: Instant, datagram: &mut [u8], audience: &mut Player) {
         if is_rtcp(datagram) {
             return self.on_rtcp(now, datagram);
         }
@@ -107,22 +107,22 @@ impl Viewer {
             let original = u16::from_be_bytes(*original);
             let number = extend(video.newest, original);
             let was_asked = video.on_number(now, number);
-            if let Some(piece) = Piece::read(payload) {
-                audience.on_picture(now, piece, was_asked);
+            if let Some(piece) = PayloadHeader::read(payload) {
+                audience.on_video(now, piece, was_asked);
             }
             return;
         }
         let was_asked = heard.on_number(now, number);
         if header.payload_type == RED {
             for block in red::read(payload).into_iter().flatten() {
-                if let Some(piece) = Piece::read(block.payload) {
+                if let Some(piece) = PayloadHeader::read(block.payload) {
                     audience.on_sound(now, piece);
                 }
             }
-        } else if let Some(piece) = Piece::read(payload) {
+        } else if let Some(piece) = PayloadHeader::read(payload) {
             match from {
                 0 => audience.on_sound(now, piece),
-                _ => audience.on_picture(now, piece, was_asked),
+                _ => audience.on_video(now, piece, was_asked),
             }
         }
     }
@@ -175,7 +175,7 @@ impl Viewer {
     }
 }
 
-impl Heard {
+impl ReceiveState {
     /// Records a number; returns whether it was asked for.
     fn on_number(&mut self, now: Instant, number: u64) -> bool {
         let Some(newest) = self.newest else {
@@ -193,7 +193,7 @@ impl Heard {
 
     /// Numbers whose turn it is.
     fn ask(&mut self, now: Instant, round_trip: Duration) -> Vec<u16> {
-        self.missing.retain(|_, (asked, _)| *asked < ASKED_MAX);
+        self.missing.retain(|_, (asked, _)| *asked < NACKS_MAX);
         let due = self
             .missing
             .iter_mut()

@@ -19,10 +19,10 @@ use proto::{
 };
 use rooms::Rooms;
 
-use super::{Replicated, Script, Seen};
+use super::{EventCounts, Script, StateMachine};
 use crate::{
-    dice::Dice,
-    fault::{Fault, hold},
+    fault::{Fault, require},
+    rng::Rng,
 };
 
 const ROOMS: u64 = 3;
@@ -41,7 +41,7 @@ pub struct Calls {
     rooms: Rooms,
 }
 
-impl Replicated for Calls {
+impl StateMachine for Calls {
     type Command = (LogTime, Command);
     type Outcome = Result<Vec<Event>, Reject>;
     type Script = CallScript;
@@ -67,33 +67,39 @@ impl Replicated for Calls {
     /// same.
     fn check(&self) -> Result<(), Fault> {
         let again = Self::restore(&self.rooms.snapshot())?;
-        hold(again.rooms == self.rooms, || "restored from its snapshot it differs".into())?;
+        require(again.rooms == self.rooms, || "restored from its snapshot it differs".into())?;
         let names = self.rooms.rooms().map(|room| room.name);
         let rows: Vec<Vec<u8>> = names.filter_map(|name| self.rooms.row(&name)).collect();
         let again = Rooms::from_rows(self.rooms.at(), rows.iter().map(Vec::as_slice))
             .map_err(|error| Fault(error.to_string()))?;
-        hold(again == self.rooms, || "restored from its rows it differs".into())
+        require(again == self.rooms, || "restored from its rows it differs".into())
     }
 }
 
 /// Generates room commands and tracks their events.
 pub struct CallScript {
-    dice: Dice,
+    dice: Rng,
     now: u64,
-    told: BTreeMap<RoomName, Told>,
-    seen: Seen,
+    told: BTreeMap<RoomName, RoomModel>,
+    seen: EventCounts,
     quiet: u64,
 }
 
 /// A room as reconstructed from events alone.
-struct Told {
+struct RoomModel {
     room: Room,
     people: BTreeMap<Identity, Participant>,
 }
 
 impl Script<Calls> for CallScript {
-    fn new(dice: Dice) -> Self {
-        Self { dice, now: 1_700_000_000_000, told: BTreeMap::new(), seen: Seen::new(), quiet: 0 }
+    fn new(dice: Rng) -> Self {
+        Self {
+            dice,
+            now: 1_700_000_000_000,
+            told: BTreeMap::new(),
+            seen: EventCounts::new(),
+            quiet: 0,
+        }
     }
 
     fn next(&mut self) -> (LogTime, Command) {
@@ -108,7 +114,7 @@ impl Script<Calls> for CallScript {
         (at, Command { room, action })
     }
 
-    fn hear(
+    fn observe(
         &mut self,
         _: &(LogTime, Command),
         outcome: &Result<Vec<Event>, Reject>,
@@ -120,7 +126,7 @@ impl Script<Calls> for CallScript {
         events.iter().try_for_each(|event| self.see(event))
     }
 
-    fn seen(&self) -> Seen {
+    fn seen(&self) -> EventCounts {
         self.seen.clone()
     }
 
@@ -128,15 +134,15 @@ impl Script<Calls> for CallScript {
         let rooms = &calls.rooms;
         let open: Vec<Room> = rooms.rooms().collect();
         let told: Vec<Room> = self.told.values().map(|told| told.room.clone()).collect();
-        hold(open == told, || format!("open rooms are {open:?}, expected {told:?}"))?;
+        require(open == told, || format!("open rooms are {open:?}, expected {told:?}"))?;
         for (name, told) in &self.told {
             let same = told.people.values().eq(rooms.participants(name));
-            hold(same, || format!("{name} has other participants than its events reported"))?;
+            require(same, || format!("{name} has other participants than its events reported"))?;
             let tracks: usize = told.people.values().map(|person| person.publications.len()).sum();
             *self.seen.entry("people in rooms").or_default() += told.people.len() as u64;
             for person in told.people.keys() {
                 let received = rooms.subscriptions(name, person).len();
-                hold(received <= tracks, || format!("{person} receives more than there is"))?;
+                require(received <= tracks, || format!("{person} receives more than there is"))?;
             }
         }
         Ok(())
@@ -148,7 +154,7 @@ impl CallScript {
         let wrong = || Fault(format!("{name}: {what:?} was not due"));
         *self.seen.entry(name_of(what)).or_default() += 1;
         if let EventKind::RoomOpened(room) = what {
-            let told = Told { room: room.clone(), people: BTreeMap::new() };
+            let told = RoomModel { room: room.clone(), people: BTreeMap::new() };
             return match self.told.insert(name.clone(), told) {
                 None => Ok(()),
                 Some(_) => Err(wrong()),
@@ -191,7 +197,7 @@ impl CallScript {
     }
 
     fn action(&mut self) -> Action {
-        match self.dice.weighed(&[3, 1, 12, 2, 30, 100]) {
+        match self.dice.weighted(&[3, 1, 12, 2, 30, 100]) {
             0 => Action::Create { sid: "RM_1".into(), settings: self.settings() },
             1 => Action::Close,
             2 => Action::Expire,
@@ -279,7 +285,7 @@ impl CallScript {
     }
 
     fn participant_action(&mut self) -> ParticipantAction {
-        match self.dice.weighed(&[6, 6, 3, 2, 20, 4, 5, 2, 6, 4]) {
+        match self.dice.weighted(&[6, 6, 3, 2, 20, 4, 5, 2, 6, 4]) {
             0 => ParticipantAction::Activate,
             1 => ParticipantAction::Leave { reason: LeaveReason::ClientInitiated },
             2 => ParticipantAction::Update {
@@ -308,7 +314,7 @@ impl CallScript {
 }
 
 fn tracks<'a>(
-    told: &'a mut Told,
+    told: &'a mut RoomModel,
     who: &Identity,
 ) -> Result<&'a mut BTreeMap<TrackSid, Publication>, Fault> {
     let person = told.people.get_mut(who);

@@ -8,8 +8,10 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Replicated, Script, Seen, town::Town, transcript::Transcript};
-use crate::{dice::Dice, fault::Fault};
+use super::{
+    EventCounts, Script, StateMachine, model_clients::ModelClients, transcript::Transcript,
+};
+use crate::{fault::Fault, rng::Rng};
 
 /// `im` and its rows.
 #[derive(Clone, Debug, Default)]
@@ -19,7 +21,7 @@ pub struct Chat {
     at: LogTime,
 }
 
-impl Replicated for Chat {
+impl StateMachine for Chat {
     type Command = (LogTime, Command);
     type Outcome = Result<CommandOutput, Reject>;
     type Script = ChatScript;
@@ -62,26 +64,26 @@ impl Replicated for Chat {
 
 /// Model clients and their transcript.
 pub struct ChatScript {
-    town: Town,
+    town: ModelClients,
     transcript: Transcript,
 }
 
 impl Script<Chat> for ChatScript {
-    fn new(dice: Dice) -> Self {
-        Self { town: Town::new(dice), transcript: Transcript::default() }
+    fn new(dice: Rng) -> Self {
+        Self { town: ModelClients::new(dice), transcript: Transcript::default() }
     }
 
     fn next(&mut self) -> (LogTime, Command) {
         self.town.next(&self.transcript)
     }
 
-    fn hear(
+    fn observe(
         &mut self,
         (at, command): &(LogTime, Command),
         outcome: &Result<CommandOutput, Reject>,
     ) -> Result<(), Fault> {
         match outcome {
-            Ok(outcome) => self.transcript.hear(*at, command, outcome),
+            Ok(outcome) => self.transcript.observe(*at, command, outcome),
             Err(_) => {
                 *self.transcript.seen.entry("refused").or_default() += 1;
                 Ok(())
@@ -93,7 +95,7 @@ impl Script<Chat> for ChatScript {
         self.transcript.compare(&chat.rows, chat.at)
     }
 
-    fn seen(&self) -> Seen {
+    fn seen(&self) -> EventCounts {
         self.transcript.seen.clone()
     }
 }

@@ -6,7 +6,7 @@
 
 mod calls;
 mod chat;
-mod town;
+mod model_clients;
 mod transcript;
 
 use std::{collections::BTreeMap, fmt::Debug};
@@ -17,8 +17,8 @@ pub use self::{
     transcript::{Transcript, unread},
 };
 use crate::{
-    dice::Dice,
-    fault::{Fault, hold},
+    fault::{Fault, require},
+    rng::Rng,
 };
 
 /// Replicas of one log.
@@ -29,7 +29,7 @@ const BATCH_MAX: u64 = 24;
 const ROUND: u64 = 60;
 
 /// A pure machine with its state, as a log hosts it.
-pub trait Replicated: Sized {
+pub trait StateMachine: Sized {
     /// What the log carries.
     type Command: Debug;
     /// What applying one gives.
@@ -56,27 +56,27 @@ pub trait Replicated: Sized {
 }
 
 /// Commands, and what must have come of them.
-pub trait Script<M: Replicated> {
+pub trait Script<M: StateMachine> {
     /// From a seed.
-    fn new(dice: Dice) -> Self;
+    fn new(dice: Rng) -> Self;
     /// The next command.
     fn next(&mut self) -> M::Command;
     /// Observes the result of a command, in order, once each.
     ///
     /// # Errors
     /// It cannot be right.
-    fn hear(&mut self, command: &M::Command, outcome: &M::Outcome) -> Result<(), Fault>;
+    fn observe(&mut self, command: &M::Command, outcome: &M::Outcome) -> Result<(), Fault>;
     /// Compares what was heard with a state.
     ///
     /// # Errors
     /// Where they differ.
     fn compare(&mut self, machine: &M) -> Result<(), Fault>;
     /// Counts by kind of event, to check coverage.
-    fn seen(&self) -> Seen;
+    fn seen(&self) -> EventCounts;
 }
 
 /// Counts by kind of event, to check coverage.
-pub type Seen = BTreeMap<&'static str, u64>;
+pub type EventCounts = BTreeMap<&'static str, u64>;
 
 struct Replica<M> {
     machine: M,
@@ -99,11 +99,11 @@ pub struct Report {
     /// A checksum of the last state: runs of one seed have the same.
     pub fingerprint: u64,
     /// What happened in them.
-    pub seen: Seen,
+    pub seen: EventCounts,
 }
 
-struct Run<M: Replicated> {
-    dice: Dice,
+struct Run<M: StateMachine> {
+    dice: Rng,
     script: M::Script,
     log: Vec<M::Command>,
     outcomes: Vec<M::Outcome>,
@@ -115,8 +115,8 @@ struct Run<M: Replicated> {
 ///
 /// # Errors
 /// The first fault that was found.
-pub fn simulate<M: Replicated>(seed: u64, commands: usize) -> Result<Report, Fault> {
-    let mut dice = Dice::new(seed);
+pub fn simulate<M: StateMachine>(seed: u64, commands: usize) -> Result<Report, Fault> {
+    let mut dice = Rng::new(seed);
     let fresh = || {
         let machine = M::empty();
         let durable = (0, machine.snapshot());
@@ -137,7 +137,7 @@ pub fn simulate<M: Replicated>(seed: u64, commands: usize) -> Result<Report, Fau
     Ok(run.report)
 }
 
-impl<M: Replicated> Run<M> {
+impl<M: StateMachine> Run<M> {
     /// One more command, and something happens to a replica.
     fn step(&mut self) -> Result<(), Fault> {
         // The leader is the first to apply: what a client proposes next follows from what it has
@@ -172,11 +172,11 @@ impl<M: Replicated> Run<M> {
         let outcomes = replica.machine.apply(batch);
         for ((index, command), outcome) in (from..).zip(batch).zip(outcomes) {
             match self.outcomes.get(index) {
-                Some(first) => hold(*first == outcome, || {
+                Some(first) => require(*first == outcome, || {
                     format!("command {index} {command:?}: {first:?}, on replica {at}: {outcome:?}")
                 })?,
                 None => {
-                    self.script.hear(command, &outcome)?;
+                    self.script.observe(command, &outcome)?;
                     self.outcomes.push(outcome);
                 }
             }
@@ -220,7 +220,7 @@ impl<M: Replicated> Run<M> {
             replica.machine.check()?;
             let first = bytes.get_or_insert_with(|| own.clone());
             let index = self.log.len();
-            hold(*first == own, || format!("replica {at} has other bytes at {index}"))?;
+            require(*first == own, || format!("replica {at} has other bytes at {index}"))?;
         }
         if let Some(first) = self.replicas.first() {
             self.script.compare(&first.machine)?;

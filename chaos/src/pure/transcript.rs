@@ -13,14 +13,14 @@ use proto::{
     time::LogTime,
 };
 
-use crate::fault::{Fault, hold};
+use crate::fault::{Fault, require};
 
 /// The largest page.
 const PAGE: usize = proto::im::limit::PAGE_MAX;
 
 /// One conversation as clients observed it.
 #[derive(Clone, Debug, Default)]
-pub struct Talk {
+pub struct ConversationModel {
     /// The last number.
     pub head: u64,
     /// What lies before is gone.
@@ -33,18 +33,18 @@ pub struct Talk {
 #[derive(Clone, Debug, Default)]
 pub struct Transcript {
     /// Conversations with messages.
-    pub talks: BTreeMap<ConversationId, Talk>,
+    pub conversations: BTreeMap<ConversationId, ConversationModel>,
     /// The number that each key was answered with.
     pub keys: BTreeMap<(ConversationId, UserId, ClientKey), u64>,
     /// Accounts that were made.
-    pub people: BTreeSet<UserId>,
+    pub users: BTreeSet<UserId>,
     /// Members by group.
     pub members: BTreeMap<GroupId, BTreeSet<UserId>>,
     /// Groups that are no more.
     pub dismissed: BTreeSet<GroupId>,
     /// Messages that a user deleted for itself.
     hidden: BTreeSet<(ConversationId, UserId, Sequence)>,
-    pub(super) seen: super::Seen,
+    pub(super) seen: super::EventCounts,
     last: LogTime,
 }
 
@@ -53,16 +53,16 @@ impl Transcript {
     ///
     /// # Errors
     /// A number is out of turn, a key has two numbers, or time went back.
-    pub fn hear(
+    pub fn observe(
         &mut self,
         at: LogTime,
         command: &Command,
         outcome: &CommandOutput,
     ) -> Result<(), Fault> {
-        hold(at >= self.last, || format!("log time went back to {at:?}"))?;
+        require(at >= self.last, || format!("log time went back to {at:?}"))?;
         self.last = at;
         if let Action::Account { user, .. } = &command.action {
-            self.people.insert(user.clone());
+            self.users.insert(user.clone());
         }
         if let Action::Conversation { conversation, action } = &command.action
             && let ConversationAction::HideMessages { seqs } = action
@@ -81,30 +81,34 @@ impl Transcript {
     fn see(&mut self, at: LogTime, event: &Event) -> Result<(), Fault> {
         match event {
             Event::Message { conversation, message } => {
-                let talk = self.talks.entry(conversation.clone()).or_default();
+                let talk = self.conversations.entry(conversation.clone()).or_default();
                 let seq = message.seq.0;
                 let next = talk.head + 1;
-                hold(seq == next, || format!("{conversation}: {seq} comes where {next} is due"))?;
-                hold(message.at == at, || format!("{conversation}/{seq} is of {:?}", message.at))?;
+                require(seq == next, || {
+                    format!("{conversation}: {seq} comes where {next} is due")
+                })?;
+                require(message.at == at, || {
+                    format!("{conversation}/{seq} is of {:?}", message.at)
+                })?;
                 talk.head = seq;
                 talk.messages.insert(seq, (**message).clone());
             }
             Event::MessageChanged { conversation, message } => {
-                let talk = self.talks.entry(conversation.clone()).or_default();
+                let talk = self.conversations.entry(conversation.clone()).or_default();
                 let seq = message.seq.0;
                 let old = talk.messages.insert(seq, (**message).clone());
                 let rises = old.as_ref().is_some_and(|old| message.revision > old.revision);
-                hold(rises, || {
+                require(rises, || {
                     format!("{conversation}/{seq} changed from {old:?} to {message:?}")
                 })?;
             }
             Event::Trimmed { conversation, first } => {
-                let talk = self.talks.entry(conversation.clone()).or_default();
+                let talk = self.conversations.entry(conversation.clone()).or_default();
                 talk.first = first.0;
                 talk.messages = talk.messages.split_off(&first.0);
             }
             Event::Dismissed { group } => {
-                self.talks.remove(&ConversationId::Group(group.clone()));
+                self.conversations.remove(&ConversationId::Group(group.clone()));
                 self.members.remove(group);
                 self.dismissed.insert(group.clone());
             }
@@ -135,15 +139,15 @@ impl Transcript {
         let (conversation, seq) = (&send.conversation, seq.0);
         if *duplicate {
             self.count("duplicate", 1);
-            return hold(known == Some(seq), || {
+            return require(known == Some(seq), || {
                 format!("{conversation}: {user}'s {:?} is {known:?}, answered {seq}", send.key)
             });
         }
-        hold(known.is_none(), || format!("{conversation}: {user}'s {:?} twice", send.key))?;
-        let talk = self.talks.get(conversation);
+        require(known.is_none(), || format!("{conversation}: {user}'s {:?} twice", send.key))?;
+        let talk = self.conversations.get(conversation);
         let message = talk.and_then(|talk| talk.messages.get(&seq));
         let is_it = message.is_some_and(|m| m.key == send.key && m.sender.as_ref() == Some(user));
-        hold(is_it, || format!("{conversation}/{seq} was acknowledged and is {message:?}"))?;
+        require(is_it, || format!("{conversation}/{seq} was acknowledged and is {message:?}"))?;
         self.keys.insert(place, seq);
         Ok(())
     }
@@ -154,11 +158,11 @@ impl Transcript {
     /// The first difference.
     pub fn compare(&mut self, rows: &dyn View, at: LogTime) -> Result<(), Fault> {
         let mut unread = 0;
-        for (conversation, talk) in &self.talks {
+        for (conversation, talk) in &self.conversations {
             let shown = history(rows, at, conversation)?;
             let told: Vec<&Message> = talk.messages.values().collect();
             let differs = told.iter().zip(&shown).find(|(told, shown)| **told != *shown);
-            hold(differs.is_none() && told.len() == shown.len(), || {
+            require(differs.is_none() && told.len() == shown.len(), || {
                 format!("{conversation}: told {}, shown {}: {differs:?}", told.len(), shown.len())
             })?;
             unread += self.compare_unread(rows, at, conversation, talk)?;
@@ -179,10 +183,10 @@ impl Transcript {
         rows: &dyn View,
         at: LogTime,
         conversation: &ConversationId,
-        talk: &Talk,
+        talk: &ConversationModel,
     ) -> Result<u64, Fault> {
         let mut sum = 0;
-        for user in &self.people {
+        for user in &self.users {
             let one = QueryKind::Conversation(user.clone(), conversation.clone());
             let Ok(Answer::Conversation(view)) =
                 im::query(rows, at, &Query { viewer: Some(user.clone()), kind: one })
@@ -196,10 +200,10 @@ impl Transcript {
             } else {
                 0
             };
-            hold(view.unread == counted, || {
+            require(view.unread == counted, || {
                 format!("{user} has {} unread in {conversation}, not {counted}", view.unread)
             })?;
-            hold(view.head.head.0 == talk.head, || {
+            require(view.head.head.0 == talk.head, || {
                 format!("{conversation} is at {}, expected {}", view.head.head, talk.head)
             })?;
             sum += counted;
@@ -209,7 +213,7 @@ impl Transcript {
 
     fn friends_agree(&self, rows: &dyn View, at: LogTime) -> Result<u64, Fault> {
         let mut friends: BTreeSet<(UserId, UserId)> = BTreeSet::new();
-        for user in &self.people {
+        for user in &self.users {
             let kind = QueryKind::Friends(user.clone(), PageOf { after: None, limit: PAGE });
             let answer = im::query(rows, at, &Query { viewer: None, kind });
             if let Ok(Answer::Friends(page)) = answer {
@@ -217,7 +221,7 @@ impl Transcript {
             }
         }
         let lone = friends.iter().find(|(a, b)| !friends.contains(&(b.clone(), a.clone())));
-        hold(lone.is_none(), || format!("a friendship has one side: {lone:?}"))?;
+        require(lone.is_none(), || format!("a friendship has one side: {lone:?}"))?;
         Ok(friends.len() as u64)
     }
 }

@@ -3,7 +3,7 @@
 //! Clients send to the proxy instead of the node. Each gets its own socket towards the node, so
 //! that replies can be routed back. Link conditions can change at run time.
 
-mod weather;
+mod link_conditions;
 
 use core::{cmp::Reverse, net::SocketAddr, time::Duration};
 use std::{
@@ -19,10 +19,10 @@ use tokio::{
     time,
 };
 
-pub use self::weather::{Direction, Weather};
+pub use self::link_conditions::{Direction, LinkConditions};
 use crate::{
-    dice::Dice,
     link::{Fate, Link},
+    rng::Rng,
 };
 
 /// Clients at most; others are not served.
@@ -47,9 +47,9 @@ pub struct Counts {
 
 /// What changes a relay while it works.
 #[derive(Debug)]
-pub enum Order {
+pub enum ShaperCommand {
     /// Something else happens to packets from now on.
-    Change(Weather),
+    Change(LinkConditions),
     /// Reports the counts so far.
     Count(tokio::sync::oneshot::Sender<Counts>),
 }
@@ -58,14 +58,14 @@ pub enum Order {
 pub struct Shaper {
     socket: Arc<UdpSocket>,
     to: SocketAddr,
-    weather: Weather,
+    weather: LinkConditions,
     /// All clients share one link, as on a home network.
     is_shared: bool,
-    dice: Dice,
+    dice: Rng,
     clients: Vec<Client>,
     by_address: HashMap<SocketAddr, usize>,
     links: Vec<[Link; 2]>,
-    waiting: BinaryHeap<Reverse<Parcel>>,
+    waiting: BinaryHeap<Reverse<DelayedDatagram>>,
     sent: u64,
     counts: Counts,
     answers: (Sender<Answer>, Receiver<Answer>),
@@ -84,7 +84,7 @@ struct Client {
 
 /// A datagram that arrives later. The order is that of arrivals, then of sending.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Parcel {
+struct DelayedDatagram {
     at: Instant,
     number: u64,
     client: usize,
@@ -98,14 +98,14 @@ impl Shaper {
     /// # Errors
     ///
     /// The address is taken.
-    pub async fn new(listen: SocketAddr, to: SocketAddr, weather: Weather) -> Result<Self> {
+    pub async fn new(listen: SocketAddr, to: SocketAddr, weather: LinkConditions) -> Result<Self> {
         let socket = UdpSocket::bind(listen).await.with_context(|| format!("bind {listen}"))?;
         Ok(Self {
             socket: Arc::new(socket),
             to,
             weather,
             is_shared: false,
-            dice: Dice::new(1),
+            dice: Rng::new(1),
             clients: Vec::new(),
             by_address: HashMap::new(),
             links: Vec::new(),
@@ -120,7 +120,7 @@ impl Shaper {
     #[must_use]
     pub fn with(mut self, is_shared: bool, seed: u64) -> Self {
         self.is_shared = is_shared;
-        self.dice = Dice::new(seed);
+        self.dice = Rng::new(seed);
         self
     }
 
@@ -138,7 +138,7 @@ impl Shaper {
     /// # Errors
     ///
     /// The socket fails.
-    pub async fn run(mut self, mut orders: Receiver<Order>) -> Result<()> {
+    pub async fn run(mut self, mut orders: Receiver<ShaperCommand>) -> Result<()> {
         let epoch = time::Instant::now();
         let mut buffer = vec![0; DATAGRAM_MAX];
         let socket = Arc::clone(&self.socket);
@@ -161,8 +161,8 @@ impl Shaper {
                     self.take(now(epoch), client, true, bytes);
                 }
                 order = orders.recv() => match order {
-                    Some(Order::Change(weather)) => self.change(weather),
-                    Some(Order::Count(tell)) => {
+                    Some(ShaperCommand::Change(weather)) => self.change(weather),
+                    Some(ShaperCommand::Count(tell)) => {
                         let _gone = tell.send(self.counts);
                     }
                     None => return Ok(()),
@@ -171,9 +171,9 @@ impl Shaper {
         }
     }
 
-    fn change(&mut self, weather: Weather) {
+    fn change(&mut self, weather: LinkConditions) {
         self.weather = weather;
-        let terms = [Direction::Up, Direction::Down].map(|way| self.weather.terms(way));
+        let terms = [Direction::Up, Direction::Down].map(|way| self.weather.params(way));
         for links in &mut self.links {
             links.iter_mut().zip(terms).for_each(|(link, terms)| link.change(terms));
         }
@@ -198,7 +198,7 @@ impl Shaper {
         self.clients.push(Client { address, socket });
         self.by_address.insert(address, client);
         if !self.is_shared || self.links.is_empty() {
-            let mut link = |way| Link::new(self.weather.terms(way), self.dice.throw());
+            let mut link = |way| Link::new(self.weather.params(way), self.dice.next_u64());
             self.links.push([link(Direction::Up), link(Direction::Down)]);
         }
         Some(client)
@@ -225,7 +225,13 @@ impl Shaper {
             return;
         }
         self.sent += 1;
-        self.waiting.push(Reverse(Parcel { at, number: self.sent, client, is_down, bytes }));
+        self.waiting.push(Reverse(DelayedDatagram {
+            at,
+            number: self.sent,
+            client,
+            is_down,
+            bytes,
+        }));
     }
 
     /// Passes on what has arrived by now. What a socket does not take at once is dropped, as a

@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::fault::{Fault, hold};
+use crate::fault::{Fault, require};
 
 /// The result of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// It is at this place.
-    Place(u64),
+    Position(u64),
     /// It is nowhere, and never will be.
     Refused,
     /// It may be somewhere, once.
@@ -20,7 +20,7 @@ pub enum Outcome {
 
 /// One thing that a client asked. Moments are numbers that rise with every question and answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Asked {
+pub enum OperationKind {
     /// To append these words.
     Write {
         /// The words.
@@ -43,7 +43,7 @@ pub struct Operation {
     /// When it was answered.
     pub to: u64,
     /// The operation and its result.
-    pub asked: Asked,
+    pub kind: OperationKind,
 }
 
 /// Everything that was asked.
@@ -62,17 +62,18 @@ impl History {
     }
 
     /// Notes an answer.
-    pub fn answered(&mut self, from: u64, asked: Asked) {
+    pub fn answered(&mut self, from: u64, kind: OperationKind) {
         let to = self.now();
-        self.operations.push(Operation { from, to, asked });
+        self.operations.push(Operation { from, to, kind });
     }
 
     /// How many writes were acknowledged, and how many reads answered.
     #[must_use]
     pub fn counts(&self) -> (u64, u64) {
-        let is_write =
-            |one: &&Operation| matches!(one.asked, Asked::Write { outcome: Outcome::Place(_), .. });
-        let is_read = |one: &&Operation| matches!(one.asked, Asked::Read { .. });
+        let is_write = |one: &&Operation| {
+            matches!(one.kind, OperationKind::Write { outcome: Outcome::Position(_), .. })
+        };
+        let is_read = |one: &&Operation| matches!(one.kind, OperationKind::Read { .. });
         let count =
             |is: &dyn Fn(&&Operation) -> bool| self.operations.iter().filter(is).count() as u64;
         (count(&is_write), count(&is_read))
@@ -93,25 +94,27 @@ impl History {
         let mut places = BTreeMap::new();
         for (place, words) in (0..).zip(list) {
             let before = places.insert(words.clone(), place);
-            hold(before.is_none(), || format!("{words} is at {before:?} and at {place}"))?;
+            require(before.is_none(), || format!("{words} is at {before:?} and at {place}"))?;
         }
         let mut asked = BTreeSet::new();
         for operation in &self.operations {
-            let Asked::Write { words, outcome } = &operation.asked else { continue };
+            let OperationKind::Write { words, outcome } = &operation.kind else { continue };
             asked.insert(words);
             let found = places.get(words);
             match outcome {
-                Outcome::Place(place) => hold(found == Some(place), || {
+                Outcome::Position(place) => require(found == Some(place), || {
                     format!("{words} was acknowledged at {place} and is at {found:?}")
                 })?,
                 Outcome::Refused => {
-                    hold(found.is_none(), || format!("{words} was refused and is at {found:?}"))?;
+                    require(found.is_none(), || {
+                        format!("{words} was refused and is at {found:?}")
+                    })?;
                 }
                 Outcome::Unknown => {}
             }
         }
         let stranger = list.iter().find(|words| !asked.contains(words));
-        hold(stranger.is_none(), || format!("nobody asked for {stranger:?}"))?;
+        require(stranger.is_none(), || format!("nobody asked for {stranger:?}"))?;
         Ok(places)
     }
 
@@ -127,16 +130,16 @@ impl History {
             while let Some(earlier) = answered.next_if(|earlier| earlier.to < operation.from) {
                 seen = seen.max(visible(earlier));
             }
-            match &operation.asked {
-                Asked::Read { length: told } => {
-                    hold(*told >= seen, || {
+            match &operation.kind {
+                OperationKind::Read { length: told } => {
+                    require(*told >= seen, || {
                         format!("a read returned {told} when {seen} were certain: {operation:?}")
                     })?;
-                    hold(*told <= length, || format!("a read returned {told} of {length}"))?;
+                    require(*told <= length, || format!("a read returned {told} of {length}"))?;
                 }
-                Asked::Write { words, .. } => {
+                OperationKind::Write { words, .. } => {
                     let place = places.get(words);
-                    hold(place.is_none_or(|place| *place >= seen), || {
+                    require(place.is_none_or(|place| *place >= seen), || {
                         format!(
                             "{words} is at {place:?}, before {seen} that were certain before it"
                         )
@@ -150,23 +153,23 @@ impl History {
 
 /// The least length of the list when the operation was answered.
 const fn visible(operation: &Operation) -> u64 {
-    match &operation.asked {
-        Asked::Write { outcome: Outcome::Place(place), .. } => *place + 1,
-        Asked::Write { .. } => 0,
-        Asked::Read { length } => *length,
+    match &operation.kind {
+        OperationKind::Write { outcome: Outcome::Position(place), .. } => *place + 1,
+        OperationKind::Write { .. } => 0,
+        OperationKind::Read { length } => *length,
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Asked, History, Operation, Outcome};
+    use super::{History, Operation, OperationKind, Outcome};
 
     fn write(from: u64, to: u64, words: &str, outcome: Outcome) -> Operation {
-        Operation { from, to, asked: Asked::Write { words: words.into(), outcome } }
+        Operation { from, to, kind: OperationKind::Write { words: words.into(), outcome } }
     }
 
     fn read(from: u64, to: u64, length: u64) -> Operation {
-        Operation { from, to, asked: Asked::Read { length } }
+        Operation { from, to, kind: OperationKind::Read { length } }
     }
 
     fn check(operations: Vec<Operation>, list: &[&str]) -> Option<String> {
@@ -178,9 +181,9 @@ mod tests {
 
     fn good() -> Vec<Operation> {
         vec![
-            write(1, 2, "a", Outcome::Place(0)),
+            write(1, 2, "a", Outcome::Position(0)),
             write(3, 9, "b", Outcome::Unknown),
-            write(4, 8, "c", Outcome::Place(2)),
+            write(4, 8, "c", Outcome::Position(2)),
             read(5, 6, 2),
             write(5, 7, "d", Outcome::Refused),
             read(10, 11, 3),
@@ -206,13 +209,14 @@ mod tests {
         find(good(), &["a", "b", "c", "b"], "b is at Some(1) and at 3");
         find(good(), &["a", "b", "c", "d"], "d was refused");
         find(good(), &["a", "b", "c", "x"], "nobody asked");
-        let late = vec![write(1, 2, "a", Outcome::Place(1)), write(3, 4, "b", Outcome::Place(0))];
+        let late =
+            vec![write(1, 2, "a", Outcome::Position(1)), write(3, 4, "b", Outcome::Position(0))];
         find(late, &["b", "a"], "b is at Some(0), before 2");
-        let stale = vec![write(1, 2, "a", Outcome::Place(0)), read(3, 4, 0)];
+        let stale = vec![write(1, 2, "a", Outcome::Position(0)), read(3, 4, 0)];
         find(stale, &["a"], "a read returned 0 when 1");
-        let back = vec![write(1, 9, "a", Outcome::Place(0)), read(2, 3, 1), read(4, 5, 0)];
+        let back = vec![write(1, 9, "a", Outcome::Position(0)), read(2, 3, 1), read(4, 5, 0)];
         find(back, &["a"], "a read returned 0 when 1");
-        let future = vec![write(1, 2, "a", Outcome::Place(0)), read(3, 4, 2)];
+        let future = vec![write(1, 2, "a", Outcome::Position(0)), read(3, 4, 2)];
         find(future, &["a"], "told 2 of 1");
     }
 }

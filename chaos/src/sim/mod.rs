@@ -32,12 +32,12 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-pub use self::history::{Asked, History, Operation, Outcome};
+pub use self::history::{History, Operation, OperationKind, Outcome};
 use self::{clock::Clock, nemesis::Nemesis, net::Net, node::Node};
 use crate::{
-    dice::Dice,
-    fault::{Fault, hold},
-    pure::Seen,
+    fault::{Fault, require},
+    pure::EventCounts,
+    rng::Rng,
 };
 
 const CLIENTS: u64 = 5;
@@ -63,7 +63,7 @@ pub struct Report {
     /// Entries of the list in the end.
     pub length: u64,
     /// What happened to nodes and links.
-    pub seen: Seen,
+    pub seen: EventCounts,
 }
 
 /// What is wrong on purpose, to see that it is found.
@@ -92,7 +92,7 @@ struct World {
     /// The next id: none is used twice.
     next: u16,
     history: History,
-    seen: Seen,
+    seen: EventCounts,
     writes: u64,
     is_over: bool,
 }
@@ -115,7 +115,7 @@ pub fn simulate(seed: u64, seconds: u64, flaw: Flaw) -> Result<Report, Fault> {
 
 async fn run(seed: u64, seconds: u64, flaw: Flaw) -> Result<Report, Fault> {
     let _clock = Clock::start();
-    let mut dice = Dice::new(seed);
+    let mut dice = Rng::new(seed);
     let world = found(Net::new(dice.fork()), flaw).await?;
     let clients: Vec<_> = (0..CLIENTS)
         .map(|number| spawn_local(client(Rc::clone(&world), number, dice.fork())))
@@ -128,7 +128,7 @@ async fn run(seed: u64, seconds: u64, flaw: Flaw) -> Result<Report, Fault> {
     world.borrow_mut().is_over = true;
     for client in clients {
         let ended = timeout(HEAL_WITHIN, client).await;
-        hold(ended.is_ok(), || "a client has no answer".into())?;
+        require(ended.is_ok(), || "a client has no answer".into())?;
     }
     let list = agree(&world).await?;
     finish(&world, &list).await
@@ -168,13 +168,13 @@ async fn agree(world: &Shared) -> Result<Vec<String>, Fault> {
             let all: Vec<_> = nodes.iter().map(|node| node.handle.status()).collect();
             let is_out =
                 all.iter().any(|one| one.leader == Some(one.node) && !one.nodes.contains_key(&id));
-            hold(is_out, || format!("node {id:?} does not catch up: {all:#?}"))?;
+            require(is_out, || format!("node {id:?} does not catch up: {all:#?}"))?;
             continue;
         }
         let list = node.list()?;
         let like = first.get_or_insert_with(|| list.clone());
         let place = like.iter().zip(&list).position(|(one, other)| one != other);
-        hold(place.is_none() && like.len() == list.len(), || {
+        require(place.is_none() && like.len() == list.len(), || {
             format!(
                 "node {id:?} has {} entries, others {}, different at {place:?}",
                 list.len(),
@@ -196,7 +196,7 @@ async fn found(net: Net, flaw: Flaw) -> Result<Shared, Fault> {
         down: Vec::new(),
         next: 1,
         history: History::default(),
-        seen: Seen::new(),
+        seen: EventCounts::new(),
         writes: 0,
         is_over: false,
     }));
@@ -206,7 +206,7 @@ async fn found(net: Net, flaw: Flaw) -> Result<Shared, Fault> {
         let Some(first) = node(&world, first) else { continue };
         let added = first.handle.add(NodeId(id), member(id), Role::Voter);
         let added = timeout(HEAL_WITHIN, added).await;
-        hold(matches!(added, Ok(Ok(()))), || format!("node {id} was not added: {added:?}"))?;
+        require(matches!(added, Ok(Ok(()))), || format!("node {id} was not added: {added:?}"))?;
     }
     Ok(world)
 }
@@ -268,7 +268,7 @@ async fn write(node: &Node, words: String, flaw: Flaw) -> Outcome {
 }
 
 /// Writes and reads at any node until it is over.
-async fn client(world: Shared, number: u64, mut dice: Dice) {
+async fn client(world: Shared, number: u64, mut dice: Rng) {
     while !world.borrow().is_over {
         sleep(Duration::from_millis(dice.below(REST_MS))).await;
         let nodes: Vec<Node> = world.borrow().up.values().cloned().collect();
@@ -278,7 +278,7 @@ async fn client(world: Shared, number: u64, mut dice: Dice) {
             let is_local = world.borrow().flaw == Flaw::LocalReads;
             let length = if is_local { node.length() } else { node.read().await };
             if let Some(length) = length {
-                world.borrow_mut().history.answered(from, Asked::Read { length });
+                world.borrow_mut().history.answered(from, OperationKind::Read { length });
             }
             continue;
         }
@@ -289,6 +289,6 @@ async fn client(world: Shared, number: u64, mut dice: Dice) {
         };
         let flaw = world.borrow().flaw;
         let outcome = write(node, words.clone(), flaw).await;
-        world.borrow_mut().history.answered(from, Asked::Write { words, outcome });
+        world.borrow_mut().history.answered(from, OperationKind::Write { words, outcome });
     }
 }

@@ -7,7 +7,7 @@ use proto::id::NodeId;
 use tokio::time::{sleep, timeout};
 
 use super::{Flaw, Shared, begin, folder, member, node::Node, run_node};
-use crate::{dice::Dice, fault::Fault};
+use crate::{fault::Fault, rng::Rng};
 
 /// Between two things that go wrong.
 const REST_MS: u64 = 1_200;
@@ -18,11 +18,11 @@ const MEMBERS_MIN: usize = 3;
 
 pub(super) struct Nemesis {
     world: Shared,
-    dice: Dice,
+    dice: Rng,
 }
 
 impl Nemesis {
-    pub(super) const fn new(world: Shared, dice: Dice) -> Self {
+    pub(super) const fn new(world: Shared, dice: Rng) -> Self {
         Self { world, dice }
     }
 
@@ -37,14 +37,14 @@ impl Nemesis {
     }
 
     async fn step(&mut self) -> Result<(), Fault> {
-        match self.dice.weighed(&[10, 10, 18, 10, 10, 22, 6, 6, 4, 4, 4]) {
-            0 => self.part(),
+        match self.dice.weighted(&[10, 10, 18, 10, 10, 22, 6, 6, 4, 4, 4]) {
+            0 => self.partition(),
             1 => self.cut_one_way(),
             2 => self.heal_links(),
             3 => return self.kill().await,
             4 => return self.cut_power().await,
             5 => return self.start_again().await,
-            6 => self.change_weather(),
+            6 => self.change_conditions(),
             7 => self.compact().await,
             8 => self.drain().await,
             9 => return self.add().await,
@@ -79,7 +79,7 @@ impl Nemesis {
     }
 
     /// Some nodes and the others do not reach each other.
-    fn part(&mut self) {
+    fn partition(&mut self) {
         let members = self.members();
         let side: Vec<u16> = members.iter().copied().filter(|_| self.dice.chance(40)).collect();
         self.saw("parted");
@@ -114,7 +114,7 @@ impl Nemesis {
         self.world.borrow().net.change(|weather| weather.cut.clear());
     }
 
-    fn change_weather(&mut self) {
+    fn change_conditions(&mut self) {
         let kinds = [(2, 0), (2, 0), (20, 5), (80, 50), (2, 200)];
         let (delay_ms, lost) = self.dice.pick(&kinds).copied().unwrap_or_default();
         self.saw("weather");
@@ -213,10 +213,9 @@ impl Nemesis {
     /// Makes everything good: links, nodes that are down, nodes that were half added or half
     /// removed.
     pub(super) async fn heal(&mut self) -> Result<(), Fault> {
-        self.world
-            .borrow()
-            .net
-            .change(|weather| *weather = super::net::Weather { delay_ms: 2, ..Default::default() });
+        self.world.borrow().net.change(|weather| {
+            *weather = super::net::NetworkConditions { delay_ms: 2, ..Default::default() }
+        });
         while !self.world.borrow().down.is_empty() {
             self.start_again().await?;
         }

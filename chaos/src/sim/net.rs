@@ -17,7 +17,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 const STREAM_BYTES: usize = 256 << 10;
 const CHUNK_BYTES: usize = 16 << 10;
@@ -31,7 +31,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 /// How the network is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Weather {
+pub(super) struct NetworkConditions {
     /// A chunk takes up to so many milliseconds.
     pub(super) delay_ms: u64,
     /// So many of a thousand chunks are lost once.
@@ -41,8 +41,8 @@ pub(super) struct Weather {
 }
 
 struct State {
-    weather: Weather,
-    dice: Dice,
+    weather: NetworkConditions,
+    dice: Rng,
     /// Nodes that run: where streams to them are handed over, and which incarnation it is.
     running: BTreeMap<NodeId, (mpsc::Sender<(NodeId, Stream)>, u64)>,
     peers: BTreeMap<NodeId, watch::Sender<Peers>>,
@@ -59,8 +59,8 @@ pub(super) struct Net {
 type End = (NodeId, u64);
 
 impl Net {
-    pub(super) fn new(dice: Dice) -> Self {
-        let weather = Weather { delay_ms: 2, ..Weather::default() };
+    pub(super) fn new(dice: Rng) -> Self {
+        let weather = NetworkConditions { delay_ms: 2, ..NetworkConditions::default() };
         let (running, peers) = (BTreeMap::new(), BTreeMap::new());
         Self { state: Arc::new(Mutex::new(State { weather, dice, running, peers, lives: 0 })) }
     }
@@ -70,7 +70,7 @@ impl Net {
     }
 
     /// Changes how the network is.
-    pub(super) fn change(&self, change: impl FnOnce(&mut Weather)) {
+    pub(super) fn change(&self, change: impl FnOnce(&mut NetworkConditions)) {
         let mut state = self.state();
         change(&mut state.weather);
         state.tell();

@@ -23,8 +23,8 @@ use tokio::{
 
 use super::history::Outcome;
 use crate::{
-    dice::Dice,
-    fault::{Fault, hold},
+    fault::{Fault, require},
+    rng::Rng,
 };
 
 /// Appends each command to a list; the outcome is its place.
@@ -63,7 +63,7 @@ impl StateMachine for List {
 type Waiting = BTreeMap<u64, oneshot::Sender<Result<u64, ProposeError>>>;
 
 #[derive(Default)]
-struct Heard {
+struct EventState {
     waiting: Mutex<Waiting>,
     tags: AtomicU64,
     /// What events may not be.
@@ -78,7 +78,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 #[derive(Clone)]
 pub(super) struct Node {
     pub(super) handle: ClusterHandle,
-    heard: Arc<Heard>,
+    heard: Arc<EventState>,
     collector: Arc<JoinHandle<()>>,
 }
 
@@ -88,7 +88,7 @@ impl Node {
         let started = start(config, List::default()).await;
         let (handle, events) =
             started.map_err(|error| Fault(format!("node {} does not start: {error:?}", id.0)))?;
-        let heard = Arc::new(Heard::default());
+        let heard = Arc::new(EventState::default());
         let collector = Arc::new(tokio::spawn(collect(events, Arc::clone(&heard))));
         Ok(Self { handle, heard, collector })
     }
@@ -104,7 +104,7 @@ impl Node {
             Err(refusal) => Err(refusal),
         };
         match outcome {
-            Ok(place) => Outcome::Place(place),
+            Ok(place) => Outcome::Position(place),
             Err(refusal) if refusal.is_definite() => Outcome::Refused,
             Err(_) => Outcome::Unknown,
         }
@@ -128,7 +128,7 @@ impl Node {
     /// What was wrong with its events, or with the node as a whole.
     pub(super) fn check(&self) -> Result<(), Fault> {
         let id = self.handle.node().0;
-        hold(!*self.handle.failed().borrow(), || format!("node {id} failed"))?;
+        require(!*self.handle.failed().borrow(), || format!("node {id} failed"))?;
         locked(&self.heard.fault).clone().map_or(Ok(()), Err)
     }
 
@@ -145,7 +145,7 @@ impl Node {
     pub(super) async fn cut_power(
         &self,
         dir: &Path,
-        dice: &mut Dice,
+        dice: &mut Rng,
         lies: bool,
     ) -> Result<(), Fault> {
         // Anything that becomes durable after this point was never acknowledged: this thread has
@@ -167,7 +167,7 @@ impl Node {
     }
 }
 
-async fn collect(mut events: LogEvents<u64>, heard: Arc<Heard>) {
+async fn collect(mut events: LogEvents<u64>, heard: Arc<EventState>) {
     let mut next: Option<u64> = None;
     while let Some(event) = events.next().await {
         let (tag, outcome) = match event {
@@ -214,7 +214,7 @@ fn put_back(
     dir: &Path,
     image: &BTreeMap<PathBuf, Vec<u8>>,
     end: Option<(PathBuf, u64)>,
-    dice: &mut Dice,
+    dice: &mut Rng,
 ) -> io::Result<()> {
     fs::remove_dir_all(dir)?;
     fs::create_dir_all(dir)?;

@@ -2,7 +2,7 @@
 
 use chaos::{
     fault::Fault,
-    pure::{Calls, Chat, Replicated, Seen, simulate},
+    pure::{Calls, Chat, EventCounts, StateMachine, simulate},
 };
 use proto::{
     im::{CommandOutput, Event, Reject, Sequence},
@@ -11,8 +11,8 @@ use proto::{
 
 const COMMANDS: usize = 2_000;
 
-fn run<M: Replicated>(seeds: std::ops::Range<u64>) -> Seen {
-    let mut seen = Seen::new();
+fn run<M: StateMachine>(seeds: std::ops::Range<u64>) -> EventCounts {
+    let mut seen = EventCounts::new();
     for seed in seeds {
         let report = simulate::<M>(seed, COMMANDS).unwrap_or_else(|fault| {
             panic!("seed {seed}: {fault}");
@@ -23,7 +23,7 @@ fn run<M: Replicated>(seeds: std::ops::Range<u64>) -> Seen {
     seen
 }
 
-fn assert_seen(seen: &Seen, whats: &[&str]) {
+fn assert_seen(seen: &EventCounts, whats: &[&str]) {
     for what in whats {
         assert!(seen.get(what).is_some_and(|times| *times >= 20), "{what} is rare: {seen:?}");
     }
@@ -62,11 +62,11 @@ trait Spoil {
 
 struct Spoilt<S>(Chat, std::marker::PhantomData<S>);
 
-struct Script<S: Spoil>(<Chat as Replicated>::Script, std::marker::PhantomData<S>);
+struct Script<S: Spoil>(<Chat as StateMachine>::Script, std::marker::PhantomData<S>);
 
-impl<S: Spoil> Replicated for Spoilt<S> {
-    type Command = <Chat as Replicated>::Command;
-    type Outcome = <Chat as Replicated>::Outcome;
+impl<S: Spoil> StateMachine for Spoilt<S> {
+    type Command = <Chat as StateMachine>::Command;
+    type Outcome = <Chat as StateMachine>::Outcome;
     type Script = Script<S>;
 
     fn empty() -> Self {
@@ -95,28 +95,28 @@ impl<S: Spoil> Replicated for Spoilt<S> {
 }
 
 impl<S: Spoil> chaos::pure::Script<Spoilt<S>> for Script<S> {
-    fn new(dice: chaos::dice::Dice) -> Self {
-        let script = <<Chat as Replicated>::Script as chaos::pure::Script<Chat>>::new(dice);
+    fn new(dice: chaos::rng::Rng) -> Self {
+        let script = <<Chat as StateMachine>::Script as chaos::pure::Script<Chat>>::new(dice);
         Self(script, std::marker::PhantomData)
     }
 
-    fn next(&mut self) -> <Chat as Replicated>::Command {
+    fn next(&mut self) -> <Chat as StateMachine>::Command {
         self.0.next()
     }
 
-    fn hear(
+    fn observe(
         &mut self,
-        command: &<Chat as Replicated>::Command,
-        outcome: &<Chat as Replicated>::Outcome,
+        command: &<Chat as StateMachine>::Command,
+        outcome: &<Chat as StateMachine>::Outcome,
     ) -> Result<(), Fault> {
-        self.0.hear(command, outcome)
+        self.0.observe(command, outcome)
     }
 
     fn compare(&mut self, spoilt: &Spoilt<S>) -> Result<(), Fault> {
         self.0.compare(&spoilt.0)
     }
 
-    fn seen(&self) -> Seen {
+    fn seen(&self) -> EventCounts {
         self.0.seen()
     }
 }

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use chaos::shape::{Counts, Order, Shaper, Weather};
+use chaos::shape::{Counts, LinkConditions, Shaper, ShaperCommand};
 use tokio::{
     runtime,
     sync::{mpsc, oneshot},
@@ -18,7 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 /// A node that sends everything back, a relay in front of it, and a client.
 struct Path {
     client: UdpSocket,
-    orders: mpsc::Sender<Order>,
+    orders: mpsc::Sender<ShaperCommand>,
 }
 
 impl Path {
@@ -34,7 +34,7 @@ impl Path {
         });
         let (orders, taken) = mpsc::channel(1);
         let (tell, address) = oneshot::channel();
-        let weather = Weather::read(weather).unwrap();
+        let weather = LinkConditions::read(weather).unwrap();
         std::thread::spawn(move || {
             let runtime = runtime::Builder::new_current_thread().enable_all().build().unwrap();
             runtime.block_on(async {
@@ -60,14 +60,16 @@ impl Path {
     }
 
     fn change(&self, weather: &str) {
-        self.orders.blocking_send(Order::Change(Weather::read(weather).unwrap())).unwrap();
+        self.orders
+            .blocking_send(ShaperCommand::Change(LinkConditions::read(weather).unwrap()))
+            .unwrap();
         // Commands run in order: once this one is answered, the new conditions apply.
         self.counts();
     }
 
     fn counts(&self) -> Counts {
         let (tell, counts) = oneshot::channel();
-        self.orders.blocking_send(Order::Count(tell)).unwrap();
+        self.orders.blocking_send(ShaperCommand::Count(tell)).unwrap();
         counts.blocking_recv().unwrap()
     }
 }

@@ -6,7 +6,7 @@ use core::time::Duration;
 use proto::{time::Instant, unit::Bitrate};
 
 use crate::{
-    link::{Link, Loss, Terms},
+    link::{Link, LinkParams, Loss},
     media::flow::{Demand, Flow, Sample, TICK},
 };
 
@@ -25,15 +25,15 @@ fn layers() -> Demand {
     Demand::Layers(vec![kbps(150), kbps(500), kbps(1_250), kbps(2_500)])
 }
 
-fn clean() -> Terms {
-    Terms { delay: ms(25), ..Terms::default() }
+fn clean() -> LinkParams {
+    LinkParams { delay: ms(25), ..LinkParams::default() }
 }
 
 /// Lets one flow run over a link that changes each second. Its reports take a path that loses and
 /// delays as much.
-fn run(seed: u64, demand: Demand, seconds: u64, terms: impl Fn(u64) -> Terms) -> Vec<Sample> {
+fn run(seed: u64, demand: Demand, seconds: u64, terms: impl Fn(u64) -> LinkParams) -> Vec<Sample> {
     let mut link = Link::new(terms(0), seed);
-    let back = Terms { rate: None, ..terms(0) };
+    let back = LinkParams { rate: None, ..terms(0) };
     let mut flow = Flow::new(Instant(0), kbps(300), demand, back, seed + 100);
     for tick in 0..seconds * 1_000 {
         if tick % 1_000 == 0 {
@@ -63,7 +63,7 @@ fn arrived(sample: &Sample) -> u64 {
 }
 
 fn way(sample: &Sample) -> u64 {
-    u64::try_from(sample.way.as_millis()).unwrap()
+    u64::try_from(sample.delay.as_millis()).unwrap()
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn a_capacity_that_falls_to_a_quarter_and_comes_back_is_followed() {
     for seed in SEEDS {
         let samples = run(seed, layers(), 40, |second| {
             let is_narrow = (10..25).contains(&second);
-            Terms { rate: Some(kbps(if is_narrow { 750 } else { 3_000 })), ..clean() }
+            LinkParams { rate: Some(kbps(if is_narrow { 750 } else { 3_000 })), ..clean() }
         });
         assert!(mean(between(&samples, 5, 10), sent) > 2_200, "seed {seed}");
         // A second later the queue is gone and the layer that fits comes through at once.
@@ -93,7 +93,7 @@ fn random_loss_does_not_starve_the_rate() {
         Loss::Bursty { permille: 300, spell: ms(40) },
     ];
     for (seed, loss) in SEEDS.flat_map(|seed| losses.map(|loss| (seed, loss))) {
-        let samples = run(seed, layers(), 30, |_| Terms { loss, ..clean() });
+        let samples = run(seed, layers(), 30, |_| LinkParams { loss, ..clean() });
         let rate = mean(between(&samples, 20, 30), sent);
         assert!(rate > 2_000, "seed {seed}, {loss:?}: {rate}");
     }
@@ -102,7 +102,7 @@ fn random_loss_does_not_starve_the_rate() {
 #[test]
 fn a_second_of_jitter_does_not_starve_the_rate() {
     for (seed, is_ordered) in SEEDS.flat_map(|seed| [(seed, true), (seed, false)]) {
-        let terms = Terms { jitter: ms(1_000), is_ordered, ..clean() };
+        let terms = LinkParams { jitter: ms(1_000), is_ordered, ..clean() };
         let samples = run(seed, layers(), 40, |_| terms);
         let rate = mean(between(&samples, 30, 40), sent);
         assert!(rate > 1_100, "seed {seed}, ordered {is_ordered}: {rate}");
@@ -112,7 +112,7 @@ fn a_second_of_jitter_does_not_starve_the_rate() {
 #[test]
 fn a_narrow_link_is_filled_without_a_standing_queue() {
     for (seed, rate) in SEEDS.flat_map(|seed| [400, 3_000].map(|rate| (seed, rate))) {
-        let terms = Terms { rate: Some(kbps(rate)), ..clean() };
+        let terms = LinkParams { rate: Some(kbps(rate)), ..clean() };
         let samples = run(seed, Demand::Elastic(kbps(8_000)), 30, |_| terms);
         let got = mean(between(&samples, 10, 30), arrived);
         assert!(got > rate * 85 / 100, "seed {seed}: {got} of {rate}");
@@ -125,7 +125,7 @@ fn a_narrow_link_is_filled_without_a_standing_queue() {
 fn a_policer_is_met_at_its_rate() {
     for seed in SEEDS {
         // It holds a moment's packets and drops the rest: no delay tells of it.
-        let terms = Terms { rate: Some(kbps(2_000)), queue: ms(50), ..clean() };
+        let terms = LinkParams { rate: Some(kbps(2_000)), queue: ms(50), ..clean() };
         let samples = run(seed, Demand::Elastic(kbps(8_000)), 40, |_| terms);
         let (sent, got) =
             (mean(between(&samples, 10, 40), sent), mean(between(&samples, 10, 40), arrived));
@@ -137,7 +137,7 @@ fn a_policer_is_met_at_its_rate() {
 fn an_outage_costs_little_more_than_itself() {
     for seed in SEEDS {
         let is_out = |second| (20..23).contains(&second);
-        let samples = run(seed, layers(), 30, |second| Terms {
+        let samples = run(seed, layers(), 30, |second| LinkParams {
             loss: Loss::Independent(if is_out(second) { 1_000 } else { 0 }),
             ..clean()
         });
@@ -149,10 +149,10 @@ fn an_outage_costs_little_more_than_itself() {
 #[test]
 fn a_way_that_becomes_longer_is_soon_known_from_a_queue() {
     for seed in SEEDS {
-        let samples = run(seed, layers(), 30, |second| Terms {
+        let samples = run(seed, layers(), 30, |second| LinkParams {
             delay: ms(if second < 15 { 25 } else { 150 }),
             rate: Some(kbps(10_000)),
-            ..Terms::default()
+            ..LinkParams::default()
         });
         let (before, after) =
             (mean(between(&samples, 10, 15), sent), mean(between(&samples, 18, 30), sent));
@@ -163,7 +163,7 @@ fn a_way_that_becomes_longer_is_soon_known_from_a_queue() {
 #[test]
 fn an_estimate_does_not_fall_because_little_is_sent() {
     for seed in SEEDS {
-        let mut link = Link::new(Terms { rate: Some(kbps(4_000)), ..clean() }, seed);
+        let mut link = Link::new(LinkParams { rate: Some(kbps(4_000)), ..clean() }, seed);
         let mut flow = Flow::new(Instant(0), kbps(300), layers(), clean(), seed);
         let mut now = Instant(0);
         for (seconds, demand) in
@@ -184,7 +184,7 @@ fn an_estimate_does_not_fall_because_little_is_sent() {
 #[test]
 fn flows_share_a_link() {
     for (seed, count) in SEEDS.flat_map(|seed| [(seed, 2), (seed, 5)]) {
-        let terms = Terms { rate: Some(kbps(1_500 * count)), ..clean() };
+        let terms = LinkParams { rate: Some(kbps(1_500 * count)), ..clean() };
         let mut link = Link::new(terms, seed);
         let flow = |nth| {
             Flow::new(Instant(0), kbps(300), Demand::Elastic(kbps(4_000)), clean(), seed * 10 + nth)

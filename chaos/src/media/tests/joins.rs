@@ -2,13 +2,13 @@
 
 use core::time::Duration;
 
-use crate::media::joins::{self, Seen, Terms};
+use crate::media::joins::{self, JoinParams, JoinStats};
 
 const SEEDS: core::ops::Range<u64> = 1..6;
 
-fn come(seed: u64, every_ms: u64, keeps: bool) -> Seen {
+fn come(seed: u64, every_ms: u64, keeps: bool) -> JoinStats {
     let [round_trip, every] = [100, every_ms].map(Duration::from_millis);
-    joins::run(&Terms { round_trip, every, viewers: 100, keeps }, seed)
+    joins::run(&JoinParams { round_trip, every, viewers: 100, keeps }, seed)
 }
 
 #[test]
@@ -16,7 +16,7 @@ fn most_who_come_in_a_crowd_see_a_picture_at_once() {
     for seed in SEEDS {
         let (kept, asked) = (come(seed, 100, true), come(seed, 100, false));
         assert_eq!((kept.waits.len(), asked.waits.len()), (100, 100), "seed {seed}");
-        let middle = |seen: &Seen| seen.waits[50];
+        let middle = |seen: &JoinStats| seen.waits[50];
         assert!(middle(&kept) < Duration::from_millis(5), "seed {seed}: {:?}", middle(&kept));
         assert!(middle(&asked) > Duration::from_millis(150), "seed {seed}: {:?}", middle(&asked));
         assert!(

@@ -1,6 +1,6 @@
 //! Tests of media over impaired links.
 
+mod bandwidth_limits;
 mod calls;
 mod flow;
 mod joins;
-mod narrow;

@@ -13,15 +13,15 @@ use proto::{
 use sfu_core::{Config, Core, FrameInfo, Input, Output, Packet, SlotId, SubscriberId, Track};
 use sfu_rtp::session::Event;
 
-use super::Tenant;
+use super::LinkUser;
 use crate::{
     link::Link,
     media::{
         Path,
         flow::Sample,
         playout::{FRAME_US, SOUND_US},
-        publisher::{picture, sound},
-        watch::{PICTURES, SOUND, START, Stamp, Watch},
+        publisher::{frame_payloads, sound},
+        subscriber::{AUDIO_STREAM, START, SimSubscriber, Stamp, VIDEO_STREAM},
     },
 };
 
@@ -46,7 +46,7 @@ pub struct Room {
     core: Core,
     due: Instant,
     /// The client and its engine.
-    pub watch: Watch,
+    pub watch: SimSubscriber,
     /// When a request for a key frame reaches the camera.
     asked: Option<Instant>,
     /// Key frames that it made.
@@ -71,7 +71,7 @@ impl Room {
         let mut room = Self {
             core: Core::new(Config::default()),
             due: now,
-            watch: Watch::new(now, path)?,
+            watch: SimSubscriber::new(now, path)?,
             asked: Some(now),
             keyframes: 0,
             next: [number(FRAME_US), number(SOUND_US)],
@@ -136,7 +136,7 @@ impl Room {
             self.keyframes += u32::from(is_key);
             for (quality, rate) in Quality::ALL.into_iter().zip(RATES) {
                 let time = RtpTime(number.wrapping_mul(3_000));
-                let parts = picture(number, is_key, rate);
+                let parts = frame_payloads(number, is_key, rate);
                 let last = parts.len().saturating_sub(1);
                 for (nth, part) in parts.into_iter().enumerate() {
                     let kind = (time, nth == last, is_key && nth == 0);
@@ -188,8 +188,8 @@ impl Room {
                     else {
                         continue;
                     };
-                    let stream = if forward.slot == SEEN { PICTURES } else { SOUND };
-                    if stream == PICTURES {
+                    let stream = if forward.slot == SEEN { VIDEO_STREAM } else { AUDIO_STREAM };
+                    if stream == VIDEO_STREAM {
                         self.layer = quality.index() + 1;
                     }
                     let (seq, time, marker) = (forward.seq, forward.time, forward.marker);
@@ -213,7 +213,7 @@ impl Room {
     }
 }
 
-impl Tenant for Room {
+impl LinkUser for Room {
     fn tick(&mut self, now: Instant, link: &mut Link) {
         self.record(now);
         if self.due <= now {
@@ -233,14 +233,14 @@ impl Tenant for Room {
         }
         let span = now.since(self.since);
         if span >= Duration::from_millis(100) {
-            let passed = self.watch.take_passed();
+            let passed = self.watch.take_link_stats();
             let estimate = self.watch.session.estimate().unwrap_or(Bitrate::ZERO);
             self.samples.push(Sample {
                 at: now,
                 estimate,
                 sent: Bitrate::from_bytes(passed.sent, span),
                 arrived: Bitrate::from_bytes(passed.arrived, span),
-                way: passed.queued,
+                delay: passed.queued,
                 lost: passed.lost,
                 layer: self.layer,
             });

@@ -2,11 +2,11 @@
 
 /// A pseudo-random number generator (SplitMix64: Steele, Lea, Flood, OOPSLA 2014).
 #[derive(Clone, Debug)]
-pub struct Dice {
+pub struct Rng {
     state: u64,
 }
 
-impl Dice {
+impl Rng {
     /// A generator for a seed.
     #[must_use]
     pub const fn new(seed: u64) -> Self {
@@ -15,11 +15,11 @@ impl Dice {
 
     /// An independent generator, for a component that must not disturb this sequence.
     pub const fn fork(&mut self) -> Self {
-        Self::new(self.throw())
+        Self::new(self.next_u64())
     }
 
     /// 64 random bits.
-    pub const fn throw(&mut self) -> u64 {
+    pub const fn next_u64(&mut self) -> u64 {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut bits = self.state;
         bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -30,7 +30,7 @@ impl Dice {
     /// A number below `end`; 0 when that is 0.
     pub const fn below(&mut self, end: u64) -> u64 {
         // The range is far below 2^64, so modulo bias does not matter.
-        if end == 0 { 0 } else { self.throw() % end }
+        if end == 0 { 0 } else { self.next_u64() % end }
     }
 
     /// A number from `least` to `most`.
@@ -55,7 +55,7 @@ impl Dice {
     }
 
     /// Which of several weights is hit: its index.
-    pub fn weighed(&mut self, weights: &[u64]) -> usize {
+    pub fn weighted(&mut self, weights: &[u64]) -> usize {
         let mut left = self.below(weights.iter().sum());
         for (index, weight) in weights.iter().enumerate() {
             if left < *weight {
@@ -69,22 +69,22 @@ impl Dice {
 
 #[cfg(test)]
 mod tests {
-    use super::Dice;
+    use super::Rng;
 
     #[test]
     fn a_seed_gives_the_same_throws_for_ever() {
-        let mut dice = Dice::new(0);
+        let mut dice = Rng::new(0);
         // The first outputs of the reference implementation.
-        assert_eq!(dice.throw(), 0xe220_a839_7b1d_cdaf);
-        assert_eq!(dice.throw(), 0x6e78_9e6a_a1b9_65f4);
+        assert_eq!(dice.next_u64(), 0xe220_a839_7b1d_cdaf);
+        assert_eq!(dice.next_u64(), 0x6e78_9e6a_a1b9_65f4);
     }
 
     #[test]
     fn weights_are_kept_to() {
-        let mut dice = Dice::new(1);
+        let mut dice = Rng::new(1);
         let mut hits = [0; 3];
         for _ in 0..3_000 {
-            hits[dice.weighed(&[1, 0, 2])] += 1;
+            hits[dice.weighted(&[1, 0, 2])] += 1;
         }
         assert_eq!(hits[1], 0);
         assert!((900..1_100).contains(&hits[0]), "{hits:?}");

@@ -20,7 +20,7 @@ const CLOSE: Duration = Duration::from_millis(20);
 
 /// An audio jitter buffer.
 #[derive(Debug, Default)]
-pub struct Sound {
+pub struct AudioPlayout {
     waiting: BTreeSet<u32>,
     ways: VecDeque<Duration>,
     /// The next packet to be played; `None`: nothing came yet.
@@ -33,7 +33,7 @@ pub struct Sound {
     counted: (u64, u64),
 }
 
-impl Sound {
+impl AudioPlayout {
     /// Takes a packet.
     pub fn on_piece(&mut self, now: Instant, number: u32) {
         if self.waiting.contains(&number) {
@@ -110,7 +110,7 @@ mod tests {
 
     /// Plays twenty seconds of packets that take so many milliseconds; `None`: lost.
     fn play(took: impl Fn(u32) -> Option<u64>) -> u64 {
-        let mut sound = Sound::default();
+        let mut sound = AudioPlayout::default();
         let mut coming: Vec<(Instant, u32)> = (0..1_000)
             .filter_map(|number| {
                 let recorded = Instant(u64::from(number) * SOUND_US);

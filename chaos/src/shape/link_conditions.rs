@@ -5,11 +5,11 @@ use core::time::Duration;
 use clap::{Args, Parser, ValueEnum};
 use proto::unit::Bitrate;
 
-use crate::link::{Loss, Terms};
+use crate::link::{LinkParams, Loss};
 
 /// What happens to packets.
 #[derive(Args, Clone, Debug, PartialEq, Eq)]
-pub struct Weather {
+pub struct LinkConditions {
     /// Percent of the packets that get lost.
     #[arg(long, value_parser = permille, default_value = "0")]
     pub loss: u64,
@@ -51,7 +51,7 @@ pub enum Direction {
     Down,
 }
 
-impl Weather {
+impl LinkConditions {
     /// Reads the same words as stand on the command line.
     ///
     /// # Errors
@@ -62,21 +62,21 @@ impl Weather {
         #[command(no_binary_name = true, disable_help_flag = true)]
         struct Line {
             #[command(flatten)]
-            weather: Weather,
+            weather: LinkConditions,
         }
         Line::try_parse_from(line.split_whitespace()).map(|line| line.weather)
     }
 
     /// The terms of one direction.
     #[must_use]
-    pub fn terms(&self, direction: Direction) -> Terms {
+    pub fn params(&self, direction: Direction) -> LinkParams {
         let ms = Duration::from_millis;
         let delay = ms(self.delay);
         if self.only.is_some_and(|only| only != direction) {
-            return Terms { delay, ..Terms::default() };
+            return LinkParams { delay, ..LinkParams::default() };
         }
         let permille = self.loss;
-        Terms {
+        LinkParams {
             delay,
             loss: self.spell.map_or(Loss::Independent(permille), |spell| Loss::Bursty {
                 permille,
@@ -111,17 +111,17 @@ mod tests {
 
     use proto::unit::Bitrate;
 
-    use super::{Direction, Weather};
-    use crate::link::{Loss, Terms};
+    use super::{Direction, LinkConditions};
+    use crate::link::{LinkParams, Loss};
 
     #[test]
     fn a_line_says_what_happens_in_each_direction() {
-        let weather = Weather::read("--loss 2.5 --delay 50 --rate 750 --only down").unwrap();
+        let weather = LinkConditions::read("--loss 2.5 --delay 50 --rate 750 --only down").unwrap();
         let delay = Duration::from_millis(50);
-        assert_eq!(weather.terms(Direction::Up), Terms { delay, ..Terms::default() });
-        let down = weather.terms(Direction::Down);
+        assert_eq!(weather.params(Direction::Up), LinkParams { delay, ..LinkParams::default() });
+        let down = weather.params(Direction::Down);
         assert_eq!((down.loss, down.rate), (Loss::Independent(25), Some(Bitrate::from_kbps(750))));
-        assert!(Weather::read("--loss 101").is_err());
-        assert!(Weather::read("--los 1").is_err());
+        assert!(LinkConditions::read("--loss 101").is_err());
+        assert!(LinkConditions::read("--los 1").is_err());
     }
 }

@@ -4,9 +4,9 @@ use core::{fmt::Write as _, time::Duration};
 
 use proto::{time::Instant, unit::Bitrate};
 
-use super::{Tenant, between, room::Room};
+use super::{LinkUser, between, room::Room};
 use crate::{
-    link::{Link, Loss, Terms},
+    link::{Link, LinkParams, Loss},
     media::Path,
 };
 
@@ -24,7 +24,7 @@ const FULL: usize = 3;
 
 /// The results.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Seen {
+pub struct SteadyStats {
     /// How often another encoding came.
     pub changes: usize,
     /// Key frames that the camera made.
@@ -37,12 +37,16 @@ pub struct Seen {
 
 /// Runs a viewer with this loss, in per mille, in both directions.
 #[must_use]
-pub fn run(loss: u64, seed: u64) -> Seen {
-    let terms = Terms { delay: ROUND_TRIP / 2, loss: Loss::Independent(loss), ..Terms::default() };
-    let Some(mut room) = Room::new(Instant(0), &Path { terms, seed }) else {
-        return Seen::default();
+pub fn run(loss: u64, seed: u64) -> SteadyStats {
+    let params = LinkParams {
+        delay: ROUND_TRIP / 2,
+        loss: Loss::Independent(loss),
+        ..LinkParams::default()
     };
-    let mut link = Link::new(Terms { rate: Some(LINK), ..Terms::default() }, seed);
+    let Some(mut room) = Room::new(Instant(0), &Path { params, seed }) else {
+        return SteadyStats::default();
+    };
+    let mut link = Link::new(LinkParams { rate: Some(LINK), ..LinkParams::default() }, seed);
     let [from, to] = [COUNTED.0, COUNTED.1].map(|second| Instant(second * 1_000_000));
     let (mut now, mut keyframes) = (Instant(0), 0);
     while now < to {
@@ -55,11 +59,11 @@ pub fn run(loss: u64, seed: u64) -> Seen {
     let layers = between(room.samples(), from, to).map(|sample| sample.layer);
     let layers: Vec<usize> = layers.filter(|layer| *layer > 0).collect();
     let full = layers.iter().filter(|layer| **layer == FULL).count();
-    Seen {
+    SteadyStats {
         changes: layers.windows(2).filter(|pair| pair.first() != pair.last()).count(),
         keyframes: room.keyframes - keyframes,
         full: full * 100 / layers.len().max(1),
-        frozen: room.watch.audience.pictures.flow(from, to).1,
+        frozen: room.watch.player.video.flow(from, to).1,
     }
 }
 
@@ -76,7 +80,7 @@ pub fn table(seeds: u64) -> String {
         COUNTED.1 - COUNTED.0,
     );
     for loss in LOSSES {
-        let all: Vec<Seen> = (1..=seeds).map(|seed| run(loss, seed)).collect();
+        let all: Vec<SteadyStats> = (1..=seeds).map(|seed| run(loss, seed)).collect();
         let _infallible = write!(
             table,
             "\n| {} % | {} | {} | {} % | {:.1} % | {:.1} % |",

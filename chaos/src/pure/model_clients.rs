@@ -22,7 +22,7 @@ use proto::{
 };
 
 use super::transcript::Transcript;
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 const START: LogTime = LogTime(1_700_000_000_000);
 const USERS: u64 = 8;
@@ -37,8 +37,8 @@ const SENDS_MAX: usize = 12;
 const AGAIN_PERCENT: u64 = 4;
 
 /// Makes commands.
-pub(super) struct Town {
-    dice: Dice,
+pub(super) struct ModelClients {
+    dice: Rng,
     now: LogTime,
     made: u64,
     keys: u64,
@@ -48,8 +48,8 @@ pub(super) struct Town {
     groups: Vec<u64>,
 }
 
-impl Town {
-    pub(super) fn new(dice: Dice) -> Self {
+impl ModelClients {
+    pub(super) fn new(dice: Rng) -> Self {
         let groups = (0..GROUPS).collect();
         Self { dice, now: START, made: 0, keys: 0, sends: VecDeque::new(), groups }
     }
@@ -97,7 +97,7 @@ impl Town {
     }
 
     fn any(&mut self, told: &Transcript) -> Command {
-        let action = match self.dice.weighed(&[400, 120, 150, 120, 90, 40, 8, 12, 2]) {
+        let action = match self.dice.weighted(&[400, 120, 150, 120, 90, 40, 8, 12, 2]) {
             0 => self.send(told),
             1 => Action::Relation { peer: self.user(), action: self.relation() },
             2 => Action::Group { group: self.group(), action: self.on_group() },
@@ -173,7 +173,7 @@ impl Town {
     /// A message somewhere, mostly one of the last.
     fn place(&mut self, told: &Transcript) -> (ConversationId, Sequence) {
         let conversation = self.conversation();
-        let head = told.talks.get(&conversation).map_or(0, |talk| talk.head);
+        let head = told.conversations.get(&conversation).map_or(0, |talk| talk.head);
         let back = if self.dice.chance(80) { self.dice.below(6) } else { self.dice.below(head) };
         (conversation, Sequence(head.saturating_sub(back)))
     }
@@ -203,7 +203,7 @@ impl Town {
 
     fn relation(&mut self) -> RelationAction {
         let word = self.word();
-        match self.dice.weighed(&[8, 1, 8, 1, 1, 2, 2, 1, 2, 2, 1]) {
+        match self.dice.weighted(&[8, 1, 8, 1, 1, 2, 2, 1, 2, 2, 1]) {
             0 => {
                 let (source, remark) = (String::new(), String::new());
                 RelationAction::Request { message: word, source, remark }
@@ -223,7 +223,7 @@ impl Town {
 
     fn on_group(&mut self) -> GroupAction {
         let (user, word) = (self.user(), self.word());
-        match self.dice.weighed(&[8, 8, 5, 8, 3, 4, 4, 2, 3, 2, 3, 1, 2, 4, 2, 1, 3, 3]) {
+        match self.dice.weighted(&[8, 8, 5, 8, 3, 4, 4, 2, 3, 2, 3, 1, 2, 4, 2, 1, 3, 3]) {
             0 => self.new_group(),
             1 => GroupAction::Join { message: word },
             2 => GroupAction::AnswerJoin { user, accept: self.dice.chance(80) },
@@ -287,7 +287,7 @@ impl Town {
     }
 
     fn on_message(&mut self) -> MessageAction {
-        match self.dice.weighed(&[3, 3, 6, 2]) {
+        match self.dice.weighted(&[3, 3, 6, 2]) {
             0 => {
                 let how = if self.dice.chance(50) {
                     RemovalReason::Recalled
@@ -306,7 +306,7 @@ impl Town {
     }
 
     fn on_conversation(&mut self, seq: Sequence) -> ConversationAction {
-        match self.dice.weighed(&[10, 4, 2, 1, 1, 1]) {
+        match self.dice.weighted(&[10, 4, 2, 1, 1, 1]) {
             0 => ConversationAction::Read { seq },
             1 => ConversationAction::Delivered { seq },
             2 => ConversationAction::Update(Box::new(SettingsChange {
@@ -326,7 +326,7 @@ impl Town {
         let expires_at = LogTime(self.now.0 + 200_000);
         // The id is always good.
         let device = format!("device{number}").parse();
-        match (self.dice.weighed(&[20, 20, 4, 2, 1]), device) {
+        match (self.dice.weighted(&[20, 20, 4, 2, 1]), device) {
             (0, Ok(device)) => AccountAction::Login(Box::new(Login {
                 device,
                 session: SessionId(self.made),

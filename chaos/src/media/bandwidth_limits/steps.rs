@@ -4,9 +4,9 @@ use core::{fmt::Write as _, time::Duration};
 
 use proto::{media::Quality, time::Instant, unit::Bitrate};
 
-use super::{Tenant, arrived, between, room::Room, way};
+use super::{LinkUser, arrived, between, delay_percentile, room::Room};
 use crate::{
-    link::{Link, Loss, Terms},
+    link::{Link, LinkParams, Loss},
     media::Path,
 };
 
@@ -26,7 +26,7 @@ const FULL: usize = 3;
 
 /// The video quality that the viewer requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wanted {
+pub enum VideoDemand {
     /// All of it, all the time.
     Full,
     /// Only its smallest encoding, until the link is wide again: little is sent meanwhile.
@@ -35,7 +35,7 @@ pub enum Wanted {
 
 /// The results.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Seen {
+pub struct StepStats {
     /// From the beginning to the top layer.
     pub full_after: Duration,
     /// What arrived while the link was narrow, in hundredths of what it could carry.
@@ -51,24 +51,28 @@ pub struct Seen {
 
 /// Lets it happen.
 #[must_use]
-pub fn run(round_trip: Duration, loss: u64, wanted: Wanted, seed: u64) -> Seen {
-    let terms = Terms { delay: round_trip / 2, loss: Loss::Independent(loss), ..Terms::default() };
-    let Some(mut room) = Room::new(Instant(0), &Path { terms, seed }) else {
-        return Seen::default();
+pub fn run(round_trip: Duration, loss: u64, wanted: VideoDemand, seed: u64) -> StepStats {
+    let params = LinkParams {
+        delay: round_trip / 2,
+        loss: Loss::Independent(loss),
+        ..LinkParams::default()
     };
-    let wide = Terms { rate: Some(WIDE), ..Terms::default() };
+    let Some(mut room) = Room::new(Instant(0), &Path { params, seed }) else {
+        return StepStats::default();
+    };
+    let wide = LinkParams { rate: Some(WIDE), ..LinkParams::default() };
     let mut link = Link::new(wide, seed);
     let at = |second: u64| Instant(second * 1_000_000);
     let mut now = Instant(0);
     while now < at(ENDS_AT) {
         if now == at(NARROW_AT) {
-            link.change(Terms { rate: Some(WIDE.percent(25)), ..wide });
+            link.change(LinkParams { rate: Some(WIDE.percent(25)), ..wide });
         } else if now == at(WIDE_AT) {
             link.change(wide);
         }
-        if wanted == Wanted::SmallUntilWide && now == at(5) {
+        if wanted == VideoDemand::SmallUntilWide && now == at(5) {
             room.view(now, Quality::Low);
-        } else if wanted == Wanted::SmallUntilWide && now == at(WIDE_AT) {
+        } else if wanted == VideoDemand::SmallUntilWide && now == at(WIDE_AT) {
             room.view(now, Quality::High);
         }
         room.tick(now, &mut link);
@@ -81,25 +85,25 @@ pub fn run(round_trip: Duration, loss: u64, wanted: Wanted, seed: u64) -> Seen {
     let after = || between(samples, at(WIDE_AT), at(ENDS_AT));
     let back = after().filter(|sample| sample.layer < FULL).last();
     let back_at = back.map_or(to, |sample| sample.at);
-    Seen {
+    StepStats {
         full_after: full.map_or(Duration::MAX, |sample| sample.at.since(Instant(0))),
         used: arrived(samples, from, to).as_bps() * 400 / WIDE.as_bps(),
-        queue: [50, 100].map(|percent| way(samples, from, to, percent)),
-        frozen: room.watch.audience.pictures.flow(at(NARROW_AT), to).1,
+        queue: [50, 100].map(|percent| delay_percentile(samples, from, to, percent)),
+        frozen: room.watch.player.video.flow(at(NARROW_AT), to).1,
         back_after: (back_at + Duration::from_secs(2) < at(ENDS_AT)).then(|| back_at.since(to)),
     }
 }
 
 /// The paths that are tried: what they take there and back, what they lose in thousandths, and what
 /// is wanted.
-pub const CASES: [(u64, u64, Wanted); 7] = [
-    (20, 0, Wanted::Full),
-    (100, 0, Wanted::Full),
-    (300, 0, Wanted::Full),
-    (20, 100, Wanted::Full),
-    (100, 100, Wanted::Full),
-    (300, 100, Wanted::Full),
-    (100, 0, Wanted::SmallUntilWide),
+pub const CASES: [(u64, u64, VideoDemand); 7] = [
+    (20, 0, VideoDemand::Full),
+    (100, 0, VideoDemand::Full),
+    (300, 0, VideoDemand::Full),
+    (20, 100, VideoDemand::Full),
+    (100, 100, VideoDemand::Full),
+    (300, 100, VideoDemand::Full),
+    (100, 0, VideoDemand::SmallUntilWide),
 ];
 
 /// All cases as a table; the worst of some seeds.
@@ -113,11 +117,11 @@ pub fn table(seeds: u64) -> String {
     );
     for (round_trip, loss, wanted) in CASES {
         let run = |seed| run(Duration::from_millis(round_trip), loss, wanted, seed);
-        let all: Vec<Seen> = (1..=seeds).map(run).collect();
-        let most = |what: &dyn Fn(&Seen) -> Duration| all.iter().map(what).max();
+        let all: Vec<StepStats> = (1..=seeds).map(run).collect();
+        let most = |what: &dyn Fn(&StepStats) -> Duration| all.iter().map(what).max();
         let ms = |time: Option<Duration>| time.unwrap_or_default().as_millis();
         let back = all.iter().map(|seen| seen.back_after.unwrap_or(Duration::MAX)).max();
-        let kind = if wanted == Wanted::Full { "" } else { ", low demand before" };
+        let kind = if wanted == VideoDemand::Full { "" } else { ", low demand before" };
         let _infallible = write!(
             table,
             "\n| {round_trip} ms, {} %{kind} | {} | {} % | {}, {} ms | {:.1} % | {} |",

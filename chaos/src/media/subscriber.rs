@@ -15,9 +15,9 @@ use sfu_rtp::{
 
 use super::{
     Path,
-    playout::{Audience, Piece},
+    playout::{PayloadHeader, Player},
     publisher::{IDS, OPUS, RED, RTX, SOURCES, VIDEO},
-    uplink::{Way, keys},
+    uplink::{InFlight, keys},
     viewer::Viewer,
 };
 use crate::link::{Fate, Link};
@@ -26,9 +26,9 @@ use crate::link::{Fate, Link};
 pub const START: Bitrate = Bitrate::from_kbps(1_000);
 
 /// The streams to a client.
-pub const SOUND: StreamId = StreamId(0);
+pub const AUDIO_STREAM: StreamId = StreamId(0);
 /// See [`AUDIO_STREAM`].
-pub const PICTURES: StreamId = StreamId(1);
+pub const VIDEO_STREAM: StreamId = StreamId(1);
 
 /// Datagrams one by one.
 #[derive(Default)]
@@ -60,7 +60,7 @@ pub struct Stamp {
 
 /// Link statistics since they were last taken.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Passed {
+pub struct LinkStats {
     /// Bytes sent, and those of them that arrive.
     pub sent: u64,
     /// See `sent`.
@@ -72,25 +72,25 @@ pub struct Passed {
 }
 
 /// One client of the SFU.
-pub struct Watch {
+pub struct SimSubscriber {
     /// The SFU's engine.
     pub session: RtpSession,
     /// The viewer's playout.
-    pub audience: Audience,
+    pub player: Player,
     wire: Wire,
     viewer: Viewer,
     /// Down and up.
     links: [Link; 2],
-    falling: Way,
-    rising: Way,
-    passed: Passed,
+    falling: InFlight,
+    rising: InFlight,
+    passed: LinkStats,
     /// Payload bytes of media.
     pub media_bytes: u64,
     /// Bytes of all datagrams with media.
     pub sent_bytes: u64,
 }
 
-impl Watch {
+impl SimSubscriber {
     /// A client at the end of a path; `None` never.
     #[must_use]
     pub fn new(now: Instant, path: &Path) -> Option<Self> {
@@ -103,17 +103,17 @@ impl Watch {
         let audio = Spec { ssrc: audio, rtx: None, fec: None, kind, mid, ids: IDS };
         let kind = MediaKind::Video;
         let pictures = Spec { ssrc: pictures, rtx: Some(repair), kind, ..audio.clone() };
-        session.outbound.open(SOUND, audio);
-        session.outbound.open(PICTURES, pictures);
+        session.outbound.open(AUDIO_STREAM, audio);
+        session.outbound.open(VIDEO_STREAM, pictures);
         Some(Self {
             session,
-            audience: Audience::new(path.round_trip()),
+            player: Player::new(path.round_trip()),
             wire: Wire::default(),
             viewer: Viewer::new(client, path.round_trip()),
             links: path.links(),
-            falling: Way::default(),
-            rising: Way::default(),
-            passed: Passed::default(),
+            falling: InFlight::default(),
+            rising: InFlight::default(),
+            passed: LinkStats::default(),
             media_bytes: 0,
             sent_bytes: 0,
         })
@@ -122,7 +122,7 @@ impl Watch {
     /// Hands the engine a packet for a stream.
     pub fn send(&mut self, now: Instant, stream: StreamId, place: Stamp, payload: &Arc<[u8]>) {
         self.media_bytes += payload.len() as u64;
-        let is_video = stream == PICTURES;
+        let is_video = stream == VIDEO_STREAM;
         let packet = Packet {
             payload_type: if is_video { VIDEO } else { OPUS },
             rtx_type: is_video.then_some(RTX),
@@ -130,7 +130,7 @@ impl Watch {
             seq: place.seq,
             time: place.time,
             marker: place.marker,
-            is_base: is_video && Piece::read(payload).is_some_and(Piece::is_base),
+            is_base: is_video && PayloadHeader::read(payload).is_some_and(PayloadHeader::is_base),
             clock_hz: if is_video { 90_000 } else { 48_000 },
             live_at: now,
             content: &Arc::new(Content {
@@ -181,9 +181,9 @@ impl Watch {
             }
         }
         while let Some(mut datagram) = self.falling.receive(now) {
-            self.viewer.on_datagram(now, &mut datagram, &mut self.audience);
+            self.viewer.on_datagram(now, &mut datagram, &mut self.player);
         }
-        let wants_key = self.audience.tick(now);
+        let wants_key = self.player.tick(now);
         let rising = &mut self.rising;
         self.viewer.tick(now, wants_key, &mut |report| {
             rising.send(now, up, report);
@@ -191,7 +191,7 @@ impl Watch {
     }
 
     /// What went over the link since the last call.
-    pub fn take_passed(&mut self) -> Passed {
+    pub fn take_link_stats(&mut self) -> LinkStats {
         core::mem::take(&mut self.passed)
     }
 }

@@ -2,7 +2,7 @@
 
 use core::time::Duration;
 
-use crate::media::narrow::{shares, steps};
+use crate::media::bandwidth_limits::{shares, steps};
 
 const SEEDS: core::ops::Range<u64> = 1..4;
 

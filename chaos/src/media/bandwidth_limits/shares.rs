@@ -4,9 +4,9 @@ use core::{fmt::Write as _, time::Duration};
 
 use proto::{time::Instant, unit::Bitrate};
 
-use super::{Tenant, arrived, bulk::Bulk, room::Room, way};
+use super::{LinkUser, arrived, bulk::Bulk, delay_percentile, room::Room};
 use crate::{
-    link::{Link, Terms},
+    link::{Link, LinkParams},
     media::{
         Path,
         flow::{Demand, Flow},
@@ -56,12 +56,13 @@ impl Shares {
     }
 }
 
-fn come(user: User, now: Instant, seed: u64) -> Option<Box<dyn Tenant>> {
-    let half = |ms: u64| Terms { delay: Duration::from_micros(ms * 500), ..Terms::default() };
+fn come(user: User, now: Instant, seed: u64) -> Option<Box<dyn LinkUser>> {
+    let half =
+        |ms: u64| LinkParams { delay: Duration::from_micros(ms * 500), ..LinkParams::default() };
     Some(match user {
-        User::Room(ms) => Box::new(Room::new(now, &Path { terms: half(ms), seed })?),
+        User::Room(ms) => Box::new(Room::new(now, &Path { params: half(ms), seed })?),
         User::Elastic(ms) => {
-            let back = Terms { delay: Duration::from_millis(ms), ..Terms::default() };
+            let back = LinkParams { delay: Duration::from_millis(ms), ..LinkParams::default() };
             let demand = Demand::Elastic(Bitrate::from_kbps(8_000));
             Box::new(Flow::new(now, Bitrate::from_kbps(300), demand, back, seed))
         }
@@ -76,10 +77,10 @@ const COUNTED: Duration = Duration::from_secs(30);
 /// Lets them share it.
 #[must_use]
 pub fn run(case: &Case, seed: u64) -> Shares {
-    let mut link = Link::new(Terms { rate: Some(case.link), ..Terms::default() }, seed);
+    let mut link = Link::new(LinkParams { rate: Some(case.link), ..LinkParams::default() }, seed);
     let later = Instant(case.later * 1_000_000);
     let end = later + TOGETHER;
-    let mut there: Vec<Box<dyn Tenant>> = Vec::new();
+    let mut there: Vec<Box<dyn LinkUser>> = Vec::new();
     let mut now = Instant(0);
     while now < end {
         let comers = case.users.into_iter().zip([Instant(0), later]);
@@ -99,7 +100,7 @@ pub fn run(case: &Case, seed: u64) -> Shares {
         let from = later + *passed;
         arrived(second.samples(), from, from + Duration::from_secs(2)) >= wanted
     });
-    let queue = way(first.samples(), from, end, 50);
+    let queue = delay_percentile(first.samples(), from, end, 50);
     Shares { rates, settled_after: second_long, queue }
 }
 

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use proto::{time::Instant, unit::Bitrate};
 
-use super::Tenant;
+use super::LinkUser;
 use crate::{
     link::{Fate, Link},
     media::flow::Sample,
@@ -100,7 +100,7 @@ impl Bulk {
     }
 }
 
-impl Tenant for Bulk {
+impl LinkUser for Bulk {
     fn tick(&mut self, now: Instant, link: &mut Link) {
         self.hear(now);
         while (self.flying.len() as f64) < self.window {
@@ -119,9 +119,9 @@ impl Tenant for Bulk {
         }
         let span = now.since(self.since);
         if span >= Duration::from_millis(100) {
-            let (sent, arrived, way, lost) = core::mem::take(&mut self.sums);
+            let (sent, arrived, delay, lost) = core::mem::take(&mut self.sums);
             let [sent, arrived] = [sent, arrived].map(|bytes| Bitrate::from_bytes(bytes, span));
-            self.samples.push(Sample { at: now, sent, arrived, way, lost, ..Sample::default() });
+            self.samples.push(Sample { at: now, sent, arrived, delay, lost, ..Sample::default() });
             self.since = now;
         }
     }
@@ -134,20 +134,20 @@ impl Tenant for Bulk {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{link::Terms, media::narrow};
+    use crate::{link::LinkParams, media::bandwidth_limits};
 
     #[test]
     fn a_download_fills_a_link_and_its_queue() {
-        let terms = Terms { rate: Some(Bitrate::from_kbps(5_000)), ..Terms::default() };
+        let terms = LinkParams { rate: Some(Bitrate::from_kbps(5_000)), ..LinkParams::default() };
         let mut link = Link::new(terms, 1);
         let mut bulk = Bulk::new(Instant(0), Duration::from_millis(40));
         for ms in 0..30_000 {
             bulk.tick(Instant(ms * 1_000), &mut link);
         }
         let (from, to) = (Instant(10_000_000), Instant(30_000_000));
-        let rate = narrow::arrived(&bulk.samples, from, to);
+        let rate = bandwidth_limits::arrived(&bulk.samples, from, to);
         assert!(rate > Bitrate::from_kbps(4_800), "{rate}");
-        let way = narrow::way(&bulk.samples, from, to, 50);
+        let way = bandwidth_limits::delay_percentile(&bulk.samples, from, to, 50);
         assert!(way > Duration::from_millis(150), "{way:?}");
     }
 }

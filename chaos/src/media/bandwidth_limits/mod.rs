@@ -17,14 +17,14 @@ use super::flow::{Flow, Sample};
 use crate::link::Link;
 
 /// A sender on a link.
-pub trait Tenant {
+pub trait LinkUser {
     /// Lets a millisecond pass.
     fn tick(&mut self, now: Instant, link: &mut Link);
     /// What happened, by tenths of a second.
     fn samples(&self) -> &[Sample];
 }
 
-impl Tenant for Flow {
+impl LinkUser for Flow {
     fn tick(&mut self, now: Instant, link: &mut Link) {
         Self::tick(self, now, link);
     }
@@ -47,8 +47,8 @@ fn arrived(samples: &[Sample], from: Instant, to: Instant) -> Bitrate {
 }
 
 /// A percentile of the one-way delay over the 100 ms samples.
-fn way(samples: &[Sample], from: Instant, to: Instant, percent: usize) -> Duration {
-    let mut ways: Vec<Duration> = between(samples, from, to).map(|sample| sample.way).collect();
+fn delay_percentile(samples: &[Sample], from: Instant, to: Instant, percent: usize) -> Duration {
+    let mut ways: Vec<Duration> = between(samples, from, to).map(|sample| sample.delay).collect();
     ways.sort_unstable();
     let nth = (ways.len() * percent / 100).min(ways.len().saturating_sub(1));
     ways.get(nth).copied().unwrap_or_default()
