@@ -14,17 +14,17 @@
 
 mod api;
 mod bench;
+mod calibration;
 mod chat;
 mod clock;
 mod histogram;
 mod live;
 mod media;
-mod own;
 mod report;
+mod self_monitor;
 mod socket;
 mod token;
 mod wire;
-mod yardstick;
 
 use std::process::ExitCode;
 

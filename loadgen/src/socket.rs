@@ -43,7 +43,7 @@ pub(crate) struct Socket {
 
 /// A user and the node it connects to.
 #[derive(Clone, Debug)]
-pub(crate) struct Person {
+pub(crate) struct ChatUser {
     pub(crate) user: String,
     pub(crate) device: String,
     /// `http://host:port`.
@@ -53,11 +53,11 @@ pub(crate) struct Person {
 
 impl Socket {
     /// Opens a socket for a user.
-    pub(crate) async fn open(person: &Person) -> Result<Self> {
+    pub(crate) async fn open(person: &ChatUser) -> Result<Self> {
         timeout(PATIENCE, Self::enter(person)).await.context("the socket did not open in time")?
     }
 
-    async fn enter(person: &Person) -> Result<Self> {
+    async fn enter(person: &ChatUser) -> Result<Self> {
         let host = person.url.strip_prefix("http://").context("a URL begins with http://")?;
         let tcp = TcpStream::connect(host).await?;
         tcp.set_nodelay(true)?;

@@ -12,10 +12,10 @@ use serde_json::{Value, json};
 
 use super::{Args, node::Nodes};
 use crate::{
-    chat::{open_all, people},
+    chat::{create_users, open_all},
     clock,
     report::{self, ms},
-    socket::{Person, Socket},
+    socket::{ChatUser, Socket},
     wire::{Ask, Told, pb, text},
 };
 
@@ -38,7 +38,7 @@ struct Position {
 }
 
 /// What catching up took.
-struct Caught {
+struct CatchUpStats {
     requests: usize,
     messages: usize,
     changes: usize,
@@ -49,9 +49,9 @@ struct Caught {
 pub(super) async fn catch_up(args: &Args) -> Result<Value> {
     let nodes = Nodes::start(&args.stoa, &args.data, 1).await?;
     let urls = nodes.urls();
-    let mut owner = people(&urls, &nodes.key, "traveller", 1).await?;
+    let mut owner = create_users(&urls, &nodes.key, "traveller", 1).await?;
     let owner = owner.pop().context("no user for the offline device")?;
-    let writers = people(&urls, &nodes.key, "correspondent", CONVERSATIONS).await?;
+    let writers = create_users(&urls, &nodes.key, "correspondent", CONVERSATIONS).await?;
     let mut sockets = open_all(&writers).await?;
     // One message each before, so that the conversations exist when the device leaves.
     write(&mut sockets, &owner.user, 0, CONVERSATIONS).await?;
@@ -62,7 +62,7 @@ pub(super) async fn catch_up(args: &Args) -> Result<Value> {
     write(&mut sockets, &owner.user, 1, args.missed).await?;
     drop(sockets);
     let back = measure(&owner, &mut position.clone(), args.missed).await?;
-    let new = Person { device: "new".into(), ..owner };
+    let new = ChatUser { device: "new".into(), ..owner };
     let fresh = measure(&new, &mut Position::default(), args.missed + CONVERSATIONS).await?;
     for (who, caught) in [("the device that was away", &back), ("a new device", &fresh)] {
         report::say(&format!(
@@ -74,7 +74,7 @@ pub(super) async fn catch_up(args: &Args) -> Result<Value> {
             caught.requests
         ));
     }
-    let told = |caught: &Caught| {
+    let told = |caught: &CatchUpStats| {
         json!({ "messages": caught.messages, "changes": caught.changes, "requests": caught.requests,
             "ms": caught.took.as_secs_f64() * 1e3 })
     };
@@ -82,7 +82,11 @@ pub(super) async fn catch_up(args: &Args) -> Result<Value> {
 }
 
 /// From opening the socket to having everything.
-async fn measure(person: &Person, position: &mut Position, missed: usize) -> Result<Caught> {
+async fn measure(
+    person: &ChatUser,
+    position: &mut Position,
+    missed: usize,
+) -> Result<CatchUpStats> {
     let began = clock::now();
     let mut socket = Socket::open(person).await?;
     let mut caught = come_back(&mut socket, position).await?;
@@ -93,8 +97,8 @@ async fn measure(person: &Person, position: &mut Position, missed: usize) -> Res
     Ok(caught)
 }
 
-async fn come_back(socket: &mut Socket, position: &mut Position) -> Result<Caught> {
-    let mut caught = Caught { requests: 0, messages: 0, changes: 0, took: Duration::ZERO };
+async fn come_back(socket: &mut Socket, position: &mut Position) -> Result<CatchUpStats> {
+    let mut caught = CatchUpStats { requests: 0, messages: 0, changes: 0, took: Duration::ZERO };
     let mut moved = BTreeMap::new();
     loop {
         let sync =
@@ -123,7 +127,7 @@ async fn pull_all(
     socket: &mut Socket,
     position: &mut Position,
     moved: BTreeMap<String, u64>,
-    caught: &mut Caught,
+    caught: &mut CatchUpStats,
 ) -> Result<()> {
     let mut waiting = BTreeMap::new();
     let mut next: Vec<(String, u64)> = Vec::new();

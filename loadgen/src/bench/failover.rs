@@ -14,11 +14,11 @@ use super::{
     node::{Nodes, until},
 };
 use crate::{
-    chat::people,
+    chat::create_users,
     clock,
     histogram::Histogram,
     report::{self, ms},
-    socket::{Person, Socket},
+    socket::{ChatUser, Socket},
     wire::{Ask, Told, pb, text},
 };
 
@@ -35,7 +35,7 @@ const AGAIN_AFTER: Duration = Duration::from_millis(10);
 /// Kills leaders and reports percentiles.
 pub(super) async fn failover(args: &Args) -> Result<Value> {
     let mut nodes = Nodes::start(&args.stoa, &args.data, 3).await?;
-    let people = people(&nodes.urls(), &nodes.key, "prober", 3 * WRITERS_EACH).await?;
+    let people = create_users(&nodes.urls(), &nodes.key, "prober", 3 * WRITERS_EACH).await?;
     let (mut resumed, mut all) = (Histogram::default(), Vec::new());
     for _ in 0..args.kills {
         let took = one(&mut nodes, &people).await?;
@@ -59,7 +59,7 @@ pub(super) async fn failover(args: &Args) -> Result<Value> {
 }
 
 /// From the kill to the end of the longest silence that a writer on a surviving node saw.
-async fn one(nodes: &mut Nodes, people: &[Person]) -> Result<Duration> {
+async fn one(nodes: &mut Nodes, people: &[ChatUser]) -> Result<Duration> {
     let leader = nodes.leader().await?;
     let url = nodes.urls().get(leader).cloned().context("the leader is none of ours")?;
     let (end, ended) = watch::channel(false);

@@ -15,7 +15,7 @@ use anyhow::{Context as _, Result};
 use clap::ValueEnum;
 use serde_json::{Map, Value};
 
-use crate::{chat::write_json, report, yardstick};
+use crate::{calibration, chat::write_json, report};
 
 /// What is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -109,7 +109,7 @@ impl Args {
 pub(crate) async fn command(args: Args) -> Result<()> {
     std::fs::create_dir_all(&args.data)
         .with_context(|| format!("cannot make {}", args.data.display()))?;
-    let loopback_us = yardstick::loopback_us().context("cannot measure the machine's speed")?;
+    let loopback_us = calibration::loopback_us().context("cannot measure the machine's speed")?;
     report::say(&format!(
         "passing a small message over loopback takes {loopback_us:.1} us on this machine now"
     ));

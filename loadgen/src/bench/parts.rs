@@ -8,7 +8,7 @@ use tokio::time::sleep;
 
 use super::{Args, node::Nodes};
 use crate::{
-    chat::{crowd::Crowd, figures::Figures, live, people, writes},
+    chat::{create_users, idle::IdleConnections, live_chat, metrics::NodeMetrics, writes},
     report::{self, float},
 };
 
@@ -102,12 +102,12 @@ pub(super) async fn half(args: &Args, results: &Map<String, Value>) -> Result<Va
 pub(super) async fn idle(args: &Args) -> Result<Value> {
     let nodes = Nodes::start(&args.stoa, &args.data, 1).await?;
     let urls = nodes.urls();
-    let people = people(&urls, &nodes.key, "idle", args.connections).await?;
+    let people = create_users(&urls, &nodes.key, "idle", args.connections).await?;
     sleep(SETTLE).await;
-    let before = Figures::read(&urls, &nodes.key).await?.resident();
-    let (crowd, opened) = Crowd::connect(&people).await;
+    let before = NodeMetrics::read(&urls, &nodes.key).await?.resident();
+    let (crowd, opened) = IdleConnections::connect(&people).await;
     sleep(SETTLE).await;
-    let after = Figures::read(&urls, &nodes.key).await?.resident();
+    let after = NodeMetrics::read(&urls, &nodes.key).await?.resident();
     let open = crowd.count();
     let each = (after - before) / float(open.max(1) as u64);
     report::say(&opened.line());
@@ -126,10 +126,10 @@ pub(super) async fn idle(args: &Args) -> Result<Value> {
 /// How many deliveries a second one live chat gives.
 pub(super) async fn live(args: &Args) -> Result<Value> {
     let nodes = Nodes::start(&args.stoa, &args.data, 1).await?;
-    report::head(&live::COLUMNS);
+    report::head(&live_chat::COLUMNS);
     let mut rows = Vec::new();
     for audience in &args.audience {
-        let plan = live::Plan {
+        let plan = live_chat::Plan {
             urls: nodes.urls(),
             key: nodes.key.clone(),
             room: format!("hall-{audience}"),
@@ -137,7 +137,7 @@ pub(super) async fn live(args: &Args) -> Result<Value> {
             rate: 60.0,
             time: Duration::from_secs(args.seconds),
         };
-        let outcome = live::run(&plan).await?;
+        let outcome = live_chat::run(&plan).await?;
         report::row(&outcome.row());
         rows.push(json!(outcome));
     }

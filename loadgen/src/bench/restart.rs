@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Args, node::Nodes};
 use crate::{
-    chat::{figures::Figures, writes},
+    chat::{metrics::NodeMetrics, writes},
     clock,
     report::{self, float, ms},
 };
@@ -34,7 +34,8 @@ pub(super) async fn restart(args: &Args) -> Result<Value> {
     report::head(&writes::COLUMNS);
     let outcome = writes::run(&plan).await?;
     report::row(&outcome.row(&plan));
-    let messages = Figures::read(&nodes.urls(), &nodes.key).await?.get("stoa_im_messages_total");
+    let messages =
+        NodeMetrics::read(&nodes.urls(), &nodes.key).await?.get("stoa_im_messages_total");
     let node = nodes.nodes.first_mut().context("no node")?;
     let status = node.api.status().await?;
     node.kill()?;

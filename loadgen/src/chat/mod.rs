@@ -4,10 +4,10 @@
 //! - [`idle`]: idle connections
 //! - [`live_chat`]: a live chat's audience and senders
 
-pub(crate) mod crowd;
-pub(crate) mod figures;
-pub(crate) mod live;
-pub(crate) mod talker;
+pub(crate) mod chat_client;
+pub(crate) mod idle;
+pub(crate) mod live_chat;
+pub(crate) mod metrics;
 pub(crate) mod writes;
 
 use std::{fs, path::PathBuf, time::Duration};
@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use crate::{
     api::Api,
     report,
-    socket::{Person, Socket},
+    socket::{ChatUser, Socket},
     token::Key,
 };
 
@@ -80,7 +80,8 @@ pub(crate) async fn command(args: Args) -> Result<()> {
     let mut results = serde_json::Map::new();
     let mut crowd = None;
     if args.connections > 0 {
-        let (came, opened) = crowd::Crowd::open(&args.url, &key, "idle", args.connections).await?;
+        let (came, opened) =
+            idle::IdleConnections::open(&args.url, &key, "idle", args.connections).await?;
         report::say(&opened.line());
         results.insert("connections".into(), json!(opened));
         crowd = Some(came);
@@ -104,7 +105,7 @@ pub(crate) async fn command(args: Args) -> Result<()> {
         results.insert("writes".into(), outcome.json(&plan));
     }
     if args.live_audience > 0 {
-        let plan = live::Plan {
+        let plan = live_chat::Plan {
             urls: args.url.clone(),
             key: key.clone(),
             room: "loadgen".into(),
@@ -112,8 +113,8 @@ pub(crate) async fn command(args: Args) -> Result<()> {
             rate: args.live_rate,
             time: Duration::from_secs(args.seconds),
         };
-        let outcome = live::run(&plan).await?;
-        report::head(&live::COLUMNS);
+        let outcome = live_chat::run(&plan).await?;
+        report::head(&live_chat::COLUMNS);
         report::row(&outcome.row());
         results.insert("live".into(), json!(outcome));
     }
@@ -132,26 +133,26 @@ pub(crate) fn write_json(path: Option<&std::path::Path>, results: &Value) -> Res
 
 /// Users of one name with numbers, spread over the nodes. Their accounts are made where they are
 /// missing.
-pub(crate) async fn people(
+pub(crate) async fn create_users(
     urls: &[String],
     key: &Key,
     name: &str,
     count: usize,
-) -> Result<Vec<Person>> {
+) -> Result<Vec<ChatUser>> {
     let Some(first) = urls.first() else { bail!("no node was named") };
-    let person = |(number, url): (usize, &String)| Person {
+    let person = |(number, url): (usize, &String)| ChatUser {
         user: format!("{name}-{number}"),
         device: "loadgen".into(),
         url: url.trim_end_matches('/').to_owned(),
         key: key.clone(),
     };
-    let people: Vec<Person> = (0..count).zip(urls.iter().cycle()).map(person).collect();
+    let people: Vec<ChatUser> = (0..count).zip(urls.iter().cycle()).map(person).collect();
     let names: Vec<String> = people.iter().map(|person| person.user.clone()).collect();
     Api::new(first, key)?.import(&names).await?;
     Ok(people)
 }
 
 /// Opens a socket for each, in order.
-pub(crate) async fn open_all(people: &[Person]) -> Result<Vec<Socket>> {
+pub(crate) async fn open_all(people: &[ChatUser]) -> Result<Vec<Socket>> {
     stream::iter(people.iter().map(Socket::open)).buffered(OPENING_MAX).try_collect().await
 }

@@ -13,13 +13,15 @@ use serde_json::{Value, json};
 use tokio::time::sleep_until;
 
 use super::{
-    figures::Figures,
-    open_all, people,
-    talker::{Pace, Talker, Tally, Window},
+    chat_client::{ChatClient, ClientStats, Pace, Window},
+    create_users,
+    metrics::NodeMetrics,
+    open_all,
 };
 use crate::{
-    clock, own,
+    clock,
     report::{self, float, ms, rate},
+    self_monitor,
     token::Key,
 };
 
@@ -45,14 +47,14 @@ pub(crate) struct Plan {
 
 /// The result.
 pub(crate) struct Outcome {
-    pub(crate) tally: Tally,
+    pub(crate) tally: ClientStats,
     /// Acknowledged messages a second.
     pub(crate) acked_per_s: f64,
     pub(crate) delivered_per_s: f64,
     entries_per_sync: f64,
     messages_per_sync: f64,
     server_cores: f64,
-    generator: own::Seen,
+    generator: self_monitor::GeneratorLoad,
     load: f64,
 }
 
@@ -78,7 +80,7 @@ pub(crate) const COLUMNS: [&str; 11] = [
 pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     let load = report::load();
     let count = plan.writers.max(2).next_multiple_of(2);
-    let people = people(&plan.urls, &plan.key, "writer", count).await?;
+    let people = create_users(&plan.urls, &plan.key, "writer", count).await?;
     let sockets = open_all(&people).await?;
     let words = "x".repeat(plan.bytes);
     let begin = clock::now() + LEAD;
@@ -89,21 +91,21 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
         let (Some(me), Some(peer)) = (people.get(number), people.get(number ^ 1)) else { continue };
         let pace = pace(plan, number);
         let names = (me.user.as_str(), peer.user.as_str());
-        let talker = Talker::new(socket, number as u64, names, &words, pace);
+        let talker = ChatClient::new(socket, number as u64, names, &words, pace);
         tasks.push(tokio::spawn(talker.talk(window)));
     }
     let over = Arc::new(AtomicBool::new(false));
     let progress =
         plan.shows_progress.then(|| tokio::spawn(progress(plan.clone(), Arc::clone(&over))));
     sleep_until(window.from).await;
-    let before = Figures::read(&plan.urls, &plan.key).await?;
-    let (watch, watched) = (own::Watch::begin(), clock::now());
+    let before = NodeMetrics::read(&plan.urls, &plan.key).await?;
+    let (watch, watched) = (self_monitor::SelfMonitor::begin(), clock::now());
     sleep_until(window.to).await;
     let seconds = clock::now().saturating_duration_since(watched).as_secs_f64();
     let generator = watch.end();
-    let after = Figures::read(&plan.urls, &plan.key).await?;
+    let after = NodeMetrics::read(&plan.urls, &plan.key).await?;
     over.store(true, Ordering::Relaxed);
-    let mut tally = Tally::default();
+    let mut tally = ClientStats::default();
     for task in tasks {
         tally.merge(&task.await?);
     }
@@ -140,11 +142,11 @@ fn pace(plan: &Plan, number: usize) -> Pace {
 
 /// Says now and then what the nodes have applied.
 async fn progress(plan: Plan, over: Arc<AtomicBool>) {
-    let Ok(mut before) = Figures::read(&plan.urls, &plan.key).await else { return };
+    let Ok(mut before) = NodeMetrics::read(&plan.urls, &plan.key).await else { return };
     let mut at = clock::now();
     while !over.load(Ordering::Relaxed) {
         sleep_until(at + PROGRESS_EVERY).await;
-        let Ok(after) = Figures::read(&plan.urls, &plan.key).await else { return };
+        let Ok(after) = NodeMetrics::read(&plan.urls, &plan.key).await else { return };
         let now = clock::now();
         let seconds = now.saturating_duration_since(at).as_secs_f64();
         let messages = after.messages(&before) / seconds;
@@ -157,7 +159,7 @@ async fn progress(plan: Plan, over: Arc<AtomicBool>) {
 impl Outcome {
     /// A row of a table with [`COLUMNS`].
     pub(crate) fn row(&self, plan: &Plan) -> Vec<String> {
-        let Tally { ack, deliver, .. } = &self.tally;
+        let ClientStats { ack, deliver, .. } = &self.tally;
         let offered = plan.rate.map_or_else(|| format!("{} each", plan.in_flight), rate);
         let per_message = self.server_cores * 1e6 / self.acked_per_s.max(1.0);
         vec![
@@ -197,7 +199,7 @@ impl Outcome {
 
     /// Everything, for programs.
     pub(crate) fn json(&self, plan: &Plan) -> Value {
-        let Tally { ack, deliver, late, .. } = &self.tally;
+        let ClientStats { ack, deliver, late, .. } = &self.tally;
         let latency = |of: &crate::histogram::Histogram| json!({ "count": of.count(), "p50": of.ms(500), "p99": of.ms(990), "p999": of.ms(999), "max": of.max_ms() });
         json!({
             "nodes": plan.urls.len(), "writers": plan.writers, "inFlight": plan.in_flight, "offered": plan.rate,

@@ -18,7 +18,7 @@ use tokio::{
     time::{Duration, sleep},
 };
 
-use super::players::{Came, THROW_AWAY};
+use super::players::{ReceivedBytes, THROW_AWAY};
 
 /// Segment duration in seconds, also configured on the other server.
 pub(super) const SEGMENT_S: u64 = 2;
@@ -35,7 +35,7 @@ pub(super) struct Players {
 
 impl Players {
     /// Starts `count` players of a playlist, evenly over the time of a segment.
-    pub(super) fn seat(address: SocketAddr, playlist: &str, count: usize) -> Self {
+    pub(super) fn start(address: SocketAddr, playlist: &str, count: usize) -> Self {
         let (mut tasks, mut all) = (JoinSet::new(), Vec::new());
         let apart = Duration::from_secs(SEGMENT_S) / u32::try_from(count.max(1)).unwrap_or(1);
         for number in 0..u32::try_from(count).unwrap_or(u32::MAX) {
@@ -50,7 +50,7 @@ impl Players {
     }
 
     /// Lets them play for so long.
-    pub(super) async fn watch(&mut self, time: Duration) -> Result<Came> {
+    pub(super) async fn watch(&mut self, time: Duration) -> Result<ReceivedBytes> {
         let read = |all: &[Arc<AtomicU64>]| -> Vec<u64> {
             all.iter().map(|bytes| bytes.load(Ordering::Relaxed)).collect()
         };
@@ -64,7 +64,7 @@ impl Players {
         }
         let after = read(&self.bytes);
         let came = after.into_iter().zip(before).map(|(after, before)| after - before);
-        Ok(Came { all: came.clone().sum(), least: came.min().unwrap_or(0) })
+        Ok(ReceivedBytes { all: came.clone().sum(), least: came.min().unwrap_or(0) })
     }
 }
 

@@ -17,14 +17,14 @@ use serde_json::{Value, json};
 use tokio::time::Duration;
 
 use self::{
-    players::{Came, Players},
+    players::{Players, ReceivedBytes},
     servers::{Kind, STREAM, Server},
 };
 use crate::{
     chat::write_json,
     clock,
-    own::Watch,
     report::{self, float},
+    self_monitor::SelfMonitor,
 };
 
 /// Players begin with what the server has kept; that is over by then.
@@ -36,7 +36,7 @@ const PLAYER_BITS_PER_S: f64 = 1_000_000.0;
 
 /// How a stream is watched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Way {
+pub(crate) enum Protocol {
     /// RTMP.
     Rtmp,
     /// HTTP-FLV.
@@ -61,8 +61,8 @@ pub(crate) struct Args {
     #[arg(long, default_value_t = 10)]
     seconds: u64,
     /// Only these protocols.
-    #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Way::Rtmp, Way::Flv, Way::Hls])]
-    ways: Vec<Way>,
+    #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Protocol::Rtmp, Protocol::Flv, Protocol::Hls])]
+    ways: Vec<Protocol>,
     /// Only these servers.
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Kind::Stoa, Kind::Cached, Kind::Nginx, Kind::Mediamtx])]
     servers: Vec<Kind>,
@@ -73,7 +73,7 @@ pub(crate) struct Args {
 
 /// One row.
 struct Row {
-    way: Way,
+    way: Protocol,
     server: Kind,
     /// Players at 1 Mbit/s that a processor would serve.
     for_each_core: f64,
@@ -90,7 +90,7 @@ pub(crate) async fn command(args: Args) -> Result<()> {
     std::fs::create_dir_all(&args.data)
         .with_context(|| format!("cannot make {}", args.data.display()))?;
     let folder = tempfile::tempdir_in(&args.data)?;
-    let film = servers::film(folder.path())?;
+    let film = servers::make_test_video(folder.path())?;
     report::say(&format!("\n## viewers (load before: {:.2})\n", report::load()));
     let columns =
         ["way", "server", "players", "kbit/s each", "cores", "players a core", "memory each"];
@@ -100,9 +100,9 @@ pub(crate) async fn command(args: Args) -> Result<()> {
         for kind in &args.servers {
             let has = match kind {
                 Kind::Stoa => true,
-                Kind::Nginx => *way != Way::Flv,
-                Kind::Cached => *way == Way::Hls,
-                Kind::Mediamtx => *way == Way::Rtmp && servers::is_there("mediamtx"),
+                Kind::Nginx => *way != Protocol::Flv,
+                Kind::Cached => *way == Protocol::Hls,
+                Kind::Mediamtx => *way == Protocol::Rtmp && servers::is_there("mediamtx"),
             };
             if has {
                 let server = Server::start(*kind, &args.stoa, &args.data, &film).await?;
@@ -121,7 +121,7 @@ pub(crate) async fn command(args: Args) -> Result<()> {
 fn compare(rows: &[Row]) {
     let is_ours = |row: &&Row| matches!(row.server, Kind::Stoa | Kind::Cached);
     for ours in rows.iter().filter(is_ours) {
-        let way = if ours.way == Way::Flv { Way::Rtmp } else { ours.way };
+        let way = if ours.way == Protocol::Flv { Protocol::Rtmp } else { ours.way };
         for theirs in rows.iter().filter(|row| !is_ours(row) && row.way == way) {
             if ours.is_starved || theirs.is_starved {
                 continue;
@@ -135,11 +135,11 @@ fn compare(rows: &[Row]) {
     }
 }
 
-async fn measure(args: &Args, way: Way, kind: Kind, server: &Server) -> Result<Row> {
+async fn measure(args: &Args, way: Protocol, kind: Kind, server: &Server) -> Result<Row> {
     let before_kb = server.memory_kb()?;
-    let mut crowd = Crowd::seat(way, server, args.players).await?;
+    let mut crowd = AnyPlayers::start(way, server, args.players).await?;
     crowd.watch(WARM_UP).await?;
-    let (client, began, cpu) = (Watch::begin(), clock::now(), server.cpu_s());
+    let (client, began, cpu) = (SelfMonitor::begin(), clock::now(), server.cpu_s());
     let came = crowd.watch(Duration::from_secs(args.seconds)).await?;
     let seconds = clock::now().saturating_duration_since(began).as_secs_f64();
     let cores = (server.cpu_s() - cpu) / seconds;
@@ -150,7 +150,8 @@ async fn measure(args: &Args, way: Way, kind: Kind, server: &Server) -> Result<R
     let each = bits_per_s / players;
     let for_each_core = bits_per_s / PLAYER_BITS_PER_S / cores.max(0.001);
     let least = float(came.least) * 8.0 / seconds;
-    let is_starved = least < each * SERVED && way != Way::Hls || each < PLAYER_BITS_PER_S * SERVED;
+    let is_starved =
+        least < each * SERVED && way != Protocol::Hls || each < PLAYER_BITS_PER_S * SERVED;
     report::row(&[
         format!("{way:?}"),
         format!("{kind:?}"),
@@ -171,28 +172,28 @@ async fn measure(args: &Args, way: Way, kind: Kind, server: &Server) -> Result<R
 }
 
 /// Players of either sort.
-enum Crowd {
+enum AnyPlayers {
     Endless(Players),
     Files(hls::Players),
 }
 
-impl Crowd {
-    async fn seat(way: Way, server: &Server, count: usize) -> Result<Self> {
+impl AnyPlayers {
+    async fn start(way: Protocol, server: &Server, count: usize) -> Result<Self> {
         let (address, asks) = match way {
-            Way::Rtmp => (server.rtmp, rtmp::asks("live", STREAM)),
-            Way::Flv => {
+            Protocol::Rtmp => (server.rtmp, rtmp::play_request("live", STREAM)),
+            Protocol::Flv => {
                 let ask =
                     format!("GET /live/{STREAM}.flv HTTP/1.1\r\nHost: {}\r\n\r\n", server.http);
                 (server.http, ask.into_bytes())
             }
-            Way::Hls => {
-                return Ok(Self::Files(hls::Players::seat(server.http, &server.playlist, count)));
+            Protocol::Hls => {
+                return Ok(Self::Files(hls::Players::start(server.http, &server.playlist, count)));
             }
         };
-        Ok(Self::Endless(Players::seat(address, &asks, count).await?))
+        Ok(Self::Endless(Players::start(address, &asks, count).await?))
     }
 
-    async fn watch(&mut self, time: Duration) -> Result<Came> {
+    async fn watch(&mut self, time: Duration) -> Result<ReceivedBytes> {
         match self {
             Self::Endless(players) => players.watch(time).await,
             Self::Files(players) => players.watch(time).await,

@@ -40,7 +40,7 @@ pub(super) struct Players {
 
 /// Bytes received in an interval.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Came {
+pub(super) struct ReceivedBytes {
     /// Bytes for all of them.
     pub(super) all: u64,
     /// Bytes of the slowest player.
@@ -49,7 +49,7 @@ pub(super) struct Came {
 
 impl Players {
     /// Starts `count` players that send `asks` and nothing more.
-    pub(super) async fn seat(address: SocketAddr, asks: &[u8], count: usize) -> Result<Self> {
+    pub(super) async fn start(address: SocketAddr, asks: &[u8], count: usize) -> Result<Self> {
         let mut seated =
             Self { players: Vec::with_capacity(count), scrap: Vec::with_capacity(AT_ONCE_MAX) };
         for number in 0..count {
@@ -65,7 +65,7 @@ impl Players {
     }
 
     /// Swallows what comes for so long.
-    pub(super) async fn watch(&mut self, time: Duration) -> Result<Came> {
+    pub(super) async fn watch(&mut self, time: Duration) -> Result<ReceivedBytes> {
         let before: Vec<u64> = self.players.iter().map(|player| player.bytes).collect();
         let (mut due, group) = (clock::now(), self.players.len().div_ceil(GROUPS as usize).max(1));
         let until = due + time;
@@ -79,7 +79,7 @@ impl Players {
             }
         }
         let came = self.players.iter().zip(before).map(|(player, before)| player.bytes - before);
-        Ok(Came { all: came.clone().sum(), least: came.min().unwrap_or(0) })
+        Ok(ReceivedBytes { all: came.clone().sum(), least: came.min().unwrap_or(0) })
     }
 }
 

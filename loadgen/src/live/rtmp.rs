@@ -7,7 +7,7 @@ const CHUNK_BYTES: usize = 128;
 const COMMAND: u8 = 20;
 
 /// Handshake, `connect`, `createStream` and `play`.
-pub(super) fn asks(app: &str, stream: &str) -> Vec<u8> {
+pub(super) fn play_request(app: &str, stream: &str) -> Vec<u8> {
     let mut out = vec![3];
     out.resize(1 + 2 * PACKET_BYTES, 0);
     let mut connect = command("connect", 1);
@@ -64,7 +64,7 @@ fn message(out: &mut Vec<u8>, stream: u8, body: &[u8]) {
 
 #[cfg(test)]
 mod tests {
-    use super::{CHUNK_BYTES, PACKET_BYTES, asks, message};
+    use super::{CHUNK_BYTES, PACKET_BYTES, message, play_request};
 
     #[test]
     fn a_long_message_goes_on_in_chunks_that_say_so() {
@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn a_player_greets_and_then_asks_for_its_stream() {
-        let said = asks("live", "film");
+        let said = play_request("live", "film");
         assert_eq!(said[0], 3, "the version");
         let said = String::from_utf8_lossy(&said[1 + 2 * PACKET_BYTES..]).into_owned();
         let places = ["connect", "createStream", "play", "film"].map(|word| said.find(word));

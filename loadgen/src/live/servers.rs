@@ -16,7 +16,7 @@ use super::hls::SEGMENT_S;
 use crate::{
     api::Api,
     bench::node::{Nodes, until},
-    own::cpu_s,
+    self_monitor::cpu_s,
     token::Key,
 };
 
@@ -52,12 +52,12 @@ pub(super) struct Server {
     /// The processes that do the work.
     processes: Vec<String>,
     _encoder: Running,
-    _server: Keeps,
+    _server: Resources,
     _cache: Option<(Running, TempDir)>,
 }
 
 /// What ends with the server.
-enum Keeps {
+enum Resources {
     Stoa { _nodes: Nodes },
     Other { _server: Running, _folder: TempDir },
 }
@@ -74,7 +74,7 @@ impl Drop for Running {
 
 /// Makes a test video of a constant 1 Mbit/s: 25 frames per second with a key frame every two
 /// seconds, and audio.
-pub(super) fn film(folder: &Path) -> Result<PathBuf> {
+pub(super) fn make_test_video(folder: &Path) -> Result<PathBuf> {
     let path = folder.join("film.flv");
     let x264 = "-c:v libx264 -preset veryfast -bf 0 -g 50 -sc_threshold 0 -b:v 890k -minrate 890k -maxrate 890k -bufsize 890k -x264-params nal-hrd=cbr";
     let status = Command::new("ffmpeg")
@@ -124,7 +124,7 @@ impl Server {
         let encoder = send(film, rtmp)?;
         until("the node to have the stream", || node.api.is_ok(&playlist)).await?;
         let processes = vec![node.pid().context("the node has ended")?.to_string()];
-        let (_server, _encoder) = (Keeps::Stoa { _nodes: nodes }, encoder);
+        let (_server, _encoder) = (Resources::Stoa { _nodes: nodes }, encoder);
         Ok(Self { rtmp, http, playlist, processes, _encoder, _server, _cache: None })
     }
 
@@ -140,7 +140,7 @@ impl Server {
         until("nginx to answer", || api.is_ok("/nginx.conf")).await?;
         let _encoder = send(film, rtmp)?;
         until("nginx to have the stream", || api.is_ok(&playlist)).await?;
-        let _server = Keeps::Other { _server: nginx, _folder: folder };
+        let _server = Resources::Other { _server: nginx, _folder: folder };
         Ok(Self { rtmp, http, playlist, processes, _encoder, _server, _cache: None })
     }
 
@@ -158,7 +158,7 @@ impl Server {
         let path = format!("/v3/paths/get/live/{STREAM}");
         until("MediaMTX to have the stream", || api.is_ok(&path)).await?;
         let (playlist, _server) =
-            (String::new(), Keeps::Other { _server: server, _folder: folder });
+            (String::new(), Resources::Other { _server: server, _folder: folder });
         Ok(Self { rtmp, http, playlist, processes, _encoder, _server, _cache: None })
     }
 

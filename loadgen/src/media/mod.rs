@@ -10,15 +10,15 @@
 //! - [`stats`], [`outcome`]: the results
 
 mod client;
-mod crew;
-mod film;
 mod outcome;
 pub(crate) mod peers;
+mod playout;
+mod pool;
 mod run;
 mod scenario;
 mod server;
-mod tally;
-mod watch;
+mod stats;
+mod test_media;
 
 use anyhow::Result;
 
@@ -31,5 +31,5 @@ pub(crate) use self::scenario::Args;
 pub(crate) async fn command(args: Args) -> Result<()> {
     // The program and the name of the command come first.
     let own: Vec<String> = std::env::args().skip(2).collect();
-    run::run(args.with_file(&own)?).await?.tell()
+    run::run(args.with_file(&own)?).await?.print()
 }

@@ -105,18 +105,18 @@ pub(crate) async fn command(args: Args) -> Result<()> {
 
 fn row(kind: Kind, outcome: &Outcome) -> Vec<String> {
     let seconds = outcome.time.as_secs_f64().max(1e-3);
-    let (tally, [expected, here]) = (&outcome.tally, outcome.people);
-    let is_rested = outcome.fatigue.complaints().is_empty();
+    let (tally, [expected, here]) = (&outcome.stats, outcome.participants);
+    let is_rested = outcome.saturation.complaints().is_empty();
     vec![
         format!("{kind:?}"),
         format!("{here} of {expected}"),
         format!("{:.0}", float(tally.media.there) / seconds),
         format!("{:.2}", outcome.server_s.unwrap_or(0.0) / seconds),
         format!("{:.2}", outcome.server_us_each().unwrap_or(0.0)),
-        ms(tally.waits.picture.ms(500)),
-        ms(tally.waits.picture.ms(990)),
+        ms(tally.latencies.frame.ms(500)),
+        ms(tally.latencies.frame.ms(990)),
         format!("{:.2}", tally.media.missing() * 100.0),
-        format!("{:.2}", tally.seen.frozen_part() * 100.0),
+        format!("{:.2}", tally.video.frozen_part() * 100.0),
         String::from(if is_rested { "rested" } else { "tired" }),
     ]
 }
@@ -124,7 +124,7 @@ fn row(kind: Kind, outcome: &Outcome) -> Vec<String> {
 /// Compares Stoa with the other servers, except those that did not serve all participants.
 fn compare(outcomes: &[(Kind, Outcome)]) {
     let served = |outcome: &Outcome| {
-        let [expected, here] = outcome.people;
+        let [expected, here] = outcome.participants;
         outcome.server_us_each().filter(|us| here == expected && *us > 0.0)
     };
     let ours = outcomes.iter().find(|(kind, _)| *kind == Kind::Stoa);
@@ -142,11 +142,11 @@ struct Peer {
     url: String,
     key: (String, String),
     pid: u32,
-    _keeps: Keeps,
+    _keeps: Resources,
 }
 
 /// What ends with it.
-enum Keeps {
+enum Resources {
     Stoa { _nodes: Nodes },
     Janus { _janus: Running, _folder: TempDir },
 }
@@ -175,7 +175,7 @@ impl Peer {
         let node = nodes.nodes.first().context("no node")?;
         let pid = node.pid().context("the node has ended")?;
         let key = (nodes.key.name.clone(), nodes.key.secret.clone());
-        Ok(Self { url: node.api.url.clone(), key, pid, _keeps: Keeps::Stoa { _nodes: nodes } })
+        Ok(Self { url: node.api.url.clone(), key, pid, _keeps: Resources::Stoa { _nodes: nodes } })
     }
 
     async fn janus(data: &Path, loops: usize) -> Result<Self> {
@@ -197,7 +197,7 @@ impl Peer {
         let janus = Running(janus.context("cannot start janus")?);
         until("Janus to answer", || async { TcpStream::connect(address).await.is_ok() }).await?;
         let (url, pid) = (format!("http://{address}"), janus.0.id());
-        let _keeps = Keeps::Janus { _janus: janus, _folder: folder };
+        let _keeps = Resources::Janus { _janus: janus, _folder: folder };
         Ok(Self { url, key: ("none".into(), "none".into()), pid, _keeps })
     }
 }

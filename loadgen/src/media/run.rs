@@ -17,15 +17,16 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    crew::Crew,
-    outcome::{Fatigue, Outcome, Second, dropped},
+    outcome::{Outcome, Saturation, Second, dropped},
+    pool::WorkerPool,
     scenario::Args,
-    server::{Person, Shared, Visit},
-    tally::{Tally, Waits},
+    server::{Participant, ParticipantSession, RunContext},
+    stats::{Latencies, Stats},
 };
 use crate::{
-    clock, own,
+    clock,
     report::{self, float},
+    self_monitor,
 };
 
 /// Join timeout, counted from the last participant's start.
@@ -40,11 +41,11 @@ const LEAVE_MAX: Duration = Duration::from_secs(5);
 const REFUSALS_MAX: usize = 20;
 
 /// All participants.
-struct Crowd {
-    shared: Arc<Shared>,
+struct Participants {
+    shared: Arc<RunContext>,
     visits: JoinSet<Result<()>>,
     /// Those who may be replaced, the oldest first.
-    guests: VecDeque<(Person, CancellationToken)>,
+    guests: VecDeque<(Participant, CancellationToken)>,
     end: CancellationToken,
     refusals: BTreeMap<String, u64>,
     /// Participants who were ever invited.
@@ -53,8 +54,8 @@ struct Crowd {
     owed: f64,
 }
 
-impl Crowd {
-    fn new(shared: Arc<Shared>) -> Self {
+impl Participants {
+    fn new(shared: Arc<RunContext>) -> Self {
         Self {
             shared,
             visits: JoinSet::new(),
@@ -71,22 +72,22 @@ impl Crowd {
         let load = self.shared.args.load.clone();
         let groups = [(true, load.publishers), (false, load.subscribers)];
         let began = clock::now();
-        let each = load.ramp() / load.rooms.saturating_mul(load.people()).max(1);
+        let each = load.ramp() / load.rooms.saturating_mul(load.participants()).max(1);
         for (publishes, count) in groups {
             for number in 1..=count {
                 for room in 1..=load.rooms {
                     let at = began + each * self.invited;
-                    self.invite(Person { room, number, publishes, id: self.invited }, at);
+                    self.invite(Participant { room, number, publishes, id: self.invited }, at);
                 }
             }
         }
         began + load.ramp()
     }
 
-    fn invite(&mut self, person: Person, at: Instant) {
+    fn invite(&mut self, person: Participant, at: Instant) {
         let leaves = self.end.child_token();
         let shared = Arc::clone(&self.shared);
-        let visit = Visit { shared, person, leaves: leaves.clone() };
+        let visit = ParticipantSession { shared, person, leaves: leaves.clone() };
         self.invited += 1;
         if !person.publishes || self.shared.args.load.subscribers == 0 {
             self.guests.push_back((person, leaves.clone()));
@@ -110,7 +111,7 @@ impl Crowd {
             leaves.cancel();
             // An unused name.
             let number = person.number + self.invited;
-            self.invite(Person { number, id: self.invited, ..person }, clock::now());
+            self.invite(Participant { number, id: self.invited, ..person }, clock::now());
         }
     }
 
@@ -139,19 +140,19 @@ impl Crowd {
 
 /// What is known so far.
 #[derive(Default)]
-struct Story {
-    arrivals: Waits,
-    tally: Tally,
+struct RunHistory {
+    arrivals: Latencies,
+    tally: Stats,
     seconds: Vec<Second>,
     here: u64,
     measured_from: Option<usize>,
 }
 
-impl Story {
-    fn add(&mut self, tally: &Tally, time: Duration) {
-        self.here = (self.here + tally.people.came).saturating_sub(tally.people.went);
-        self.arrivals.join.merge(&tally.waits.join);
-        self.arrivals.first_picture.merge(&tally.waits.first_picture);
+impl RunHistory {
+    fn add(&mut self, tally: &Stats, time: Duration) {
+        self.here = (self.here + tally.participants.came).saturating_sub(tally.participants.went);
+        self.arrivals.join.merge(&tally.latencies.join);
+        self.arrivals.first_frame.merge(&tally.latencies.first_frame);
         self.seconds.push(Second::new(self.here, time, tally));
         if self.measured_from.is_some() {
             self.tally.merge(tally);
@@ -169,14 +170,14 @@ pub(crate) async fn run(args: Args) -> Result<Outcome> {
         0 => processors.div_ceil(2),
         threads => threads,
     };
-    let crew = Crew::start(threads)?;
-    let shared = Arc::new(Shared { crew, args, measured_from: AtomicU64::new(u64::MAX) });
-    let mut crowd = Crowd::new(Arc::clone(&shared));
+    let crew = WorkerPool::start(threads)?;
+    let shared = Arc::new(RunContext { crew, args, measured_from: AtomicU64::new(u64::MAX) });
+    let mut crowd = Participants::new(Arc::clone(&shared));
     let load = &shared.args.load;
-    let expected = u64::from(load.rooms) * u64::from(load.people());
+    let expected = u64::from(load.rooms) * u64::from(load.participants());
     let all_came = crowd.invite_all();
-    let mut story = Story::default();
-    let mut watch = Watch::begin(&shared);
+    let mut story = RunHistory::default();
+    let mut watch = Sampler::begin(&shared);
     let is_over = watch_for_end();
     // Ramp-up.
     let is_waited_for = |here: u64| here < expected && clock::now() < all_came + LATE_MAX;
@@ -193,8 +194,9 @@ pub(crate) async fn run(args: Args) -> Result<Outcome> {
     let us = u64::try_from(since.as_micros()).unwrap_or(u64::MAX);
     shared.measured_from.store(us, Ordering::Relaxed);
     story.measured_from = Some(story.seconds.len());
-    let server =
-        || -> f64 { shared.args.target.pid.iter().map(|pid| own::cpu_s(&pid.to_string())).sum() };
+    let server = || -> f64 {
+        shared.args.target.pid.iter().map(|pid| self_monitor::cpu_s(&pid.to_string())).sum()
+    };
     let (server_before, dropped_before) = (server(), dropped());
     let until = clock::now() + Duration::from_secs(load.duration);
     while clock::now() + HALF_A_SECOND < until && !is_over.is_cancelled() {
@@ -208,13 +210,13 @@ pub(crate) async fn run(args: Args) -> Result<Outcome> {
     let dropped = dropped() - dropped_before;
     let refusals = crowd.send_home().await;
     Ok(Outcome {
-        fatigue: Fatigue::of(&story.tally.own, time, threads, dropped),
+        saturation: Saturation::of(&story.tally.generator, time, threads, dropped),
         arrivals: story.arrivals,
-        tally: story.tally,
+        stats: story.tally,
         time,
         seconds: story.seconds,
         measured_from: story.measured_from.unwrap_or(0),
-        people: [expected, story.here],
+        participants: [expected, story.here],
         refusals,
         server_s,
         args: shared.args.clone(),
@@ -234,21 +236,21 @@ fn watch_for_end() -> CancellationToken {
 }
 
 /// Looks every second.
-struct Watch<'a> {
-    shared: &'a Shared,
+struct Sampler<'a> {
+    shared: &'a RunContext,
     ticks: tokio::time::Interval,
     looked_at: Instant,
 }
 
-impl<'a> Watch<'a> {
-    fn begin(shared: &'a Shared) -> Self {
+impl<'a> Sampler<'a> {
+    fn begin(shared: &'a RunContext) -> Self {
         let mut ticks = interval(Duration::from_secs(1));
         ticks.reset();
         Self { shared, ticks, looked_at: clock::now() }
     }
 
     /// Waits for the next second and says what happened in it; how long it was.
-    async fn second(&mut self, story: &mut Story, expected: u64) -> Result<Duration> {
+    async fn second(&mut self, story: &mut RunHistory, expected: u64) -> Result<Duration> {
         self.ticks.tick().await;
         let tally = self.shared.crew.take(None).await?;
         let now = clock::now();
@@ -265,7 +267,7 @@ impl<'a> Watch<'a> {
             per_s(tally.received.packets),
             tally.received.mbit_per_s(time),
             tally.media.missing() * 100.0,
-            tally.waits.picture.max_ms(),
+            tally.latencies.frame.max_ms(),
         ));
         Ok(time)
     }

@@ -1,8 +1,8 @@
 //! Media client: one participant's WebRTC connection, with its sender and playout models.
 
-mod liar;
+mod faulty_client;
+mod sender;
 mod socket;
-mod studio;
 
 use std::{
     collections::BTreeMap,
@@ -24,12 +24,12 @@ use str0m::{
 };
 
 pub(crate) use self::socket::Buffers;
-use self::{liar::Liar, socket::Socket, studio::Studio};
+use self::{faulty_client::FaultInjector, sender::MediaSender, socket::Socket};
 use super::{
-    film::{Encoding, Mark, RIDS},
+    playout::{AudioReceiver, PacketInfo, VideoReceiver},
     server::message,
-    tally::Tally,
-    watch::{Camera, Piece, Speaker},
+    stats::Stats,
+    test_media::{Encoding, Mark, RIDS},
 };
 use crate::clock;
 
@@ -42,18 +42,18 @@ const RELIABLE: &str = "_reliable";
 const LOSSY: &str = "_lossy";
 
 /// One moment of the thread that works for a client.
-pub(crate) struct Turn<'a> {
+pub(crate) struct Tick<'a> {
     pub(super) now: Instant,
     /// The same, since the program began.
     pub(super) at: Duration,
     /// Tells our media from others'.
     pub(super) run: u32,
-    pub(super) tally: &'a mut Tally,
+    pub(super) tally: &'a mut Stats,
 }
 
-impl<'a> Turn<'a> {
+impl<'a> Tick<'a> {
     /// A moment that is now.
-    pub(super) fn begin(run: u32, tally: &'a mut Tally) -> Self {
+    pub(super) fn begin(run: u32, tally: &'a mut Stats) -> Self {
         let now = clock::instant();
         Self { now, at: clock::since_beginning(now), run, tally }
     }
@@ -67,13 +67,13 @@ impl<'a> Turn<'a> {
 
 /// What all clients share.
 #[derive(Clone)]
-pub(crate) struct Kit {
+pub(crate) struct RtcFactory {
     crypto: Arc<CryptoProvider>,
     /// Making a key for each would cost more than the handshake.
     certificate: DtlsCert,
 }
 
-impl Kit {
+impl RtcFactory {
     /// Makes the certificate.
     pub(crate) fn make() -> Result<Self> {
         let crypto = str0m::crypto::from_feature_flags();
@@ -142,7 +142,7 @@ impl Client {
     /// Creates a client and its offer, unless the server offers.
     pub(crate) fn new(
         setup: Setup,
-        kit: &Kit,
+        kit: &RtcFactory,
         (registry, token): (&Registry, Token),
         now: Instant,
     ) -> Result<(Self, Option<String>)> {
@@ -181,7 +181,7 @@ impl Client {
     }
 
     /// Reads what came.
-    pub(crate) fn receive(&mut self, buffers: &mut Buffers, turn: &mut Turn<'_>) {
+    pub(crate) fn receive(&mut self, buffers: &mut Buffers, turn: &mut Tick<'_>) {
         while let Some((has_more, datagrams)) = self.socket.read(buffers) {
             turn.refresh();
             for (source, datagram) in datagrams {
@@ -194,7 +194,7 @@ impl Client {
     }
 
     /// Does what is due.
-    pub(crate) fn attend(&mut self, turn: &mut Turn<'_>) {
+    pub(crate) fn attend(&mut self, turn: &mut Tick<'_>) {
         self.peer.attend(&self.socket, turn);
     }
 
@@ -204,7 +204,7 @@ impl Client {
     }
 
     /// Sums up what was seen and heard. Freezes from `from` on count.
-    pub(crate) fn sum_up(&mut self, from: Duration, turn: &mut Turn<'_>) {
+    pub(crate) fn sum_up(&mut self, from: Duration, turn: &mut Tick<'_>) {
         for stream in std::mem::take(&mut self.peer.streams).values_mut() {
             if let Stream::Video(camera) = stream {
                 camera.end(turn.at, from, turn.tally);
@@ -213,7 +213,7 @@ impl Client {
     }
 
     /// Leaves.
-    pub(crate) fn leave(&mut self, turn: &mut Turn<'_>) {
+    pub(crate) fn leave(&mut self, turn: &mut Tick<'_>) {
         self.peer.end(turn, false);
     }
 }
@@ -228,8 +228,8 @@ enum Stage {
 
 /// What is received from one source.
 enum Stream {
-    Video(Box<Camera>),
-    Audio(Speaker),
+    Video(Box<VideoReceiver>),
+    Audio(AudioReceiver),
 }
 
 /// A client's outgoing data messages.
@@ -246,10 +246,10 @@ struct Peer {
     pending: Option<SdpPendingOffer>,
     /// A section on which we receive.
     inbound: Option<Mid>,
-    studio: Studio,
+    studio: MediaSender,
     streams: BTreeMap<u32, Stream>,
     chat: Chat,
-    liar: Option<Liar>,
+    liar: Option<FaultInjector>,
     stage: Stage,
     number: u32,
     began: Duration,
@@ -266,10 +266,10 @@ impl Peer {
             rtc,
             pending: None,
             inbound: None,
-            studio: Studio::new(setup.lies),
+            studio: MediaSender::new(setup.lies),
             streams: BTreeMap::new(),
             chat: Chat { channel: None, writes: setup.writes, next: Duration::MAX },
-            liar: setup.lies.then(|| Liar::new(setup.number)),
+            liar: setup.lies.then(|| FaultInjector::new(setup.number)),
             stage: Stage::Coming,
             number: setup.number,
             began: setup.began,
@@ -336,7 +336,7 @@ impl Peer {
         }
     }
 
-    fn attend(&mut self, socket: &Socket, turn: &mut Turn<'_>) {
+    fn attend(&mut self, socket: &Socket, turn: &mut Tick<'_>) {
         if self.stage == Stage::Gone || self.due() > turn.at {
             return;
         }
@@ -358,7 +358,7 @@ impl Peer {
     }
 
     /// Writes a message when it is time.
-    fn write(&mut self, turn: &mut Turn<'_>) {
+    fn write(&mut self, turn: &mut Tick<'_>) {
         let (Some(channel), Some((every, _))) = (self.chat.channel, self.chat.writes) else {
             return;
         };
@@ -370,7 +370,7 @@ impl Peer {
         let sent = self.rtc.channel(channel).map(|mut channel| channel.write(true, &words));
         match sent {
             Some(Ok(true)) => turn.tally.written += 1,
-            Some(Ok(false) | Err(_)) | None => turn.tally.own.unsent += 1,
+            Some(Ok(false) | Err(_)) | None => turn.tally.generator.unsent += 1,
         }
     }
 
@@ -378,12 +378,12 @@ impl Peer {
         &mut self,
         socket: &Socket,
         (source, datagram): (SocketAddr, &[u8]),
-        turn: &mut Turn<'_>,
+        turn: &mut Tick<'_>,
     ) {
         turn.tally.received.count(datagram.len());
         let received = Receive::new(Protocol::Udp, source, socket.local, datagram);
         let Ok(received) = received else { return };
-        let is_denied = self.liar.as_mut().is_some_and(|liar| liar.denies(datagram));
+        let is_denied = self.liar.as_mut().is_some_and(|liar| liar.reports_lost(datagram));
         if self.stage == Stage::Gone || is_denied {
             return;
         }
@@ -393,7 +393,7 @@ impl Peer {
         self.drain(socket, turn);
     }
 
-    fn drain(&mut self, socket: &Socket, turn: &mut Turn<'_>) {
+    fn drain(&mut self, socket: &Socket, turn: &mut Tick<'_>) {
         while self.stage != Stage::Gone {
             match self.rtc.poll_output() {
                 Ok(Output::Timeout(at)) => {
@@ -403,7 +403,7 @@ impl Peer {
                 Ok(Output::Transmit(transmit)) => {
                     turn.tally.sent.count(transmit.contents.len());
                     let sent = socket.send(transmit.destination, &transmit.contents);
-                    turn.tally.own.unsent += u64::from(!sent);
+                    turn.tally.generator.unsent += u64::from(!sent);
                     let liar = self.liar.as_mut();
                     if let Some(old) = liar.and_then(|liar| liar.replay(&transmit.contents)) {
                         socket.send(transmit.destination, old);
@@ -415,12 +415,12 @@ impl Peer {
         }
     }
 
-    fn on_event(&mut self, event: Event, turn: &mut Turn<'_>) {
+    fn on_event(&mut self, event: Event, turn: &mut Tick<'_>) {
         match event {
             Event::Connected if self.stage == Stage::Coming => {
                 self.stage = Stage::Here;
-                turn.tally.people.came += 1;
-                turn.tally.waits.join.record(turn.at.saturating_sub(self.began));
+                turn.tally.participants.came += 1;
+                turn.tally.latencies.join.record(turn.at.saturating_sub(self.began));
                 self.studio.begin(&mut self.rtc, turn.at, self.number);
             }
             Event::IceConnectionStateChange(IceConnectionState::Disconnected) => {
@@ -435,21 +435,21 @@ impl Peer {
             }
             Event::ChannelData(data) => {
                 if let Some(sent_at) = message::sent_at(turn.run, &data.data) {
-                    turn.tally.waits.message.record(turn.at.saturating_sub(sent_at));
+                    turn.tally.latencies.message.record(turn.at.saturating_sub(sent_at));
                 }
             }
             _ => {}
         }
     }
 
-    fn on_packet(&mut self, packet: &RtpPacket, turn: &mut Turn<'_>) {
+    fn on_packet(&mut self, packet: &RtpPacket, turn: &mut Tick<'_>) {
         let ssrc = packet.header.ssrc;
         if !self.streams.contains_key(&ssrc) {
             let mid = self.rtc.direct_api().stream_rx(&ssrc).map(|stream| stream.mid());
             let Some(media) = mid.and_then(|mid| self.rtc.media(mid)) else { return };
             let stream = match media.kind() {
-                MediaKind::Audio => Stream::Audio(Speaker::new(turn.at)),
-                MediaKind::Video => Stream::Video(Box::new(Camera::new(turn.at))),
+                MediaKind::Audio => Stream::Audio(AudioReceiver::new(turn.at)),
+                MediaKind::Video => Stream::Video(Box::new(VideoReceiver::new(turn.at))),
             };
             self.streams.insert(*ssrc, stream);
         }
@@ -462,10 +462,10 @@ impl Peer {
                 let ends = packet.header.marker;
                 let mark = if ends { Mark::read(turn.run, payload) } else { None };
                 let starts_key = head.is_ok_and(|head| head.starts_keyframe(payload));
-                let piece = Piece { starts_key, ends, made: made(90), mark };
+                let piece = PacketInfo { starts_key, ends, made: made(90), mark };
                 let is_seen = camera.on_piece(turn.at, seq, piece, turn.tally);
                 if is_seen && !std::mem::replace(&mut self.has_seen, true) {
-                    turn.tally.waits.first_picture.record(turn.at.saturating_sub(self.began));
+                    turn.tally.latencies.first_frame.record(turn.at.saturating_sub(self.began));
                 }
             }
             Some(Stream::Audio(speaker)) => {
@@ -477,10 +477,10 @@ impl Peer {
     }
 
     /// It is over; `is_lost`: against their will.
-    fn end(&mut self, turn: &mut Turn<'_>, is_lost: bool) {
+    fn end(&mut self, turn: &mut Tick<'_>, is_lost: bool) {
         if self.stage == Stage::Here {
-            turn.tally.people.went += 1;
-            turn.tally.people.lost += u64::from(is_lost);
+            turn.tally.participants.went += 1;
+            turn.tally.participants.lost += u64::from(is_lost);
         }
         self.stage = Stage::Gone;
     }

@@ -1,18 +1,18 @@
 //! Results of a run, as text, JSON and HTML.
 
-mod fatigue;
 mod page;
 mod plot;
+mod saturation;
 
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
 use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 
-pub(crate) use self::fatigue::{Fatigue, dropped};
+pub(crate) use self::saturation::{Saturation, dropped};
 use super::{
     scenario::Args,
-    tally::{Tally, Waits},
+    stats::{Latencies, Stats},
 };
 use crate::{
     histogram::Histogram,
@@ -23,9 +23,9 @@ use crate::{
 pub(crate) struct Outcome {
     pub(crate) args: Args,
     /// Join latencies over the whole run.
-    pub(crate) arrivals: Waits,
+    pub(crate) arrivals: Latencies,
     /// What was counted while it was measured.
-    pub(crate) tally: Tally,
+    pub(crate) stats: Stats,
     /// For how long that was.
     pub(crate) time: Duration,
     /// Every second, from the first on.
@@ -33,12 +33,12 @@ pub(crate) struct Outcome {
     /// Of these, the first that was measured.
     pub(crate) measured_from: usize,
     /// Participants expected, and present at the end.
-    pub(crate) people: [u64; 2],
+    pub(crate) participants: [u64; 2],
     /// What servers said to those who were not let in or sent away, and how often.
     pub(crate) refusals: BTreeMap<String, u64>,
     /// Processor time of the server while it was measured, in seconds.
     pub(crate) server_s: Option<f64>,
-    pub(crate) fatigue: Fatigue,
+    pub(crate) saturation: Saturation,
 }
 
 /// One second.
@@ -60,16 +60,16 @@ pub(crate) struct Second {
 
 impl Second {
     /// What was counted in a second, while so many were there.
-    pub(crate) fn new(people: u64, time: Duration, tally: &Tally) -> Self {
-        let pictures = &tally.waits.picture;
+    pub(crate) fn new(people: u64, time: Duration, tally: &Stats) -> Self {
+        let pictures = &tally.latencies.frame;
         Self {
             people,
             sent_mbit: tally.sent.mbit_per_s(time),
             received_mbit: tally.received.mbit_per_s(time),
             loss: tally.media.missing() * 100.0,
             picture_ms: [pictures.ms(500), pictures.ms(990), pictures.max_ms()],
-            frozen: tally.seen.frozen_part() * 100.0,
-            late_ms: tally.own.late.ms(990),
+            frozen: tally.video.frozen_part() * 100.0,
+            late_ms: tally.generator.late.ms(990),
         }
     }
 }
@@ -79,7 +79,7 @@ impl Outcome {
     ///
     /// # Errors
     /// A file cannot be written.
-    pub(crate) fn tell(&self) -> Result<()> {
+    pub(crate) fn print(&self) -> Result<()> {
         report::say(&format!("\n{}\n", self.args.load.describe()));
         report::head(&["latency", "median", "95 %", "99 %", "longest"]);
         for (name, [median, most, nearly_all, longest]) in self.waits() {
@@ -98,10 +98,10 @@ impl Outcome {
 
     /// Waits that there were, in milliseconds.
     fn waits(&self) -> Vec<(&'static str, [String; 4])> {
-        let Waits { picture, sound, message, .. } = &self.tally.waits;
+        let Latencies { frame: picture, sound, message, .. } = &self.stats.latencies;
         let all = [
             ("join, ms", &self.arrivals.join),
-            ("first frame, ms", &self.arrivals.first_picture),
+            ("first frame, ms", &self.arrivals.first_frame),
             ("video, ms", picture),
             ("audio, ms", sound),
             ("data message, ms", message),
@@ -113,20 +113,21 @@ impl Outcome {
 
     /// The rest, in words.
     fn facts(&self) -> Vec<(&'static str, String)> {
-        let Tally { media, sound, seen, sent, received, people, .. } = &self.tally;
-        let [expected, here] = self.people;
+        let Stats { media, sound, video: seen, sent, received, participants, .. } = &self.stats;
+        let [expected, here] = self.participants;
         let percent = |part: f64| format!("{:.2} %", part * 100.0);
-        let mut facts = vec![("people", format!("{here} of {expected}, {} lost", people.lost))];
+        let mut facts =
+            vec![("people", format!("{here} of {expected}, {} lost", participants.lost))];
         let refusals = self.refusals.iter();
         facts.extend(refusals.map(|(why, count)| ("refused", format!("{count} times: {why}"))));
-        let rate = |traffic: &super::tally::Traffic| {
+        let rate = |traffic: &super::stats::Traffic| {
             let packets = float(traffic.packets) / self.time.as_secs_f64().max(1e-3);
             format!("{packets:.0} datagrams/s, {:.1} Mbit/s", traffic.mbit_per_s(self.time))
         };
         facts.push(("sent", rate(sent)));
         facts.push(("received", rate(received)));
         if media.due > 0 {
-            let overtaken = float(self.tally.overtaken) / float(media.due);
+            let overtaken = float(self.stats.overtaken) / float(media.due);
             let told = format!("{}, {} came late", percent(media.missing()), percent(overtaken));
             facts.push(("lost after repair", told));
         }
@@ -140,8 +141,8 @@ impl Outcome {
             facts.push(("video frozen", told));
             facts.push(("encodings seen", self.layers()));
         }
-        if self.tally.written > 0 {
-            let (written, read) = (self.tally.written, self.tally.waits.message.count());
+        if self.stats.written > 0 {
+            let (written, read) = (self.stats.written, self.stats.latencies.message.count());
             facts.push(("messages", format!("{written} written, {read} read")));
         }
         if let Some(seconds) = self.server_s {
@@ -154,13 +155,13 @@ impl Outcome {
 
     /// Processor time of the server for each packet of media that it forwarded, in microseconds.
     pub(crate) fn server_us_each(&self) -> Option<f64> {
-        let packets = Some(self.tally.media.there).filter(|packets| *packets > 0)?;
+        let packets = Some(self.stats.media.there).filter(|packets| *packets > 0)?;
         Some(self.server_s? * 1e6 / float(packets))
     }
 
     /// Which encodings were seen, the largest first.
     fn layers(&self) -> String {
-        let seen = &self.tally.seen;
+        let seen = &self.stats.video;
         let all = float((seen.layers.iter().sum::<u64>() + seen.foreign).max(1));
         let camera = self.args.load.camera();
         let ours = camera.iter().zip(seen.layers).rev();
@@ -177,9 +178,9 @@ impl Outcome {
 
     /// Whether the results are to be trusted, and why not.
     fn verdict(&self) -> String {
-        let complaints = self.fatigue.complaints();
+        let complaints = self.saturation.complaints();
         if complaints.is_empty() {
-            let Fatigue { late_p99_ms, busy, .. } = self.fatigue;
+            let Saturation { late_p99_ms, busy, .. } = self.saturation;
             let busy = busy * 100.0;
             return format!("the generator kept up: {late_p99_ms:.1} ms late, {busy:.0} % busy");
         }
@@ -189,22 +190,22 @@ impl Outcome {
 
     /// Everything, for programs.
     pub(crate) fn json(&self) -> Value {
-        let Waits { picture, sound, message, .. } = &self.tally.waits;
+        let Latencies { frame, sound, message, .. } = &self.stats.latencies;
         let wait = |of: &Histogram| json!({ "count": of.count(), "p50": of.ms(500), "p95": of.ms(950), "p99": of.ms(990), "max": of.max_ms() });
-        let Tally { media, sent, received, seen, people, .. } = &self.tally;
-        let [expected, here] = self.people;
+        let Stats { media, sent, received, video, participants, .. } = &self.stats;
+        let [expected, here] = self.participants;
         json!({
-            "people": { "expected": expected, "here": here, "lost": people.lost, "refused": self.refusals },
-            "joinMs": wait(&self.arrivals.join), "firstPictureMs": wait(&self.arrivals.first_picture),
-            "pictureMs": wait(picture), "soundMs": wait(sound), "messageMs": wait(message),
+            "people": { "expected": expected, "here": here, "lost": participants.lost, "refused": self.refusals },
+            "joinMs": wait(&self.arrivals.join), "firstPictureMs": wait(&self.arrivals.first_frame),
+            "pictureMs": wait(frame), "soundMs": wait(sound), "messageMs": wait(message),
             "measuredS": self.time.as_secs_f64(),
             "sent": { "packets": sent.packets, "bytes": sent.bytes },
             "received": { "packets": received.packets, "bytes": received.bytes, "media": media.there },
-            "lostPercent": media.missing() * 100.0, "overtaken": self.tally.overtaken, "concealedPercent": self.tally.sound.missing() * 100.0,
-            "pictures": { "seen": seen.layers, "ofOthers": seen.foreign, "frozenPercent": seen.frozen_part() * 100.0,
-                "freezes": seen.freezes, "views": seen.views, "frozenViews": seen.frozen_views },
+            "lostPercent": media.missing() * 100.0, "overtaken": self.stats.overtaken, "concealedPercent": self.stats.sound.missing() * 100.0,
+            "pictures": { "seen": video.layers, "ofOthers": video.foreign, "frozenPercent": video.frozen_part() * 100.0,
+                "freezes": video.freezes, "views": video.views, "frozenViews": video.frozen_views },
             "serverCpuS": self.server_s, "serverUsEach": self.server_us_each(),
-            "generator": self.fatigue, "trusted": self.fatigue.complaints().is_empty(),
+            "generator": self.saturation, "trusted": self.saturation.complaints().is_empty(),
             "measuredFrom": self.measured_from, "seconds": self.seconds,
         })
     }

@@ -11,8 +11,8 @@ use figment::providers::{Format as _, Toml};
 use serde_json::Value;
 
 use super::{
-    film::{Encoding, Video, encodings},
-    server::Detour,
+    server::PortMapping,
+    test_media::{Encoding, Video, encodings},
 };
 use crate::report::float;
 
@@ -72,7 +72,7 @@ pub(crate) struct Target {
     /// Media ports of a node that are reached by others, such as `7882=9000`: by a relay that
     /// loses packets.
     #[arg(long, value_delimiter = ',')]
-    pub(crate) via: Vec<Detour>,
+    pub(crate) via: Vec<PortMapping>,
     /// Threads for media; 0: half of the processors.
     #[arg(long, default_value_t = 0)]
     pub(crate) threads: usize,
@@ -125,7 +125,7 @@ pub(crate) struct Load {
 
 impl Load {
     /// Participants per room.
-    pub(crate) const fn people(&self) -> u32 {
+    pub(crate) const fn participants(&self) -> u32 {
         self.publishers.saturating_add(self.subscribers)
     }
 
@@ -160,7 +160,7 @@ impl Load {
 
     /// The time over which participants come.
     pub(crate) fn ramp(&self) -> Duration {
-        let all = float(u64::from(self.rooms) * u64::from(self.people()));
+        let all = float(u64::from(self.rooms) * u64::from(self.participants()));
         let seconds = self.ramp.unwrap_or(all / ARRIVALS_PER_S);
         Duration::try_from_secs_f64(seconds).unwrap_or_default()
     }
@@ -168,7 +168,7 @@ impl Load {
     /// How often one of the participants in a room writes, and how long after coming first: they
     /// take turns from 0 on.
     pub(crate) fn writes(&self, turn: u32) -> Option<(Duration, Duration)> {
-        let people = self.people().max(1);
+        let people = self.participants().max(1);
         let seconds = float(u64::from(people)) / self.chat;
         let every =
             (self.chat > 0.0).then(|| Duration::try_from_secs_f64(seconds).ok()).flatten()?;
@@ -177,7 +177,7 @@ impl Load {
 
     /// What cannot be meant.
     fn check(&self) -> Result<()> {
-        if self.rooms == 0 || self.people() == 0 {
+        if self.rooms == 0 || self.participants() == 0 {
             bail!(
                 "no participants: --rooms, and --publishers or --subscribers, must be more than 0"
             );
@@ -191,7 +191,7 @@ impl Load {
 
 /// The command line once more, with the words of the file in it.
 #[derive(Parser)]
-struct Again {
+struct MergedArgs {
     #[command(flatten)]
     args: Args,
 }
@@ -219,7 +219,7 @@ impl Args {
 /// They say what no flag can say, or nothing that can be meant.
 pub(crate) fn parse(file: &str, own: &[String]) -> Result<Args> {
     let words = std::iter::once("media".to_owned()).chain(words(file, own)?);
-    let args = Again::try_parse_from(words)?.args;
+    let args = MergedArgs::try_parse_from(words)?.args;
     args.load.check()?;
     Ok(args)
 }

@@ -13,12 +13,12 @@ use tokio::{
 use tokio_tungstenite::tungstenite::Message;
 
 use super::{
-    Visit,
-    door::{Door, Socket},
+    ParticipantSession,
+    websocket::{Connection, Socket},
 };
 use crate::{
     clock,
-    media::{client::Sections, crew::Place},
+    media::{client::Sections, pool::ClientSlot},
 };
 
 /// The first room's number. Numbers below are taken by the rooms of its example configuration.
@@ -43,9 +43,9 @@ struct Handle {
 }
 
 /// Is in a room until it is time to leave.
-pub(super) async fn attend(visit: &Visit) -> Result<()> {
+pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
     let began = clock::since_beginning(clock::instant());
-    let door = Door::reach(visit.url()?).await?;
+    let door = Connection::reach(visit.url()?).await?;
     let mut setup = visit.setup(began, door.ip);
     let (crew, publishes) = (&visit.shared.crew, visit.person.publishes);
     // Publishers offer, and receive on another connection, which this does not open; the server
@@ -96,7 +96,12 @@ impl Handle {
     }
 
     /// Subscribes to all of the room's publishers as soon as they publish.
-    async fn watch(&mut self, visit: &Visit, place: Place, room: u32) -> Result<()> {
+    async fn watch(
+        &mut self,
+        visit: &ParticipantSession,
+        place: ClientSlot,
+        room: u32,
+    ) -> Result<()> {
         let feeds = 1..=visit.shared.args.load.publishers;
         let streams: Vec<Value> = feeds.map(|feed| json!({ "feed": feed })).collect();
         let body =
@@ -120,7 +125,7 @@ impl Handle {
     }
 
     /// Stays until it is time to leave.
-    async fn stay(&mut self, visit: &Visit) -> Result<()> {
+    async fn stay(&mut self, visit: &ParticipantSession) -> Result<()> {
         let mut alive = interval(ALIVE_EVERY);
         loop {
             select! {

@@ -1,10 +1,10 @@
 //! Signalling clients for each server, using only its public protocol.
 
-mod detour;
-mod door;
 mod janus;
 pub(crate) mod message;
+mod port_map;
 mod stoa;
+mod websocket;
 
 use std::{
     net::IpAddr,
@@ -16,20 +16,20 @@ use std::{
 };
 
 use anyhow::{Context as _, Result};
-pub(crate) use detour::Detour;
+pub(crate) use port_map::PortMapping;
 use tokio_util::sync::CancellationToken;
 
 use super::{
     client::{Sections, Setup},
-    crew::{Crew, Place},
-    film::Video,
+    pool::{ClientSlot, WorkerPool},
     scenario::{Args, Server},
+    test_media::Video,
 };
 use crate::token::Key;
 
 /// A simulated participant.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Person {
+pub(crate) struct Participant {
     /// Which room, from 1.
     pub(crate) room: u32,
     /// Their number there, from 1; publishers and others each have their own.
@@ -40,22 +40,22 @@ pub(crate) struct Person {
 }
 
 /// State shared by all sessions of a run.
-pub(crate) struct Shared {
-    pub(crate) crew: Crew,
+pub(crate) struct RunContext {
+    pub(crate) crew: WorkerPool,
     pub(crate) args: Args,
     /// When measuring began, in microseconds since the program began.
     pub(crate) measured_from: AtomicU64,
 }
 
 /// One participant's session in a room.
-pub(crate) struct Visit {
-    pub(crate) shared: Arc<Shared>,
-    pub(crate) person: Person,
+pub(crate) struct ParticipantSession {
+    pub(crate) shared: Arc<RunContext>,
+    pub(crate) person: Participant,
     /// They are to leave.
     pub(crate) leaves: CancellationToken,
 }
 
-impl Visit {
+impl ParticipantSession {
     /// Comes, stays until it is time to leave, and leaves.
     ///
     /// # Errors
@@ -120,7 +120,7 @@ impl Visit {
     }
 
     /// Leaves the threads.
-    async fn close(&self, place: Place) -> Result<()> {
+    async fn close(&self, place: ClientSlot) -> Result<()> {
         let from = Duration::from_micros(self.shared.measured_from.load(Ordering::Relaxed));
         self.shared.crew.close(place, from).await
     }

@@ -15,16 +15,16 @@ use tokio::{select, time::interval};
 use tokio_tungstenite::tungstenite::Message;
 
 use super::{
-    Visit,
-    detour::redirect,
-    door::{Door, Socket},
+    ParticipantSession,
+    port_map::redirect,
+    websocket::{Connection, Socket},
 };
 use crate::{
     clock,
     media::{
         client::{CAMERA, MICROPHONE, Sections},
-        crew::Place,
-        film::Encoding,
+        pool::ClientSlot,
+        test_media::Encoding,
     },
 };
 
@@ -34,9 +34,9 @@ const PROTOCOL: i32 = 17;
 const PING_EVERY: Duration = Duration::from_secs(5);
 
 /// One participant's signalling connection.
-struct Talk<'a> {
-    visit: &'a Visit,
-    place: Place,
+struct SignalClient<'a> {
+    visit: &'a ParticipantSession,
+    place: ClientSlot,
     socket: Socket,
     /// The number of the last offer.
     offers: u32,
@@ -47,23 +47,23 @@ struct Talk<'a> {
 }
 
 /// Is in a room until it is time to leave.
-pub(super) async fn attend(visit: &Visit) -> Result<()> {
+pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
     let began = clock::since_beginning(clock::instant());
-    let door = Door::reach(visit.url()?).await?;
+    let door = Connection::reach(visit.url()?).await?;
     let (place, offer) = visit.shared.crew.open(visit.setup(began, door.ip)).await?;
     let done = async {
         let request = join_request(visit, offer.context("nothing to offer")?)?;
         let token = visit.key().room(&visit.room(), &visit.name(), visit.person.publishes)?;
         let path = format!("/rtc/v1?join_request={request}");
         let socket = door.enter(&path, ("authorization", format!("Bearer {token}"))).await?;
-        Talk { visit, place, socket, offers: 1, waits: true, wanted: None }.talk().await
+        SignalClient { visit, place, socket, offers: 1, waits: true, wanted: None }.talk().await
     };
     let done = done.await;
     visit.close(place).await?;
     done
 }
 
-impl Talk<'_> {
+impl SignalClient<'_> {
     async fn talk(&mut self) -> Result<()> {
         let mut ping = interval(PING_EVERY);
         loop {
@@ -79,7 +79,7 @@ impl Talk<'_> {
                 message = self.socket.next() => match message.context("the server hung up")?? {
                     Message::Binary(bytes) => {
                         if let Some(told) = pb::SignalResponse::decode(bytes)?.message {
-                            self.on_told(told).await?;
+                            self.on_response(told).await?;
                         }
                     }
                     Message::Close(_) => bail!("the server closed the socket"),
@@ -89,7 +89,7 @@ impl Talk<'_> {
         }
     }
 
-    async fn on_told(&mut self, told: Told) -> Result<()> {
+    async fn on_response(&mut self, told: Told) -> Result<()> {
         let (crew, place) = (&self.visit.shared.crew, self.place);
         match told {
             Told::Answer(answer) if answer.id == self.offers => {
@@ -140,7 +140,7 @@ fn offer(sdp: String, id: u32) -> pb::SessionDescription {
 }
 
 /// The join request, encoded for the URL.
-fn join_request(visit: &Visit, sdp: String) -> Result<String> {
+fn join_request(visit: &ParticipantSession, sdp: String) -> Result<String> {
     let load = &visit.shared.args.load;
     let mut tracks = Vec::new();
     if visit.person.publishes {

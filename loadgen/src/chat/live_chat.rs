@@ -15,12 +15,12 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use super::{figures::Figures, open_all, people};
+use super::{create_users, metrics::NodeMetrics, open_all};
 use crate::{
     clock,
     histogram::Histogram,
-    own,
     report::{float, ms, rate},
+    self_monitor,
     socket::Socket,
     token::Key,
     wire::{Ask, Told, pb, text},
@@ -63,7 +63,7 @@ pub(crate) struct Outcome {
     pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
     pub(crate) server_cores: f64,
-    pub(crate) generator: own::Seen,
+    pub(crate) generator: self_monitor::GeneratorLoad,
 }
 
 /// The columns of [`Outcome::row`].
@@ -80,7 +80,7 @@ pub(crate) const COLUMNS: [&str; 8] = [
 
 /// What the audience counts together.
 #[derive(Default)]
-struct Heard {
+struct DeliveryStats {
     from: AtomicU64,
     to: AtomicU64,
     messages: AtomicU64,
@@ -93,15 +93,16 @@ struct Heard {
 /// # Errors
 /// Sockets do not open or do not get into the room.
 pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
-    let listeners = people(&plan.urls, &plan.key, "listener", plan.audience).await?;
-    let heard = Arc::new(Heard::default());
+    let listeners = create_users(&plan.urls, &plan.key, "listener", plan.audience).await?;
+    let heard = Arc::new(DeliveryStats::default());
     let mut audience = JoinSet::new();
     for (number, mut socket) in open_all(&listeners).await?.into_iter().enumerate() {
         join(&mut socket, &plan.room).await?;
         audience.spawn(listen(socket, Arc::clone(&heard), number % 64 == 0));
     }
     let speakers = speakers(plan);
-    let mut stage = open_all(&people(&plan.urls, &plan.key, "speaker", speakers).await?).await?;
+    let mut stage =
+        open_all(&create_users(&plan.urls, &plan.key, "speaker", speakers).await?).await?;
     for socket in &mut stage {
         join(socket, &plan.room).await?;
     }
@@ -116,9 +117,10 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
         talks.spawn(speak(socket, plan.room.clone(), (begin + offset, period), (from, to)));
     }
     sleep_until(from).await;
-    let (before, watch) = (Figures::read(&plan.urls, &plan.key).await?, own::Watch::begin());
+    let (before, watch) =
+        (NodeMetrics::read(&plan.urls, &plan.key).await?, self_monitor::SelfMonitor::begin());
     sleep_until(to).await;
-    let (generator, after) = (watch.end(), Figures::read(&plan.urls, &plan.key).await?);
+    let (generator, after) = (watch.end(), NodeMetrics::read(&plan.urls, &plan.key).await?);
     let (mut said, mut throttled) = (0, 0);
     for (accepted, refused) in talks.join_all().await {
         said += accepted;
@@ -161,7 +163,7 @@ async fn join(socket: &mut Socket, room: &str) -> Result<()> {
 }
 
 /// Counts what comes; one in 64 also looks when it was said.
-async fn listen(mut socket: Socket, heard: Arc<Heard>, looks: bool) {
+async fn listen(mut socket: Socket, heard: Arc<DeliveryStats>, looks: bool) {
     let mut batches = Vec::new();
     loop {
         let read = socket.next(|_, told| {

@@ -8,8 +8,8 @@ use str0m::{
     rtp::{ExtensionValues, RtpWrite},
 };
 
-use super::{Turn, liar::Liar};
-use crate::media::film::{Encoding, RIDS, Reel, Voice};
+use super::{Tick, faulty_client::FaultInjector};
+use crate::media::test_media::{AudioSource, Encoding, RIDS, VideoSource};
 
 /// Payload types of our offers.
 const OPUS: u8 = 111;
@@ -21,12 +21,12 @@ const KEPT_FOR: Duration = Duration::from_secs(3);
 
 /// A camera and a microphone, either of which may be missing.
 #[derive(Debug, Default)]
-pub(super) struct Studio {
+pub(super) struct MediaSender {
     pub(super) camera: Option<(Mid, Vec<Encoding>)>,
     pub(super) microphone: Option<(Mid, (u32, u32))>,
     lies: bool,
-    reels: Vec<Track<Reel>>,
-    voice: Option<Track<Voice>>,
+    reels: Vec<Track<VideoSource>>,
+    voice: Option<Track<AudioSource>>,
 }
 
 #[derive(Debug)]
@@ -34,11 +34,11 @@ struct Track<T> {
     mid: Mid,
     rid: Option<Rid>,
     next: u64,
-    liar: Option<Liar>,
+    liar: Option<FaultInjector>,
     media: T,
 }
 
-impl Studio {
+impl MediaSender {
     pub(super) fn new(lies: bool) -> Self {
         Self { lies, ..Self::default() }
     }
@@ -47,7 +47,7 @@ impl Studio {
     pub(super) fn begin(&mut self, rtc: &mut Rtc, at: Duration, number: u32) {
         let first = at + Duration::from_micros(u64::from(number) * 7_919 % 33_000);
         let lies = self.lies;
-        let liar = || lies.then(|| Liar::new(number));
+        let liar = || lies.then(|| FaultInjector::new(number));
         if let Some((mid, encodings)) = &self.camera {
             let is_simulcast = encodings.len() > 1;
             let reel = |((layer, encoding), rid): ((u8, &Encoding), &&str)| Track {
@@ -55,7 +55,7 @@ impl Studio {
                 rid: is_simulcast.then(|| Rid::from(*rid)),
                 next: 0,
                 liar: liar(),
-                media: Reel::new(*encoding, layer, first, number),
+                media: VideoSource::new(*encoding, layer, first, number),
             };
             self.reels = (0..).zip(encodings).zip(&RIDS).map(reel).collect();
         }
@@ -71,7 +71,7 @@ impl Studio {
             rid: None,
             next: 0,
             liar: liar(),
-            media: Voice::new(first, turn),
+            media: AudioSource::new(first, turn),
         });
     }
 
@@ -96,13 +96,13 @@ impl Studio {
     }
 
     /// Sends what is due.
-    pub(super) fn play(&mut self, rtc: &mut Rtc, turn: &mut Turn<'_>) {
+    pub(super) fn play(&mut self, rtc: &mut Rtc, turn: &mut Tick<'_>) {
         for track in &mut self.reels {
             while track.media.due() <= turn.at {
-                turn.tally.own.late.record(turn.at - track.media.due());
+                turn.tally.generator.late.record(turn.at - track.media.due());
                 let time = ticks(track.media.due(), 90);
-                let payloads = track.media.picture(turn.run, turn.at);
-                turn.tally.own.unsent += track.media.step(turn.at);
+                let payloads = track.media.frame(turn.run, turn.at);
+                turn.tally.generator.unsent += track.media.step(turn.at);
                 let last = payloads.len();
                 for (nth, payload) in (1..).zip(payloads) {
                     let values = ExtensionValues::default();
@@ -114,7 +114,7 @@ impl Studio {
         while track.media.due() <= turn.at {
             let time = ticks(track.media.due(), 48);
             let sound = track.media.sound(turn.run, turn.at);
-            turn.tally.own.unsent += track.media.step(turn.at);
+            turn.tally.generator.unsent += track.media.step(turn.at);
             let values = ExtensionValues {
                 audio_level: Some(sound.level),
                 voice_activity: Some(sound.is_speech),
@@ -135,18 +135,18 @@ impl<T> Track<T> {
     fn write(
         &mut self,
         rtc: &mut Rtc,
-        turn: &mut Turn<'_>,
+        turn: &mut Tick<'_>,
         (payload_type, mut time, marker): (u8, u32, bool),
         mut payload: Vec<u8>,
         values: ExtensionValues,
     ) {
         let mut direct = rtc.direct_api();
         let Some(stream) = direct.stream_tx_by_mid(self.mid, self.rid) else {
-            turn.tally.own.unsent += 1;
+            turn.tally.generator.unsent += 1;
             return;
         };
         if let Some(liar) = &mut self.liar {
-            liar.twist(&mut self.next, &mut time, &mut payload);
+            liar.corrupt(&mut self.next, &mut time, &mut payload);
         }
         let seq = self.next.into();
         let write = RtpWrite::new(Pt::from(payload_type), seq, time, turn.now, payload);

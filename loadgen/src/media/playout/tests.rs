@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use super::{
-    Camera, Piece, Speaker, arrivals::Arrivals, buffer::Buffer, flow::Flow, pictures::Pictures,
+    AudioReceiver, PacketInfo, VideoReceiver, arrivals::Arrivals, frames::FrameAssembler,
+    freezes::FreezeDetector, jitter_buffer::JitterBuffer,
 };
 use crate::media::{
-    film::Mark,
-    tally::{Share, Tally},
+    stats::{DeliveryCount, Stats},
+    test_media::Mark,
 };
 
 const fn ms(ms: u64) -> Duration {
@@ -15,14 +16,14 @@ const fn ms(ms: u64) -> Duration {
 }
 
 /// Frames of two packets each; every tenth needs no other.
-fn piece(seq: u64) -> Piece {
+fn piece(seq: u64) -> PacketInfo {
     let ends = seq % 2 == 1;
     let mark = ends.then(|| Mark { sent_at: ms(seq), layer: 1 });
-    Piece { starts_key: seq.is_multiple_of(20), ends, made: ms(seq * 10), mark }
+    PacketInfo { starts_key: seq.is_multiple_of(20), ends, made: ms(seq * 10), mark }
 }
 
 fn shown(seqs: impl IntoIterator<Item = u64>) -> Vec<u64> {
-    let (mut pictures, mut shown) = (Pictures::default(), Vec::new());
+    let (mut pictures, mut shown) = (FrameAssembler::default(), Vec::new());
     for seq in seqs {
         pictures.on_piece(seq, piece(seq), |last| {
             let mark = last.mark.expect("a mark");
@@ -35,12 +36,12 @@ fn shown(seqs: impl IntoIterator<Item = u64>) -> Vec<u64> {
 #[test]
 fn each_packet_counts_once_and_what_comes_again_is_not_lost() {
     let mut arrivals = Arrivals::default();
-    let mut share = Share::default();
+    let mut share = DeliveryCount::default();
     for seq in [100, 101, 103, 103, 99, 105, 102, 102, 5_000, 104] {
         share.add(arrivals.on_packet(seq));
     }
     // 104 came too late; 99 came before the first.
-    assert_eq!(share, Share { due: 4_901, there: 6 });
+    assert_eq!(share, DeliveryCount { due: 4_901, there: 6 });
     let mut arrivals = Arrivals::default();
     let all = (0..10_000).map(|seq| arrivals.on_packet(seq).there).sum::<u64>();
     assert_eq!(all, 10_000, "old packets make no room in the window");
@@ -49,15 +50,15 @@ fn each_packet_counts_once_and_what_comes_again_is_not_lost() {
 #[test]
 fn a_gap_counts_as_a_freeze_by_the_rule_of_browsers() {
     let freezes = |every: u64, gap: u64| {
-        let mut flow = Flow::default();
-        (0..40).for_each(|nth| _ = flow.on_picture(ms(nth * every)));
-        flow.on_picture(ms(39 * every + gap)).unwrap().is_freeze
+        let mut flow = FreezeDetector::default();
+        (0..40).for_each(|nth| _ = flow.on_frame(ms(nth * every)));
+        flow.on_frame(ms(39 * every + gap)).unwrap().is_freeze
     };
     assert!(!freezes(33, 182) && freezes(33, 183), "the mean and 150 ms");
     assert!(!freezes(100, 299) && freezes(100, 300), "three times the mean");
-    let mut flow = Flow::default();
-    assert_eq!(flow.on_picture(ms(0)), None);
-    assert!(!flow.on_picture(ms(900)).unwrap().is_freeze, "too few pictures to tell");
+    let mut flow = FreezeDetector::default();
+    assert_eq!(flow.on_frame(ms(0)), None);
+    assert!(!flow.on_frame(ms(900)).unwrap().is_freeze, "too few pictures to tell");
 }
 
 #[test]
@@ -78,7 +79,7 @@ fn a_key_frame_ends_the_wait_for_what_is_missing() {
 
 #[test]
 fn a_viewer_asks_for_a_key_frame_soon_at_first_and_seldom_later() {
-    let (mut camera, mut tally) = (Camera::new(ms(0)), Tally::default());
+    let (mut camera, mut tally) = (VideoReceiver::new(ms(0)), Stats::default());
     camera.on_piece(ms(0), 7, piece(7), &mut tally);
     assert!(!camera.wants_key(ms(199)) && camera.wants_key(ms(200)) && !camera.wants_key(ms(201)));
     (20..24).for_each(|seq| _ = camera.on_piece(ms(300), seq, piece(seq), &mut tally));
@@ -89,19 +90,19 @@ fn a_viewer_asks_for_a_key_frame_soon_at_first_and_seldom_later() {
 
 #[test]
 fn a_picture_that_never_moves_again_is_frozen() {
-    let (mut camera, mut tally) = (Camera::new(ms(0)), Tally::default());
+    let (mut camera, mut tally) = (VideoReceiver::new(ms(0)), Stats::default());
     for seq in 0..60 {
         assert_eq!(camera.on_piece(ms(seq * 10), seq, piece(seq), &mut tally), seq % 2 == 1);
     }
     camera.end(ms(2_590), ms(0), &mut tally);
-    assert_eq!((tally.seen.freezes, tally.seen.frozen), (1, ms(2_000)));
-    assert_eq!((tally.seen.views, tally.seen.frozen_views), (1, 1));
-    assert_eq!((tally.seen.layers, tally.seen.watched), ([0, 30, 0], ms(2_580)));
+    assert_eq!((tally.video.freezes, tally.video.frozen), (1, ms(2_000)));
+    assert_eq!((tally.video.views, tally.video.frozen_views), (1, 1));
+    assert_eq!((tally.video.layers, tally.video.watched), ([0, 30, 0], ms(2_580)));
 }
 
 #[test]
 fn a_player_waits_as_long_as_media_lately_needed() {
-    let mut buffer = Buffer::new(ms(0), ms(10));
+    let mut buffer = JitterBuffer::new(ms(0), ms(10));
     let mut late = |from: u64, to: u64, way: u64| {
         let times = (from..to).step_by(20);
         let waits = times.map(|made| buffer.wait(ms(made + way), ms(7_000 + made)));
@@ -118,7 +119,7 @@ fn a_player_waits_as_long_as_media_lately_needed() {
 
 #[test]
 fn sound_that_comes_too_late_is_concealed() {
-    let (mut speaker, mut tally) = (Speaker::new(ms(5_000)), Tally::default());
+    let (mut speaker, mut tally) = (AudioReceiver::new(ms(5_000)), Stats::default());
     let made = |seq: u64| ms(77_777 + seq * 20);
     // Numbers 3 and 5 are 30 and 250 ms late, 7 never comes. The sender's clock began at another
     // time.
@@ -130,8 +131,8 @@ fn sound_that_comes_too_late_is_concealed() {
         };
         speaker.on_sound(ms(5_000 + seq * 20 + late), (seq, made(seq)), None, &mut tally);
     }
-    assert_eq!(tally.sound, Share { due: 10, there: 8 });
-    assert_eq!((tally.media, tally.overtaken), (Share { due: 10, there: 9 }, 0));
+    assert_eq!(tally.sound, DeliveryCount { due: 10, there: 8 });
+    assert_eq!((tally.media, tally.overtaken), (DeliveryCount { due: 10, there: 9 }, 0));
     speaker.on_sound(ms(5_300), (7, made(7)), None, &mut tally);
     assert_eq!((tally.media.there, tally.overtaken), (10, 1), "better late than never");
 }

@@ -7,12 +7,12 @@ use mio::{Events, Poll, Token};
 use slab::Slab;
 use tokio::sync::mpsc::{self, error::TryRecvError};
 
-use super::{Order, WAKE};
+use super::{Job, WAKE};
 use crate::{
     clock,
     media::{
-        client::{Buffers, Client, Kit, Setup, Turn},
-        tally::Tally,
+        client::{Buffers, Client, RtcFactory, Setup, Tick},
+        stats::Stats,
     },
 };
 
@@ -26,25 +26,25 @@ const ORDERS_MAX: usize = 16;
 /// The thread.
 pub(crate) struct Worker {
     poll: Poll,
-    kit: Kit,
+    kit: RtcFactory,
     run: u32,
     clients: Slab<Client>,
     /// Client deadlines. An entry may be stale and fire early.
     timers: BinaryHeap<Reverse<(Duration, usize)>>,
-    tally: Tally,
+    tally: Stats,
     usage: Usage,
-    orders: mpsc::Receiver<Order>,
+    orders: mpsc::Receiver<Job>,
 }
 
 impl Worker {
-    pub(super) fn new(poll: Poll, kit: Kit, run: u32, orders: mpsc::Receiver<Order>) -> Self {
+    pub(super) fn new(poll: Poll, kit: RtcFactory, run: u32, orders: mpsc::Receiver<Job>) -> Self {
         Self {
             poll,
             kit,
             run,
             clients: Slab::new(),
             timers: BinaryHeap::new(),
-            tally: Tally::default(),
+            tally: Stats::default(),
             usage: Usage::default(),
             orders,
         }
@@ -59,7 +59,7 @@ impl Worker {
             if let Some(began) = busy_since {
                 // What came at its beginning has waited for so long.
                 let took = clock::since_beginning(clock::instant()).saturating_sub(began);
-                self.tally.own.late.record(took);
+                self.tally.generator.late.record(took);
             }
             let next = self.timers.peek().map_or(Duration::MAX, |Reverse((at, _))| *at);
             let rest = next.saturating_sub(clock::since_beginning(clock::instant()));
@@ -120,10 +120,10 @@ impl Worker {
     pub(super) fn with<T>(
         &mut self,
         slot: usize,
-        act: impl FnOnce(&mut Client, &mut Turn<'_>) -> T,
+        act: impl FnOnce(&mut Client, &mut Tick<'_>) -> T,
     ) -> Option<T> {
         let client = self.clients.get_mut(slot)?;
-        let mut turn = Turn::begin(self.run, &mut self.tally);
+        let mut turn = Tick::begin(self.run, &mut self.tally);
         let done = act(client, &mut turn);
         client.attend(&mut turn);
         let due = client.due();
@@ -152,9 +152,9 @@ impl Worker {
     }
 
     /// What was counted since the last time.
-    pub(super) fn take(&mut self) -> Tally {
+    pub(super) fn take(&mut self) -> Stats {
         let mut tally = std::mem::take(&mut self.tally);
-        (tally.own.worked, tally.own.queued) = self.usage.grown();
+        (tally.generator.worked, tally.generator.queued) = self.usage.grown();
         tally
     }
 }

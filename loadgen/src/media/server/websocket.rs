@@ -29,21 +29,21 @@ const READ_BYTES: usize = 4 * 1024;
 const REFUSAL_CHARS_MAX: usize = 120;
 
 /// A connection of either kind.
-pub(super) trait Pipe: AsyncRead + AsyncWrite + Unpin + Send {}
-impl<P: AsyncRead + AsyncWrite + Unpin + Send> Pipe for P {}
+pub(super) trait Transport: AsyncRead + AsyncWrite + Unpin + Send {}
+impl<P: AsyncRead + AsyncWrite + Unpin + Send> Transport for P {}
 
 /// An open socket.
-pub(super) type Socket = WebSocketStream<Box<dyn Pipe>>;
+pub(super) type Socket = WebSocketStream<Box<dyn Transport>>;
 
 /// A connection that is no WebSocket yet.
-pub(super) struct Door {
-    pipe: Box<dyn Pipe>,
+pub(super) struct Connection {
+    pipe: Box<dyn Transport>,
     host: String,
     /// The local address of the connection.
     pub(super) ip: IpAddr,
 }
 
-impl Door {
+impl Connection {
     /// Connects to a server such as `http://host:port`.
     pub(super) async fn reach(url: &str) -> Result<Self> {
         timeout(PATIENCE, Self::connect(url)).await.context("the server did not answer in time")?

@@ -20,7 +20,7 @@ const LATE_MS: f64 = 20.0;
 const BUSY: f64 = 0.9;
 
 /// Watches the generator while it works.
-pub(crate) struct Watch {
+pub(crate) struct SelfMonitor {
     late: Arc<Mutex<Histogram>>,
     task: JoinHandle<()>,
     began: Instant,
@@ -29,14 +29,14 @@ pub(crate) struct Watch {
 
 /// What was seen.
 #[derive(Clone, Copy, Debug, Default, serde::Serialize)]
-pub(crate) struct Seen {
+pub(crate) struct GeneratorLoad {
     /// Processors' worth of time it used.
     pub(crate) cores: f64,
     /// How late its timers rang.
     pub(crate) late_p99_ms: f64,
 }
 
-impl Watch {
+impl SelfMonitor {
     /// Begins.
     pub(crate) fn begin() -> Self {
         let late = Arc::new(Mutex::new(Histogram::default()));
@@ -53,15 +53,18 @@ impl Watch {
     }
 
     /// Ends, and says what was seen.
-    pub(crate) fn end(self) -> Seen {
+    pub(crate) fn end(self) -> GeneratorLoad {
         self.task.abort();
         let seconds = clock::now().saturating_duration_since(self.began).as_secs_f64();
         let late = self.late.lock().unwrap_or_else(PoisonError::into_inner);
-        Seen { cores: (cpu_s("self") - self.cpu_s) / seconds.max(0.001), late_p99_ms: late.ms(990) }
+        GeneratorLoad {
+            cores: (cpu_s("self") - self.cpu_s) / seconds.max(0.001),
+            late_p99_ms: late.ms(990),
+        }
     }
 }
 
-impl Seen {
+impl GeneratorLoad {
     /// One word for a table: `ok`, or why latencies may be the generator's own.
     pub(crate) fn verdict(&self) -> String {
         let processors = std::thread::available_parallelism().map_or(1, usize::from);

@@ -6,19 +6,22 @@
 //! Both use an adaptive jitter buffer, simpler than a browser's.
 
 mod arrivals;
-mod buffer;
-mod flow;
-mod pictures;
+mod frames;
+mod freezes;
+mod jitter_buffer;
 #[cfg(test)]
 mod tests;
 
 use std::time::Duration;
 
-pub(crate) use self::pictures::Piece;
-use self::{arrivals::Arrivals, buffer::Buffer, flow::Flow, pictures::Pictures};
+pub(crate) use self::frames::PacketInfo;
+use self::{
+    arrivals::Arrivals, frames::FrameAssembler, freezes::FreezeDetector,
+    jitter_buffer::JitterBuffer,
+};
 use super::{
-    film::Mark,
-    tally::{Share, Tally},
+    stats::{DeliveryCount, Stats},
+    test_media::Mark,
 };
 
 /// A key frame is asked for when nothing could be shown for so long, as libwebrtc does: before the
@@ -30,25 +33,25 @@ const DELAYS: [Duration; 2] = [Duration::ZERO, Duration::from_millis(40)];
 
 /// One camera as one viewer sees it.
 #[derive(Debug)]
-pub(crate) struct Camera {
+pub(crate) struct VideoReceiver {
     arrivals: Arrivals,
-    pictures: Pictures,
-    buffer: Buffer,
-    flow: Flow,
+    pictures: FrameAssembler,
+    buffer: JitterBuffer,
+    flow: FreezeDetector,
     /// When something was last shown or a key frame asked for.
     moved_at: Duration,
     is_shown: bool,
     froze_at: Option<Duration>,
 }
 
-impl Camera {
+impl VideoReceiver {
     /// A camera whose first packet comes now.
     pub(crate) fn new(at: Duration) -> Self {
         Self {
             arrivals: Arrivals::default(),
-            pictures: Pictures::default(),
-            buffer: Buffer::new(at, DELAYS[0]),
-            flow: Flow::default(),
+            pictures: FrameAssembler::default(),
+            buffer: JitterBuffer::new(at, DELAYS[0]),
+            flow: FreezeDetector::default(),
             moved_at: at,
             is_shown: false,
             froze_at: None,
@@ -60,8 +63,8 @@ impl Camera {
         &mut self,
         at: Duration,
         seq: u64,
-        piece: Piece,
-        tally: &mut Tally,
+        piece: PacketInfo,
+        tally: &mut Stats,
     ) -> bool {
         tally.count(self.arrivals.on_packet(seq));
         let mut is_new = false;
@@ -70,11 +73,11 @@ impl Camera {
             is_new = true;
             note_picture(at, piece.mark, tally);
             let shown_at = at + buffer.wait(at, piece.made).unwrap_or_default();
-            let Some(gap) = flow.on_picture(shown_at) else { return };
-            tally.seen.watched += gap.time;
+            let Some(gap) = flow.on_frame(shown_at) else { return };
+            tally.video.watched += gap.time;
             if gap.is_freeze {
-                tally.seen.frozen += gap.time;
-                tally.seen.freezes += 1;
+                tally.video.frozen += gap.time;
+                tally.video.freezes += 1;
                 *froze_at = Some(at);
             }
         });
@@ -95,42 +98,42 @@ impl Camera {
     }
 
     /// Ends playout. Freezes from `from` on count.
-    pub(crate) fn end(&mut self, at: Duration, from: Duration, tally: &mut Tally) {
+    pub(crate) fn end(&mut self, at: Duration, from: Duration, tally: &mut Stats) {
         if let Some(gap) = self.flow.open(at) {
-            tally.seen.watched += gap.time;
+            tally.video.watched += gap.time;
             if gap.is_freeze {
-                tally.seen.frozen += gap.time;
-                tally.seen.freezes += 1;
+                tally.video.frozen += gap.time;
+                tally.video.freezes += 1;
                 self.froze_at = Some(at);
             }
         }
-        tally.seen.views += 1;
-        tally.seen.frozen_views += u64::from(self.froze_at.is_some_and(|froze| froze >= from));
+        tally.video.views += 1;
+        tally.video.frozen_views += u64::from(self.froze_at.is_some_and(|froze| froze >= from));
     }
 }
 
-fn note_picture(at: Duration, mark: Option<Mark>, tally: &mut Tally) {
+fn note_picture(at: Duration, mark: Option<Mark>, tally: &mut Stats) {
     let Some(mark) = mark else {
-        tally.seen.foreign += 1;
+        tally.video.foreign += 1;
         return;
     };
-    tally.waits.picture.record(at.saturating_sub(mark.sent_at));
-    if let Some(count) = tally.seen.layers.get_mut(usize::from(mark.layer)) {
+    tally.latencies.frame.record(at.saturating_sub(mark.sent_at));
+    if let Some(count) = tally.video.layers.get_mut(usize::from(mark.layer)) {
         *count += 1;
     }
 }
 
 /// One microphone as one listener hears it.
 #[derive(Debug)]
-pub(crate) struct Speaker {
+pub(crate) struct AudioReceiver {
     arrivals: Arrivals,
-    buffer: Buffer,
+    buffer: JitterBuffer,
 }
 
-impl Speaker {
+impl AudioReceiver {
     /// A microphone whose first packet comes now.
     pub(crate) fn new(at: Duration) -> Self {
-        Self { arrivals: Arrivals::default(), buffer: Buffer::new(at, DELAYS[1]) }
+        Self { arrivals: Arrivals::default(), buffer: JitterBuffer::new(at, DELAYS[1]) }
     }
 
     /// Takes a packet by its extended number, and when it was made on the sender's clock.
@@ -139,15 +142,15 @@ impl Speaker {
         at: Duration,
         (seq, made): (u64, Duration),
         mark: Option<Mark>,
-        tally: &mut Tally,
+        tally: &mut Stats,
     ) {
         let arrived = self.arrivals.on_packet(seq);
         tally.count(arrived);
         let is_in_time = self.buffer.wait(at, made).is_some();
         let there = if is_in_time { arrived.there } else { 0 };
-        tally.sound.add(Share { due: arrived.due, there });
+        tally.sound.add(DeliveryCount { due: arrived.due, there });
         if let Some(mark) = mark.filter(|_| arrived.there > 0) {
-            tally.waits.sound.record(at.saturating_sub(mark.sent_at));
+            tally.latencies.sound.record(at.saturating_sub(mark.sent_at));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Encoding, Mark, PAYLOAD_MAX, Reel, Video, Voice, encodings};
+use super::{AudioSource, Encoding, Mark, PAYLOAD_MAX, Video, VideoSource, encodings};
 
 const RUN: u32 = 7;
 
@@ -38,11 +38,11 @@ fn simulcast_has_the_encodings_of_browsers() {
 fn pictures_have_the_rate_of_their_encoding_and_fit_packets() {
     for video in [Video::P180, Video::P360, Video::P540, Video::P720, Video::P1080] {
         let encoding = only(video);
-        let mut reel = Reel::new(encoding, 0, Duration::ZERO, 3);
+        let mut reel = VideoSource::new(encoding, 0, Duration::ZERO, 3);
         let mut bytes = 0;
         while reel.due() < Duration::from_secs(20) {
             let at = reel.due();
-            let payloads = reel.picture(RUN, at);
+            let payloads = reel.frame(RUN, at);
             assert!(payloads.iter().all(|payload| payload.len() <= PAYLOAD_MAX));
             let last = payloads.last().expect("a picture has a packet");
             assert!(
@@ -59,11 +59,11 @@ fn pictures_have_the_rate_of_their_encoding_and_fit_packets() {
 
 #[test]
 fn a_picture_that_was_asked_for_needs_no_other() {
-    let mut reel = Reel::new(only(Video::P720), 0, Duration::ZERO, 3);
+    let mut reel = VideoSource::new(only(Video::P720), 0, Duration::ZERO, 3);
     // The lowest bit of a frame's first byte (RFC 6386 section 9.1), after the payload descriptor.
     let mut is_key = |ask: bool| {
         reel.wants_key |= ask;
-        reel.picture(RUN, Duration::ZERO)[0][6] & 1 == 0
+        reel.frame(RUN, Duration::ZERO)[0][6] & 1 == 0
     };
     assert_eq!(
         [is_key(false), is_key(false), is_key(true), is_key(false)],
@@ -73,7 +73,7 @@ fn a_picture_that_was_asked_for_needs_no_other() {
 
 #[test]
 fn who_cannot_keep_up_leaves_out_what_is_too_old() {
-    let mut reel = Reel::new(only(Video::P720), 0, Duration::ZERO, 3);
+    let mut reel = VideoSource::new(only(Video::P720), 0, Duration::ZERO, 3);
     assert_eq!(reel.step(Duration::from_millis(500)), 0);
     assert!(reel.due() < Duration::from_millis(34), "half a second is caught up with");
     let missed = reel.step(Duration::from_secs(5));
@@ -83,7 +83,7 @@ fn who_cannot_keep_up_leaves_out_what_is_too_old() {
 
 #[test]
 fn people_speak_in_turns_and_packets_are_alike_in_size() {
-    let mut voices = [0, 1].map(|me| Voice::new(Duration::ZERO, (me, 2)));
+    let mut voices = [0, 1].map(|me| AudioSource::new(Duration::ZERO, (me, 2)));
     for (second, speaks) in [(1, [true, false]), (5, [false, true]), (9, [true, false])] {
         let sounds = voices.each_mut().map(|voice| voice.sound(RUN, Duration::from_secs(second)));
         assert_eq!(sounds.each_ref().map(|sound| sound.is_speech), speaks);

@@ -16,13 +16,13 @@ const KEPT_MAX: usize = 200;
 
 /// Generates faults, deterministically per client number.
 #[derive(Debug)]
-pub(super) struct Liar {
+pub(super) struct FaultInjector {
     noise: u32,
     shift: u32,
     kept: Vec<Vec<u8>>,
 }
 
-impl Liar {
+impl FaultInjector {
     pub(super) const fn new(number: u32) -> Self {
         Self { noise: number, shift: 0, kept: Vec::new() }
     }
@@ -34,7 +34,7 @@ impl Liar {
     }
 
     /// Changes what is sent next: its number, its time and what it says of its frame.
-    pub(super) fn twist(&mut self, seq: &mut u64, time: &mut u32, payload: &mut [u8]) {
+    pub(super) fn corrupt(&mut self, seq: &mut u64, time: &mut u32, payload: &mut [u8]) {
         if self.below(JUMPS) == 0 {
             *seq += u64::from(self.below(JUMP_MAX));
         }
@@ -50,7 +50,7 @@ impl Liar {
     }
 
     /// Whether a datagram that came is said not to have come. Reports and handshakes are believed.
-    pub(super) fn denies(&mut self, datagram: &[u8]) -> bool {
+    pub(super) fn reports_lost(&mut self, datagram: &[u8]) -> bool {
         is_media(datagram) && self.below(DENIED) == 0
     }
 

@@ -12,8 +12,8 @@ use tokio::sync::{mpsc, oneshot};
 
 use self::worker::Worker;
 use super::{
-    client::{Client, Kit, Setup, Turn},
-    tally::Tally,
+    client::{Client, RtcFactory, Setup, Tick},
+    stats::Stats,
 };
 use crate::clock;
 
@@ -23,32 +23,32 @@ const ORDERS_MAX: usize = 256;
 const WAKE: Token = Token(usize::MAX);
 
 /// Something that a thread is to do.
-type Order = Box<dyn FnOnce(&mut Worker) + Send>;
+type Job = Box<dyn FnOnce(&mut Worker) + Send>;
 
-struct Desk {
-    orders: mpsc::Sender<Order>,
+struct WorkerHandle {
+    orders: mpsc::Sender<Job>,
     waker: Waker,
 }
 
 /// The threads. They end when the last copy of this is dropped.
 #[derive(Clone)]
-pub(crate) struct Crew(Arc<[Desk]>);
+pub(crate) struct WorkerPool(Arc<[WorkerHandle]>);
 
 /// A client's thread and slot.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Place {
+pub(crate) struct ClientSlot {
     thread: usize,
     slot: usize,
 }
 
-impl Crew {
+impl WorkerPool {
     /// Starts so many threads.
     pub(crate) fn start(threads: usize) -> Result<Self> {
         // Each participant takes two files; usually fewer are allowed than may be asked for.
         let mut files = getrlimit(Resource::Nofile);
         files.current = files.maximum;
         setrlimit(Resource::Nofile, files)?;
-        let kit = Kit::make()?;
+        let kit = RtcFactory::make()?;
         let run = std::process::id() ^ u32::try_from(clock::unix_s() & 0x7fff_ffff).unwrap_or(0);
         let desk = |number| {
             let poll = Poll::new()?;
@@ -56,38 +56,38 @@ impl Crew {
             let (orders, receiver) = mpsc::channel(ORDERS_MAX);
             let worker = Worker::new(poll, kit.clone(), run, receiver);
             thread::Builder::new().name(format!("media-{number}")).spawn(|| worker.work())?;
-            Ok(Desk { orders, waker })
+            Ok(WorkerHandle { orders, waker })
         };
         Ok(Self((0..threads.max(1)).map(desk).collect::<Result<_>>()?))
     }
 
     /// Adds a client on the thread for its number. Returns its slot and its offer, unless the
     /// server offers.
-    pub(crate) async fn open(&self, setup: Setup) -> Result<(Place, Option<String>)> {
+    pub(crate) async fn open(&self, setup: Setup) -> Result<(ClientSlot, Option<String>)> {
         let thread = usize::try_from(setup.number).unwrap_or(0) % self.0.len();
         let (slot, offer) = self.ask(thread, |worker| worker.open(setup)).await??;
-        Ok((Place { thread, slot }, offer))
+        Ok((ClientSlot { thread, slot }, offer))
     }
 
     /// Runs a closure on a client.
     pub(crate) async fn with<T: Send + 'static>(
         &self,
-        place: Place,
-        act: impl FnOnce(&mut Client, &mut Turn<'_>) -> T + Send + 'static,
+        place: ClientSlot,
+        act: impl FnOnce(&mut Client, &mut Tick<'_>) -> T + Send + 'static,
     ) -> Result<T> {
         let done = self.ask(place.thread, move |worker| worker.with(place.slot, act)).await?;
         done.context("no client in this slot")
     }
 
     /// Removes a client. Its freezes count from `from` on.
-    pub(crate) async fn close(&self, place: Place, from: Duration) -> Result<()> {
+    pub(crate) async fn close(&self, place: ClientSlot, from: Duration) -> Result<()> {
         self.ask(place.thread, move |worker| worker.close(place.slot, from)).await
     }
 
     /// Statistics since the last call. With `from`, connected clients add their playout statistics
     /// since then.
-    pub(crate) async fn take(&self, from: Option<Duration>) -> Result<Tally> {
-        let mut tally = Tally::default();
+    pub(crate) async fn take(&self, from: Option<Duration>) -> Result<Stats> {
+        let mut tally = Stats::default();
         for thread in 0..self.0.len() {
             let part = self.ask(thread, move |worker| {
                 if let Some(from) = from {
@@ -107,7 +107,7 @@ impl Crew {
     ) -> Result<T> {
         let desk = self.0.get(thread).context("no such thread")?;
         let (reply, answer) = oneshot::channel();
-        let order: Order = Box::new(move |worker| {
+        let order: Job = Box::new(move |worker| {
             // The caller may be gone.
             let _gone = reply.send(work(worker));
         });

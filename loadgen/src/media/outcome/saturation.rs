@@ -4,7 +4,7 @@ use std::{fs, time::Duration};
 
 use serde::Serialize;
 
-use crate::{media::tally::Own, report::float};
+use crate::{media::stats::GeneratorStats, report::float};
 
 /// Later than this at the 99th percentile, what took long took long here.
 const LATE_MS: f64 = 10.0;
@@ -16,7 +16,7 @@ const QUEUED: f64 = 0.10;
 /// The generator's own load.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Fatigue {
+pub(crate) struct Saturation {
     /// How late it did what was due, or read what came, at the 99th percentile.
     pub(crate) late_p99_ms: f64,
     /// The share of their time for which its threads worked.
@@ -29,9 +29,9 @@ pub(crate) struct Fatigue {
     pub(crate) dropped: u64,
 }
 
-impl Fatigue {
+impl Saturation {
     /// Of what was counted in some time by so many threads.
-    pub(crate) fn of(own: &Own, time: Duration, threads: usize, dropped: u64) -> Self {
+    pub(crate) fn of(own: &GeneratorStats, time: Duration, threads: usize, dropped: u64) -> Self {
         let all = time.as_secs_f64().max(1e-3) * float(threads.max(1) as u64);
         Self {
             late_p99_ms: own.late.ms(990),
@@ -75,25 +75,26 @@ fn read_dropped(text: &str) -> u64 {
 mod tests {
     use std::time::Duration;
 
-    use super::{Fatigue, Own, read_dropped};
+    use super::{GeneratorStats, Saturation, read_dropped};
 
     #[test]
     fn a_generator_that_rests_between_packets_is_to_be_trusted() {
-        let mut own = Own { worked: Duration::from_secs(4), ..Own::default() };
+        let mut own =
+            GeneratorStats { worked: Duration::from_secs(4), ..GeneratorStats::default() };
         (0..1_000).for_each(|_| own.late.record(Duration::from_millis(2)));
-        let fatigue = Fatigue::of(&own, Duration::from_secs(5), 2, 0);
+        let fatigue = Saturation::of(&own, Duration::from_secs(5), 2, 0);
         assert!(fatigue.complaints().is_empty(), "{fatigue:?}");
     }
 
     #[test]
     fn each_sign_of_being_tired_is_told_with_its_figure() {
-        let rested = Fatigue::default();
+        let rested = Saturation::default();
         for (tired, sign) in [
-            (Fatigue { late_p99_ms: 31.0, ..rested }, "31 ms"),
-            (Fatigue { busy: 0.97, ..rested }, "97 %"),
-            (Fatigue { queued: 0.4, ..rested }, "40 %"),
-            (Fatigue { unsent: 7, ..rested }, "7 things"),
-            (Fatigue { dropped: 9, ..rested }, "9 datagrams"),
+            (Saturation { late_p99_ms: 31.0, ..rested }, "31 ms"),
+            (Saturation { busy: 0.97, ..rested }, "97 %"),
+            (Saturation { queued: 0.4, ..rested }, "40 %"),
+            (Saturation { unsent: 7, ..rested }, "7 things"),
+            (Saturation { dropped: 9, ..rested }, "9 datagrams"),
         ] {
             let complaints = tired.complaints();
             assert!(complaints.len() == 1 && complaints[0].contains(sign), "{complaints:?}");

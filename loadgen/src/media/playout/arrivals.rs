@@ -1,6 +1,6 @@
 //! Packet arrival tracking by sequence number; duplicates count once.
 
-use crate::media::tally::Share;
+use crate::media::stats::DeliveryCount;
 
 /// A packet that is so many behind the newest is no longer waited for.
 const WINDOW: u64 = 2_048;
@@ -24,23 +24,23 @@ impl Default for Arrivals {
 impl Arrivals {
     /// Takes a packet by its extended number; how many more are due by it, and whether it was
     /// missing.
-    pub(crate) fn on_packet(&mut self, seq: u64) -> Share {
+    pub(crate) fn on_packet(&mut self, seq: u64) -> DeliveryCount {
         let Some(newest) = self.newest else {
             (self.first, self.newest) = (seq, Some(seq));
             self.mark(seq, true);
-            return Share { due: 1, there: 1 };
+            return DeliveryCount { due: 1, there: 1 };
         };
         if seq < self.first || seq + WINDOW <= newest {
-            return Share::default();
+            return DeliveryCount::default();
         }
         if seq <= newest {
-            return Share { due: 0, there: u64::from(self.mark(seq, true)) };
+            return DeliveryCount { due: 0, there: u64::from(self.mark(seq, true)) };
         }
         let from = (newest + 1).max(seq.saturating_sub(WINDOW - 1));
         (from..seq).for_each(|skipped| _ = self.mark(skipped, false));
         self.mark(seq, true);
         self.newest = Some(seq);
-        Share { due: seq - newest, there: 1 }
+        DeliveryCount { due: seq - newest, there: 1 }
     }
 
     /// Notes whether a packet is there; `true` if that changed.

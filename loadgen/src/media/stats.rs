@@ -13,14 +13,14 @@ pub(crate) struct Traffic {
 
 /// What was there of what should have been.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Share {
+pub(crate) struct DeliveryCount {
     pub(crate) due: u64,
     pub(crate) there: u64,
 }
 
 /// Video playout, over all viewers and cameras.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Seen {
+pub(crate) struct VideoStats {
     /// Frames of each encoding of this generator, the smallest first.
     pub(crate) layers: [u64; 3],
     /// Frames of others.
@@ -38,20 +38,20 @@ pub(crate) struct Seen {
 
 /// How long things took.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Waits {
+pub(crate) struct Latencies {
     /// From setting out until media may flow.
     pub(crate) join: Histogram,
     /// From setting out until the first frame.
-    pub(crate) first_picture: Histogram,
+    pub(crate) first_frame: Histogram,
     /// From sending a frame until it was completely received.
-    pub(crate) picture: Histogram,
+    pub(crate) frame: Histogram,
     pub(crate) sound: Histogram,
     pub(crate) message: Histogram,
 }
 
 /// Participants in rooms.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct People {
+pub(crate) struct ParticipantCounts {
     pub(crate) came: u64,
     pub(crate) went: u64,
     /// Of those who went, whose connection broke.
@@ -60,7 +60,7 @@ pub(crate) struct People {
 
 /// The generator's own load.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Own {
+pub(crate) struct GeneratorStats {
     /// How late it did what was due, and how long what came may have waited for it.
     pub(crate) late: Histogram,
     /// Processor time of its media threads.
@@ -73,19 +73,19 @@ pub(crate) struct Own {
 
 /// Everything.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tally {
-    pub(crate) people: People,
+pub(crate) struct Stats {
+    pub(crate) participants: ParticipantCounts,
     pub(crate) sent: Traffic,
     pub(crate) received: Traffic,
     /// Packets of media, each counted once however often it was sent.
-    pub(crate) media: Share,
+    pub(crate) media: DeliveryCount,
     /// Of these, how many came after later ones: overtaken, or retransmitted.
     pub(crate) overtaken: u64,
     /// Audio packets that were there when they had to be played.
-    pub(crate) sound: Share,
-    pub(crate) seen: Seen,
-    pub(crate) waits: Waits,
-    pub(crate) own: Own,
+    pub(crate) sound: DeliveryCount,
+    pub(crate) video: VideoStats,
+    pub(crate) latencies: Latencies,
+    pub(crate) generator: GeneratorStats,
     /// Chat messages that were written.
     pub(crate) written: u64,
 }
@@ -103,7 +103,7 @@ impl Traffic {
     }
 }
 
-impl Share {
+impl DeliveryCount {
     /// Adds another one.
     pub(crate) const fn add(&mut self, other: Self) {
         self.due += other.due;
@@ -117,25 +117,25 @@ impl Share {
     }
 }
 
-impl Seen {
+impl VideoStats {
     /// The part of the time during which video was frozen, from 0 to 1.
     pub(crate) fn frozen_part(&self) -> f64 {
         self.frozen.as_secs_f64() / self.watched.as_secs_f64().max(1e-3)
     }
 }
 
-impl Tally {
+impl Stats {
     /// Counts what a packet of media brought.
-    pub(crate) fn count(&mut self, arrived: Share) {
+    pub(crate) fn count(&mut self, arrived: DeliveryCount) {
         self.media.add(arrived);
         self.overtaken += u64::from(arrived.due < arrived.there);
     }
 
     /// Adds another one.
     pub(crate) fn merge(&mut self, other: &Self) {
-        self.people.came += other.people.came;
-        self.people.went += other.people.went;
-        self.people.lost += other.people.lost;
+        self.participants.came += other.participants.came;
+        self.participants.went += other.participants.went;
+        self.participants.lost += other.participants.lost;
         for (mine, others) in [(&mut self.sent, other.sent), (&mut self.received, other.received)] {
             mine.packets += others.packets;
             mine.bytes += others.bytes;
@@ -143,17 +143,17 @@ impl Tally {
         self.media.add(other.media);
         self.sound.add(other.sound);
         self.overtaken += other.overtaken;
-        self.seen.merge(&other.seen);
-        self.waits.merge(&other.waits);
-        self.own.late.merge(&other.own.late);
-        self.own.worked += other.own.worked;
-        self.own.queued += other.own.queued;
-        self.own.unsent += other.own.unsent;
+        self.video.merge(&other.video);
+        self.latencies.merge(&other.latencies);
+        self.generator.late.merge(&other.generator.late);
+        self.generator.worked += other.generator.worked;
+        self.generator.queued += other.generator.queued;
+        self.generator.unsent += other.generator.unsent;
         self.written += other.written;
     }
 }
 
-impl Seen {
+impl VideoStats {
     fn merge(&mut self, other: &Self) {
         for (mine, others) in self.layers.iter_mut().zip(other.layers) {
             *mine += others;
@@ -167,11 +167,11 @@ impl Seen {
     }
 }
 
-impl Waits {
+impl Latencies {
     fn merge(&mut self, other: &Self) {
         self.join.merge(&other.join);
-        self.first_picture.merge(&other.first_picture);
-        self.picture.merge(&other.picture);
+        self.first_frame.merge(&other.first_frame);
+        self.frame.merge(&other.frame);
         self.sound.merge(&other.sound);
         self.message.merge(&other.message);
     }

@@ -133,7 +133,7 @@ fn step(next: &mut Duration, every: Duration, at: Duration) -> u64 {
 
 /// Makes the frames of one encoding.
 #[derive(Debug)]
-pub(crate) struct Reel {
+pub(crate) struct VideoSource {
     encoding: Encoding,
     layer: u8,
     next: Duration,
@@ -147,7 +147,7 @@ pub(crate) struct Reel {
     is_on: bool,
 }
 
-impl Reel {
+impl VideoSource {
     /// An encoding whose first frame is due at some time. `number` makes its sizes its own.
     pub(crate) fn new(encoding: Encoding, layer: u8, first: Duration, number: u32) -> Self {
         Self {
@@ -181,7 +181,7 @@ impl Reel {
     }
 
     /// The payloads of a frame that is sent now.
-    pub(crate) fn picture(&mut self, run: u32, sent_at: Duration) -> Vec<Vec<u8>> {
+    pub(crate) fn frame(&mut self, run: u32, sent_at: Duration) -> Vec<Vec<u8>> {
         let is_key = std::mem::take(&mut self.wants_key);
         let [key, delta] = self.encoding.surface;
         let surface = if is_key { key } else { delta };
@@ -218,7 +218,7 @@ impl Reel {
 
 /// Speaks, in turns with the others in the room.
 #[derive(Debug)]
-pub(crate) struct Voice {
+pub(crate) struct AudioSource {
     next: Duration,
     number: usize,
     /// Whose turn it is, and of how many.
@@ -226,7 +226,7 @@ pub(crate) struct Voice {
 }
 
 /// 20 ms of audio.
-pub(crate) struct Sound {
+pub(crate) struct AudioPacket {
     /// What is sent.
     pub(crate) payload: Vec<u8>,
     /// Its loudness in dBov.
@@ -235,7 +235,7 @@ pub(crate) struct Sound {
     pub(crate) is_speech: bool,
 }
 
-impl Voice {
+impl AudioSource {
     /// A voice whose first packet is due at some time, one of so many in the room.
     pub(crate) const fn new(first: Duration, turn: (u32, u32)) -> Self {
         Self { next: first, number: 0, turn }
@@ -252,7 +252,7 @@ impl Voice {
     }
 
     /// A packet that is sent now.
-    pub(crate) fn sound(&mut self, run: u32, sent_at: Duration) -> Sound {
+    pub(crate) fn sound(&mut self, run: u32, sent_at: Duration) -> AudioPacket {
         let (me, all) = self.turn;
         let is_speech = sent_at.as_secs() / TURN.as_secs() % u64::from(all.max(1)) == u64::from(me);
         self.number += 1;
@@ -269,6 +269,6 @@ impl Voice {
         payload.resize(payload.len() + padding, 0);
         Mark { sent_at, layer: 0 }.write(run, &mut payload);
         let [silence, speech] = LOUDNESS;
-        Sound { payload, level: if is_speech { speech } else { silence }, is_speech }
+        AudioPacket { payload, level: if is_speech { speech } else { silence }, is_speech }
     }
 }

@@ -8,9 +8,9 @@ use futures_util::future::try_join_all;
 use crate::{api::Api, report::float, token::Key};
 
 /// The metrics of all nodes at one moment, added up.
-pub(crate) struct Figures(BTreeMap<String, f64>, usize);
+pub(crate) struct NodeMetrics(BTreeMap<String, f64>, usize);
 
-impl Figures {
+impl NodeMetrics {
     /// Asks every node.
     pub(crate) async fn read(urls: &[String], key: &Key) -> Result<Self> {
         let apis = urls.iter().map(|url| Api::new(url, key)).collect::<Result<Vec<_>>>()?;
@@ -29,25 +29,25 @@ impl Figures {
     }
 
     /// How much a metric has grown.
-    pub(crate) fn grown(&self, before: &Self, name: &str) -> f64 {
+    pub(crate) fn delta(&self, before: &Self, name: &str) -> f64 {
         self.get(name) - before.get(name)
     }
 
     /// Chat messages applied, by the average node.
     pub(crate) fn messages(&self, before: &Self) -> f64 {
-        self.grown(before, "stoa_im_messages_total") / float(self.1.max(1) as u64)
+        self.delta(before, "stoa_im_messages_total") / float(self.1.max(1) as u64)
     }
 
     /// Entries of the log, and chat messages, for one sync of a disk.
     pub(crate) fn per_sync(&self, before: &Self) -> (f64, f64) {
-        let syncs = self.grown(before, "stoa_log_syncs_total").max(1.0);
-        let entries = self.grown(before, "stoa_log_entries_total");
-        (entries / syncs, self.grown(before, "stoa_im_messages_total") / syncs)
+        let syncs = self.delta(before, "stoa_log_syncs_total").max(1.0);
+        let entries = self.delta(before, "stoa_log_entries_total");
+        (entries / syncs, self.delta(before, "stoa_im_messages_total") / syncs)
     }
 
     /// CPU seconds of all nodes.
     pub(crate) fn cpu_s(&self, before: &Self) -> f64 {
-        self.grown(before, "stoa_process_cpu_microseconds_total") / 1e6
+        self.delta(before, "stoa_process_cpu_microseconds_total") / 1e6
     }
 
     /// Resident bytes of all nodes.

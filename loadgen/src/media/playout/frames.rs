@@ -3,14 +3,14 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use crate::media::film::Mark;
+use crate::media::test_media::Mark;
 
 /// Packets kept while an earlier one is missing.
 const AHEAD_MAX: usize = 4_096;
 
 /// What a packet says of its place in a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Piece {
+pub(crate) struct PacketInfo {
     /// The first packet of a key frame.
     pub(crate) starts_key: bool,
     /// The last of its frame.
@@ -23,18 +23,23 @@ pub(crate) struct Piece {
 
 /// The packets of one camera.
 #[derive(Debug, Default)]
-pub(crate) struct Pictures {
+pub(crate) struct FrameAssembler {
     /// The packet that is needed to go on; `None`: any key frame.
     next: Option<u64>,
-    ahead: BTreeMap<u64, Piece>,
+    ahead: BTreeMap<u64, PacketInfo>,
     /// Where the newest key frame among those ahead begins.
     key: Option<u64>,
 }
 
-impl Pictures {
+impl FrameAssembler {
     /// Takes a packet by its extended number. `show` is called with the last packet of each frame
     /// that can be shown with it, in order.
-    pub(crate) fn on_piece(&mut self, seq: u64, piece: Piece, mut show: impl FnMut(Piece)) {
+    pub(crate) fn on_piece(
+        &mut self,
+        seq: u64,
+        piece: PacketInfo,
+        mut show: impl FnMut(PacketInfo),
+    ) {
         if self.next.is_some_and(|next| seq < next) {
             return;
         }
@@ -68,7 +73,7 @@ impl Pictures {
         !self.ahead.is_empty()
     }
 
-    fn take(&mut self, seq: u64, piece: Piece, show: &mut impl FnMut(Piece)) {
+    fn take(&mut self, seq: u64, piece: PacketInfo, show: &mut impl FnMut(PacketInfo)) {
         self.next = Some(seq + 1);
         self.key = self.key.filter(|key| *key > seq);
         if piece.ends {

@@ -14,7 +14,7 @@ const DELAY_MAX_US: i64 = 1_000_000;
 /// A player's buffer. All transit times are in microseconds, and against the sender's clock, whose
 /// beginning is not known.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Buffer {
+pub(super) struct JitterBuffer {
     quickest: Option<i64>,
     /// The longest transit times, beyond the quickest, of this period and the last.
     longest: [i64; 2],
@@ -25,7 +25,7 @@ pub(super) struct Buffer {
     moved_at: Duration,
 }
 
-impl Buffer {
+impl JitterBuffer {
     /// A buffer that delays by this at least, and at first.
     pub(super) fn new(at: Duration, least: Duration) -> Self {
         let least = us(least);

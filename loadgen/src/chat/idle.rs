@@ -10,11 +10,11 @@ use futures_util::{StreamExt as _, stream};
 use serde::Serialize;
 use tokio::task::JoinSet;
 
-use super::{OPENING_MAX, people};
+use super::{OPENING_MAX, create_users};
 use crate::{
     clock,
     report::{self, float},
-    socket::{Person, Socket},
+    socket::{ChatUser, Socket},
     token::Key,
 };
 
@@ -22,21 +22,21 @@ use crate::{
 const PROGRESS_EVERY: usize = 2_500;
 
 /// The open idle connections.
-pub(crate) struct Crowd {
+pub(crate) struct IdleConnections {
     tasks: JoinSet<()>,
     open: Arc<AtomicUsize>,
 }
 
 /// How opening went.
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Opened {
+pub(crate) struct ConnectStats {
     pub(crate) opened: usize,
     pub(crate) failed: usize,
     pub(crate) per_second: f64,
     pub(crate) first_failure: Option<String>,
 }
 
-impl Opened {
+impl ConnectStats {
     /// A human-readable summary.
     pub(crate) fn line(&self) -> String {
         let failure = self.first_failure.as_deref().unwrap_or("none");
@@ -48,20 +48,20 @@ impl Opened {
     }
 }
 
-impl Crowd {
+impl IdleConnections {
     /// Makes accounts and connects them.
     pub(crate) async fn open(
         urls: &[String],
         key: &Key,
         name: &str,
         count: usize,
-    ) -> Result<(Self, Opened)> {
-        let people = people(urls, key, name, count).await?;
+    ) -> Result<(Self, ConnectStats)> {
+        let people = create_users(urls, key, name, count).await?;
         Ok(Self::connect(&people).await)
     }
 
     /// Connects users who have accounts.
-    pub(crate) async fn connect(people: &[Person]) -> (Self, Opened) {
+    pub(crate) async fn connect(people: &[ChatUser]) -> (Self, ConnectStats) {
         let began = clock::now();
         let open = Arc::new(AtomicUsize::new(0));
         let mut tasks = JoinSet::new();
@@ -87,7 +87,7 @@ impl Crowd {
         let seconds = clock::now().saturating_duration_since(began).as_secs_f64();
         let opened = open.load(Ordering::Relaxed);
         let per_second = float(opened as u64) / seconds.max(0.001);
-        (Self { tasks, open }, Opened { opened, failed, per_second, first_failure })
+        (Self { tasks, open }, ConnectStats { opened, failed, per_second, first_failure })
     }
 
     /// How many are connected now.

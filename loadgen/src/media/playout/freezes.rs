@@ -19,14 +19,14 @@ pub(crate) struct Gap {
 
 /// Frames of one camera, as they are shown.
 #[derive(Debug, Default)]
-pub(crate) struct Flow {
+pub(crate) struct FreezeDetector {
     last: Option<Duration>,
     gaps: VecDeque<Duration>,
 }
 
-impl Flow {
+impl FreezeDetector {
     /// Shows a frame; the gap that it ends, if it is not the first.
-    pub(crate) fn on_picture(&mut self, at: Duration) -> Option<Gap> {
+    pub(crate) fn on_frame(&mut self, at: Duration) -> Option<Gap> {
         let gap = self.open(at);
         if let Some(gap) = gap {
             self.gaps.push_back(gap.time);

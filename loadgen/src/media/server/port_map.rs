@@ -4,12 +4,12 @@ use std::{num::ParseIntError, str::FromStr};
 
 /// A media port of the server, and the port of the same address that stands in for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Detour {
+pub(crate) struct PortMapping {
     from: u16,
     to: u16,
 }
 
-impl FromStr for Detour {
+impl FromStr for PortMapping {
     type Err = ParseIntError;
 
     /// Reads `7882=9000`.
@@ -20,7 +20,7 @@ impl FromStr for Detour {
 }
 
 /// Writes mapped ports into the candidates of a server's description (RFC 8839 section 5.1).
-pub(super) fn redirect(sdp: &str, detours: &[Detour]) -> String {
+pub(super) fn redirect(sdp: &str, detours: &[PortMapping]) -> String {
     let mut out = String::with_capacity(sdp.len());
     for line in sdp.lines() {
         let mut words: Vec<&str> = line.split(' ').collect();
@@ -38,11 +38,11 @@ pub(super) fn redirect(sdp: &str, detours: &[Detour]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{Detour, redirect};
+    use super::{PortMapping, redirect};
 
     #[test]
     fn only_candidates_with_that_port_are_changed() {
-        let detour = "7882=9000".parse::<Detour>().unwrap();
+        let detour = "7882=9000".parse::<PortMapping>().unwrap();
         let sdp = "m=video 9 UDP/TLS/RTP/SAVPF 96\r\n\
                    a=candidate:1 1 udp 2130706175 127.0.0.1 7882 typ host ufrag ab\r\n\
                    a=candidate:2 1 udp 2130706175 127.0.0.1 7883 typ host\r\n";
@@ -53,7 +53,7 @@ mod tests {
     #[test]
     fn a_detour_names_two_ports() {
         for wrong in ["", "7882", "7882=", "=1", "7882=70000"] {
-            assert!(wrong.parse::<Detour>().is_err(), "{wrong}");
+            assert!(wrong.parse::<PortMapping>().is_err(), "{wrong}");
         }
     }
 }

@@ -53,7 +53,7 @@ pub(crate) enum Pace {
 
 /// What one user saw. Latencies are of messages acknowledged, or delivered, within the window.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tally {
+pub(crate) struct ClientStats {
     /// From the moment a message was due to its `sent`.
     pub(crate) ack: Histogram,
     /// From the moment a message was due to its push at the other one.
@@ -71,7 +71,7 @@ pub(crate) struct Tally {
     pub(crate) errors: BTreeMap<String, u64>,
 }
 
-impl Tally {
+impl ClientStats {
     pub(crate) fn merge(&mut self, other: &Self) {
         self.ack.merge(&other.ack);
         self.deliver.merge(&other.deliver);
@@ -92,7 +92,7 @@ impl Tally {
 /// Latencies as they come. They are counted when all is over: a thousand clients' histograms fit
 /// into no processor's cache, and what the generator uses the nodes on the same machine lack.
 #[derive(Default)]
-struct Noted {
+struct LatencySamples {
     ack: Vec<Duration>,
     deliver: Vec<Duration>,
     late: Vec<Duration>,
@@ -100,28 +100,28 @@ struct Noted {
 
 /// A message in flight: its request, when it was due, its client id.
 #[derive(Clone, Copy)]
-struct Sending {
+struct PendingMessage {
     rid: u32,
     due: Instant,
     number: u64,
 }
 
-pub(crate) struct Talker {
+pub(crate) struct ChatClient {
     pub(crate) socket: Socket,
     pub(crate) number: u64,
     pub(crate) me: String,
     pub(crate) peer: String,
     pub(crate) words: String,
     pub(crate) pace: Pace,
-    tally: Tally,
-    noted: Noted,
-    sending: VecDeque<Sending>,
+    tally: ClientStats,
+    noted: LatencySamples,
+    sending: VecDeque<PendingMessage>,
     /// Refused for a while: retried under the same client id.
-    again: VecDeque<(Instant, Sending)>,
+    again: VecDeque<(Instant, PendingMessage)>,
     sent: u64,
 }
 
-impl Talker {
+impl ChatClient {
     pub(crate) fn new(
         socket: Socket,
         number: u64,
@@ -136,8 +136,8 @@ impl Talker {
             peer: peer.into(),
             words: words.into(),
             pace,
-            tally: Tally::default(),
-            noted: Noted::default(),
+            tally: ClientStats::default(),
+            noted: LatencySamples::default(),
             sending: VecDeque::new(),
             again: VecDeque::new(),
             sent: 0,
@@ -145,13 +145,13 @@ impl Talker {
     }
 
     /// Writes and reads until the window is over.
-    pub(crate) async fn talk(mut self, window: Window) -> Tally {
+    pub(crate) async fn talk(mut self, window: Window) -> ClientStats {
         sleep_until(window.begin).await;
         if self.converse(window).await.is_err() {
             self.tally.sockets_lost += 1;
         }
         self.tally.unanswered += (self.sending.len() + self.again.len()) as u64;
-        let Noted { ack, deliver, late } = std::mem::take(&mut self.noted);
+        let LatencySamples { ack, deliver, late } = std::mem::take(&mut self.noted);
         ack.into_iter().for_each(|latency| self.tally.ack.record(latency));
         deliver.into_iter().for_each(|latency| self.tally.deliver.record(latency));
         late.into_iter().for_each(|latency| self.tally.late.record(latency));
@@ -219,11 +219,11 @@ impl Talker {
                 return Ok(());
             }
             self.sent += 1;
-            self.write(Sending { rid: 0, due, number: self.sent }).await?;
+            self.write(PendingMessage { rid: 0, due, number: self.sent }).await?;
         }
     }
 
-    async fn write(&mut self, sending: Sending) -> Result<()> {
+    async fn write(&mut self, sending: PendingMessage) -> Result<()> {
         let mut cmid = [0; 16];
         let (due, own) = cmid.split_at_mut(8);
         due.copy_from_slice(&clock::stamp(sending.due).to_be_bytes());
@@ -236,7 +236,7 @@ impl Talker {
         };
         self.noted.late.push(clock::now().saturating_duration_since(sending.due));
         let rid = self.socket.send(Ask::Send(send)).await?;
-        self.sending.push_back(Sending { rid, ..sending });
+        self.sending.push_back(PendingMessage { rid, ..sending });
         Ok(())
     }
 
@@ -277,7 +277,7 @@ impl Talker {
     }
 
     /// Answers come nearly in order: the search is short.
-    fn answered(&mut self, rid: u32) -> Option<Sending> {
+    fn answered(&mut self, rid: u32) -> Option<PendingMessage> {
         let at = self.sending.iter().position(|sending| sending.rid == rid)?;
         self.sending.remove(at)
     }
