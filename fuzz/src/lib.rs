@@ -11,8 +11,8 @@
 //! requests, signed URLs, codec configurations, recordings; [`state`] commands, log segments,
 //! backups; [`mutate`] seeded mutations.
 
-pub mod doors;
 pub mod forwarding;
+pub mod http;
 pub mod im;
 pub mod live;
 pub mod live_rtp;
@@ -35,12 +35,12 @@ pub struct Target {
 
 /// Every target.
 pub const TARGETS: &[Target] = &[
-    Target { name: "token", run: doors::token },
-    Target { name: "join_request", run: doors::join_request },
-    Target { name: "whip_offer", run: doors::whip_offer },
-    Target { name: "whip_fragment", run: doors::whip_fragment },
-    Target { name: "description", run: doors::description },
-    Target { name: "candidate", run: doors::candidate },
+    Target { name: "token", run: http::token },
+    Target { name: "join_request", run: http::join_request },
+    Target { name: "whip_offer", run: http::whip_offer },
+    Target { name: "whip_fragment", run: http::whip_fragment },
+    Target { name: "description", run: http::description },
+    Target { name: "candidate", run: http::candidate },
     Target { name: "signal_frame", run: signalling::frame },
     Target { name: "signal_session", run: signalling::session },
     Target { name: "data_packet", run: signalling::data_packet },
@@ -57,7 +57,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "dependency_descriptor", run: rtp::dependency_descriptor },
     Target { name: "rtcp", run: rtp::compound },
     Target { name: "rtp_redundancy", run: rtp::redundancy },
-    Target { name: "rtp_parity", run: rtp::parity },
+    Target { name: "rtp_parity", run: rtp::fec_packets },
     Target { name: "rtp_inbound", run: rtp::receiver },
     Target { name: "srtp_keys", run: srtp::changes },
     Target { name: "hls_query", run: media::hls_query },

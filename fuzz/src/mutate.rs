@@ -1,9 +1,9 @@
 //! Seeded mutations: the same seed gives the same input, so a failure is a command line.
 
 /// A small generator of numbers (xorshift64*), good enough to choose bytes.
-pub struct Dice(u64);
+pub struct Rng(u64);
 
-impl Dice {
+impl Rng {
     /// A generator that repeats itself for the same seed.
     #[must_use]
     pub fn new(seed: u64) -> Self {
@@ -42,7 +42,7 @@ const WORDS: [&[u8]; 10] = [
 
 /// Changes an input by a handful of mutations; `other` is another input to take parts from.
 #[must_use]
-pub fn mutate(input: &[u8], other: &[u8], dice: &mut Dice) -> Vec<u8> {
+pub fn mutate(input: &[u8], other: &[u8], dice: &mut Rng) -> Vec<u8> {
     let mut data = input.to_vec();
     for _ in 0..=dice.below(4) {
         let at = dice.below(data.len().max(1));

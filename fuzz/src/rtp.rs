@@ -135,7 +135,7 @@ pub fn redundancy(data: &[u8]) {
 }
 
 /// Media and FEC packets in any order: a byte says which, the next how long it is.
-pub fn parity(mut data: &[u8]) {
+pub fn fec_packets(mut data: &[u8]) {
     let mut decoder = fec::FecDecoder::default();
     while !data.is_empty() {
         let [kind, len] = take(&mut data);

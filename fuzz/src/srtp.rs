@@ -40,14 +40,14 @@ struct Sealed {
 }
 
 /// The server's end of a connection, and what it took.
-struct House {
+struct Server {
     session: RtpSession,
     now: Instant,
     key: Option<usize>,
     taken: HashSet<(Ssrc, SeqNo)>,
 }
 
-impl House {
+impl Server {
     fn receive(&mut self, sealed: &mut Sealed) {
         let mut bytes = sealed.bytes.clone();
         let came = if sealed.is_report {
@@ -69,7 +69,7 @@ impl House {
 pub fn changes(mut data: &[u8]) {
     let config = Config { ssrc: Ssrc(1), ntp_at_zero: 0, start: None };
     let session = RtpSession::new(config, Instant(0));
-    let mut house = House { session, now: Instant(0), key: None, taken: HashSet::new() };
+    let mut house = Server { session, now: Instant(0), key: None, taken: HashSet::new() };
     house.session.inbound.set_negotiated(payload_types(), IDS);
     let mut clients: Vec<Sealer> = (0..KEYS).map(|number| keys(number, true).1).collect();
     let mut sent: Vec<Sealed> = Vec::new();

@@ -8,7 +8,7 @@ use std::{
 
 use fuzz::{
     TARGETS, Target,
-    mutate::{Dice, mutate},
+    mutate::{Rng, mutate},
 };
 
 /// Mutations of each file of the corpus; `FUZZ_MUTATIONS` sets another number.
@@ -51,7 +51,7 @@ fn replay(name: &str) {
     for (index, (file, data)) in corpus.iter().enumerate() {
         run(target, file, data);
         for seed in 0..mutations.unwrap_or(MUTATIONS) {
-            let mut dice = Dice::new(seed);
+            let mut dice = Rng::new(seed);
             let other = &corpus[(index + dice.below(corpus.len())) % corpus.len()].1;
             run(target, &format!("{file}+{seed}"), &mutate(data, other, &mut dice));
         }
