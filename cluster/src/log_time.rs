@@ -71,13 +71,13 @@ impl ClusterClock {
                 membership::nodes(&raft.server_metrics().borrow_watched().membership_config);
             let others: Vec<u64> =
                 nodes.keys().map(|node| u64::from(node.0)).filter(|node| *node != me).collect();
-            let told = join_all(others.iter().map(|node| self.ask(&links, *node))).await;
-            let told: Vec<i64> = told.into_iter().flatten().collect();
-            if told.is_empty() && !others.is_empty() {
+            let reported = join_all(others.iter().map(|node| self.ask(&links, *node))).await;
+            let reported: Vec<i64> = reported.into_iter().flatten().collect();
+            if reported.is_empty() && !others.is_empty() {
                 // Cut off, and no leader for long: what was believed will do.
                 tracing::debug!("no other node answered the clock poll");
             } else {
-                self.settle(told);
+                self.settle(reported);
             }
             tokio::select! {
                 () = sleep(ASK_EVERY) => {}
@@ -91,9 +91,9 @@ impl ClusterClock {
     /// When another node's clock says that this one started.
     async fn ask(&self, links: &RpcClient, node: u64) -> Option<i64> {
         let before = self.running();
-        let told: u64 = links.call(node, Service::Time, &(), ANSWER_WITHIN).await.ok()?;
+        let reported: u64 = links.call(node, Service::Time, &(), ANSWER_WITHIN).await.ok()?;
         let between = before.saturating_add(self.running()) / 2;
-        Some(signed(told).saturating_sub(between))
+        Some(signed(reported).saturating_sub(between))
     }
 
     fn settle(&self, others: Vec<i64>) {

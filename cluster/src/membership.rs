@@ -400,7 +400,7 @@ mod tests {
 
     #[test]
     fn a_change_that_would_stop_the_cluster_is_refused_in_words() {
-        let told = check(&[1, 3], &[1, 2]).unwrap_err().to_string();
-        assert!(told.contains("voters 1, 3") && told.contains("Start 3 first"), "{told}");
+        let text = check(&[1, 3], &[1, 2]).unwrap_err().to_string();
+        assert!(text.contains("voters 1, 3") && text.contains("Start 3 first"), "{text}");
     }
 }

@@ -176,8 +176,8 @@ fn connect(config: &Config) -> Result<(Arc<dyn Transport>, Incoming), StartError
             let (transport, incoming) = MemoryNetwork::default().connect(config.node);
             (Arc::new(transport), incoming)
         }
-        LinkConfig::Memory(hub) => {
-            let (transport, incoming) = hub.connect(config.node);
+        LinkConfig::Memory(network) => {
+            let (transport, incoming) = network.connect(config.node);
             (Arc::new(transport), incoming)
         }
         LinkConfig::Through(means) => means.connect(config.node),

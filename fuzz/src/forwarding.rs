@@ -146,7 +146,7 @@ impl World {
             marker: choices.below(3) == 0,
             codec,
             payload_len: u16::from(choices.byte()) * 5,
-            frame: picture(codec, choices),
+            frame: video_frame(codec, choices),
             audio_level: (codec == Codec::Opus).then(|| choices.byte() & 0x7f),
             sender_clock: None,
         };
@@ -243,7 +243,7 @@ fn estimate(choices: &mut Choices<'_>) -> Option<Bitrate> {
     (choices.below(8) != 0).then(|| Bitrate::from_kbps(u64::from(choices.byte()) * 40))
 }
 
-fn picture(codec: Codec, choices: &mut Choices<'_>) -> FrameInfo {
+fn video_frame(codec: Codec, choices: &mut Choices<'_>) -> FrameInfo {
     let flags = choices.byte();
     let id = u16::from(choices.byte());
     let picture_id = match flags & 3 {

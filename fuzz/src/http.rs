@@ -64,7 +64,7 @@ pub fn description(data: &[u8]) {
     }
     let kept = sdp::rewrite(text, |_| Edit::default());
     let wished: Vec<_> = lines.iter().map(|line| (line.mid, Codec::H264)).collect();
-    let (preferred, parity) = (sdp::preferred(text, &wished), sdp::fec_types(text));
+    let (preferred, fec) = (sdp::preferred(text, &wished), sdp::fec_types(text));
     let written = sdp::rewrite(text, |line| Edit {
         outbound: if line.direction.sends() {
             Outbound::Named(String::from("PA_fuzz|TR_fuzz"), String::from("TR_fuzz"))
@@ -72,10 +72,10 @@ pub fn description(data: &[u8]) {
             Outbound::Nothing
         },
         opus: String::from(";usedtx=1"),
-        sound_nack: true,
+        audio_nack: true,
         plain_first: line.kind == MediaKind::Audio,
         first: preferred.get(&line.mid).cloned().unwrap_or_default(),
-        fec: parity.get(&line.mid).copied(),
+        fec: fec.get(&line.mid).copied(),
     });
     let _ = (sdp::sources(text), sdp::nack_types(text));
     for rewritten in [&kept, &written] {

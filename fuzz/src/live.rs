@@ -105,7 +105,7 @@ pub fn rtmp_client(data: &[u8]) {
     let Ok(target) = "rtmp://host/live/name".parse::<live_core::rtmp::Target>() else {
         panic!("an address was refused");
     };
-    let sound = aac::config(48_000, 2).map(|config| Unit::Audio(Arc::new(config)));
+    let audio = aac::config(48_000, 2).map(|config| Unit::Audio(Arc::new(config)));
     for client in [Client::push_to, Client::play] {
         let mut client = client(target.clone());
         for part in data.chunks(500) {
@@ -113,7 +113,7 @@ pub fn rtmp_client(data: &[u8]) {
             while let Ok(Some(event)) = client.poll_event() {
                 match event {
                     ClientEvent::Unit(unit) => check(&unit),
-                    ClientEvent::Ready => client.push(sound.as_slice()),
+                    ClientEvent::Ready => client.push(audio.as_slice()),
                     ClientEvent::Ended => {}
                 }
             }

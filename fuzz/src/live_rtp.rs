@@ -51,7 +51,7 @@ pub fn payloads(mut data: &[u8]) {
     let codec = CODECS[usize::from(codec) % CODECS.len()];
     let (mut receiver, mut clocks) = (Receiver::new(), SenderClocks::new());
     let (mut seq, mut time, mut sent) = (0, 0_u32, 0);
-    let mut codec_told = None;
+    let mut codec_reported = None;
     while !data.is_empty() {
         let [flags, high, low] = take(&mut data);
         let len = usize::from(u16::from_be_bytes([high, low]) % 1_500).min(data.len());
@@ -72,12 +72,12 @@ pub fn payloads(mut data: &[u8]) {
                     assert_eq!(frame.kind, codec.kind());
                     // Sizes in front of units are all that is added.
                     assert!(frame.data.len() <= sent * 9 + 64, "more came out than went in");
-                    if codec_told == Some(VideoCodec::H264) {
+                    if codec_reported == Some(VideoCodec::H264) {
                         let nals: usize = h264::nals(&frame.data).map(|nal| nal.len() + 4).sum();
                         assert_eq!(nals, frame.data.len(), "lengths do not fit");
                     }
                 }
-                ReceiverEvent::Video { config } => codec_told = Some(config.codec),
+                ReceiverEvent::Video { config } => codec_reported = Some(config.codec),
                 ReceiverEvent::Audio { .. }
                 | ReceiverEvent::Lost { .. }
                 | ReceiverEvent::NeedKeyframe { .. } => {}

@@ -82,7 +82,7 @@ replays! {
     any_data_message_keeps_its_content_and_names_its_sender "data_packet";
     any_chat_frame_is_read_or_refused "im_frame";
     any_server_frame_stays_itself_when_numbered_and_batched "im_completion";
-    any_history_of_commands_leaves_sound_and_equal_rows "chat_commands";
+    any_history_of_commands_leaves_audio_and_equal_rows "chat_commands";
     any_segment_opens_or_is_refused "log_segment";
     any_backup_is_read_or_refused "backup";
     any_datagram_may_claim_to_be_stun "stun";
@@ -93,7 +93,7 @@ replays! {
     any_descriptor_names_a_layer_or_is_refused "dependency_descriptor";
     any_report_is_read_or_refused "rtcp";
     any_redundant_payload_is_taken_apart_and_put_together "rtp_redundancy";
-    any_parity_brings_back_packets_or_nothing "rtp_parity";
+    any_fec_brings_back_packets_or_nothing "rtp_parity";
     any_client_gets_each_packet_taken_once "rtp_inbound";
     any_change_of_keys_leaves_former_ones_without_power "srtp_keys";
     no_query_writes_into_a_playlist "hls_query";
@@ -101,7 +101,7 @@ replays! {
     no_name_of_a_recording_leads_elsewhere "recording_name";
     any_file_is_mended_and_joined_or_refused "recording_file";
     any_codec_configuration_makes_a_head_or_is_refused "codec_configuration";
-    any_payloads_become_sound_frames_or_none "rtp_payloads";
+    any_payloads_become_audio_frames_or_none "rtp_payloads";
     any_order_of_packets_is_received_without_going_back "rtp_receiver";
     any_value_is_read_or_refused "amf0";
     any_file_gives_the_same_units_however_it_comes "flv";

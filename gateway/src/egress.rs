@@ -199,7 +199,7 @@ impl ApiState {
     /// The egresses of a room, the newest last, or of all.
     pub(crate) async fn egresses(&self, room: Option<RoomName>) -> Result<Vec<Egress>, Error> {
         match self.call(Call::Egresses { room }).await? {
-            Answer::Egresses(mixes) => Ok(mixes),
+            Answer::Egresses(egresses) => Ok(egresses),
             answer => Err(unexpected(&answer)),
         }
     }
@@ -208,26 +208,27 @@ impl ApiState {
     /// preserved.
     pub(crate) async fn update_egress_spec(
         &self,
-        mut mix: Egress,
+        mut egress: Egress,
         version: Option<u32>,
         change: impl Fn(&mut EgressSpec) -> Result<(), Error>,
     ) -> Result<Egress, Error> {
         let mut changes = 0;
         loop {
-            let mut spec = mix.spec.clone();
+            let mut spec = egress.spec.clone();
             change(&mut spec)?;
-            let of = version.unwrap_or(mix.version);
+            let of = version.unwrap_or(egress.version);
             let update = Action::Update { version: Some(of), spec: Box::new(spec) };
             changes += 1;
-            match self.change_egress(mix.id.clone(), update).await {
+            match self.change_egress(egress.id.clone(), update).await {
                 Err(error)
                     if error.code() == ErrorCode::MixChanged
                         && version.is_none()
                         && changes < CHANGES_MAX => {}
                 answer => return answer,
             }
-            let mixes = self.egresses(Some(mix.room.clone())).await?;
-            mix = mixes.into_iter().find(|other| other.id == mix.id).ok_or(Error::NotFound)?;
+            let egresses = self.egresses(Some(egress.room.clone())).await?;
+            egress =
+                egresses.into_iter().find(|other| other.id == egress.id).ok_or(Error::NotFound)?;
         }
     }
 

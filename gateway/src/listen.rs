@@ -46,7 +46,7 @@ pub(crate) struct Services {
 /// Serves `doors` on `listener` until `shutdown` is ready, then lets open requests end.
 pub(crate) async fn serve(
     listener: TcpListener,
-    doors: Services,
+    services: Services,
     limits: Limits,
     shutdown: impl Future<Output = ()>,
 ) {
@@ -70,10 +70,10 @@ pub(crate) async fn serve(
             metrics::counter!("stoa_gateway_connections_refused_total").increment(1);
             continue;
         };
-        let (doors, closing) = (doors.clone(), closing.clone());
+        let (services, closing) = (services.clone(), closing.clone());
         open.spawn(async move {
-            let peer = ClientAddress { address, is_proxy: doors.behind_proxy };
-            if let Err(error) = serve_connection(socket, peer, doors, limits, closing).await {
+            let peer = ClientAddress { address, is_proxy: services.behind_proxy };
+            if let Err(error) = serve_connection(socket, peer, services, limits, closing).await {
                 tracing::debug!(%address, %error, "connection failed");
             }
             drop(permit);
@@ -175,8 +175,8 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut viewer = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let clock = Clock::system();
-        let doors = Services { router, files: None, clock, behind_proxy: false };
-        tokio::spawn(serve(listener, doors, limits, std::future::pending()));
+        let services = Services { router, files: None, clock, behind_proxy: false };
+        tokio::spawn(serve(listener, services, limits, std::future::pending()));
         viewer.write_all(b"GET /endless HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
         let ended = timeout(WITHIN, gone.recv()).await.expect("the answer is given up");
         assert_eq!(ended, None);

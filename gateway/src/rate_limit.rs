@@ -240,12 +240,12 @@ mod tests {
     #[test]
     fn one_busy_address_does_not_limit_another() {
         let limits = Limits { joins: Rate { per_second: 1, burst: 1 }, ..Limits::default() };
-        let keeper = RequestLimiter::new(limits);
+        let limiter = RequestLimiter::new(limits);
         let (a, b) = ([10, 0, 0, 1].into(), [10, 0, 0, 2].into());
         let now = Instant::now();
-        assert_eq!(keeper.join(now, a), Ok(()));
-        assert!(matches!(keeper.join(now, a), Err(Error::RateLimited { .. })));
-        assert_eq!(keeper.join(now, b), Ok(()));
+        assert_eq!(limiter.join(now, a), Ok(()));
+        assert!(matches!(limiter.join(now, a), Err(Error::RateLimited { .. })));
+        assert_eq!(limiter.join(now, b), Ok(()));
     }
 
     #[test]
@@ -258,10 +258,10 @@ mod tests {
 
     #[test]
     fn sockets_beyond_the_limit_are_refused_until_one_closes() {
-        let keeper = RequestLimiter::new(Limits { sockets_max: 1, ..Limits::default() });
-        let first = keeper.socket().unwrap();
-        assert_eq!(keeper.socket().unwrap_err(), Error::Overloaded);
+        let limiter = RequestLimiter::new(Limits { sockets_max: 1, ..Limits::default() });
+        let first = limiter.socket().unwrap();
+        assert_eq!(limiter.socket().unwrap_err(), Error::Overloaded);
         drop(first);
-        assert!(keeper.socket().is_ok());
+        assert!(limiter.socket().is_ok());
     }
 }

@@ -91,13 +91,13 @@ impl Gateway {
     ) -> io::Result<()> {
         let address = listener.local_addr()?;
         tracing::info!(%address, "HTTP server started");
-        let doors = listen::Services {
+        let services = listen::Services {
             router: self.router_with(extra),
             files: self.files.clone(),
             clock: self.shared.clock.clone(),
             behind_proxy: self.shared.config.behind_proxy,
         };
-        listen::serve(listener, doors, self.shared.config.limits, shutdown).await;
+        listen::serve(listener, services, self.shared.config.limits, shutdown).await;
         tracing::info!(%address, "HTTP server stopped");
         Ok(())
     }

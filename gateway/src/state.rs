@@ -32,7 +32,7 @@ pub(crate) struct Inner {
     pub(crate) config: Config,
     pub(crate) requests: Requests,
     pub(crate) clock: Clock,
-    pub(crate) keeper: RequestLimiter,
+    pub(crate) limiter: RequestLimiter,
     pub(crate) sessions: Registry,
     /// The zero of the sessions' timers.
     pub(crate) started: Instant,
@@ -49,10 +49,10 @@ impl Deref for ApiState {
 
 impl ApiState {
     pub(crate) fn new(config: Config, requests: Requests, clock: Clock) -> Self {
-        let keeper = RequestLimiter::new(config.limits);
+        let limiter = RequestLimiter::new(config.limits);
         let draining = AtomicBool::new(false);
         let (sessions, started) = (Registry::default(), Instant::now());
-        Self(Arc::new(Inner { config, requests, clock, keeper, sessions, started, draining }))
+        Self(Arc::new(Inner { config, requests, clock, limiter, sessions, started, draining }))
     }
 
     /// Checks the token of a request: bearer header first, then the `access_token` query parameter.

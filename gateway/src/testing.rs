@@ -146,12 +146,12 @@ pub(crate) fn participant(identity: &str, tracks: &[(&str, Source)]) -> Particip
 }
 
 pub(crate) fn publication(sid: &str, source: Source) -> Publication {
-    let sound = matches!(source, Source::Microphone | Source::ScreenShareAudio);
+    let audio = matches!(source, Source::Microphone | Source::ScreenShareAudio);
     Publication {
-        codec: Some(if sound { Codec::Opus } else { Codec::Vp8 }),
+        codec: Some(if audio { Codec::Opus } else { Codec::Vp8 }),
         ..Publication::new(
             TrackSid::from(sid),
-            if sound { MediaKind::Audio } else { MediaKind::Video },
+            if audio { MediaKind::Audio } else { MediaKind::Video },
             source,
         )
     }

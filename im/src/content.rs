@@ -73,6 +73,6 @@ const fn of_file(file: &File) -> usize {
     file.url.len() + file.name.len() + file.mime.len() + file.digest.len()
 }
 
-const fn of_preview(picture: &Preview) -> usize {
-    picture.thumbnail.len()
+const fn of_preview(preview: &Preview) -> usize {
+    preview.thumbnail.len()
 }

@@ -137,8 +137,8 @@ fn check_folders(folders: &BTreeSet<String>) -> Result<(), Reject> {
 /// Keeps count of pinned conversations.
 pub(crate) fn count_pinned(tx: &mut Tx<'_>, user: &UserId, before: bool, after: bool) {
     match (before, after) {
-        (false, true) => tx.count(user, |tally| tally.pinned += 1),
-        (true, false) => tx.count(user, |tally| tally.pinned -= 1),
+        (false, true) => tx.count(user, |counts| counts.pinned += 1),
+        (true, false) => tx.count(user, |counts| counts.pinned -= 1),
         (true, true) | (false, false) => {}
     }
 }

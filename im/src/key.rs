@@ -34,7 +34,7 @@ pub(crate) mod table {
     pub(crate) const CREDENTIAL: u8 = b'A';
     pub(crate) const PROFILE: u8 = b'p';
     pub(crate) const DEVICE: u8 = b'd';
-    pub(crate) const TALLY: u8 = b'k';
+    pub(crate) const COUNTS: u8 = b'k';
     pub(crate) const FRIEND: u8 = b'f';
     pub(crate) const REQUEST_IN: u8 = b'q';
     pub(crate) const REQUEST_OUT: u8 = b'Q';
@@ -66,7 +66,7 @@ pub(crate) mod table {
     pub(crate) const WHEEL: u8 = b'z';
     pub(crate) const SETTINGS: u8 = b'S';
     pub(crate) const LIVE: u8 = b'V';
-    pub(crate) const LIVE_TALLY: u8 = b'Y';
+    pub(crate) const LIVE_COUNTS: u8 = b'Y';
 }
 
 /// The key of a row that holds a `T`.
@@ -162,7 +162,7 @@ pub(crate) fn device(user: &UserId, device: &DeviceId) -> Row<Device> {
 }
 
 pub(crate) fn account_counts(user: &UserId) -> Row<AccountCounts> {
-    Key::of(table::TALLY).user(user).row()
+    Key::of(table::COUNTS).user(user).row()
 }
 
 pub(crate) fn friend(owner: &UserId, peer: &UserId) -> Row<Friend> {
@@ -213,7 +213,7 @@ pub(crate) fn live(room: &LiveChatId) -> Row<LiveChatLease> {
 
 /// What is known of all live chats together.
 pub(crate) fn lease_count() -> Row<LeaseCount> {
-    Key::of(table::LIVE_TALLY).row()
+    Key::of(table::LIVE_COUNTS).row()
 }
 
 /// Where in its user's change log an entity stands.

@@ -111,17 +111,17 @@ pub(crate) fn expire(tx: &mut Tx<'_>, room: &LiveChatId) {
 }
 
 fn next_epoch(tx: &mut Tx<'_>, is_new: bool) -> Result<u64, Reject> {
-    let mut tally = tx.read(&key::lease_count()).unwrap_or_default();
+    let mut counts = tx.read(&key::lease_count()).unwrap_or_default();
     if is_new {
-        if tally.leases >= LIVE_LEASES_MAX {
+        if counts.leases >= LIVE_LEASES_MAX {
             let limit = LIVE_LEASES_MAX;
             return Err(Reject::TooMany { what: LimitKind::LiveRooms, limit });
         }
-        tally.leases += 1;
+        counts.leases += 1;
     }
-    tally.epoch = tx.at.0.max(tally.epoch.saturating_add(1));
-    tx.put(key::lease_count(), &tally);
-    Ok(tally.epoch)
+    counts.epoch = tx.at.0.max(counts.epoch.saturating_add(1));
+    tx.put(key::lease_count(), &counts);
+    Ok(counts.epoch)
 }
 
 fn file(tx: &mut Tx<'_>, room: &LiveChatId, before: Option<LogTime>, lease: &LiveChatLease) {
@@ -139,8 +139,8 @@ fn unfile(tx: &mut Tx<'_>, room: &LiveChatId, due: Option<LogTime>) {
 fn end(tx: &mut Tx<'_>, room: &LiveChatId, lease: &LiveChatLease, closed: bool) {
     unfile(tx, room, Some(lease.until));
     tx.remove(key::live(room));
-    let mut tally = tx.read(&key::lease_count()).unwrap_or_default();
-    tally.leases = tally.leases.saturating_sub(1);
-    tx.put(key::lease_count(), &tally);
+    let mut counts = tx.read(&key::lease_count()).unwrap_or_default();
+    counts.leases = counts.leases.saturating_sub(1);
+    tx.put(key::lease_count(), &counts);
     tx.emit(Event::LiveEnded { room: room.clone(), epoch: lease.epoch, closed });
 }

@@ -172,7 +172,7 @@ fn end(
 ) {
     tx.remove(key::device(user, id));
     account.sessions.retain(|living| *living != session);
-    let (user_told, device) = (user.clone(), id.clone());
-    tx.emit(Event::SessionEnded { user: user_told, device, session, reason });
+    let (user_reported, device) = (user.clone(), id.clone());
+    tx.emit(Event::SessionEnded { user: user_reported, device, session, reason });
     tx.changed(user, Entity::Device(id.clone()));
 }

@@ -174,9 +174,9 @@ impl<'a> Tx<'a> {
     /// Changes what is counted of an account.
     pub(crate) fn count(&mut self, user: &UserId, change: impl FnOnce(&mut AccountCounts)) {
         let row = key::account_counts(user);
-        let mut tally = self.read(&row).unwrap_or_default();
-        change(&mut tally);
-        self.put(row, &tally);
+        let mut counts = self.read(&row).unwrap_or_default();
+        change(&mut counts);
+        self.put(row, &counts);
     }
 
     /// What is counted of an account.

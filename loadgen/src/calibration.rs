@@ -24,9 +24,9 @@ const ROUNDS: usize = 5;
 /// # Errors
 /// Sockets cannot be opened here.
 pub(crate) fn loopback_us() -> io::Result<f64> {
-    let door = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-    let mut near = TcpStream::connect(door.local_addr()?)?;
-    let (mut far, _) = door.accept()?;
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    let mut near = TcpStream::connect(listener.local_addr()?)?;
+    let (mut far, _) = listener.accept()?;
     near.set_nodelay(true)?;
     let mut message = [0; BYTES];
     let mut quickest = Duration::MAX;

@@ -20,7 +20,7 @@ use tokio_tungstenite::{
 
 use crate::{
     token::Key,
-    wire::{Ask, Told, encode, pb},
+    wire::{ClientBody, ServerBody, encode, pb},
 };
 
 const PROTOCOL: &str = "stoa.im.v1.pb";
@@ -72,15 +72,15 @@ impl Socket {
             device: person.device.clone(),
             ..pb::Connect::default()
         };
-        match socket.ask(Ask::Connect(connect)).await? {
-            Told::Connected(connected) => socket.connected = connected,
+        match socket.ask(ClientBody::Connect(connect)).await? {
+            ServerBody::Connected(connected) => socket.connected = connected,
             other => bail!("connect was answered {other:?}"),
         }
         Ok(socket)
     }
 
     /// Sends a request and returns its number.
-    pub(crate) async fn send(&mut self, ask: Ask) -> Result<u32> {
+    pub(crate) async fn send(&mut self, ask: ClientBody) -> Result<u32> {
         self.rid = self.rid % 0x7fff_ffff + 1;
         let frame = Bytes::from(encode(self.rid, ask));
         self.stream.send(Message::Binary(frame)).await?;
@@ -88,13 +88,13 @@ impl Socket {
     }
 
     /// Sends a request and waits for its answer; pushes in between are thrown away.
-    pub(crate) async fn ask(&mut self, ask: Ask) -> Result<Told> {
+    pub(crate) async fn ask(&mut self, ask: ClientBody) -> Result<ServerBody> {
         let rid = self.send(ask).await?;
         loop {
             let mut answer = None;
-            self.next(|from, told| {
+            self.next(|from, response| {
                 if from == rid {
-                    answer = Some(told);
+                    answer = Some(response);
                 }
             })
             .await?;
@@ -106,7 +106,7 @@ impl Socket {
 
     /// Waits for the next frame and shows what is in it. May be dropped while it waits; nothing is
     /// lost.
-    pub(crate) async fn next(&mut self, mut show: impl FnMut(u32, Told)) -> Result<()> {
+    pub(crate) async fn next(&mut self, mut show: impl FnMut(u32, ServerBody)) -> Result<()> {
         let bytes = loop {
             match self.stream.next().await.context("the socket ended")?? {
                 Message::Binary(bytes) => break bytes,
@@ -117,15 +117,15 @@ impl Socket {
         let frame = pb::ServerFrame::decode(bytes)?;
         self.push = self.push.max(frame.push);
         match frame.body {
-            Some(Told::Batch(batch)) => {
+            Some(ServerBody::Batch(batch)) => {
                 for frame in batch.frames {
                     self.push = self.push.max(frame.push);
-                    if let Some(told) = frame.body {
-                        show(frame.rid, told);
+                    if let Some(response) = frame.body {
+                        show(frame.rid, response);
                     }
                 }
             }
-            Some(told) => show(frame.rid, told),
+            Some(response) => show(frame.rid, response),
             None => {}
         }
         Ok(())
@@ -135,7 +135,7 @@ impl Socket {
     pub(crate) async fn acknowledge(&mut self) -> Result<()> {
         if self.push >= self.acked + ACK_EVERY {
             self.acked = self.push;
-            self.send(Ask::Ack(pb::Ack { push: self.push })).await?;
+            self.send(ClientBody::Ack(pb::Ack { push: self.push })).await?;
         }
         Ok(())
     }

@@ -9,10 +9,10 @@ pub(crate) mod pb {
     include!(concat!(env!("OUT_DIR"), "/stoa.im.v1.rs"));
 }
 
-pub(crate) use pb::{client_frame::Body as Ask, server_frame::Body as Told};
+pub(crate) use pb::{client_frame::Body as ClientBody, server_frame::Body as ServerBody};
 
 /// A frame as it is sent.
-pub(crate) fn encode(rid: u32, ask: Ask) -> Vec<u8> {
+pub(crate) fn encode(rid: u32, ask: ClientBody) -> Vec<u8> {
     pb::ClientFrame { rid, body: Some(ask) }.encode_to_vec()
 }
 

@@ -271,7 +271,7 @@ fn is_in_progress(problem: &str) -> bool {
 
 /// Says what a node that is being added waits for, if that takes a while.
 async fn report_join_progress(target: &Target, id: u16) -> Infallible {
-    let mut told = String::new();
+    let mut text = String::new();
     loop {
         tokio::time::sleep(LOOK_EVERY).await;
         // The other request tells what is wrong with the asked node.
@@ -285,9 +285,9 @@ async fn report_join_progress(target: &Target, id: u16) -> Infallible {
                 node.address
             ),
         };
-        if now != told {
+        if now != text {
             let _closed = writeln!(std::io::stderr(), "{now}");
-            told = now;
+            text = now;
         }
     }
 }
@@ -476,11 +476,11 @@ mod tests {
     #[test]
     fn a_refusal_is_told_in_words() {
         let problem = r#"{"title":"RoomFull","detail":"node id 2 was used before","action":"The message says why."}"#;
-        let told = refusal(StatusCode::CONFLICT, problem);
-        assert_eq!(told, "node id 2 was used before");
+        let text = refusal(StatusCode::CONFLICT, problem);
+        assert_eq!(text, "node id 2 was used before");
         let problem = r#"{"title":"no grant","detail":"nodeAdmin is missing","action":"Ask for a token with it."}"#;
-        let told = refusal(StatusCode::FORBIDDEN, problem);
-        assert_eq!(told, "nodeAdmin is missing. Ask for a token with it.");
+        let text = refusal(StatusCode::FORBIDDEN, problem);
+        assert_eq!(text, "nodeAdmin is missing. Ask for a token with it.");
         assert_eq!(refusal(StatusCode::BAD_GATEWAY, "<html>"), "502 Bad Gateway <html>");
     }
 }

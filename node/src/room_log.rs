@@ -155,7 +155,7 @@ impl LogReplica {
     #[expect(clippy::panic, reason = "a replica whose rows are damaged must not go on")]
     fn reload(&mut self) {
         match self.log.read(|view| RoomDomains::read(view)) {
-            Ok(Ok(venue)) => self.domains = venue,
+            Ok(Ok(domains)) => self.domains = domains,
             Ok(Err(error)) => panic!("room state is corrupt: {error}"),
             Err(error) => panic!("room state is unreadable: {error}"),
         }
@@ -264,7 +264,7 @@ impl Replica for LogReplica {
 #[cfg(test)]
 #[derive(Debug, Default)]
 pub(crate) struct LocalReplica {
-    venue: RoomDomains,
+    domains: RoomDomains,
     applied: VecDeque<RoomLogEvent>,
     /// Simulates having no leader.
     pub(crate) leaderless: std::sync::Arc<std::sync::atomic::AtomicBool>,
@@ -273,19 +273,20 @@ pub(crate) struct LocalReplica {
 #[cfg(test)]
 impl Replica for LocalReplica {
     fn submit(&mut self, at: LogTime, ticket: CommandId, command: &Command) {
-        let became = self.venue.apply(at, &domains::DomainCommand::Room(Box::new(command.clone())));
+        let became =
+            self.domains.apply(at, &domains::DomainCommand::Room(Box::new(command.clone())));
         self.applied.push_back(happened(at, Some(ticket), became));
     }
 
     fn submit_egress(&mut self, at: LogTime, ticket: CommandId, command: &egress::Command) {
         let became =
-            self.venue.apply(at, &domains::DomainCommand::Egress(Box::new(command.clone())));
+            self.domains.apply(at, &domains::DomainCommand::Egress(Box::new(command.clone())));
         self.applied.push_back(happened(at, Some(ticket), became));
     }
 
     fn submit_ingress(&mut self, at: LogTime, ticket: CommandId, command: &ingress::Command) {
         let became =
-            self.venue.apply(at, &domains::DomainCommand::Ingress(Box::new(command.clone())));
+            self.domains.apply(at, &domains::DomainCommand::Ingress(Box::new(command.clone())));
         self.applied.push_back(happened(at, Some(ticket), became));
     }
 
@@ -301,15 +302,15 @@ impl Replica for LocalReplica {
     }
 
     fn state(&self) -> &Rooms {
-        &self.venue.rooms
+        &self.domains.rooms
     }
 
     fn egresses(&self) -> &Egresses {
-        &self.venue.egresses
+        &self.domains.egresses
     }
 
     fn ingresses(&self) -> &Ingresses {
-        &self.venue.ingresses
+        &self.domains.ingresses
     }
 
     fn node(&self) -> NodeId {

@@ -62,27 +62,27 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         log_client::start(log_client::config(&config)?).await.context("starting the log")?;
     let shards = start_shards(&config, &addresses)?;
     let (handles, threads) = (shards.handles.clone(), shards.threads);
-    let (census_out, census) = watch::channel(NodeGauges::default());
+    let (gauges_out, gauges) = watch::channel(NodeGauges::default());
     let figures = Metrics::start(
         shards.handles.clone(),
-        census.clone(),
+        gauges.clone(),
         journal.log.clone(),
         config.data.clone(),
     )?;
     let clock = clock(journal.log.clone());
     let origin = Origin::start(&config, &journal.log).await?;
-    let (hub, recordings) = (origin.hub.clone(), origin.recordings.clone());
+    let (registry, recordings) = (origin.registry.clone(), origin.recordings.clone());
     let worker = egress::worker(&config.egress.worker);
-    let recoders = Transcoders::new(worker.clone());
+    let transcoders = Transcoders::new(worker.clone());
     let (whep, shard_events) =
-        Whep::start(hub.clone(), recoders.clone(), &shards.handles, shards.events);
-    let doors = gateway_config(&config, Streams::new(&origin, whep, journal.log.node()));
-    let webhooks = webhooks(&doors, &clock)?;
+        Whep::start(registry.clone(), transcoders.clone(), &shards.handles, shards.events);
+    let api_config = gateway_config(&config, Streams::new(&origin, whep, journal.log.node()));
+    let webhooks = webhooks(&api_config, &clock)?;
     let (stop_sessions, sessions_stopped) = watch::channel(false);
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
     let calls = im::OpenRooms::default();
     let (egress_queues, asks) =
-        egress::start(worker, config.images(), hub.clone(), recordings.clone());
+        egress::start(worker, config.images(), registry.clone(), recordings.clone());
     let control = tokio::spawn(Control::run(Parts {
         replica: LogReplica::follow(journal.log.clone(), journal.rooms)?,
         shards: shards.handles,
@@ -92,13 +92,13 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         calls: calls.clone(),
         room_settings: config.room_settings(),
         auto_create: config.room.auto_create,
-        gauges: census_out,
+        gauges: gauges_out,
         node_channels: data_streams::connect(&journal.log, DATA),
         egress_queues,
-        ingress_queues: ingress::start(hub, recoders, &handles),
+        ingress_queues: ingress::start(registry, transcoders, &handles),
         stop: sessions_stopped,
     }));
-    let gateway = Gateway::new(doors, requests_out, clock);
+    let gateway = Gateway::new(api_config, requests_out, clock);
     let chat_config = im::Config { calls, ..chat_config(&config, &journal.log) };
     let chat = start_chat(chat_config, &gateway, (&journal.log, journal.chat), &webhooks);
     let (routes, files) = routes(&config, &journal.log, origin, (&webhooks, asks)).await?;
@@ -112,12 +112,12 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         let extra = metrics.merge(chat_routes).merge(routes);
         async move { gateway.serve(listener, extra, wait_for(stopped)).await }
     });
-    until_stopped(&config, &gateway, census.clone(), &journal.log).await?;
+    until_stopped(&config, &gateway, gauges.clone(), &journal.log).await?;
     transfer_leadership(&journal.log).await;
     chat.close_all(Close::Draining);
     stop_sessions.send_replace(true);
     let _ =
-        tokio::time::timeout(CLOSE_WITHIN, census.clone().wait_for(|c| c.participants == 0)).await;
+        tokio::time::timeout(CLOSE_WITHIN, gauges.clone().wait_for(|c| c.participants == 0)).await;
     stop.send_replace(true);
     drop(gateway);
     if tokio::time::timeout(CLOSE_WITHIN, serving).await.is_err() {
@@ -137,9 +137,9 @@ fn clock(log: cluster::ClusterHandle) -> Clock {
     Clock::new(move || log.now())
 }
 
-fn webhooks(doors: &gateway::Config, clock: &Clock) -> anyhow::Result<Webhooks> {
-    let to = doors.webhook.clone().unwrap_or_default();
-    Ok(Webhooks::new(to, doors.keys.clone(), clock.clone())?)
+fn webhooks(api_config: &gateway::Config, clock: &Clock) -> anyhow::Result<Webhooks> {
+    let to = api_config.webhook.clone().unwrap_or_default();
+    Ok(Webhooks::new(to, api_config.keys.clone(), clock.clone())?)
 }
 
 /// Admin and stream routes, and stream files. Also starts the non-HTTP stream listeners.
@@ -151,8 +151,8 @@ async fn routes(
 ) -> anyhow::Result<(axum::Router, gateway::sendfile::Files)> {
     let keys = config.keys.clone().into_iter().collect();
     let admin = admin::router(log.clone(), config.data.clone(), keys, config.warnings());
-    let told = RecordingListeners { webhooks: webhooks.clone(), requests };
-    let (live, files) = origin.open(config, told).await?;
+    let listeners = RecordingListeners { webhooks: webhooks.clone(), requests };
+    let (live, files) = origin.open(config, listeners).await?;
     Ok((admin.merge(live), files))
 }
 
@@ -300,9 +300,9 @@ fn node_addresses(config: &Config) -> Vec<IpAddr> {
     }
 }
 
-fn announce(config: &Config, addresses: &[IpAddr], figures: &Metrics) {
+fn announce(config: &Config, addresses: &[IpAddr], metrics: &Metrics) {
     let http = config.http();
-    tracing::info!(%http, media = ?figures.media_addresses(), ?addresses, "serving");
+    tracing::info!(%http, media = ?metrics.media_addresses(), ?addresses, "serving");
     for warning in config.warnings() {
         tracing::warn!("{warning}");
     }
@@ -315,7 +315,7 @@ fn announce(config: &Config, addresses: &[IpAddr], figures: &Metrics) {
 async fn drain(
     config: &Config,
     gateway: &Gateway,
-    mut census: watch::Receiver<NodeGauges>,
+    mut gauges: watch::Receiver<NodeGauges>,
 ) -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -324,10 +324,10 @@ async fn drain(
         _ = interrupt.recv() => {}
     }
     gateway.begin_drain();
-    let participants = census.borrow().participants;
+    let participants = gauges.borrow().participants;
     let wait = Duration::from_secs(config.drain_s);
     tracing::info!(participants, seconds = wait.as_secs(), "draining: refusing new sessions");
-    let empty = census.wait_for(|census| census.participants == 0);
+    let empty = gauges.wait_for(|gauges| gauges.participants == 0);
     tokio::select! {
         _ = tokio::time::timeout(wait, empty) => {}
         _ = terminate.recv() => tracing::info!("second signal: stopping now"),
@@ -344,12 +344,12 @@ async fn drain(
 async fn until_stopped(
     config: &Config,
     gateway: &Gateway,
-    census: watch::Receiver<NodeGauges>,
+    gauges: watch::Receiver<NodeGauges>,
     log: &cluster::ClusterHandle,
 ) -> anyhow::Result<()> {
     let mut failed = log.failed();
     tokio::select! {
-        drained = drain(config, gateway, census) => drained,
+        drained = drain(config, gateway, gauges) => drained,
         _ = failed.wait_for(|failed| *failed) => {
             anyhow::bail!("the log or the disk under it has failed")
         }

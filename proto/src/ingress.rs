@@ -138,7 +138,7 @@ pub enum IngressFault {
     Reordered,
     /// Audio that needs the transcoder program.
     #[error("the audio is AAC, and there is no stoa-mixer to transcode it: choose Opus")]
-    Sound,
+    Audio,
     /// The room is full, or cannot be opened.
     #[error("room is full, or the room limit is reached")]
     Room,

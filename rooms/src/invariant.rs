@@ -108,14 +108,14 @@ impl Rooms {
             return Err(Violation::TimeAhead { room: name.clone() });
         }
         within(room.roster.len(), MEMBERS_MAX)?;
-        let mut tally = MemberCounts::default();
+        let mut counts = MemberCounts::default();
         let mut tracks = 0;
         for (identity, member) in room.roster.iter() {
             find_broken_member(room, identity, member)?;
-            tally.add(&member.participant);
+            counts.add(&member.participant);
             tracks += member.participant.publications.len();
         }
-        if tally != room.roster.counts() || tracks != room.roster.owners().len() {
+        if counts != room.roster.counts() || tracks != room.roster.owners().len() {
             return Err(Violation::Miscounted { room: name.clone() });
         }
         Ok(())

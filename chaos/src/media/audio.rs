@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use proto::time::Instant;
 
-use super::{BEGINNING, playout::SOUND_US};
+use super::{BEGINNING, playout::AUDIO_US};
 
 /// Packets whose delays set the target delay, and the percentage that should be in time.
 const WAYS: usize = 100;
@@ -54,19 +54,19 @@ impl AudioPlayout {
     }
 
     /// How long after its capture audio should be played.
-    fn wanted(&self, pictures: Duration) -> Duration {
+    fn wanted(&self, video_delay: Duration) -> Duration {
         let mut ways: Vec<Duration> = self.ways.iter().copied().collect();
         ways.sort_unstable();
         let way = ways.get(ways.len() * IN_TIME / 100).copied().unwrap_or_default();
-        way.max(pictures)
+        way.max(video_delay)
     }
 
     /// Plays what is due, given the video's capture-to-render delay.
-    pub fn tick(&mut self, now: Instant, pictures: Duration) {
+    pub fn tick(&mut self, now: Instant, video_delay: Duration) {
         let Some(next) = self.next.filter(|_| now >= self.step_at) else { return };
-        self.step_at = self.step_at + Duration::from_micros(SOUND_US);
+        self.step_at = self.step_at + Duration::from_micros(AUDIO_US);
         self.steps += 1;
-        let (late, wanted) = (way(now, next), self.wanted(pictures));
+        let (late, wanted) = (way(now, next), self.wanted(video_delay));
         let may_stretch = self.steps.is_multiple_of(STRETCHED) && self.gap == 0;
         if may_stretch && late + CLOSE < wanted {
             return self.count(now, false);
@@ -101,7 +101,7 @@ impl AudioPlayout {
 
 /// The time since a packet was recorded.
 fn way(now: Instant, number: u32) -> Duration {
-    now.since(Instant(u64::from(number) * SOUND_US))
+    now.since(Instant(u64::from(number) * AUDIO_US))
 }
 
 #[cfg(test)]
@@ -110,10 +110,10 @@ mod tests {
 
     /// Plays twenty seconds of packets that take so many milliseconds; `None`: lost.
     fn play(took: impl Fn(u32) -> Option<u64>) -> u64 {
-        let mut sound = AudioPlayout::default();
+        let mut audio = AudioPlayout::default();
         let mut coming: Vec<(Instant, u32)> = (0..1_000)
             .filter_map(|number| {
-                let recorded = Instant(u64::from(number) * SOUND_US);
+                let recorded = Instant(u64::from(number) * AUDIO_US);
                 Some((recorded + Duration::from_millis(took(number)?), number))
             })
             .collect();
@@ -122,11 +122,11 @@ mod tests {
         for ms in 0..20_000 {
             let now = Instant(ms * 1_000);
             while let Some((_, number)) = coming.next_if(|(at, _)| *at <= now) {
-                sound.on_piece(now, number);
+                audio.on_piece(now, number);
             }
-            sound.tick(now, Duration::ZERO);
+            audio.tick(now, Duration::ZERO);
         }
-        sound.concealed()
+        audio.concealed()
     }
 
     #[test]

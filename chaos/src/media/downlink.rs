@@ -12,8 +12,8 @@ use sfu_rtp::{outbound::StreamId, session::Event};
 
 use super::{
     CALL, KEY_EVERY, Outcome, Path,
-    playout::{FRAME_US, SOUND_US, is_counted},
-    publisher::{frame_payloads, sound},
+    playout::{AUDIO_US, FRAME_US, is_counted},
+    publisher::{audio, frame_payloads},
     subscriber::{AUDIO_STREAM, SimSubscriber, Stamp, VIDEO_STREAM},
 };
 
@@ -34,10 +34,10 @@ struct Sfu {
 impl Sfu {
     /// Passes on what was recorded by now.
     fn record(&mut self, now: Instant) {
-        while u64::from(self.next[0]) * SOUND_US <= now.0 {
+        while u64::from(self.next[0]) * AUDIO_US <= now.0 {
             let number = self.next[0];
             self.next[0] += 1;
-            self.send(now, AUDIO_STREAM, RtpTime(number.wrapping_mul(960)), false, sound(number));
+            self.send(now, AUDIO_STREAM, RtpTime(number.wrapping_mul(960)), false, audio(number));
         }
         while u64::from(self.next[1]) * FRAME_US <= now.0 {
             let number = self.next[1];

@@ -11,7 +11,7 @@ use super::{BEGINNING, CALL, ENDING, PlayoutStats, audio::AudioPlayout, timing::
 /// Time between frames, in microseconds.
 pub const FRAME_US: u64 = 33_333;
 /// Audio in a packet, in microseconds.
-pub const SOUND_US: u64 = 20_000;
+pub const AUDIO_US: u64 = 20_000;
 
 /// Which earlier frame each of four needs, counted back: three temporal layers, as browsers send
 /// them.
@@ -124,23 +124,23 @@ impl VideoPlayout {
         let (part, parts) = piece.part;
         let is_key = piece.is_key;
         let new = Frame { came: 0, parts, is_key, was_asked: false, whole_at: None };
-        let picture = self.waiting.entry(piece.number).or_insert(new);
-        if is_key && !picture.is_key {
+        let frame = self.waiting.entry(piece.number).or_insert(new);
+        if is_key && !frame.is_key {
             // Another encoding begins here.
-            *picture = new;
+            *frame = new;
         }
         let bit = 1 << (part % 64);
-        if picture.parts != parts || picture.came & bit != 0 {
+        if frame.parts != parts || frame.came & bit != 0 {
             return;
         }
-        picture.came |= bit;
-        picture.was_asked |= was_asked;
+        frame.came |= bit;
+        frame.was_asked |= was_asked;
         let way = now.since(recorded(piece.number));
         let is_in_time = self.timing.due_after().is_none_or(|due| way <= due);
         self.in_time += u64::from(is_in_time && is_counted(piece.number));
-        if picture.came.count_ones() == u32::from(parts) {
-            picture.whole_at = Some(now);
-            if !picture.was_asked {
+        if frame.came.count_ones() == u32::from(parts) {
+            frame.whole_at = Some(now);
+            if !frame.was_asked {
                 self.timing.on_whole(way);
             }
         }
@@ -148,12 +148,12 @@ impl VideoPlayout {
 
     /// Shows what is due. Returns whether a key frame must be asked for.
     pub fn tick(&mut self, now: Instant) -> bool {
-        while let Some((number, picture)) = self.showable() {
+        while let Some((number, frame)) = self.showable() {
             let due = recorded(number) + self.timing.due_after().unwrap_or_default();
             if now < due && self.last_at.is_some() {
                 break;
             }
-            let whole_at = picture.whole_at.filter(|_| !picture.was_asked);
+            let whole_at = frame.whole_at.filter(|_| !frame.was_asked);
             self.timing.on_shown(now, due, whole_at.map(|at| at.since(recorded(number))));
             self.waiting = self.waiting.split_off(&(number + 1));
             self.next = number + 1;
@@ -174,13 +174,13 @@ impl VideoPlayout {
 
     /// The first frame that is whole and whose own needs were shown.
     fn showable(&self) -> Option<(u32, Frame)> {
-        let can = |(number, picture): &(&u32, &Frame)| {
+        let can = |(number, frame): &(&u32, &Frame)| {
             let back = NEEDS.get(**number as usize % 4).copied().unwrap_or(1);
             let needs = number.checked_sub(back);
-            picture.whole_at.is_some()
-                && (picture.is_key || needs.is_some_and(|needs| self.shown.contains(&needs)))
+            frame.whole_at.is_some()
+                && (frame.is_key || needs.is_some_and(|needs| self.shown.contains(&needs)))
         };
-        self.waiting.iter().find(can).map(|(number, picture)| (*number, *picture))
+        self.waiting.iter().find(can).map(|(number, frame)| (*number, *frame))
     }
 
     /// Frames per second, and the thousandths of the time that were frozen: gaps longer than three
@@ -212,7 +212,7 @@ impl VideoPlayout {
 /// One viewer's audio and video playout.
 #[derive(Debug)]
 pub struct Player {
-    sound: AudioPlayout,
+    audio: AudioPlayout,
     /// What is shown.
     pub video: VideoPlayout,
 }
@@ -221,12 +221,12 @@ impl Player {
     /// A player that knows the round-trip time.
     #[must_use]
     pub fn new(round_trip: Duration) -> Self {
-        Self { sound: AudioPlayout::default(), video: VideoPlayout::new(round_trip) }
+        Self { audio: AudioPlayout::default(), video: VideoPlayout::new(round_trip) }
     }
 
     /// Takes audio.
-    pub fn on_sound(&mut self, now: Instant, piece: PayloadHeader) {
-        self.sound.on_piece(now, piece.number);
+    pub fn on_audio(&mut self, now: Instant, piece: PayloadHeader) {
+        self.audio.on_piece(now, piece.number);
     }
 
     /// Takes a part of a frame; `was_asked`: it was missed and asked for.
@@ -241,7 +241,7 @@ impl Player {
 
     /// Plays what is due. Returns whether a key frame must be asked for.
     pub fn tick(&mut self, now: Instant) -> bool {
-        self.sound.tick(now, self.video.timing.due_after().unwrap_or_default());
+        self.audio.tick(now, self.video.timing.due_after().unwrap_or_default());
         self.video.tick(now)
     }
 
@@ -254,7 +254,7 @@ impl Player {
         let mut took: Vec<Duration> = shown.map(|(_, took)| *took).collect();
         took.sort_unstable();
         PlayoutStats {
-            concealed: self.sound.concealed(),
+            concealed: self.audio.concealed(),
             missing: 1000 - (self.video.in_time * 1000 / parts.max(1)).min(1000),
             fps,
             frozen,
@@ -274,24 +274,24 @@ mod tests {
     #[test]
     fn a_picture_of_the_upper_layers_may_be_missing_and_one_of_the_lowest_may_not() {
         for (missing, shown) in [(5, 11), (4, 4)] {
-            let mut pictures = VideoPlayout::new(Duration::ZERO);
+            let mut video = VideoPlayout::new(Duration::ZERO);
             let there = (0..12).filter(|number| *number != missing);
-            there.for_each(|nth| pictures.on_piece(Instant(0), piece(nth), false));
-            pictures.tick(Instant(2_000_000));
-            assert_eq!(pictures.moments.len(), shown, "without {missing}");
+            there.for_each(|nth| video.on_piece(Instant(0), piece(nth), false));
+            video.tick(Instant(2_000_000));
+            assert_eq!(video.moments.len(), shown, "without {missing}");
             // Late is better than never.
-            pictures.on_piece(Instant(2_100_000), piece(missing), true);
-            pictures.tick(Instant(2_100_000));
-            assert_eq!(pictures.moments.len(), if missing == 4 { 12 } else { 11 });
+            video.on_piece(Instant(2_100_000), piece(missing), true);
+            video.tick(Instant(2_100_000));
+            assert_eq!(video.moments.len(), if missing == 4 { 12 } else { 11 });
         }
     }
 
     #[test]
     fn gaps_count_as_browsers_count_them() {
-        let mut pictures = VideoPlayout::new(Duration::ZERO);
+        let mut video = VideoPlayout::new(Duration::ZERO);
         let moments = (0..300_u64).filter(|nth| !(100..130).contains(nth));
-        pictures.moments = moments.map(|nth| (Instant(nth * FRAME_US), Duration::ZERO)).collect();
-        let (fps, frozen) = pictures.flow(Instant(0), Instant(300 * FRAME_US));
+        video.moments = moments.map(|nth| (Instant(nth * FRAME_US), Duration::ZERO)).collect();
+        let (fps, frozen) = video.flow(Instant(0), Instant(300 * FRAME_US));
         assert!((26.5..27.5).contains(&fps), "{fps}");
         // A second and a frame of ten seconds.
         assert!((100..106).contains(&frozen), "{frozen}");

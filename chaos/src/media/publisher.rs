@@ -15,7 +15,7 @@ use sfu_rtp::{
     srtp::{Opener, Sealer},
 };
 
-use super::playout::{FRAME_US, PayloadHeader, SOUND_US, is_counted};
+use super::playout::{AUDIO_US, FRAME_US, PayloadHeader, is_counted};
 
 /// Payload types as browsers choose them.
 pub const OPUS: u8 = 111;
@@ -30,7 +30,7 @@ pub const RTX: u8 = 97;
 pub const SOURCES: [Ssrc; 3] = [Ssrc(11), Ssrc(22), Ssrc(33)];
 
 /// Bytes of 20 ms of audio.
-const SOUND_BYTES: usize = 80;
+const AUDIO_BYTES: usize = 80;
 /// Bytes of a full payload.
 const PAYLOAD_MAX: usize = 1_100;
 /// Sizes of four frames in a row, in hundredths of the mean: the lowest layer has most of the
@@ -56,10 +56,10 @@ pub const IDS: ExtensionIds = ExtensionIds {
 };
 
 /// 20 ms of audio.
-pub(super) fn sound(number: u32) -> Vec<u8> {
-    let mut sound = Vec::new();
-    PayloadHeader { number, part: (0, 1), is_key: false }.write(SOUND_BYTES, &mut sound);
-    sound
+pub(super) fn audio(number: u32) -> Vec<u8> {
+    let mut audio = Vec::new();
+    PayloadHeader { number, part: (0, 1), is_key: false }.write(AUDIO_BYTES, &mut audio);
+    audio
 }
 
 /// The payloads of a frame of a camera with this rate.
@@ -104,7 +104,7 @@ pub struct Publisher {
     video: Bitrate,
     round_trip: Duration,
     /// Whether the microphone's packets are retransmitted, too.
-    repairs_sound: bool,
+    repairs_audio: bool,
     sources: [Source; 3],
     transport: u16,
     next: [u32; 2],
@@ -127,7 +127,7 @@ impl Publisher {
             opener: keys.0,
             video,
             round_trip,
-            repairs_sound: true,
+            repairs_audio: true,
             sources: Default::default(),
             transport: 0,
             next: [0; 2],
@@ -141,7 +141,7 @@ impl Publisher {
 
     /// Hands over what is recorded by now.
     pub fn tick(&mut self, now: Instant, send: &mut impl FnMut(&[u8])) {
-        while u64::from(self.next[0]) * SOUND_US <= now.0 {
+        while u64::from(self.next[0]) * AUDIO_US <= now.0 {
             self.capture_audio(now, send);
         }
         while u64::from(self.next[1]) * FRAME_US <= now.0 {
@@ -157,13 +157,13 @@ impl Publisher {
     fn capture_audio(&mut self, now: Instant, send: &mut impl FnMut(&[u8])) {
         let number = self.next[0];
         self.next[0] += 1;
-        let sound = sound(number);
-        self.media_bytes += sound.len() as u64;
+        let audio = audio(number);
+        self.media_bytes += audio.len() as u64;
         let last = self.sources[0].kept.back().filter(|last| last.seq + 1 == self.sources[0].next);
-        let last = last.map(|last| last.payload.get(last.payload.len() - SOUND_BYTES..));
+        let last = last.map(|last| last.payload.get(last.payload.len() - AUDIO_BYTES..));
         let mut payload = Vec::new();
         let older = last.flatten().map(|last| (960, last));
-        red::write(&mut payload, OPUS, &sound, older.into_iter());
+        red::write(&mut payload, OPUS, &audio, older.into_iter());
         self.send(now, 0, (RED, RtpTime(number.wrapping_mul(960)), false), payload, send);
     }
 
@@ -245,7 +245,7 @@ impl Publisher {
     }
 
     fn resend(&mut self, now: Instant, from: usize, seq: u16, send: &mut impl FnMut(&[u8])) {
-        if from == 0 && !self.repairs_sound {
+        if from == 0 && !self.repairs_audio {
             return;
         }
         let round_trip = self.round_trip;

@@ -98,13 +98,13 @@ impl SimSubscriber {
         let config = Config { ssrc: Ssrc(1), ntp_at_zero: 5 << 32, start: Some(START) };
         let mut session = RtpSession::new(config, now);
         session.set_keys(opener, sealer);
-        let [audio, pictures, repair] = SOURCES;
+        let [audio, video, repair] = SOURCES;
         let (kind, mid) = (MediaKind::Audio, Mid::new("0")?);
         let audio = Spec { ssrc: audio, rtx: None, fec: None, kind, mid, ids: IDS };
         let kind = MediaKind::Video;
-        let pictures = Spec { ssrc: pictures, rtx: Some(repair), kind, ..audio.clone() };
+        let video = Spec { ssrc: video, rtx: Some(repair), kind, ..audio.clone() };
         session.outbound.open(AUDIO_STREAM, audio);
-        session.outbound.open(VIDEO_STREAM, pictures);
+        session.outbound.open(VIDEO_STREAM, video);
         Some(Self {
             session,
             player: Player::new(path.round_trip()),

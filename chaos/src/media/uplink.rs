@@ -119,8 +119,8 @@ const GOOD_LINK: LinkParams = LinkParams {
 #[must_use]
 pub fn run(path: &Path, video: Bitrate) -> Outcome {
     let [client, (opener, mut sealer)] = keys();
-    let next_door = Path { params: GOOD_LINK, seed: path.seed };
-    let Some(mut watch) = SimSubscriber::new(Instant(0), &next_door) else {
+    let good_link = Path { params: GOOD_LINK, seed: path.seed };
+    let Some(mut watch) = SimSubscriber::new(Instant(0), &good_link) else {
         return Outcome::default();
     };
     watch.session.target_rates(video.percent(150), video.percent(200));

@@ -116,12 +116,12 @@ impl Viewer {
         if header.payload_type == RED {
             for block in red::read(payload).into_iter().flatten() {
                 if let Some(piece) = PayloadHeader::read(block.payload) {
-                    audience.on_sound(now, piece);
+                    audience.on_audio(now, piece);
                 }
             }
         } else if let Some(piece) = PayloadHeader::read(payload) {
             match from {
-                0 => audience.on_sound(now, piece),
+                0 => audience.on_audio(now, piece),
                 _ => audience.on_video(now, piece, was_asked),
             }
         }

@@ -26,7 +26,7 @@ use crate::{
 };
 
 const ROOMS: u64 = 3;
-const PEOPLE: u64 = 6;
+const PARTICIPANTS: u64 = 6;
 const TRACKS: u64 = 8;
 const STEP_MS: u64 = 1_500;
 /// Clocks of leaders differ: a command may be stamped earlier than the one before.
@@ -80,7 +80,7 @@ impl StateMachine for Calls {
 pub struct CallScript {
     dice: Rng,
     now: u64,
-    told: BTreeMap<RoomName, RoomModel>,
+    reported: BTreeMap<RoomName, RoomModel>,
     seen: EventCounts,
     quiet: u64,
 }
@@ -88,7 +88,7 @@ pub struct CallScript {
 /// A room as reconstructed from events alone.
 struct RoomModel {
     room: Room,
-    people: BTreeMap<Identity, Participant>,
+    participants: BTreeMap<Identity, Participant>,
 }
 
 impl Script<Calls> for CallScript {
@@ -96,7 +96,7 @@ impl Script<Calls> for CallScript {
         Self {
             dice,
             now: 1_700_000_000_000,
-            told: BTreeMap::new(),
+            reported: BTreeMap::new(),
             seen: EventCounts::new(),
             quiet: 0,
         }
@@ -133,14 +133,16 @@ impl Script<Calls> for CallScript {
     fn compare(&mut self, calls: &Calls) -> Result<(), Fault> {
         let rooms = &calls.rooms;
         let open: Vec<Room> = rooms.rooms().collect();
-        let told: Vec<Room> = self.told.values().map(|told| told.room.clone()).collect();
-        require(open == told, || format!("open rooms are {open:?}, expected {told:?}"))?;
-        for (name, told) in &self.told {
-            let same = told.people.values().eq(rooms.participants(name));
+        let reported: Vec<Room> =
+            self.reported.values().map(|reported| reported.room.clone()).collect();
+        require(open == reported, || format!("open rooms are {open:?}, expected {reported:?}"))?;
+        for (name, reported) in &self.reported {
+            let same = reported.participants.values().eq(rooms.participants(name));
             require(same, || format!("{name} has other participants than its events reported"))?;
-            let tracks: usize = told.people.values().map(|person| person.publications.len()).sum();
-            *self.seen.entry("people in rooms").or_default() += told.people.len() as u64;
-            for person in told.people.keys() {
+            let tracks: usize =
+                reported.participants.values().map(|person| person.publications.len()).sum();
+            *self.seen.entry("people in rooms").or_default() += reported.participants.len() as u64;
+            for person in reported.participants.keys() {
                 let received = rooms.subscriptions(name, person).len();
                 require(received <= tracks, || format!("{person} receives more than there is"))?;
             }
@@ -154,42 +156,42 @@ impl CallScript {
         let wrong = || Fault(format!("{name}: {what:?} was not due"));
         *self.seen.entry(name_of(what)).or_default() += 1;
         if let EventKind::RoomOpened(room) = what {
-            let told = RoomModel { room: room.clone(), people: BTreeMap::new() };
-            return match self.told.insert(name.clone(), told) {
+            let reported = RoomModel { room: room.clone(), participants: BTreeMap::new() };
+            return match self.reported.insert(name.clone(), reported) {
                 None => Ok(()),
                 Some(_) => Err(wrong()),
             };
         }
-        let told = self.told.get_mut(name).ok_or_else(wrong)?;
+        let reported = self.reported.get_mut(name).ok_or_else(wrong)?;
         let is_due = match what {
             EventKind::RoomChanged(room) => {
-                told.room = room.clone();
+                reported.room = room.clone();
                 true
             }
             EventKind::RoomClosed(..) => {
-                let empty = told.people.is_empty();
-                self.told.remove(name);
+                let empty = reported.participants.is_empty();
+                self.reported.remove(name);
                 empty
             }
             EventKind::ParticipantJoined(who) => {
-                told.people.insert(who.identity.clone(), who.clone()).is_none()
+                reported.participants.insert(who.identity.clone(), who.clone()).is_none()
             }
             EventKind::ParticipantChanged(who) => {
-                let old = told.people.insert(who.identity.clone(), who.clone());
+                let old = reported.participants.insert(who.identity.clone(), who.clone());
                 old.is_some_and(|old| who.version > old.version)
             }
             EventKind::ParticipantLeft(who, _) => {
-                let old = told.people.remove(&who.identity);
+                let old = reported.participants.remove(&who.identity);
                 old.is_some_and(|old| old.sid == who.sid && old.publications.is_empty())
             }
             EventKind::TrackPublished(who, track) => {
-                tracks(told, who)?.insert(track.sid.clone(), track.clone()).is_none()
+                tracks(reported, who)?.insert(track.sid.clone(), track.clone()).is_none()
             }
             EventKind::TrackChanged(who, track) => {
-                tracks(told, who)?.insert(track.sid.clone(), track.clone()).is_some()
+                tracks(reported, who)?.insert(track.sid.clone(), track.clone()).is_some()
             }
             EventKind::TrackUnpublished(who, track) => {
-                tracks(told, who)?.remove(&track.sid).is_some()
+                tracks(reported, who)?.remove(&track.sid).is_some()
             }
             _ => true,
         };
@@ -224,7 +226,7 @@ impl CallScript {
     }
 
     fn identity(&mut self) -> Identity {
-        format!("person{}", self.dice.below(PEOPLE)).into()
+        format!("person{}", self.dice.below(PARTICIPANTS)).into()
     }
 
     fn track(&mut self) -> TrackSid {
@@ -314,10 +316,10 @@ impl CallScript {
 }
 
 fn tracks<'a>(
-    told: &'a mut RoomModel,
+    reported: &'a mut RoomModel,
     who: &Identity,
 ) -> Result<&'a mut BTreeMap<TrackSid, Publication>, Fault> {
-    let person = told.people.get_mut(who);
+    let person = reported.participants.get_mut(who);
     let absent = || Fault(format!("{who} is not there and has a track"));
     person.map(|person| &mut person.publications).ok_or_else(absent)
 }

@@ -55,7 +55,7 @@ impl ModelClients {
     }
 
     /// The next command and when it is stamped.
-    pub(super) fn next(&mut self, told: &Transcript) -> (LogTime, Command) {
+    pub(super) fn next(&mut self, transcript: &Transcript) -> (LogTime, Command) {
         self.now.0 += self.dice.below(STEP_MS);
         if self.dice.chance(REST_PERCENT) {
             self.now.0 += self.dice.below(REST_MS);
@@ -65,14 +65,14 @@ impl ModelClients {
         let command = match self.sends.get(sent) {
             _ if self.made < USERS => self.account(),
             Some(sent) if again => sent.clone(),
-            Some(_) | None => self.any(told),
+            Some(_) | None => self.any(transcript),
         };
-        self.remember(&command, told);
+        self.remember(&command, transcript);
         self.made += 1;
         (self.now, command)
     }
 
-    fn remember(&mut self, command: &Command, told: &Transcript) {
+    fn remember(&mut self, command: &Command, transcript: &Transcript) {
         if matches!(command.action, Action::Send(_)) {
             self.sends.push_back(command.clone());
             if self.sends.len() > SENDS_MAX {
@@ -80,7 +80,7 @@ impl ModelClients {
             }
         }
         for number in &mut self.groups {
-            if told.dismissed.contains(&group(*number)) {
+            if transcript.dismissed.contains(&group(*number)) {
                 *number += GROUPS;
             }
         }
@@ -96,17 +96,17 @@ impl ModelClients {
         Command { actor: BACKEND, action: Action::Account { user: user(self.made), action } }
     }
 
-    fn any(&mut self, told: &Transcript) -> Command {
+    fn any(&mut self, transcript: &Transcript) -> Command {
         let action = match self.dice.weighted(&[400, 120, 150, 120, 90, 40, 8, 12, 2]) {
-            0 => self.send(told),
+            0 => self.send(transcript),
             1 => Action::Relation { peer: self.user(), action: self.relation() },
             2 => Action::Group { group: self.group(), action: self.on_group() },
             3 => {
-                let (conversation, seq) = self.place(told);
+                let (conversation, seq) = self.place(transcript);
                 Action::Conversation { conversation, action: self.on_conversation(seq) }
             }
             4 => {
-                let (conversation, seq) = self.place(told);
+                let (conversation, seq) = self.place(transcript);
                 Action::Message { conversation, seq, action: self.on_message() }
             }
             5 => Action::Account { user: self.user(), action: self.on_account() },
@@ -117,7 +117,7 @@ impl ModelClients {
         let by_backend =
             matches!(action, Action::Account { .. } | Action::Expire { .. } | Action::Configure(_))
                 || self.dice.chance(5);
-        let user = self.asker(&action, told);
+        let user = self.asker(&action, transcript);
         let actor = if by_backend {
             Actor::Backend { user: Some(user) }
         } else {
@@ -127,7 +127,7 @@ impl ModelClients {
     }
 
     /// Picks the actor, usually a user who is involved.
-    fn asker(&mut self, action: &Action, told: &Transcript) -> UserId {
+    fn asker(&mut self, action: &Action, transcript: &Transcript) -> UserId {
         let conversation = match action {
             Action::Send(send) => Some(send.conversation.clone()),
             Action::Message { conversation, .. } | Action::Conversation { conversation, .. } => {
@@ -139,7 +139,7 @@ impl ModelClients {
         let part: Vec<&UserId> = match &conversation {
             Some(ConversationId::Private(pair)) => vec![pair.low(), pair.high()],
             Some(ConversationId::Group(group)) => {
-                told.members.get(group).into_iter().flatten().collect()
+                transcript.members.get(group).into_iter().flatten().collect()
             }
             None => Vec::new(),
         };
@@ -171,9 +171,9 @@ impl ModelClients {
     }
 
     /// A message somewhere, mostly one of the last.
-    fn place(&mut self, told: &Transcript) -> (ConversationId, Sequence) {
+    fn place(&mut self, transcript: &Transcript) -> (ConversationId, Sequence) {
         let conversation = self.conversation();
-        let head = told.conversations.get(&conversation).map_or(0, |talk| talk.head);
+        let head = transcript.conversations.get(&conversation).map_or(0, |talk| talk.head);
         let back = if self.dice.chance(80) { self.dice.below(6) } else { self.dice.below(head) };
         (conversation, Sequence(head.saturating_sub(back)))
     }
@@ -187,9 +187,9 @@ impl ModelClients {
         format!("w{}", self.dice.below(3))
     }
 
-    fn send(&mut self, told: &Transcript) -> Action {
+    fn send(&mut self, transcript: &Transcript) -> Action {
         let key = self.key();
-        let (conversation, seq) = self.place(told);
+        let (conversation, seq) = self.place(transcript);
         let options = MessageOptions {
             no_unread: self.dice.chance(10),
             ttl: self.dice.chance(8).then(|| Duration::from_secs(1 + self.dice.below(60))),

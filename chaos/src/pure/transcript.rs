@@ -160,10 +160,15 @@ impl Transcript {
         let mut unread = 0;
         for (conversation, talk) in &self.conversations {
             let shown = history(rows, at, conversation)?;
-            let told: Vec<&Message> = talk.messages.values().collect();
-            let differs = told.iter().zip(&shown).find(|(told, shown)| **told != *shown);
-            require(differs.is_none() && told.len() == shown.len(), || {
-                format!("{conversation}: told {}, shown {}: {differs:?}", told.len(), shown.len())
+            let transcript: Vec<&Message> = talk.messages.values().collect();
+            let differs =
+                transcript.iter().zip(&shown).find(|(transcript, shown)| **transcript != *shown);
+            require(differs.is_none() && transcript.len() == shown.len(), || {
+                format!(
+                    "{conversation}: told {}, shown {}: {differs:?}",
+                    transcript.len(),
+                    shown.len()
+                )
             })?;
             unread += self.compare_unread(rows, at, conversation, talk)?;
         }

@@ -131,11 +131,15 @@ impl History {
                 seen = seen.max(visible(earlier));
             }
             match &operation.kind {
-                OperationKind::Read { length: told } => {
-                    require(*told >= seen, || {
-                        format!("a read returned {told} when {seen} were certain: {operation:?}")
+                OperationKind::Read { length: reported } => {
+                    require(*reported >= seen, || {
+                        format!(
+                            "a read returned {reported} when {seen} were certain: {operation:?}"
+                        )
                     })?;
-                    require(*told <= length, || format!("a read returned {told} of {length}"))?;
+                    require(*reported <= length, || {
+                        format!("a read returned {reported} of {length}")
+                    })?;
                 }
                 OperationKind::Write { words, .. } => {
                     let place = places.get(words);

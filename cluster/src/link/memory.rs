@@ -66,7 +66,7 @@ impl MemoryNetwork {
         nodes.peers.insert(node, peers);
         nodes.publish_peers();
         drop(nodes);
-        (MemoryTransport { hub: self.clone(), node, peers: seen }, incoming)
+        (MemoryTransport { network: self.clone(), node, peers: seen }, incoming)
     }
 
     /// Lets new streams to and from a node fail, or work again.
@@ -83,7 +83,7 @@ impl MemoryNetwork {
 
 /// One node's end of a [`MemoryNetwork`].
 pub struct MemoryTransport {
-    hub: MemoryNetwork,
+    network: MemoryNetwork,
     node: NodeId,
     peers: watch::Receiver<Peers>,
 }
@@ -107,7 +107,7 @@ impl Transport for MemoryTransport {
         Box::pin(async move {
             let unreachable = || LinkError::Unreachable { node, reason: "cut off".into() };
             let sender = {
-                let nodes = self.hub.nodes();
+                let nodes = self.network.nodes();
                 let is_cut = |node| node != self.node && nodes.cut_off.contains(&node);
                 if is_cut(node) || (node != self.node && nodes.cut_off.contains(&self.node)) {
                     return Err(unreachable());
@@ -128,7 +128,7 @@ impl Transport for MemoryTransport {
 
     fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            let mut nodes = self.hub.nodes();
+            let mut nodes = self.network.nodes();
             nodes.incoming.remove(&self.node);
             nodes.publish_peers();
         })

@@ -39,7 +39,7 @@ pub(super) struct Index {
     pub(super) committed: Option<EntryId>,
     pub(super) purged: Option<EntryId>,
     pub(super) last: Option<EntryId>,
-    pub(super) figures: WalStats,
+    pub(super) metrics: WalStats,
     pub(super) segments: VecDeque<SegmentIndex>,
     recent: VecDeque<Recent>,
     recent_bytes: usize,

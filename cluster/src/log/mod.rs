@@ -350,7 +350,7 @@ impl Log {
     /// What was written since the log was opened.
     #[must_use]
     pub fn stats(&self) -> WalStats {
-        self.shared.index().figures
+        self.shared.index().metrics
     }
 }
 

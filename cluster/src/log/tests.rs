@@ -338,9 +338,9 @@ fn callbacks_come_in_the_order_of_the_requests_and_share_syncs() {
     });
     outcome.recv().unwrap().unwrap();
     assert_eq!(*order.lock().unwrap(), (0..500).collect::<Vec<u64>>());
-    let figures = log.stats();
-    assert_eq!(figures.entries, 500);
-    assert!(figures.syncs < 400, "{figures:?}");
+    let metrics = log.stats();
+    assert_eq!(metrics.entries, 500);
+    assert!(metrics.syncs < 400, "{metrics:?}");
 }
 
 #[test]

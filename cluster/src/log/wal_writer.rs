@@ -200,15 +200,15 @@ impl WalWriter {
             match kind {
                 Kind::Blank | Kind::Normal | Kind::Membership => {
                     index.wrote(id.index, offset);
-                    index.figures.entries = index.figures.entries.saturating_add(1);
+                    index.metrics.entries = index.metrics.entries.saturating_add(1);
                 }
                 Kind::Truncate => index.disk_truncate(id.index),
                 Kind::Purge => gone.extend(index.disk_forget(id.index)),
                 Kind::Head | Kind::Vote | Kind::Committed => {}
             }
         }
-        index.figures.syncs = index.figures.syncs.saturating_add(u64::from(group.must_sync));
-        index.figures.bytes = index.figures.bytes.saturating_add(group.bytes as u64);
+        index.metrics.syncs = index.metrics.syncs.saturating_add(u64::from(group.must_sync));
+        index.metrics.bytes = index.metrics.bytes.saturating_add(group.bytes as u64);
         if let Some(last) = index.segments.back_mut() {
             last.bytes = self.writer.segment.position as u64;
         }

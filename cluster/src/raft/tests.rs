@@ -85,12 +85,12 @@ fn a_batch_reads_back_and_a_cut_one_does_not() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_change_of_voters_that_was_left_half_made_is_finished() {
-    let (dir, hub) = (tempfile::tempdir().unwrap(), MemoryNetwork::default());
+    let (dir, network) = (tempfile::tempdir().unwrap(), MemoryNetwork::default());
     let mut nodes = Vec::new();
     for id in 1..=3 {
         let alone = Config::alone(NodeId(id), dir.path().join(id.to_string()));
         let start = if id == 1 { Start::Bootstrap } else { Start::Join };
-        let config = Config { start, link: LinkConfig::Memory(hub.clone()), ..alone };
+        let config = Config { start, link: LinkConfig::Memory(network.clone()), ..alone };
         nodes.push(crate::start(config, Nothing).await.unwrap().0);
         if id > 1 {
             nodes[0].add(NodeId(id), Member::default(), Role::Voter).await.unwrap();

@@ -53,8 +53,8 @@ async fn many_writers_share_entries_and_syncs() {
     }
     assert_eq!(all.len(), 64 * 20);
     check(&agree(&[&node]).await, &all);
-    let figures = node.handle.status().log;
-    assert!(figures.entries < 1280 && figures.syncs <= figures.entries, "{figures:?}");
+    let metrics = node.handle.status().log;
+    assert!(metrics.entries < 1280 && metrics.syncs <= metrics.entries, "{metrics:?}");
     let seen = node.seen.lock().unwrap().clone();
     assert_eq!(seen, (0..1280).collect::<Vec<u64>>(), "events come in log order");
 }

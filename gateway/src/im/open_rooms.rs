@@ -29,7 +29,7 @@ pub struct OpenRooms(Arc<Inner>);
 #[derive(Debug, Default)]
 struct Inner {
     state: Mutex<State>,
-    told: Notify,
+    changed: Notify,
 }
 
 #[derive(Debug, Default)]
@@ -51,7 +51,7 @@ impl OpenRooms {
         let mut state = self.state();
         if state.open.insert(room.clone()) {
             state.events.push(OpenRoomEvent::Opened(room));
-            self.0.told.notify_one();
+            self.0.changed.notify_one();
         }
     }
 
@@ -66,7 +66,7 @@ impl OpenRooms {
     pub fn removed(&self, room: &RoomName, identity: &Identity) {
         let Ok(room) = LiveChatId::try_from(room.as_str()) else { return };
         self.state().events.push(OpenRoomEvent::Removed(room, identity.clone()));
-        self.0.told.notify_one();
+        self.0.changed.notify_one();
     }
 
     /// Replaces the set of open rooms after events were missed.
@@ -78,7 +78,7 @@ impl OpenRooms {
         let fresh: Vec<OpenRoomEvent> = fresh.collect();
         state.events.extend(fresh);
         state.open = open;
-        self.0.told.notify_one();
+        self.0.changed.notify_one();
     }
 
     pub(crate) fn is_open(&self, room: &LiveChatId) -> bool {
@@ -92,7 +92,7 @@ impl OpenRooms {
             if !news.is_empty() {
                 return news;
             }
-            self.0.told.notified().await;
+            self.0.changed.notified().await;
         }
     }
 }

@@ -11,13 +11,13 @@ use proto::{
 };
 
 /// An egress as the server API and webhooks report it. Stream keys of targets are redacted.
-pub(crate) fn info(mix: &Egress) -> pb::EgressInfo {
-    let ended_at = if mix.runs() { LogTime(0) } else { mix.since };
-    let (status, error) = match mix.state {
+pub(crate) fn info(egress: &Egress) -> pb::EgressInfo {
+    let ended_at = if egress.runs() { LogTime(0) } else { egress.since };
+    let (status, error) = match egress.state {
         EgressState::Starting => (pb::EgressStatus::EgressStarting, ""),
         EgressState::Live | EgressState::Interrupted => (pb::EgressStatus::EgressActive, ""),
         // Its files are being finished.
-        EgressState::Ended(_) if mix.outputs.waits.is_some() => {
+        EgressState::Ended(_) if egress.outputs.waits.is_some() => {
             (pb::EgressStatus::EgressEnding, "")
         }
         EgressState::Ended(EndReason::Stopped | EndReason::RoomClosed) => {
@@ -27,33 +27,33 @@ pub(crate) fn info(mix: &Egress) -> pb::EgressInfo {
             (pb::EgressStatus::EgressFailed, "the egress worker is not running")
         }
     };
-    let targets = mix.spec.targets.iter();
+    let targets = egress.spec.targets.iter();
     let urls = targets.map(Target::masked).collect();
     let outputs = pb::StreamOutput { protocol: pb::StreamProtocol::Rtmp.into(), urls };
     let request = pb::RoomCompositeEgressRequest {
-        room_name: mix.room.to_string(),
-        layout: layout_name(&mix.spec.layout).to_owned(),
-        audio_only: mix.spec.video.is_none(),
+        room_name: egress.room.to_string(),
+        layout: layout_name(&egress.spec.layout).to_owned(),
+        audio_only: egress.spec.video.is_none(),
         stream_outputs: vec![outputs],
-        file_outputs: mix.spec.recording.iter().map(file).collect(),
+        file_outputs: egress.spec.recording.iter().map(file).collect(),
         ..pb::RoomCompositeEgressRequest::default()
     };
     pb::EgressInfo {
-        egress_id: mix.id.to_string(),
-        room_name: mix.room.to_string(),
+        egress_id: egress.id.to_string(),
+        room_name: egress.room.to_string(),
         status: status.into(),
-        started_at: nanoseconds(mix.created_at),
+        started_at: nanoseconds(egress.created_at),
         ended_at: nanoseconds(ended_at),
-        updated_at: nanoseconds(mix.since),
-        stream_results: mix
+        updated_at: nanoseconds(egress.since),
+        stream_results: egress
             .spec
             .targets
             .iter()
-            .zip(&mix.pushes)
+            .zip(&egress.pushes)
             .map(|(target, push)| stream(target, *push, ended_at))
             .collect(),
-        file_results: mix.outputs.files.iter().map(file_info).collect(),
-        image_results: images(mix).into_iter().collect(),
+        file_results: egress.outputs.files.iter().map(file_info).collect(),
+        image_results: images(egress).into_iter().collect(),
         error: error.to_owned(),
         request: Some(pb::egress_info::Request::RoomComposite(request)),
         ..pb::EgressInfo::default()
@@ -75,10 +75,10 @@ pub(crate) fn file_info(file: &File) -> pb::FileInfo {
 }
 
 /// Screenshots, if any.
-fn images(mix: &Egress) -> Option<pb::ImagesInfo> {
-    let Thumbnails { count, first_at, last_at } = mix.outputs.thumbnails;
+fn images(egress: &Egress) -> Option<pb::ImagesInfo> {
+    let Thumbnails { count, first_at, last_at } = egress.outputs.thumbnails;
     (count > 0).then(|| pb::ImagesInfo {
-        filename_prefix: format!("{}_", mix.stream),
+        filename_prefix: format!("{}_", egress.stream),
         image_count: count.into(),
         started_at: nanoseconds(first_at),
         ended_at: nanoseconds(last_at),

@@ -467,7 +467,7 @@ async fn ask(
     let asked = requests::read(body, &RequestActor { user: &user, key })?;
     let ChatRequest { action, ask, about } = asked.ok_or(Error::Unsupported("this request"))?;
     let viewer = if caller.is_backend() { None } else { Some(user) };
-    let told = match (action, ask) {
+    let response = match (action, ask) {
         (None, None) => None,
         (Some(action), None) => {
             let reply = chat.change(Command { actor: caller.actor(), action }).await?;
@@ -479,7 +479,7 @@ async fn ask(
             output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &about)
         }
     };
-    json(told.ok_or(Error::Internal)?)
+    json(response.ok_or(Error::Internal)?)
 }
 
 /// The message of an answer, alone.

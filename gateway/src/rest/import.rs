@@ -78,20 +78,21 @@ async fn import_rows<T>(
     Rows { rows, passed }: Rows<T>,
     step: impl Fn(Vec<T>) -> Action,
 ) -> Result<Bytes, Error> {
-    let mut told = Vec::with_capacity(rows.len());
+    let mut results = Vec::with_capacity(rows.len());
     let mut good = Vec::new();
     for row in rows {
         match row {
             Ok(row) => {
                 good.push(row);
-                told.push(None);
+                results.push(None);
             }
-            Err(error) => told.push(Some(refused(&error))),
+            Err(error) => results.push(Some(refused(&error))),
         }
     }
     let outcomes = in_batches(chat, good, step).await?;
     let mut outcomes = outcomes.iter().map(outcome);
-    let rows = told.into_iter().map(|told| told.or_else(|| outcomes.next()).unwrap_or_default());
+    let rows =
+        results.into_iter().map(|results| results.or_else(|| outcomes.next()).unwrap_or_default());
     import_response(rows.collect(), &passed)
 }
 

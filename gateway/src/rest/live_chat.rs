@@ -150,9 +150,9 @@ async fn show(State(chat): State<Chat>, Path(name): Path<String>, request: Reque
             chat.query(Query { viewer: None, kind: QueryKind::LiveChat(room.clone()) }).await?;
         let Answer::LiveChat(lease) = *answer else { return Err(Error::Internal) };
         lease.ok_or(Error::NotFound)?;
-        let (back, told) = tokio::sync::oneshot::channel();
+        let (back, response) = tokio::sync::oneshot::channel();
         chat.live(|live| live.read_state(Instant::now(), &room, back));
-        encode(&told.await.map_err(|_| LiveChatError::Unavailable)?)
+        encode(&response.await.map_err(|_| LiveChatError::Unavailable)?)
     };
     respond(Box::pin(answer).await)
 }

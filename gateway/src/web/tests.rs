@@ -42,7 +42,7 @@ async fn the_front_page_is_good_for_get_and_head() {
 }
 
 #[tokio::test]
-async fn the_page_of_a_stream_is_the_same_for_all_and_says_where_it_is_to_players_doors() {
+async fn the_page_of_a_stream_is_the_same_for_all_and_says_where_it_is_to_players_endpoints() {
     let served = testing::serve(testing::config()).await;
     for stream in ["show", "5f0c-1.2"] {
         let url = format!("{}/watch/{stream}?txSecret=1&txTime=2", served.url);
@@ -184,14 +184,14 @@ async fn a_node_that_is_gone_is_not_ready() {
 
 #[tokio::test]
 async fn tokens_are_handed_out_in_dev_only() {
-    let wish = json!({"room": "standup", "identity": "ada", "name": "Ada"});
+    let request = json!({"room": "standup", "identity": "ada", "name": "Ada"});
     let closed = testing::serve(testing::config()).await;
-    assert_eq!(token(&closed, &wish).await.status(), 404);
+    assert_eq!(token(&closed, &request).await.status(), 404);
 
     let mut config = testing::config();
     config.dev = true;
     let open = testing::serve(config).await;
-    let response = token(&open, &wish).await;
+    let response = token(&open, &request).await;
     assert_eq!(response.status(), 200);
     let ticket: Value = serde_json::from_slice(&response.bytes().await.unwrap()).unwrap();
     let host = open.url.trim_start_matches("http://");
@@ -208,9 +208,9 @@ async fn tokens_are_handed_out_in_dev_only() {
 
 #[tokio::test]
 async fn the_console_gets_a_token_in_dev_only_and_nobody_may_frame_it() {
-    let wish = json!({"console": true});
+    let request = json!({"console": true});
     let closed = testing::serve(testing::config()).await;
-    assert_eq!(token(&closed, &wish).await.status(), 404);
+    assert_eq!(token(&closed, &request).await.status(), 404);
     let page = Client::new().get(format!("{}/console", closed.url)).send().await.unwrap();
     let policy = page.headers()["content-security-policy"].to_str().unwrap();
     assert!(policy.contains("frame-ancestors 'none'"), "{policy}");
@@ -218,7 +218,7 @@ async fn the_console_gets_a_token_in_dev_only_and_nobody_may_frame_it() {
     let mut config = testing::config();
     config.dev = true;
     let open = testing::serve(config).await;
-    let response = token(&open, &wish).await;
+    let response = token(&open, &request).await;
     let ticket: Value = serde_json::from_slice(&response.bytes().await.unwrap()).unwrap();
     let signed = ticket["token"].as_str().unwrap();
     let Claims { identity, grant, token, .. } = testing::keys().verify(signed, NOW_S).unwrap();
@@ -240,9 +240,9 @@ async fn wishes_that_cannot_be_granted_are_refused() {
         (json!({"room": "a", "identity": ""}), "IdentityMissing"),
         (json!({"room": "a".repeat(257), "identity": "ada"}), "NameTooLong"),
     ];
-    for (wish, name) in table {
-        let response = token(&served, &wish).await;
-        assert_eq!(response.status(), 400, "{wish}");
+    for (request, name) in table {
+        let response = token(&served, &request).await;
+        assert_eq!(response.status(), 400, "{request}");
         let body: Value = serde_json::from_slice(&response.bytes().await.unwrap()).unwrap();
         assert_eq!(body["name"], name);
     }

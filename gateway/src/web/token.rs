@@ -48,10 +48,11 @@ pub(super) async fn issue(
     if !shared.config.dev {
         return Err(Error::NotFound);
     }
-    let wish: DemoTokenRequest = serde_json::from_slice(&body)
+    let request: DemoTokenRequest = serde_json::from_slice(&body)
         .map_err(|_| Error::Malformed("JSON with room, identity and name is expected"))?;
     let expires_at = shared.clock.now().as_secs().saturating_add(VALID_SECS);
-    let token = if wish.console { operator(expires_at) } else { participant(wish, expires_at)? };
+    let token =
+        if request.console { operator(expires_at) } else { participant(request, expires_at)? };
     let token = shared.config.keys.sign(None, &token).map_err(|error| {
         tracing::error!(%error, "a token for the page cannot be signed");
         Error::Internal
@@ -72,8 +73,8 @@ fn operator(expires_at: u64) -> Token {
     Token { exp: Some(expires_at), video: Some(video), other: claims.into(), ..Token::default() }
 }
 
-fn participant(wish: DemoTokenRequest, expires_at: u64) -> Result<Token, Error> {
-    let DemoTokenRequest { room, identity, name, console: _ } = wish;
+fn participant(request: DemoTokenRequest, expires_at: u64) -> Result<Token, Error> {
+    let DemoTokenRequest { room, identity, name, console: _ } = request;
     if room.is_empty() {
         return Err(Error::RoomMissing);
     }

@@ -76,11 +76,11 @@ pub(super) fn left_event(room: &Room, gone: &Participant, reason: LeaveReason) -
 }
 
 /// Describes what happened to an egress, likewise.
-pub(super) fn egress_event(kind: WebhookKind, mix: &Egress) -> pb::WebhookEvent {
+pub(super) fn egress_event(kind: WebhookKind, egress: &Egress) -> pb::WebhookEvent {
     pb::WebhookEvent {
         event: kind.event().to_owned(),
         id: format!("EV_{:016x}", rand::random::<u64>()),
-        egress_info: Some(egress::info(mix)),
+        egress_info: Some(egress::info(egress)),
         ..pb::WebhookEvent::default()
     }
 }

@@ -236,8 +236,8 @@ impl Webhooks {
     }
 
     /// Queues an egress event for every URL. Never blocks.
-    pub fn notify_egress(&self, kind: WebhookKind, mix: &Egress) {
-        self.send(&mix.room, || deliver::egress_event(kind, mix));
+    pub fn notify_egress(&self, kind: WebhookKind, egress: &Egress) {
+        self.send(&egress.room, || deliver::egress_event(kind, egress));
     }
 
     /// Queues an ingress event for every URL. Never blocks.

@@ -71,26 +71,26 @@ impl Ice {
 
 /// Begins to watch.
 pub(super) async fn watch(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     Path(stream): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
-    doors.enter(MediaDirection::Whep, stream, request).await.map_err(super::to_viewer)
+    state.enter(MediaDirection::Whep, stream, request).await.map_err(super::to_viewer)
 }
 
 /// Begins to send.
 pub(super) async fn publish(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     Path(stream): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
-    doors.enter(MediaDirection::Whip, stream, request).await
+    state.enter(MediaDirection::Whip, stream, request).await
 }
 
 impl WhipState {
     async fn enter(
         &self,
-        door: MediaDirection,
+        direction: MediaDirection,
         stream: String,
         request: Request,
     ) -> Result<Response, Error> {
@@ -99,7 +99,7 @@ impl WhipState {
             return Err(Error::Draining);
         }
         let address = join::address(request.extensions());
-        shared.keeper.join(Instant::now(), address)?;
+        shared.limiter.join(Instant::now(), address)?;
         let stream = StreamName::from(stream);
         let refusal = |code: ErrorCode| {
             let message = code.text().to_owned();
@@ -111,17 +111,17 @@ impl WhipState {
         let referer = request.headers().get(header::REFERER).map(|value| value.to_str().ok());
         let (query, referer) = (text(request.uri().query()), referer.map(text));
         let who = StreamClient { query: &query, referer: referer.as_deref(), address };
-        if door == MediaDirection::Whep && !origin.admits(&stream, &who) {
+        if direction == MediaDirection::Whep && !origin.admits(&stream, &who) {
             return Err(refusal(ErrorCode::StreamDenied));
         }
         super::media_type(request.headers(), SDP)?;
         let resource = request.uri().path().trim_end_matches('/').to_owned();
         let body = super::read(request, OFFER_BYTES_MAX).await?;
         let parsed = parse_offer(&body).map_err(super::malformed)?;
-        let parsed = super::usable(door, parsed, &CODECS)?;
+        let parsed = super::usable(direction, parsed, &CODECS)?;
         // It was read as text a moment ago.
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
-        let messages = match door {
+        let messages = match direction {
             MediaDirection::Whep => origin.watch(&stream).map_err(not_yet)?,
             MediaDirection::Whip => origin.publish(&stream, &who)?,
         };
@@ -149,11 +149,11 @@ fn not_yet(refusal: NodeError) -> NodeError {
 
 /// Takes candidates, or restarts ICE.
 pub(super) async fn patch(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     Path((_, id)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Error> {
-    let viewer = doors.viewers.lock().get(&id).cloned().ok_or(Error::NotFound)?;
+    let viewer = state.viewers.lock().get(&id).cloned().ok_or(Error::NotFound)?;
     let TrickleRequest { fragment, if_match } = TrickleRequest::read(request).await?;
     let mut ice = viewer.ice.lock().await;
     let etag = ice.etag();
@@ -163,7 +163,7 @@ pub(super) async fn patch(
         return PatchOutcome::Trickled.respond();
     };
     let offer = restarted(&ice.offer, &ufrag, &pwd);
-    let answer = ask(&doors.shared, &viewer.messages, offer.clone()).await?;
+    let answer = ask(&state.shared, &viewer.messages, offer.clone()).await?;
     *ice = Ice { offer, ufrag: Some(ufrag), generation: ice.generation + 1 };
     viewer.trickle(fragment.candidates).await?;
     let fragment = write_fragment(&ice_of(&answer));
@@ -172,19 +172,19 @@ pub(super) async fn patch(
 
 /// Whether a session is there.
 pub(super) async fn find(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     Path((_, id)): Path<(String, String)>,
 ) -> Result<StatusCode, Error> {
-    let is_there = doors.viewers.lock().contains_key(&id);
+    let is_there = state.viewers.lock().contains_key(&id);
     if is_there { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }
 
 /// Ends watching or sending.
 pub(super) async fn end(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     Path((_, id)): Path<(String, String)>,
 ) -> Result<Response, Error> {
-    doors.viewers.lock().remove(&id).ok_or(Error::NotFound)?;
+    state.viewers.lock().remove(&id).ok_or(Error::NotFound)?;
     Ok(StatusCode::OK.into_response())
 }
 

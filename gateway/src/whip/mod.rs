@@ -86,7 +86,7 @@ struct WhipState {
 
 /// Routes of WHIP and WHEP.
 pub(crate) fn router(shared: ApiState) -> Router {
-    let doors = WhipState { shared, table: Arc::default(), viewers: Arc::default() };
+    let state = WhipState { shared, table: Arc::default(), viewers: Arc::default() };
     let resource = || -> MethodRouter<WhipState> { patch(patch_session).delete(end_session) };
     Router::new()
         .route("/whip/{room}", post(publish).get(endpoint).layer(map_response(accept_offers)))
@@ -110,7 +110,7 @@ pub(crate) fn router(shared: ApiState) -> Router {
             "/whip/live/{stream}/{session}",
             patch(live::patch).delete(live::end).get(live::find),
         )
-        .with_state(doors)
+        .with_state(state)
 }
 
 /// Adds `Accept-Post`, also for requests with another method.
@@ -128,19 +128,19 @@ async fn endpoint() -> Response {
 
 /// Nothing is fetched from a session either, but that it is there.
 async fn find_session(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     Path((_, id)): Path<(String, String)>,
 ) -> Result<StatusCode, Error> {
-    doors.table.find(&id).map(|_| StatusCode::NO_CONTENT).ok_or(Error::NotFound)
+    state.table.find(&id).map(|_| StatusCode::NO_CONTENT).ok_or(Error::NotFound)
 }
 
 async fn publish(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     Path(room): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
-    let wish = doors.admit(MediaDirection::Whip, room, None, request).await?;
-    doors.open(wish).await
+    let session_request = state.admit(MediaDirection::Whip, room, None, request).await?;
+    state.open(session_request).await
 }
 
 /// What a viewer may ask for besides its offer.
@@ -151,15 +151,16 @@ struct WhepQuery {
 }
 
 async fn watch(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     Path(room): Path<String>,
     Query(view): Query<WhepQuery>,
     request: Request,
 ) -> Result<Response, Error> {
     let whose = view.participant.filter(|name| !name.is_empty());
     let whose = whose.map(|name| Identity::from(name.as_str()));
-    let wish = doors.admit(MediaDirection::Whep, room, whose, request).await.map_err(to_viewer)?;
-    doors.open(wish).await.map_err(to_viewer)
+    let session_request =
+        state.admit(MediaDirection::Whep, room, whose, request).await.map_err(to_viewer)?;
+    state.open(session_request).await.map_err(to_viewer)
 }
 
 /// To viewers, 406 comes with a counter-offer (draft-ietf-wish-whep), which there is none of here.
@@ -173,10 +174,10 @@ fn to_viewer(error: Error) -> Error {
 }
 
 async fn patch_session(
-    State(doors): State<WhipState>,
+    State(state): State<WhipState>,
     request: Request,
 ) -> Result<Response, Error> {
-    let handle = doors.find(request.headers(), request.uri()).await?;
+    let handle = state.find(request.headers(), request.uri()).await?;
     let TrickleRequest { fragment, if_match } = TrickleRequest::read(request).await?;
     let (reply, patched) = oneshot::channel();
     let patch = Box::new(Patch { fragment, if_match, reply });
@@ -185,8 +186,8 @@ async fn patch_session(
     patched.await.map_err(|_| Error::NotFound)??.respond()
 }
 
-async fn end_session(State(doors): State<WhipState>, request: Request) -> Result<Response, Error> {
-    let handle = doors.find(request.headers(), request.uri()).await?;
+async fn end_session(State(state): State<WhipState>, request: Request) -> Result<Response, Error> {
+    let handle = state.find(request.headers(), request.uri()).await?;
     let (reply, ended) = oneshot::channel();
     let sent = handle.commands.send(Command::End { reply }).await;
     sent.map_err(|_| Error::NotFound)?;
@@ -199,7 +200,7 @@ impl WhipState {
     /// Checks everything that can be checked before the node is asked.
     async fn admit(
         &self,
-        door: MediaDirection,
+        direction: MediaDirection,
         room: String,
         whose: Option<Identity>,
         request: Request,
@@ -208,19 +209,19 @@ impl WhipState {
             return Err(Error::Draining);
         }
         let address = join::address(request.extensions());
-        self.shared.keeper.join(Instant::now(), address)?;
+        self.shared.limiter.join(Instant::now(), address)?;
         let (headers, query) = (request.headers(), request.uri().query());
         let claims = self.shared.authorize_or_key(headers, query).await?;
-        let (room, identity) = entitled(&claims, door, &room)?;
+        let (room, identity) = entitled(&claims, direction, &room)?;
         media_type(request.headers(), SDP)?;
         let resource = request.uri().path().trim_end_matches('/').to_owned();
         let body = read(request, OFFER_BYTES_MAX).await?;
         let parsed = parse_offer(&body).map_err(malformed)?;
-        let parsed = usable(door, parsed, &self.shared.config.codecs)?;
+        let parsed = usable(direction, parsed, &self.shared.config.codecs)?;
         // It was read as text a moment ago.
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
         let mut grant = claims.grant.clone();
-        match door {
+        match direction {
             MediaDirection::Whip => grant.kind = ParticipantKind::Ingress,
             MediaDirection::Whep => {
                 grant.permission.hidden = true;
@@ -232,7 +233,7 @@ impl WhipState {
         // The key of an ingress is no token: it is revoked with its ingress.
         let token = (!claims.key.is_empty()).then(|| claims.dates());
         Ok(SessionRequest {
-            door,
+            direction,
             resource,
             room,
             identity,
@@ -246,15 +247,15 @@ impl WhipState {
     }
 
     /// Opens a session and answers with its resource.
-    async fn open(&self, wish: SessionRequest) -> Result<Response, Error> {
-        let resource = wish.resource.clone();
+    async fn open(&self, request: SessionRequest) -> Result<Response, Error> {
+        let resource = request.resource.clone();
         let since = self.shared.clock.now();
-        let owner = (wish.room.clone(), wish.identity.clone());
+        let owner = (request.room.clone(), request.identity.clone());
         let (seat, commands) = self.table.register(owner, since)?;
         let (reply, opened) = oneshot::channel();
         let id = seat.id().to_owned();
         // A task of its own: a client that hangs up half-way must not leave a participant behind.
-        tokio::spawn(WhipResource::run(self.shared.clone(), wish, seat, commands, reply));
+        tokio::spawn(WhipResource::run(self.shared.clone(), request, seat, commands, reply));
         let CreatedResource { answer, etag } = opened.await.map_err(|_| Error::Internal)??;
         created(&self.shared.config, &format!("{resource}/{id}"), &etag, answer)
     }
@@ -347,7 +348,7 @@ fn links(server: &IceServer) -> impl Iterator<Item = String> {
 /// The room and identity a token is good for at an endpoint.
 fn entitled(
     claims: &Claims,
-    door: MediaDirection,
+    direction: MediaDirection,
     room: &str,
 ) -> Result<(RoomName, Identity), Error> {
     if room.len() > NAME_BYTES_MAX {
@@ -361,7 +362,7 @@ fn entitled(
     if grant.room.as_ref().is_some_and(|granted| *granted != room) {
         return Err(Error::WrongRoom);
     }
-    match door {
+    match direction {
         MediaDirection::Whip if !grant.permission.can_publish => {
             return Err(Error::GrantMissing("canPublish"));
         }
@@ -379,8 +380,8 @@ fn entitled(
 
 /// An offer with those of its sections alone that the endpoint can use; refused when there are
 /// none.
-fn usable(door: MediaDirection, mut offer: Offer, codecs: &[Codec]) -> Result<Offer, Error> {
-    let (fits, message): (fn(Direction) -> bool, _) = match door {
+fn usable(direction: MediaDirection, mut offer: Offer, codecs: &[Codec]) -> Result<Offer, Error> {
+    let (fits, message): (fn(Direction) -> bool, _) = match direction {
         MediaDirection::Whip => {
             (Direction::sends, "the offer sends nothing: WHIP needs sendonly audio or video")
         }

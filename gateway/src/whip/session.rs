@@ -34,7 +34,7 @@ const REFUSED_MAX: usize = 256;
 
 /// A validated WHIP or WHEP request.
 pub(super) struct SessionRequest {
-    pub(super) door: MediaDirection,
+    pub(super) direction: MediaDirection,
     pub(super) resource: String,
     pub(super) room: RoomName,
     pub(super) identity: Identity,
@@ -100,20 +100,20 @@ impl WhipResource {
     /// Runs a session from its first offer to its end. Reports through `reply` whether it came up.
     pub(super) async fn run(
         shared: ApiState,
-        wish: SessionRequest,
+        request: SessionRequest,
         seat: SessionGuard,
         mut commands: mpsc::Receiver<Command>,
         reply: oneshot::Sender<Result<CreatedResource, Error>>,
     ) {
-        let mut session = match Self::join(shared, &wish).await {
+        let mut session = match Self::join(shared, &request).await {
             Ok(session) => session,
             Err(error) => {
                 let _ = reply.send(Err(error));
                 return;
             }
         };
-        tracing::info!(room = %wish.room, identity = %wish.identity, participant = %session.sid, door = ?wish.door, "WHIP/WHEP session opened");
-        let opened = session.establish(&wish).await;
+        tracing::info!(room = %request.room, identity = %request.identity, participant = %session.sid, direction = ?request.direction, "WHIP/WHEP session opened");
+        let opened = session.establish(&request).await;
         let good = opened.is_ok();
         // A client that hung up meanwhile will not come back for its session.
         if reply.send(opened).is_ok() && good {
@@ -123,40 +123,40 @@ impl WhipResource {
         session.leave().await;
     }
 
-    async fn join(shared: ApiState, wish: &SessionRequest) -> Result<Self, Error> {
-        let slots = Slots::of(&wish.parsed);
-        let viewer = (wish.door == MediaDirection::Whep).then(|| Viewer {
-            identity: wish.identity.clone(),
-            whose: wish.whose.clone(),
+    async fn join(shared: ApiState, request: &SessionRequest) -> Result<Self, Error> {
+        let slots = Slots::of(&request.parsed);
+        let viewer = (request.direction == MediaDirection::Whep).then(|| Viewer {
+            identity: request.identity.clone(),
+            whose: request.whose.clone(),
             slots,
-            codecs: wish.parsed.sections.iter().flat_map(|s| s.codecs.clone()).collect(),
+            codecs: request.parsed.sections.iter().flat_map(|s| s.codecs.clone()).collect(),
             chosen: BTreeSet::new(),
             refused: BTreeSet::new(),
         });
         if let Some(viewer) = &viewer {
-            something_to_watch(&shared, &wish.room, viewer).await?;
+            something_to_watch(&shared, &request.room, viewer).await?;
         }
         let (sender, events) = mpsc::channel(shared.config.limits.events_max);
         let join = Box::new(Join {
-            room: wish.room.clone(),
-            identity: wish.identity.clone(),
-            grant: wish.grant.clone(),
+            room: request.room.clone(),
+            identity: request.identity.clone(),
+            grant: request.grant.clone(),
             single_pc: true,
             auto_subscribe: false,
             client_protocol: 0,
             capabilities: Vec::new(),
             codecs: shared.config.codecs.clone(),
-            token: wish.token,
-            create: wish.create.clone(),
+            token: request.token,
+            create: request.create.clone(),
             events: sender,
         });
         let joined = shared.ask(|reply| Request::Join { join, reply }).await?;
         let Joined { participant, others, .. } = joined;
         let negotiation = Negotiation {
-            offer: wish.offer.clone(),
-            ufrag: wish.parsed.ufrag.clone(),
-            sending: match wish.door {
-                MediaDirection::Whip => sending(&wish.parsed),
+            offer: request.offer.clone(),
+            ufrag: request.parsed.ufrag.clone(),
+            sending: match request.direction {
+                MediaDirection::Whip => sending(&request.parsed),
                 MediaDirection::Whep => Vec::new(),
             },
             request: 0,
@@ -166,7 +166,7 @@ impl WhipResource {
         };
         Ok(Self {
             shared,
-            room: wish.room.clone(),
+            room: request.room.clone(),
             sid: participant.sid,
             events,
             negotiation,
@@ -180,9 +180,9 @@ impl WhipResource {
         })
     }
 
-    async fn establish(&mut self, wish: &SessionRequest) -> Result<CreatedResource, Error> {
-        match wish.door {
-            MediaDirection::Whip => self.announce(&wish.parsed).await?,
+    async fn establish(&mut self, request: &SessionRequest) -> Result<CreatedResource, Error> {
+        match request.direction {
+            MediaDirection::Whip => self.announce(&request.parsed).await?,
             MediaDirection::Whep => {
                 if !self.follow().await? {
                     return Err(nothing_published());

@@ -141,7 +141,7 @@ async fn nobody_takes_over_the_session_of_another_identity() {
 }
 
 #[tokio::test]
-async fn an_unknown_session_is_told_to_join_anew() {
+async fn an_unknown_session_is_told_to_join_again() {
     let node = Node::start(config()).await;
     let mut client = back(&node, "ada", "PA_unknown").await;
     assert_eq!(leave(client.next().await), (pb::DisconnectReason::StateMismatch.into(), 2));

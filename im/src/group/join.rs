@@ -64,9 +64,9 @@ fn check_banned(tx: &Tx<'_>, open: &GroupContext<'_>, user: &UserId) -> Result<(
 /// Refuses if group or user have no place for another.
 fn check_capacity(tx: &Tx<'_>, open: &GroupContext<'_>, user: &UserId) -> Result<(), Reject> {
     check::room(LimitKind::Members, open.head.members, open.group.rules.members_max)?;
-    let tally = tx.account_counts(user);
-    check::room(LimitKind::Groups, tally.groups, GROUPS_MAX)?;
-    check::room(LimitKind::Conversations, tally.conversations, CONVERSATIONS_MAX)
+    let counts = tx.account_counts(user);
+    check::room(LimitKind::Groups, counts.groups, GROUPS_MAX)?;
+    check::room(LimitKind::Conversations, counts.conversations, CONVERSATIONS_MAX)
 }
 
 fn ask(
@@ -281,9 +281,9 @@ pub(super) fn write_member(
     // Its position in the user's list, until the next message.
     let own = UserConversation { since: member.joined_at, ..UserConversation::default() };
     tx.put(key::own(user, &open.conversation), &own);
-    tx.count(user, |tally| {
-        tally.conversations += 1;
-        tally.groups += 1;
+    tx.count(user, |counts| {
+        counts.conversations += 1;
+        counts.groups += 1;
     });
     open.head.members += 1;
     tx.changed(user, Entity::Conversation(open.conversation.clone()));

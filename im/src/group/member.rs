@@ -90,9 +90,9 @@ pub(crate) fn remove_rows(tx: &mut Tx<'_>, group: &GroupId, user: &UserId) {
         conversation::count_pinned(tx, user, own.settings.pinned, false);
     }
     tx.remove(row);
-    tx.count(user, |tally| {
-        tally.conversations -= 1;
-        tally.groups -= 1;
+    tx.count(user, |counts| {
+        counts.conversations -= 1;
+        counts.groups -= 1;
     });
     tx.changed(user, Entity::Conversation(conversation));
 }

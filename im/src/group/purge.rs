@@ -81,7 +81,7 @@ pub(crate) fn account(tx: &mut Tx<'_>, user: &UserId, budget: usize) -> (usize, 
     let mut used = tx.remove_prefix(&key::of_user(table::BLOCK, user), budget);
     if used > 0 {
         let ended = u32::try_from(used).unwrap_or(u32::MAX);
-        tx.count(user, |tally| tally.blocks = tally.blocks.saturating_sub(ended));
+        tx.count(user, |counts| counts.blocks = counts.blocks.saturating_sub(ended));
     }
     for table in [table::HIDDEN, table::CHANGE, table::CHANGED_AT] {
         used += tx.remove_prefix(&key::of_user(table, user), budget.saturating_sub(used));
@@ -132,7 +132,7 @@ fn end_conversation(
     let Some(id) = conversation.group() else {
         conversation::count_pinned(tx, user, own.settings.pinned, false);
         tx.remove(key::own(user, conversation));
-        tx.count(user, |tally| tally.conversations -= 1);
+        tx.count(user, |counts| counts.conversations -= 1);
         return;
     };
     let asker = VerifiedActor::backend();

@@ -44,21 +44,21 @@ pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
     let mut count = |user: &UserId, add: fn(&mut AccountCounts)| {
         add(counted.entry(user.clone()).or_default());
     };
-    friends.keys().for_each(|(user, _)| count(user, |tally| tally.friends += 1));
-    asked.keys().for_each(|(user, _)| count(user, |tally| tally.requests_out += 1));
-    waiting.keys().for_each(|(user, _)| count(user, |tally| tally.requests_in += 1));
-    following.keys().for_each(|(user, _)| count(user, |tally| tally.following += 1));
-    followers.keys().for_each(|(user, _)| count(user, |tally| tally.followers += 1));
-    blocks.keys().for_each(|(user, _)| count(user, |tally| tally.blocks += 1));
+    friends.keys().for_each(|(user, _)| count(user, |counts| counts.friends += 1));
+    asked.keys().for_each(|(user, _)| count(user, |counts| counts.requests_out += 1));
+    waiting.keys().for_each(|(user, _)| count(user, |counts| counts.requests_in += 1));
+    following.keys().for_each(|(user, _)| count(user, |counts| counts.following += 1));
+    followers.keys().for_each(|(user, _)| count(user, |counts| counts.followers += 1));
+    blocks.keys().for_each(|(user, _)| count(user, |counts| counts.blocks += 1));
     let own: BTreeMap<(UserId, ConversationId), UserConversation> =
         all(view, table::OWN, |rest| Some((rest.user()?, rest.conversation()?)))?;
     for ((user, conversation), own) in &own {
-        count(user, |tally| tally.conversations += 1);
+        count(user, |counts| counts.conversations += 1);
         if conversation.group().is_some() {
-            count(user, |tally| tally.groups += 1);
+            count(user, |counts| counts.groups += 1);
         }
         if own.settings.pinned {
-            count(user, |tally| tally.pinned += 1);
+            count(user, |counts| counts.pinned += 1);
         }
     }
     check_tallies(view, &accounts, &counted)?;
@@ -131,13 +131,13 @@ fn check_tallies(
     accounts: &BTreeMap<UserId, Account>,
     counted: &BTreeMap<UserId, AccountCounts>,
 ) -> Result<(), Violation> {
-    let kept: BTreeMap<UserId, AccountCounts> = all(view, table::TALLY, |rest| rest.user())?;
+    let kept: BTreeMap<UserId, AccountCounts> = all(view, table::COUNTS, |rest| rest.user())?;
     for user in accounts.keys().chain(kept.keys()).chain(counted.keys()) {
         let of = |tallies: &BTreeMap<UserId, AccountCounts>| {
             tallies.get(user).copied().unwrap_or_default()
         };
         let holds = of(&kept) == of(counted) && accounts.contains_key(user);
-        hold(Rule::Tally, holds, || key::account_counts(user).into_bytes())?;
+        hold(Rule::Counts, holds, || key::account_counts(user).into_bytes())?;
     }
     Ok(())
 }

@@ -32,7 +32,7 @@ pub enum Rule {
     /// Both sides of a follow agree.
     Follows,
     /// What is counted of an account is what there is.
-    Tally,
+    Counts,
     /// A change log has one row for each thing, and both of its indexes agree.
     ChangeLog,
     /// Both indexes of a membership agree.

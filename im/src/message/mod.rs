@@ -137,7 +137,7 @@ fn open_private(
             key::own(user, conversation),
             &UserConversation { since, ..UserConversation::default() },
         );
-        tx.count(user, |tally| tally.conversations += 1);
+        tx.count(user, |counts| counts.conversations += 1);
         tx.changed(user, Entity::Conversation(conversation.clone()));
     }
     Ok(member)

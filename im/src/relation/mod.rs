@@ -135,8 +135,8 @@ fn ask(
         expires_at,
         &ExpiryTask::FriendRequest { asker: user.clone(), asked: peer.clone() },
     );
-    tx.count(user, |tally| tally.requests_out += 1);
-    tx.count(peer, |tally| tally.requests_in += 1);
+    tx.count(user, |counts| counts.requests_out += 1);
+    tx.count(peer, |counts| counts.requests_in += 1);
     emit_request(tx, user, peer);
     Ok(Reply::Request(RequestOutcome::Waits))
 }
@@ -150,8 +150,8 @@ fn remove_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) -> bool {
     expiry::unschedule(tx, request.expires_at, &task);
     tx.remove(key::request_out(asker, asked));
     tx.remove(key::request_in(asked, asker));
-    tx.count(asker, |tally| tally.requests_out -= 1);
-    tx.count(asked, |tally| tally.requests_in -= 1);
+    tx.count(asker, |counts| counts.requests_out -= 1);
+    tx.count(asked, |counts| counts.requests_in -= 1);
     true
 }
 
@@ -215,7 +215,7 @@ pub(crate) fn import_friendship(
         let friend =
             Friend { since, remark: remark.into(), groups: BTreeSet::new(), source: source.into() };
         tx.put(key::friend(user, peer), &friend);
-        tx.count(user, |tally| tally.friends += 1);
+        tx.count(user, |counts| counts.friends += 1);
         tx.changed(user, Entity::Friend(peer.clone()));
     }
     Ok(true)
@@ -236,7 +236,7 @@ pub(crate) fn end_friendship(tx: &mut Tx<'_>, one: &UserId, other: &UserId) -> b
     }
     for (user, peer) in [(one, other), (other, one)] {
         tx.remove(key::friend(user, peer));
-        tx.count(user, |tally| tally.friends -= 1);
+        tx.count(user, |counts| counts.friends -= 1);
         tx.changed(user, Entity::Friend(peer.clone()));
     }
     true
@@ -279,7 +279,7 @@ fn block(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject>
     }
     check::room(LimitKind::Blocks, tx.account_counts(user).blocks, BLOCKS_MAX)?;
     tx.put(row, &Block { since: tx.at });
-    tx.count(user, |tally| tally.blocks += 1);
+    tx.count(user, |counts| counts.blocks += 1);
     tx.changed(user, Entity::Block(peer.clone()));
     drop_request(tx, user, peer);
     drop_request(tx, peer, user);
@@ -292,7 +292,7 @@ fn unblock(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Rejec
     let row = key::block(user, peer);
     if tx.has(&row) {
         tx.remove(row);
-        tx.count(user, |tally| tally.blocks -= 1);
+        tx.count(user, |counts| counts.blocks -= 1);
         tx.changed(user, Entity::Block(peer.clone()));
     }
     Ok(Reply::Done)
@@ -308,8 +308,8 @@ fn follow(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject
     let since: LogTime = tx.at;
     tx.put(key::following(user, peer), &Follow { since });
     tx.put(key::follower(peer, user), &Follow { since });
-    tx.count(user, |tally| tally.following += 1);
-    tx.count(peer, |tally| tally.followers += 1);
+    tx.count(user, |counts| counts.following += 1);
+    tx.count(peer, |counts| counts.followers += 1);
     tx.changed(user, Entity::Following(peer.clone()));
     Ok(Reply::Done)
 }
@@ -320,8 +320,8 @@ pub(crate) fn unfollow(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) {
     if tx.has(&key::following(user, peer)) {
         tx.remove(key::following(user, peer));
         tx.remove(key::follower(peer, user));
-        tx.count(user, |tally| tally.following -= 1);
-        tx.count(peer, |tally| tally.followers -= 1);
+        tx.count(user, |counts| counts.following -= 1);
+        tx.count(peer, |counts| counts.followers -= 1);
         tx.changed(user, Entity::Following(peer.clone()));
     }
 }

@@ -57,7 +57,7 @@ fn members(world: &World) -> BTreeMap<alloc::string::String, Role> {
 }
 
 #[test]
-fn each_kind_lets_people_in_its_own_way() {
+fn each_kind_lets_users_in_its_own_way() {
     let closed = Err(Reject::JoinClosed);
     let waits = Ok(Reply::Request(RequestOutcome::Waits));
     let is_in = Ok(Reply::Request(RequestOutcome::Accepted));
@@ -338,7 +338,7 @@ fn a_counter_counts_each_key_once() {
 }
 
 #[test]
-fn strangers_see_the_door_sign_only() {
+fn strangers_see_the_endpoint_sign_only() {
     let mut world = club(GroupKind::Public);
     let notice = Some("secret".into());
     let change = GroupChange { notice, name: Some("n".into()), ..GroupChange::default() };

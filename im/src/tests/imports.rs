@@ -134,8 +134,8 @@ fn messages_keep_their_time_and_sender_and_nobody_is_told() {
     assert_eq!(outcomes, [placed(1, false), placed(2, false), placed(1, true)]);
     assert!(!world.events.iter().any(|event| matches!(event, Event::Message { .. })));
     let history = world.history(Some("bob"), &talk);
-    let told: Vec<_> = history.iter().map(|m| (m.seq.0, m.at.0 - LONG_AGO.0)).collect();
-    assert_eq!(told, [(1, 0), (2, 5)]);
+    let reported: Vec<_> = history.iter().map(|m| (m.seq.0, m.at.0 - LONG_AGO.0)).collect();
+    assert_eq!(reported, [(1, 0), (2, 5)]);
     assert_eq!(history[1].sender, Some(user("bob")));
     assert_eq!((world.unread("ada", &talk), world.unread("bob", &talk)), (0, 0));
     // Again is harmless, and what is said from then on counts as ever.
@@ -353,23 +353,23 @@ fn search(
 }
 
 #[test]
-fn people_find_words_in_what_they_may_see_and_nothing_else() {
+fn users_find_words_in_what_they_may_see_and_nothing_else() {
     let mut world = World::of(["ada", "bob", "cyd"]);
     let (talk, other) = (between("ada", "bob"), between("bob", "cyd"));
     for words in ["The Red house", "a red car", "blue", "RED again", "tired readers"] {
         world.say("ada", &talk, words).unwrap();
     }
     world.say("cyd", &other, "red, but not for Ada").unwrap();
-    let told =
+    let reported =
         |found: Vec<(String, u64)>| found.into_iter().map(|(_, seq)| seq).collect::<Vec<_>>();
-    assert_eq!(told(search(&world, "ada", "red", None)), [5, 4, 2, 1]);
-    assert_eq!(told(search(&world, "ada", " Red  HOUSE ", Some(&talk))), [1]);
+    assert_eq!(reported(search(&world, "ada", "red", None)), [5, 4, 2, 1]);
+    assert_eq!(reported(search(&world, "ada", " Red  HOUSE ", Some(&talk))), [1]);
     assert_eq!(search(&world, "bob", "red", None).len(), 5);
     assert_eq!(search(&world, "cyd", "red", None).len(), 1);
     let hide = proto::im::command::ConversationAction::HideMessages { seqs: [Sequence(4)].into() };
     world.on_conversation("ada", &talk, hide).unwrap();
-    assert_eq!(told(search(&world, "ada", "red", None)), [5, 2, 1]);
-    assert_eq!(told(search(&world, "bob", "red", Some(&talk))), [5, 4, 2, 1]);
+    assert_eq!(reported(search(&world, "ada", "red", None)), [5, 2, 1]);
+    assert_eq!(reported(search(&world, "bob", "red", Some(&talk))), [5, 4, 2, 1]);
     let ask = |user_id: &str, words: &str| Search {
         user: user(user_id),
         words: words.into(),
@@ -387,7 +387,7 @@ fn people_find_words_in_what_they_may_see_and_nothing_else() {
 }
 
 #[test]
-fn words_are_compared_as_people_see_them() {
+fn words_are_compared_as_users_see_them() {
     let mut world = World::of(["ada", "bob"]);
     let talk = between("ada", "bob");
     let said = [

@@ -69,8 +69,8 @@ fn a_row_that_is_changed_behind_its_back_is_found() {
             }),
         ),
         (
-            Rule::Tally,
-            spoil(key::account_counts(&ada), |tally: &mut AccountCounts| tally.groups += 1),
+            Rule::Counts,
+            spoil(key::account_counts(&ada), |counts: &mut AccountCounts| counts.groups += 1),
         ),
         (
             Rule::ChangeLog,

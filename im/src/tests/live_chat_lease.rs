@@ -89,7 +89,7 @@ fn it_ends_when_it_is_not_renewed_or_when_it_is_ended() {
 }
 
 #[test]
-fn people_do_not_decide_who_orders() {
+fn users_do_not_decide_who_orders() {
     let mut world = World::of(["ada"]);
     let action = LiveChatAction::Take { holder: ONE, instead_of: None };
     let refused = world.act(by("ada"), Action::Live { room: room("the show"), action });

@@ -87,7 +87,7 @@ struct Club {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reference {
-    people: BTreeSet<UserId>,
+    users: BTreeSet<UserId>,
     friends: BTreeSet<(UserId, UserId)>,
     requests: BTreeSet<(UserId, UserId)>,
     blocks: BTreeSet<(UserId, UserId)>,
@@ -101,12 +101,12 @@ impl Reference {
     /// Whether the command is to be accepted, and what it changes.
     pub(super) fn apply(&mut self, command: &Command) -> bool {
         if let Action::Account { user, .. } = &command.action {
-            return self.people.insert(user.clone());
+            return self.users.insert(user.clone());
         }
         let Actor::User { user, .. } = &command.actor else {
             return false;
         };
-        if !self.people.contains(user) {
+        if !self.users.contains(user) {
             return false;
         }
         match &command.action {
@@ -150,7 +150,7 @@ impl Reference {
     fn relate(&mut self, user: &UserId, peer: &UserId, action: &RelationAction) -> bool {
         let there = (user.clone(), peer.clone());
         let back = (peer.clone(), user.clone());
-        let known = self.people.contains(peer);
+        let known = self.users.contains(peer);
         let blocked = self.blocks.contains(&there) || self.blocks.contains(&back);
         match action {
             RelationAction::Request { .. } if !known => false,
@@ -218,7 +218,7 @@ impl Reference {
                 let Some(peer) = pair.other(user) else {
                     return false;
                 };
-                let ok = self.people.contains(peer)
+                let ok = self.users.contains(peer)
                     && !self.blocks.contains(&(peer.clone(), user.clone()));
                 if ok && !self.talks.contains_key(conversation) {
                     let part = Part { read: 0, sees_from: 1 };
@@ -283,7 +283,7 @@ impl Reference {
                 self.blocks.contains(&pair(user, other)) || self.blocks.contains(&pair(other, user))
             };
             let invited = new.members.iter().filter(|other| *other != user);
-            let invited = invited.filter(|other| self.people.contains(*other) && !blocked(other));
+            let invited = invited.filter(|other| self.users.contains(*other) && !blocked(other));
             let invited = invited.cloned().collect();
             self.let_in(id, invited);
             return true;
@@ -329,7 +329,7 @@ impl Reference {
     /// Compares everything the reference knows with what questions answer.
     pub(super) fn check(&self, rows: &Memory, at: LogTime) {
         let ask = |kind: QueryKind| query(rows, at, &Query { viewer: None, kind });
-        for user in &self.people {
+        for user in &self.users {
             let page = || PageOf { after: None, limit: 100 };
             let Ok(Answer::Friends(found)) = ask(QueryKind::Friends(user.clone(), page())) else {
                 panic!("no friends");

@@ -61,7 +61,7 @@ fn many_messages_are_one_head() {
 }
 
 #[test]
-fn who_stands_before_what_was_forgotten_begins_anew() {
+fn who_stands_before_what_was_forgotten_begins_again() {
     let mut world = World::of(["ada", "bob"]);
     let log = ChangeHead { head: UserSeq(90), floor: UserSeq(80), rows: 0 };
     let mut batch = Batch::new();

@@ -57,14 +57,14 @@ fn stream() -> Vec<Unit> {
     let record = Bytes::from_static(&[0x11, 0x90]);
     let audio = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
     let mut units = vec![Unit::Video(Arc::new(video)), Unit::Audio(Arc::new(audio))];
-    let mut sound_us = 0;
-    for picture in 0..SECONDS * 30 {
-        let us = picture * 1_000_000 / 30;
-        while sound_us < us {
-            units.push(frame(MediaKind::Audio, sound_us, true, 341));
-            sound_us += 21_333;
+    let mut audio_us = 0;
+    for video_frame in 0..SECONDS * 30 {
+        let us = video_frame * 1_000_000 / 30;
+        while audio_us < us {
+            units.push(frame(MediaKind::Audio, audio_us, true, 341));
+            audio_us += 21_333;
         }
-        units.push(frame(MediaKind::Video, us, picture % 60 == 0, 8_333));
+        units.push(frame(MediaKind::Video, us, video_frame % 60 == 0, 8_333));
     }
     units
 }

@@ -75,8 +75,8 @@ fn skip_profile(bits: &mut Bits<'_>, layers: u8) -> Option<()> {
 /// Whether viewers can start at this frame: any IRAP picture (7.4.2.2), including open-GOP ones.
 /// `picture` is its NAL units with 4-byte length prefixes.
 #[must_use]
-pub fn is_keyframe(picture: &[u8]) -> bool {
-    let mut rest = picture;
+pub fn is_keyframe(frame: &[u8]) -> bool {
+    let mut rest = frame;
     while let Some((len, after)) = rest.split_first_chunk::<4>() {
         let len = usize::try_from(u32::from_be_bytes(*len)).unwrap_or(usize::MAX);
         let (unit, next) = after.split_at(len.min(after.len()));
@@ -93,7 +93,7 @@ mod tests {
     use super::{is_keyframe, size};
 
     /// A frame with NAL units of these types.
-    fn picture(kinds: &[u8]) -> Vec<u8> {
+    fn frame(kinds: &[u8]) -> Vec<u8> {
         kinds.iter().flat_map(|kind| [0, 0, 0, 3, kind << 1, 1, 0x80]).collect()
     }
 
@@ -103,7 +103,7 @@ mod tests {
         for (kinds, can_begin) in
             [(&[19][..], true), (&[35, 39, 20], true), (&[39, 21, 21], true), (&[35, 1], false)]
         {
-            assert_eq!(is_keyframe(&picture(kinds)), can_begin, "{kinds:?}");
+            assert_eq!(is_keyframe(&frame(kinds)), can_begin, "{kinds:?}");
         }
     }
 
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn what_is_cut_or_empty_is_no_picture() {
-        for bytes in [&[][..], &[0, 0, 0], &[0; 64], &[255; 4], &picture(&[35, 39])] {
+        for bytes in [&[][..], &[0, 0, 0], &[0; 64], &[255; 4], &frame(&[35, 39])] {
             assert!(!is_keyframe(bytes), "{bytes:?}");
         }
     }

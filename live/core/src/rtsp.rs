@@ -29,8 +29,8 @@ const SLEW_MAX: i64 = 10_000;
 pub struct Timing {
     /// What the server's wall clock shows when the stream is 0.
     origin: Option<i64>,
-    sound: RtspTrack,
-    picture: RtspTrack,
+    audio: RtspTrack,
+    video: RtspTrack,
     order: PresentationOrder,
 }
 
@@ -103,8 +103,8 @@ impl Timing {
 
     const fn track(&mut self, kind: MediaKind) -> &mut RtspTrack {
         match kind {
-            MediaKind::Audio => &mut self.sound,
-            MediaKind::Video => &mut self.picture,
+            MediaKind::Audio => &mut self.audio,
+            MediaKind::Video => &mut self.video,
         }
     }
 }
@@ -144,13 +144,13 @@ mod tests {
 
     use super::*;
 
-    const PICTURE: i64 = 40_000;
+    const VIDEO: i64 = 40_000;
 
     /// Times of frames that come in this order, from the first one on.
     fn placed(timing: &mut Timing, order: &[i64]) -> Vec<(i64, i64)> {
         let us = |time: Time| i64::try_from(time.0).unwrap() - BEGINS_AT;
         let place = |at: &i64| {
-            let (dts, pts) = timing.place(MediaKind::Video, at * PICTURE).unwrap();
+            let (dts, pts) = timing.place(MediaKind::Video, at * VIDEO).unwrap();
             (us(dts), us(pts))
         };
         order.iter().map(place).collect()
@@ -160,7 +160,7 @@ mod tests {
     fn pictures_that_come_as_they_are_shown_are_decoded_when_they_are_shown() {
         let placed = placed(&mut Timing::new(), &[0, 1, 2, 3]);
         assert!(placed.iter().all(|(dts, pts)| dts == pts), "{placed:?}");
-        assert_eq!(placed[3].1, 3 * PICTURE);
+        assert_eq!(placed[3].1, 3 * VIDEO);
     }
 
     #[test]
@@ -170,7 +170,7 @@ mod tests {
         let order = [0, 4, 2, 1, 3, 8, 6, 5, 7];
         let placed = placed(&mut timing, &order);
         for ((dts, pts), at) in placed.iter().zip(order) {
-            assert_eq!(*pts, at * PICTURE);
+            assert_eq!(*pts, at * VIDEO);
             assert!(dts <= pts, "{placed:?}");
         }
         assert!(placed.is_sorted_by(|(one, _), (next, _)| one < next), "{placed:?}");
@@ -183,13 +183,13 @@ mod tests {
             (0..20).flat_map(|group| [3, 1, 2].map(|at| group * 3 + at)).collect();
         let placed = placed(&mut timing, &order);
         for ((dts, pts), at) in placed.iter().zip(order).skip(6) {
-            assert_eq!(*pts, at * PICTURE);
+            assert_eq!(*pts, at * VIDEO);
             assert!(dts <= pts, "{placed:?}");
         }
     }
 
     #[test]
-    fn sound_whose_clock_is_slow_stays_with_the_picture() {
+    fn audio_whose_clock_is_slow_stays_with_the_picture() {
         let mut timing = Timing::new();
         let (wall, day) = (1_700_000_000_000_000, 24 * 3_600);
         let mut apart = 0;

@@ -41,12 +41,12 @@ fn main() -> Result<()> {
     let seconds = env::args().skip(1).find_map(|text| text.parse().ok()).unwrap_or(20_u64);
     let folder = env::temp_dir().join(format!("stoa-mixer-bench-{}", std::process::id()));
     fs::create_dir_all(&folder)?;
-    let figures = record(&folder, seconds).and_then(|()| {
+    let stats = record(&folder, seconds).and_then(|()| {
         let ours = mix(&folder, seconds)?;
         Ok((ours, command(&folder, seconds)?))
     });
     fs::remove_dir_all(&folder)?;
-    let ((ours, memory, late), theirs) = figures?;
+    let ((ours, memory, late), theirs) = stats?;
     let cores = |ticks: u64| ticks as f64 / 100.0 / seconds as f64;
     println!(
         "stoa-mixer {:.3} cores, {memory} MB, {late} frames late; ffmpeg xstack+amix {:.3} cores; ratio {:.2}",
@@ -60,12 +60,12 @@ fn main() -> Result<()> {
 /// Makes what participants send.
 fn record(folder: &Path, seconds: u64) -> Result<()> {
     for (at, scene) in SCENES.iter().enumerate() {
-        let picture = format!("{scene},noise=alls=3:allf=t,format=yuv420p");
-        let sound = format!("anoisesrc=c=pink:a=0.2:seed={at},tremolo=f=3,aresample=48000");
+        let video = format!("{scene},noise=alls=3:allf=t,format=yuv420p");
+        let audio = format!("anoisesrc=c=pink:a=0.2:seed={at},tremolo=f=3,aresample=48000");
         let [ivf, ogg] = [("ivf"), ("ogg")].map(|end| folder.join(format!("{at}.{end}")));
         let mut ffmpeg = Command::new("ffmpeg");
         ffmpeg
-            .args(["-v", "error", "-f", "lavfi", "-i", &picture, "-f", "lavfi", "-i", &sound, "-t"])
+            .args(["-v", "error", "-f", "lavfi", "-i", &video, "-f", "lavfi", "-i", &audio, "-t"])
             .arg((seconds + 1).to_string());
         ffmpeg
             .args([
@@ -98,19 +98,19 @@ fn mix(folder: &Path, seconds: u64) -> Result<(u64, u64, u32)> {
     let mut mixer = Mixer::start(env!("CARGO_BIN_EXE_stoa-mixer"));
     let spec = EgressSpec { video: Some(VideoSpec::default()), ..EgressSpec::default() };
     mixer.tell([ToMixer::Spec(Box::new(spec))]);
-    let mut people = Vec::new();
+    let mut participants = Vec::new();
     for at in 0..SCENES.len() {
         let film = fs::read(folder.join(format!("{at}.ivf")))?;
         let person = Person::new(&at.to_string(), at as u64 + 1, [0; 3], 200.0 + at as f32 * 100.0);
         mixer.tell(person.arrival());
-        people.push((person, film, 32));
+        participants.push((person, film, 32));
     }
     let (mut late, mut frames, mut spoken_us) = (0, 0, 0);
     while frames < seconds * 30 {
         match mixer.next().context("the mixer ended")? {
             FromMixer::Unit(Unit::Frame(frame)) if frame.kind == MediaKind::Video => {
                 frames += 1;
-                for (person, film, at) in &mut people {
+                for (person, film, at) in &mut participants {
                     // IVF: 12 bytes before each frame, its length first.
                     let length = film[*at..*at + 4]
                         .iter()
@@ -123,12 +123,12 @@ fn mix(folder: &Path, seconds: u64) -> Result<(u64, u64, u32)> {
             }
             FromMixer::Unit(Unit::Frame(frame)) => {
                 while spoken_us <= frame.pts.0 {
-                    let people = people.iter_mut();
-                    mixer.tell(people.flat_map(|(person, ..)| person.speak(spoken_us)));
+                    let participants = participants.iter_mut();
+                    mixer.tell(participants.flat_map(|(person, ..)| person.speak(spoken_us)));
                     spoken_us += 20_000;
                 }
             }
-            FromMixer::Stats(figures) => late += figures.frames_late,
+            FromMixer::Stats(stats) => late += stats.frames_late,
             FromMixer::Unit(_)
             | FromMixer::Opus(_)
             | FromMixer::Keyframe { .. }

@@ -45,7 +45,7 @@ const RESAMPLED_EXTRA: usize = 256;
 pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()> {
     let (mut buffer, mut chunk) = (BytesMut::new(), vec![0; READ_BYTES]);
     let mut out = Vec::new();
-    let mut recoder = None;
+    let mut transcoder = None;
     loop {
         let count = from.read(&mut chunk)?;
         if count == 0 {
@@ -53,10 +53,10 @@ pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()>
         }
         buffer.extend_from_slice(chunk.get(..count).unwrap_or_default());
         while let Some(unit) = worker_protocol::read::<Unit>(&mut buffer)? {
-            match (unit, &mut recoder) {
-                (Unit::Audio(config), _) => recoder = Some(AudioTranscoder::open(&config)?),
-                (Unit::Frame(frame), Some(recoder)) if frame.kind == MediaKind::Audio => {
-                    recoder.take(&frame, &mut out)?;
+            match (unit, &mut transcoder) {
+                (Unit::Audio(config), _) => transcoder = Some(AudioTranscoder::open(&config)?),
+                (Unit::Frame(frame), Some(transcoder)) if frame.kind == MediaKind::Audio => {
+                    transcoder.take(&frame, &mut out)?;
                 }
                 (Unit::Video(_) | Unit::Frame(_) | Unit::Data(_), _) => {}
             }

@@ -127,7 +127,7 @@ impl Compositor {
     pub(crate) fn paint<'a>(
         &mut self,
         scene: &Scene,
-        pictures: impl Fn(&Tile) -> NumberedFrame<'a>,
+        frames: impl Fn(&Tile) -> NumberedFrame<'a>,
         sheet: &mut OutputFrame,
     ) {
         let is_fresh = sheet.round != self.round;
@@ -143,7 +143,7 @@ impl Compositor {
             sheet.shown.clear();
             sheet.shown.resize(scene.tiles.len(), None);
         }
-        let number = |tile: &Tile| pictures(tile).map(|(number, _)| number);
+        let number = |tile: &Tile| frames(tile).map(|(number, _)| number);
         let mut pairs = scene.tiles.iter().zip(&sheet.shown);
         let is_new = pairs.any(|(tile, shown)| *shown != Some(number(tile)));
         if !is_fresh && !is_new {
@@ -153,12 +153,12 @@ impl Compositor {
         let mut all_shown = std::mem::take(&mut sheet.shown);
         for ((tile, painted), shown) in scene.tiles.iter().zip(&mut self.boxes).zip(&mut all_shown)
         {
-            let picture = pictures(tile);
-            let wanted = Some(picture.map(|(number, _)| number));
+            let frame = frames(tile);
+            let wanted = Some(frame.map(|(number, _)| number));
             // Boxes that lie over one another are painted together, from the lowest up.
             if *shown != wanted || is_new && self.overlaps {
-                match picture {
-                    Some(picture) => painted.paint(tile, picture, &self.surround.background, sheet),
+                match frame {
+                    Some(frame) => painted.paint(tile, frame, &self.surround.background, sheet),
                     None => paint_name(&self.fonts, tile, sheet),
                 }
                 *shown = wanted;
@@ -182,19 +182,19 @@ impl TileState {
     fn paint(
         &mut self,
         tile: &Tile,
-        (number, picture): (u64, &Decoded),
+        (number, frame): (u64, &Decoded),
         ground: &VideoFrame,
         sheet: &mut OutputFrame,
     ) {
-        let cut = Crop::new((picture.width(), picture.height()), &tile.area, tile.fit);
+        let cut = Crop::new((frame.width(), frame.height()), &tile.area, tile.fit);
         if cut.area != tile.area {
             sheet.copy(&ground.view(), (tile.area.x, tile.area.y), &tile.area);
         }
-        let as_it_is = (cut.width, cut.height) == (picture.width(), picture.height());
-        if let Some(view) = view(picture).filter(|_| as_it_is) {
+        let as_it_is = (cut.width, cut.height) == (frame.width(), frame.height());
+        if let Some(view) = view(frame).filter(|_| as_it_is) {
             sheet.copy(&view, (cut.x, cut.y), &cut.area);
         } else {
-            match Scaler::run(&mut self.scaler, (number, picture), (cut.width, cut.height)) {
+            match Scaler::run(&mut self.scaler, (number, frame), (cut.width, cut.height)) {
                 Ok(scaled) => {
                     if let Some(view) = view(scaled) {
                         sheet.copy(&view, (cut.x, cut.y), &cut.area);
@@ -240,10 +240,10 @@ impl Scaler {
     /// Scales with the scaler in `kept`, or a new one where the frame or the box changed.
     fn run<'a>(
         kept: &'a mut Option<Self>,
-        (number, picture): (u64, &Decoded),
+        (number, frame): (u64, &Decoded),
         (width, height): (u32, u32),
     ) -> Result<&'a Decoded, Error> {
-        let (format, from) = (picture.format(), (picture.width(), picture.height()));
+        let (format, from) = (frame.format(), (frame.width(), frame.height()));
         let fits = |scaler: &Self| {
             let (input, output) = (scaler.context.input(), scaler.context.output());
             (input.format, (input.width, input.height)) == (format, from)
@@ -256,7 +256,7 @@ impl Scaler {
         }
         let Some(scaler) = kept else { return Err(Error::Bug) };
         if scaler.number != Some(number) {
-            scaler.context.run(picture, &mut scaler.out)?;
+            scaler.context.run(frame, &mut scaler.out)?;
             scaler.number = Some(number);
         }
         Ok(&scaler.out)
@@ -282,16 +282,16 @@ mod tests {
     use crate::{decode::view, image::Images, text::Fonts};
 
     /// Luma of a pixel.
-    fn pixel(picture: &VideoFrame, x: usize, y: usize) -> u8 {
-        let plane = picture.view().planes[0];
+    fn pixel(frame: &VideoFrame, x: usize, y: usize) -> u8 {
+        let plane = frame.view().planes[0];
         plane.bytes[y * plane.stride + x]
     }
 
     #[test]
     fn the_upper_box_stays_on_top_and_text_is_not_painted_twice() {
-        let mut people = MixParticipants::default();
+        let mut participants = MixParticipants::default();
         for (who, key) in [("below", 1), ("above", 2)] {
-            people.publish(TrackInfo {
+            participants.publish(TrackInfo {
                 track: TrackKey(key),
                 identity: who.into(),
                 kind: MediaKind::Video,
@@ -312,7 +312,7 @@ mod tests {
         };
         let layout = Layout::Custom(vec![region(10_000, 0), region(5_000, 1)]);
         let mut scene = Scene::default();
-        scene.arrange(&layout, (640, 360), &people);
+        scene.arrange(&layout, (640, 360), &participants);
         let mut painter = Compositor::new((640, 360), Rc::new(Fonts::open()));
         let canvas = Canvas { names: true, watermark: "Stoa live".into(), ..Canvas::default() };
         painter.arrange(&scene, &canvas, &Images::default());

@@ -1,7 +1,7 @@
 //! Decoders: libavcodec for video, libopus for audio.
 
 use ffmpeg_next::{
-    Dictionary, Error, Packet, codec, decoder, frame::Video as Picture, threading,
+    Dictionary, Error, Packet, codec, decoder, frame::Video as RawFrame, threading,
     util::format::Pixel,
 };
 use live_core::{
@@ -18,12 +18,12 @@ const CONCEALED_MAX: u32 = 3;
 const OPUS_SAMPLES_MAX: usize = 5_760;
 
 /// The pixels of a decoded frame, if they lie as the canvas needs them.
-pub(crate) fn view(picture: &Picture) -> Option<FrameView<'_>> {
-    if picture.format() != Pixel::YUV420P || picture.planes() < 3 {
+pub(crate) fn view(frame: &RawFrame) -> Option<FrameView<'_>> {
+    if frame.format() != Pixel::YUV420P || frame.planes() < 3 {
         return None;
     }
     let planes =
-        [0, 1, 2].map(|plane| Plane { bytes: picture.data(plane), stride: picture.stride(plane) });
+        [0, 1, 2].map(|plane| Plane { bytes: frame.data(plane), stride: frame.stride(plane) });
     Some(FrameView { planes })
 }
 
@@ -33,7 +33,7 @@ pub(crate) struct VideoDecoder {
     decoder: decoder::Video,
     /// H.264's parameter sets behind start codes, to be put before key frames.
     sets: Vec<u8>,
-    next: Picture,
+    next: RawFrame,
 }
 
 impl VideoDecoder {
@@ -52,7 +52,7 @@ impl VideoDecoder {
         context.set_threading(threading::Config::count(1));
         let decoder = context.decoder().open_as_with(name, Dictionary::new())?.video()?;
         let mut opened =
-            Self { codec: config.codec, decoder, sets: Vec::new(), next: Picture::empty() };
+            Self { codec: config.codec, decoder, sets: Vec::new(), next: RawFrame::empty() };
         opened.follow(config);
         Ok(opened)
     }
@@ -75,7 +75,7 @@ impl VideoDecoder {
     ///
     /// # Errors
     /// What follows can only be decoded from a key frame on.
-    pub(crate) fn decode(&mut self, frame: &Frame, into: &mut Picture) -> Result<bool, Error> {
+    pub(crate) fn decode(&mut self, frame: &Frame, into: &mut RawFrame) -> Result<bool, Error> {
         let packet = match self.codec {
             VideoCodec::H264 | VideoCodec::Hevc => {
                 let mut stream = if frame.keyframe { self.sets.clone() } else { Vec::new() };
@@ -104,7 +104,7 @@ impl VideoDecoder {
 }
 
 /// Decodes the audio of one track.
-pub(crate) struct SoundDecoder {
+pub(crate) struct AudioDecoder {
     decoder: opus::Decoder,
     buffer: Vec<f32>,
     /// Samples in the latest packet.
@@ -112,7 +112,7 @@ pub(crate) struct SoundDecoder {
     lost: u32,
 }
 
-impl SoundDecoder {
+impl AudioDecoder {
     /// Opens a decoder for 48 kHz and two channels, which is what any Opus can be heard in.
     pub(crate) fn new() -> Result<Self, opus::Error> {
         let decoder = opus::Decoder::new(live_core::mix::RATE_HZ, opus::Channels::Stereo)?;

@@ -34,7 +34,7 @@ impl Images {
     pub(crate) fn take(&mut self, name: String, file: &[u8], out: &NodeSender) {
         self.version = self.version.wrapping_add(1);
         match decode(file) {
-            Ok(picture) => drop(self.decoded.insert(name, picture)),
+            Ok(image) => drop(self.decoded.insert(name, image)),
             Err(error) => {
                 tracing::warn!(name, %error, "image decoding failed; image skipped");
                 self.decoded.remove(&name);
@@ -66,17 +66,17 @@ fn decode(file: &[u8]) -> anyhow::Result<Decoded> {
     let mut decoder = context.decoder().open_as_with(codec, options)?.video()?;
     decoder.send_packet(&Packet::copy(file))?;
     decoder.send_eof()?;
-    let mut picture = Decoded::empty();
-    decoder.receive_frame(&mut picture)?;
-    Ok(picture)
+    let mut image = Decoded::empty();
+    decoder.receive_frame(&mut image)?;
+    Ok(image)
 }
 
 /// The image with premultiplied alpha.
-fn premultiplied(picture: &Decoded) -> Result<Decoded, Error> {
-    let (format, width, height) = (picture.format(), picture.width(), picture.height());
+fn premultiplied(image: &Decoded) -> Result<Decoded, Error> {
+    let (format, width, height) = (image.format(), image.width(), image.height());
     let (to, how) = (Pixel::RGBA, Flags::BILINEAR);
     let mut rgba = Decoded::empty();
-    Context::get(format, width, height, to, width, height, how)?.run(picture, &mut rgba)?;
+    Context::get(format, width, height, to, width, height, how)?.run(image, &mut rgba)?;
     for [colours @ .., cover] in rgba.data_mut(0).as_chunks_mut::<4>().0 {
         for colour in colours {
             let part = u16::from(*colour) * u16::from(*cover) / 255;
@@ -88,18 +88,18 @@ fn premultiplied(picture: &Decoded) -> Result<Decoded, Error> {
 
 /// Scales an image to even dimensions.
 pub(crate) fn to_overlay(
-    picture: &Decoded,
+    image: &Decoded,
     (width, height): (u32, u32),
 ) -> Result<ImageOverlay, Error> {
-    let (from, to) = (premultiplied(picture)?, Pixel::YUVA420P);
+    let (from, to) = (premultiplied(image)?, Pixel::YUVA420P);
     let mut scaled = Decoded::empty();
     Context::get(from.format(), from.width(), from.height(), to, width, height, Flags::BICUBIC)?
         .run(&from, &mut scaled)?;
     let planes =
         [0, 1, 2].map(|plane| Plane { bytes: scaled.data(plane), stride: scaled.stride(plane) });
-    let picture = VideoFrame::of(&FrameView { planes }, &Area { x: 0, y: 0, width, height });
+    let image = VideoFrame::of(&FrameView { planes }, &Area { x: 0, y: 0, width, height });
     let rows = scaled.data(3).chunks(scaled.stride(3).max(1));
     let coverage = rows.flat_map(|row| row.get(..width as usize).unwrap_or_default());
     let cover = Mask { width, coverage: coverage.copied().collect() };
-    Ok(ImageOverlay::from_premultiplied(picture, cover))
+    Ok(ImageOverlay::from_premultiplied(image, cover))
 }

@@ -35,13 +35,13 @@ impl Overlays {
         background.fill(&whole, canvas.background);
         let mut over = Vec::new();
         let backdrop = canvas.backdrop.as_deref().and_then(|name| images.get(name));
-        if let Some(picture) = backdrop {
-            log(fill(&mut background, &whole, picture));
+        if let Some(image) = backdrop {
+            log(fill(&mut background, &whole, image));
         }
         if let Some(logo) = &canvas.logo
-            && let Some(picture) = images.get(&logo.image)
+            && let Some(image) = images.get(&logo.image)
         {
-            over.extend(log(self::logo(size, logo, picture)));
+            over.extend(log(self::logo(size, logo, image)));
         }
         let line = (height / 24).max(12);
         let text = fonts.line(&canvas.watermark, line, width.saturating_sub(line));
@@ -66,17 +66,17 @@ impl Overlays {
 }
 
 /// Fills the canvas with an image; what stands out is cut off, unless that would be most of it.
-fn fill(ground: &mut VideoFrame, whole: &Area, picture: &Decoded) -> Result<(), Error> {
-    let cut = Crop::new((picture.width(), picture.height()), whole, Some(Fit::Cover));
-    let scaled = to_overlay(picture, (even(cut.width), even(cut.height)))?;
+fn fill(ground: &mut VideoFrame, whole: &Area, image: &Decoded) -> Result<(), Error> {
+    let cut = Crop::new((image.width(), image.height()), whole, Some(Fit::Cover));
+    let scaled = to_overlay(image, (even(cut.width), even(cut.height)))?;
     let seen = Area { x: cut.x, y: cut.y, ..cut.area };
     ground.blend(&scaled.part(&seen), (cut.area.x, cut.area.y));
     Ok(())
 }
 
-fn logo(size: (u32, u32), logo: &Logo, picture: &Decoded) -> Result<(Overlay, Area), Error> {
-    let area = place_logo(size, (picture.width(), picture.height()), logo);
-    let mut sticker = to_overlay(picture, (area.width, area.height))?;
+fn logo(size: (u32, u32), logo: &Logo, image: &Decoded) -> Result<(Overlay, Area), Error> {
+    let area = place_logo(size, (image.width(), image.height()), logo);
+    let mut sticker = to_overlay(image, (area.width, area.height))?;
     sticker.alpha.fade(logo.opacity_percent);
     Ok((Overlay::Logo(sticker), area))
 }

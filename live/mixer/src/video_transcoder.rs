@@ -12,7 +12,7 @@ use anyhow::Context as _;
 use bytes::BytesMut;
 use ffmpeg_next::{
     Dictionary, Packet, codec, decoder,
-    frame::Video as Picture,
+    frame::Video as RawFrame,
     software::scaling::{Context, Flags},
     threading,
     util::format::Pixel,
@@ -58,10 +58,10 @@ pub(crate) fn run(mut from: impl Read, out: &NodeSender) -> anyhow::Result<()> {
             match (unit, &mut source) {
                 (Unit::Video(config), _) => source = Some(Source::open(&config)?),
                 (Unit::Frame(frame), Some(source)) if frame.kind == MediaKind::Video => {
-                    source.take(&frame, &mut |picture: &Picture, at: Time| {
-                        let known = canvas.take().filter(|known| known.is_for(picture));
-                        let known = known.map_or_else(|| Canvas::open(picture, out), Ok)?;
-                        canvas.insert(known).paint(picture, at)
+                    source.take(&frame, &mut |video_frame: &RawFrame, at: Time| {
+                        let known = canvas.take().filter(|known| known.is_for(video_frame));
+                        let known = known.map_or_else(|| Canvas::open(video_frame, out), Ok)?;
+                        canvas.insert(known).paint(video_frame, at)
                     })?;
                 }
                 (Unit::Audio(_) | Unit::Frame(_) | Unit::Data(_), _) => {}
@@ -78,8 +78,8 @@ pub(crate) fn still(mut from: impl Read, mut to: impl Write) -> anyhow::Result<(
     let mut bytes = Vec::new();
     from.read_to_end(&mut bytes)?;
     let (mut buffer, mut jpeg) = (BytesMut::from(&bytes[..]), None);
-    let mut show = |picture: &Picture, _: Time| -> anyhow::Result<()> {
-        jpeg = Some(encode::still::jpeg(picture)?);
+    let mut show = |video_frame: &RawFrame, _: Time| -> anyhow::Result<()> {
+        jpeg = Some(encode::still::jpeg(video_frame)?);
         Ok(())
     };
     if let Some(Unit::Video(config)) = worker_protocol::read::<Unit>(&mut buffer)?
@@ -104,7 +104,7 @@ struct Source {
     /// Parameter sets behind start codes, to be put before key frames.
     sets: Vec<u8>,
     has_nals: bool,
-    decoded: Picture,
+    decoded: RawFrame,
     /// Nothing can be decoded before a key frame.
     is_lost: bool,
 }
@@ -135,7 +135,7 @@ impl Source {
             decoder,
             sets: sets.collect(),
             has_nals: matches!(config.codec, VideoCodec::H264 | VideoCodec::Hevc),
-            decoded: Picture::empty(),
+            decoded: RawFrame::empty(),
             is_lost: true,
         })
     }
@@ -144,7 +144,7 @@ impl Source {
     fn take(
         &mut self,
         frame: &Frame,
-        show: &mut impl FnMut(&Picture, Time) -> anyhow::Result<()>,
+        show: &mut impl FnMut(&RawFrame, Time) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         self.is_lost &= !frame.keyframe;
         if self.is_lost {
@@ -172,7 +172,7 @@ impl Source {
     /// Shows what still waits for others to be seen before it.
     fn finish(
         &mut self,
-        show: &mut impl FnMut(&Picture, Time) -> anyhow::Result<()>,
+        show: &mut impl FnMut(&RawFrame, Time) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         self.decoder.send_eof()?;
         self.show(show)
@@ -180,7 +180,7 @@ impl Source {
 
     fn show(
         &mut self,
-        show: &mut impl FnMut(&Picture, Time) -> anyhow::Result<()>,
+        show: &mut impl FnMut(&RawFrame, Time) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         while self.decoder.receive_frame(&mut self.decoded).is_ok() {
             let at = self.decoded.timestamp().and_then(|at| u64::try_from(at).ok());
@@ -222,8 +222,8 @@ struct Canvas {
 }
 
 impl Canvas {
-    fn open(picture: &Picture, out: &NodeSender) -> anyhow::Result<Self> {
-        let (format, width, height) = (picture.format(), picture.width(), picture.height());
+    fn open(frame: &RawFrame, out: &NodeSender) -> anyhow::Result<Self> {
+        let (format, width, height) = (frame.format(), frame.width(), frame.height());
         let longest = width.max(height).max(SIDE_MAX);
         let side = |pixels: u32| {
             let pixels = u64::from(pixels) * u64::from(SIDE_MAX) / u64::from(longest);
@@ -247,19 +247,19 @@ impl Canvas {
         Ok(Self { from, scaler, encoder, keyframe_at: Time(0), last: None })
     }
 
-    fn is_for(&self, picture: &Picture) -> bool {
-        self.from == (picture.format(), picture.width(), picture.height())
+    fn is_for(&self, frame: &RawFrame) -> bool {
+        self.from == (frame.format(), frame.width(), frame.height())
     }
 
     /// Has a frame encoded; one that comes too soon after the last, or while the processor is late,
     /// is left out.
-    fn paint(&mut self, picture: &Picture, at: Time) -> anyhow::Result<()> {
+    fn paint(&mut self, frame: &RawFrame, at: Time) -> anyhow::Result<()> {
         let place = at.as_ticks(FPS.into());
         if self.last.is_some_and(|last| place <= last) {
             return Ok(());
         }
         let Some(mut sheet) = self.encoder.free() else { return Ok(()) };
-        self.scaler.run(picture, &mut sheet.frame)?;
+        self.scaler.run(frame, &mut sheet.frame)?;
         self.last = Some(place);
         let keyframe = at >= self.keyframe_at;
         if keyframe {

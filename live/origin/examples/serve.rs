@@ -28,15 +28,15 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     let open = AccessRules { open: true, ..AccessRules::default() };
     let access = StreamAccess { push: open.clone(), play: open };
-    let hub = StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
-    let hls = Hls::new(hub.clone(), hls::Config::default());
-    tokio::spawn(publish(hub.clone(), units));
-    axum::serve(TcpListener::bind(address).await?, http::router(hub, hls)).await?;
+    let registry = StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
+    let hls = Hls::new(registry.clone(), hls::Config::default());
+    tokio::spawn(publish(registry.clone(), units));
+    axum::serve(TcpListener::bind(address).await?, http::router(registry, hls)).await?;
     Ok(())
 }
 
-async fn publish(hub: StreamRegistry, units: Vec<Unit>) {
-    while let Ok(publisher) = hub.publish_as(&"show".into()) {
+async fn publish(registry: StreamRegistry, units: Vec<Unit>) {
+    while let Ok(publisher) = registry.publish_as(&"show".into()) {
         let began = Instant::now();
         for unit in &units {
             if let Unit::Frame(frame) = unit {

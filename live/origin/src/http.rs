@@ -18,11 +18,11 @@ use live_core::url_signing::{AccessRequest, Action};
 use crate::{Error, Hls, StreamRegistry, flv, hls};
 
 /// Routes for HTTP playback.
-pub fn router(hub: StreamRegistry, hls: Hls) -> Router {
+pub fn router(registry: StreamRegistry, hls: Hls) -> Router {
     Router::new()
         .route("/live/{file}", get(by_extension))
         .route("/live/{stream}/{file}", get(of_stream))
-        .with_state((hub, hls))
+        .with_state((registry, hls))
 }
 
 /// A viewer's request, taken apart.
@@ -63,18 +63,18 @@ impl StreamRequest {
 }
 
 /// Chooses the `Cache-Control` value: public if shared caches are allowed, else private.
-pub(crate) fn caching(hub: &StreamRegistry, [shared, own]: [&'static str; 2]) -> &'static str {
-    if hub.is_cacheable() { shared } else { own }
+pub(crate) fn caching(registry: &StreamRegistry, [shared, own]: [&'static str; 2]) -> &'static str {
+    if registry.is_cacheable() { shared } else { own }
 }
 
 async fn by_extension(
-    State((hub, hls)): State<(StreamRegistry, Hls)>,
+    State((registry, hls)): State<(StreamRegistry, Hls)>,
     Path(file): Path<String>,
     request: Request,
 ) -> Response {
     let asked = StreamRequest::of(request.into_parts().0);
     match file.rsplit_once('.') {
-        Some((stream, "flv")) => flv::play(&hub, stream, asked).await,
+        Some((stream, "flv")) => flv::play(&registry, stream, asked).await,
         Some((stream, "m3u8")) => answer(hls::main_playlist(&hls, stream, &asked).await),
         _ => Error::not_found().into_response(),
     }

@@ -16,7 +16,7 @@ use crate::{
     clock,
     report::{self, ms},
     socket::{ChatUser, Socket},
-    wire::{Ask, Told, pb, text},
+    wire::{ClientBody, ServerBody, pb, text},
 };
 
 /// Conversations in which something came.
@@ -74,11 +74,11 @@ pub(super) async fn catch_up(args: &Args) -> Result<Value> {
             caught.requests
         ));
     }
-    let told = |caught: &CatchUpStats| {
+    let reported = |caught: &CatchUpStats| {
         json!({ "messages": caught.messages, "changes": caught.changes, "requests": caught.requests,
             "ms": caught.took.as_secs_f64() * 1e3 })
     };
-    Ok(json!({ "conversations": CONVERSATIONS, "back": told(&back), "new": told(&fresh) }))
+    Ok(json!({ "conversations": CONVERSATIONS, "back": reported(&back), "new": reported(&fresh) }))
 }
 
 /// From opening the socket to having everything.
@@ -104,8 +104,8 @@ async fn come_back(socket: &mut Socket, position: &mut Position) -> Result<Catch
         let sync =
             pb::Sync { user_seq: position.user_seq, heads: position.heads.clone(), limit: PAGE };
         caught.requests += 1;
-        let synced = match socket.ask(Ask::Sync(sync)).await? {
-            Told::Synced(synced) => synced,
+        let synced = match socket.ask(ClientBody::Sync(sync)).await? {
+            ServerBody::Synced(synced) => synced,
             other => bail!("sync was answered {other:?}"),
         };
         caught.changes += synced.changes.len();
@@ -137,7 +137,7 @@ async fn pull_all(
             next.push((id, have + 1));
         }
     }
-    let mut told = Vec::new();
+    let mut reported = Vec::new();
     while !next.is_empty() || !waiting.is_empty() {
         while waiting.len() < IN_FLIGHT
             && let Some((conversation, from)) = next.pop()
@@ -145,12 +145,12 @@ async fn pull_all(
             let pull =
                 pb::Pull { conversation: conversation.clone(), from, down: false, limit: PAGE };
             caught.requests += 1;
-            waiting.insert(socket.send(Ask::Pull(pull)).await?, conversation);
+            waiting.insert(socket.send(ClientBody::Pull(pull)).await?, conversation);
         }
-        socket.next(|rid, one| told.push((rid, one))).await?;
-        for (rid, one) in told.drain(..) {
+        socket.next(|rid, one| reported.push((rid, one))).await?;
+        for (rid, one) in reported.drain(..) {
             let Some(conversation) = waiting.remove(&rid) else { continue };
-            let Told::Messages(page) = one else { bail!("pull was answered {one:?}") };
+            let ServerBody::Messages(page) = one else { bail!("pull was answered {one:?}") };
             caught.messages += page.messages.len();
             if let Some(last) = page.messages.last() {
                 position.have.insert(conversation.clone(), last.seq);
@@ -191,18 +191,18 @@ async fn write_some(
                 content: Some(text(format!("message {sent} of those that come while one is away"))),
                 options: None,
             };
-            socket.send(Ask::Send(send)).await?;
+            socket.send(ClientBody::Send(send)).await?;
             sent += 1;
             waiting += 1;
         }
         let mut refused = None;
         socket
-            .next(|_, told| match told {
-                Told::Sent(_) => {
+            .next(|_, reported| match reported {
+                ServerBody::Sent(_) => {
                     done += 1;
                     waiting -= 1;
                 }
-                Told::Error(error) => refused = Some(error),
+                ServerBody::Error(error) => refused = Some(error),
                 _ => {}
             })
             .await?;

@@ -19,7 +19,7 @@ use crate::{
     histogram::Histogram,
     report::{self, ms},
     socket::{ChatUser, Socket},
-    wire::{Ask, Told, pb, text},
+    wire::{ClientBody, ServerBody, pb, text},
 };
 
 /// Writers on each node.
@@ -35,10 +35,10 @@ const AGAIN_AFTER: Duration = Duration::from_millis(10);
 /// Kills leaders and reports percentiles.
 pub(super) async fn failover(args: &Args) -> Result<Value> {
     let mut nodes = Nodes::start(&args.stoa, &args.data, 3).await?;
-    let people = create_users(&nodes.urls(), &nodes.key, "prober", 3 * WRITERS_EACH).await?;
+    let participants = create_users(&nodes.urls(), &nodes.key, "prober", 3 * WRITERS_EACH).await?;
     let (mut resumed, mut all) = (Histogram::default(), Vec::new());
     for _ in 0..args.kills {
-        let took = one(&mut nodes, &people).await?;
+        let took = one(&mut nodes, &participants).await?;
         resumed.record(took);
         all.push(took.as_secs_f64() * 1e3);
     }
@@ -59,13 +59,14 @@ pub(super) async fn failover(args: &Args) -> Result<Value> {
 }
 
 /// From the kill to the end of the longest silence that a writer on a surviving node saw.
-async fn one(nodes: &mut Nodes, people: &[ChatUser]) -> Result<Duration> {
+async fn one(nodes: &mut Nodes, participants: &[ChatUser]) -> Result<Duration> {
     let leader = nodes.leader().await?;
     let url = nodes.urls().get(leader).cloned().context("the leader is none of ours")?;
     let (end, ended) = watch::channel(false);
     let mut writers = JoinSet::new();
-    for (number, person) in people.iter().enumerate().filter(|(_, person)| person.url != url) {
-        let peer = people.get(number ^ 1).context("writers come in pairs")?.user.clone();
+    for (number, person) in participants.iter().enumerate().filter(|(_, person)| person.url != url)
+    {
+        let peer = participants.get(number ^ 1).context("writers come in pairs")?.user.clone();
         let socket = Socket::open(person).await?;
         writers.spawn(write(socket, peer, ended.clone()));
     }
@@ -134,9 +135,9 @@ async fn write(
                 content: Some(text("probe".into())),
                 options: None,
             };
-            match timeout(AFTER, socket.ask(Ask::Send(send))).await {
-                Ok(told) => match told? {
-                    Told::Sent(_) => break,
+            match timeout(AFTER, socket.ask(ClientBody::Send(send))).await {
+                Ok(response) => match response? {
+                    ServerBody::Sent(_) => break,
                     _ => sleep_until(clock::now() + AGAIN_AFTER).await,
                 },
                 Err(_) => bail!("a write was not answered for {AFTER:?}"),

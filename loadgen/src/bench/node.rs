@@ -137,7 +137,7 @@ impl Drop for Nodes {
                 let _ended =
                     waitid(WaitId::Pid(pid), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
             }
-            let _told = all.send(());
+            let _reported = all.send(());
         });
         let _late = ended.recv_timeout(ENDS_WITHIN);
     }

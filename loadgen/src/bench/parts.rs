@@ -102,10 +102,10 @@ pub(super) async fn half(args: &Args, results: &Map<String, Value>) -> Result<Va
 pub(super) async fn idle(args: &Args) -> Result<Value> {
     let nodes = Nodes::start(&args.stoa, &args.data, 1).await?;
     let urls = nodes.urls();
-    let people = create_users(&urls, &nodes.key, "idle", args.connections).await?;
+    let participants = create_users(&urls, &nodes.key, "idle", args.connections).await?;
     sleep(SETTLE).await;
     let before = NodeMetrics::read(&urls, &nodes.key).await?.resident();
-    let (crowd, opened) = IdleConnections::connect(&people).await;
+    let (crowd, opened) = IdleConnections::connect(&participants).await;
     sleep(SETTLE).await;
     let after = NodeMetrics::read(&urls, &nodes.key).await?.resident();
     let open = crowd.count();

@@ -15,7 +15,7 @@ use crate::{
     clock,
     histogram::Histogram,
     socket::Socket,
-    wire::{Ask, Told, pb, text},
+    wire::{ClientBody, ServerBody, pb, text},
 };
 
 /// After the time is over, messages that are in flight are awaited for this long; those of others
@@ -113,7 +113,7 @@ pub(crate) struct ChatClient {
     pub(crate) peer: String,
     pub(crate) words: String,
     pub(crate) pace: Pace,
-    tally: ClientStats,
+    stats: ClientStats,
     noted: LatencySamples,
     sending: VecDeque<PendingMessage>,
     /// Refused for a while: retried under the same client id.
@@ -136,7 +136,7 @@ impl ChatClient {
             peer: peer.into(),
             words: words.into(),
             pace,
-            tally: ClientStats::default(),
+            stats: ClientStats::default(),
             noted: LatencySamples::default(),
             sending: VecDeque::new(),
             again: VecDeque::new(),
@@ -148,18 +148,18 @@ impl ChatClient {
     pub(crate) async fn talk(mut self, window: Window) -> ClientStats {
         sleep_until(window.begin).await;
         if self.converse(window).await.is_err() {
-            self.tally.sockets_lost += 1;
+            self.stats.sockets_lost += 1;
         }
-        self.tally.unanswered += (self.sending.len() + self.again.len()) as u64;
+        self.stats.unanswered += (self.sending.len() + self.again.len()) as u64;
         let LatencySamples { ack, deliver, late } = std::mem::take(&mut self.noted);
-        ack.into_iter().for_each(|latency| self.tally.ack.record(latency));
-        deliver.into_iter().for_each(|latency| self.tally.deliver.record(latency));
-        late.into_iter().for_each(|latency| self.tally.late.record(latency));
-        self.tally
+        ack.into_iter().for_each(|latency| self.stats.ack.record(latency));
+        deliver.into_iter().for_each(|latency| self.stats.deliver.record(latency));
+        late.into_iter().for_each(|latency| self.stats.late.record(latency));
+        self.stats
     }
 
     async fn converse(&mut self, window: Window) -> Result<()> {
-        let mut told = Vec::new();
+        let mut response = Vec::new();
         let mut timer = pin!(sleep_until(window.to));
         loop {
             let now = clock::now();
@@ -181,10 +181,10 @@ impl ChatClient {
             }
             select! {
                 biased;
-                read = self.socket.next(|rid, one| told.push((rid, one))) => {
+                read = self.socket.next(|rid, one| response.push((rid, one))) => {
                     read?;
                     let now = clock::now();
-                    for (rid, one) in told.drain(..) {
+                    for (rid, one) in response.drain(..) {
                         self.take(window, now, rid, one);
                     }
                     self.socket.acknowledge().await?;
@@ -235,37 +235,37 @@ impl ChatClient {
             options: None,
         };
         self.noted.late.push(clock::now().saturating_duration_since(sending.due));
-        let rid = self.socket.send(Ask::Send(send)).await?;
+        let rid = self.socket.send(ClientBody::Send(send)).await?;
         self.sending.push_back(PendingMessage { rid, ..sending });
         Ok(())
     }
 
-    fn take(&mut self, window: Window, now: Instant, rid: u32, told: Told) {
-        match told {
-            Told::Sent(_) => {
+    fn take(&mut self, window: Window, now: Instant, rid: u32, response: ServerBody) {
+        match response {
+            ServerBody::Sent(_) => {
                 let Some(sending) = self.answered(rid) else { return };
-                self.tally.acked_ever += 1;
+                self.stats.acked_ever += 1;
                 if window.holds(now) {
-                    self.tally.acked += 1;
+                    self.stats.acked += 1;
                     self.noted.ack.push(now.saturating_duration_since(sending.due));
                 }
             }
-            Told::Message(push) => {
+            ServerBody::Message(push) => {
                 let Some(message) = push.message.filter(|message| message.sender != self.me) else {
                     return;
                 };
-                self.tally.delivered_ever += 1;
+                self.stats.delivered_ever += 1;
                 let stamp = message.cmid.first_chunk().map(|stamp| u64::from_be_bytes(*stamp));
                 if let Some(due) = stamp.map(clock::at)
                     && window.holds(now)
                 {
-                    self.tally.delivered += 1;
+                    self.stats.delivered += 1;
                     self.noted.deliver.push(now.saturating_duration_since(due));
                 }
             }
-            Told::Hint(_) => self.tally.hints += 1,
-            Told::Error(error) => {
-                *self.tally.errors.entry(error.name.clone()).or_default() += 1;
+            ServerBody::Hint(_) => self.stats.hints += 1,
+            ServerBody::Error(error) => {
+                *self.stats.errors.entry(error.name.clone()).or_default() += 1;
                 let Some(sending) = self.answered(rid) else { return };
                 if error.unknown || error.retry_after_ms.is_some() {
                     let after = Duration::from_millis(error.retry_after_ms.unwrap_or(50).into());

@@ -56,18 +56,18 @@ impl IdleConnections {
         name: &str,
         count: usize,
     ) -> Result<(Self, ConnectStats)> {
-        let people = create_users(urls, key, name, count).await?;
-        Ok(Self::connect(&people).await)
+        let users = create_users(urls, key, name, count).await?;
+        Ok(Self::connect(&users).await)
     }
 
     /// Connects users who have accounts.
-    pub(crate) async fn connect(people: &[ChatUser]) -> (Self, ConnectStats) {
+    pub(crate) async fn connect(users: &[ChatUser]) -> (Self, ConnectStats) {
         let began = clock::now();
         let open = Arc::new(AtomicUsize::new(0));
         let mut tasks = JoinSet::new();
         let (mut failed, mut first_failure) = (0, None);
         let mut opening =
-            stream::iter(people.iter().map(Socket::open)).buffer_unordered(OPENING_MAX);
+            stream::iter(users.iter().map(Socket::open)).buffer_unordered(OPENING_MAX);
         while let Some(opened) = opening.next().await {
             match opened {
                 Ok(socket) => {

@@ -23,7 +23,7 @@ use crate::{
     self_monitor,
     socket::Socket,
     token::Key,
-    wire::{Ask, Told, pb, text},
+    wire::{ClientBody, ServerBody, pb, text},
 };
 
 /// Messages a second that one user may say in a live chat, by docs/chat.md, less a little.
@@ -154,10 +154,10 @@ fn speakers(plan: &Plan) -> usize {
 
 async fn join(socket: &mut Socket, room: &str) -> Result<()> {
     match socket
-        .ask(Ask::LiveJoin(pb::LiveJoin { room: room.into(), ..Default::default() }))
+        .ask(ClientBody::LiveJoin(pb::LiveJoin { room: room.into(), ..Default::default() }))
         .await?
     {
-        Told::LiveJoined(_) => Ok(()),
+        ServerBody::LiveJoined(_) => Ok(()),
         other => bail!("joining the live chat was answered {other:?}"),
     }
 }
@@ -166,8 +166,8 @@ async fn join(socket: &mut Socket, room: &str) -> Result<()> {
 async fn listen(mut socket: Socket, heard: Arc<DeliveryStats>, looks: bool) {
     let mut batches = Vec::new();
     loop {
-        let read = socket.next(|_, told| {
-            if let Told::Live(batch) = told {
+        let read = socket.next(|_, response| {
+            if let ServerBody::Live(batch) = response {
                 batches.push(batch);
             }
         });
@@ -229,8 +229,8 @@ async fn speak(
         let content = Some(text(format!("{:016x}", clock::stamp(now))));
         let said = pb::LiveSend { room: room.clone(), content, priority: priority.into() };
         let counts = u64::from(from <= now && now < to);
-        match socket.ask(Ask::LiveSend(said)).await {
-            Ok(Told::LiveSent(_)) => accepted += counts,
+        match socket.ask(ClientBody::LiveSend(said)).await {
+            Ok(ServerBody::LiveSent(_)) => accepted += counts,
             Ok(_) => refused += counts,
             Err(_) => break,
         }

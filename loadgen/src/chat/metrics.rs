@@ -15,8 +15,8 @@ impl NodeMetrics {
     pub(crate) async fn read(urls: &[String], key: &Key) -> Result<Self> {
         let apis = urls.iter().map(|url| Api::new(url, key)).collect::<Result<Vec<_>>>()?;
         let mut sums = BTreeMap::new();
-        for figures in try_join_all(apis.iter().map(Api::metrics)).await? {
-            for (name, value) in figures {
+        for metrics in try_join_all(apis.iter().map(Api::metrics)).await? {
+            for (name, value) in metrics {
                 *sums.entry(name).or_insert(0.0) += value;
             }
         }

@@ -146,13 +146,13 @@ pub(crate) async fn create_users(
         url: url.trim_end_matches('/').to_owned(),
         key: key.clone(),
     };
-    let people: Vec<ChatUser> = (0..count).zip(urls.iter().cycle()).map(person).collect();
-    let names: Vec<String> = people.iter().map(|person| person.user.clone()).collect();
+    let users: Vec<ChatUser> = (0..count).zip(urls.iter().cycle()).map(person).collect();
+    let names: Vec<String> = users.iter().map(|person| person.user.clone()).collect();
     Api::new(first, key)?.import(&names).await?;
-    Ok(people)
+    Ok(users)
 }
 
 /// Opens a socket for each, in order.
-pub(crate) async fn open_all(people: &[ChatUser]) -> Result<Vec<Socket>> {
-    stream::iter(people.iter().map(Socket::open)).buffered(OPENING_MAX).try_collect().await
+pub(crate) async fn open_all(users: &[ChatUser]) -> Result<Vec<Socket>> {
+    stream::iter(users.iter().map(Socket::open)).buffered(OPENING_MAX).try_collect().await
 }

@@ -47,7 +47,7 @@ pub(crate) struct Plan {
 
 /// The result.
 pub(crate) struct Outcome {
-    pub(crate) tally: ClientStats,
+    pub(crate) stats: ClientStats,
     /// Acknowledged messages a second.
     pub(crate) acked_per_s: f64,
     pub(crate) delivered_per_s: f64,
@@ -80,15 +80,15 @@ pub(crate) const COLUMNS: [&str; 11] = [
 pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     let load = report::load();
     let count = plan.writers.max(2).next_multiple_of(2);
-    let people = create_users(&plan.urls, &plan.key, "writer", count).await?;
-    let sockets = open_all(&people).await?;
+    let users = create_users(&plan.urls, &plan.key, "writer", count).await?;
+    let sockets = open_all(&users).await?;
     let words = "x".repeat(plan.bytes);
     let begin = clock::now() + LEAD;
     let from = begin + plan.warm_up;
     let window = Window { begin, from, to: from + plan.time };
     let mut tasks = Vec::new();
     for (number, socket) in sockets.into_iter().enumerate() {
-        let (Some(me), Some(peer)) = (people.get(number), people.get(number ^ 1)) else { continue };
+        let (Some(me), Some(peer)) = (users.get(number), users.get(number ^ 1)) else { continue };
         let pace = pace(plan, number);
         let names = (me.user.as_str(), peer.user.as_str());
         let talker = ChatClient::new(socket, number as u64, names, &words, pace);
@@ -105,9 +105,9 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     let generator = watch.end();
     let after = NodeMetrics::read(&plan.urls, &plan.key).await?;
     over.store(true, Ordering::Relaxed);
-    let mut tally = ClientStats::default();
+    let mut stats = ClientStats::default();
     for task in tasks {
-        tally.merge(&task.await?);
+        stats.merge(&task.await?);
     }
     if let Some(progress) = progress {
         progress.abort();
@@ -115,14 +115,14 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     let (entries_per_sync, messages_per_sync) = after.per_sync(&before);
     let time = plan.time.as_secs_f64();
     Ok(Outcome {
-        acked_per_s: float(tally.acked) / time,
-        delivered_per_s: float(tally.delivered) / time,
+        acked_per_s: float(stats.acked) / time,
+        delivered_per_s: float(stats.delivered) / time,
         entries_per_sync,
         messages_per_sync,
         server_cores: after.cpu_s(&before) / seconds,
         generator,
         load,
-        tally,
+        stats,
     })
 }
 
@@ -159,7 +159,7 @@ async fn progress(plan: Plan, over: Arc<AtomicBool>) {
 impl Outcome {
     /// A row of a table with [`COLUMNS`].
     pub(crate) fn row(&self, plan: &Plan) -> Vec<String> {
-        let ClientStats { ack, deliver, .. } = &self.tally;
+        let ClientStats { ack, deliver, .. } = &self.stats;
         let offered = plan.rate.map_or_else(|| format!("{} each", plan.in_flight), rate);
         let per_message = self.server_cores * 1e6 / self.acked_per_s.max(1.0);
         vec![
@@ -179,19 +179,19 @@ impl Outcome {
 
     /// What was not as it should be.
     pub(crate) fn complaints(&self) -> Vec<String> {
-        let tally = &self.tally;
+        let stats = &self.stats;
         let mut lines = Vec::new();
-        if tally.acked_ever != tally.delivered_ever {
+        if stats.acked_ever != stats.delivered_ever {
             lines.push(format!(
                 "  {} messages acknowledged, {} delivered live ({} hints instead of messages)",
-                tally.acked_ever, tally.delivered_ever, tally.hints
+                stats.acked_ever, stats.delivered_ever, stats.hints
             ));
         }
-        if tally.unanswered > 0 || tally.sockets_lost > 0 {
-            let (unanswered, lost) = (tally.unanswered, tally.sockets_lost);
+        if stats.unanswered > 0 || stats.sockets_lost > 0 {
+            let (unanswered, lost) = (stats.unanswered, stats.sockets_lost);
             lines.push(format!("  {unanswered} messages unanswered, {lost} sockets lost"));
         }
-        for (name, count) in &tally.errors {
+        for (name, count) in &stats.errors {
             lines.push(format!("  {count} times {name}"));
         }
         lines
@@ -199,7 +199,7 @@ impl Outcome {
 
     /// Everything, for programs.
     pub(crate) fn json(&self, plan: &Plan) -> Value {
-        let ClientStats { ack, deliver, late, .. } = &self.tally;
+        let ClientStats { ack, deliver, late, .. } = &self.stats;
         let latency = |of: &crate::histogram::Histogram| json!({ "count": of.count(), "p50": of.ms(500), "p99": of.ms(990), "p999": of.ms(999), "max": of.max_ms() });
         json!({
             "nodes": plan.urls.len(), "writers": plan.writers, "inFlight": plan.in_flight, "offered": plan.rate,
@@ -207,8 +207,8 @@ impl Outcome {
             "ackMs": latency(ack), "deliverMs": latency(deliver), "lateMs": latency(late),
             "entriesPerSync": self.entries_per_sync, "messagesPerSync": self.messages_per_sync,
             "serverCores": self.server_cores, "generator": self.generator, "loadBefore": self.load,
-            "acked": self.tally.acked_ever, "delivered": self.tally.delivered_ever, "hints": self.tally.hints,
-            "unanswered": self.tally.unanswered, "socketsLost": self.tally.sockets_lost, "errors": self.tally.errors,
+            "acked": self.stats.acked_ever, "delivered": self.stats.delivered_ever, "hints": self.stats.hints,
+            "unanswered": self.stats.unanswered, "socketsLost": self.stats.sockets_lost, "errors": self.stats.errors,
         })
     }
 }

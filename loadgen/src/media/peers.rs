@@ -105,18 +105,18 @@ pub(crate) async fn command(args: Args) -> Result<()> {
 
 fn row(kind: Kind, outcome: &Outcome) -> Vec<String> {
     let seconds = outcome.time.as_secs_f64().max(1e-3);
-    let (tally, [expected, here]) = (&outcome.stats, outcome.participants);
+    let (stats, [expected, here]) = (&outcome.stats, outcome.participants);
     let is_rested = outcome.saturation.complaints().is_empty();
     vec![
         format!("{kind:?}"),
         format!("{here} of {expected}"),
-        format!("{:.0}", float(tally.media.there) / seconds),
+        format!("{:.0}", float(stats.media.there) / seconds),
         format!("{:.2}", outcome.server_s.unwrap_or(0.0) / seconds),
         format!("{:.2}", outcome.server_us_each().unwrap_or(0.0)),
-        ms(tally.latencies.frame.ms(500)),
-        ms(tally.latencies.frame.ms(990)),
-        format!("{:.2}", tally.media.missing() * 100.0),
-        format!("{:.2}", tally.video.frozen_part() * 100.0),
+        ms(stats.latencies.frame.ms(500)),
+        ms(stats.latencies.frame.ms(990)),
+        format!("{:.2}", stats.media.missing() * 100.0),
+        format!("{:.2}", stats.video.frozen_part() * 100.0),
         String::from(if is_rested { "rested" } else { "tired" }),
     ]
 }

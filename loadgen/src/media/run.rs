@@ -142,20 +142,20 @@ impl Participants {
 #[derive(Default)]
 struct RunHistory {
     arrivals: Latencies,
-    tally: Stats,
+    stats: Stats,
     seconds: Vec<Second>,
     here: u64,
     measured_from: Option<usize>,
 }
 
 impl RunHistory {
-    fn add(&mut self, tally: &Stats, time: Duration) {
-        self.here = (self.here + tally.participants.came).saturating_sub(tally.participants.went);
-        self.arrivals.join.merge(&tally.latencies.join);
-        self.arrivals.first_frame.merge(&tally.latencies.first_frame);
-        self.seconds.push(Second::new(self.here, time, tally));
+    fn add(&mut self, stats: &Stats, time: Duration) {
+        self.here = (self.here + stats.participants.came).saturating_sub(stats.participants.went);
+        self.arrivals.join.merge(&stats.latencies.join);
+        self.arrivals.first_frame.merge(&stats.latencies.first_frame);
+        self.seconds.push(Second::new(self.here, time, stats));
         if self.measured_from.is_some() {
-            self.tally.merge(tally);
+            self.stats.merge(stats);
         }
     }
 }
@@ -206,13 +206,13 @@ pub(crate) async fn run(args: Args) -> Result<Outcome> {
     let server_s = (!shared.args.target.pid.is_empty()).then(|| server() - server_before);
     let time = clock::instant().duration_since(from);
     let last = shared.crew.take(Some(since)).await?;
-    story.tally.merge(&last);
+    story.stats.merge(&last);
     let dropped = dropped() - dropped_before;
     let refusals = crowd.send_home().await;
     Ok(Outcome {
-        saturation: Saturation::of(&story.tally.generator, time, threads, dropped),
+        saturation: Saturation::of(&story.stats.generator, time, threads, dropped),
         arrivals: story.arrivals,
-        stats: story.tally,
+        stats: story.stats,
         time,
         seconds: story.seconds,
         measured_from: story.measured_from.unwrap_or(0),
@@ -252,22 +252,22 @@ impl<'a> Sampler<'a> {
     /// Waits for the next second and says what happened in it; how long it was.
     async fn second(&mut self, story: &mut RunHistory, expected: u64) -> Result<Duration> {
         self.ticks.tick().await;
-        let tally = self.shared.crew.take(None).await?;
+        let stats = self.shared.crew.take(None).await?;
         let now = clock::now();
         let time = now.duration_since(std::mem::replace(&mut self.looked_at, now));
-        story.add(&tally, time);
+        story.add(&stats, time);
         let per_s = |count: u64| float(count) / time.as_secs_f64().max(1e-3);
         let stage = if story.measured_from.is_some() { "measuring" } else { "coming" };
         report::note(&format!(
             "{:4} s {stage}: {} of {expected} there, sent {:.0}/s {:.1} Mbit/s, received {:.0}/s {:.1} Mbit/s, lost {:.2} %, slowest frame {:.0} ms",
             story.seconds.len(),
             story.here,
-            per_s(tally.sent.packets),
-            tally.sent.mbit_per_s(time),
-            per_s(tally.received.packets),
-            tally.received.mbit_per_s(time),
-            tally.media.missing() * 100.0,
-            tally.latencies.frame.max_ms(),
+            per_s(stats.sent.packets),
+            stats.sent.mbit_per_s(time),
+            per_s(stats.received.packets),
+            stats.received.mbit_per_s(time),
+            stats.media.missing() * 100.0,
+            stats.latencies.frame.max_ms(),
         ));
         Ok(time)
     }

@@ -45,7 +45,7 @@ pub(crate) struct Latencies {
     pub(crate) first_frame: Histogram,
     /// From sending a frame until it was completely received.
     pub(crate) frame: Histogram,
-    pub(crate) sound: Histogram,
+    pub(crate) audio: Histogram,
     pub(crate) message: Histogram,
 }
 
@@ -82,7 +82,7 @@ pub(crate) struct Stats {
     /// Of these, how many came after later ones: overtaken, or retransmitted.
     pub(crate) overtaken: u64,
     /// Audio packets that were there when they had to be played.
-    pub(crate) sound: DeliveryCount,
+    pub(crate) audio: DeliveryCount,
     pub(crate) video: VideoStats,
     pub(crate) latencies: Latencies,
     pub(crate) generator: GeneratorStats,
@@ -141,7 +141,7 @@ impl Stats {
             mine.bytes += others.bytes;
         }
         self.media.add(other.media);
-        self.sound.add(other.sound);
+        self.audio.add(other.audio);
         self.overtaken += other.overtaken;
         self.video.merge(&other.video);
         self.latencies.merge(&other.latencies);
@@ -172,7 +172,7 @@ impl Latencies {
         self.join.merge(&other.join);
         self.first_frame.merge(&other.first_frame);
         self.frame.merge(&other.frame);
-        self.sound.merge(&other.sound);
+        self.audio.merge(&other.audio);
         self.message.merge(&other.message);
     }
 }

@@ -120,7 +120,7 @@ fn a_level_that_is_none_is_told_to_the_operator_and_the_node_starts() {
     let config = load("[log]\nlevel = \"verbose\"\n").unwrap();
     let warnings = config.warnings();
     assert!(
-        matches!(&warnings[..], [told] if told.contains("did you mean debug?")),
+        matches!(&warnings[..], [reported] if reported.contains("did you mean debug?")),
         "{warnings:?}"
     );
     let config = load("[log]\nlevel = \"warning\"\n").unwrap();

@@ -55,18 +55,18 @@ impl<R: Replica> Control<R> {
     }
 
     /// An egress as it is.
-    pub(super) fn egress_of(&self, mix: &EgressId) -> Result<Answer, NodeError> {
-        let found = self.replica.egresses().egress(mix).cloned();
-        let missing = || refusal_of(&Reject::EgressNotFound { egress: mix.clone() });
-        found.map(|mix| Answer::Egress(Box::new(mix))).ok_or_else(missing)
+    pub(super) fn egress_of(&self, egress: &EgressId) -> Result<Answer, NodeError> {
+        let found = self.replica.egresses().egress(egress).cloned();
+        let missing = || refusal_of(&Reject::EgressNotFound { egress: egress.clone() });
+        found.map(|egress| Answer::Egress(Box::new(egress))).ok_or_else(missing)
     }
 
     /// The egresses of a room, or all.
     pub(super) fn egresses_of(&self, room: Option<&RoomName>) -> Vec<Egress> {
-        let mixes = self.replica.egresses();
+        let egresses = self.replica.egresses();
         match room {
-            Some(room) => mixes.of_room(room).cloned().collect(),
-            None => mixes.egresses().cloned().collect(),
+            Some(room) => egresses.of_room(room).cloned().collect(),
+            None => egresses.egresses().cloned().collect(),
         }
     }
 
@@ -88,25 +88,27 @@ impl<R: Replica> Control<R> {
     }
 
     pub(super) fn on_egress_events(&mut self, events: Vec<Event>) {
-        for Event { kind: what, egress: mix } in events {
-            let (id, state) = (&mix.id, mix.state);
-            tracing::info!(mix = %id, room = %mix.room, stream = %mix.stream, ?what, ?state, "mix");
+        for Event { kind: what, egress } in events {
+            let (id, state) = (&egress.id, egress.state);
+            tracing::info!(egress = %id, room = %egress.room, stream = %egress.stream, ?what, ?state, "egress changed");
             let kind = match what {
                 EventKind::Started => Some(WebhookKind::EgressStarted),
                 EventKind::Changed => Some(WebhookKind::EgressUpdated),
                 // The notification of the end includes the files.
-                EventKind::Ended if mix.outputs.waits.is_some() => Some(WebhookKind::EgressUpdated),
+                EventKind::Ended if egress.outputs.waits.is_some() => {
+                    Some(WebhookKind::EgressUpdated)
+                }
                 EventKind::Ended | EventKind::Finalized => Some(WebhookKind::EgressEnded),
                 EventKind::Forgotten => None,
             };
             if let Some(kind) = kind.filter(|_| self.replica.is_leader()) {
-                self.webhooks.notify_egress(kind, &mix);
+                self.webhooks.notify_egress(kind, &egress);
             }
             // Those in the room see whether they are watched.
-            if let Some(room) = self.replica.state().room(&mix.room) {
+            if let Some(room) = self.replica.state().room(&egress.room) {
                 self.notifications.room(room);
             }
-            self.run_assigned(what, mix);
+            self.run_assigned(what, egress);
             if what == EventKind::Started && self.replica.is_leader() {
                 self.assign_egresses();
             }
@@ -114,24 +116,25 @@ impl<R: Replica> Control<R> {
     }
 
     /// Starts or stops running an egress on this node.
-    fn run_assigned(&self, what: EventKind, mix: Egress) {
-        let is_held = self.holds(&mix);
+    fn run_assigned(&self, what: EventKind, egress: Egress) {
+        let is_held = self.holds(&egress);
         self.egress_rooms.held.send_if_modified(|held| {
-            let is_over = !mix.runs() && what != EventKind::Forgotten && held.contains_key(&mix.id);
+            let is_over =
+                !egress.runs() && what != EventKind::Forgotten && held.contains_key(&egress.id);
             if is_held || is_over {
-                return held.insert(mix.id.clone(), mix.clone()).as_ref() != Some(&mix);
+                return held.insert(egress.id.clone(), egress.clone()).as_ref() != Some(&egress);
             }
-            held.remove(&mix.id).is_some()
+            held.remove(&egress.id).is_some()
         });
     }
 
-    fn holds(&self, mix: &Egress) -> bool {
+    fn holds(&self, egress: &Egress) -> bool {
         let me = self.replica.node();
         let is_mine = |holder: EgressLease| {
             holder.node == me && holder.epoch > self.egress_rooms.released_epoch
         };
         let is_idle = self.egress_rooms.is_closing || self.egress_rooms.is_cut_off;
-        mix.runs() && !is_idle && mix.holder.is_some_and(is_mine)
+        egress.runs() && !is_idle && egress.holder.is_some_and(is_mine)
     }
 
     /// Releases local egresses when this node is partitioned and reclaims them afterwards. A
@@ -150,24 +153,25 @@ impl<R: Replica> Control<R> {
         // Repeat unanswered claims: the log may have lost them, and other nodes consider the egress
         // held here.
         let is_due = |holder: &EgressLease| was_cut_off || holder.epoch <= given_up;
-        let mine = |mix: &Egress| {
-            mix.holder.filter(|holder| mix.runs() && holder.node == me && is_due(holder))
+        let mine = |egress: &Egress| {
+            egress.holder.filter(|holder| egress.runs() && holder.node == me && is_due(holder))
         };
         let claims: Vec<(EgressId, u64)> = (self.replica.egresses().egresses())
-            .filter_map(|mix| Some((mix.id.clone(), mine(mix)?.epoch)))
+            .filter_map(|egress| Some((egress.id.clone(), mine(egress)?.epoch)))
             .collect();
-        for (mix, epoch) in claims {
+        for (egress, epoch) in claims {
             self.egress_rooms.released_epoch = self.egress_rooms.released_epoch.max(epoch);
             // No effect if another node has taken over: the log decides.
             let action = Action::Claim { node: me, instead_of: Some(epoch) };
-            self.submit_egress(&Command { egress: mix, action }, Continuation::None);
+            self.submit_egress(&Command { egress, action }, Continuation::None);
         }
     }
 
     /// Loads this node's assigned egresses from the state.
     pub(super) fn load_assigned_egresses(&self) {
-        let mixes = self.replica.egresses().egresses().filter(|mix| self.holds(mix));
-        let held: AssignedEgresses = mixes.map(|mix| (mix.id.clone(), mix.clone())).collect();
+        let egresses = self.replica.egresses().egresses().filter(|egress| self.holds(egress));
+        let held: AssignedEgresses =
+            egresses.map(|egress| (egress.id.clone(), egress.clone())).collect();
         self.egress_rooms.held.send_replace(held);
     }
 
@@ -180,8 +184,8 @@ impl<R: Replica> Control<R> {
         }
         let leader = if reachable.contains(&me) { Some(me) } else { reachable.first().copied() };
         let Some(leader) = leader else { return };
-        let (mixes, rooms) = (self.replica.egresses(), self.replica.state());
-        for claim in mixes.assignments(rooms, leader, &reachable, self.now()) {
+        let (egresses, rooms) = (self.replica.egresses(), self.replica.state());
+        for claim in egresses.assignments(rooms, leader, &reachable, self.now()) {
             self.submit_egress(&claim, Continuation::None);
         }
     }

@@ -242,13 +242,13 @@ impl<R: Replica> Control<R> {
         }
         self.flush_notifications();
         self.update_scenes();
-        let census = NodeGauges {
+        let gauges = NodeGauges {
             rooms: self.replica.state().rooms().count(),
             participants: self.sessions.len(),
             tracks: self.index.tracks.len(),
             subscriptions: self.notifications.subscriptions,
         };
-        self.gauges.send_if_modified(|old| std::mem::replace(old, census) != census);
+        self.gauges.send_if_modified(|old| std::mem::replace(old, gauges) != gauges);
     }
 
     /// Publishes the set of open rooms to chat.

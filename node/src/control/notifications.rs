@@ -105,9 +105,9 @@ impl<R: Replica> Control<R> {
                 if !left.is_empty() {
                     self.notify(&sid, SessionEvent::Left(left.clone()));
                 }
-                let told = visible_to(&changed, &sid, &self.notifications.silent);
-                if !told.is_empty() {
-                    self.notify(&sid, SessionEvent::Participants(told));
+                let reported = visible_to(&changed, &sid, &self.notifications.silent);
+                if !reported.is_empty() {
+                    self.notify(&sid, SessionEvent::Participants(reported));
                 }
             }
         }
@@ -146,14 +146,14 @@ impl<R: Replica> Control<R> {
                 *level = level.or(track.speaking);
             }
         }
-        let told = |(sid, level): (&ParticipantSid, Option<f32>)| Speaker {
+        let reported = |(sid, level): (&ParticipantSid, Option<f32>)| Speaker {
             sid: sid.clone(),
             level: level.unwrap_or(0.0),
             active: level.is_some(),
         };
-        let speakers: Vec<Speaker> = levels.into_iter().map(told).collect();
-        let told = visible_to(&everybody, sid, &self.notifications.silent);
-        self.notify(sid, SessionEvent::Participants(told));
+        let speakers: Vec<Speaker> = levels.into_iter().map(reported).collect();
+        let reported = visible_to(&everybody, sid, &self.notifications.silent);
+        self.notify(sid, SessionEvent::Participants(reported));
         if let Some(room) = self.replica.state().room(&name) {
             self.notify(sid, SessionEvent::Room(self.room_for_clients(room)));
         }
@@ -165,7 +165,7 @@ impl<R: Replica> Control<R> {
     /// A room as its participants see it: it counts as recorded while outside viewers can watch.
     pub(super) fn room_for_clients(&self, room: Room) -> Room {
         let is_out =
-            |mix: &Egress| matches!(mix.state, EgressState::Live | EgressState::Interrupted);
+            |egress: &Egress| matches!(egress.state, EgressState::Live | EgressState::Interrupted);
         let is_watched = self.replica.egresses().of_room(&room.name).any(is_out);
         Room { recording: room.recording || is_watched, ..room }
     }

@@ -102,9 +102,9 @@ impl RoomDomains {
             DomainCommand::Room(command) => {
                 let result = self.rooms.apply(at, command);
                 let events = result.as_deref().unwrap_or_default();
-                let mixes = self.egresses.follow(at, events);
+                let egresses = self.egresses.follow(at, events);
                 let ingresses = self.ingresses.follow(at, events);
-                DomainOutput::Room(result, mixes, ingresses)
+                DomainOutput::Room(result, egresses, ingresses)
             }
             DomainCommand::Egress(command) => {
                 DomainOutput::Egress(self.egresses.apply(at, &self.rooms, command))
@@ -132,17 +132,17 @@ impl RoomDomains {
                 put_or_remove(batch, REVOKED, &name, self.rooms.revocation_row(room, identity));
             }
         }
-        let (mixes, ingresses): (&[egress::Event], &[ingress::Event]) = match became {
-            DomainOutput::Room(_, mixes, ingresses) => (mixes, ingresses),
-            DomainOutput::Egress(Ok(mixes)) => (mixes, &[]),
+        let (egresses, ingresses): (&[egress::Event], &[ingress::Event]) = match became {
+            DomainOutput::Room(_, egresses, ingresses) => (egresses, ingresses),
+            DomainOutput::Egress(Ok(egresses)) => (egresses, &[]),
             DomainOutput::Ingress(Ok(ingresses)) => (&[], ingresses),
             DomainOutput::Egress(Err(_)) | DomainOutput::Ingress(Err(_)) => return,
         };
-        for event in mixes {
+        for event in egresses {
             let id = &event.egress.id;
             set(batch, (EGRESS, id.as_str()), self.egresses.row(id));
         }
-        if !mixes.is_empty() {
+        if !egresses.is_empty() {
             batch.put(EGRESSES.to_vec(), self.egresses.head());
         }
         for event in ingresses {

@@ -36,10 +36,10 @@ fn an_open_room_is_one_row_and_a_closed_one_none() {
     }
     let close = Command { room: "hall".into(), action: Action::Close };
     apply(&mut house, &mut rows, 7, &room_entry(&close).unwrap());
-    let venue = RoomDomains::read(&rows).unwrap();
-    assert_eq!(venue.position, Position { at: LogTime(7), count: 3 });
-    assert_eq!(venue, house.room_domains);
-    let names: Vec<RoomName> = venue.rooms.rooms().map(|room| room.name).collect();
+    let domains = RoomDomains::read(&rows).unwrap();
+    assert_eq!(domains.position, Position { at: LogTime(7), count: 3 });
+    assert_eq!(domains, house.room_domains);
+    let names: Vec<RoomName> = domains.rooms.rooms().map(|room| room.name).collect();
     assert_eq!(names, ["yard".into()]);
 }
 
@@ -104,9 +104,9 @@ fn a_mix_is_one_row_that_follows_its_room() {
     apply(&mut house, &mut rows, 6, &mix("MX_1", start("hall")));
     let close = Command { room: "hall".into(), action: Action::Close };
     apply(&mut house, &mut rows, 7, &room_entry(&close).unwrap());
-    let venue = RoomDomains::read(&rows).unwrap();
-    assert_eq!(venue, house.room_domains);
-    assert_eq!(venue.egresses.egress(&"MX_1".into()).unwrap().room_closed_at, Some(LogTime(7)));
+    let domains = RoomDomains::read(&rows).unwrap();
+    assert_eq!(domains, house.room_domains);
+    assert_eq!(domains.egresses.egress(&"MX_1".into()).unwrap().room_closed_at, Some(LogTime(7)));
 }
 
 #[test]
@@ -135,9 +135,9 @@ fn an_ingress_is_one_row_until_it_is_deleted() {
     let input = ingress::Input::Stream { name: "film".into() };
     let ask = |action| ingress_entry(&ingress::Command { ingress: "IN_1".into(), action }).unwrap();
     apply(&mut house, &mut rows, 6, &ask(ingress::Action::Create { input, guest }));
-    let venue = RoomDomains::read(&rows).unwrap();
-    assert_eq!(venue.ingresses, house.room_domains.ingresses);
-    assert_eq!(venue.ingresses.ingresses().count(), 1);
+    let domains = RoomDomains::read(&rows).unwrap();
+    assert_eq!(domains.ingresses, house.room_domains.ingresses);
+    assert_eq!(domains.ingresses.ingresses().count(), 1);
     apply(&mut house, &mut rows, 7, &ask(ingress::Action::Delete));
     assert_eq!(RoomDomains::read(&rows).unwrap().ingresses.ingresses().count(), 0);
 }

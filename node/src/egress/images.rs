@@ -13,7 +13,7 @@ use super::worker_link::WorkerLink;
 pub(super) struct Images {
     /// Those that are not there, or are no images.
     missing: BTreeSet<String>,
-    told: BTreeSet<String>,
+    reported: BTreeSet<String>,
 }
 
 impl Images {
@@ -42,8 +42,8 @@ impl Images {
     pub(super) fn missing_update(&mut self, spec: &EgressSpec) -> Option<Vec<String>> {
         let is_wanted = |name: &String| spec.canvas.images().any(|wanted| wanted == name);
         self.missing.retain(is_wanted);
-        let is_news = self.told != self.missing;
-        self.told.clone_from(&self.missing);
+        let is_news = self.reported != self.missing;
+        self.reported.clone_from(&self.missing);
         is_news.then(|| self.missing.iter().cloned().collect())
     }
 }

@@ -51,7 +51,7 @@ pub(super) struct EgressContext {
     /// The folder of egress images.
     images: PathBuf,
     /// Where streams go.
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     /// Records them.
     recordings: Recordings,
     /// Sends them on; `None`: the system's certificates cannot be read.
@@ -81,7 +81,7 @@ pub(crate) fn worker(configured: &Path) -> Option<PathBuf> {
 pub(crate) fn start(
     worker: Option<PathBuf>,
     images: PathBuf,
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     recordings: Recordings,
 ) -> (EgressQueues, mpsc::Sender<WorkerRequest>) {
     let (held_out, held) = watch::channel(AssignedEgresses::new());
@@ -91,28 +91,30 @@ pub(crate) fn start(
     let dialer = Dialer::new().inspect_err(|error| {
         tracing::error!(%error, "egress pushes are unavailable");
     });
-    let pusher = dialer.ok().map(|dialer| Pusher::new(hub.clone(), dialer));
+    let pusher = dialer.ok().map(|dialer| Pusher::new(registry.clone(), dialer));
     let taps = AtomicU64::new(0);
-    let shared = EgressContext { worker, images, hub, recordings, pusher, asks: asks_out, taps };
+    let shared =
+        EgressContext { worker, images, registry, recordings, pusher, asks: asks_out, taps };
     tokio::spawn(run(Arc::new(shared), held));
     (EgressQueues { has_worker, assigned: held_out, requests }, others)
 }
 
 /// Gives every held egress a supervisor. They end by themselves.
 async fn run(shared: Arc<EgressContext>, mut held: watch::Receiver<AssignedEgresses>) {
-    let mut keepers: BTreeMap<(EgressId, u64), JoinHandle<()>> = BTreeMap::new();
+    let mut supervisors: BTreeMap<(EgressId, u64), JoinHandle<()>> = BTreeMap::new();
     loop {
-        keepers.retain(|_, keeper| !keeper.is_finished());
-        let mixes = held.borrow_and_update().clone();
-        let can = |mix: &&Egress| shared.worker.is_some() || mix.spec.passthrough.is_some();
-        for mix in mixes.values().filter(|mix| mix.runs()).filter(can) {
-            let Some(holder) = mix.holder else { continue };
-            let keeper = || EgressSupervisor::new(Arc::clone(&shared), held.clone(), mix, holder);
-            let name = (mix.id.clone(), holder.epoch);
-            keepers.entry(name).or_insert_with(|| tokio::spawn(keeper().run()));
+        supervisors.retain(|_, supervisor| !supervisor.is_finished());
+        let egresses = held.borrow_and_update().clone();
+        let can = |egress: &&Egress| shared.worker.is_some() || egress.spec.passthrough.is_some();
+        for egress in egresses.values().filter(|egress| egress.runs()).filter(can) {
+            let Some(holder) = egress.holder else { continue };
+            let supervisor =
+                || EgressSupervisor::new(Arc::clone(&shared), held.clone(), egress, holder);
+            let name = (egress.id.clone(), holder.epoch);
+            supervisors.entry(name).or_insert_with(|| tokio::spawn(supervisor().run()));
         }
         metrics::gauge!("stoa_egress_active")
-            .set(f64::from(u32::try_from(keepers.len()).unwrap_or(0)));
+            .set(f64::from(u32::try_from(supervisors.len()).unwrap_or(0)));
         if held.changed().await.is_err() {
             return;
         }

@@ -22,27 +22,27 @@ impl Pushes {
     }
 
     /// Follows an egress: a push whose target stays goes on. Whether it is another version.
-    pub(super) fn follow(&mut self, mix: &Egress) -> bool {
-        if self.version == mix.version {
+    pub(super) fn follow(&mut self, egress: &Egress) -> bool {
+        if self.version == egress.version {
             return false;
         }
-        self.version = mix.version;
+        self.version = egress.version;
         let mut before = std::mem::take(&mut self.all);
-        for target in &mix.spec.targets {
+        for target in &egress.spec.targets {
             let same = before.iter().position(|(other, _)| other == target);
             let push = match same {
                 Some(index) => before.swap_remove(index).1,
-                None => self.begin(mix, target),
+                None => self.begin(egress, target),
             };
             self.all.push((target.clone(), push));
         }
         true
     }
 
-    fn begin(&self, mix: &Egress, target: &Target) -> Option<Push> {
-        let push = self.pusher.as_ref()?.push(&mix.stream, &target.url);
+    fn begin(&self, egress: &Egress, target: &Target) -> Option<Push> {
+        let push = self.pusher.as_ref()?.push(&egress.stream, &target.url);
         let push = push.inspect_err(|error| {
-            tracing::warn!(mix = %mix.id, ?target, %error, "invalid push target");
+            tracing::warn!(egress = %egress.id, ?target, %error, "invalid push target");
         });
         let push = push.ok()?;
         let (mut states, news) = (push.states(), Arc::clone(&self.news));

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use live_core::record::{Rules, Template};
 use live_origin::record::{Recording, RecordingOptions, RecordingSource, Recordings};
-use proto::egress::{Egress, Recording as Wish, Thumbnails};
+use proto::egress::{Egress, Recording as RecordingSpec, Thumbnails};
 
 use crate::{clock::log_time, live::recording_jobs::random_suffix};
 
@@ -13,33 +13,33 @@ pub(super) struct EgressRecording {
     recordings: Recordings,
     subject: RecordingSource,
     /// The settings and the running recording, which ends on drop.
-    running: Option<(Wish, Recording)>,
-    shots: Thumbnails,
+    running: Option<(RecordingSpec, Recording)>,
+    thumbnails: Thumbnails,
 }
 
 impl EgressRecording {
-    pub(super) fn new(recordings: Recordings, mix: &Egress) -> Self {
-        let (id, room, stream) = (mix.id.clone(), mix.room.clone(), mix.stream.clone());
+    pub(super) fn new(recordings: Recordings, egress: &Egress) -> Self {
+        let (id, room, stream) = (egress.id.clone(), egress.room.clone(), egress.stream.clone());
         let subject = RecordingSource { stream: Some(stream), mix: Some(id), room: Some(room) };
-        Self { recordings, subject, running: None, shots: Thumbnails::default() }
+        Self { recordings, subject, running: None, thumbnails: Thumbnails::default() }
     }
 
     /// Records an egress as it says.
-    pub(super) fn follow(&mut self, mix: &Egress) {
-        let wish = mix.spec.recording.as_ref();
-        if self.running.as_ref().map(|(wish, _)| wish) == wish {
+    pub(super) fn follow(&mut self, egress: &Egress) {
+        let spec = egress.spec.recording.as_ref();
+        if self.running.as_ref().map(|(spec, _)| spec) == spec {
             return;
         }
-        self.running = wish.map(|wish| {
-            let recording = self.recordings.start(&mix.stream, wanted(mix, wish));
-            (wish.clone(), recording)
+        self.running = spec.map(|spec| {
+            let recording = self.recordings.start(&egress.stream, wanted(egress, spec));
+            (spec.clone(), recording)
         });
     }
 
     /// Stores a thumbnail.
     pub(super) fn save_thumbnail(&mut self, jpeg: Bytes) {
         let now = log_time();
-        self.shots = self.shots.and(Thumbnails { count: 1, first_at: now, last_at: now });
+        self.thumbnails = self.thumbnails.and(Thumbnails { count: 1, first_at: now, last_at: now });
         self.recordings.save_screenshot(self.subject.clone(), jpeg);
     }
 
@@ -48,16 +48,16 @@ impl EgressRecording {
         if let Some((_, recording)) = self.running {
             recording.stop().await;
         }
-        self.recordings.end(self.subject, self.shots);
+        self.recordings.end(self.subject, self.thumbnails);
     }
 }
 
-fn wanted(mix: &Egress, wish: &Wish) -> RecordingOptions {
-    let Wish { sound_only, file_for, input_name, names } = wish;
-    let rules = Rules { sound_only: *sound_only, file_for: *file_for, ..Rules::default() };
-    let room = mix.room.as_str();
+fn wanted(egress: &Egress, spec: &RecordingSpec) -> RecordingOptions {
+    let RecordingSpec { audio_only, file_for, input_name, names } = spec;
+    let rules = Rules { audio_only: *audio_only, file_for: *file_for, ..Rules::default() };
+    let room = egress.room.as_str();
     RecordingOptions {
-        egress: Some((mix.id.clone(), mix.room.clone())),
+        egress: Some((egress.id.clone(), egress.room.clone())),
         rules: Some(rules),
         // Without a pattern of its own, that of the node is taken.
         template: Template::parse(names).ok(),

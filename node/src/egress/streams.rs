@@ -22,7 +22,7 @@ const WATCHED_FOR_S: u64 = 86_400;
 /// The stream registry, as the gateway sees it.
 #[derive(Debug)]
 pub(crate) struct Streams {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     whep: Whep,
     pulls: Pulls,
     /// This node.
@@ -31,8 +31,8 @@ pub(crate) struct Streams {
 
 impl Streams {
     pub(crate) fn new(origin: &live::Origin, whep: Whep, node: NodeId) -> Self {
-        let (hub, pulls) = (origin.hub.clone(), origin.pulls.clone());
-        Self { hub, whep, pulls, node }
+        let (registry, pulls) = (origin.registry.clone(), origin.pulls.clone());
+        Self { registry, whep, pulls, node }
     }
 
     /// A stream of this node of which nothing comes.
@@ -44,20 +44,20 @@ impl Streams {
 
 impl Origin for Streams {
     fn sign(&self, stream: &StreamName, now_s: u64) -> String {
-        self.hub.sign(stream, now_s + WATCHED_FOR_S)
+        self.registry.sign(stream, now_s + WATCHED_FOR_S)
     }
 
     fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
-        self.hub.check(&visit(Action::Play, stream, watcher)).is_ok()
+        self.registry.check(&visit(Action::Play, stream, watcher)).is_ok()
     }
 
     fn streams(&self) -> Vec<Stream> {
-        let elsewhere = self.hub.remote_streams().into_iter();
+        let remote = self.registry.remote_streams().into_iter();
         let there = |(name, node): (StreamName, NodeId)| {
             (name.clone(), Stream { live: true, node, ..self.idle(&name) })
         };
-        let mut streams: BTreeMap<StreamName, Stream> = elsewhere.map(there).collect();
-        for StreamInfo { name, live, copied, viewers, faults, .. } in self.hub.list() {
+        let mut streams: BTreeMap<StreamName, Stream> = remote.map(there).collect();
+        for StreamInfo { name, live, copied, viewers, faults, .. } in self.registry.list() {
             match streams.get_mut(&name) {
                 Some(stream) if copied || !live => {
                     (stream.viewers, stream.faults) = (viewers, faults);

@@ -65,12 +65,12 @@ impl EgressSupervisor {
     pub(super) fn new(
         shared: Arc<EgressContext>,
         held: watch::Receiver<AssignedEgresses>,
-        mix: &Egress,
+        egress: &Egress,
         holder: EgressLease,
     ) -> Self {
         let pushes = Pushes::new(shared.pusher.clone());
-        let kept = EgressRecording::new(shared.recordings.clone(), mix);
-        let (id, epoch) = (mix.id.clone(), holder.epoch);
+        let kept = EgressRecording::new(shared.recordings.clone(), egress);
+        let (id, epoch) = (egress.id.clone(), holder.epoch);
         let images = Images::default();
         Self { shared, held, id, epoch, reported: None, pushes, kept, images }
     }
@@ -84,15 +84,15 @@ impl EgressSupervisor {
     /// Runs workers.
     async fn run_workers(&mut self) {
         let mut deaths = 0_u32;
-        while let Some(mix) = self.egress() {
-            let Some(publisher) = self.publish(&mix).await else { return };
-            self.pushes.follow(&mix);
-            self.kept.follow(&mix);
-            match self.run_worker(&mix, &publisher).await {
+        while let Some(egress) = self.egress() {
+            let Some(publisher) = self.publish(&egress).await else { return };
+            self.pushes.follow(&egress);
+            self.kept.follow(&egress);
+            match self.run_worker(&egress, &publisher).await {
                 WorkerExit::Requested => {
                     // An ended egress ends its stream; one that moves to another node only
                     // disconnects.
-                    if self.held.borrow().get(&self.id).is_some_and(|mix| !mix.runs()) {
+                    if self.held.borrow().get(&self.id).is_some_and(|egress| !egress.runs()) {
                         publisher.end();
                     }
                     return;
@@ -100,7 +100,7 @@ impl EgressSupervisor {
                 WorkerExit::Died { was_live } => deaths = if was_live { 1 } else { deaths + 1 },
             }
             metrics::counter!("stoa_egress_worker_exits_total").increment(1);
-            tracing::warn!(mix = %self.id, deaths, "egress worker exited");
+            tracing::warn!(egress = %self.id, deaths, "egress worker exited");
             if deaths >= CRASHES_MAX {
                 self.report(EgressHealth::Failed).await;
                 return;
@@ -116,18 +116,19 @@ impl EgressSupervisor {
     fn egress(&mut self) -> Option<Egress> {
         self.held.has_changed().ok()?;
         let held = self.held.borrow_and_update();
-        let is_mine = |mix: &&Egress| mix.holder.is_some_and(|holder| holder.epoch == self.epoch);
-        held.get(&self.id).filter(|mix| mix.runs()).filter(is_mine).cloned()
+        let is_mine =
+            |egress: &&Egress| egress.holder.is_some_and(|holder| holder.epoch == self.epoch);
+        held.get(&self.id).filter(|egress| egress.runs()).filter(is_mine).cloned()
     }
 
     /// Takes the stream's name, when it is free; `None`: the egress is no longer held here.
-    async fn publish(&mut self, mix: &Egress) -> Option<Publisher> {
+    async fn publish(&mut self, egress: &Egress) -> Option<Publisher> {
         loop {
-            match self.shared.hub.publish_as(&mix.stream) {
+            match self.shared.registry.publish_as(&egress.stream) {
                 Ok(publisher) => return Some(publisher),
                 Err(StreamError::Busy) => {}
                 Err(refused) => {
-                    tracing::warn!(mix = %self.id, %refused, "egress could not publish its stream")
+                    tracing::warn!(egress = %self.id, %refused, "egress could not publish its stream")
                 }
             }
             self.pause(NAME_EVERY).await;
@@ -142,19 +143,19 @@ impl EgressSupervisor {
     }
 
     /// Runs one worker until it exits.
-    async fn run_worker(&mut self, mix: &Egress, publisher: &Publisher) -> WorkerExit {
-        let mut line = match WorkerLink::open(self.shared.worker.as_deref(), mix) {
+    async fn run_worker(&mut self, egress: &Egress, publisher: &Publisher) -> WorkerExit {
+        let mut line = match WorkerLink::open(self.shared.worker.as_deref(), egress) {
             Ok(line) => line,
             Err(error) => {
                 tracing::error!(%error, worker = ?self.shared.worker, "egress worker failed to start");
                 return WorkerExit::Died { was_live: false };
             }
         };
-        self.specify(&mut line, mix).await;
+        self.specify(&mut line, egress).await;
         let tap = self.shared.tap();
         let (scene_out, scene) = watch::channel(Scene::default());
         let (packets_out, packets) = mpsc::channel(BURSTS_MAX);
-        let room = mix.room.clone();
+        let room = egress.room.clone();
         self.request(WorkerRequest::Attach { tap, room, scene: scene_out, packets: packets_out })
             .await;
         let end = self.serve(&mut line, publisher, (tap, scene, packets)).await;
@@ -194,10 +195,10 @@ impl EgressSupervisor {
                 Ok(()) = scene.changed() => line.send_scene(scene.borrow_and_update().clone()),
                 Some(burst) = packets.recv() => line.send_packets(burst),
                 Ok(()) = self.held.changed(), if !is_asked => match self.egress() {
-                    Some(mix) => {
-                        self.specify(line, &mix).await;
-                        self.kept.follow(&mix);
-                        if self.pushes.follow(&mix) {
+                    Some(egress) => {
+                        self.specify(line, &egress).await;
+                        self.kept.follow(&egress);
+                        if self.pushes.follow(&egress) {
                             self.report_again().await;
                         }
                     }
@@ -225,13 +226,13 @@ impl EgressSupervisor {
         let mut is_live = false;
         loop {
             let message = line.receive().inspect_err(|error| {
-                tracing::error!(mix = %self.id, %error, "egress worker speaks another protocol version");
+                tracing::error!(egress = %self.id, %error, "egress worker speaks another protocol version");
             });
             match message.ok()? {
                 None => return Some(is_live),
                 Some(FromMixer::Unit(unit)) => {
                     if !publisher.push(unit) {
-                        tracing::warn!(mix = %self.id, "another publisher has taken the stream over");
+                        tracing::warn!(egress = %self.id, "another publisher has taken the stream over");
                         return None;
                     }
                     is_live = true;
@@ -245,11 +246,11 @@ impl EgressSupervisor {
                 Some(FromMixer::View { track, quality_max }) => {
                     self.request(WorkerRequest::View { tap, track, quality_max }).await;
                 }
-                Some(FromMixer::Stats(figures)) => {
+                Some(FromMixer::Stats(stats)) => {
                     metrics::counter!("stoa_egress_worker_frames_total")
-                        .increment(figures.frames.into());
+                        .increment(stats.frames.into());
                     metrics::counter!("stoa_egress_worker_frames_late_total")
-                        .increment(figures.frames_late.into());
+                        .increment(stats.frames_late.into());
                 }
                 Some(FromMixer::Opus(frame)) => publisher.push_opus(frame),
                 Some(FromMixer::Screenshot(jpeg)) => {
@@ -257,7 +258,7 @@ impl EgressSupervisor {
                 }
                 Some(FromMixer::NoImage { name }) => {
                     self.images.miss(name);
-                    let spec = self.held.borrow().get(&self.id).map(|mix| mix.spec.clone());
+                    let spec = self.held.borrow().get(&self.id).map(|egress| egress.spec.clone());
                     self.report_missing(&spec.unwrap_or_default()).await;
                 }
             }
@@ -265,10 +266,10 @@ impl EgressSupervisor {
     }
 
     /// Says how to mix, and hands over the images for it first.
-    async fn specify(&mut self, line: &mut WorkerLink, mix: &Egress) {
-        self.images.load(&self.shared.images, line, &mix.spec).await;
-        line.send_spec(&mix.spec);
-        self.report_missing(&mix.spec).await;
+    async fn specify(&mut self, line: &mut WorkerLink, egress: &Egress) {
+        self.images.load(&self.shared.images, line, &egress.spec).await;
+        line.send_spec(&egress.spec);
+        self.report_missing(&egress.spec).await;
     }
 
     async fn report_missing(&mut self, spec: &EgressSpec) {

@@ -32,7 +32,7 @@ use crate::control::{AssignedEgresses, EgressQueues, Scene, WorkerRequest};
 const WITHIN: Duration = Duration::from_secs(20);
 
 /// What a mixer says about half a second of audio.
-fn sound() -> Vec<u8> {
+fn audio() -> Vec<u8> {
     let record = Bytes::from_static(&[0x11, 0x90]);
     let config = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
     let frames = (0..25).map(|index| {
@@ -49,7 +49,7 @@ fn sound() -> Vec<u8> {
 
 struct House {
     folder: TempDir,
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     mixing: EgressQueues,
     recorded: mpsc::Receiver<record::Event>,
 }
@@ -58,24 +58,26 @@ impl House {
     /// `script` runs in a folder with the bytes of [`audio`].
     async fn new(script: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        fs::write(folder.path().join("sound"), sound()).unwrap();
+        fs::write(folder.path().join("sound"), audio()).unwrap();
         let worker: PathBuf = folder.path().join("mixer");
         // The supervisor's pipe stays open as the third file: a script that sends its output
         // elsewhere has not ended.
         let text = format!("#!/bin/sh\nexec 3>&1\ncd {}\n{script}\n", folder.path().display());
         fs::write(&worker, text).unwrap();
         fs::set_permissions(&worker, fs::Permissions::from_mode(0o755)).unwrap();
-        let hub = StreamRegistry::new(registry::Config::default());
+        let registry = StreamRegistry::new(registry::Config::default());
         let (events, recorded) = mpsc::channel(16);
         let config = record::Config::new(folder.path().join("recordings"));
-        let recordings = Recordings::open(hub.clone(), config, events).await.unwrap();
+        let recordings = Recordings::open(registry.clone(), config, events).await.unwrap();
         let images = folder.path().join("images");
-        let (mixing, _) = start(Some(worker), images, hub.clone(), recordings);
-        Self { folder, hub, mixing, recorded }
+        let (mixing, _) = start(Some(worker), images, registry.clone(), recordings);
+        Self { folder, registry, mixing, recorded }
     }
 
-    fn hold(&self, mix: &Egress) {
-        self.mixing.assigned.send_replace(AssignedEgresses::from([(mix.id.clone(), mix.clone())]));
+    fn hold(&self, egress: &Egress) {
+        self.mixing
+            .assigned
+            .send_replace(AssignedEgresses::from([(egress.id.clone(), egress.clone())]));
     }
 
     async fn ask(&mut self) -> WorkerRequest {
@@ -120,7 +122,7 @@ async fn a_mixer_hears_of_its_room_and_its_frames_are_watched() {
     };
     assert_eq!(room, "hall".into());
     assert_eq!(house.health().await, EgressHealth::Live);
-    let mut viewer = house.hub.watch_as(&"show".into()).unwrap();
+    let mut viewer = house.registry.watch_as(&"show".into()).unwrap();
     assert!(timeout(WITHIN, viewer.next()).await.unwrap().is_some());
 
     let track = TrackInfo {
@@ -170,7 +172,7 @@ async fn a_mixer_that_dies_is_started_again_and_its_viewers_stay() {
     let mut house = House::new(again).await;
     house.hold(&mix());
     assert_eq!(house.health().await, EgressHealth::Live);
-    let mut viewer = house.hub.watch_as(&"show".into()).unwrap();
+    let mut viewer = house.registry.watch_as(&"show".into()).unwrap();
     assert_eq!(house.health().await, EgressHealth::Interrupted);
     assert_eq!(house.health().await, EgressHealth::Live);
     let mut until = Time(0);
@@ -185,7 +187,7 @@ async fn a_mixer_that_dies_is_started_again_and_its_viewers_stay() {
 }
 
 #[tokio::test]
-async fn a_recorded_mix_is_in_one_file_though_its_mixer_died() {
+async fn a_recorded_egress_is_in_one_file_though_its_mixer_died() {
     let again = "cat sound\nif [ -e once ]; then exec cat > /dev/null; fi\ntouch once";
     let mut house = House::new(again).await;
     let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
@@ -211,16 +213,16 @@ async fn a_recorded_mix_is_in_one_file_though_its_mixer_died() {
 }
 
 #[tokio::test]
-async fn an_ended_mix_ends_its_stream() {
+async fn an_ended_egress_ends_its_stream() {
     let mut house = House::new("cat sound\nhead -c 5 > /dev/null\nexec cat > /dev/null").await;
     house.hold(&mix());
     assert_eq!(house.health().await, EgressHealth::Live);
-    let mut viewer = house.hub.watch_as(&"show".into()).unwrap();
+    let mut viewer = house.registry.watch_as(&"show".into()).unwrap();
     let state = EgressState::Ended(EndReason::Stopped);
     house.hold(&Egress { state, holder: None, ..mix() });
     let end = async { while viewer.next().await.is_some() {} };
     timeout(WITHIN, end).await.expect("viewers are told the end");
-    assert!(!house.hub.info(&"show".into()).unwrap().live);
+    assert!(!house.registry.info(&"show".into()).unwrap().live);
 }
 
 #[tokio::test]
@@ -235,11 +237,11 @@ async fn a_mixer_that_never_runs_is_given_up() {
 }
 
 #[tokio::test]
-async fn without_a_program_that_mixes_nothing_is_possible() {
+async fn without_a_program_that_egresses_nothing_is_possible() {
     let (events, _recorded) = mpsc::channel(1);
-    let (hub, folder) =
+    let (registry, folder) =
         (StreamRegistry::new(registry::Config::default()), tempfile::tempdir().unwrap());
     let config = record::Config::new(folder.path().to_owned());
-    let recordings = Recordings::open(hub.clone(), config, events).await.unwrap();
-    assert!(!start(None, PathBuf::new(), hub, recordings).0.has_worker);
+    let recordings = Recordings::open(registry.clone(), config, events).await.unwrap();
+    assert!(!start(None, PathBuf::new(), registry, recordings).0.has_worker);
 }

@@ -35,7 +35,7 @@ impl Worker {
     ///
     /// # Errors
     /// The program cannot be started.
-    pub(super) fn open(program: &Path, mix: &EgressId) -> io::Result<Self> {
+    pub(super) fn open(program: &Path, egress: &EgressId) -> io::Result<Self> {
         let mut child = Command::new(program)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -45,7 +45,7 @@ impl Worker {
         let closed = || io::Error::other("the worker has no pipes");
         let stdout = child.stdout.take().ok_or_else(closed)?;
         if let Some(stderr) = child.stderr.take() {
-            tokio::spawn(log(stderr, mix.to_string()));
+            tokio::spawn(log(stderr, egress.to_string()));
         }
         Ok(Self {
             stdin: child.stdin.take(),
@@ -125,10 +125,10 @@ impl Worker {
 }
 
 /// Logs a worker's standard error.
-async fn log(stderr: ChildStderr, mix: String) {
+async fn log(stderr: ChildStderr, egress: String) {
     let mut lines = BufReader::new(stderr).lines();
     while let Ok(Some(line)) = lines.next_line().await {
         let end = line.floor_char_boundary(LOG_LINE_BYTES_MAX);
-        tracing::info!(mix, "mixer: {}", line.get(..end).unwrap_or_default());
+        tracing::info!(egress, "mixer: {}", line.get(..end).unwrap_or_default());
     }
 }

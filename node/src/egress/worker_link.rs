@@ -41,10 +41,10 @@ impl WorkerLink {
     ///
     /// # Errors
     /// The program cannot be started, or there is none.
-    pub(super) fn open(worker: Option<&Path>, mix: &Egress) -> io::Result<Self> {
-        let maker = match (mix.spec.passthrough, worker) {
+    pub(super) fn open(worker: Option<&Path>, egress: &Egress) -> io::Result<Self> {
+        let maker = match (egress.spec.passthrough, worker) {
             (Some(_), _) => WorkerKind::Passthrough(Box::new(PassthroughWorker::start())),
-            (None, Some(worker)) => WorkerKind::Worker(Box::new(Worker::open(worker, &mix.id)?)),
+            (None, Some(worker)) => WorkerKind::Worker(Box::new(Worker::open(worker, &egress.id)?)),
             (None, None) => return Err(io::ErrorKind::NotFound.into()),
         };
         Ok(Self { maker, scene: Scene::default(), spec: None, wants_opus: false })

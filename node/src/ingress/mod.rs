@@ -33,8 +33,8 @@ const REQUESTS_MAX: usize = 1_024;
 
 /// State shared by all ingress workers.
 struct IngressContext {
-    hub: StreamRegistry,
-    recoders: Transcoders,
+    registry: StreamRegistry,
+    transcoders: Transcoders,
     shards: Vec<ShardHandle>,
     asks: mpsc::Sender<IngressRequest>,
 }
@@ -49,19 +49,19 @@ struct RunningIngress {
 
 /// Starts the ingress service and returns the control loop's ends of the queues.
 pub(crate) fn start(
-    hub: StreamRegistry,
-    recoders: Transcoders,
+    registry: StreamRegistry,
+    transcoders: Transcoders,
     shards: &[ShardHandle],
 ) -> IngressQueues {
     let (plans_out, plans) = watch::channel(IngressTargets::new());
     let (asks_out, asks) = mpsc::channel(REQUESTS_MAX);
-    let shared = IngressContext { hub, recoders, shards: shards.to_vec(), asks: asks_out };
+    let shared = IngressContext { registry, transcoders, shards: shards.to_vec(), asks: asks_out };
     tokio::spawn(run(Arc::new(shared), plans));
     IngressQueues { plans: plans_out, asks }
 }
 
 async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTargets>) {
-    let mut changes = shared.hub.changes();
+    let mut changes = shared.registry.changes();
     let mut berths: BTreeMap<IngressId, RunningIngress> = BTreeMap::new();
     let mut keys: BTreeMap<String, StreamName> = BTreeMap::new();
     let ends = Arc::new(Notify::new());
@@ -71,10 +71,10 @@ async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTarg
         let named = keys_of(&wanted);
         if named != keys {
             keys.clone_from(&named);
-            shared.hub.set_keys(named);
+            shared.registry.set_keys(named);
         }
         berths.retain(|id, berth| {
-            let push = shared.hub.publisher_of(&berth.plan.stream);
+            let push = shared.registry.publisher_of(&berth.plan.stream);
             if !berth.task.is_finished() {
                 // The worker follows a new publisher too.
                 berth.push = push.unwrap_or(berth.push);
@@ -84,7 +84,7 @@ async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTarg
             wanted.get(id) == Some(&berth.plan) && !is_over
         });
         for (id, plan) in &wanted {
-            let Some(push) = shared.hub.publisher_of(&plan.stream) else { continue };
+            let Some(push) = shared.registry.publisher_of(&plan.stream) else { continue };
             berths.entry(id.clone()).or_insert_with(|| {
                 let carrier = IngressWorker::new(Arc::clone(&shared), plans.clone(), id, plan);
                 let ends = Arc::clone(&ends);

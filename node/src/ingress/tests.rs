@@ -28,15 +28,15 @@ use crate::{
 const WITHIN: Duration = Duration::from_secs(20);
 
 struct House {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     bringing: IngressQueues,
 }
 
 impl House {
     fn new() -> Self {
-        let hub = StreamRegistry::new(registry::Config::default());
-        let bringing = start(hub.clone(), Transcoders::new(None), &[]);
-        Self { hub, bringing }
+        let registry = StreamRegistry::new(registry::Config::default());
+        let bringing = start(registry.clone(), Transcoders::new(None), &[]);
+        Self { registry, bringing }
     }
 
     fn plan(&self, identity: &str) {
@@ -54,7 +54,7 @@ impl House {
 
     /// Publishes a frame every 40 ms; with `delay`, not in presentation order.
     fn send(&self, delay: u64) -> Publisher {
-        let publisher = self.hub.publish_as(&"film".into()).unwrap();
+        let publisher = self.registry.publish_as(&"film".into()).unwrap();
         let (codec, record) = (VideoCodec::Vp8, Bytes::new());
         let config = VideoConfig { codec, record, width: 640, height: 360 };
         publisher.push(Unit::Video(Arc::new(config)));
@@ -122,7 +122,7 @@ async fn a_stream_is_in_its_room_while_it_is_sent_and_comes_back() {
 }
 
 #[tokio::test]
-async fn one_that_is_sent_out_stays_out_until_it_is_sent_anew() {
+async fn one_that_is_sent_out_stays_out_until_it_is_sent_again() {
     let mut house = House::new();
     house.plan("stage");
     let publisher = house.send(0);
@@ -132,7 +132,7 @@ async fn one_that_is_sent_out_stays_out_until_it_is_sent_anew() {
     events.send(SessionEvent::Leave(leave)).await.unwrap();
     events.closed().await;
     // A change that wakes all tasks still causes no request.
-    let other = house.hub.publish_as(&"other".into()).unwrap();
+    let other = house.registry.publish_as(&"other".into()).unwrap();
     tokio::task::yield_now().await;
     assert!(house.bringing.asks.try_recv().is_err());
     drop((publisher, other));

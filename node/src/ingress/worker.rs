@@ -52,8 +52,8 @@ struct Member {
     sid: ParticipantSid,
     events: mpsc::Receiver<SessionEvent>,
     feeds: mpsc::Receiver<InjectedTrack>,
-    pictures: Track,
-    sound: Track,
+    video: Track,
+    audio: Track,
 }
 
 #[derive(Default)]
@@ -70,7 +70,7 @@ impl IngressWorker {
         plan: &IngressTarget,
     ) -> Self {
         Self {
-            packets: RtpSource::new(plan.stream.clone(), shared.recoders.clone())
+            packets: RtpSource::new(plan.stream.clone(), shared.transcoders.clone())
                 .with_video_transcoding(),
             shared,
             plans,
@@ -84,7 +84,7 @@ impl IngressWorker {
 
     /// Runs until the stream ends, the ingress is no longer wanted, or its participant is removed.
     pub(super) async fn run(mut self) {
-        let Ok(mut follower) = self.shared.hub.follow_as(&self.plan.stream) else { return };
+        let Ok(mut follower) = self.shared.registry.follow_as(&self.plan.stream) else { return };
         tracing::info!(stream = %self.plan.stream, room = %self.plan.guest.room, "ingress started");
         let alone_at = Instant::now() + AUDIO_ONLY_AFTER;
         loop {
@@ -105,7 +105,7 @@ impl IngressWorker {
             match self.packets.state() {
                 // Video may be announced after audio, and may turn out to be unsupported.
                 State::Live { video: false, .. } if Instant::now() < alone_at => {}
-                State::Live { video, sound } => self.join_and_publish(video, sound).await,
+                State::Live { video, audio } => self.join_and_publish(video, audio).await,
                 State::Unsupported(fault) => {
                     self.leave().await;
                     self.report(Some(fault)).await;
@@ -127,7 +127,7 @@ impl IngressWorker {
     }
 
     /// Joins the room and publishes the available tracks.
-    async fn join_and_publish(&mut self, pictures: bool, sound: bool) {
+    async fn join_and_publish(&mut self, video: bool, audio: bool) {
         if self.member.is_none() && Instant::now() >= self.enter_at {
             self.enter_at = Instant::now() + RETRY_AFTER;
             match self.enter().await {
@@ -140,15 +140,15 @@ impl IngressWorker {
                 None => {}
             }
         }
-        let picture = self.packets.video_format().filter(|_| pictures);
+        let video_spec = self.packets.video_format().filter(|_| video);
         let Some(member) = &mut self.member else { return };
         let mut new = Vec::new();
-        if let Some(picture) = picture
-            && !std::mem::replace(&mut member.pictures.is_published, true)
+        if let Some(video_spec) = video_spec
+            && !std::mem::replace(&mut member.video.is_published, true)
         {
-            new.push(camera(picture));
+            new.push(camera(video_spec));
         }
-        if sound && !std::mem::replace(&mut member.sound.is_published, true) {
+        if audio && !std::mem::replace(&mut member.audio.is_published, true) {
             new.push(microphone());
         }
         let session = member.sid.clone();
@@ -192,23 +192,23 @@ impl IngressWorker {
         self.request(IngressRequest::Join { join, feeds: feeds_out, reply }).await;
         let member = |joined: Joined| {
             let sid = joined.participant.sid;
-            let (pictures, sound) = (Track::default(), Track::default());
-            Member { sid, events, feeds, pictures, sound }
+            let (video, audio) = (Track::default(), Track::default());
+            Member { sid, events, feeds, video, audio }
         };
         answer.await.ok().map(|answer| answer.map(member))
     }
 
     /// Hands packets to the media threads that want them.
-    fn feed(&mut self, [pictures, sound]: [Vec<InjectedPacket>; 2]) {
+    fn feed(&mut self, [video, audio]: [Vec<InjectedPacket>; 2]) {
         let Some(member) = &mut self.member else { return };
         while let Ok(feed) = member.feeds.try_recv() {
             let track = match feed.kind {
-                MediaKind::Video => &mut member.pictures,
-                MediaKind::Audio => &mut member.sound,
+                MediaKind::Video => &mut member.video,
+                MediaKind::Audio => &mut member.audio,
             };
             track.feed = Some(feed);
         }
-        for (track, packets) in [(&member.pictures, pictures), (&member.sound, sound)] {
+        for (track, packets) in [(&member.video, video), (&member.audio, audio)] {
             let Some(InjectedTrack { track, home, .. }) = track.feed else { continue };
             let Some(shard) = self.shared.shards.get(usize::from(home.0)) else { continue };
             for command in live_to_rtp::feed(track, packets) {

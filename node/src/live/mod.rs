@@ -97,7 +97,7 @@ pub(crate) struct RecordingListeners {
 
 /// The streams of this node, and what records them.
 pub(crate) struct Origin {
-    pub(crate) hub: StreamRegistry,
+    pub(crate) registry: StreamRegistry,
     pub(crate) recordings: Recordings,
     pub(crate) pulls: Pulls,
     place: PublicAddress,
@@ -116,8 +116,9 @@ impl Origin {
             push: rules(config, &config.live.push, "push"),
             play: rules(config, &config.live.play, "play"),
         };
-        let hub = StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
-        remote_streams::start(log, &hub);
+        let registry =
+            StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
+        remote_streams::start(log, &registry);
         let folder = match config.live.recordings.as_os_str() {
             none if none.is_empty() => config.data.join("recordings"),
             _ => config.live.recordings.clone(),
@@ -135,13 +136,13 @@ impl Origin {
             screenshots: days(config.live.screenshots_days),
         };
         let kept = record::Config { template, store, retention, ..usual };
-        let recordings = Recordings::open(hub.clone(), kept, events_out)
+        let recordings = Recordings::open(registry.clone(), kept, events_out)
             .await
             .with_context(|| format!("opening the recordings in {}", folder.display()))?;
         let inside = config.live.pull_private_networks || config.dev;
-        let pulls = Pulls::open(&hub, &config.data, inside).context("reading pulls.json")?;
+        let pulls = Pulls::open(&registry, &config.data, inside).context("reading pulls.json")?;
         let place = PublicAddress::new(&config.cluster.http, log);
-        Ok(Self { hub, recordings, pulls, place, events })
+        Ok(Self { registry, recordings, pulls, place, events })
     }
 
     /// Starts the non-HTTP listeners and returns the HTTP routes and the HLS files.
@@ -151,26 +152,26 @@ impl Origin {
     pub(crate) async fn open(
         self,
         config: &Config,
-        told: RecordingListeners,
+        listeners: RecordingListeners,
     ) -> anyhow::Result<(Router, Files)> {
-        let Self { hub, recordings, pulls, place, events } = self;
+        let Self { registry, recordings, pulls, place, events } = self;
         let address = config.rtmp();
         let listener = TcpListener::bind(address)
             .await
             .with_context(|| format!("listening for RTMP on {address}"))?;
         tracing::info!(%address, "listening for RTMP");
         let per_address = config.live.rtmp_per_address;
-        tokio::spawn(live_origin::rtmp::serve(listener, hub.clone(), per_address));
-        tokio::spawn(recording::report(events, told, place, recordings.has_store()));
+        tokio::spawn(live_origin::rtmp::serve(listener, registry.clone(), per_address));
+        tokio::spawn(recording::report(events, listeners, place, recordings.has_store()));
         let file = config.data.join(RUNNING);
         let worker = egress::worker(&config.egress.worker);
-        let studio = Thumbnailer::new(hub.clone(), recordings.clone(), worker);
-        let desk = RecordingJobs::open(recordings.clone(), studio, file);
-        let desk = desk.context("reading recording.json")?;
+        let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker);
+        let jobs = RecordingJobs::open(recordings.clone(), thumbnailer, file);
+        let jobs = jobs.context("reading recording.json")?;
         let keys: Keys = config.keys.clone().into_iter().collect();
-        let hls = Hls::new(hub.clone(), window(&config.live));
-        let watched = http::router(hub, hls.clone()).merge(recordings.time_shift_router());
-        let asked = recording::router(&recordings, desk, keys.clone());
+        let hls = Hls::new(registry.clone(), window(&config.live));
+        let watched = http::router(registry, hls.clone()).merge(recordings.time_shift_router());
+        let asked = recording::router(&recordings, jobs, keys.clone());
         Ok((watched.merge(asked).merge(pull::router(pulls, keys)), files(hls)))
     }
 }

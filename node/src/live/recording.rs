@@ -42,11 +42,11 @@ struct ActiveRecordings {
 }
 
 /// Routes for the back ends that record: a token with `roomRecord` and no room.
-pub(super) fn router(recordings: &Recordings, desk: Arc<RecordingJobs>, keys: Keys) -> Router {
+pub(super) fn router(recordings: &Recordings, jobs: Arc<RecordingJobs>, keys: Keys) -> Router {
     Router::new()
         .route("/v1/recordings/running", get(running))
         .route("/v1/streams/{stream}/recording", axum::routing::put(start).delete(stop))
-        .with_state(desk)
+        .with_state(jobs)
         .merge(recordings.router())
         .route_layer(middleware::from_fn_with_state(keys, check))
 }
@@ -65,27 +65,27 @@ pub(super) async fn check(
     Ok(next.run(request).await)
 }
 
-async fn running(State(desk): State<Arc<RecordingJobs>>) -> Json<ActiveRecordings> {
-    Json(ActiveRecordings { streams: desk.streams() })
+async fn running(State(jobs): State<Arc<RecordingJobs>>) -> Json<ActiveRecordings> {
+    Json(ActiveRecordings { streams: jobs.streams() })
 }
 
 async fn start(
-    State(desk): State<Arc<RecordingJobs>>,
+    State(jobs): State<Arc<RecordingJobs>>,
     Path(stream): Path<String>,
     body: Bytes,
 ) -> Result<StatusCode, Error> {
     if !is_name(&stream) {
         return Err(Error::Malformed("a stream's name has 1 to 128 letters, digits, _, - and ."));
     }
-    let wish: Option<RecordingSpec> = if body.is_empty() { None } else { Some(read_body(&body)?) };
-    if let Some(fault) = wish.as_ref().and_then(RecordingSpec::fault) {
+    let spec: Option<RecordingSpec> = if body.is_empty() { None } else { Some(read_body(&body)?) };
+    if let Some(fault) = spec.as_ref().and_then(RecordingSpec::fault) {
         return Err(Error::Malformed(fault));
     }
-    if wish.as_ref().is_some_and(RecordingSpec::has_screenshots) && !desk.studio.has_worker() {
+    if spec.as_ref().is_some_and(RecordingSpec::has_screenshots) && !jobs.thumbnailer.has_worker() {
         let (code, retry) = (ErrorCode::LiveDisabled, Retry::Never);
         return Err(NodeError { code, message: code.text().to_owned(), retry }.into());
     }
-    match desk.start(stream.into(), wish).await.map_err(|error| persist_error(&error))? {
+    match jobs.start(stream.into(), spec).await.map_err(|error| persist_error(&error))? {
         StartResult::Started => Ok(StatusCode::CREATED),
         StartResult::Unchanged | StartResult::Changed => Ok(StatusCode::OK),
         StartResult::Full => Err(Error::Overloaded),
@@ -101,10 +101,10 @@ pub(super) fn read_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
 }
 
 async fn stop(
-    State(desk): State<Arc<RecordingJobs>>,
+    State(jobs): State<Arc<RecordingJobs>>,
     Path(stream): Path<String>,
 ) -> Result<StatusCode, Error> {
-    let stopped = desk.stop(&stream).await.map_err(|error| persist_error(&error))?;
+    let stopped = jobs.stop(&stream).await.map_err(|error| persist_error(&error))?;
     if stopped { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }
 
@@ -116,14 +116,14 @@ fn persist_error(error: &std::io::Error) -> Error {
 /// Reports recording events by logs and webhooks.
 pub(super) async fn report(
     mut events: mpsc::Receiver<Event>,
-    told: RecordingListeners,
+    listeners: RecordingListeners,
     place: PublicAddress,
     has_store: bool,
 ) {
     while let Some(event) = events.recv().await {
         if let Some(ask) = egress_report(&event, &place, has_store) {
             // The control loop takes it, or the node is stopping.
-            let _ = told.requests.send(ask).await;
+            let _ = listeners.requests.send(ask).await;
         }
         let (kind, recorded) = match event {
             Event::FileOpened { subject } => {
@@ -152,7 +152,7 @@ pub(super) async fn report(
                 (WebhookKind::RecordingFailed, failed)
             }
         };
-        told.webhooks.notify_recording(kind, &recorded);
+        listeners.webhooks.notify_recording(kind, &recorded);
     }
 }
 
@@ -170,10 +170,10 @@ fn egress_report(event: &Event, place: &PublicAddress, has_store: bool) -> Optio
         Event::Stored { subject, was, file, location } if !was.ends_with(".jpg") => {
             (subject, was, file, location.clone(), false)
         }
-        Event::Over { subject, shots } => {
+        Event::Over { subject, thumbnails } => {
             return Some(WorkerRequest::FilesDone {
                 egress: subject.mix.clone()?,
-                thumbnails: *shots,
+                thumbnails: *thumbnails,
             });
         }
         Event::FileOpened { .. }
@@ -188,8 +188,18 @@ fn egress_report(event: &Event, place: &PublicAddress, has_store: bool) -> Optio
 }
 
 fn recorded(subject: RecordingSource, file: RecordingFile, location: String) -> RecordingInfo {
-    let RecordingSource { stream, mix, room } = subject;
+    let RecordingSource { stream, mix: egress, room } = subject;
     let RecordingFile { name, bytes, began_s, lasts_ms } = file;
     let began_at = LogTime(began_s.saturating_mul(1_000));
-    RecordingInfo { stream, mix, room, name, bytes, began_at, lasts_ms, location, fault: None }
+    RecordingInfo {
+        stream,
+        mix: egress,
+        room,
+        name,
+        bytes,
+        began_at,
+        lasts_ms,
+        location,
+        fault: None,
+    }
 }

@@ -22,7 +22,7 @@ use super::thumbnails::{ThumbnailJob, Thumbnailer};
 const RECORDED_MAX: usize = 1_000;
 
 /// Allowed screenshot interval, in seconds.
-const SHOTS_EVERY_S: RangeInclusive<u32> = 1..=3_600;
+const THUMBNAILS_EVERY_S: RangeInclusive<u32> = 1..=3_600;
 
 /// How a stream is to be recorded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ impl Default for Screenshots {
 
 /// A running job. It ends on drop.
 struct RecordingJob {
-    wish: RecordingSpec,
+    spec: RecordingSpec,
     recording: Recording,
     _shooting: Option<ThumbnailJob>,
 }
@@ -68,7 +68,8 @@ impl RecordingSpec {
         if !self.names.is_empty() && !is_pattern(&self.names) {
             return Some("names has letters, digits, _, -, . and variables like {streamId}");
         }
-        let is_far = self.screenshots.is_some_and(|s| !SHOTS_EVERY_S.contains(&s.every_seconds));
+        let is_far =
+            self.screenshots.is_some_and(|s| !THUMBNAILS_EVERY_S.contains(&s.every_seconds));
         is_far.then_some("screenshots are 1 to 3600 seconds apart")
     }
 
@@ -82,7 +83,7 @@ impl RecordingSpec {
         let minutes = self.file_minutes.map(|minutes| u64::from(minutes.clamp(1, 1_440)) * 60);
         let file_for = minutes.map_or(usual.file_for, Duration::from_secs);
         RecordingOptions {
-            rules: Some(Rules { sound_only: self.audio_only, file_for, ..usual }),
+            rules: Some(Rules { audio_only: self.audio_only, file_for, ..usual }),
             // Without a pattern of its own, that of the node is taken.
             template: Template::parse(&self.names).ok(),
             input_name: self.input_name,
@@ -113,7 +114,7 @@ pub(super) enum StartResult {
 /// The recordings that run, and the file that remembers them.
 pub(super) struct RecordingJobs {
     recordings: Recordings,
-    pub(super) studio: Thumbnailer,
+    pub(super) thumbnailer: Thumbnailer,
     running: Mutex<BTreeMap<StreamName, RecordingJob>>,
     file: PathBuf,
     /// Held while the file is written.
@@ -127,38 +128,39 @@ impl RecordingJobs {
     /// The file cannot be read.
     pub(super) fn open(
         recordings: Recordings,
-        studio: Thumbnailer,
+        thumbnailer: Thumbnailer,
         file: PathBuf,
     ) -> io::Result<Arc<Self>> {
-        let wishes: BTreeMap<StreamName, RecordingSpec> = read_state_file(&file)?;
+        let specs: BTreeMap<StreamName, RecordingSpec> = read_state_file(&file)?;
         let (running, writing) = (Mutex::default(), Mutex::default());
-        let desk = Self { recordings, studio, running, file, writing };
-        for (stream, wish) in wishes {
-            desk.begin(stream, Some(wish));
+        let jobs = Self { recordings, thumbnailer, running, file, writing };
+        for (stream, spec) in specs {
+            jobs.begin(stream, Some(spec));
         }
-        Ok(Arc::new(desk))
+        Ok(Arc::new(jobs))
     }
 
     /// Begins a recording, or changes it: then the one before is returned, which is to be stopped.
     fn begin(
         &self,
         stream: StreamName,
-        wish: Option<RecordingSpec>,
+        spec: Option<RecordingSpec>,
     ) -> (StartResult, Option<RecordingJob>) {
         let mut running = self.running();
         let known = running.get(&stream);
-        if known.is_some_and(|known| wish.as_ref().is_none_or(|wish| known.wish == *wish)) {
+        if known.is_some_and(|known| spec.as_ref().is_none_or(|spec| known.spec == *spec)) {
             return (StartResult::Unchanged, None);
         }
         if known.is_none() && running.len() >= RECORDED_MAX {
             return (StartResult::Full, None);
         }
-        let wish = wish.unwrap_or_default();
-        let recording = self.recordings.start(&stream, wish.clone().wanted());
-        let every =
-            wish.screenshots.map(|shots| Duration::from_secs(shots.every_seconds.max(1).into()));
-        let _shooting = every.and_then(|every| self.studio.start_job(&stream, every));
-        match running.insert(stream, RecordingJob { wish, recording, _shooting }) {
+        let spec = spec.unwrap_or_default();
+        let recording = self.recordings.start(&stream, spec.clone().wanted());
+        let every = spec
+            .screenshots
+            .map(|thumbnails| Duration::from_secs(thumbnails.every_seconds.max(1).into()));
+        let _shooting = every.and_then(|every| self.thumbnailer.start_job(&stream, every));
+        match running.insert(stream, RecordingJob { spec, recording, _shooting }) {
             Some(before) => (StartResult::Changed, Some(before)),
             None => (StartResult::Started, None),
         }
@@ -172,9 +174,9 @@ impl RecordingJobs {
     pub(super) async fn start(
         self: &Arc<Self>,
         stream: StreamName,
-        wish: Option<RecordingSpec>,
+        spec: Option<RecordingSpec>,
     ) -> io::Result<StartResult> {
-        let (begun, before) = self.begin(stream, wish);
+        let (begun, before) = self.begin(stream, spec);
         if let Some(before) = before {
             // The new one has begun with the newest key frame: nothing is lost between them.
             before.recording.stop().await;
@@ -198,16 +200,16 @@ impl RecordingJobs {
     }
 
     async fn persist(self: &Arc<Self>) -> io::Result<()> {
-        let desk = Arc::clone(self);
-        tokio::task::spawn_blocking(move || desk.write()).await.map_err(io::Error::other)?
+        let jobs = Arc::clone(self);
+        tokio::task::spawn_blocking(move || jobs.write()).await.map_err(io::Error::other)?
     }
 
     /// Writes the current jobs atomically.
     fn write(&self) -> io::Result<()> {
         let _one_at_a_time = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let running = self.running();
-        let wishes: BTreeMap<_, _> = running.iter().map(|(name, one)| (name, &one.wish)).collect();
-        let text = serde_json::to_vec(&wishes);
+        let specs: BTreeMap<_, _> = running.iter().map(|(name, one)| (name, &one.spec)).collect();
+        let text = serde_json::to_vec(&specs);
         drop(running);
         write_state_file(&self.file, &text?)
     }

@@ -38,7 +38,7 @@ const RENDER_WITHIN: Duration = Duration::from_secs(10);
 /// Takes thumbnails of streams. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(super) struct Thumbnailer {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     recordings: Recordings,
     /// The program that decodes, if there is one.
     worker: Option<Arc<Path>>,
@@ -57,12 +57,12 @@ impl Drop for ThumbnailJob {
 
 impl Thumbnailer {
     pub(super) fn new(
-        hub: StreamRegistry,
+        registry: StreamRegistry,
         recordings: Recordings,
         worker: Option<PathBuf>,
     ) -> Self {
         let (worker, turns) = (worker.map(Arc::from), Arc::new(Semaphore::new(WORKERS_MAX)));
-        Self { hub, recordings, worker, turns }
+        Self { registry, recordings, worker, turns }
     }
 
     /// Whether there is anything to decode with.
@@ -72,7 +72,7 @@ impl Thumbnailer {
 
     /// Starts taking thumbnails at an interval.
     pub(super) fn start_job(&self, stream: &StreamName, every: Duration) -> Option<ThumbnailJob> {
-        let (studio, worker) = (self.clone(), self.worker.clone()?);
+        let (thumbnailer, worker) = (self.clone(), self.worker.clone()?);
         let subject =
             RecordingSource { stream: Some(stream.clone()), ..RecordingSource::default() };
         let mut turns = interval(every);
@@ -80,8 +80,8 @@ impl Thumbnailer {
         Some(ThumbnailJob(tokio::spawn(async move {
             loop {
                 turns.tick().await;
-                match studio.take(&worker, &subject).await {
-                    Ok(Some(jpeg)) => studio.recordings.save_screenshot(subject.clone(), jpeg),
+                match thumbnailer.take(&worker, &subject).await {
+                    Ok(Some(jpeg)) => thumbnailer.recordings.save_screenshot(subject.clone(), jpeg),
                     Ok(None) => {}
                     Err(error) => {
                         metrics::counter!("stoa_live_screenshot_failures_total").increment(1);
@@ -95,17 +95,17 @@ impl Thumbnailer {
     /// What a stream shows now, as JPEG; `None`: nothing.
     async fn take(&self, worker: &Path, subject: &RecordingSource) -> io::Result<Option<Bytes>> {
         let Some(stream) = &subject.stream else { return Ok(None) };
-        let Ok(Some(picture)) = timeout(KEYFRAME_WITHIN, newest(&self.hub, stream)).await else {
+        let Ok(Some(frame)) = timeout(KEYFRAME_WITHIN, newest(&self.registry, stream)).await else {
             return Ok(None);
         };
         let _turn = self.turns.acquire().await.map_err(io::Error::other)?;
-        timeout(RENDER_WITHIN, render_jpeg(worker, &picture)).await?.map(Some)
+        timeout(RENDER_WITHIN, render_jpeg(worker, &frame)).await?.map(Some)
     }
 }
 
 /// A stream's video configuration and its newest key frame; `None`: it is not live.
-async fn newest(hub: &StreamRegistry, stream: &StreamName) -> Option<[Unit; 2]> {
-    let mut viewer = hub.read_as(stream).ok()?;
+async fn newest(registry: &StreamRegistry, stream: &StreamName) -> Option<[Unit; 2]> {
+    let mut viewer = registry.read_as(stream).ok()?;
     let mut config = None;
     loop {
         for unit in viewer.next().await?.units() {
@@ -123,7 +123,7 @@ async fn newest(hub: &StreamRegistry, stream: &StreamName) -> Option<[Unit; 2]> 
 }
 
 /// Has a worker make a JPEG of a key frame.
-async fn render_jpeg(worker: &Path, picture: &[Unit]) -> io::Result<Bytes> {
+async fn render_jpeg(worker: &Path, frame: &[Unit]) -> io::Result<Bytes> {
     let mut child = Command::new(worker)
         .arg("still")
         .stdin(Stdio::piped())
@@ -135,7 +135,7 @@ async fn render_jpeg(worker: &Path, picture: &[Unit]) -> io::Result<Bytes> {
     let (mut stdin, mut stdout) =
         (child.stdin.take().ok_or_else(closed)?, child.stdout.take().ok_or_else(closed)?);
     let mut bytes = Vec::new();
-    for unit in picture {
+    for unit in frame {
         worker_protocol::write(unit, &mut bytes).map_err(io::Error::other)?;
     }
     stdin.write_all(&bytes).await?;

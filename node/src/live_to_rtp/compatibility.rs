@@ -14,7 +14,7 @@ pub(crate) enum State {
     /// It is not known yet how the stream is coded.
     Starting,
     /// It can be sent.
-    Live { video: bool, sound: bool },
+    Live { video: bool, audio: bool },
     /// It cannot be sent over WebRTC as it is.
     Unsupported(IngressFault),
     /// The stream has ended.
@@ -27,10 +27,10 @@ pub(super) struct StreamCodecs {
     /// The video configuration.
     pub(super) video: Option<Arc<VideoConfig>>,
     /// The stream's own audio.
-    sound: Option<Arc<AudioConfig>>,
+    audio: Option<Arc<AudioConfig>>,
     /// The same audio comes as Opus, or will.
     pub(super) has_opus: bool,
-    pictures_seen: u32,
+    frames_seen: u32,
     latest: Time,
     is_reordered: bool,
 }
@@ -41,15 +41,15 @@ impl StreamCodecs {
             // Said again, because nothing had come for a while.
             Unit::Video(config) if self.video.as_ref() == Some(config) => {}
             Unit::Video(config) => {
-                let (sound, has_opus) = (self.sound.take(), self.has_opus);
+                let (audio, has_opus) = (self.audio.take(), self.has_opus);
                 let video = Some(Arc::clone(config));
-                *self = Self { video, sound, has_opus, ..Self::default() };
+                *self = Self { video, audio, has_opus, ..Self::default() };
             }
-            Unit::Audio(config) => self.sound = Some(Arc::clone(config)),
+            Unit::Audio(config) => self.audio = Some(Arc::clone(config)),
             Unit::Frame(frame) if frame.kind == MediaKind::Video => {
                 self.is_reordered |= frame.pts < self.latest;
                 self.latest = self.latest.max(frame.pts);
-                self.pictures_seen = self.pictures_seen.saturating_add(1);
+                self.frames_seen = self.frames_seen.saturating_add(1);
             }
             Unit::Frame(_) | Unit::Data(_) => {}
         }
@@ -57,26 +57,26 @@ impl StreamCodecs {
 
     /// Whether the stream's own audio can be sent.
     pub(super) fn is_opus(&self) -> bool {
-        self.sound.as_ref().is_some_and(|config| config.codec == AudioCodec::Opus)
+        self.audio.as_ref().is_some_and(|config| config.codec == AudioCodec::Opus)
     }
 
     /// How the stream's own audio is coded, if it cannot be sent.
     pub(super) fn aac(&self) -> Option<Arc<AudioConfig>> {
-        self.sound.clone().filter(|config| config.codec == AudioCodec::Aac)
+        self.audio.clone().filter(|config| config.codec == AudioCodec::Aac)
     }
 
     /// Whether there is audio that can be sent.
-    pub(super) fn has_sound(&self) -> bool {
+    pub(super) fn has_audio(&self) -> bool {
         self.has_opus || self.is_opus()
     }
 
     /// `is_sendable`: the video codec has a packetizer.
     pub(super) fn state(&self, is_sendable: bool) -> State {
-        let sound = self.has_sound();
+        let audio = self.has_audio();
         if self.video.is_none() {
-            return match self.sound {
-                _ if sound => State::Live { video: false, sound },
-                Some(_) => State::Unsupported(IngressFault::Sound),
+            return match self.audio {
+                _ if audio => State::Live { video: false, audio },
+                Some(_) => State::Unsupported(IngressFault::Audio),
                 None => State::Starting,
             };
         }
@@ -86,9 +86,9 @@ impl StreamCodecs {
         if self.is_reordered {
             return State::Unsupported(IngressFault::Reordered);
         }
-        if self.pictures_seen < PROBE_FRAMES {
+        if self.frames_seen < PROBE_FRAMES {
             return State::Starting;
         }
-        State::Live { video: true, sound }
+        State::Live { video: true, audio }
     }
 }

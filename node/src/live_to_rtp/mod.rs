@@ -51,7 +51,7 @@ const PACKETS_MAX: usize = 256;
 pub(crate) struct Transcoders {
     /// The program that does it, if there is one.
     worker: Option<Arc<Path>>,
-    sound: Arc<Semaphore>,
+    audio: Arc<Semaphore>,
     /// As many as there are processors: each takes a good part of one.
     video: Arc<Semaphore>,
 }
@@ -59,16 +59,16 @@ pub(crate) struct Transcoders {
 impl Transcoders {
     pub(crate) fn new(worker: Option<PathBuf>) -> Self {
         let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
-        let [sound, video] =
+        let [audio, video] =
             [TRANSCODERS_MAX, processors].map(|permits| Arc::new(Semaphore::new(permits)));
-        Self { worker: worker.map(Arc::from), sound, video }
+        Self { worker: worker.map(Arc::from), audio, video }
     }
 
     /// Starts a worker; `None`: there is none, or there are too many.
     fn start(&self, work: TranscodeKind) -> Option<TranscoderProcess> {
         let worker = self.worker.as_ref()?;
         let permits = match work {
-            TranscodeKind::Sound => &self.sound,
+            TranscodeKind::Audio => &self.audio,
             TranscodeKind::Video => &self.video,
         };
         let Ok(permit) = Arc::clone(permits).try_acquire_owned() else {
@@ -86,11 +86,11 @@ impl Transcoders {
 /// One stream.
 pub(crate) struct RtpSource {
     stream: StreamName,
-    recoders: Transcoders,
+    transcoders: Transcoders,
     video_format: Packetizer,
-    sound: Packetizer,
+    audio: Packetizer,
     coding: StreamCodecs,
-    recoder: Option<TranscoderProcess>,
+    transcoder: Option<TranscoderProcess>,
     /// The worker is not started before.
     recode_at: Instant,
     painter: VideoTranscode,
@@ -103,24 +103,24 @@ pub(crate) struct RtpSource {
 #[derive(Default)]
 struct VideoTranscode {
     is_wanted: bool,
-    recoder: Option<TranscoderProcess>,
+    transcoder: Option<TranscoderProcess>,
     /// Something has come of it.
     is_live: bool,
 }
 
 impl RtpSource {
-    pub(crate) fn new(stream: StreamName, recoders: Transcoders) -> Self {
-        let mut sound = Packetizer::new(MediaKind::Audio);
+    pub(crate) fn new(stream: StreamName, transcoders: Transcoders) -> Self {
+        let mut audio = Packetizer::new(MediaKind::Audio);
         let (codec, record) = (AudioCodec::Opus, Bytes::new());
         let opus = AudioConfig { codec, record, rate_hz: 48_000, channels: 2 };
-        sound.push(&Unit::Audio(Arc::new(opus)), &mut Vec::new());
+        audio.push(&Unit::Audio(Arc::new(opus)), &mut Vec::new());
         Self {
             stream,
-            recoders,
+            transcoders,
             video_format: Packetizer::new(MediaKind::Video),
-            sound,
+            audio,
             coding: StreamCodecs::default(),
-            recoder: None,
+            transcoder: None,
             recode_at: Instant::now() + OPUS_WITHIN,
             painter: VideoTranscode::default(),
             began_at: None,
@@ -138,14 +138,14 @@ impl RtpSource {
     pub(crate) async fn next(&mut self, follower: &mut FrameReader) -> Option<NewUnits> {
         let mut fresh = tokio::select! {
             fresh = follower.next() => fresh?,
-            made = next_of(&mut self.recoder) => {
+            made = next_of(&mut self.transcoder) => {
                 if made.is_none() {
                     tracing::warn!(stream = %self.stream, "audio transcoder exited");
-                    self.recoder = None;
+                    self.transcoder = None;
                 }
                 return Some(fresh_of(made));
             }
-            made = next_of(&mut self.painter.recoder) => {
+            made = next_of(&mut self.painter.transcoder) => {
                 if made.is_none() {
                     tracing::warn!(stream = %self.stream, "video transcoder exited");
                     self.painter = VideoTranscode { is_wanted: false, ..VideoTranscode::default() };
@@ -157,7 +157,7 @@ impl RtpSource {
         for unit in &fresh.units {
             self.coding.learn(unit);
             // Whether there are packets for its codec is known at once.
-            if matches!(unit, Unit::Video(_)) && self.painter.recoder.is_none() {
+            if matches!(unit, Unit::Video(_)) && self.painter.transcoder.is_none() {
                 self.video_format.push(unit, &mut Vec::new());
             }
         }
@@ -168,22 +168,22 @@ impl RtpSource {
 
     /// Transcodes video if enabled and needed; `fresh` then has no video left.
     fn transcode_video(&mut self, fresh: &mut NewUnits) {
-        if self.painter.recoder.is_none() && self.painter.is_wanted && self.is_unsupported() {
-            self.painter.recoder = self.recoders.start(TranscodeKind::Video);
-            self.painter.is_wanted = self.painter.recoder.is_some();
-            if let (Some(painter), Some(config)) = (&self.painter.recoder, &self.coding.video) {
+        if self.painter.transcoder.is_none() && self.painter.is_wanted && self.is_unsupported() {
+            self.painter.transcoder = self.transcoders.start(TranscodeKind::Video);
+            self.painter.is_wanted = self.painter.transcoder.is_some();
+            if let (Some(painter), Some(config)) = (&self.painter.transcoder, &self.coding.video) {
                 painter.push(&Unit::Video(Arc::clone(config)));
             }
         }
-        let Some(painter) = &self.painter.recoder else { return };
-        let is_picture = |unit: &Unit| match unit {
+        let Some(painter) = &self.painter.transcoder else { return };
+        let is_video = |unit: &Unit| match unit {
             Unit::Video(_) => true,
             Unit::Audio(_) | Unit::Data(_) => false,
             Unit::Frame(frame) => frame.kind == MediaKind::Video,
         };
-        let (pictures, others) =
-            std::mem::take(&mut fresh.units).into_iter().partition::<Vec<Unit>, _>(is_picture);
-        pictures.iter().for_each(|unit| painter.push(unit));
+        let (video, others) =
+            std::mem::take(&mut fresh.units).into_iter().partition::<Vec<Unit>, _>(is_video);
+        video.iter().for_each(|unit| painter.push(unit));
         fresh.units = others;
     }
 
@@ -195,30 +195,30 @@ impl RtpSource {
 
     /// Has AAC transcoded, unless the publisher sends Opus as well.
     fn transcode_audio(&mut self, fresh: &NewUnits) {
-        let Some(config) = self.coding.aac() else { return self.recoder = None };
+        let Some(config) = self.coding.aac() else { return self.transcoder = None };
         if !fresh.opus.is_empty() {
             self.coding.has_opus = true;
             self.recode_at = Instant::now() + RESTART_AFTER;
-            return self.recoder = None;
+            return self.transcoder = None;
         }
-        if let Some(recoder) = &self.recoder {
-            let is_sound = |unit: &&Unit| match unit {
+        if let Some(transcoder) = &self.transcoder {
+            let is_audio = |unit: &&Unit| match unit {
                 Unit::Audio(_) => true,
                 Unit::Video(_) | Unit::Data(_) => false,
                 Unit::Frame(frame) => frame.kind == MediaKind::Audio,
             };
-            return fresh.units.iter().filter(is_sound).for_each(|unit| recoder.push(unit));
+            return fresh.units.iter().filter(is_audio).for_each(|unit| transcoder.push(unit));
         }
         if Instant::now() < self.recode_at {
-            self.coding.has_opus |= self.recoders.worker.is_some();
+            self.coding.has_opus |= self.transcoders.worker.is_some();
             return;
         }
         self.recode_at = Instant::now() + RESTART_AFTER;
-        let recoder = self.recoders.start(TranscodeKind::Sound);
-        self.coding.has_opus = recoder.is_some();
-        let Some(recoder) = recoder else { return };
-        recoder.push(&Unit::Audio(config));
-        self.recoder = Some(recoder);
+        let transcoder = self.transcoders.start(TranscodeKind::Audio);
+        self.coding.has_opus = transcoder.is_some();
+        let Some(transcoder) = transcoder else { return };
+        transcoder.push(&Unit::Audio(config));
+        self.transcoder = Some(transcoder);
     }
 
     /// Makes packets of what is new: video and audio.
@@ -227,24 +227,24 @@ impl RtpSource {
         fresh: &NewUnits,
         now: std::time::Instant,
     ) -> [Vec<InjectedPacket>; 2] {
-        let (mut pictures, mut sound) = (Vec::new(), Vec::new());
+        let (mut video, mut audio) = (Vec::new(), Vec::new());
         for unit in &fresh.units {
-            self.video_format.push(unit, &mut pictures);
+            self.video_format.push(unit, &mut video);
             if self.coding.is_opus() && matches!(unit, Unit::Frame(_)) {
-                self.sound.push(unit, &mut sound);
+                self.audio.push(unit, &mut audio);
             }
         }
         for frame in &fresh.opus {
-            self.sound.push(&Unit::Frame(frame.clone()), &mut sound);
+            self.audio.push(&Unit::Frame(frame.clone()), &mut audio);
         }
-        [pictures, sound].map(|packed| packed.into_iter().map(|p| self.timestamp(p, now)).collect())
+        [video, audio].map(|packed| packed.into_iter().map(|p| self.timestamp(p, now)).collect())
     }
 
     /// Whether it can be sent, by what has come so far.
     pub(crate) fn state(&self) -> State {
         match &self.painter {
             VideoTranscode { is_live: true, .. } => {
-                State::Live { video: true, sound: self.coding.has_sound() }
+                State::Live { video: true, audio: self.coding.has_audio() }
             }
             VideoTranscode { is_wanted: true, .. } if self.is_unsupported() => State::Starting,
             _ => self.coding.state(self.video_format.codec().is_some()),
@@ -270,9 +270,9 @@ impl RtpSource {
 }
 
 /// What a worker made next; nothing ever comes where there is none.
-async fn next_of(recoder: &mut Option<TranscoderProcess>) -> Option<FromMixer> {
-    match recoder {
-        Some(recoder) => recoder.next().await,
+async fn next_of(transcoder: &mut Option<TranscoderProcess>) -> Option<FromMixer> {
+    match transcoder {
+        Some(transcoder) => transcoder.next().await,
         None => std::future::pending().await,
     }
 }

@@ -19,7 +19,7 @@ const FRAMES_MAX: usize = 64;
 /// The media that a worker transcodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TranscodeKind {
-    Sound,
+    Audio,
     Video,
 }
 
@@ -41,7 +41,7 @@ impl TranscoderProcess {
     ) -> io::Result<Self> {
         let mut child = Command::new(worker)
             .arg(match work {
-                TranscodeKind::Sound => "opus",
+                TranscodeKind::Audio => "opus",
                 TranscodeKind::Video => "pictures",
             })
             .stdin(Stdio::piped())

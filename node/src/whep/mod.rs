@@ -56,29 +56,29 @@ const FULL_RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
 pub(crate) struct Whep(Arc<WhepInner>);
 
 struct WhepInner {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     shards: Vec<ShardHandle>,
     next: AtomicU64,
     viewers: Mutex<BTreeMap<PeerId, mpsc::Sender<Event>>>,
     feeds: Mutex<BTreeMap<StreamName, Arc<RtpFeed>>>,
-    recoders: Transcoders,
+    transcoders: Transcoders,
 }
 
 impl Whep {
     /// Takes its part out of what the media threads say, and returns the rest.
     pub(crate) fn start(
-        hub: StreamRegistry,
-        recoders: Transcoders,
+        registry: StreamRegistry,
+        transcoders: Transcoders,
         shards: &[ShardHandle],
         events: Events,
     ) -> (Self, Events) {
         let shared = WhepInner {
-            hub,
+            registry,
             shards: shards.to_vec(),
             next: AtomicU64::new(FIRST),
             viewers: Mutex::default(),
             feeds: Mutex::default(),
-            recoders,
+            transcoders,
         };
         let whep = Self(Arc::new(shared));
         let (out, rest) = mpsc::channel(EVENTS_MAX);
@@ -95,7 +95,7 @@ impl Whep {
         stream: &StreamName,
     ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
         let (feed, state) = self.0.join(stream).map_err(refusal_of)?;
-        let seat = self.0.hub.watch_as(stream).map_err(refusal_of)?;
+        let seat = self.0.registry.watch_as(stream).map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());
         let (events_out, events) = mpsc::channel(MESSAGES_MAX);
         lock(&self.0.viewers).insert(peer, events_out);
@@ -117,7 +117,7 @@ impl Whep {
         &self,
         visit: &AccessRequest<'_>,
     ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
-        let publisher = self.0.hub.publish(visit).map_err(refusal_of)?;
+        let publisher = self.0.registry.publish(visit).map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());
         let (events_out, events) = mpsc::channel(MESSAGES_MAX);
         lock(&self.0.viewers).insert(peer, events_out);
@@ -164,7 +164,7 @@ impl WhepInner {
         if let Some(feed) = feeds.get(stream) {
             return Ok((Arc::clone(feed), feed.state.subscribe()));
         }
-        let follower = self.hub.follow_for_viewers(stream)?;
+        let follower = self.registry.follow_for_viewers(stream)?;
         let feed = Arc::new(RtpFeed::new(stream.clone(), self));
         let state = feed.state.subscribe();
         feeds.insert(stream.clone(), Arc::clone(&feed));

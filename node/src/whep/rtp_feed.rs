@@ -31,8 +31,8 @@ pub(super) struct RtpFeed {
     pub(super) stream: StreamName,
     /// The media thread that it goes to first.
     pub(super) home: ShardId,
-    pub(super) pictures: Track,
-    pub(super) sound: Track,
+    pub(super) video: Track,
+    pub(super) audio: Track,
     /// Its receivers are the viewers.
     pub(super) state: watch::Sender<State>,
 }
@@ -51,10 +51,10 @@ impl RtpFeed {
             };
             Track { key: TrackKey(shared.take_id()), name, spec }
         };
-        let pictures = track(MediaKind::Video, Source::Camera, "pictures");
-        let sound = track(MediaKind::Audio, Source::Microphone, "sound");
-        let home = shared.shard_of(pictures.key.0);
-        Self { stream, home, pictures, sound, state: watch::Sender::new(State::Starting) }
+        let video = track(MediaKind::Video, Source::Camera, "pictures");
+        let audio = track(MediaKind::Audio, Source::Microphone, "sound");
+        let home = shared.shard_of(video.key.0);
+        Self { stream, home, video, audio, state: watch::Sender::new(State::Starting) }
     }
 }
 
@@ -67,14 +67,14 @@ pub(super) struct FeedTask {
 
 impl FeedTask {
     pub(super) fn new(shared: Arc<WhepInner>, feed: Arc<RtpFeed>) -> Self {
-        let packets = RtpSource::new(feed.stream.clone(), shared.recoders.clone());
+        let packets = RtpSource::new(feed.stream.clone(), shared.transcoders.clone());
         Self { shared, feed, packets }
     }
 
     /// Runs until the stream ends, or has had no viewers for a while.
     pub(super) async fn run(mut self, mut follower: FrameReader) {
         let (feed, shared) = (Arc::clone(&self.feed), Arc::clone(&self.shared));
-        for track in [&feed.pictures, &feed.sound] {
+        for track in [&feed.video, &feed.audio] {
             shared.send_command(
                 feed.home,
                 Command::InjectTrack { track: track.key, spec: track.spec.clone() },
@@ -86,11 +86,11 @@ impl FeedTask {
         let mut alone_since = None;
         while let Some(fresh) = self.packets.next(&mut follower).await {
             let now = Instant::now();
-            let [pictures, sound] = self.packets.take(&fresh, now.into_std());
+            let [video, audio] = self.packets.take(&fresh, now.into_std());
             self.tell_state();
             if !std::mem::take(&mut is_past) {
-                let pictures = live_to_rtp::feed(feed.pictures.key, pictures);
-                for command in pictures.chain(live_to_rtp::feed(feed.sound.key, sound)) {
+                let video = live_to_rtp::feed(feed.video.key, video);
+                for command in video.chain(live_to_rtp::feed(feed.audio.key, audio)) {
                     shared.send_command(feed.home, command);
                 }
             }
@@ -104,7 +104,7 @@ impl FeedTask {
         }
         shared.leave(&feed, true);
         feed.state.send_replace(State::Ended);
-        for track in [&feed.pictures, &feed.sound] {
+        for track in [&feed.video, &feed.audio] {
             shared.send_command(feed.home, Command::Unpublish { track: track.key });
         }
         tracing::info!(stream = %feed.stream, "WHEP feed of a stream stopped");

@@ -28,14 +28,14 @@ fn video(codec: VideoCodec) -> Unit {
     Unit::Video(Arc::new(VideoConfig { codec, record, width: 640, height: 360 }))
 }
 
-fn picture(dts: u64, pts: u64) -> Unit {
+fn frame(dts: u64, pts: u64) -> Unit {
     let (dts, pts) = (Time::from_ms(dts), Time::from_ms(pts));
     let data = Bytes::from_static(&[0, 0, 0, 2, 0x65, 0x88]);
     Unit::Frame(Frame { kind: MediaKind::Video, dts, pts, keyframe: dts.0 == 0, data })
 }
 
 struct World {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     whep: Whep,
     shards: Vec<sfu_shard::ShardHandle>,
     /// Events passed on to the control loop.
@@ -45,7 +45,7 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        let hub = StreamRegistry::new(registry::Config::default());
+        let registry = StreamRegistry::new(registry::Config::default());
         let config = ShardConfig {
             shard: ShardId(0),
             shards: 1,
@@ -58,13 +58,13 @@ impl World {
         let shards = sfu_shard::start(vec![config], None).unwrap();
         let (events, incoming) = mpsc::channel(64);
         let (whep, rest) =
-            Whep::start(hub.clone(), Transcoders::new(None), &shards.handles, incoming);
-        Self { hub, whep, shards: shards.handles, rest, events }
+            Whep::start(registry.clone(), Transcoders::new(None), &shards.handles, incoming);
+        Self { registry, whep, shards: shards.handles, rest, events }
     }
 
     /// The answer to a viewer of a stream with these units.
     async fn watch(&self, name: &str, units: Vec<Unit>) -> Result<String, ErrorCode> {
-        let publisher = self.hub.publish_as(&name.into()).unwrap();
+        let publisher = self.registry.publish_as(&name.into()).unwrap();
         units.into_iter().for_each(|unit| assert!(publisher.push(unit)));
         let viewer = self.whep.watch(&name.into()).map_err(|refusal| refusal.code)?;
         let (reply, answer) = oneshot::channel();
@@ -106,10 +106,10 @@ impl Drop for World {
 #[tokio::test]
 async fn a_viewer_is_answered_when_it_is_known_that_the_stream_can_be_sent() {
     let world = World::new();
-    let plain = [picture(0, 0), picture(40, 40), picture(80, 80)];
+    let plain = [frame(0, 0), frame(40, 40), frame(80, 80)];
     let h264 = [vec![video(VideoCodec::H264)], plain.to_vec()].concat();
     assert_eq!(world.watch("plain", h264).await, Ok("an answer".to_owned()));
-    let reordered = [picture(0, 80), picture(40, 200), picture(80, 120), picture(120, 160)];
+    let reordered = [frame(0, 80), frame(40, 200), frame(80, 120), frame(120, 160)];
     let reordered = [vec![video(VideoCodec::H264)], reordered.to_vec()].concat();
     assert_eq!(world.watch("reordered", reordered).await, Err(ErrorCode::UnsupportedRequest));
     let hevc = [vec![video(VideoCodec::Hevc)], plain.to_vec()].concat();

@@ -137,8 +137,8 @@ impl Viewer {
             Ok(Err(_)) => State::Ended,
             Err(_) => State::Starting,
         };
-        let (pictures, sound) = match state {
-            State::Live { video, sound } => (video, sound),
+        let (has_video, audio) = match state {
+            State::Live { video, audio } => (video, audio),
             State::Unsupported(fault) => return Err(unfit(why(fault))),
             State::Starting => {
                 return Err(unfit("the stream has no playable media yet"));
@@ -148,7 +148,7 @@ impl Viewer {
         let (peer, home) = (self.peer, self.feed.home);
         let config = PeerConfig { mode: PeerMode::Single, codecs: CODECS.to_vec(), data: false };
         self.shared.send_command(self.shard, Command::Open { peer, config });
-        let tracks = [(&self.feed.pictures, pictures), (&self.feed.sound, sound)];
+        let tracks = [(&self.feed.video, has_video), (&self.feed.audio, audio)];
         for (track, _) in tracks.into_iter().filter(|(_, is_there)| *is_there) {
             let msid = TrackNames { stream: "live".into(), track: track.name.into() };
             let (track, spec) = (track.key, track.spec.clone());
@@ -181,7 +181,7 @@ const fn why(fault: IngressFault) -> &'static str {
         IngressFault::Reordered => {
             "the stream has B-frames, which WebRTC does not support: switch them off in the encoder, or play it by FLV or HLS"
         }
-        IngressFault::Sound | IngressFault::Room => {
+        IngressFault::Audio | IngressFault::Room => {
             "the stream has only AAC audio, and there is no stoa-mixer to transcode it"
         }
     }

@@ -27,7 +27,7 @@ pub const NAME_VARIABLES: [&str; 10] = [
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recording {
     /// Whether only the audio is kept.
-    pub sound_only: bool,
+    pub audio_only: bool,
     /// A new file begins after this long; 1 minute to 24 hours.
     pub file_for: Duration,
     /// What `{inputName}` stands for in names; at most 128 bytes.
@@ -40,7 +40,7 @@ impl Default for Recording {
     /// Everything, in files of 90 minutes.
     fn default() -> Self {
         Self {
-            sound_only: false,
+            audio_only: false,
             file_for: Duration::from_mins(90),
             input_name: String::new(),
             names: String::new(),

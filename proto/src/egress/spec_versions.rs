@@ -89,7 +89,7 @@ impl From<SpecVersion> for EgressSpec {
             SpecVersion::Single(identity, rest) => (Layout::Single { identity }, rest),
             SpecVersion::Custom(regions, rest) => (Layout::Custom(regions), rest),
             SpecVersion::V2(kept) => return kept.with(CanvasImages::default()),
-            SpecVersion::WithImages(kept, pictures) => return kept.with(pictures),
+            SpecVersion::WithImages(kept, images) => return kept.with(images),
         };
         let (video, audio, canvas, targets) = *rest;
         let canvas = canvas.with(CanvasImages::default());
@@ -98,10 +98,10 @@ impl From<SpecVersion> for EgressSpec {
 }
 
 impl SpecV2 {
-    fn with(self, pictures: CanvasImages) -> EgressSpec {
+    fn with(self, images: CanvasImages) -> EgressSpec {
         let Self { layout, video, audio, canvas, targets, recording, screenshots, passthrough } =
             self;
-        let canvas = canvas.with(pictures);
+        let canvas = canvas.with(images);
         EgressSpec { layout, video, audio, canvas, targets, recording, screenshots, passthrough }
     }
 }

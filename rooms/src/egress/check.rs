@@ -46,11 +46,17 @@ pub(super) fn stream(name: &StreamName) -> Result<(), Reject> {
 
 /// Validates an egress spec.
 pub(super) fn spec(spec: &EgressSpec) -> Result<(), Reject> {
-    let EgressSpec { layout: arrangement, video: picture, audio: sound, canvas, targets, .. } =
-        spec;
+    let EgressSpec {
+        layout: arrangement,
+        video: video_spec,
+        audio: audio_part,
+        canvas,
+        targets,
+        ..
+    } = spec;
     layout(arrangement)?;
-    picture.as_ref().map_or(Ok(()), video)?;
-    audio(sound)?;
+    video_spec.as_ref().map_or(Ok(()), video)?;
+    audio(audio_part)?;
     hold(canvas.watermark.len() <= WATERMARK_BYTES_MAX, Fault::Watermark)?;
     let is_percent = |number: u8| (1..=100).contains(&number);
     let is_logo = |logo: &Logo| is_percent(logo.width_percent) && is_percent(logo.opacity_percent);
@@ -62,15 +68,15 @@ pub(super) fn spec(spec: &EgressSpec) -> Result<(), Reject> {
     let are_good = targets.iter().all(is_target) && targets.iter().enumerate().all(is_once);
     hold(targets.len() <= TARGETS_MAX && are_good, Fault::Targets)?;
     spec.recording.as_ref().map_or(Ok(()), recording)?;
-    let is_often = |shots: Screenshots| THUMBNAIL_INTERVAL.contains(&shots.every);
-    let has_picture = picture.is_some() && spec.passthrough.is_none();
-    hold(spec.screenshots.is_none_or(|s| is_often(s) && has_picture), Fault::Screenshots)?;
+    let is_often = |thumbnails: Screenshots| THUMBNAIL_INTERVAL.contains(&thumbnails.every);
+    let has_video = video_spec.is_some() && spec.passthrough.is_none();
+    hold(spec.screenshots.is_none_or(|s| is_often(s) && has_video), Fault::Screenshots)?;
     let is_one = matches!(arrangement, Layout::Single { identity: Some(_) });
     hold(spec.passthrough.is_none() || is_one, Fault::Passthrough)
 }
 
 fn recording(recording: &Recording) -> Result<(), Reject> {
-    let Recording { sound_only: _, file_for, input_name, names } = recording;
+    let Recording { audio_only: _, file_for, input_name, names } = recording;
     let fits = FILE_FOR.contains(file_for) && input_name.len() <= INPUT_NAME_BYTES_MAX;
     hold(fits && (names.is_empty() || is_pattern(names)), Fault::Recording)
 }

@@ -28,21 +28,21 @@ impl Egresses {
         reachable: &BTreeSet<NodeId>,
         now: LogTime,
     ) -> Vec<Command> {
-        let wanted = |mix: &Egress| {
-            let home = rooms.home(&mix.room, reachable);
-            let node = match mix.holder {
+        let wanted = |egress: &Egress| {
+            let home = rooms.home(&egress.room, reachable);
+            let node = match egress.holder {
                 Some(holder) if reachable.contains(&holder.node) => {
                     // The holder hosts no tracks, and another node does.
                     let is_settled = now.since(holder.since) >= REASSIGN_AFTER;
-                    let is_idle = is_settled && !rooms.hosts_tracks(&mix.room, holder.node);
+                    let is_idle = is_settled && !rooms.hosts_tracks(&egress.room, holder.node);
                     home.filter(|home| is_idle && *home != holder.node)?
                 }
                 Some(_) | None => home.unwrap_or(leader),
             };
-            let instead_of = mix.holder.map(|holder| holder.epoch);
-            Some(Command { egress: mix.id.clone(), action: Action::Claim { node, instead_of } })
+            let instead_of = egress.holder.map(|holder| holder.epoch);
+            Some(Command { egress: egress.id.clone(), action: Action::Claim { node, instead_of } })
         };
-        self.egresses.values().filter(|mix| mix.runs()).filter_map(wanted).collect()
+        self.egresses.values().filter(|egress| egress.runs()).filter_map(wanted).collect()
     }
 
     pub(super) fn claim(
@@ -51,26 +51,30 @@ impl Egresses {
         node: NodeId,
         instead_of: Option<u64>,
     ) -> Vec<Event> {
-        let holder = |mix: &Egress| mix.holder.map(|holder| holder.epoch);
-        if !self.egresses.get(id).is_some_and(|mix| mix.runs() && holder(mix) == instead_of) {
+        let holder = |egress: &Egress| egress.holder.map(|holder| holder.epoch);
+        if !self
+            .egresses
+            .get(id)
+            .is_some_and(|egress| egress.runs() && holder(egress) == instead_of)
+        {
             return Vec::new();
         }
         self.epoch = self.epoch.saturating_add(1);
         let (epoch, since) = (self.epoch, self.at);
-        self.change(id, |mix| {
-            mix.holder = Some(EgressLease { node, epoch, since });
+        self.change(id, |egress| {
+            egress.holder = Some(EgressLease { node, epoch, since });
             // What one node lacks another may have.
-            mix.missing.clear();
-            set_state(mix, interrupted(mix.state), since);
+            egress.missing.clear();
+            set_state(egress, interrupted(egress.state), since);
         })
     }
 
     pub(super) fn release(&mut self, id: &EgressId, epoch: u64) -> Vec<Event> {
         let at = self.at;
-        self.change(id, |mix| {
-            if mix.holder.is_some_and(|holder| holder.epoch == epoch) {
-                mix.holder = None;
-                set_state(mix, interrupted(mix.state), at);
+        self.change(id, |egress| {
+            if egress.holder.is_some_and(|holder| holder.epoch == epoch) {
+                egress.holder = None;
+                set_state(egress, interrupted(egress.state), at);
             }
         })
     }

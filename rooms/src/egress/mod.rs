@@ -78,8 +78,8 @@ impl Egresses {
             Action::Start(start) => self.start(id, start, rooms),
             Action::Update { version, spec } => self.update(id, *version, spec),
             Action::Stop => {
-                let mix = self.known(id)?;
-                Ok(if mix.runs() { self.end(id, EndReason::Stopped) } else { Vec::new() })
+                let egress = self.known(id)?;
+                Ok(if egress.runs() { self.end(id, EndReason::Stopped) } else { Vec::new() })
             }
             Action::Claim { node, instead_of } => Ok(self.claim(id, *node, *instead_of)),
             Action::Release { epoch } => Ok(self.release(id, *epoch)),
@@ -103,12 +103,12 @@ impl Egresses {
                 room::event::EventKind::RoomClosed(..) => Some(self.at),
                 _ => continue,
             };
-            let mixes: Vec<EgressId> =
-                self.of_room(&event.room).map(|mix| mix.id.clone()).collect();
-            for id in mixes {
-                all.extend(self.change(&id, |mix| {
-                    if mix.runs() {
-                        mix.room_closed_at = closed_at;
+            let egresses: Vec<EgressId> =
+                self.of_room(&event.room).map(|egress| egress.id.clone()).collect();
+            for id in egresses {
+                all.extend(self.change(&id, |egress| {
+                    if egress.runs() {
+                        egress.room_closed_at = closed_at;
                     }
                 }));
             }
@@ -205,33 +205,33 @@ impl Egresses {
     }
 
     fn update(&mut self, id: &EgressId, version: Option<u32>, spec: &EgressSpec) -> Outcome {
-        let mix = self.known(id)?;
-        if !mix.runs() {
+        let egress = self.known(id)?;
+        if !egress.runs() {
             return Err(Reject::EgressEnded { egress: id.clone() });
         }
-        if version.is_some_and(|version| version != mix.version) {
-            return Err(Reject::VersionChanged { version: mix.version });
+        if version.is_some_and(|version| version != egress.version) {
+            return Err(Reject::VersionChanged { version: egress.version });
         }
         check::spec(spec)?;
         let fixed = |spec: &EgressSpec| (spec.video.is_some(), spec.audio, spec.passthrough);
-        if fixed(spec) != fixed(&mix.spec) {
+        if fixed(spec) != fixed(&egress.spec) {
             return Err(Reject::SpecFixed);
         }
-        if *spec == mix.spec {
+        if *spec == egress.spec {
             return Ok(Vec::new());
         }
         let at = self.at;
-        Ok(self.change(id, |mix| {
+        Ok(self.change(id, |egress| {
             // A target that stays keeps its state.
             let states = spec.targets.iter().map(|target| {
-                let before = mix.spec.targets.iter().position(|other| other == target);
-                let before = before.and_then(|index| mix.pushes.get(index).copied());
+                let before = egress.spec.targets.iter().position(|other| other == target);
+                let before = before.and_then(|index| egress.pushes.get(index).copied());
                 before.unwrap_or_else(|| Push { since: at, ..Push::default() })
             });
-            mix.pushes = states.collect();
-            mix.missing.retain(|name| spec.canvas.images().any(|image| image == name));
-            mix.spec = spec.clone();
-            mix.version = mix.version.saturating_add(1);
+            egress.pushes = states.collect();
+            egress.missing.retain(|name| spec.canvas.images().any(|image| image == name));
+            egress.spec = spec.clone();
+            egress.version = egress.version.saturating_add(1);
         }))
     }
 
@@ -242,22 +242,22 @@ impl Egresses {
         health: EgressHealth,
         (version, pushes): (u32, &[PushState]),
     ) -> Vec<Event> {
-        let holds = |mix: &&Egress| mix.holder.is_some_and(|holder| holder.epoch == epoch);
-        if self.egresses.get(id).filter(|mix| mix.runs()).filter(holds).is_none() {
+        let holds = |egress: &&Egress| egress.holder.is_some_and(|holder| holder.epoch == epoch);
+        if self.egresses.get(id).filter(|egress| egress.runs()).filter(holds).is_none() {
             return Vec::new();
         }
         if health == EgressHealth::Failed {
             return self.end(id, EndReason::Failed);
         }
         let at = self.at;
-        self.change(id, |mix| {
-            let state = match (health, mix.state) {
+        self.change(id, |egress| {
+            let state = match (health, egress.state) {
                 (EgressHealth::Live, _) => EgressState::Live,
                 (EgressHealth::Interrupted | EgressHealth::Failed, state) => interrupted(state),
             };
-            set_state(mix, state, at);
-            if version == mix.version {
-                for (push, state) in mix.pushes.iter_mut().zip(pushes) {
+            set_state(egress, state, at);
+            if version == egress.version {
+                for (push, state) in egress.pushes.iter_mut().zip(pushes) {
                     if push.state != *state {
                         *push = Push { state: *state, since: at };
                     }
@@ -267,12 +267,12 @@ impl Egresses {
     }
 
     fn miss(&mut self, id: &EgressId, epoch: u64, images: &[String]) -> Vec<Event> {
-        self.change(id, |mix| {
-            if mix.runs() && mix.holder.is_some_and(|holder| holder.epoch == epoch) {
+        self.change(id, |egress| {
+            if egress.runs() && egress.holder.is_some_and(|holder| holder.epoch == epoch) {
                 // Images no longer in the spec come from a stale report.
                 let is_missing = |name: &&str| images.iter().any(|image| image == name);
-                let missing = mix.spec.canvas.images().filter(is_missing);
-                mix.missing = missing.map(Into::into).collect();
+                let missing = egress.spec.canvas.images().filter(is_missing);
+                egress.missing = missing.map(Into::into).collect();
             }
         })
     }
@@ -300,11 +300,11 @@ impl Egresses {
 
     fn end(&mut self, id: &EgressId, reason: EndReason) -> Vec<Event> {
         let at = self.at;
-        let mut events = self.change(id, |mix| {
-            mix.outputs.waits = outputs::waits(mix);
-            set_state(mix, EgressState::Ended(reason), at);
-            mix.holder = None;
-            mix.room_closed_at = None;
+        let mut events = self.change(id, |egress| {
+            egress.outputs.waits = outputs::waits(egress);
+            set_state(egress, EgressState::Ended(reason), at);
+            egress.holder = None;
+            egress.room_closed_at = None;
         });
         for event in &mut events {
             event.kind = EventKind::Ended;
@@ -315,58 +315,58 @@ impl Egresses {
 
     /// Changes an egress and reindexes it; emits an event if it differs.
     fn change(&mut self, id: &EgressId, change: impl FnOnce(&mut Egress)) -> Vec<Event> {
-        let Some(mix) = self.egresses.get_mut(id) else { return Vec::new() };
-        let before = mix.clone();
-        change(mix);
-        if *mix == before {
+        let Some(egress) = self.egresses.get_mut(id) else { return Vec::new() };
+        let before = egress.clone();
+        change(egress);
+        if *egress == before {
             return Vec::new();
         }
         self.index.unfile(&before);
-        self.index.file(mix);
-        vec![Event { kind: EventKind::Changed, egress: mix.clone() }]
+        self.index.file(egress);
+        vec![Event { kind: EventKind::Changed, egress: egress.clone() }]
     }
 
     fn forget(&mut self, id: &EgressId) -> Option<Egress> {
-        let mix = self.egresses.remove(id)?;
-        self.index.unfile(&mix);
-        Some(mix)
+        let egress = self.egresses.remove(id)?;
+        self.index.unfile(&egress);
+        Some(egress)
     }
 }
 
 impl Index {
-    fn file(&mut self, mix: &Egress) {
-        self.due.extend(due_at(mix).map(|at| (at, mix.id.clone())));
-        self.streams.insert(mix.stream.clone(), mix.id.clone());
-        self.rooms.insert((mix.room.clone(), mix.created_at, mix.id.clone()));
+    fn file(&mut self, egress: &Egress) {
+        self.due.extend(due_at(egress).map(|at| (at, egress.id.clone())));
+        self.streams.insert(egress.stream.clone(), egress.id.clone());
+        self.rooms.insert((egress.room.clone(), egress.created_at, egress.id.clone()));
     }
 
-    fn unfile(&mut self, mix: &Egress) {
-        if let Some(at) = due_at(mix) {
-            self.due.remove(&(at, mix.id.clone()));
+    fn unfile(&mut self, egress: &Egress) {
+        if let Some(at) = due_at(egress) {
+            self.due.remove(&(at, egress.id.clone()));
         }
-        self.streams.remove(&mix.stream);
-        self.rooms.remove(&(mix.room.clone(), mix.created_at, mix.id.clone()));
+        self.streams.remove(&egress.stream);
+        self.rooms.remove(&(egress.room.clone(), egress.created_at, egress.id.clone()));
     }
 }
 
 /// When something is to be done about an egress.
-fn due_at(mix: &Egress) -> Option<LogTime> {
-    let silent = match mix.state {
+fn due_at(egress: &Egress) -> Option<LogTime> {
+    let silent = match egress.state {
         EgressState::Ended(_) => {
             let after =
-                if mix.outputs.waits.is_some() { FINALIZE_TIMEOUT } else { NAME_RESERVED_FOR };
-            return Some(mix.since + after);
+                if egress.outputs.waits.is_some() { FINALIZE_TIMEOUT } else { NAME_RESERVED_FOR };
+            return Some(egress.since + after);
         }
         EgressState::Live => None,
-        EgressState::Starting | EgressState::Interrupted => Some(mix.since + SILENT_MAX),
+        EgressState::Starting | EgressState::Interrupted => Some(egress.since + SILENT_MAX),
     };
-    let alone = mix.room_closed_at.map(|at| at + ROOM_GRACE);
+    let alone = egress.room_closed_at.map(|at| at + ROOM_GRACE);
     silent.into_iter().chain(alone).min()
 }
 
-fn set_state(mix: &mut Egress, state: EgressState, at: LogTime) {
-    if mix.state != state {
-        (mix.state, mix.since) = (state, at);
+fn set_state(egress: &mut Egress, state: EgressState, at: LogTime) {
+    if egress.state != state {
+        (egress.state, egress.since) = (state, at);
     }
 }
 

@@ -12,9 +12,9 @@ use proto::{
 use super::Egresses;
 
 /// What an egress that ends waits for.
-pub(super) fn waits(mix: &Egress) -> Option<PendingOutput> {
-    let holder = mix.holder.filter(|_| mix.spec.recording.is_some());
-    let is_moving = mix.outputs.files.iter().any(|file| file.is_uploading);
+pub(super) fn waits(egress: &Egress) -> Option<PendingOutput> {
+    let holder = egress.holder.filter(|_| egress.spec.recording.is_some());
+    let is_moving = egress.outputs.files.iter().any(|file| file.is_uploading);
     holder
         .map(|holder| PendingOutput::Files(holder.node))
         .or_else(|| is_moving.then_some(PendingOutput::Store))
@@ -24,8 +24,8 @@ impl Egresses {
     /// Records a file from any node: one that an earlier holder finishes late also belongs to this
     /// egress.
     pub(super) fn file(&mut self, id: &EgressId, was: &str, file: &File) -> Vec<Event> {
-        let events = self.change(id, |mix| {
-            let files = &mut mix.outputs.files;
+        let events = self.change(id, |egress| {
+            let files = &mut egress.outputs.files;
             match files.iter_mut().find(|known| known.name == was) {
                 Some(known) => known.clone_from(file),
                 None => files.push(file.clone()),
@@ -36,11 +36,16 @@ impl Egresses {
     }
 
     /// A node makes no more files of it.
-    pub(super) fn filed(&mut self, id: &EgressId, node: NodeId, shots: Thumbnails) -> Vec<Event> {
-        let events = self.change(id, |mix| {
-            mix.outputs.thumbnails = mix.outputs.thumbnails.and(shots);
-            if mix.outputs.waits == Some(PendingOutput::Files(node)) {
-                mix.outputs.waits = Some(PendingOutput::Store);
+    pub(super) fn filed(
+        &mut self,
+        id: &EgressId,
+        node: NodeId,
+        thumbnails: Thumbnails,
+    ) -> Vec<Event> {
+        let events = self.change(id, |egress| {
+            egress.outputs.thumbnails = egress.outputs.thumbnails.and(thumbnails);
+            if egress.outputs.waits == Some(PendingOutput::Files(node)) {
+                egress.outputs.waits = Some(PendingOutput::Store);
             }
         });
         self.settled(id, events)
@@ -48,16 +53,16 @@ impl Egresses {
 
     /// An ended egress waits no longer.
     pub(super) fn settle(&mut self, id: &EgressId) -> Vec<Event> {
-        let mut events = self.change(id, |mix| mix.outputs.waits = None);
+        let mut events = self.change(id, |egress| egress.outputs.waits = None);
         events.iter_mut().for_each(|event| event.kind = EventKind::Finalized);
         events
     }
 
     /// `events` if the egress still waits for something; otherwise that it does not.
     fn settled(&mut self, id: &EgressId, events: Vec<Event>) -> Vec<Event> {
-        let is_settled = self.egresses.get(id).is_some_and(|mix| {
-            let is_moving = mix.outputs.files.iter().any(|file| file.is_uploading);
-            mix.outputs.waits == Some(PendingOutput::Store) && !is_moving
+        let is_settled = self.egresses.get(id).is_some_and(|egress| {
+            let is_moving = egress.outputs.files.iter().any(|file| file.is_uploading);
+            egress.outputs.waits == Some(PendingOutput::Store) && !is_moving
         });
         if is_settled { self.settle(id) } else { events }
     }

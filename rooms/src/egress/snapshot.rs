@@ -37,8 +37,8 @@ impl Egresses {
 
     /// Writes one egress, as [`Egresses::from_rows`] reads it; `None` when there is none.
     #[must_use]
-    pub fn row(&self, mix: &EgressId) -> Option<Vec<u8>> {
-        self.egresses.get(mix).map(|mix| write(EGRESS_LAYOUT, mix))
+    pub fn row(&self, egress: &EgressId) -> Option<Vec<u8>> {
+        self.egresses.get(egress).map(|egress| write(EGRESS_LAYOUT, egress))
     }
 
     /// Reads a state out of its rows and the latest time something came with. Without a head there
@@ -51,24 +51,24 @@ impl Egresses {
         head: Option<&[u8]>,
         rows: impl IntoIterator<Item = &'a [u8]>,
     ) -> Result<Self, RestoreError> {
-        let mut mixes = Self { at, ..Self::default() };
+        let mut egresses = Self { at, ..Self::default() };
         if let Some(head) = head {
             let head: Head<BTreeMap<String, Usage>> = read(head)?;
-            (mixes.epoch, mixes.used) = (head.epoch, head.used);
+            (egresses.epoch, egresses.used) = (head.epoch, head.used);
         }
         for row in rows {
-            let mix = read_egress(row)?;
-            let is_ahead = mix.holder.is_some_and(|holder| holder.epoch > mixes.epoch);
-            let is_named_twice = mixes.index.streams.contains_key(&mix.stream);
-            if is_ahead || is_named_twice || mix.since.max(mix.created_at) > mixes.at {
+            let egress = read_egress(row)?;
+            let is_ahead = egress.holder.is_some_and(|holder| holder.epoch > egresses.epoch);
+            let is_named_twice = egresses.index.streams.contains_key(&egress.stream);
+            if is_ahead || is_named_twice || egress.since.max(egress.created_at) > egresses.at {
                 return Err(RestoreError::Malformed);
             }
-            mixes.index.file(&mix);
-            if mixes.egresses.insert(mix.id.clone(), mix).is_some() {
+            egresses.index.file(&egress);
+            if egresses.egresses.insert(egress.id.clone(), egress).is_some() {
                 return Err(RestoreError::Malformed);
             }
         }
-        Ok(mixes)
+        Ok(egresses)
     }
 }
 
@@ -83,11 +83,11 @@ fn bytes(value: &impl Serialize) -> Vec<u8> {
 }
 
 fn read_egress(row: &[u8]) -> Result<Egress, RestoreError> {
-    let (found, mix) = split(row)?;
+    let (found, egress) = split(row)?;
     match found {
-        LAYOUT => value(&[mix, &bytes(&EgressOutputs::default()), &NONE_MISSING].concat()),
-        OUTPUTS_LAYOUT => value(&[mix, &NONE_MISSING].concat()),
-        EGRESS_LAYOUT => value(mix),
+        LAYOUT => value(&[egress, &bytes(&EgressOutputs::default()), &NONE_MISSING].concat()),
+        OUTPUTS_LAYOUT => value(&[egress, &NONE_MISSING].concat()),
+        EGRESS_LAYOUT => value(egress),
         found => Err(RestoreError::Layout { found }),
     }
 }

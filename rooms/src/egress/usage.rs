@@ -38,7 +38,7 @@ impl Egresses {
         let period = period(self.at);
         let spent = self.used.get(&start.account).filter(|usage| usage.period == period);
         let spent = spent.map_or(Duration::ZERO, |usage| usage.spent);
-        let spent = running.fold(spent, |sum, mix| sum + self.at.since(mix.created_at));
+        let spent = running.fold(spent, |sum, egress| sum + self.at.since(egress.created_at));
         let minutes = allowance.minutes;
         if minutes > 0 && spent >= Duration::from_secs(60 * u64::from(minutes)) {
             return Err(Reject::MinutesUsedUp { minutes });
@@ -47,11 +47,11 @@ impl Egresses {
     }
 
     /// Puts an ended egress on its account's bill.
-    pub(super) fn charge(&mut self, mix: &Egress) {
+    pub(super) fn charge(&mut self, egress: &Egress) {
         let now = period(self.at);
         self.used.retain(|_, usage| usage.period == now);
-        let usage = self.used.entry(mix.account.clone()).or_default();
+        let usage = self.used.entry(egress.account.clone()).or_default();
         usage.period = now;
-        usage.spent += self.at.since(mix.created_at);
+        usage.spent += self.at.since(egress.created_at);
     }
 }

@@ -210,10 +210,10 @@ fn assert_like_reference(rooms: &Rooms, reference: &Reference) {
         let room = rooms.room(name).unwrap();
         let counts = (room.participants as usize, room.publishers as usize);
         assert_eq!(counts, expected.counts(), "participants and publishers");
-        let mut people: Vec<_> = expected.people.iter().collect();
-        people.sort_by_key(|person| &person.identity);
-        assert_eq!(rooms.participants(name).count(), people.len(), "size of the roster");
-        for (found, person) in rooms.participants(name).zip(people) {
+        let mut participants: Vec<_> = expected.participants.iter().collect();
+        participants.sort_by_key(|person| &person.identity);
+        assert_eq!(rooms.participants(name).count(), participants.len(), "size of the roster");
+        for (found, person) in rooms.participants(name).zip(participants) {
             assert_eq!((&found.identity, &found.sid), (&person.identity, &person.sid));
             assert_eq!(found.state == ParticipantState::Active, person.active);
             assert_eq!(found.counts(), person.counts);
@@ -243,34 +243,35 @@ impl Mirror {
             assert!(self.0.insert(name, (room, BTreeMap::new())).is_none(), "opened twice");
             return;
         }
-        let (room, people) = self.0.get_mut(&name).expect("the room opened before");
+        let (room, participants) = self.0.get_mut(&name).expect("the room opened before");
         match kind {
             EventKind::RoomChanged(changed) => *room = changed,
             EventKind::RoomClosed(..) => {
-                assert!(people.is_empty(), "closed with people inside");
+                assert!(participants.is_empty(), "closed with people inside");
                 self.0.remove(&name);
             }
             EventKind::ParticipantJoined(who) => {
-                assert!(people.insert(who.identity.clone(), who).is_none(), "joined twice");
+                assert!(participants.insert(who.identity.clone(), who).is_none(), "joined twice");
             }
             EventKind::ParticipantChanged(who) => {
-                let old = people.insert(who.identity.clone(), who.clone()).expect("joined before");
+                let old =
+                    participants.insert(who.identity.clone(), who.clone()).expect("joined before");
                 assert!(who.version > old.version, "the version rises");
             }
             EventKind::ParticipantLeft(who, _) => {
-                let old = people.remove(&who.identity).expect("joined before");
+                let old = participants.remove(&who.identity).expect("joined before");
                 assert!(who.version > old.version && who.state == ParticipantState::Disconnected);
             }
             EventKind::TrackPublished(who, track) => {
-                let tracks = &mut people.get_mut(&who).expect("joined before").publications;
+                let tracks = &mut participants.get_mut(&who).expect("joined before").publications;
                 assert!(tracks.insert(track.sid.clone(), track).is_none(), "published twice");
             }
             EventKind::TrackChanged(who, track) => {
-                let tracks = &mut people.get_mut(&who).expect("joined before").publications;
+                let tracks = &mut participants.get_mut(&who).expect("joined before").publications;
                 assert!(tracks.insert(track.sid.clone(), track).is_some(), "unknown track");
             }
             EventKind::TrackUnpublished(who, track) => {
-                let tracks = &mut people.get_mut(&who).expect("joined before").publications;
+                let tracks = &mut participants.get_mut(&who).expect("joined before").publications;
                 assert!(tracks.remove(&track.sid).is_some(), "unknown track");
             }
             EventKind::RoomOpened(_)
@@ -284,8 +285,8 @@ impl Mirror {
 
     fn assert_like(&self, rooms: &Rooms) {
         assert!(self.0.values().map(|(room, _)| room.clone()).eq(rooms.rooms()));
-        for (name, (_, people)) in &self.0 {
-            assert!(people.values().eq(rooms.participants(name)));
+        for (name, (_, participants)) in &self.0 {
+            assert!(participants.values().eq(rooms.participants(name)));
         }
     }
 }

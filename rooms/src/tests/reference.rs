@@ -26,7 +26,7 @@ pub(super) struct ReferenceRoom {
     /// When it opened, or when the last one left for whom it stays open.
     empty_since: LogTime,
     left: bool,
-    pub(super) people: Vec<Person>,
+    pub(super) participants: Vec<Person>,
 }
 
 #[derive(Clone, Debug)]
@@ -102,12 +102,12 @@ impl Reference {
                 let is_meant = |person: &Person| {
                     person.identity == *identity && sid.as_ref().is_none_or(|s| *s == person.sid)
                 };
-                let index = room.people.iter().position(is_meant).ok_or(Refused)?;
+                let index = room.participants.iter().position(is_meant).ok_or(Refused)?;
                 room.act(index, action)
             }
             (Action::Lose { node, until }, Some(room)) => {
                 let lost = |p: &Person| p.node == *node && p.came_at <= *until;
-                while let Some(index) = room.people.iter().position(lost) {
+                while let Some(index) = room.participants.iter().position(lost) {
                     room.remove(index);
                 }
                 Ok(())
@@ -119,11 +119,11 @@ impl Reference {
 impl ReferenceRoom {
     fn new(settings: &RoomSettings, now: LogTime) -> Self {
         let settings = settings.clone();
-        Self { settings, empty_since: now, left: false, people: Vec::new() }
+        Self { settings, empty_since: now, left: false, participants: Vec::new() }
     }
 
     fn is_kept_open(&self) -> bool {
-        self.people.iter().any(|person| person.keeps_open)
+        self.participants.iter().any(|person| person.keeps_open)
     }
 
     pub(super) fn expires_at(&self) -> Option<LogTime> {
@@ -134,17 +134,21 @@ impl ReferenceRoom {
 
     /// Counted participants, publishers.
     pub(super) fn counts(&self) -> (usize, usize) {
-        let publishing = self.people.iter().filter(|person| !person.tracks.is_empty());
-        (self.people.iter().filter(|person| person.counts).count(), publishing.count())
+        let publishing = self.participants.iter().filter(|person| !person.tracks.is_empty());
+        (self.participants.iter().filter(|person| person.counts).count(), publishing.count())
     }
 
     /// Who receives which track.
     pub(super) fn subscriptions(&self) -> Vec<(Identity, TrackSid)> {
         let mut all = Vec::new();
-        for subscriber in self.people.iter().filter(|person| person.permission.can_subscribe) {
-            for owner in self.people.iter().filter(|owner| owner.identity != subscriber.identity) {
+        for subscriber in self.participants.iter().filter(|person| person.permission.can_subscribe)
+        {
+            for owner in
+                self.participants.iter().filter(|owner| owner.identity != subscriber.identity)
+            {
                 for (track, ..) in &owner.tracks {
-                    let wish = subscriber.wishes.iter().rev().find(|(wished, _)| wished == track);
+                    let wish =
+                        subscriber.wishes.iter().rev().find(|(preferred, _)| preferred == track);
                     let wanted = wish.map_or(subscriber.auto, |(_, wanted)| *wanted);
                     if wanted && owner.lets(&subscriber.identity, track) {
                         all.push((subscriber.identity.clone(), track.clone()));
@@ -157,18 +161,24 @@ impl ReferenceRoom {
     }
 
     fn join(&mut self, now: LogTime, newcomer: &Participant) -> Result<(), Refused> {
-        if self.people.iter().any(|p| p.identity == newcomer.identity && p.sid == newcomer.sid) {
+        if self
+            .participants
+            .iter()
+            .any(|p| p.identity == newcomer.identity && p.sid == newcomer.sid)
+        {
             return Ok(());
         }
-        let others = self.people.iter().filter(|p| p.identity != newcomer.identity && p.counts);
+        let others =
+            self.participants.iter().filter(|p| p.identity != newcomer.identity && p.counts);
         let limit = self.settings.participants_max as usize;
         if newcomer.counts() && limit > 0 && others.count() >= limit {
             return Err(Refused);
         }
-        if let Some(index) = self.people.iter().position(|p| p.identity == newcomer.identity) {
+        if let Some(index) = self.participants.iter().position(|p| p.identity == newcomer.identity)
+        {
             self.remove(index);
         }
-        self.people.push(Person {
+        self.participants.push(Person {
             identity: newcomer.identity.clone(),
             sid: newcomer.sid.clone(),
             active: false,
@@ -187,9 +197,11 @@ impl ReferenceRoom {
 
     fn act(&mut self, index: usize, action: &ParticipantAction) -> Result<(), Refused> {
         let taken = |room: &Self, track: &TrackSid| {
-            room.people.iter().position(|person| person.tracks.iter().any(|(sid, ..)| sid == track))
+            room.participants
+                .iter()
+                .position(|person| person.tracks.iter().any(|(sid, ..)| sid == track))
         };
-        let person = &mut self.people[index];
+        let person = &mut self.participants[index];
         match action {
             ParticipantAction::Activate => person.active = true,
             ParticipantAction::Leave { .. } => {
@@ -214,7 +226,11 @@ impl ReferenceRoom {
                 match taken(self, &publication.sid) {
                     Some(owner) if owner == index => {}
                     None if allowed => {
-                        self.people[index].tracks.push((publication.sid.clone(), source, false));
+                        self.participants[index].tracks.push((
+                            publication.sid.clone(),
+                            source,
+                            false,
+                        ));
                     }
                     Some(_) | None => return Err(Refused),
                 }
@@ -244,14 +260,14 @@ impl ReferenceRoom {
     }
 
     fn remove(&mut self, index: usize) {
-        for (track, ..) in self.people[index].tracks.clone() {
+        for (track, ..) in self.participants[index].tracks.clone() {
             self.end(&track);
         }
-        self.people.remove(index);
+        self.participants.remove(index);
     }
 
     fn end(&mut self, track: &TrackSid) {
-        for person in &mut self.people {
+        for person in &mut self.participants {
             person.tracks.retain(|(sid, ..)| sid != track);
             person.wishes.retain(|(sid, _)| sid != track);
         }

@@ -136,7 +136,7 @@ fn agents_and_recorders_do_not_keep_a_room_open_for_themselves() {
 }
 
 #[test]
-fn an_agent_waits_for_people_as_long_as_an_empty_room_does() {
+fn an_agent_waits_for_participants_as_long_as_an_empty_room_does() {
     check(
         "create keeping 30 5
          > the room opens

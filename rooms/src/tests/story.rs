@@ -30,9 +30,9 @@ use crate::Rooms;
 pub(super) fn check(story: &str) -> Rooms {
     let mut rooms = Rooms::new();
     let mut at = LogTime(0);
-    let (mut told, mut happened) = (Vec::new(), Vec::new());
+    let (mut reported, mut happened) = (Vec::new(), Vec::new());
     for line in story.lines().map(str::trim).filter(|line| !line.is_empty()) {
-        told.push(String::from(line));
+        reported.push(String::from(line));
         if line.starts_with('>') {
             continue;
         }
@@ -47,7 +47,11 @@ pub(super) fn check(story: &str) -> Rooms {
         }
         rooms.check_invariants();
     }
-    assert_eq!(happened.join("\n"), told.join("\n"), "\nwhat happened (left) is not what is told");
+    assert_eq!(
+        happened.join("\n"),
+        reported.join("\n"),
+        "\nwhat happened (left) is not what is told"
+    );
     rooms
 }
 

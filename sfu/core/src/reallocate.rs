@@ -134,15 +134,15 @@ impl Core {
 
     fn allocate_subscriber(&mut self, id: u32) {
         let now = self.now;
-        let mut wishes = core::mem::take(&mut self.todo.demands);
-        wishes.clear();
+        let mut demands = core::mem::take(&mut self.todo.demands);
+        demands.clear();
         let Some(subscriber) = self.subscribers.get_mut(id) else {
-            self.todo.demands = wishes;
+            self.todo.demands = demands;
             return;
         };
         subscriber.dirty = false;
         subscriber.allocated_at = Some(now);
-        let (estimate, keeps_pictures) = (subscriber.estimate, subscriber.never_pause_video);
+        let (estimate, never_pauses) = (subscriber.estimate, subscriber.never_pause_video);
         let slots = core::mem::take(&mut subscriber.slots);
         let mut audio = Bitrate::ZERO;
         for slot_id in &slots {
@@ -167,20 +167,20 @@ impl Core {
                     Allocation::Granted { quality, temporal: TEMPORAL_ALL },
                 );
             } else {
-                let wish = self.demand(*slot_id, slot, track);
-                wishes.push(if keeps_pictures { wish.never_paused() } else { wish });
+                let demand = self.demand(*slot_id, slot, track);
+                demands.push(if never_pauses { demand.never_paused() } else { demand });
             }
         }
         if let Some(subscriber) = self.subscribers.get_mut(id) {
             subscriber.slots = slots;
         }
         let budget = estimate.map(|rate| rate.percent(100 - RESERVE_PERCENT) - audio);
-        allocator::allocate(budget, &mut wishes);
-        for wish in &wishes {
-            self.apply_result(wish);
+        allocator::allocate(budget, &mut demands);
+        for demand in &demands {
+            self.apply_result(demand);
         }
-        self.report_bitrates(id, audio, &wishes);
-        self.todo.demands = wishes;
+        self.report_bitrates(id, audio, &demands);
+        self.todo.demands = demands;
     }
 
     fn audio_quality(&self, slot: &Slot) -> Quality {
@@ -260,22 +260,22 @@ impl Core {
         rungs
     }
 
-    fn apply_result(&mut self, wish: &Demand) {
-        let grant =
-            wish.step.and_then(|rung| wish.steps.get(rung)).map_or(Allocation::Starved, |rung| {
-                Allocation::Granted { quality: rung.quality, temporal: rung.temporal }
-            });
+    fn apply_result(&mut self, demand: &Demand) {
+        let grant = demand.step.and_then(|rung| demand.steps.get(rung)).map_or(
+            Allocation::Starved,
+            |rung| Allocation::Granted { quality: rung.quality, temporal: rung.temporal },
+        );
         let now = self.now;
-        if let Some(slot) = self.slots.get_mut(wish.slot) {
-            slot.upgrade = match (wish.upgrade_pending, slot.upgrade) {
+        if let Some(slot) = self.slots.get_mut(demand.slot) {
+            slot.upgrade = match (demand.upgrade_pending, slot.upgrade) {
                 (false, _) => UpgradeTimer::Level,
                 (true, UpgradeTimer::Level) => UpgradeTimer::Since(now),
                 (true, since @ UpgradeTimer::Since(_)) => since,
             };
-            slot.shortage = slot.shortage.on_allocation(now, wish.short);
-            slot.overshoot = slot.overshoot.on_allocation(now, wish.overshoots);
+            slot.shortage = slot.shortage.on_allocation(now, demand.short);
+            slot.overshoot = slot.overshoot.on_allocation(now, demand.overshoots);
         }
-        self.set_allocation(wish.slot, grant);
+        self.set_allocation(demand.slot, grant);
     }
 
     /// Sets a slot's allocation and starts its layer switch.
@@ -315,17 +315,17 @@ impl Core {
         }
     }
 
-    fn report_bitrates(&mut self, id: u32, audio: Bitrate, wishes: &[Demand]) {
-        let used: Bitrate = wishes.iter().map(Demand::granted).sum();
-        let desired = audio + wishes.iter().map(|wish| wish.desired).sum();
-        let step = wishes.iter().find_map(|wish| Some(wish.next_rate()? - wish.granted()));
+    fn report_bitrates(&mut self, id: u32, audio: Bitrate, demands: &[Demand]) {
+        let used: Bitrate = demands.iter().map(Demand::granted).sum();
+        let desired = audio + demands.iter().map(|demand| demand.desired).sum();
+        let step = demands.iter().find_map(|demand| Some(demand.next_rate()? - demand.granted()));
         let minimum = step.map_or(used, |step| (used + step).percent(HEADROOM_PERCENT)) + audio;
         let scaled = |rate: Bitrate| {
             let kept = 100 - RESERVE_PERCENT;
             Bitrate::from_bps(rate.as_bps().saturating_mul(100) / kept)
         };
         let (minimum, desired) = (scaled(minimum), scaled(desired.max(minimum)));
-        let short = wishes.iter().any(|wish| wish.desired > wish.granted());
+        let short = demands.iter().any(|demand| demand.desired > demand.granted());
         let Some(subscriber) = self.subscribers.get_mut(id) else {
             return;
         };
@@ -363,10 +363,10 @@ fn fps_layer(encoding: &EncodingState, fps_max: Option<u32>) -> u8 {
         return TEMPORAL_ALL;
     };
     // A tenth more is measurement noise.
-    let too_many = |pictures: u64| pictures * 10 > u64::from(fps_max) * 11;
+    let too_many = |frames: u64| frames * 10 > u64::from(fps_max) * 11;
     (0_u8..)
         .zip(&flow.up_to)
-        .find(|(_, (_, pictures))| too_many(*pictures))
+        .find(|(_, (_, frames))| too_many(*frames))
         .map_or(TEMPORAL_ALL, |(layer, _)| layer.saturating_sub(1))
 }
 

@@ -121,9 +121,9 @@ impl TrackState {
             muted: self.muted,
             is_steady: is_camera && self.wanted.is_any(),
         };
-        let was_told = self.timeout.is_timed_out();
+        let was_timed_out = self.timeout.is_timed_out();
         self.timeout = self.timeout.on_check(now, silent_after, &signs);
-        Some(self.timeout.is_timed_out()).filter(|is_told| *is_told != was_told)
+        Some(self.timeout.is_timed_out()).filter(|is_timed_out| *is_timed_out != was_timed_out)
     }
 
     /// Whether an encoding can be forwarded: it flows, or nothing flows and it may come.
@@ -295,9 +295,9 @@ impl Flow {
     /// Counts a packet of a temporal layer, and the frame that it starts.
     fn measure(&mut self, packet: &Packet, temporal: u8, start: bool) {
         let layer = usize::from(temporal).min(TEMPORAL_LAYERS - 1);
-        if let Some((rate, pictures)) = self.layers.get_mut(layer) {
+        if let Some((rate, frames)) = self.layers.get_mut(layer) {
             rate.add(packet.arrived_at, u32::from(packet.payload_len) + 12);
-            pictures.add(packet.arrived_at, u32::from(start));
+            frames.add(packet.arrived_at, u32::from(start));
         }
     }
 
@@ -312,11 +312,11 @@ impl Flow {
         if let Some(sizes) = &mut self.spatial_layers {
             sizes.smooth(now);
         }
-        let (mut bytes, mut pictures) = (0, 0);
+        let (mut bytes, mut frames) = (0, 0);
         for (sum, layer) in self.up_to.iter_mut().zip(&self.layers) {
             bytes += layer.0.total(now);
-            pictures += layer.1.per_second(now);
-            *sum = (bytes, pictures);
+            frames += layer.1.per_second(now);
+            *sum = (bytes, frames);
         }
     }
 

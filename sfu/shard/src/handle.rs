@@ -147,10 +147,10 @@ fn start_each(
         .collect::<Result<Vec<_>, _>>()?;
     let wakers: Vec<_> = opened.iter().map(|opened| Arc::clone(&opened.waker)).collect();
     let mut shards = Shards { handles: Vec::new(), events, tcp, threads: Threads(Vec::new()) };
-    let mut doors = Vec::new();
+    let mut inboxes = Vec::new();
     for (opened, links) in opened.into_iter().zip(link::mesh(&wakers)) {
-        let (door, accepted) = tcp::shard_inbox(Arc::clone(&opened.waker));
-        doors.push(door);
+        let (inbox, accepted) = tcp::shard_inbox(Arc::clone(&opened.waker));
+        inboxes.push(inbox);
         let (queue, commands) = queue::channel();
         let shard = opened.config.shard;
         let counters = Arc::new(ShardMetrics::default());
@@ -184,7 +184,7 @@ fn start_each(
         shards.threads.0.push(thread);
     }
     if let Some(listener) = listener {
-        shards.threads.0.push(listener.start(doors, clock, Arc::downgrade(&alive))?);
+        shards.threads.0.push(listener.start(inboxes, clock, Arc::downgrade(&alive))?);
     }
     Ok(shards)
 }

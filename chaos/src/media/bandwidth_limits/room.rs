@@ -19,8 +19,8 @@ use crate::{
     media::{
         Path,
         flow::Sample,
-        playout::{FRAME_US, SOUND_US},
-        publisher::{frame_payloads, sound},
+        playout::{AUDIO_US, FRAME_US},
+        publisher::{audio, frame_payloads},
         subscriber::{AUDIO_STREAM, START, SimSubscriber, Stamp, VIDEO_STREAM},
     },
 };
@@ -74,7 +74,7 @@ impl Room {
             watch: SimSubscriber::new(now, path)?,
             asked: Some(now),
             keyframes: 0,
-            next: [number(FRAME_US), number(SOUND_US)],
+            next: [number(FRAME_US), number(AUDIO_US)],
             numbers: [1; 4],
             burst: Vec::new(),
             layer: 0,
@@ -122,11 +122,11 @@ impl Room {
 
     /// What was recorded by now reaches the SFU.
     fn record(&mut self, now: Instant) {
-        while u64::from(self.next[1]) * SOUND_US <= now.0 {
+        while u64::from(self.next[1]) * AUDIO_US <= now.0 {
             let number = self.next[1];
             self.next[1] += 1;
             let time = RtpTime(number.wrapping_mul(960));
-            self.take(now, (MICROPHONE, Quality::Low), (time, false, true), sound(number));
+            self.take(now, (MICROPHONE, Quality::Low), (time, false, true), audio(number));
         }
         while u64::from(self.next[0]) * FRAME_US <= now.0 {
             let number = self.next[0];
@@ -154,8 +154,8 @@ impl Room {
         (time, marker, keyframe): (RtpTime, bool, bool),
         payload: Vec<u8>,
     ) {
-        let is_sound = track == MICROPHONE;
-        let Some(number) = self.numbers.get_mut(if is_sound { 3 } else { quality.index() }) else {
+        let is_audio = track == MICROPHONE;
+        let Some(number) = self.numbers.get_mut(if is_audio { 3 } else { quality.index() }) else {
             return;
         };
         *number += 1;
@@ -164,10 +164,10 @@ impl Room {
             seq: SeqNo(*number),
             time,
             marker,
-            codec: if is_sound { Codec::Opus } else { Codec::H264 },
+            codec: if is_audio { Codec::Opus } else { Codec::H264 },
             payload_len: u16::try_from(payload.len()).unwrap_or(u16::MAX),
             frame: FrameInfo::Opaque { keyframe },
-            audio_level: is_sound.then_some(30),
+            audio_level: is_audio.then_some(30),
             sender_clock: None,
         };
         self.burst.push((quality, Arc::from(payload)));

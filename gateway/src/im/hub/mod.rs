@@ -79,7 +79,7 @@ struct User {
     /// Membership changes seen while the groups are loading.
     loading: Option<BTreeMap<GroupId, bool>>,
     watches: BTreeSet<UserId>,
-    wish: PresenceSetting,
+    setting: PresenceSetting,
     /// The presence last published.
     last_published: VisiblePresence,
     /// When the user is published as offline, after the last socket closed.
@@ -106,7 +106,7 @@ impl Hub {
         user.sessions.push(mailbox);
         if is_new {
             user.loading.get_or_insert_default();
-            user.wish = self.remote.setting(&name).unwrap_or_default();
+            user.setting = self.remote.setting(&name).unwrap_or_default();
         }
         let must_load = user.loading.is_some();
         self.connected(now, &name);
@@ -229,16 +229,21 @@ impl Hub {
                     self.handle_presence(now, from, &presence);
                 }
             }
-            pb::relay::What::Wish(wish) => {
-                if let Ok(name) = UserId::try_from(wish.user.as_str()) {
-                    self.adopt(now, &name, PresenceSetting::read(&wish));
-                    self.remote.record_setting(now, from, name, PresenceSetting::read(&wish));
+            pb::relay::What::Wish(setting) => {
+                if let Ok(name) = UserId::try_from(setting.user.as_str()) {
+                    self.adopt(now, &name, PresenceSetting::read(&setting));
+                    self.remote.record_setting(now, from, name, PresenceSetting::read(&setting));
                 }
             }
-            pb::relay::What::Wishes(wishes) => {
-                for wish in wishes.presences {
-                    if let Ok(name) = UserId::try_from(wish.user.as_str()) {
-                        self.remote.record_setting(now, from, name, PresenceSetting::read(&wish));
+            pb::relay::What::Wishes(settings) => {
+                for setting in settings.presences {
+                    if let Ok(name) = UserId::try_from(setting.user.as_str()) {
+                        self.remote.record_setting(
+                            now,
+                            from,
+                            name,
+                            PresenceSetting::read(&setting),
+                        );
                     }
                 }
                 self.refresh_by(now + presence::REFRESH_EVERY);
@@ -310,7 +315,7 @@ impl Hub {
             return;
         }
         let Some(user) = self.users.remove(name) else { return };
-        if user.wish != PresenceSetting::default() {
+        if user.setting != PresenceSetting::default() {
             let presences = vec![PresenceSetting::default().to_wire(name)];
             self.send_to_peers(None, pb::relay::What::Wishes(pb::Presences { presences }));
         }

@@ -95,23 +95,23 @@ impl Hub {
         &mut self,
         now: Instant,
         name: &UserId,
-        wish: PresenceSetting,
+        setting: PresenceSetting,
     ) -> Result<(), PresenceError> {
-        if wish.text.len() > TEXT_BYTES_MAX {
+        if setting.text.len() > TEXT_BYTES_MAX {
             return Err(PresenceError::TextTooLong);
         }
-        if wish.status == pb::Status::Offline {
+        if setting.status == pb::Status::Offline {
             return Err(PresenceError::Offline);
         }
-        self.send_to_peers(None, pb::relay::What::Wish(wish.to_wire(name)));
-        self.adopt(now, name, wish);
+        self.send_to_peers(None, pb::relay::What::Wish(setting.to_wire(name)));
+        self.adopt(now, name, setting);
         Ok(())
     }
 
-    pub(super) fn adopt(&mut self, now: Instant, name: &UserId, wish: PresenceSetting) {
+    pub(super) fn adopt(&mut self, now: Instant, name: &UserId, setting: PresenceSetting) {
         let Some(user) = self.users.get_mut(name) else { return };
-        let presences = pb::Presences { presences: vec![wish.to_wire(name)] };
-        user.wish = wish;
+        let presences = pb::Presences { presences: vec![setting.to_wire(name)] };
+        user.setting = setting;
         let mut frame = Encoded::new(Body::Presence(presences));
         self.notify(name, &mut frame, |frame| Item::Presence(frame, name.clone()));
         self.mark(now, name);
@@ -164,10 +164,10 @@ impl Hub {
     fn present(&self, now: Instant, name: &UserId) -> VisiblePresence {
         let Some(user) = self.users.get(name) else { return VisiblePresence::default() };
         let is_here = user.live > 0 || user.offline_at.is_some_and(|at| at > now);
-        if !is_here || user.wish.status == pb::Status::Invisible {
+        if !is_here || user.setting.status == pb::Status::Invisible {
             return VisiblePresence::default();
         }
-        VisiblePresence { status: user.wish.status, text: user.wish.text.clone() }
+        VisiblePresence { status: user.setting.status, text: user.setting.text.clone() }
     }
 
     pub(super) fn mark(&mut self, now: Instant, name: &UserId) {
@@ -282,12 +282,13 @@ impl Hub {
         let here = self.users.iter().filter(|(_, user)| present(user));
         let all: Vec<pb::Presence> =
             here.map(|(name, user)| user.last_published.to_wire(name)).collect();
-        let wishing = self.users.iter().filter(|(_, user)| user.wish != PresenceSetting::default());
-        let wishes: Vec<pb::Presence> =
-            wishing.map(|(name, user)| user.wish.to_wire(name)).collect();
+        let wishing =
+            self.users.iter().filter(|(_, user)| user.setting != PresenceSetting::default());
+        let settings: Vec<pb::Presence> =
+            wishing.map(|(name, user)| user.setting.to_wire(name)).collect();
         // Settings first, so that a user who connects there meanwhile is not shown with the wrong
         // status.
-        for some in wishes.chunks(USERS_PER_FRAME_MAX) {
+        for some in settings.chunks(USERS_PER_FRAME_MAX) {
             let presences = pb::Presences { presences: some.to_vec() };
             self.send_to_peers(node, pb::relay::What::Wishes(presences));
         }

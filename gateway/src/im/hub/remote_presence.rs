@@ -42,13 +42,17 @@ impl RemoteState {
 
     /// A user's presence on other nodes.
     pub(super) fn presences(&self, name: &UserId) -> impl Iterator<Item = &VisiblePresence> {
-        self.presences.get(name).into_iter().flat_map(BTreeMap::values).map(|told| &told.what)
+        self.presences
+            .get(name)
+            .into_iter()
+            .flat_map(BTreeMap::values)
+            .map(|reported| &reported.what)
     }
 
     /// The non-default presence setting of a user on other nodes, if any.
     pub(super) fn setting(&self, name: &UserId) -> Option<PresenceSetting> {
-        let told = self.settings.get(name)?.values().max_by_key(|told| told.until);
-        told.map(|told| told.what.clone())
+        let reported = self.settings.get(name)?.values().max_by_key(|reported| reported.until);
+        reported.map(|reported| reported.what.clone())
     }
 
     pub(super) fn record_presence(
@@ -58,8 +62,8 @@ impl RemoteState {
         name: &UserId,
         what: VisiblePresence,
     ) {
-        let told = RemotePresence { what, until: now + REMOTE_TTL };
-        self.presences.entry(name.clone()).or_default().insert(node, told);
+        let reported = RemotePresence { what, until: now + REMOTE_TTL };
+        self.presences.entry(name.clone()).or_default().insert(node, reported);
     }
 
     pub(super) fn record_setting(
@@ -72,8 +76,8 @@ impl RemoteState {
         if what == PresenceSetting::default() {
             forget(&mut self.settings, &name, node);
         } else {
-            let told = RemotePresence { what, until: now + REMOTE_TTL };
-            self.settings.entry(name).or_default().insert(node, told);
+            let reported = RemotePresence { what, until: now + REMOTE_TTL };
+            self.settings.entry(name).or_default().insert(node, reported);
         }
     }
 
@@ -141,18 +145,21 @@ impl RemoteState {
 
 fn mark_stale<T>(all: &mut BTreeMap<UserId, ByNode<T>>, node: NodeId, by: Instant) -> bool {
     let mut any = false;
-    for told in all.values_mut().filter_map(|nodes| nodes.get_mut(&node)) {
-        told.until = told.until.min(by);
+    for reported in all.values_mut().filter_map(|nodes| nodes.get_mut(&node)) {
+        reported.until = reported.until.min(by);
         any = true;
     }
     any
 }
 
 fn expired<T>(all: &BTreeMap<UserId, ByNode<T>>, now: Instant) -> Vec<(UserId, NodeId)> {
-    let told = all
-        .iter()
-        .flat_map(|(name, nodes)| nodes.iter().map(move |(node, told)| (name, *node, told.until)));
-    told.filter(|(_, _, until)| *until <= now).map(|(name, node, _)| (name.clone(), node)).collect()
+    let reported = all.iter().flat_map(|(name, nodes)| {
+        nodes.iter().map(move |(node, reported)| (name, *node, reported.until))
+    });
+    reported
+        .filter(|(_, _, until)| *until <= now)
+        .map(|(name, node, _)| (name.clone(), node))
+        .collect()
 }
 
 fn forget<T>(all: &mut BTreeMap<UserId, ByNode<T>>, name: &UserId, node: NodeId) {

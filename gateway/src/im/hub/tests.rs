@@ -91,7 +91,7 @@ fn leave(world: &mut World, mailbox: &ResumeBuffer) {
 }
 
 /// The frames that a session received, as text.
-fn told(mailbox: &ResumeBuffer) -> Vec<String> {
+fn reported(mailbox: &ResumeBuffer) -> Vec<String> {
     let mut words = Vec::new();
     while let Some(frame) = mailbox.take(Instant::now()) {
         let frame = pb::ServerFrame::decode(frame.as_ref()).unwrap();
@@ -153,10 +153,10 @@ fn a_message_reaches_every_session_of_its_members_and_nobody_else() {
     let eve = world.enter("eve", &[]);
     world.hub.handle_event(&came("g:team", 1));
     world.hub.handle_event(&came("c:ada:eve", 7));
-    assert_eq!(told(&ada), ["g:team 1", "c:ada:eve 7"]);
-    assert_eq!(told(&phone), ["g:team 1", "c:ada:eve 7"]);
-    assert_eq!(told(&bob), ["g:team 1"]);
-    assert_eq!(told(&eve), ["c:ada:eve 7"]);
+    assert_eq!(reported(&ada), ["g:team 1", "c:ada:eve 7"]);
+    assert_eq!(reported(&phone), ["g:team 1", "c:ada:eve 7"]);
+    assert_eq!(reported(&bob), ["g:team 1"]);
+    assert_eq!(reported(&eve), ["c:ada:eve 7"]);
 }
 
 #[test]
@@ -171,9 +171,9 @@ fn members_come_and_go_by_events() {
     world.hub.handle_event(&came("g:team", 2));
     world.hub.handle_event(&Event::Dismissed { group: team });
     world.hub.handle_event(&came("g:team", 3));
-    assert_eq!(told(&bob), ["+[\"bob\"] -[]", "+[] -[\"bob\"]", "g:team 1"]);
+    assert_eq!(reported(&bob), ["+[\"bob\"] -[]", "+[] -[\"bob\"]", "g:team 1"]);
     let rest = ["+[\"bob\"] -[]", "+[] -[\"bob\"]", "team Dismissed", "g:team 1", "g:team 2"];
-    assert_eq!(told(&ada), rest);
+    assert_eq!(reported(&ada), rest);
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn what_events_say_while_groups_are_loaded_is_newer() {
     for name in ["new", "old", "gone", "kept"] {
         world.hub.handle_event(&came(&format!("g:{name}"), 1));
     }
-    let messages: Vec<_> = told(&ada).into_iter().filter(|word| word.ends_with(" 1")).collect();
+    let messages: Vec<_> = reported(&ada).into_iter().filter(|word| word.ends_with(" 1")).collect();
     assert_eq!(messages, ["g:new 1", "g:kept 1"]);
 }
 
@@ -200,7 +200,7 @@ fn a_changed_message_is_told_whole_in_private_and_by_a_hint_in_groups() {
         let conversation = conversation(text);
         world.hub.handle_event(&Event::MessageChanged { conversation, message: message(3) });
     }
-    assert_eq!(told(&ada), ["c:ada:bob changed", "g:team hint true"]);
+    assert_eq!(reported(&ada), ["c:ada:bob changed", "g:team hint true"]);
 }
 
 #[test]
@@ -226,8 +226,8 @@ fn changes_receipts_and_parts_of_groups_reach_whom_they_concern() {
         user: None,
         key: None,
     });
-    assert_eq!(told(&ada), ["change 4 bob", "bob read 9", "team Pins"]);
-    assert_eq!(told(&bob), ["bob read 9"]);
+    assert_eq!(reported(&ada), ["change 4 bob", "bob read 9", "team Pins"]);
+    assert_eq!(reported(&bob), ["bob read 9"]);
 }
 
 #[test]
@@ -273,16 +273,16 @@ fn presence_is_told_once_a_second_and_absence_after_a_while() {
     let watched = world.hub.watch(&user("ada"), [user("bob")].into()).unwrap();
     assert_eq!(watched.presences[0].status(), pb::Status::Offline);
     let bob = world.enter("bob", &[]);
-    let wish = |status, text: &str| PresenceSetting { status, text: text.to_owned() };
-    world.hub.set_presence(world.now, &user("bob"), wish(pb::Status::Away, "lunch")).unwrap();
-    assert!(told(&ada).is_empty());
+    let setting = |status, text: &str| PresenceSetting { status, text: text.to_owned() };
+    world.hub.set_presence(world.now, &user("bob"), setting(pb::Status::Away, "lunch")).unwrap();
+    assert!(reported(&ada).is_empty());
     world.pass(COALESCE_FOR);
-    assert_eq!(told(&ada), ["bob Away lunch"]);
+    assert_eq!(reported(&ada), ["bob Away lunch"]);
     leave(&mut world, &bob);
     world.pass(Duration::from_secs(1));
-    assert!(told(&ada).is_empty());
+    assert!(reported(&ada).is_empty());
     world.pass(OFFLINE_AFTER);
-    assert_eq!(told(&ada), ["bob Offline"]);
+    assert_eq!(reported(&ada), ["bob Offline"]);
     leave(&mut world, &ada);
     world.pass(OFFLINE_AFTER);
     assert_eq!(world.hub.counts(), (0, 0));
@@ -298,12 +298,12 @@ fn somebody_who_comes_back_at_once_was_never_away() {
     world.hub.watch(&user("ada"), [user("bob")].into()).unwrap();
     world.enter("bob", &[]);
     world.pass(COALESCE_FOR);
-    assert_eq!(told(&ada), ["bob Online"]);
+    assert_eq!(reported(&ada), ["bob Online"]);
     world.hub.disconnected(world.now, &user("bob"));
     world.pass(Duration::from_secs(3));
     world.hub.connected(world.now, &user("bob"));
     world.pass(OFFLINE_AFTER);
-    assert!(told(&ada).is_empty());
+    assert!(reported(&ada).is_empty());
 }
 
 #[test]
@@ -316,10 +316,10 @@ fn the_invisible_are_offline_to_others_and_themselves_to_their_devices() {
     let invisible = PresenceSetting { status: pb::Status::Invisible, text: String::new() };
     world.hub.set_presence(world.now, &user("bob"), invisible).unwrap();
     world.pass(COALESCE_FOR);
-    assert_eq!(told(&ada), ["bob Online", "bob Offline"]);
-    assert_eq!(told(&bob), ["bob Invisible"]);
+    assert_eq!(reported(&ada), ["bob Online", "bob Offline"]);
+    assert_eq!(reported(&bob), ["bob Invisible"]);
     world.hub.handle_event(&came("c:ada:bob", 1));
-    assert_eq!(told(&bob), ["c:ada:bob 1"]);
+    assert_eq!(reported(&bob), ["c:ada:bob 1"]);
 }
 
 #[test]
@@ -350,14 +350,14 @@ fn two_nodes_see_the_same_presence_and_typing() {
     for frame in there.relayed() {
         here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
-    assert_eq!(told(&ada), ["bob Online", "bob types true"]);
+    assert_eq!(reported(&ada), ["bob Online", "bob types true"]);
     here.hub.node_down(here.now, NodeId(2));
-    assert_eq!(told(&ada), ["bob Offline", "bob types false"]);
+    assert_eq!(reported(&ada), ["bob Offline", "bob types false"]);
     there.hub.node_up(there.now, NodeId(1));
     for frame in there.relayed() {
         here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
-    assert_eq!(told(&ada), ["bob Online"]);
+    assert_eq!(reported(&ada), ["bob Online"]);
     here.hub.handle_peer_message(here.now, NodeId(2), &Bytes::from_static(b"\xff\xff"));
 }
 
@@ -371,7 +371,7 @@ fn a_wish_on_one_node_holds_on_all() {
     for frame in there.relayed() {
         here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
-    assert_eq!(told(&phone), ["ada Busy"]);
+    assert_eq!(reported(&phone), ["ada Busy"]);
 }
 
 #[test]
@@ -390,7 +390,7 @@ fn an_invisible_user_who_comes_in_on_another_node_is_invisible_there() {
     }
     let second = here.enter("bob", &[]);
     here.pass(COALESCE_FOR);
-    assert!(told(&ada).is_empty());
+    assert!(reported(&ada).is_empty());
     // He disconnects from all nodes, which clears his presence setting.
     leave(&mut there, &bob);
     leave(&mut here, &second);
@@ -401,11 +401,11 @@ fn an_invisible_user_who_comes_in_on_another_node_is_invisible_there() {
     }
     here.enter("bob", &[]);
     here.pass(COALESCE_FOR);
-    assert_eq!(told(&ada), ["bob Online"]);
+    assert_eq!(reported(&ada), ["bob Online"]);
 }
 
 #[test]
-fn a_node_that_started_anew_is_believed_what_it_tells_again() {
+fn a_node_that_started_again_is_believed_what_it_tells_again() {
     let (mut here, mut there) = (World::new(), World::new());
     let ada = here.enter("ada", &[]);
     here.hub.watch(&user("ada"), [user("bob"), user("eve")].into()).unwrap();
@@ -415,17 +415,17 @@ fn a_node_that_started_anew_is_believed_what_it_tells_again() {
     for frame in there.relayed() {
         here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
-    assert_eq!(told(&ada), ["bob Online", "eve Online"]);
-    let mut anew = World::new();
-    anew.enter("bob", &[]);
-    anew.pass(COALESCE_FOR);
+    assert_eq!(reported(&ada), ["bob Online", "eve Online"]);
+    let mut again = World::new();
+    again.enter("bob", &[]);
+    again.pass(COALESCE_FOR);
     here.hub.node_up(here.now, NodeId(2));
-    anew.hub.node_up(anew.now, NodeId(1));
-    for frame in anew.relayed() {
+    again.hub.node_up(again.now, NodeId(1));
+    for frame in again.relayed() {
         here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
     here.pass(STALE_TTL);
-    assert_eq!(told(&ada), ["eve Offline"]);
+    assert_eq!(reported(&ada), ["eve Offline"]);
 }
 
 #[test]
@@ -441,11 +441,11 @@ fn a_node_is_believed_as_long_as_it_tells_again() {
     for frame in there.relayed() {
         here.hub.handle_peer_message(here.now, NodeId(2), &frame);
     }
-    assert_eq!(told(&ada), ["bob Online"]);
+    assert_eq!(reported(&ada), ["bob Online"]);
     for _ in 0..2 {
         here.pass(REFRESH_EVERY);
     }
-    assert!(told(&ada).is_empty());
+    assert!(reported(&ada).is_empty());
     here.pass(REMOTE_TTL);
-    assert_eq!(told(&ada), ["bob Offline"]);
+    assert_eq!(reported(&ada), ["bob Offline"]);
 }

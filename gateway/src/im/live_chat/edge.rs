@@ -344,11 +344,11 @@ impl Edge {
         &mut self,
         now: Instant,
         epoch: u64,
-        told: pb::LiveTold,
+        broadcast: pb::LiveTold,
         room: &str,
     ) -> bool {
         let is_new = self.shown.epoch != epoch;
-        if !told.whole && (is_new || !self.synced || told.from > self.have) {
+        if !broadcast.whole && (is_new || !self.synced || broadcast.from > self.have) {
             let asked = self.missed.asked_at.is_some_and(|at| at + ASK_AGAIN_AFTER > now);
             self.missed.asks |= !asked;
             return asked;
@@ -358,7 +358,7 @@ impl Edge {
             (self.shown.epoch, self.have, self.ring) = (epoch, 0, Ring::default());
         }
         let mut fresh = Vec::new();
-        for message in told.messages {
+        for message in broadcast.messages {
             if message.offset > self.have {
                 self.have = message.offset;
                 let message = Arc::new(message);
@@ -366,22 +366,24 @@ impl Edge {
                 fresh.push(message);
             }
         }
-        self.have = self.have.max(told.head);
-        let corrects = (self.shown.likes, self.shown.audience) != (told.likes, told.audience);
-        (self.shown.likes, self.shown.audience) = (told.likes, told.audience);
+        self.have = self.have.max(broadcast.head);
+        let corrects =
+            (self.shown.likes, self.shown.audience) != (broadcast.likes, broadcast.audience);
+        (self.shown.likes, self.shown.audience) = (broadcast.likes, broadcast.audience);
         let batch = pb::LiveBatch {
             room: room.to_owned(),
             epoch,
             messages: Vec::new(),
-            likes: told.likes,
-            audience: told.audience,
-            came: told.came,
-            went: told.went,
+            likes: broadcast.likes,
+            audience: broadcast.audience,
+            came: broadcast.came,
+            went: broadcast.went,
         };
-        if !told.whole || (is_new && was_shown) || (!is_new && (corrects || !fresh.is_empty())) {
+        if !broadcast.whole || (is_new && was_shown) || (!is_new && (corrects || !fresh.is_empty()))
+        {
             self.push(&fresh, batch);
         }
-        if told.whole {
+        if broadcast.whole {
             self.synced = true;
             for (mailbox, rid, _) in std::mem::take(&mut self.waits.joining) {
                 mailbox.answer(rid, joined(self.state(room)));

@@ -206,7 +206,9 @@ impl LiveChats {
                 }
                 What::Ask(ask) => self.on_ask(now, from, &room, frame.epoch, ask),
                 What::Answer(answer) => self.on_answer(from, &room, frame.epoch, answer),
-                What::Told(told) => self.on_broadcast(now, from, &room, frame.epoch, told),
+                What::Told(broadcast) => {
+                    self.on_broadcast(now, from, &room, frame.epoch, broadcast)
+                }
             }
         }
     }
@@ -227,14 +229,16 @@ impl LiveChats {
         if hold.epoch != epoch || !hold.confirmed {
             return;
         }
-        let (changed, told) = hold.handle_audience_report(now, from, attend);
+        let (changed, broadcast) = hold.handle_audience_report(now, from, attend);
         if changed {
             self.mark_sequencer(now, room);
         }
-        match told {
-            Some(told) if from == self.me => self.on_broadcast(now, from, room, epoch, told),
-            Some(told) => {
-                self.post(now, from, room, epoch, What::Told(told));
+        match broadcast {
+            Some(broadcast) if from == self.me => {
+                self.on_broadcast(now, from, room, epoch, broadcast)
+            }
+            Some(broadcast) => {
+                self.post(now, from, room, epoch, What::Told(broadcast));
             }
             None => {}
         }
@@ -288,11 +292,11 @@ impl LiveChats {
         from: NodeId,
         room: &LiveChatId,
         epoch: u64,
-        told: pb::LiveTold,
+        broadcast: pb::LiveTold,
     ) {
         let edge = self.edges.get_mut(room).filter(|edge| edge.holder == Some((from, epoch)));
         let Some(edge) = edge else { return };
-        if !edge.handle_broadcast(now, epoch, told, room.as_str()) {
+        if !edge.handle_broadcast(now, epoch, broadcast, room.as_str()) {
             self.mark_edge(now, room);
         } else if edge.ready().is_some() {
             for (message, who) in edge.take_deferred() {
@@ -326,13 +330,13 @@ impl LiveChats {
             return;
         };
         let epoch = hold.epoch;
-        let (told, nodes) = hold.take_broadcast();
+        let (broadcast, nodes) = hold.take_broadcast();
         for node in nodes {
-            let told = told.clone();
+            let broadcast = broadcast.clone();
             if node == self.me {
-                self.on_broadcast(now, node, room, epoch, told);
+                self.on_broadcast(now, node, room, epoch, broadcast);
             } else {
-                self.post(now, node, room, epoch, What::Told(told));
+                self.post(now, node, room, epoch, What::Told(broadcast));
             }
         }
     }

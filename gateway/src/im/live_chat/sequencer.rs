@@ -49,7 +49,7 @@ pub(super) struct Sequencer {
     /// When the lease is renewed next.
     pub(super) renew_at: Instant,
     offset: u64,
-    told: u64,
+    reported: u64,
     ring: Ring,
     rates: RoomRateLimits,
     nodes: BTreeMap<NodeId, NodeAudience>,
@@ -69,7 +69,7 @@ impl Sequencer {
             confirmed: true,
             renew_at: now + RENEW_EVERY,
             offset,
-            told: offset,
+            reported: offset,
             ring,
             rates: RoomRateLimits::new(now),
             nodes: BTreeMap::new(),
@@ -123,16 +123,16 @@ impl Sequencer {
         self.note_empty(now);
         let moved = attend.came > 0 || attend.went > 0;
         let changed = moved || before != (self.audience(), self.likes());
-        let told = attend.have.map(|have| pb::LiveTold {
+        let reported = attend.have.map(|have| pb::LiveTold {
             from: have,
-            head: self.told,
-            messages: self.ring.between(have, self.told),
+            head: self.reported,
+            messages: self.ring.between(have, self.reported),
             likes: self.likes(),
             audience: self.audience(),
             whole: true,
             ..pb::LiveTold::default()
         });
-        (changed, told)
+        (changed, reported)
     }
 
     /// Appends a message and returns its offset.
@@ -161,20 +161,20 @@ impl Sequencer {
 
     /// The activity since the last call, and the nodes to send it to.
     pub(super) fn take_broadcast(&mut self) -> (pb::LiveTold, Vec<NodeId>) {
-        let told = pb::LiveTold {
-            from: self.told,
+        let reported = pb::LiveTold {
+            from: self.reported,
             head: self.offset,
             // Messages already evicted from the ring were more than any client could take.
-            messages: self.ring.between(self.told, self.offset),
+            messages: self.ring.between(self.reported, self.offset),
             likes: self.likes(),
             audience: self.audience(),
             came: std::mem::take(&mut self.came),
             went: std::mem::take(&mut self.went),
             whole: false,
         };
-        self.told = self.offset;
+        self.reported = self.offset;
         let with_audience = self.nodes.iter().filter(|(_, at)| at.audience > 0);
-        (told, with_audience.map(|(node, _)| *node).collect())
+        (reported, with_audience.map(|(node, _)| *node).collect())
     }
 
     /// A node is gone, and its audience with it. True: it had one.

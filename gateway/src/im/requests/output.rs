@@ -89,11 +89,11 @@ pub fn error(error: &Error) -> pb::Error {
 /// not be added to a new group.
 #[must_use]
 pub fn completed(answer: &Answer, reply: &Reply, about: &str) -> Option<Body> {
-    let mut told = self::answer(answer, about)?;
-    if let (Body::Group(group), Reply::Members { failed, .. }) = (&mut told, reply) {
+    let mut response = self::answer(answer, about)?;
+    if let (Body::Group(group), Reply::Members { failed, .. }) = (&mut response, reply) {
         group.failed = failed.iter().map(|(user, why)| member_failed(user, why)).collect();
     }
-    Some(told)
+    Some(response)
 }
 
 /// The answer to a query, `about` what the request said; `None` for queries that no client asks.
@@ -306,25 +306,25 @@ pub(crate) fn entity(entity: &Entity) -> (pb::Entity, String, u64) {
 }
 
 fn change(user_seq: UserSeq, what: &Entity, value: &Value) -> pb::Change {
-    use pb::change::Value as Told;
+    use pb::change::Value as Change;
     let (kind, id, seq) = entity(what);
     let user = || id.parse::<UserId>().ok();
-    let told = match value {
+    let response = match value {
         Value::Gone | Value::There | Value::Block(_) | Value::Follow(_) => None,
-        Value::Account(account) => Some(Told::Account(accounts::write_account("", account))),
-        Value::Profile(profile) => Some(Told::Profile(accounts::write_profile("", profile))),
-        Value::Device(device) => Some(Told::Device(accounts::write_device(device))),
+        Value::Account(account) => Some(Change::Account(accounts::write_account("", account))),
+        Value::Profile(profile) => Some(Change::Profile(accounts::write_profile("", profile))),
+        Value::Device(device) => Some(Change::Device(accounts::write_device(device))),
         Value::Friend(friend) => {
-            user().map(|user| Told::Friend(accounts::write_friend(&user, friend)))
+            user().map(|user| Change::Friend(accounts::write_friend(&user, friend)))
         }
         Value::Request(request) => {
-            user().map(|user| Told::Request(accounts::write_request(&user, request)))
+            user().map(|user| Change::Request(accounts::write_request(&user, request)))
         }
         Value::FriendGroups(groups) => {
-            Some(Told::FriendGroups(accounts::write_friend_groups(groups)))
+            Some(Change::FriendGroups(accounts::write_friend_groups(groups)))
         }
-        Value::Conversation(view) => Some(Told::Conversation(conversation(view))),
-        Value::JoinRequest(request) => Some(Told::Join(group::write_join(None, request))),
+        Value::Conversation(view) => Some(Change::Conversation(conversation(view))),
+        Value::JoinRequest(request) => Some(Change::Join(group::write_join(None, request))),
     };
     pb::Change {
         user_seq: user_seq.0,
@@ -332,7 +332,7 @@ fn change(user_seq: UserSeq, what: &Entity, value: &Value) -> pb::Change {
         id,
         seq,
         gone: matches!(value, Value::Gone),
-        value: told,
+        value: response,
     }
 }
 

@@ -133,7 +133,7 @@ pub struct ResumeBuffer {
 
 #[derive(Debug, Default)]
 struct Inner {
-    outbox: SendQueue,
+    send_queue: SendQueue,
     ring: VecDeque<RetainedPush>,
     ring_bytes: usize,
     /// The number of the last push that left.
@@ -185,8 +185,8 @@ impl ResumeBuffer {
         if inner.closed.is_some_and(|closed| !closed.resumable()) {
             return false;
         }
-        let is_first = inner.outbox.is_empty();
-        if inner.outbox.push(item).is_err() {
+        let is_first = inner.send_queue.is_empty();
+        if inner.send_queue.push(item).is_err() {
             metrics::counter!("stoa_im_sessions_slow_total").increment(1);
             inner.closed = Some(Close::TooSlow);
             return true;
@@ -197,7 +197,7 @@ impl ResumeBuffer {
     /// Wakes the session unless it has taken everything meanwhile.
     pub fn wake_for_items(&self) {
         let inner = self.lock();
-        let waits = !inner.outbox.is_empty() || inner.closed.is_some();
+        let waits = !inner.send_queue.is_empty() || inner.closed.is_some();
         drop(inner);
         if waits {
             self.wake.notify_one();
@@ -238,7 +238,7 @@ impl ResumeBuffer {
         let mut frames: Vec<Bytes> = Vec::new();
         let mut bytes = 0;
         while frames.len() < BATCH_FRAMES_MAX && bytes < BATCH_BYTES_MAX {
-            let Some(outgoing) = inner.outbox.pop() else { break };
+            let Some(outgoing) = inner.send_queue.pop() else { break };
             let frame = self.number(&mut inner, outgoing, now);
             bytes += frame.len();
             frames.push(frame);

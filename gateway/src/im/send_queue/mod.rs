@@ -239,12 +239,14 @@ impl SendQueue {
 
     fn make_room(&mut self, item: &Item) {
         let steps: [fn(&mut Self); 6] = [
-            |outbox| outbox.drop_where(Class::LiveLow, |_| true),
-            |outbox| outbox.drop_where(Class::Ephemeral, |item| matches!(item, Item::Typing(_))),
+            |send_queue| send_queue.drop_where(Class::LiveLow, |_| true),
+            |send_queue| {
+                send_queue.drop_where(Class::Ephemeral, |item| matches!(item, Item::Typing(_)))
+            },
             Self::fold_presence,
-            |outbox| {
-                outbox.drop_where(Class::LiveNormal, |_| true);
-                outbox.drop_where(Class::LiveHigh, |_| true);
+            |send_queue| {
+                send_queue.drop_where(Class::LiveNormal, |_| true);
+                send_queue.drop_where(Class::LiveHigh, |_| true);
             },
             Self::fold_messages,
             Self::fold_changes,

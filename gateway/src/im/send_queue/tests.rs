@@ -38,9 +38,9 @@ fn presence(name: &str, text: &str) -> Item {
 }
 
 /// Everything that leaves, in words.
-fn drain(outbox: &mut SendQueue) -> Vec<String> {
+fn drain(send_queue: &mut SendQueue) -> Vec<String> {
     let mut left = Vec::new();
-    while let Some(outgoing) = outbox.pop() {
+    while let Some(outgoing) = send_queue.pop() {
         left.push(match outgoing {
             Outgoing::Frame { frame, kept } => {
                 format!("{}{}", if kept { "+" } else { "" }, String::from_utf8_lossy(&frame))
@@ -51,20 +51,20 @@ fn drain(outbox: &mut SendQueue) -> Vec<String> {
             Outgoing::Summary(Summary::Sync(seq)) => format!("sync {seq}"),
         });
     }
-    assert!(outbox.is_empty());
-    assert_eq!(outbox.waiting(), (0, 0));
+    assert!(send_queue.is_empty());
+    assert_eq!(send_queue.waiting(), (0, 0));
     left
 }
 
-fn fill(outbox: &mut SendQueue, count: usize, item: impl Fn(usize) -> Item) {
+fn fill(send_queue: &mut SendQueue, count: usize, item: impl Fn(usize) -> Item) {
     for index in 0..count {
-        outbox.push(item(index)).unwrap();
+        send_queue.push(item(index)).unwrap();
     }
 }
 
 #[test]
 fn frames_leave_by_class_and_in_order_within_one() {
-    let mut outbox = SendQueue::default();
+    let mut send_queue = SendQueue::default();
     for item in [
         Item::Typing(frame("typing")),
         live("low", Priority::Low),
@@ -77,11 +77,11 @@ fn frames_leave_by_class_and_in_order_within_one() {
         control("answer"),
         presence("ada", "online"),
     ] {
-        outbox.push(item).unwrap();
+        send_queue.push(item).unwrap();
     }
     let expected =
         ["answer", "+c4", "+receipt", "+m1", "+m2", "high", "normal", "low", "typing", "online"];
-    assert_eq!(drain(&mut outbox), expected);
+    assert_eq!(drain(&mut send_queue), expected);
 }
 
 /// One row: what fills the send queue, what comes on top, what leaves of what.
@@ -155,60 +155,60 @@ fn a_full_outbox_gets_coarser_in_the_documented_order() {
         },
     ];
     for (index, row) in rows.into_iter().enumerate() {
-        let mut outbox = SendQueue::default();
-        fill(&mut outbox, FRAMES_MAX, row.fill);
-        outbox.push(row.then).unwrap();
-        let dropped = outbox.dropped();
+        let mut send_queue = SendQueue::default();
+        fill(&mut send_queue, FRAMES_MAX, row.fill);
+        send_queue.push(row.then).unwrap();
+        let dropped = send_queue.dropped();
         assert_eq!((dropped.dropped, dropped.folded), (row.dropped, row.folded), "row {index}");
-        assert_eq!(drain(&mut outbox), row.left, "row {index}");
+        assert_eq!(drain(&mut send_queue), row.left, "row {index}");
     }
 }
 
 #[test]
 fn what_is_dropped_first_spares_what_comes_later() {
-    let mut outbox = SendQueue::default();
-    fill(&mut outbox, 100, |index| message("a", 1 + index as u64));
-    fill(&mut outbox, 155, |_| live("low", Priority::Low));
-    outbox.push(control("answer")).unwrap();
-    outbox.push(message("a", 101)).unwrap();
-    let left = drain(&mut outbox);
+    let mut send_queue = SendQueue::default();
+    fill(&mut send_queue, 100, |index| message("a", 1 + index as u64));
+    fill(&mut send_queue, 155, |_| live("low", Priority::Low));
+    send_queue.push(control("answer")).unwrap();
+    send_queue.push(message("a", 101)).unwrap();
+    let left = drain(&mut send_queue);
     assert_eq!(left.len(), 102);
     assert_eq!(left.last().unwrap(), "+m101");
 }
 
 #[test]
 fn a_conversation_stays_a_hint_until_the_hint_has_left() {
-    let mut outbox = SendQueue::default();
-    fill(&mut outbox, FRAMES_MAX, |index| message("a", 1 + index as u64));
-    outbox.push(control("answer")).unwrap();
-    outbox.push(message("a", 300)).unwrap();
-    outbox.push(message("b", 1)).unwrap();
+    let mut send_queue = SendQueue::default();
+    fill(&mut send_queue, FRAMES_MAX, |index| message("a", 1 + index as u64));
+    send_queue.push(control("answer")).unwrap();
+    send_queue.push(message("a", 300)).unwrap();
+    send_queue.push(message("b", 1)).unwrap();
     let changed = Item::MessageChanged(frame("edit"), group("a"), Sequence(300));
-    outbox.push(changed).unwrap();
-    assert_eq!(drain(&mut outbox), ["answer", "hint g:a 300 changed", "+m1"]);
-    outbox.push(message("a", 301)).unwrap();
-    assert_eq!(drain(&mut outbox), ["+m301"]);
+    send_queue.push(changed).unwrap();
+    assert_eq!(drain(&mut send_queue), ["answer", "hint g:a 300 changed", "+m1"]);
+    send_queue.push(message("a", 301)).unwrap();
+    assert_eq!(drain(&mut send_queue), ["+m301"]);
 }
 
 #[test]
 fn only_answers_that_nobody_reads_end_a_session() {
-    let mut outbox = SendQueue::default();
-    fill(&mut outbox, FRAMES_MAX, |_| control("x"));
-    assert_eq!(outbox.push(control("y")), Err(Overflow));
-    assert_eq!(outbox.waiting().0, FRAMES_MAX);
+    let mut send_queue = SendQueue::default();
+    fill(&mut send_queue, FRAMES_MAX, |_| control("x"));
+    assert_eq!(send_queue.push(control("y")), Err(Overflow));
+    assert_eq!(send_queue.waiting().0, FRAMES_MAX);
 }
 
 #[test]
 fn bytes_are_bounded_as_frames_are_and_one_large_answer_gets_through() {
     let large = Bytes::from(vec![b'x'; BYTES_MAX + 1]);
-    let mut outbox = SendQueue::default();
-    outbox.push(Item::Control(large.clone())).unwrap();
-    assert_eq!(outbox.push(control("y")), Err(Overflow));
-    assert!(outbox.pop().is_some());
+    let mut send_queue = SendQueue::default();
+    send_queue.push(Item::Control(large.clone())).unwrap();
+    assert_eq!(send_queue.push(control("y")), Err(Overflow));
+    assert!(send_queue.pop().is_some());
     let half = Bytes::from(vec![b'x'; BYTES_MAX / 2]);
-    fill(&mut outbox, 2, |index| {
+    fill(&mut send_queue, 2, |index| {
         Item::Message(half.clone(), group("a"), Sequence(1 + index as u64))
     });
-    outbox.push(control("y")).unwrap();
-    assert_eq!(drain(&mut outbox), ["y", "hint g:a 2"]);
+    send_queue.push(control("y")).unwrap();
+    assert_eq!(drain(&mut send_queue), ["y", "hint g:a 2"]);
 }

@@ -45,7 +45,7 @@ async fn open(
     let let_in = || {
         let shared = &chat.shared;
         let address = address(&parts.extensions);
-        shared.keeper.join(tokio::time::Instant::now(), address)?;
+        shared.limiter.join(tokio::time::Instant::now(), address)?;
         if shared.draining() {
             return Err(Error::Draining);
         }
@@ -53,7 +53,7 @@ async fn open(
             Some(token) => Some(authenticate(&chat, &token)?),
             None => None,
         };
-        Ok((user, shared.keeper.socket()?))
+        Ok((user, shared.limiter.socket()?))
     };
     let (user, permit) = match let_in() {
         Ok(let_in) => let_in,

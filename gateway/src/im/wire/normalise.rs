@@ -142,9 +142,9 @@ impl fmt::Display for FieldError {
 pub(crate) fn normalise_fields(
     message: &str,
     fields: &mut Map<String, Value>,
-    door: Transport,
+    transport: Transport,
 ) -> Result<IgnoredKeys, FieldError> {
-    let mut mender = Normaliser { messages: messages(), door, passed: IgnoredKeys::default() };
+    let mut mender = Normaliser { messages: messages(), transport, passed: IgnoredKeys::default() };
     mender.message(message, fields)?;
     Ok(mender.passed)
 }
@@ -156,9 +156,9 @@ pub(crate) fn normalise_fields(
 pub(crate) fn read<T: DeserializeOwned>(
     message: &str,
     mut fields: Map<String, Value>,
-    door: Transport,
+    transport: Transport,
 ) -> Result<T, FieldError> {
-    normalise_fields(message, &mut fields, door)?;
+    normalise_fields(message, &mut fields, transport)?;
     typed(fields)
 }
 
@@ -231,7 +231,7 @@ pub(crate) fn whole(value: &Value) -> Option<i128> {
 
 struct Normaliser {
     messages: &'static Messages,
-    door: Transport,
+    transport: Transport,
     passed: IgnoredKeys,
 }
 
@@ -284,7 +284,7 @@ impl Normaliser {
                 Ok(())
             }
             (Kind::Name { names, is_harmless }, Value::String(name)) if !names.contains(name) => {
-                if *is_harmless && self.door == Transport::Socket {
+                if *is_harmless && self.transport == Transport::Socket {
                     *value = Value::from(0);
                     return Ok(());
                 }

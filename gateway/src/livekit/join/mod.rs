@@ -126,7 +126,7 @@ async fn admit(
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
     let visit = AuthorizedJoin::read(shared, parts)?;
-    let permit = shared.keeper.socket()?;
+    let permit = shared.limiter.socket()?;
     let limit = shared.config.limits.frame_bytes_max;
     let upgrade = upgrade
         .max_message_size(limit)
@@ -208,7 +208,7 @@ struct AuthorizedJoin {
 impl AuthorizedJoin {
     fn read(shared: &ApiState, parts: &Parts) -> Result<Self, Error> {
         let address = address(&parts.extensions);
-        shared.keeper.join(tokio::time::Instant::now(), address)?;
+        shared.limiter.join(tokio::time::Instant::now(), address)?;
         let query = parts.uri.query();
         let claims = shared.authorize(&parts.headers, query)?;
         let agent = user_agent(&parts.headers);

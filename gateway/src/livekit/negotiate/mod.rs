@@ -134,8 +134,8 @@ impl Uplink {
     #[must_use]
     pub fn preferred_codecs(&self) -> Vec<(Mid, Codec)> {
         let of = |cid: &String| self.tracks.get(cid)?.codec;
-        let wished = self.sections.iter().filter_map(|(mid, cid)| Some((*mid, of(cid)?)));
-        wished.filter(|(_, codec)| codec.kind() == MediaKind::Video).collect()
+        let preferred = self.sections.iter().filter_map(|(mid, cid)| Some((*mid, of(cid)?)));
+        preferred.filter(|(_, codec)| codec.kind() == MediaKind::Video).collect()
     }
 
     /// The last offer was answered, and these of its sections were refused. Returns the tracks that

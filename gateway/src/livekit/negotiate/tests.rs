@@ -29,9 +29,9 @@ fn publish(uplink: &mut Uplink, cid: &str, sid: &str) -> Publication {
 /// Offers these sections and returns the ids passed to the node.
 fn offer(uplink: &mut Uplink, sections: &[(&str, &str)]) -> (Vec<(String, String)>, usize) {
     let sections = sections.iter().map(|(mid, cid)| section(mid, MediaKind::Video, cid)).collect();
-    let (told, next) = uplink.offered(sections);
-    let told = told.into_iter().map(|(mid, cid, _)| (mid.to_string(), cid)).collect();
-    (told, next.len())
+    let (reported, next) = uplink.offered(sections);
+    let reported = reported.into_iter().map(|(mid, cid, _)| (mid.to_string(), cid)).collect();
+    (reported, next.len())
 }
 
 fn pairs(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
@@ -43,8 +43,8 @@ fn the_sections_own_id_decides() {
     let mut uplink = uplink();
     publish(&mut uplink, "b", "TR_b");
     publish(&mut uplink, "a", "TR_a");
-    let (told, _) = offer(&mut uplink, &[("0", "a"), ("1", "b")]);
-    assert_eq!(told, pairs(&[("0", "a"), ("1", "b")]));
+    let (reported, _) = offer(&mut uplink, &[("0", "a"), ("1", "b")]);
+    assert_eq!(reported, pairs(&[("0", "a"), ("1", "b")]));
 }
 
 #[test]
@@ -92,8 +92,8 @@ fn a_section_with_an_unheard_id_takes_the_first_announced_track_of_its_kind() {
 fn a_track_that_another_section_names_is_not_taken_by_kind() {
     let mut uplink = uplink();
     uplink.announce(add("cam", pb::TrackType::Video));
-    let (told, _) = offer(&mut uplink, &[("0", "{changed}"), ("1", "cam")]);
-    assert_eq!(told, pairs(&[("0", "{changed}"), ("1", "cam")]));
+    let (reported, _) = offer(&mut uplink, &[("0", "{changed}"), ("1", "cam")]);
+    assert_eq!(reported, pairs(&[("0", "{changed}"), ("1", "cam")]));
 }
 
 #[test]
@@ -108,8 +108,8 @@ fn a_section_whose_id_changes_keeps_its_track() {
     publish(&mut uplink, "cam", "TR_cam");
     offer(&mut uplink, &[("0", "cam")]);
     uplink.announce(add("screen", pb::TrackType::Video));
-    let (told, _) = offer(&mut uplink, &[("0", "{replaced}"), ("1", "screen")]);
-    assert_eq!(told, pairs(&[("0", "cam"), ("1", "screen")]));
+    let (reported, _) = offer(&mut uplink, &[("0", "{replaced}"), ("1", "screen")]);
+    assert_eq!(reported, pairs(&[("0", "cam"), ("1", "screen")]));
 }
 
 #[test]

@@ -15,7 +15,7 @@ fn check(sdp: &str, expected: &[(&str, MediaKind, Option<&str>)]) {
 }
 
 #[test]
-fn only_sections_that_send_sound_or_pictures_are_found() {
+fn only_sections_that_send_audio_or_pictures_are_found() {
     use MediaKind::{Audio, Video};
     check(CHROMIUM, &[("0", Audio, Some("mic-1")), ("1", Video, Some("cam-1"))]);
 }

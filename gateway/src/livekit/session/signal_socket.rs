@@ -53,7 +53,7 @@ pub(super) struct Full;
 /// An open socket.
 pub(super) struct SignalSocket {
     reader: SplitStream<WebSocket>,
-    outbox: mpsc::Sender<Outgoing>,
+    send_queue: mpsc::Sender<Outgoing>,
     /// What waits in the send queue, by weight.
     waiting: Arc<AtomicUsize>,
     writer: AbortOnDropHandle<()>,
@@ -74,7 +74,7 @@ enum Outgoing {
 impl SignalSocket {
     pub(super) fn new(socket: WebSocket, permit: OwnedSemaphorePermit, limits: &Limits) -> Self {
         let (sink, reader) = socket.split();
-        let (outbox, queue) = mpsc::channel(limits.send_queue_messages_max.max(1));
+        let (send_queue, queue) = mpsc::channel(limits.send_queue_messages_max.max(1));
         let waiting = Arc::new(AtomicUsize::new(0));
         let writer = AbortOnDropHandle::new(tokio::spawn(write(sink, queue, Arc::clone(&waiting))));
         let now = Instant::now();
@@ -83,7 +83,7 @@ impl SignalSocket {
         let (read_at, heard_at) = (now, now);
         Self {
             reader,
-            outbox,
+            send_queue,
             waiting,
             writer,
             permit,
@@ -103,14 +103,14 @@ impl SignalSocket {
             return Err(Full);
         }
         self.waiting.fetch_add(weight, Ordering::Relaxed);
-        self.outbox.try_send(Outgoing::Frame { frame, weight }).map_err(|_| Full)
+        self.send_queue.try_send(Outgoing::Frame { frame, weight }).map_err(|_| Full)
     }
 
     /// Closes the socket after what is in the send queue, without making the caller wait.
     pub(super) fn close(self) {
-        let Self { mut reader, outbox, writer, permit, .. } = self;
-        let _ = outbox.try_send(Outgoing::Close);
-        drop(outbox);
+        let Self { mut reader, send_queue, writer, permit, .. } = self;
+        let _ = send_queue.try_send(Outgoing::Close);
+        drop(send_queue);
         tokio::spawn(async move {
             let drained = async {
                 let _ = writer.await;

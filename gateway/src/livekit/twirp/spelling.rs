@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_have_one_spelling_and_names_of_people_their_own() {
+    fn lists_have_one_spelling_and_names_of_participants_their_own() {
         let mut ada = json!({
             "attributes": { "seatNumber": "7" },
             "permission": { "canPublish": true, "canPublishSources": ["CAMERA"] },

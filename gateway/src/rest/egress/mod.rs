@@ -129,13 +129,13 @@ impl AuthorizedRequest {
 
     /// The named egress of the room, or the newest.
     async fn egress(&self, chat: &Chat, id: Option<&str>) -> Result<Egress, Error> {
-        let mixes = chat.shared.egresses(Some(self.room.clone())).await?;
-        let is_meant = |mix: &Egress| id.is_none_or(|id| mix.id.as_str() == id);
-        mixes.into_iter().rev().find(is_meant).ok_or(Error::NotFound)
+        let egresses = chat.shared.egresses(Some(self.room.clone())).await?;
+        let is_meant = |egress: &Egress| id.is_none_or(|id| egress.id.as_str() == id);
+        egresses.into_iter().rev().find(is_meant).ok_or(Error::NotFound)
     }
 
-    fn response(&self, chat: &Chat, mix: &Egress) -> Result<Bytes, Error> {
-        encode(&spec::to_wire(mix, chat.shared.playback(&self.parts.headers, &mix.stream)))
+    fn response(&self, chat: &Chat, egress: &Egress) -> Result<Bytes, Error> {
+        encode(&spec::to_wire(egress, chat.shared.playback(&self.parts.headers, &egress.stream)))
     }
 }
 
@@ -180,11 +180,11 @@ async fn start(State(chat): State<Chat>, Path(room): Path<String>, request: Requ
         // The same key makes the same egress, whichever node is asked.
         let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
         let id = egress_id(bits.unwrap_or_else(rand::random));
-        let mix = chat.shared.change_egress(id, Action::Start(Box::new(begin))).await?;
-        if mix.room != asked.room {
+        let egress = chat.shared.change_egress(id, Action::Start(Box::new(begin))).await?;
+        if egress.room != asked.room {
             return Err(Error::KeyReused);
         }
-        let answer = asked.response(&chat, &mix)?;
+        let answer = asked.response(&chat, &egress)?;
         if let Some(key) = key {
             chat.replays.keep(Instant::now(), key, what, answer.clone());
         }
@@ -237,34 +237,35 @@ type AuthorizedEgress = Result<(AuthorizedRequest, Egress), Error>;
 
 async fn look(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> AuthorizedEgress {
     let asked = AuthorizedRequest::read(chat, room, request).await?;
-    let mix = asked.egress(chat, id).await?;
-    Ok((asked, mix))
+    let egress = asked.egress(chat, id).await?;
+    Ok((asked, egress))
 }
 
 async fn alter(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> AuthorizedEgress {
     let asked = AuthorizedRequest::read(chat, room, request).await?;
     let given: pb::BypassSpec = parse("BypassSpec", asked.fields.clone())?;
     let version = version(&asked.parts.headers)?;
-    let mix = asked.egress(chat, id).await?;
-    if given.stream.as_deref().is_some_and(|name| name != mix.stream.as_str()) {
+    let egress = asked.egress(chat, id).await?;
+    if given.stream.as_deref().is_some_and(|name| name != egress.stream.as_str()) {
         return Err(Error::Malformed("the stream name cannot be changed"));
     }
     images::check(&chat.shared.config.live.images, &given).await?;
     let change = |spec: &mut EgressSpec| spec::apply(spec, &given, &asked.fields);
-    let mix = chat.shared.update_egress_spec(mix, version, change).await?;
-    Ok((asked, mix))
+    let egress = chat.shared.update_egress_spec(egress, version, change).await?;
+    Ok((asked, egress))
 }
 
 async fn end(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> AuthorizedEgress {
     let asked = AuthorizedRequest::read(chat, room, request).await?;
-    let mix = asked.egress(chat, id).await?;
-    let mix = chat.shared.change_egress(mix.id, Action::Stop).await?;
-    Ok((asked, mix))
+    let egress = asked.egress(chat, id).await?;
+    let egress = chat.shared.change_egress(egress.id, Action::Stop).await?;
+    Ok((asked, egress))
 }
 
 /// An egress, with its version as the entity tag.
-fn respond_with(chat: &Chat, told: AuthorizedEgress) -> Response {
-    let answer = told.and_then(|(asked, mix)| Ok((asked.response(chat, &mix)?, mix.version)));
+fn respond_with(chat: &Chat, authorized: AuthorizedEgress) -> Response {
+    let answer =
+        authorized.and_then(|(asked, egress)| Ok((asked.response(chat, &egress)?, egress.version)));
     match answer {
         Ok((json, version)) => {
             let mut response = respond(Ok(json));
@@ -300,11 +301,11 @@ async fn list_streams(State(chat): State<Chat>, request: Request) -> Response {
             None if claims.grant.room_record => {}
             None => return Err(Error::GrantMissing("roomRecord")),
         }
-        let mixes = chat.shared.egresses(room.clone()).await?;
+        let egresses = chat.shared.egresses(room.clone()).await?;
         let origin = chat.shared.config.live.origin.as_ref();
         let streams = origin.map(|origin| origin.streams()).unwrap_or_default();
         let mut lives: Vec<pb::LiveStream> =
-            mixes.iter().filter(|mix| mix.runs()).map(spec::live).collect();
+            egresses.iter().filter(|egress| egress.runs()).map(spec::live).collect();
         for stream in streams {
             let viewers = u32::try_from(stream.viewers).unwrap_or(u32::MAX);
             let name = stream.name.as_str();

@@ -21,7 +21,7 @@ pub(super) fn apply(
 ) -> Result<(), Error> {
     if fields.contains_key("recording") {
         spec.recording = given.recording.as_ref().map(|given| Recording {
-            sound_only: given.audio_only,
+            audio_only: given.audio_only,
             file_for: match given.file_minutes {
                 0 => Recording::default().file_for,
                 minutes => Duration::from_secs(60 * u64::from(minutes)),
@@ -43,21 +43,21 @@ pub(super) fn apply(
     {
         spec.passthrough = (!transcode).then(PassthroughSource::default);
     }
-    let Some(unmixed) = &mut spec.passthrough else {
+    let Some(passthrough) = &mut spec.passthrough else {
         return if given.source.is_some() || given.alone.is_some() {
             Err(Error::Malformed("source and alone are for streams that are not transcoded"))
         } else {
             Ok(())
         };
     };
-    unmixed.alone = given.alone.unwrap_or(unmixed.alone);
+    passthrough.alone = given.alone.unwrap_or(passthrough.alone);
     if let Some(name) = &given.source {
-        unmixed.source = source(name)?;
-    } else if spec.video.is_none() && is_video(unmixed.source) {
-        unmixed.source = Source::Microphone;
+        passthrough.source = source(name)?;
+    } else if spec.video.is_none() && is_video(passthrough.source) {
+        passthrough.source = Source::Microphone;
     }
     // Sizes and rates are the sender's.
-    spec.video = is_video(unmixed.source).then(VideoSpec::default);
+    spec.video = is_video(passthrough.source).then(VideoSpec::default);
     Ok(())
 }
 
@@ -89,7 +89,7 @@ pub(super) const fn source_name(source: Source) -> &'static str {
 
 pub(super) fn recording(recording: &Recording) -> pb::BypassRecording {
     pb::BypassRecording {
-        audio_only: recording.sound_only,
+        audio_only: recording.audio_only,
         file_minutes: u32::try_from(recording.file_for.as_secs() / 60).unwrap_or(u32::MAX),
         input_name: recording.input_name.clone(),
         names: recording.names.clone(),
@@ -106,7 +106,7 @@ pub(super) fn file(file: &File) -> pb::BypassFile {
     }
 }
 
-pub(super) fn screenshots(shots: Screenshots) -> pb::BypassScreenshots {
-    let every_seconds = u32::try_from(shots.every.as_secs()).unwrap_or(u32::MAX);
+pub(super) fn screenshots(thumbnails: Screenshots) -> pb::BypassScreenshots {
+    let every_seconds = u32::try_from(thumbnails.every.as_secs()).unwrap_or(u32::MAX);
     pb::BypassScreenshots { every_seconds }
 }

@@ -163,33 +163,33 @@ fn colour(text: &str) -> Result<Colour, Error> {
 }
 
 /// An egress as its callers see it. Keys of targets stay secret.
-pub(super) fn to_wire(mix: &Egress, playback: PlaybackUrls) -> pb::Bypass {
+pub(super) fn to_wire(egress: &Egress, playback: PlaybackUrls) -> pb::Bypass {
     pb::Bypass {
-        id: mix.id.to_string(),
-        room: mix.room.to_string(),
-        stream: mix.stream.to_string(),
-        state: match mix.state {
+        id: egress.id.to_string(),
+        room: egress.room.to_string(),
+        stream: egress.stream.to_string(),
+        state: match egress.state {
             EgressState::Starting => "starting",
             EgressState::Live => "live",
             EgressState::Interrupted => "interrupted",
             EgressState::Ended(_) => "ended",
         }
         .to_owned(),
-        reason: match mix.state {
+        reason: match egress.state {
             EgressState::Ended(EndReason::Stopped) => "stopped",
             EgressState::Ended(EndReason::RoomClosed) => "room_closed",
             EgressState::Ended(EndReason::Failed) => "failed",
             EgressState::Starting | EgressState::Live | EgressState::Interrupted => "",
         }
         .to_owned(),
-        version: mix.version,
+        version: egress.version,
         playback: Some(self::playback(playback)),
-        spec: Some(spec(&mix.spec)),
-        targets: mix.spec.targets.iter().zip(&mix.pushes).map(target).collect(),
-        created_at: mix.created_at.0,
-        node: mix.holder.map(|holder| holder.node.0.into()),
-        files: mix.outputs.files.iter().map(recording::file).collect(),
-        missing_images: mix.missing.clone(),
+        spec: Some(spec(&egress.spec)),
+        targets: egress.spec.targets.iter().zip(&egress.pushes).map(target).collect(),
+        created_at: egress.created_at.0,
+        node: egress.holder.map(|holder| holder.node.0.into()),
+        files: egress.outputs.files.iter().map(recording::file).collect(),
+        missing_images: egress.missing.clone(),
     }
 }
 
@@ -199,13 +199,13 @@ pub(super) fn playback(playback: PlaybackUrls) -> pb::BypassPlayback {
 }
 
 /// An egress as an entry of the stream list.
-pub(super) fn live(mix: &Egress) -> pb::LiveStream {
+pub(super) fn live(egress: &Egress) -> pb::LiveStream {
     pb::LiveStream {
-        stream: mix.stream.to_string(),
-        live: mix.state == EgressState::Live,
-        room: mix.room.to_string(),
-        bypass: mix.id.to_string(),
-        node: mix.holder.map(|holder| holder.node.0.into()),
+        stream: egress.stream.to_string(),
+        live: egress.state == EgressState::Live,
+        room: egress.room.to_string(),
+        bypass: egress.id.to_string(),
+        node: egress.holder.map(|holder| holder.node.0.into()),
         ..pb::LiveStream::default()
     }
 }
@@ -256,8 +256,10 @@ fn spec(spec: &EgressSpec) -> pb::BypassSpec {
         recording: spec.recording.as_ref().map(recording::recording),
         screenshots: spec.screenshots.map(recording::screenshots),
         transcode: Some(spec.passthrough.is_none()),
-        source: spec.passthrough.map(|unmixed| recording::source_name(unmixed.source).to_owned()),
-        alone: spec.passthrough.map(|unmixed| unmixed.alone),
+        source: spec
+            .passthrough
+            .map(|passthrough| recording::source_name(passthrough.source).to_owned()),
+        alone: spec.passthrough.map(|passthrough| passthrough.alone),
         background_image: spec.canvas.backdrop.clone(),
         logo: spec.canvas.logo.as_ref().map(images::to_wire),
     }

@@ -61,7 +61,7 @@ impl Api {
 }
 
 #[tokio::test]
-async fn a_mix_begins_is_changed_and_ends() {
+async fn an_egress_begins_is_changed_and_ends() {
     let api = Api::new().await;
     let token = testing::recorder(Some("hall"));
     let body = json!({"layout": "speaker", "targets": ["rtmp://a.example/live/secret"]});
@@ -164,14 +164,14 @@ async fn one_persons_tracks_go_out_as_they_are_sent() {
     let camera = json!({"identity": "ada", "transcode": false, "alone": true});
     let (status, begun) = api.post("loft", &testing::recorder(None), camera).await;
     assert_eq!((status, &begun["spec"]["alone"]), (201, &json!(true)), "{begun}");
-    let sound = json!({"identity": "ada", "transcode": false, "audioOnly": true});
-    let (status, begun) = api.post("yard", &testing::recorder(None), sound).await;
+    let audio = json!({"identity": "ada", "transcode": false, "audioOnly": true});
+    let (status, begun) = api.post("yard", &testing::recorder(None), audio).await;
     assert_eq!((status, &begun["spec"]["source"]), (201, &json!("microphone")), "{begun}");
     assert_eq!(begun["spec"]["video"], Value::Null);
 }
 
 #[tokio::test]
-async fn only_who_may_record_a_room_mixes_it() {
+async fn only_who_may_record_a_room_egresses_it() {
     let api = Api::new().await;
     let joiner = testing::joiner("ada", "hall");
     let elsewhere = testing::recorder(Some("yard"));
@@ -197,7 +197,7 @@ async fn a_refusal_also_has_the_number_that_other_platforms_know() {
 }
 
 #[tokio::test]
-async fn the_same_key_makes_one_mix() {
+async fn the_same_key_makes_one_egress() {
     let api = Api::new().await;
     let token = testing::recorder(None);
     let key = [("idempotency-key", "one")];

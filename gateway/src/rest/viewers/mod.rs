@@ -118,15 +118,15 @@ async fn chat_token(
         let referer = parts.headers.get(header::REFERER).and_then(|value| value.to_str().ok());
         let query = parts.uri.query().unwrap_or_default();
         let watcher = StreamClient { query, referer, address };
-        let mix = watched(&chat, &StreamName::from(stream), &watcher).await?;
+        let egress = watched(&chat, &StreamName::from(stream), &watcher).await?;
         let before = chat.shared.authorize(&parts.headers, None).ok();
         let now_s = chat.shared.clock.now().as_secs();
         let fresh = format!("viewer-{:016x}", rand::random::<u64>());
-        let token = tokens::chat_token(before.as_ref(), fresh, &asked.name, &mix.room, now_s);
+        let token = tokens::chat_token(before.as_ref(), fresh, &asked.name, &egress.room, now_s);
         encode(&pb::Pass {
-            token: sign(&chat, &mix.account, &token)?,
+            token: sign(&chat, &egress.account, &token)?,
             identity: token.sub,
-            room: mix.room.to_string(),
+            room: egress.room.to_string(),
             expires_at: token.exp.unwrap_or_default(),
         })
     };
@@ -145,8 +145,8 @@ async fn watched(
         let code = ErrorCode::StreamDenied;
         return Err(NodeError { code, message: code.text().to_owned(), retry: Retry::Never }.into());
     }
-    let mixes = chat.shared.egresses(None).await?.into_iter();
-    mixes.rev().find(|mix| mix.runs() && mix.stream == *stream).ok_or(Error::NotFound)
+    let egresses = chat.shared.egresses(None).await?.into_iter();
+    egresses.rev().find(|egress| egress.runs() && egress.stream == *stream).ok_or(Error::NotFound)
 }
 
 /// Whether a token may invite viewers into a room.
@@ -171,8 +171,8 @@ async fn invite(State(chat): State<Chat>, Path(room): Path<String>, request: Req
         let now_s = chat.shared.clock.now().as_secs();
         let invitation = tokens::invitation(&identity, &room, now_s);
         let invitation = sign(&chat, &claims.key, &invitation)?;
-        let told = json!({ "identity": identity, "invitation": invitation });
-        send_signal(&chat, &room, "stoa.invited", &told).await
+        let response = json!({ "identity": identity, "invitation": invitation });
+        send_signal(&chat, &room, "stoa.invited", &response).await
     };
     respond(Box::pin(answer).await)
 }
@@ -196,11 +196,11 @@ async fn send_signal(
     chat: &Chat,
     room: &RoomName,
     kind: &str,
-    told: &Value,
+    response: &Value,
 ) -> Result<bytes::Bytes, Error> {
     let room = LiveChatId::try_from(room.as_str());
     let room = room.map_err(|_| Error::Malformed("room is not a name"))?;
-    let data = told.to_string().into_bytes().into();
+    let data = response.to_string().into_bytes().into();
     let custom = pb::Custom { kind: kind.to_owned(), data, summary: String::new() };
     let content = pb::Content { kind: Some(pb::content::Kind::Custom(custom)) };
     announce(chat, &room, pb::Priority::High, content).await?;
@@ -240,19 +240,19 @@ async fn audience(
         if grant.room.as_ref() != Some(&room) {
             return Err(Error::WrongRoom);
         }
-        let mixes = chat.shared.egresses(Some(room)).await?;
+        let egresses = chat.shared.egresses(Some(room)).await?;
         let mixing_disabled = chat.shared.config.live.is_mixing_disabled;
         let is_out =
-            |mix: &Egress| matches!(mix.state, EgressState::Live | EgressState::Interrupted);
-        let Some(mix) = mixes.into_iter().rev().find(is_out) else {
+            |egress: &Egress| matches!(egress.state, EgressState::Live | EgressState::Interrupted);
+        let Some(egress) = egresses.into_iter().rev().find(is_out) else {
             return encode(&pb::Audience { mixing_disabled, ..Default::default() });
         };
         let origin = chat.shared.config.live.origin.as_ref();
         let streams = origin.map(|origin| origin.streams()).unwrap_or_default();
-        let stream = streams.into_iter().find(|stream| stream.name == mix.stream);
+        let stream = streams.into_iter().find(|stream| stream.name == egress.stream);
         let viewers = stream.map_or(0, |stream| stream.viewers);
         let viewers = u32::try_from(viewers).unwrap_or(u32::MAX);
-        encode(&pb::Audience { live: true, since: mix.created_at.0, viewers, mixing_disabled })
+        encode(&pb::Audience { live: true, since: egress.created_at.0, viewers, mixing_disabled })
     };
     respond(Box::pin(answer).await)
 }

@@ -53,13 +53,13 @@ impl Origin for FakeOrigin {
 
 struct Api {
     url: String,
-    door: Arc<FakeOrigin>,
+    endpoint: Arc<FakeOrigin>,
 }
 
 impl Api {
     async fn new() -> Self {
-        let (door, mut config) = (Arc::<FakeOrigin>::default(), testing::config());
-        config.live.origin = Some(Arc::clone(&door) as Arc<dyn Origin>);
+        let (endpoint, mut config) = (Arc::<FakeOrigin>::default(), testing::config());
+        config.live.origin = Some(Arc::clone(&endpoint) as Arc<dyn Origin>);
         let (requests_in, requests) = mpsc::channel(64);
         let gateway = Gateway::new(config, requests_in, testing::clock());
         testing::answer_calls(requests, testing::egresses());
@@ -71,7 +71,7 @@ impl Api {
         tokio::spawn(async move {
             gateway.serve(listener, chat.router(), std::future::pending()).await.unwrap();
         });
-        Self { url, door }
+        Self { url, endpoint }
     }
 
     async fn ask(&self, method: Method, path: &str, token: &str, body: Value) -> (u16, Value) {
@@ -108,7 +108,7 @@ async fn whoever_may_watch_gets_a_pass_for_the_rooms_chat_and_nothing_else() {
     };
     let (status, refused) = ask("", String::new()).await;
     assert_eq!((status, &refused["name"]), (403, &json!("StreamDenied")));
-    assert_eq!(api.door.0.lock().unwrap()[0], "show Some(\"https://a.example/\") 127.0.0.1");
+    assert_eq!(api.endpoint.0.lock().unwrap()[0], "show Some(\"https://a.example/\") 127.0.0.1");
     let (status, pass) = ask("?word=friend", String::new()).await;
     assert_eq!((status, &pass["room"]), (200, &json!("hall")), "{pass}");
 

@@ -53,7 +53,7 @@ fn refusal(body: &Body) -> &str {
 }
 
 #[tokio::test]
-async fn the_token_of_a_call_opens_its_live_room_and_nothing_else() {
+async fn the_token_of_a_call_opens_its_live_chat_and_nothing_else() {
     let world = World::start(Script::default()).await;
     let room = "Ünser Anruf #1";
     let mut ada = guest(&world, room, "Ada L.", true).await;
@@ -108,7 +108,7 @@ async fn is_sent_out(client: &mut Client, room: &str) {
 }
 
 #[tokio::test]
-async fn who_has_an_account_needs_the_token_of_a_call_for_its_live_room() {
+async fn who_has_an_account_needs_the_token_of_a_call_for_its_live_chat() {
     let script = Script::default();
     let calls = script.config.calls.clone();
     let world = World::start(script).await;
@@ -131,7 +131,7 @@ async fn who_has_an_account_needs_the_token_of_a_call_for_its_live_room() {
 }
 
 #[tokio::test]
-async fn whom_a_moderator_removes_from_a_call_is_out_of_its_live_room() {
+async fn whom_a_moderator_removes_from_a_call_is_out_of_its_live_chat() {
     let script = Script::default();
     let calls = script.config.calls.clone();
     let world = World::start(script).await;

@@ -65,12 +65,12 @@ fn read(parts: &[&[u8]]) -> Vec<Unit> {
     units
 }
 
-fn stream(codec: VideoCodec, sound: AudioCodec) -> Vec<Unit> {
+fn stream(codec: VideoCodec, audio_part: AudioCodec) -> Vec<Unit> {
     // Only H.264 and HEVC have frames that are shown later than they are decoded.
     let later = if matches!(codec, VideoCodec::H264 | VideoCodec::Hevc) { 66 } else { 0 };
     vec![
         Unit::Video(Arc::new(video(codec))),
-        Unit::Audio(Arc::new(audio(sound))),
+        Unit::Audio(Arc::new(audio(audio_part))),
         frame(MediaKind::Video, 0, later, true),
         frame(MediaKind::Audio, 0, 0, true),
         frame(MediaKind::Audio, 21, 0, true),
@@ -82,9 +82,9 @@ fn stream(codec: VideoCodec, sound: AudioCodec) -> Vec<Unit> {
 fn every_codec_is_read_back_as_it_was_written() {
     use AudioCodec::{Aac, Opus};
     use VideoCodec::{Av1, H264, Hevc, Vp8, Vp9};
-    for (codec, sound) in [(H264, Aac), (Hevc, Opus), (Av1, Opus), (Vp8, Opus), (Vp9, Aac)] {
-        let units = stream(codec, sound);
-        assert_eq!(read(&[&written(&units)]), units, "{codec:?} {sound:?}");
+    for (codec, audio) in [(H264, Aac), (Hevc, Opus), (Av1, Opus), (Vp8, Opus), (Vp9, Aac)] {
+        let units = stream(codec, audio);
+        assert_eq!(read(&[&written(&units)]), units, "{codec:?} {audio:?}");
     }
 }
 
@@ -174,12 +174,12 @@ fn a_command_in_an_enhanced_tag_is_no_frame() {
 
 #[test]
 fn metadata_gives_the_size_where_the_codec_does_not() {
-    let (ours, sound) = (
+    let (ours, audio_part) = (
         VideoConfig { width: 1280, height: 720, ..video(VideoCodec::Hevc) },
         audio(AudioCodec::Opus),
     );
     let mut bytes = BytesMut::from(&header(true, true)[..]);
-    bytes.extend_from_slice(&metadata(Some(&ours), Some(&sound)));
+    bytes.extend_from_slice(&metadata(Some(&ours), Some(&audio_part)));
     let unit = Unit::Video(Arc::new(ours));
     put_tag(&mut bytes, &unit, Context::default().after(&unit));
     assert_eq!(read(&[&bytes]), [unit]);

@@ -94,14 +94,14 @@ impl Chunk {
     }
 
     /// Its FLV tags, one after the other, each with the size of the one before.
-    pub fn flv(&self, sound: PlayerAudio) -> &Bytes {
-        self.written(&self.flv, sound, flv::put_tag)
+    pub fn flv(&self, audio: PlayerAudio) -> &Bytes {
+        self.written(&self.flv, audio, flv::put_tag)
     }
 
     /// Its RTMP messages in chunks, for any viewer whose connection follows [`mod@rtmp`]'s
     /// conventions.
-    pub fn rtmp(&self, sound: PlayerAudio) -> &Bytes {
-        self.written(&self.rtmp, sound, rtmp::put_message)
+    pub fn rtmp(&self, audio: PlayerAudio) -> &Bytes {
+        self.written(&self.rtmp, audio, rtmp::put_message)
     }
 
     /// Whether decoding can begin here.
@@ -110,30 +110,30 @@ impl Chunk {
         self.start
     }
 
-    fn written<'a>(&'a self, written: &'a WireBytes, sound: PlayerAudio, put: Put) -> &'a Bytes {
+    fn written<'a>(&'a self, written: &'a WireBytes, audio: PlayerAudio, put: Put) -> &'a Bytes {
         let any = || written.any.get_or_init(|| self.write(put, PlayerAudio::Any).0);
         let aac = || {
             let (bytes, is_all) = self.write(put, PlayerAudio::Aac);
             (!is_all).then_some(bytes)
         };
-        match sound {
+        match audio {
             PlayerAudio::Any => any(),
             PlayerAudio::Aac => written.aac.get_or_init(aac).as_ref().unwrap_or_else(any),
         }
     }
 
     /// The bytes, and whether nothing was left out.
-    fn write(&self, put: Put, sound: PlayerAudio) -> (Bytes, bool) {
+    fn write(&self, put: Put, audio: PlayerAudio) -> (Bytes, bool) {
         let mut out = BytesMut::with_capacity(self.bytes + 64 * self.units.len());
         let (mut context, mut is_all) = (self.context, true);
         for unit in &self.units {
             context = context.after(unit);
-            let is_sound = match unit {
+            let is_audio = match unit {
                 Unit::Audio(_) => true,
                 Unit::Video(_) | Unit::Data(_) => false,
                 Unit::Frame(frame) => frame.kind == MediaKind::Audio,
             };
-            if is_sound && !sound.has(context.audio) {
+            if is_audio && !audio.has(context.audio) {
                 is_all = false;
             } else {
                 put(&mut out, unit, context);

@@ -117,7 +117,7 @@ fn what_is_kept_is_bounded_even_without_key_frames() {
 }
 
 #[test]
-fn sound_alone_can_be_begun_anywhere() {
+fn audio_alone_can_be_begun_anywhere() {
     let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
     log.push(BEGAN, audio_config());
     for ms in (0..1_000).step_by(20) {
@@ -211,7 +211,7 @@ fn a_silent_publisher_makes_way() {
 }
 
 #[test]
-fn who_begins_is_told_everything_at_once_even_if_sound_was_announced_long_before_the_picture() {
+fn who_begins_is_told_everything_at_once_even_if_audio_was_announced_long_before_the_picture() {
     let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
     log.push(BEGAN, audio_config());
     log.push(BEGAN, video_config(640));
@@ -234,7 +234,7 @@ fn frames_are_written_in_the_way_of_their_codec() {
 }
 
 #[test]
-fn old_players_are_spared_sound_that_they_do_not_know() {
+fn old_players_are_spared_audio_that_they_do_not_know() {
     let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
     let Unit::Audio(aac) = audio_config() else { unreachable!() };
     let opus = Unit::Audio(Arc::new(AudioConfig { codec: AudioCodec::Opus, ..(*aac).clone() }));
@@ -250,7 +250,7 @@ fn old_players_are_spared_sound_that_they_do_not_know() {
             .windows(5)
             .any(|tag| tag == b"\x91Opus" || tag == b"\x90Opus");
         let lengths = [PlayerAudio::Any, PlayerAudio::Aac]
-            .map(|sound| (chunk.flv(sound).len(), chunk.rtmp(sound).len()));
+            .map(|audio| (chunk.flv(audio).len(), chunk.rtmp(audio).len()));
         assert_eq!(lengths[0] != lengths[1], has_opus, "{lengths:?}");
     }
     let known = |agent| PlayerAudio::from_user_agent(agent);

@@ -105,8 +105,8 @@ struct FrameRate {
     latest: Option<Time>,
     /// Longest time without any frame since the segment began.
     step_us: u64,
-    picture: FrameInterval,
-    sound: FrameInterval,
+    video: FrameInterval,
+    audio: FrameInterval,
 }
 
 /// The latest frame of a kind and its distance from the one before.
@@ -318,9 +318,9 @@ impl Segmenter {
             None => us(self.settings.segment_max),
         };
         let (lasts, grace) = match frame.kind {
-            MediaKind::Video => (self.pace.picture.us, 0),
+            MediaKind::Video => (self.pace.video.us, 0),
             // Prefer cutting at a video frame to cutting at an audio frame.
-            MediaKind::Audio => (self.pace.sound.us, if has_video { STEP_US_MAX / 2 } else { 0 }),
+            MediaKind::Audio => (self.pace.audio.us, if has_video { STEP_US_MAX / 2 } else { 0 }),
         };
         passed + lasts > longest + grace || self.open_bytes() > self.settings.bytes_max / 4
     }
@@ -332,12 +332,12 @@ impl Segmenter {
             return false;
         }
         match frame.kind {
-            MediaKind::Video => passed + self.pace.picture.us > PART_US_SOON,
+            MediaKind::Video => passed + self.pace.video.us > PART_US_SOON,
             MediaKind::Audio => {
                 // Better to end before a video frame, if one comes in time.
-                let picture = self.pace.picture.next().map(|next| next.since(self.part_begins));
-                let picture_comes = picture.is_some_and(|at| at >= passed && at <= PART_US_SOON);
-                passed + self.pace.sound.us > PART_US_SOON && !picture_comes
+                let video = self.pace.video.next().map(|next| next.since(self.part_begins));
+                let video_comes = video.is_some_and(|at| at >= passed && at <= PART_US_SOON);
+                passed + self.pace.audio.us > PART_US_SOON && !video_comes
             }
         }
     }
@@ -464,8 +464,8 @@ impl Default for FrameRate {
         Self {
             latest: None,
             step_us: 0,
-            picture: FrameInterval { at: None, us: 33_333 },
-            sound: FrameInterval { at: None, us: 21_333 },
+            video: FrameInterval { at: None, us: 33_333 },
+            audio: FrameInterval { at: None, us: 21_333 },
         }
     }
 }
@@ -477,8 +477,8 @@ impl FrameRate {
         }
         self.latest = Some(self.latest.map_or(frame.dts, |latest| latest.max(frame.dts)));
         let beat = match frame.kind {
-            MediaKind::Video => &mut self.picture,
-            MediaKind::Audio => &mut self.sound,
+            MediaKind::Video => &mut self.video,
+            MediaKind::Audio => &mut self.audio,
         };
         if let Some(before) = beat.at {
             beat.us = frame.dts.since(before);
@@ -488,7 +488,7 @@ impl FrameRate {
 
     /// When the latest frames end, most likely.
     fn ends(&self) -> Time {
-        self.picture.next().max(self.sound.next()).unwrap_or_default()
+        self.video.next().max(self.audio.next()).unwrap_or_default()
     }
 }
 

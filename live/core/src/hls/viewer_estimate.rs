@@ -81,7 +81,7 @@ mod tests {
     }
 
     /// Numbers as hashes are: anything.
-    fn people(count: u64) -> impl Iterator<Item = u64> {
+    fn participants(count: u64) -> impl Iterator<Item = u64> {
         // SplitMix64 (Steele, Lea and Flood 2014).
         (1..=count).map(|n| {
             let n = n.wrapping_mul(0x9E37_79B9_7F4A_7C15);
@@ -96,7 +96,7 @@ mod tests {
         let mut crowd = ViewerEstimate::default();
         assert_eq!(crowd.count(at(100)), 0);
         for second in 100..108 {
-            people(7).for_each(|who| crowd.record(at(second), who));
+            participants(7).for_each(|who| crowd.record(at(second), who));
         }
         assert_eq!(crowd.count(at(108)), 7);
     }
@@ -105,7 +105,7 @@ mod tests {
     fn many_are_counted_to_a_few_percent() {
         for count in [1_000, 10_000, 40_000] {
             let mut crowd = ViewerEstimate::default();
-            people(count).for_each(|who| crowd.record(at(1), who));
+            participants(count).for_each(|who| crowd.record(at(1), who));
             let found = crowd.count(at(1)) as u64;
             assert!(found.abs_diff(count) * 20 < count, "{found} of {count}");
         }
@@ -114,9 +114,9 @@ mod tests {
     #[test]
     fn who_asks_no_more_has_gone_within_two_windows() {
         let mut crowd = ViewerEstimate::default();
-        people(5).for_each(|who| crowd.record(at(100), who));
+        participants(5).for_each(|who| crowd.record(at(100), who));
         assert_eq!(crowd.count(at(109)), 5);
-        people(2).for_each(|who| crowd.record(at(111), who));
+        participants(2).for_each(|who| crowd.record(at(111), who));
         assert_eq!(crowd.count(at(111)), 5, "they may ask again in a moment");
         assert_eq!(crowd.count(at(122)), 2);
         assert_eq!(crowd.count(at(200)), 0);

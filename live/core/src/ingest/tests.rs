@@ -148,7 +148,7 @@ fn a_stream_waits_for_what_is_announced_for_three_seconds() {
 }
 
 #[test]
-fn a_kind_that_stops_is_said_anew_when_it_comes_back() {
+fn a_kind_that_stops_is_said_again_when_it_comes_back() {
     let all = send(
         both(0, 20, |_, at| at)
             .filter(|(kind, at, _)| *kind == AUDIO || !(2 * SECOND..12 * SECOND).contains(at)),

@@ -55,7 +55,7 @@ impl VideoClock {
     /// The origin of the matching audio timeline. A frame shows video captured up to one frame
     /// interval before it is due, half an interval on average, so audio is delayed by as much.
     #[must_use]
-    pub fn sound_began(&self) -> Instant {
+    pub fn audio_began(&self) -> Instant {
         Instant(self.began.0.saturating_sub(self.time(1).0 / 2))
     }
 

@@ -46,7 +46,7 @@ pub struct Fragmenter {
     has_video: bool,
     video: TrackRun,
     audio: TrackRun,
-    sound: Option<(AudioTiming, u32)>,
+    audio_part: Option<(AudioTiming, u32)>,
     /// When the latest video frame began and how far it was from the one before, in ticks.
     last_video: Option<(u64, u64)>,
 }
@@ -82,7 +82,10 @@ impl Fragmenter {
             has_video: tracks.video.is_some(),
             video: TrackRun::default(),
             audio: TrackRun::default(),
-            sound: tracks.audio.as_ref().map(|audio| (AudioTiming::new(audio), clock_hz(audio))),
+            audio_part: tracks
+                .audio
+                .as_ref()
+                .map(|audio| (AudioTiming::new(audio), clock_hz(audio))),
             last_video: None,
         }
     }
@@ -91,7 +94,7 @@ impl Fragmenter {
     /// `place` in the file.
     pub fn resume(&mut self, origin: Time, place: Time) {
         (self.origin, self.place, self.last_video) = (origin, place, None);
-        if let Some((clock, _)) = &mut self.sound {
+        if let Some((clock, _)) = &mut self.audio_part {
             clock.restart();
         }
     }
@@ -101,7 +104,7 @@ impl Fragmenter {
     pub fn push(&mut self, frame: &Frame) {
         match frame.kind {
             MediaKind::Video if self.has_video => self.push_video(frame),
-            MediaKind::Audio => self.push_sound(frame),
+            MediaKind::Audio => self.push_audio(frame),
             MediaKind::Video => {}
         }
     }
@@ -130,8 +133,8 @@ impl Fragmenter {
         let lane = if self.has_video { &self.video } else { &self.audio };
         let begins =
             lane.samples.first().map_or(0, |sample| sample.begins + sample.composition_offset);
-        let sound_hz = self.sound.as_ref().map_or(VIDEO_HZ, |(_, hz)| *hz);
-        let ends = self.video.ends(VIDEO_HZ).max(self.audio.ends(sound_hz));
+        let audio_hz = self.audio_part.as_ref().map_or(VIDEO_HZ, |(_, hz)| *hz);
+        let ends = self.video.ends(VIDEO_HZ).max(self.audio.ends(audio_hz));
         let bytes = self.write();
         self.video.clear();
         self.audio.clear();
@@ -157,11 +160,11 @@ impl Fragmenter {
         self.video.push(sample, frame.data.clone());
     }
 
-    fn push_sound(&mut self, frame: &Frame) {
-        let Some(at) = self.sound.as_ref().map(|(_, hz)| self.ticks(frame.pts, *hz)) else {
+    fn push_audio(&mut self, frame: &Frame) {
+        let Some(at) = self.audio_part.as_ref().map(|(_, hz)| self.ticks(frame.pts, *hz)) else {
             return;
         };
-        let Some((clock, _)) = &mut self.sound else { return };
+        let Some((clock, _)) = &mut self.audio_part else { return };
         let (begins, lasts) = clock.place(at, &frame.data);
         self.audio.end_last(begins);
         let size = frame.data.len();
@@ -183,7 +186,7 @@ impl Fragmenter {
                 self.video.write_video(out, moof_len + 8);
             }
             if audio_len > 0 {
-                self.audio.write_sound(out, moof_len + 8 + self.video.bytes);
+                self.audio.write_audio(out, moof_len + 8 + self.video.bytes);
             }
         });
         write_box(&mut out, *b"mdat", |out| {
@@ -240,7 +243,7 @@ impl TrackRun {
         });
     }
 
-    fn write_sound(&self, out: &mut Vec<u8>, data_at: usize) {
+    fn write_audio(&self, out: &mut Vec<u8>, data_at: usize) {
         write_box(out, *b"traf", |out| {
             // Flags: offsets count from the `moof`; all samples have the same flags.
             write_box(out, *b"tfhd", |out| write_u32s(out, &[0x02_0020, AUDIO_TRACK, FLAGS_SYNC]));

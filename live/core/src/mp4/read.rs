@@ -50,7 +50,7 @@ pub struct FileHeader {
     /// Where that is written.
     pub lasts_at: u64,
     /// The audio timescale, if there is audio.
-    pub sound_hz: Option<u32>,
+    pub audio_hz: Option<u32>,
     /// Whether there is video.
     pub has_video: bool,
     /// How its tracks are coded, as it is written there: the same for files that can be joined.
@@ -224,7 +224,7 @@ impl BoxWalker {
 impl FileHeader {
     /// Reads the `moov` that begins at `moov_at`.
     fn parse(moov: &[u8], moov_at: u64) -> Result<Self, ReadError> {
-        let (mut made_s, mut sound_hz, mut has_video, mut coding) = (0, None, false, Vec::new());
+        let (mut made_s, mut audio_hz, mut has_video, mut coding) = (0, None, false, Vec::new());
         for (name, at, body) in children(moov, 0) {
             match &name {
                 // Version 0 has the time in 4 bytes; since 1904.
@@ -244,7 +244,7 @@ impl FileHeader {
                     });
                     match (track, hz) {
                         (Some(VIDEO_TRACK), Some(VIDEO_HZ)) => has_video = true,
-                        (Some(AUDIO_TRACK), Some(hz)) if hz > 0 => sound_hz = Some(hz),
+                        (Some(AUDIO_TRACK), Some(hz)) if hz > 0 => audio_hz = Some(hz),
                         _ => return Err(ReadError::Foreign),
                     }
                     let path = [*b"mdia", *b"minf", *b"stbl", *b"stsd"];
@@ -254,19 +254,19 @@ impl FileHeader {
                 _ => {}
             }
         }
-        if !has_video && sound_hz.is_none() {
+        if !has_video && audio_hz.is_none() {
             return Err(ReadError::Foreign);
         }
         let (mehd_at, mehd) = find(moov, 0, &[*b"mvex", *b"mehd"]).ok_or(ReadError::Foreign)?;
         let lasts_ms = number(mehd, 4).ok_or(ReadError::Malformed)?;
         let (len, lasts_at) = (moov_at + moov.len() as u64, moov_at + mehd_at as u64 + 4);
-        Ok(Self { len, made_s, lasts_ms, lasts_at, sound_hz, has_video, coding })
+        Ok(Self { len, made_s, lasts_ms, lasts_at, audio_hz, has_video, coding })
     }
 
     /// Ticks a second of a track's time.
     #[must_use]
     pub fn hz(&self, track: u32) -> u32 {
-        if track == VIDEO_TRACK { VIDEO_HZ } else { self.sound_hz.unwrap_or(VIDEO_HZ) }
+        if track == VIDEO_TRACK { VIDEO_HZ } else { self.audio_hz.unwrap_or(VIDEO_HZ) }
     }
 }
 

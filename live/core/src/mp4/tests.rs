@@ -36,13 +36,13 @@ pub(crate) fn tracks(video: bool, audio: bool) -> Tracks {
     Tracks { video: video.then(|| video_config(1280)), audio: audio.then(audio_config) }
 }
 
-pub(crate) fn picture(us: u64, keyframe: bool) -> Frame {
+pub(crate) fn video_frame(us: u64, keyframe: bool) -> Frame {
     let data =
         Bytes::from(vec![if keyframe { 0x65 } else { 0x41 }; if keyframe { 900 } else { 90 }]);
     Frame { kind: MediaKind::Video, dts: Time(us), pts: Time(us), keyframe, data }
 }
 
-pub(crate) fn sound(us: u64) -> Frame {
+pub(crate) fn audio_part(us: u64) -> Frame {
     let data = Bytes::from_static(&[0x21; 40]);
     Frame { kind: MediaKind::Audio, dts: Time(us), pts: Time(us), keyframe: true, data }
 }
@@ -50,9 +50,11 @@ pub(crate) fn sound(us: u64) -> Frame {
 /// Audio and video of `seconds`, as a publisher that counts milliseconds sends them.
 pub(crate) fn stream(seconds: u64, fps: u64, gop: u64) -> Vec<Unit> {
     let ms = |us: u64| us / 1_000 * 1_000;
-    let pictures = (0..seconds * fps).map(|i| picture(ms(i * 1_000_000 / fps), i % gop == 0));
-    let sounds = (0..seconds * 48_000 / 1_024).map(|i| sound(ms(i * 1_024_000_000 / 48_000)));
-    let mut frames: Vec<Frame> = pictures.chain(sounds).collect();
+    let video_frames =
+        (0..seconds * fps).map(|i| video_frame(ms(i * 1_000_000 / fps), i % gop == 0));
+    let audio_frames =
+        (0..seconds * 48_000 / 1_024).map(|i| audio_part(ms(i * 1_024_000_000 / 48_000)));
+    let mut frames: Vec<Frame> = video_frames.chain(audio_frames).collect();
     frames.sort_by_key(|frame| frame.dts);
     let configs = [Unit::Video(video_config(1280)), Unit::Audio(audio_config())];
     configs.into_iter().chain(frames.into_iter().map(Unit::Frame)).collect()
@@ -121,13 +123,13 @@ fn a_fragment_says_when_each_frame_is_decoded_and_shown() {
     let mut fragmenter = Fragmenter::new(&tracks(true, true), Time(1_000_000));
     // 25 frames a second, of which the second is shown last.
     for (us, shown, keyframe) in [(0, 80, true), (40, 160, false), (80, 120, false)] {
-        let mut frame = picture(1_000_000 + us * 1_000, keyframe);
+        let mut frame = video_frame(1_000_000 + us * 1_000, keyframe);
         frame.pts = Time(1_000_000 + shown * 1_000);
         fragmenter.push(&frame);
     }
-    fragmenter.push(&sound(1_000_000));
-    fragmenter.push(&sound(1_021_000));
-    let fragment = fragmenter.cut(Some(&picture(1_130_000, true))).unwrap();
+    fragmenter.push(&audio_part(1_000_000));
+    fragmenter.push(&audio_part(1_021_000));
+    let fragment = fragmenter.cut(Some(&video_frame(1_130_000, true))).unwrap();
     assert!(fragment.independent);
 
     let (moof, len) = MoofBox::decode(&fragment.bytes).unwrap();
@@ -138,12 +140,12 @@ fn a_fragment_says_when_each_frame_is_decoded_and_shown() {
         run.samples.iter().map(|s| (s.duration, s.composition_time_offset)).collect();
     let expected = [(3_600, 7_200), (3_600, 10_800), (4_500, 3_600)];
     assert_eq!(times, expected.map(|(lasts, after)| (Some(lasts), Some(after))));
-    let first_picture = usize::try_from(run.data_offset.unwrap()).unwrap();
-    assert_eq!(first_picture, len + 8, "behind the front of the mdat");
-    assert_eq!(fragment.bytes[first_picture], 0x65);
-    let first_sound = usize::try_from(audio.trun_boxes[0].data_offset.unwrap()).unwrap();
-    assert_eq!(fragment.bytes[first_sound - 1..=first_sound], [0x41, 0x21]);
-    assert_eq!(fragment.bytes.len(), first_sound + 80);
+    let first_frame = usize::try_from(run.data_offset.unwrap()).unwrap();
+    assert_eq!(first_frame, len + 8, "behind the front of the mdat");
+    assert_eq!(fragment.bytes[first_frame], 0x65);
+    let first_audio = usize::try_from(audio.trun_boxes[0].data_offset.unwrap()).unwrap();
+    assert_eq!(fragment.bytes[first_audio - 1..=first_audio], [0x41, 0x21]);
+    assert_eq!(fragment.bytes.len(), first_audio + 80);
 }
 
 #[test]
@@ -161,13 +163,19 @@ fn the_index_is_what_another_library_reads() {
 }
 
 #[test]
-fn sound_and_pictures_come_out_in_order_and_begin_with_a_key_frame() {
+fn audio_and_video_come_out_in_order_and_begin_with_a_key_frame() {
     let mut feed = Interleaver::default();
     feed.push(Unit::Video(video_config(1280)));
     feed.push(Unit::Audio(audio_config()));
     // Joined in the middle of a GOP; audio comes late.
-    let joined = [picture(0, false), sound(0), picture(40_000, true), picture(80_000, false)];
-    let late = [sound(21_000), sound(42_000), sound(64_000), picture(120_000, false)];
+    let joined = [
+        video_frame(0, false),
+        audio_part(0),
+        video_frame(40_000, true),
+        video_frame(80_000, false),
+    ];
+    let late =
+        [audio_part(21_000), audio_part(42_000), audio_part(64_000), video_frame(120_000, false)];
     for frame in joined.into_iter().chain(late) {
         feed.push(Unit::Frame(frame));
     }
@@ -191,7 +199,7 @@ fn a_configured_kind_that_never_comes_is_left_out() {
     feed.push(Unit::Video(video_config(1280)));
     feed.push(Unit::Audio(audio_config()));
     let begun = (0..200).find_map(|i| {
-        feed.push(Unit::Frame(sound(i * 21_333)));
+        feed.push(Unit::Frame(audio_part(i * 21_333)));
         feed.pop()
     });
     assert_eq!(begun, Some(InterleavedUnit::Begin(tracks(false, true))));
@@ -265,7 +273,7 @@ fn frames_that_always_come_rarely_are_no_new_beginning_and_a_pause_is_one_for_pl
     ] {
         let mut feed = Interleaver::new(purpose);
         feed.push(Unit::Video(video_config(1280)));
-        times_s.iter().for_each(|s| feed.push(Unit::Frame(picture(s * 1_000_000, true))));
+        times_s.iter().for_each(|s| feed.push(Unit::Frame(video_frame(s * 1_000_000, true))));
         feed.finish();
         assert_eq!(fed(&mut feed), (begins, times_s.iter().map(|s| s * 1_000).collect()));
     }

@@ -34,8 +34,8 @@ pub struct PassthroughEgress {
     keyframe_every: Duration,
     tracks: BTreeMap<TrackKey, TrackInfo>,
     clocks: SenderClocks,
-    picture: TrackInput,
-    sound: TrackInput,
+    video: TrackInput,
+    audio: TrackInput,
     out: VecDeque<FromMixer>,
 }
 
@@ -88,10 +88,10 @@ impl PassthroughEgress {
     /// What the stream has next; `None`: nothing before [`PassthroughEgress::next_at`].
     pub fn poll(&mut self, now: Instant) -> Option<FromMixer> {
         if self.out.is_empty() {
-            self.picture.pull(now, self.keyframe_every, &mut self.out);
+            self.video.pull(now, self.keyframe_every, &mut self.out);
             let mut heard = VecDeque::new();
-            self.sound.pull(now, self.keyframe_every, &mut heard);
-            if self.picture.awaited_until.is_none_or(|until| now >= until) {
+            self.audio.pull(now, self.keyframe_every, &mut heard);
+            if self.video.awaited_until.is_none_or(|until| now >= until) {
                 self.out.append(&mut heard);
             }
         }
@@ -101,13 +101,13 @@ impl PassthroughEgress {
     /// When to poll again if no message comes before.
     #[must_use]
     pub fn next_at(&self) -> Option<Instant> {
-        let sides = [&self.picture, &self.sound].into_iter();
+        let sides = [&self.video, &self.audio].into_iter();
         sides.filter_map(|side| side.track.as_ref()?.1.next_at()).min()
     }
 
     fn take(&mut self, now: Instant, packet: &Packet) {
         let clocks = &mut self.clocks;
-        for side in [&mut self.picture, &mut self.sound] {
+        for side in [&mut self.video, &mut self.audio] {
             if let Some((track, receiver)) = &mut side.track
                 && *track == packet.track
             {
@@ -123,17 +123,17 @@ impl PassthroughEgress {
             let mut tracks = self.tracks.values();
             tracks.find(|info| info.identity == *who && info.source == source).map(|i| i.track)
         };
-        let sources = self.wanted.as_ref().map(|(_, unmixed)| sources(*unmixed));
-        let (picture, sound) = sources.unwrap_or_default();
-        let (picture, sound) = (picture.and_then(found), sound.and_then(found));
-        if self.picture.follow(picture) {
-            self.picture.awaited_until = picture.map(|_| now + FIRST_VIDEO_TIMEOUT);
+        let sources = self.wanted.as_ref().map(|(_, passthrough)| sources(*passthrough));
+        let (video, audio) = sources.unwrap_or_default();
+        let (video, audio) = (video.and_then(found), audio.and_then(found));
+        if self.video.follow(video) {
+            self.video.awaited_until = video.map(|_| now + FIRST_VIDEO_TIMEOUT);
             // Whatever is not asked for is not sent here.
-            let pictures = self.tracks.values().filter(|info| info.kind == MediaKind::Video);
-            let pictures: Vec<TrackKey> = pictures.map(|info| info.track).collect();
-            pictures.into_iter().for_each(|track| self.view(track));
+            let video_tracks = self.tracks.values().filter(|info| info.kind == MediaKind::Video);
+            let video_tracks: Vec<TrackKey> = video_tracks.map(|info| info.track).collect();
+            video_tracks.into_iter().for_each(|track| self.view(track));
         }
-        if self.sound.follow(sound) && sound.is_some() {
+        if self.audio.follow(audio) && audio.is_some() {
             // Known before any packet arrives, so that no reader starts without it.
             self.out.push_back(FromMixer::Unit(Unit::Audio(Arc::new(opus_config()))));
         }
@@ -141,7 +141,7 @@ impl PassthroughEgress {
 
     /// Reports whether a video track is needed.
     fn view(&mut self, track: TrackKey) {
-        let is_shown = self.picture.track.as_ref().is_some_and(|(shown, _)| *shown == track);
+        let is_shown = self.video.track.as_ref().is_some_and(|(shown, _)| *shown == track);
         let quality_max = is_shown.then_some(Quality::High);
         self.out.push_back(FromMixer::View { track, quality_max });
     }
@@ -201,13 +201,13 @@ fn wanted(spec: &EgressSpec) -> Option<(Identity, PassthroughSource)> {
 }
 
 /// The selected video and audio sources.
-const fn sources(unmixed: PassthroughSource) -> (Option<Source>, Option<Source>) {
-    let (picture, sound) = match unmixed.source {
+const fn sources(passthrough: PassthroughSource) -> (Option<Source>, Option<Source>) {
+    let (video, audio) = match passthrough.source {
         Source::Unknown | Source::Camera => (Source::Camera, Source::Microphone),
         Source::ScreenShare => (Source::ScreenShare, Source::ScreenShareAudio),
-        Source::Microphone | Source::ScreenShareAudio => return (None, Some(unmixed.source)),
+        Source::Microphone | Source::ScreenShareAudio => return (None, Some(passthrough.source)),
     };
-    (Some(picture), if unmixed.alone { None } else { Some(sound) })
+    (Some(video), if passthrough.alone { None } else { Some(audio) })
 }
 
 #[cfg(test)]

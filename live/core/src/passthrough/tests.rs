@@ -25,11 +25,11 @@ fn track(track: TrackKey, who: &str, source: Source) -> ToMixer {
     ToMixer::Track(TrackInfo { track, identity, kind, source, muted: false, encodings: Vec::new() })
 }
 
-fn spec(who: &str, unmixed: PassthroughSource) -> ToMixer {
+fn spec(who: &str, passthrough: PassthroughSource) -> ToMixer {
     let layout = Layout::Single { identity: Some(who.into()) };
     ToMixer::Spec(Box::new(EgressSpec {
         layout,
-        passthrough: Some(unmixed),
+        passthrough: Some(passthrough),
         ..EgressSpec::default()
     }))
 }
@@ -97,8 +97,8 @@ fn a_person_is_passed_on_with_camera_and_microphone() {
 }
 
 #[test]
-fn a_stream_begins_with_sound_and_picture_whichever_comes_first() {
-    for (sound_from, picture_from) in [(0, 20), (20, 0)] {
+fn a_stream_begins_with_audio_and_video_whichever_comes_first() {
+    for (audio_from, frame_from) in [(0, 20), (20, 0)] {
         let (mut relay, mut feed, mut begins) =
             (PassthroughEgress::default(), Interleaver::default(), Vec::new());
         relay.handle(Instant(0), &spec("ada", PassthroughSource::default()));
@@ -106,7 +106,7 @@ fn a_stream_begins_with_sound_and_picture_whichever_comes_first() {
         relay.handle(Instant(0), &track(MICROPHONE, "ada", Source::Microphone));
         for number in 0..100 {
             let now = Instant(number * 20_000);
-            for (track, from) in [(MICROPHONE, sound_from), (CAMERA, picture_from)] {
+            for (track, from) in [(MICROPHONE, audio_from), (CAMERA, frame_from)] {
                 if number >= from {
                     relay.handle(now, &packet(track, number, now, 64));
                 }
@@ -123,7 +123,7 @@ fn a_stream_begins_with_sound_and_picture_whichever_comes_first() {
                 InterleavedUnit::Frame(_) => None,
             }));
         }
-        assert_eq!(begins, [(true, true)], "sound from {sound_from}, pictures from {picture_from}");
+        assert_eq!(begins, [(true, true)], "sound from {audio_from}, pictures from {frame_from}");
     }
 }
 
@@ -137,11 +137,11 @@ fn a_sender_is_asked_for_a_key_frame_as_often_as_the_stream_is_to_have_one() {
     for number in 0..500 {
         let now = Instant(number * 20_000);
         // After the first one there is none by itself: the lowest bit of VP8's first byte says so.
-        let mut picture = packet(CAMERA, number, now, 64);
-        if let (ToMixer::Rtp(packet), true) = (&mut picture, number > 0) {
+        let mut frame = packet(CAMERA, number, now, 64);
+        if let (ToMixer::Rtp(packet), true) = (&mut frame, number > 0) {
             packet.payload = Bytes::from_static(&[0x10, 0x11, 0, 0, 7]);
         }
-        relay.handle(now, &picture);
+        relay.handle(now, &frame);
         relay.handle(now, &packet(MICROPHONE, number, now, 64));
         let messages = said(&mut relay, now);
         let wants =
@@ -153,7 +153,7 @@ fn a_sender_is_asked_for_a_key_frame_as_often_as_the_stream_is_to_have_one() {
 
 #[test]
 fn one_track_alone_is_passed_on_alone() {
-    for (unmixed, expected) in [
+    for (passthrough, expected) in [
         (PassthroughSource { source: Source::Camera, alone: true }, (50, 0)),
         (PassthroughSource { source: Source::Microphone, alone: false }, (0, 50)),
         (PassthroughSource { source: Source::ScreenShare, alone: false }, (0, 0)),
@@ -162,10 +162,10 @@ fn one_track_alone_is_passed_on_alone() {
         relay.handle(Instant(0), &track(CAMERA, "ada", Source::Camera));
         relay.handle(Instant(0), &track(MICROPHONE, "ada", Source::Microphone));
         relay.handle(Instant(0), &track(SCREEN, "bob", Source::ScreenShare));
-        relay.handle(Instant(0), &spec("ada", unmixed));
+        relay.handle(Instant(0), &spec("ada", passthrough));
         let units = second(&mut relay, 0, 64);
         let found = (count(&units, MediaKind::Video), count(&units, MediaKind::Audio));
-        assert_eq!(found, expected, "{unmixed:?}");
+        assert_eq!(found, expected, "{passthrough:?}");
     }
 }
 

@@ -53,7 +53,7 @@ impl Mp4Concat {
     /// # Errors
     /// It is coded differently.
     pub fn next(&mut self, head: &FileHeader) -> Result<(), ConcatError> {
-        let same = head.coding == self.first.coding && head.sound_hz == self.first.sound_hz;
+        let same = head.coding == self.first.coding && head.audio_hz == self.first.audio_hz;
         if !same || head.has_video != self.first.has_video {
             return Err(ConcatError::Differs);
         }
@@ -69,9 +69,9 @@ impl Mp4Concat {
         let leading = if self.first.has_video { VIDEO_TRACK } else { AUDIO_TRACK };
         let placed = |end: Time| Time(end.0.saturating_add(self.later.0));
         let leads = moof.ends(&self.first, leading).map(placed).unwrap_or_default();
-        let sound = moof.ends(&self.first, AUDIO_TRACK).map(placed).unwrap_or_default();
+        let audio = moof.ends(&self.first, AUDIO_TRACK).map(placed).unwrap_or_default();
         self.leading_ends = self.leading_ends.max(leads);
-        self.ends = self.ends.max(leads).max(sound);
+        self.ends = self.ends.max(leads).max(audio);
         if let Some(begins) = moof.start(&self.first) {
             let later = self.later.as_ticks(self.first.hz(leading));
             self.index.push(begins.saturating_add(later), self.bytes);

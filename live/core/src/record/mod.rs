@@ -33,7 +33,7 @@ pub struct Rules {
     /// without a gap.
     pub resume_within: Duration,
     /// Whether only the audio is kept.
-    pub sound_only: bool,
+    pub audio_only: bool,
 }
 
 impl Default for Rules {
@@ -44,7 +44,7 @@ impl Default for Rules {
             file_bytes_max: 2_000_000_000,
             fragment: Duration::from_secs(1),
             resume_within: Duration::from_secs(30),
-            sound_only: false,
+            audio_only: false,
         }
     }
 }

@@ -75,12 +75,12 @@ impl Recorder {
 
     /// Takes the next unit in; `wall_ms` is the time in milliseconds since 1970.
     pub fn push(&mut self, unit: Unit, wall_ms: u64) {
-        let is_picture = match &unit {
+        let is_video = match &unit {
             Unit::Video(_) => true,
             Unit::Audio(_) | Unit::Data(_) => false,
             Unit::Frame(frame) => frame.kind == MediaKind::Video,
         };
-        if is_picture && self.rules.sound_only {
+        if is_video && self.rules.audio_only {
             return;
         }
         self.expire(wall_ms);

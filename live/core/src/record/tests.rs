@@ -14,7 +14,7 @@ use crate::{
     mp4::{
         AUDIO_TRACK, INDEX_END_BYTES, Index, VIDEO_TRACK,
         read::{FileHeader, FileSection, Moof},
-        tests::{picture, pieces, stream, video_config},
+        tests::{pieces, stream, video_config, video_frame},
     },
 };
 
@@ -117,14 +117,14 @@ fn a_new_file_begins_with_a_key_frame_when_the_old_one_is_long_enough() {
     ];
     assert_eq!(names, expected);
     let (head, moofs) = read(&disk.files[expected[0]]);
-    assert_eq!((head.lasts_ms / 100, head.has_video, head.sound_hz), (60, true, Some(48_000)));
+    assert_eq!((head.lasts_ms / 100, head.has_video, head.audio_hz), (60, true, Some(48_000)));
     assert_eq!(track(&moofs, VIDEO_TRACK, 0), (150, 6 * 90_000));
     assert_eq!(moofs.len(), 6, "one fragment a second");
 }
 
 #[test]
-fn sound_alone_is_a_recording_too() {
-    let rules = Rules { sound_only: true, ..Rules::default() };
+fn audio_alone_is_a_recording_too() {
+    let rules = Rules { audio_only: true, ..Rules::default() };
     let disk = record(rules, stream(4, 25, 50));
     let (name, file) = disk.files.first_key_value().unwrap();
     assert!(name.ends_with(".m4a"));
@@ -180,14 +180,14 @@ fn another_size_of_pictures_that_say_it_themselves_goes_on_in_the_same_file() {
         recorder.push(Unit::Video(Arc::new(config)), WALL_MS);
         for frame in 0..25 {
             let at = (second as u64 * 25 + frame) * 40_000;
-            recorder.push(Unit::Frame(picture(at, frame == 0)), WALL_MS);
+            recorder.push(Unit::Frame(video_frame(at, frame == 0)), WALL_MS);
         }
     }
     recorder.end(WALL_MS);
     disk.follow(&mut recorder);
     let (head, moofs) = read(&disk.files["1.mp4"]);
-    let pictures: u32 = moofs.iter().map(|(moof, _)| moof.tracks()[0].samples).sum();
-    assert_eq!((disk.files.len(), pictures, head.has_video), (1, 75, true));
+    let frames: u32 = moofs.iter().map(|(moof, _)| moof.tracks()[0].samples).sum();
+    assert_eq!((disk.files.len(), frames, head.has_video), (1, 75, true));
 }
 
 #[test]
@@ -222,8 +222,8 @@ fn files_are_joined_as_if_they_had_never_been_apart() {
     assert_eq!(joined.0, whole.0);
     assert!(joined.1.abs_diff(whole.1) <= 48, "{joined:?} and {whole:?}");
 
-    let sound = record(Rules { sound_only: true, ..Rules::default() }, stream(2, 25, 50)).files;
-    assert_eq!(joiner.next(&read(sound.first_key_value().unwrap().1).0), Err(ConcatError::Differs));
+    let audio = record(Rules { audio_only: true, ..Rules::default() }, stream(2, 25, 50)).files;
+    assert_eq!(joiner.next(&read(audio.first_key_value().unwrap().1).0), Err(ConcatError::Differs));
 }
 
 #[test]

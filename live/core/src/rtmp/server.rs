@@ -37,7 +37,7 @@ pub struct Request {
     /// The page a player is on, as it says itself.
     pub page_url: Option<String>,
     /// The audio codecs that the player supports.
-    pub sound: PlayerAudio,
+    pub audio: PlayerAudio,
 }
 
 impl fmt::Debug for Request {
@@ -234,7 +234,7 @@ impl Server {
             stream: String::new(),
             query: query.to_owned(),
             page_url: command.field("pageUrl").map(str::to_owned),
-            sound: if command.args.iter().any(knows_opus) {
+            audio: if command.args.iter().any(knows_opus) {
                 PlayerAudio::Any
             } else {
                 PlayerAudio::Aac

@@ -76,7 +76,7 @@ pub struct Receiver {
     asking: KeyframeRequest,
     /// Microseconds from capture to play.
     delay: i64,
-    told: Option<Config>,
+    reported: Option<Config>,
     /// When the last frame was captured.
     last: u64,
     /// Audio packets that are missing, unless the next one brings them.
@@ -112,7 +112,7 @@ impl Default for Receiver {
             current: None,
             asking: KeyframeRequest::default(),
             delay: 0,
-            told: None,
+            reported: None,
             last: 0,
             missing: 0,
             ready: VecDeque::new(),
@@ -230,7 +230,7 @@ impl Receiver {
         let is_current = self.current == Some(quality);
         let encoding = self.encoding(quality);
         match &mut encoding.unpacker {
-            Some(Depacketizer::Sound(_)) if packets > 0 => {
+            Some(Depacketizer::Audio(_)) if packets > 0 => {
                 self.missing = self.missing.saturating_add(packets);
                 return;
             }
@@ -278,8 +278,8 @@ impl Receiver {
             Config::Video(_) => MediaKind::Video,
             Config::Audio(_) => MediaKind::Audio,
         };
-        if self.told.as_ref() != Some(&frame.config) {
-            self.told = Some(frame.config.clone());
+        if self.reported.as_ref() != Some(&frame.config) {
+            self.reported = Some(frame.config.clone());
             self.ready.push_back(match frame.config {
                 Config::Video(config) => ReceiverEvent::Video { config },
                 Config::Audio(config) => ReceiverEvent::Audio { config },

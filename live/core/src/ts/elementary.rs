@@ -20,7 +20,7 @@ pub(super) enum Kind {
     /// H.264.
     Video,
     /// AAC behind ADTS headers.
-    Sound,
+    Audio,
 }
 
 impl Kind {
@@ -28,7 +28,7 @@ impl Kind {
     pub(super) const fn stream_type(self) -> u8 {
         match self {
             Self::Video => 0x1B,
-            Self::Sound => 0x0F,
+            Self::Audio => 0x0F,
         }
     }
 }
@@ -97,7 +97,7 @@ impl ElementaryStream {
         let later = u64::try_from(apart(dts, pts)).unwrap_or(0);
         match self.kind {
             Kind::Video => self.read_video(at, at + later, &data, units),
-            Kind::Sound => self.read_audio(at, data, units),
+            Kind::Audio => self.read_audio(at, data, units),
         }
         Ok(())
     }

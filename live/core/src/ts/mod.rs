@@ -84,7 +84,7 @@ impl Demuxer {
         let bytes = self.bytes.split().freeze();
         if packed::is_packed(&bytes) {
             let (ticks, audio) = packed::read(bytes).ok_or(TsError::NotTs)?;
-            let stream = self.packed.get_or_insert_with(|| ElementaryStream::new(Kind::Sound));
+            let stream = self.packed.get_or_insert_with(|| ElementaryStream::new(Kind::Audio));
             stream.take_packed(ticks, audio, &mut self.clock, &mut self.units);
             return Ok(());
         }
@@ -121,7 +121,7 @@ impl Demuxer {
     fn read_pmt(&mut self, section: &[u8]) -> Result<(), TsError> {
         let Some(said) = program_map(section) else { return Ok(()) };
         let mut streams = Vec::new();
-        for kind in [Kind::Video, Kind::Sound] {
+        for kind in [Kind::Video, Kind::Audio] {
             let found = said.iter().find(|(stream_type, _)| *stream_type == kind.stream_type());
             streams.extend(found.map(|(_, pid)| (*pid, kind)));
         }

@@ -67,17 +67,17 @@ fn frames(units: &[Unit]) -> Vec<&Frame> {
 }
 
 #[test]
-fn pictures_and_sound_come_out_with_their_times_over_the_end_of_the_clock() {
+fn frames_and_audio_come_out_with_their_times_over_the_end_of_the_clock() {
     let end = 1 << BITS;
-    let picture =
+    let video_frame =
         |nal: u8| [&[0, 0, 0, 1, 9, 0xF0][..], &HEAD, &[0, 0, 1, nal], &[7; 500]].concat();
     let record = aac::config(48_000, 2).unwrap().record;
-    let sound = [&aac::adts(&record, 50).unwrap()[..], &[5; 50]].concat().repeat(2);
+    let audio = [&aac::adts(&record, 50).unwrap()[..], &[5; 50]].concat().repeat(2);
     let mut bytes = Vec::new();
     head(&mut bytes);
-    packets(&mut bytes, VIDEO, &pes(end - 900, end - 1_800, &picture(0x65)));
-    packets(&mut bytes, AUDIO, &pes(end - 1_800, end - 1_800, &sound));
-    packets(&mut bytes, VIDEO, &pes(2_700, 1_800, &picture(0x41)));
+    packets(&mut bytes, VIDEO, &pes(end - 900, end - 1_800, &video_frame(0x65)));
+    packets(&mut bytes, AUDIO, &pes(end - 1_800, end - 1_800, &audio));
+    packets(&mut bytes, VIDEO, &pes(2_700, 1_800, &video_frame(0x41)));
     let mut demuxer = Demuxer::default();
     let units = units(&mut demuxer, &bytes);
     let Unit::Video(config) = &units[0] else { panic!("{:?}", units[0]) };
@@ -85,12 +85,12 @@ fn pictures_and_sound_come_out_with_their_times_over_the_end_of_the_clock() {
     let frames = frames(&units);
     let first = frames[0].dts;
     let since = |time: Time| time.since(first) / 1_000;
-    let told =
+    let reported =
         |frame: &&Frame| (since(frame.dts), since(frame.pts), frame.keyframe, frame.data.len());
-    let mut told: Vec<_> = frames.iter().map(told).collect();
-    told.sort_unstable();
+    let mut reported: Vec<_> = frames.iter().map(reported).collect();
+    reported.sort_unstable();
     assert_eq!(
-        told,
+        reported,
         [(0, 0, true, 50), (0, 10, true, 505), (21, 21, true, 50), (40, 50, false, 505)]
     );
     assert_eq!(h264::nals(&frames[0].data).count(), 1, "parameter sets are in the configuration");

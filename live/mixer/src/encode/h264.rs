@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use ffmpeg_next::{
-    Dictionary, Packet, Rational, codec, color, encoder, frame::Video as Picture, picture::Type,
+    Dictionary, Packet, Rational, codec, color, encoder, frame::Video as RawFrame, picture::Type,
     util::format::Pixel,
 };
 use proto::egress::{Encoder, VideoSpec};
@@ -31,21 +31,21 @@ impl H264 {
     /// Encodes a frame; the access unit has start codes. A key frame brings its parameter sets.
     pub(super) fn encode(
         &mut self,
-        picture: &mut Picture,
+        video_frame: &mut RawFrame,
         frame: i64,
         keyframe: bool,
     ) -> anyhow::Result<Vec<u8>> {
         match self {
             Self::X264(encoder) => {
-                picture.set_pts(Some(frame));
-                picture.set_kind(if keyframe { Type::I } else { Type::None });
-                encoder.send_frame(picture).context("cannot encode")?;
+                video_frame.set_pts(Some(frame));
+                video_frame.set_kind(if keyframe { Type::I } else { Type::None });
+                encoder.send_frame(video_frame).context("cannot encode")?;
                 let mut packet = Packet::empty();
                 encoder.receive_packet(&mut packet).context("encoder delayed a frame")?;
                 Ok(packet.data().unwrap_or_default().to_vec())
             }
             #[cfg(feature = "openh264")]
-            Self::OpenH264(encoder) => free::encode(encoder, picture, keyframe),
+            Self::OpenH264(encoder) => free::encode(encoder, video_frame, keyframe),
         }
     }
 }
@@ -84,7 +84,7 @@ fn x264(spec: &VideoSpec) -> anyhow::Result<encoder::Video> {
 /// OpenH264, from its own source.
 #[cfg(feature = "openh264")]
 mod free {
-    use ffmpeg_next::frame::Video as Picture;
+    use ffmpeg_next::frame::Video as RawFrame;
     use openh264::{
         OpenH264API,
         encoder::{
@@ -95,7 +95,7 @@ mod free {
     };
     use proto::egress::VideoSpec;
 
-    struct Source<'a>(&'a Picture);
+    struct Source<'a>(&'a RawFrame);
 
     impl YUVSource for Source<'_> {
         fn dimensions(&self) -> (usize, usize) {
@@ -135,12 +135,12 @@ mod free {
 
     pub(super) fn encode(
         encoder: &mut Encoder,
-        picture: &Picture,
+        frame: &RawFrame,
         keyframe: bool,
     ) -> anyhow::Result<Vec<u8>> {
         if keyframe {
             encoder.force_intra_frame();
         }
-        Ok(encoder.encode(&Source(picture))?.to_vec())
+        Ok(encoder.encode(&Source(frame))?.to_vec())
     }
 }

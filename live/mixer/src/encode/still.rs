@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use bytes::Bytes;
 use ffmpeg_next::{
     Dictionary, Packet, Rational, codec, encoder,
-    frame::Video as Picture,
+    frame::Video as RawFrame,
     software::scaling::{Context as Scaler, Flags},
     util::format::Pixel,
 };
@@ -15,21 +15,21 @@ use live_core::worker_protocol::FromMixer;
 use crate::pipe::NodeSender;
 
 /// Encodes a frame and hands it over, on a thread of its own: the stream does not wait for it.
-pub(crate) fn send(picture: Picture, out: NodeSender) {
-    thread::spawn(move || match jpeg(&picture) {
+pub(crate) fn send(image: RawFrame, out: NodeSender) {
+    thread::spawn(move || match jpeg(&image) {
         Ok(jpeg) => drop(out.try_send(FromMixer::Screenshot(jpeg))),
         Err(error) => tracing::warn!(%error, "screenshot failed"),
     });
 }
 
 /// A frame as JPEG.
-pub(crate) fn jpeg(picture: &Picture) -> anyhow::Result<Bytes> {
-    let (width, height) = (picture.width(), picture.height());
+pub(crate) fn jpeg(image: &RawFrame) -> anyhow::Result<Bytes> {
+    let (width, height) = (image.width(), image.height());
     // Streams use limited range, JPEG full range.
-    let mut full = Picture::empty();
-    let (from, to) = (picture.format(), Pixel::YUVJ420P);
+    let mut full = RawFrame::empty();
+    let (from, to) = (image.format(), Pixel::YUVJ420P);
     Scaler::get(from, width, height, to, width, height, Flags::FAST_BILINEAR)?
-        .run(picture, &mut full)?;
+        .run(image, &mut full)?;
     let codec = encoder::find(codec::Id::MJPEG).context("FFmpeg has no JPEG encoder")?;
     let mut video = codec::Context::new_with_codec(codec).encoder().video()?;
     video.set_width(width);

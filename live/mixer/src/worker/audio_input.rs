@@ -7,18 +7,18 @@ use live_core::{
 };
 use proto::time::Instant;
 
-use crate::decode::SoundDecoder;
+use crate::decode::AudioDecoder;
 
 /// One audio track of the mix.
 pub(crate) struct AudioInput {
     receiver: Receiver,
-    decoder: SoundDecoder,
+    decoder: AudioDecoder,
 }
 
 impl AudioInput {
     /// Opens a decoder.
     pub(crate) fn new() -> anyhow::Result<Self> {
-        Ok(Self { receiver: Receiver::new(), decoder: SoundDecoder::new()? })
+        Ok(Self { receiver: Receiver::new(), decoder: AudioDecoder::new()? })
     }
 
     /// Takes a packet.

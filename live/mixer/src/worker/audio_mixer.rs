@@ -10,16 +10,16 @@ use live_core::{
 use proto::{egress::AudioSpec, id::TrackKey, time::Instant};
 
 use super::audio_input::AudioInput;
-use crate::{encode::SoundEncoders, pipe::NodeSender};
+use crate::{encode::AudioEncoders, pipe::NodeSender};
 
 /// Samples that are mixed at once: 10 ms.
 const BLOCK: usize = 480;
 
 pub(super) struct AudioMixer {
     microphones: BTreeMap<TrackKey, AudioInput>,
-    sound: AudioMix,
+    audio: AudioMix,
     samples: AudioClock,
-    encoders: SoundEncoders,
+    encoders: AudioEncoders,
 }
 
 impl AudioMixer {
@@ -27,9 +27,9 @@ impl AudioMixer {
     pub(super) fn start(spec: &AudioSpec, began: Instant, out: NodeSender) -> anyhow::Result<Self> {
         Ok(Self {
             microphones: BTreeMap::new(),
-            sound: AudioMix::default(),
+            audio: AudioMix::default(),
             samples: AudioClock::new(began, BLOCK as u64),
-            encoders: SoundEncoders::start(spec, out)?,
+            encoders: AudioEncoders::start(spec, out)?,
         })
     }
 
@@ -48,7 +48,7 @@ impl AudioMixer {
     }
 
     pub(super) fn loudness(&self, track: TrackKey) -> u32 {
-        self.sound.loudness(track)
+        self.audio.loudness(track)
     }
 
     pub(super) fn take(&mut self, now: Instant, clocks: &mut SenderClocks, packet: &Packet) {
@@ -65,7 +65,7 @@ impl AudioMixer {
     /// Nothing more comes of a track.
     pub(super) fn end(&mut self, track: TrackKey) {
         self.microphones.remove(&track);
-        self.sound.end(track);
+        self.audio.end(track);
     }
 
     /// Decodes incoming audio and mixes the blocks that are due. While `is_early` (before the first
@@ -76,13 +76,13 @@ impl AudioMixer {
         is_early: bool,
         lost: &mut u32,
     ) -> anyhow::Result<()> {
-        let sound = &mut self.sound;
+        let audio = &mut self.audio;
         for (track, microphone) in &mut self.microphones {
-            microphone.run(now, &self.samples, lost, |at, samples| sound.push(*track, at, samples));
+            microphone.run(now, &self.samples, lost, |at, samples| audio.push(*track, at, samples));
         }
         while let Some(first) = self.samples.take(now) {
             let mut block = [[0.0; 2]; BLOCK];
-            self.sound.mix(i64::try_from(first).unwrap_or(i64::MAX), &mut block);
+            self.audio.mix(i64::try_from(first).unwrap_or(i64::MAX), &mut block);
             if is_early {
                 continue;
             }

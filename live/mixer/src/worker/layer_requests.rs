@@ -16,7 +16,7 @@ const LOWER_AFTER: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(crate) struct LayerRequests {
     wanted: BTreeMap<TrackKey, Quality>,
-    told: BTreeMap<TrackKey, RequestedLayer>,
+    reported: BTreeMap<TrackKey, RequestedLayer>,
 }
 
 struct RequestedLayer {
@@ -40,22 +40,22 @@ impl LayerRequests {
         out: &NodeSender,
     ) {
         let offer = |track, quality_max| out.try_send(FromMixer::View { track, quality_max });
-        self.told.retain(|track, _| self.wanted.contains_key(track) || !offer(*track, None));
+        self.reported.retain(|track, _| self.wanted.contains_key(track) || !offer(*track, None));
         for (track, quality) in &self.wanted {
-            let is_news = match self.told.get_mut(track) {
+            let is_news = match self.reported.get_mut(track) {
                 None => true,
-                Some(told) if *quality >= told.quality => {
-                    told.too_much_since = None;
-                    *quality > told.quality
+                Some(reported) if *quality >= reported.quality => {
+                    reported.too_much_since = None;
+                    *quality > reported.quality
                 }
-                Some(told) => {
-                    let since = *told.too_much_since.get_or_insert(now);
+                Some(reported) => {
+                    let since = *reported.too_much_since.get_or_insert(now);
                     let comes = cameras.get(track).and_then(VideoInput::quality);
                     comes.is_some_and(|comes| comes <= *quality) || now.since(since) >= LOWER_AFTER
                 }
             };
             if is_news && offer(*track, Some(*quality)) {
-                self.told
+                self.reported
                     .insert(*track, RequestedLayer { quality: *quality, too_much_since: None });
             }
         }

@@ -101,7 +101,7 @@ impl Worker {
         let screen =
             spec.video.map(|video| VideoOutput::start(video, now, Rc::new(fonts), out.clone()));
         let screen = screen.transpose()?;
-        let heard_from = screen.as_ref().map_or(now, VideoOutput::sound_began);
+        let heard_from = screen.as_ref().map_or(now, VideoOutput::audio_began);
         let listener = AudioMixer::start(&spec.audio, heard_from, out.clone())?;
         Ok(Self {
             spec,
@@ -122,8 +122,8 @@ impl Worker {
 
     /// Takes messages until something is due.
     fn receive(&mut self, messages: &Receiver<ToMixer>) -> ControlFlow<()> {
-        let picture = self.screen.as_ref().map_or(Instant(u64::MAX), VideoOutput::due_at);
-        let wait = picture.min(self.listener.due_at()).since(clock::now());
+        let frame = self.screen.as_ref().map_or(Instant(u64::MAX), VideoOutput::due_at);
+        let wait = frame.min(self.listener.due_at()).since(clock::now());
         let first = match messages.recv_timeout(wait) {
             Ok(message) => message,
             Err(RecvTimeoutError::Timeout) => return ControlFlow::Continue(()),
@@ -247,13 +247,13 @@ impl Worker {
                 self.out.try_send(FromMixer::Keyframe { track: *track, quality });
             }
         }
-        let (cameras, people, listener) = (&self.cameras, &self.participants, &self.listener);
+        let (cameras, participants, listener) = (&self.cameras, &self.participants, &self.listener);
         let outcome = screen.run(
             now,
             &self.scene,
             |tile| tile.track.and_then(|track| cameras.get(&track)?.latest_frame()),
             |tile| {
-                let person = people.iter().find(|person| person.identity == tile.identity);
+                let person = participants.iter().find(|person| person.identity == tile.identity);
                 let tracks = person.into_iter().flat_map(|person| &person.tracks);
                 tracks.map(|track| listener.loudness(track.track)).max().unwrap_or(0)
             },

@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
-use ffmpeg_next::frame::Video as Picture;
+use ffmpeg_next::frame::Video as RawFrame;
 use live_core::{
     media::{Frame, VideoConfig},
     rtp::{Receiver, ReceiverEvent, SenderClocks},
@@ -31,7 +31,7 @@ pub(crate) struct VideoInput {
     receiver: Receiver,
     waiting: VecDeque<(Instant, Step)>,
     decoder: Option<VideoDecoder>,
-    picture: Option<Picture>,
+    frame: Option<RawFrame>,
     /// Counts frames.
     number: u64,
     /// Nothing can be decoded before the next key frame.
@@ -57,7 +57,7 @@ impl VideoInput {
 
     /// The newest frame.
     pub(crate) fn latest_frame(&self) -> NumberedFrame<'_> {
-        self.picture.as_ref().map(|picture| (self.number, picture))
+        self.frame.as_ref().map(|frame| (self.number, frame))
     }
 
     /// Decodes what is due `until` then. Returns the encoding of which a key frame has to be asked
@@ -128,8 +128,8 @@ impl VideoInput {
             return;
         }
         // The last good frame stays while nothing better comes.
-        let picture = self.picture.get_or_insert_with(Picture::empty);
-        match decoder.decode(&frame, picture) {
+        let video_frame = self.frame.get_or_insert_with(RawFrame::empty);
+        match decoder.decode(&frame, video_frame) {
             Ok(came) => {
                 self.is_lost = false;
                 self.number += u64::from(came);
@@ -140,7 +140,7 @@ impl VideoInput {
             }
         }
         if self.number == 0 {
-            self.picture = None;
+            self.frame = None;
         }
     }
 }

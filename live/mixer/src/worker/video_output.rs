@@ -21,7 +21,7 @@ use crate::{
 pub(crate) struct VideoOutput {
     spec: VideoSpec,
     fonts: Rc<Fonts>,
-    pictures: VideoClock,
+    clock: VideoClock,
     painter: Compositor,
     encoder: VideoEncoder,
     /// Whether an encoder before this one has sent a frame.
@@ -30,7 +30,7 @@ pub(crate) struct VideoOutput {
     signalled_scene: Option<u32>,
     out: NodeSender,
     /// How often a JPEG is taken, and when the next one is.
-    shots: Option<(Screenshots, Instant)>,
+    thumbnails: Option<(Screenshots, Instant)>,
 }
 
 /// What became of a tick.
@@ -52,14 +52,14 @@ impl VideoOutput {
     ) -> anyhow::Result<Self> {
         Ok(Self {
             spec,
-            pictures: VideoClock::new(began, spec.fps.into(), spec.keyframe_every),
+            clock: VideoClock::new(began, spec.fps.into(), spec.keyframe_every),
             painter: Compositor::new(size(&spec), Rc::clone(&fonts)),
             fonts,
             encoder: VideoEncoder::start(&spec, out.clone())?,
             has_begun: false,
             signalled_scene: None,
             out,
-            shots: None,
+            thumbnails: None,
         })
     }
 
@@ -74,7 +74,7 @@ impl VideoOutput {
         // What is in the old one goes out before anything of the new one.
         std::mem::replace(&mut self.encoder, next).finish()?;
         self.painter = Compositor::new(size(&spec), Rc::clone(&self.fonts));
-        self.pictures.change(spec.fps.into(), spec.keyframe_every);
+        self.clock.change(spec.fps.into(), spec.keyframe_every);
         self.spec = spec;
         Ok(())
     }
@@ -90,13 +90,13 @@ impl VideoOutput {
     }
 
     /// The origin of the matching audio timeline.
-    pub(crate) fn sound_began(&self) -> Instant {
-        self.pictures.sound_began()
+    pub(crate) fn audio_began(&self) -> Instant {
+        self.clock.audio_began()
     }
 
     /// When the next frame is due.
     pub(crate) fn due_at(&self) -> Instant {
-        self.pictures.due_at()
+        self.clock.due_at()
     }
 
     /// Takes a new arrangement.
@@ -105,9 +105,10 @@ impl VideoOutput {
     }
 
     /// Takes a JPEG so often from now on.
-    pub(crate) fn set_screenshots(&mut self, shots: Option<Screenshots>) {
-        if self.shots.map(|(shots, _)| shots) != shots {
-            self.shots = shots.map(|shots| (shots, self.pictures.due_at() + shots.every));
+    pub(crate) fn set_screenshots(&mut self, thumbnails: Option<Screenshots>) {
+        if self.thumbnails.map(|(thumbnails, _)| thumbnails) != thumbnails {
+            self.thumbnails =
+                thumbnails.map(|thumbnails| (thumbnails, self.clock.due_at() + thumbnails.every));
         }
     }
 
@@ -119,17 +120,17 @@ impl VideoOutput {
         shown: impl Fn(&Tile) -> NumberedFrame<'a>,
         volume: impl Fn(&Tile) -> u32,
     ) -> anyhow::Result<Outcome> {
-        let Some(tick) = self.pictures.take(now) else { return Ok(Outcome::default()) };
+        let Some(tick) = self.clock.take(now) else { return Ok(Outcome::default()) };
         let Tick { time, keyframe, late } = tick;
         let Some(mut sheet) = self.encoder.free() else {
-            self.pictures.give_back(&tick);
+            self.clock.give_back(&tick);
             return Ok(Outcome { encoded: 0, late: late + 1 });
         };
         self.painter.paint(scene, shown, &mut sheet);
-        if let Some((shots, at)) = &mut self.shots
+        if let Some((thumbnails, at)) = &mut self.thumbnails
             && *at <= now
         {
-            *at = now + shots.every;
+            *at = now + thumbnails.every;
             still::send(sheet.frame.clone(), self.out.clone());
         }
         let is_news = keyframe || self.signalled_scene != Some(scene.version);

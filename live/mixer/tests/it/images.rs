@@ -1,7 +1,9 @@
 //! Tests of background and overlay images.
 
 use bytes::Bytes;
-use ffmpeg_next::{Packet, Rational, codec, encoder, frame::Video as Picture, util::format::Pixel};
+use ffmpeg_next::{
+    Packet, Rational, codec, encoder, frame::Video as RawFrame, util::format::Pixel,
+};
 use live_core::worker_protocol::ToMixer;
 use proto::egress::{Corner, Layout, Logo};
 
@@ -9,9 +11,9 @@ use crate::{BLUE, GREEN, RED, harness::person::Person, is_near, room::Room, smal
 
 /// A file with one colour.
 fn image(codec: &str, format: Pixel, colour: [u8; 3]) -> Bytes {
-    let mut picture = Picture::new(format, 320, 180);
-    for (plane, value) in colour.into_iter().enumerate().take(picture.planes()) {
-        let pixels = picture.data_mut(plane);
+    let mut decoded = RawFrame::new(format, 320, 180);
+    for (plane, value) in colour.into_iter().enumerate().take(decoded.planes()) {
+        let pixels = decoded.data_mut(plane);
         match format {
             Pixel::RGB24 => pixels.as_chunks_mut().0.fill(colour),
             _ => pixels.fill(value),
@@ -24,7 +26,7 @@ fn image(codec: &str, format: Pixel, colour: [u8; 3]) -> Bytes {
     video.set_format(format);
     video.set_time_base(Rational(1, 1));
     let mut encoder = video.open().unwrap();
-    encoder.send_frame(&picture).unwrap();
+    encoder.send_frame(&decoded).unwrap();
     encoder.send_eof().unwrap();
     let mut packet = Packet::empty();
     encoder.receive_packet(&mut packet).unwrap();

@@ -65,13 +65,13 @@ fn everybody_is_seen_in_their_box_and_heard_until_they_mute_or_leave() {
     room.mute(0, Source::Camera, true);
     room.until("ann's name stands for her", |seen| is_near(seen.pixel(10, 180), NOBODY));
     room.mute(0, Source::Camera, false);
-    room.people[0].wants_keyframe = true;
+    room.participants[0].wants_keyframe = true;
     room.until("ann is back", |seen| is_near(seen.pixel(10, 180), RED));
     room.enter(Person::new("cem", 3, GREEN, 2_500.0));
     room.until("the third is below", |seen| {
         is_near(seen.pixel(320, 350), GREEN) && is_near(seen.pixel(20, 20), RED)
     });
-    let bob = room.people.remove(1);
+    let bob = room.participants.remove(1);
     room.mixer.tell([ToMixer::Left { identity: bob.identity.clone() }]);
     room.until("bob is gone", |seen| {
         seen.tone(1_000.0) < 0.01 && is_near(seen.pixel(620, 180), GREEN)
@@ -87,18 +87,18 @@ fn everybody_is_seen_in_their_box_and_heard_until_they_mute_or_leave() {
     let grid = |time: &u64| {
         time.div_ceil(1_000_000 / 30).abs_diff((*time * 30 + 500_000) / 1_000_000) <= 1
     };
-    assert!(room.viewer.pictures.iter().all(grid), "{:?}", room.viewer.pictures);
-    let sound = &room.viewer.sounds;
-    assert!(sound[0] < 50_000, "sound begins with the stream: {}", sound[0]);
+    assert!(room.viewer.frames.iter().all(grid), "{:?}", room.viewer.frames);
+    let audio = &room.viewer.audio_frames;
+    assert!(audio[0] < 50_000, "sound begins with the stream: {}", audio[0]);
     assert!(
-        sound.windows(2).all(|pair| (21_333..=21_334).contains(&(pair[1] - pair[0]))),
-        "{sound:?}"
+        audio.windows(2).all(|pair| (21_333..=21_334).contains(&(pair[1] - pair[0]))),
+        "{audio:?}"
     );
     assert!(
-        room.opus.abs_diff(sound.len() * 1_024 / 960) < 4,
+        room.opus.abs_diff(audio.len() * 1_024 / 960) < 4,
         "{} frames of Opus, {} of AAC",
         room.opus,
-        sound.len()
+        audio.len()
     );
     room.mixer.hang_up();
     assert!(room.mixer.wait().success(), "it ends with its input");
@@ -122,17 +122,17 @@ fn a_clap_is_seen_and_heard_together() {
     while seen.len() < 5 || heard.len() < 5 {
         room.frame();
         let viewer = &room.viewer;
-        assert!(viewer.pictures.len() < 600, "claps seen at {seen:?}, heard at {heard:?}");
+        assert!(viewer.frames.len() < 600, "claps seen at {seen:?}, heard at {heard:?}");
         let is_white = viewer.pixel(320, 180).is_some_and(|pixel| pixel[0] > 128);
         if is_white && !was_white {
-            seen.push(*viewer.pictures.last().unwrap());
+            seen.push(*viewer.frames.last().unwrap());
         }
         was_white = is_white;
         // The first loud sample behind silence, in what was decoded recently.
-        let recent = &viewer.sound[viewer.sound.len().saturating_sub(4_800)..];
+        let recent = &viewer.audio_part[viewer.audio_part.len().saturating_sub(4_800)..];
         let first = recent.iter().position(|value| value.abs() > 0.1);
         if let Some(first) = first.filter(|_| !was_loud) {
-            let end = viewer.sounds.last().unwrap() + 21_333;
+            let end = viewer.audio_frames.last().unwrap() + 21_333;
             heard.push(end - (recent.len() - first) as u64 * 125 / 6);
         }
         was_loud = first.is_some();
@@ -145,12 +145,12 @@ fn a_clap_is_seen_and_heard_together() {
 }
 
 #[test]
-fn sound_alone_is_mixed_without_a_picture() {
+fn audio_alone_is_mixed_without_a_picture() {
     let mut room = Room::open(EgressSpec::default());
     room.enter(Person::new("ann", 1, RED, 440.0));
     room.enter(Person::new("bob", 2, BLUE, 1_000.0));
-    let is_heard = |sound: &[f32]| loudness(sound, 440.0) > 0.2 && loudness(sound, 1_000.0) > 0.2;
-    while !(is_heard(&room.viewer.sound) && is_heard(&room.viewer.opus_sound)) {
+    let is_heard = |audio: &[f32]| loudness(audio, 440.0) > 0.2 && loudness(audio, 1_000.0) > 0.2;
+    while !(is_heard(&room.viewer.audio_part) && is_heard(&room.viewer.opus_audio)) {
         assert_ne!(room.step(), Some(MediaKind::Video));
         assert!(room.opus < 500, "never both in AAC and in Opus");
     }
@@ -165,8 +165,8 @@ fn lost_packets_cost_a_key_frame_and_never_the_picture() {
     room.until("ann is there", |seen| is_near(seen.pixel(320, 180), RED));
     room.loses = 20;
     for colour in [GREEN, BLUE, RED, GREEN, BLUE] {
-        let before = room.people[0].colour;
-        room.people[0].colour = colour;
+        let before = room.participants[0].colour;
+        room.participants[0].colour = colour;
         room.until("the new colour", |seen| {
             let pixel = seen.pixel(320, 180);
             assert!(is_near(pixel, before) || is_near(pixel, colour), "something else: {pixel:?}");
@@ -204,7 +204,7 @@ fn names_are_written_in_every_script() {
 }
 
 #[test]
-fn size_and_rate_change_while_sound_goes_on() {
+fn size_and_rate_change_while_audio_goes_on() {
     let mut room = Room::open(small(Layout::Grid));
     room.enter(Person::new("ann", 1, RED, 440.0));
     room.until("ann is there", |seen| is_near(seen.pixel(320, 180), RED));
@@ -213,16 +213,16 @@ fn size_and_rate_change_while_sound_goes_on() {
     spec.video = Some(video);
     room.mixer.tell([ToMixer::Spec(Box::new(spec))]);
     room.until("a smaller picture", |seen| {
-        let size = seen.picture.as_ref().map(|picture| (picture.width(), picture.height()));
+        let size = seen.frame.as_ref().map(|frame| (frame.width(), frame.height()));
         size == Some((320, 240)) && is_near(seen.pixel(160, 120), RED)
     });
-    let before = room.viewer.pictures.len();
-    room.until("another second", |seen| seen.pictures.len() > before + 15);
-    let steps = room.viewer.pictures[before..].windows(2).map(|pair| pair[1] - pair[0]);
-    assert!(steps.min().unwrap() > 66_000, "15 pictures a second: {:?}", room.viewer.pictures);
-    let sound = &room.viewer.sounds;
+    let before = room.viewer.frames.len();
+    room.until("another second", |seen| seen.frames.len() > before + 15);
+    let steps = room.viewer.frames[before..].windows(2).map(|pair| pair[1] - pair[0]);
+    assert!(steps.min().unwrap() > 66_000, "15 pictures a second: {:?}", room.viewer.frames);
+    let audio = &room.viewer.audio_frames;
     let is_whole = |pair: &[u64]| (21_333..=21_334).contains(&(pair[1] - pair[0]));
-    assert!(sound.windows(2).all(is_whole), "{sound:?}");
+    assert!(audio.windows(2).all(is_whole), "{audio:?}");
 }
 
 #[test]

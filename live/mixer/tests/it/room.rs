@@ -18,7 +18,7 @@ const FRAMES_MAX: usize = 300;
 /// A room, its mixer and a viewer.
 pub(crate) struct Room {
     pub(crate) mixer: Mixer,
-    pub(crate) people: Vec<Person>,
+    pub(crate) participants: Vec<Person>,
     pub(crate) viewer: Viewer,
     /// Frames of Opus that came.
     pub(crate) opus: usize,
@@ -35,7 +35,7 @@ impl Room {
         mixer.tell([ToMixer::Spec(Box::new(spec)), ToMixer::Opus { wanted: true }]);
         Self {
             mixer,
-            people: Vec::new(),
+            participants: Vec::new(),
             viewer: Viewer::default(),
             opus: 0,
             unfit: Vec::new(),
@@ -46,11 +46,11 @@ impl Room {
 
     pub(crate) fn enter(&mut self, person: Person) {
         self.mixer.tell(person.arrival());
-        self.people.push(person);
+        self.participants.push(person);
     }
 
     pub(crate) fn mute(&mut self, who: usize, source: Source, muted: bool) {
-        let message = self.people[who].mute(source, muted);
+        let message = self.participants[who].mute(source, muted);
         self.mixer.tell([message]);
     }
 
@@ -81,7 +81,7 @@ impl Room {
             FromMixer::Unit(unit) => {
                 let came = self.viewer.take(&unit);
                 if let (Some(MediaKind::Video), Unit::Frame(frame)) = (came, &unit) {
-                    let films = self.people.iter_mut().map(|person| person.film(frame.pts.0));
+                    let films = self.participants.iter_mut().map(|person| person.film(frame.pts.0));
                     let packets: Vec<_> = films.flatten().collect();
                     self.sent += packets.len();
                     let lost = |at: &usize| self.loses > 0 && at.is_multiple_of(self.loses);
@@ -94,12 +94,13 @@ impl Room {
             FromMixer::Opus(frame) => {
                 self.opus += 1;
                 self.viewer.hear_opus(&frame);
-                let packets = self.people.iter_mut().flat_map(|person| person.speak(frame.pts.0));
+                let packets =
+                    self.participants.iter_mut().flat_map(|person| person.speak(frame.pts.0));
                 self.mixer.tell(packets);
                 None
             }
             FromMixer::Keyframe { track, .. } => {
-                let person = self.people.iter_mut().find(|person| person.has(track));
+                let person = self.participants.iter_mut().find(|person| person.has(track));
                 person.expect("of somebody who is there").wants_keyframe = true;
                 None
             }

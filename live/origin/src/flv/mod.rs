@@ -28,24 +28,28 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 const WAITING_BYTES_MAX: usize = 1024 * 1024;
 
 /// Serves a stream as FLV, over a WebSocket if one is asked for.
-pub(crate) async fn play(hub: &StreamRegistry, stream: &str, mut asked: StreamRequest) -> Response {
-    let viewer = match hub.watch(&asked.access_request(stream)) {
+pub(crate) async fn play(
+    registry: &StreamRegistry,
+    stream: &str,
+    mut asked: StreamRequest,
+) -> Response {
+    let viewer = match registry.watch(&asked.access_request(stream)) {
         Ok(viewer) => viewer,
         Err(refused) => return Error::from(refused).into_response(),
     };
-    let sound = PlayerAudio::from_user_agent(asked.user_agent().unwrap_or_default());
+    let audio = PlayerAudio::from_user_agent(asked.user_agent().unwrap_or_default());
     match WebSocketUpgrade::from_request_parts(&mut asked.parts, &()).await {
         Ok(upgrade) => upgrade
             .read_buffer_size(2048)
             .write_buffer_size(0)
             .max_write_buffer_size(WAITING_BYTES_MAX)
             .max_message_size(2048)
-            .on_upgrade(move |socket| over_socket(socket, viewer, sound)),
-        Err(_) => over_http(viewer, sound),
+            .on_upgrade(move |socket| over_socket(socket, viewer, audio)),
+        Err(_) => over_http(viewer, audio),
     }
 }
 
-fn over_http(viewer: Viewer, sound: PlayerAudio) -> Response {
+fn over_http(viewer: Viewer, audio: PlayerAudio) -> Response {
     let head = [(header::CONTENT_TYPE, "video/x-flv"), (header::CACHE_CONTROL, "no-store")];
     let pieces = stream::unfold(
         (viewer, Vec::new(), true),
@@ -55,16 +59,16 @@ fn over_http(viewer: Viewer, sound: PlayerAudio) -> Response {
             }
             let chunk = viewer.next().await?;
             if !first {
-                return Some((Ok(chunk.flv(sound).clone()), (viewer, rest, false)));
+                return Some((Ok(chunk.flv(audio).clone()), (viewer, rest, false)));
             }
-            rest.push(chunk.flv(sound).clone());
-            Some((Ok(head_of(&chunk, sound)), (viewer, rest, false)))
+            rest.push(chunk.flv(audio).clone());
+            Some((Ok(head_of(&chunk, audio)), (viewer, rest, false)))
         },
     );
     (head, Body::from_stream(pieces)).into_response()
 }
 
-async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, sound: PlayerAudio) {
+async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, audio: PlayerAudio) {
     let mut first = true;
     loop {
         let chunk = tokio::select! {
@@ -76,10 +80,10 @@ async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, sound: PlayerAud
             },
         };
         let Some(chunk) = chunk else { break };
-        if std::mem::take(&mut first) && !send(&mut socket, head_of(&chunk, sound)).await {
+        if std::mem::take(&mut first) && !send(&mut socket, head_of(&chunk, audio)).await {
             return;
         }
-        if !send(&mut socket, chunk.flv(sound).clone()).await {
+        if !send(&mut socket, chunk.flv(audio).clone()).await {
             return;
         }
     }
@@ -93,12 +97,14 @@ async fn send(socket: &mut WebSocket, bytes: Bytes) -> bool {
 
 /// The file's head, which says what is in it. Players wait for audio that is announced, so only
 /// what is there may be.
-fn head_of(first: &Arc<Chunk>, sound: PlayerAudio) -> Bytes {
+fn head_of(first: &Arc<Chunk>, audio_part: PlayerAudio) -> Bytes {
     let (mut video, mut audio) = (None, None);
     for unit in first.units() {
         match unit {
             Unit::Video(config) => video = Some(&**config),
-            Unit::Audio(config) => audio = Some(&**config).filter(|config| sound.has(config.codec)),
+            Unit::Audio(config) => {
+                audio = Some(&**config).filter(|config| audio_part.has(config.codec))
+            }
             Unit::Frame(_) | Unit::Data(_) => {}
         }
     }

@@ -80,7 +80,7 @@ pub struct Hls {
 }
 
 struct HlsInner {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     config: Config,
     clock: Clock,
     streams: Mutex<BTreeMap<StreamName, Arc<StreamSegmenter>>>,
@@ -90,9 +90,9 @@ struct HlsInner {
 impl Hls {
     /// HLS for the streams of `hub`. Must be called within a runtime.
     #[must_use]
-    pub fn new(hub: StreamRegistry, config: Config) -> Self {
+    pub fn new(registry: StreamRegistry, config: Config) -> Self {
         let shared = Arc::new(HlsInner {
-            hub,
+            registry,
             config,
             clock: Clock::start(),
             streams: Mutex::default(),
@@ -124,7 +124,7 @@ impl Hls {
         if let Some(making) = known.as_ref().filter(|making| !making.edge().ended) {
             return Ok(Arc::clone(making));
         }
-        match self.shared.hub.read_for_viewers(name) {
+        match self.shared.registry.read_for_viewers(name) {
             Ok(viewer) => {
                 let viewer = viewer.from_its_beginning();
                 let making = Arc::new(StreamSegmenter::new(self.shared.config.settings));
@@ -160,7 +160,7 @@ impl Hls {
             if found != fault {
                 fault = found;
                 let text = fault.map(|fault| format!("HLS cannot carry the stream: {fault}"));
-                self.shared.hub.set_fault(&name, FaultStage::Hls, text);
+                self.shared.registry.set_fault(&name, FaultStage::Hls, text);
             }
         }
         drop(viewer);
@@ -190,7 +190,7 @@ async fn follow_all(shared: std::sync::Weak<HlsInner>) {
         let hls = Hls { shared };
         // Pulled copies exist on demand, and are segmented only for HLS viewers.
         let begun =
-            hls.shared.hub.list().into_iter().filter(|stream| stream.live && !stream.copied);
+            hls.shared.registry.list().into_iter().filter(|stream| stream.live && !stream.copied);
         for stream in begun {
             if let Err(refused) = hls.segmenter_for(&stream.name) {
                 tracing::warn!(stream = %stream.name, %refused, "no HLS for a stream");

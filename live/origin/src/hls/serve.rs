@@ -63,11 +63,11 @@ pub(crate) async fn main_playlist(
     asked: &StreamRequest,
 ) -> Result<HlsResource, Error> {
     let (making, query) = admit(hls, stream, asked)?;
-    hls.shared.hub.record_hls_viewer(&stream.into(), asked.viewer_hash());
+    hls.shared.registry.record_hls_viewer(&stream.into(), asked.viewer_hash());
     wait(hls, &making, |edge| edge.availability(None), FIRST_WITHIN).await?;
     let text = making.main_playlist(stream, &query.propagated);
     let text = text.ok_or_else(|| nothing(&making))?;
-    Ok(playlist_of(Bytes::from(text), caching(&hls.shared.hub, CACHE_LATEST)))
+    Ok(playlist_of(Bytes::from(text), caching(&hls.shared.registry, CACHE_LATEST)))
 }
 
 /// `/live/{stream}/{file}`: `index.m3u8` or what it names.
@@ -92,7 +92,7 @@ pub(crate) async fn file(
     }
     let Kept::Ready(body) = found else { return Err(Error::not_found()) };
     metrics::counter!("stoa_hls_files_total").increment(1);
-    let cache = caching(&hls.shared.hub, CACHE_FILE);
+    let cache = caching(&hls.shared.registry, CACHE_FILE);
     let head = [(header::CONTENT_TYPE, "video/mp4"), (header::CACHE_CONTROL, cache)];
     let file = making.hot_segments.file(name, &body);
     Ok(HlsResource { head, body, file })
@@ -100,13 +100,13 @@ pub(crate) async fn file(
 
 async fn playlist(hls: &Hls, stream: &str, asked: &StreamRequest) -> Result<HlsResource, Error> {
     let (making, query) = admit(hls, stream, asked)?;
-    hls.shared.hub.record_hls_viewer(&stream.into(), asked.viewer_hash());
+    hls.shared.registry.record_hls_viewer(&stream.into(), asked.viewer_hash());
     let within = if making.edge().listed { WAITS_MAX } else { FIRST_WITHIN };
     wait(hls, &making, |edge| edge.availability(query.blocking_reload), within).await?;
     let text = making.playlist(&query.propagated).ok_or_else(|| nothing(&making))?;
     metrics::counter!("stoa_hls_playlists_total").increment(1);
     let cache = if query.blocking_reload.is_some() { CACHE_ASKED } else { CACHE_LATEST };
-    Ok(playlist_of(text, caching(&hls.shared.hub, cache)))
+    Ok(playlist_of(text, caching(&hls.shared.registry, cache)))
 }
 
 /// Checks a viewer's access, by the same rules as every other endpoint.
@@ -115,7 +115,7 @@ fn admit(
     stream: &str,
     asked: &StreamRequest,
 ) -> Result<(Arc<StreamSegmenter>, Query), Error> {
-    hls.shared.hub.check(&asked.access_request(stream))?;
+    hls.shared.registry.check(&asked.access_request(stream))?;
     let query = Query::parse(asked.parts.uri.query().unwrap_or(""))?;
     let making = hls.segmenter_for(&stream.into())?;
     making.touch(hls.shared.clock.now());

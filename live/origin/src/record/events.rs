@@ -55,7 +55,7 @@ pub enum Event {
         /// The recording's source.
         subject: RecordingSource,
         /// The screenshots that were taken.
-        shots: Thumbnails,
+        thumbnails: Thumbnails,
     },
 }
 

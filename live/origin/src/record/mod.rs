@@ -92,7 +92,7 @@ pub struct Recordings {
 
 #[derive(Debug)]
 struct RecordingsInner {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     config: Config,
     events: mpsc::Sender<Event>,
     /// Held while a file gets its last name: two never get the same.
@@ -139,7 +139,7 @@ impl Recordings {
     /// # Errors
     /// The folder cannot be read or made, or the S3 configuration is invalid.
     pub async fn open(
-        hub: StreamRegistry,
+        registry: StreamRegistry,
         config: Config,
         events: mpsc::Sender<Event>,
     ) -> io::Result<Self> {
@@ -148,7 +148,7 @@ impl Recordings {
         let store = config.store.as_ref().map(Store::open).transpose()?;
         let (subjects, finished) = (Mutex::default(), Notify::new());
         let shared = Arc::new(RecordingsInner {
-            hub,
+            registry,
             config,
             events,
             naming,
@@ -204,8 +204,8 @@ impl Recordings {
     }
 
     /// Emits [`Event::Over`] for a source, after its other events.
-    pub fn end(&self, subject: RecordingSource, shots: Thumbnails) {
-        self.shared.emit(Event::Over { subject, shots });
+    pub fn end(&self, subject: RecordingSource, thumbnails: Thumbnails) {
+        self.shared.emit(Event::Over { subject, thumbnails });
     }
 
     /// Saves a JPEG screenshot of a stream.

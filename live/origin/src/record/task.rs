@@ -64,7 +64,7 @@ impl RecordingTask {
                 () = stopped.cancelled() => break,
                 _ = looks.tick() => {}
             }
-            match self.shared.hub.read_as(&self.stream) {
+            match self.shared.registry.read_as(&self.stream) {
                 Ok(viewer) => {
                     let viewer =
                         if has_waited { viewer.from_its_beginning() } else { viewer.from_now() };
@@ -120,7 +120,7 @@ impl RecordingTask {
             return;
         }
         let text = fault.map(|fault| format!("the stream cannot be recorded: {fault}"));
-        self.shared.hub.set_fault(&self.stream, FaultStage::Recording, text.clone());
+        self.shared.registry.set_fault(&self.stream, FaultStage::Recording, text.clone());
         if let Some(reason) = text {
             metrics::counter!("stoa_recording_failures_total").increment(1);
             let subject = self.subject.clone();

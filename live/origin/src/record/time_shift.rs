@@ -59,13 +59,13 @@ async fn index(
 ) -> Response {
     let answer = async {
         let asked = StreamRequest::of(request.into_parts().0);
-        recordings.shared.hub.check(&asked.access_request(&stream))?;
+        recordings.shared.registry.check(&asked.access_request(&stream))?;
         let span = TimeRange::parse(asked.parts.uri.query().unwrap_or_default());
         let found = recordings.playlist_of(&stream, &span).await;
         let text = found.map_err(|error| super::http::failed(&error))?;
         let text = text.ok_or(StreamError::NotFound)?;
         let kind = (header::CONTENT_TYPE, "application/vnd.apple.mpegurl");
-        let cache = caching(&recordings.shared.hub, CACHE_LATEST);
+        let cache = caching(&recordings.shared.registry, CACHE_LATEST);
         Ok(([kind, (header::CACHE_CONTROL, cache)], text).into_response())
     };
     with_cors(answer.await)
@@ -78,7 +78,7 @@ async fn file(
 ) -> Response {
     let answer = async {
         let asked = StreamRequest::of(request.into_parts().0);
-        recordings.shared.hub.check(&asked.access_request(&stream))?;
+        recordings.shared.registry.check(&asked.access_request(&stream))?;
         let named = recordings.named(&stream, &start).await;
         let name = named.map_err(|error| super::http::failed(&error))?;
         let name = name.ok_or_else(Error::not_found)?;

@@ -74,8 +74,8 @@ async fn own_name(shared: &RecordingsInner, store: &Store, name: String) -> io::
     let (stem, ending) = name.rsplit_once('.').unwrap_or((name.as_str(), "mp4"));
     let other = format!("{stem}_{}.{ending}", Utc::from_unix_ms(unix_ms()).compact());
     let other = shared.rename_finished(&path, &other)?;
-    let told = shared.subjects().remove(&name);
-    if let Some((subject, file)) = told {
+    let reported = shared.subjects().remove(&name);
+    if let Some((subject, file)) = reported {
         shared.remember(&subject, &super::RecordingFile { name: other.clone(), ..file });
     }
     Ok(other)
@@ -84,8 +84,8 @@ async fn own_name(shared: &RecordingsInner, store: &Store, name: String) -> io::
 fn on_stored(shared: &RecordingsInner, store: &Store, was: String, name: String) {
     let location = store.location(&name);
     tracing::info!(name, location, "recording uploaded to S3");
-    let told = shared.subjects().remove(&name);
-    let (subject, file) = told.unwrap_or_default();
+    let reported = shared.subjects().remove(&name);
+    let (subject, file) = reported.unwrap_or_default();
     let file = super::RecordingFile { name, ..file };
     shared.emit(Event::Stored { subject, was, file, location });
 }

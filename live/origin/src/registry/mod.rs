@@ -112,7 +112,7 @@ struct RegistryInner {
     keys: RwLock<BTreeMap<String, StreamName>>,
     /// Counts publish and unpublish events.
     changes: watch::Sender<u64>,
-    elsewhere: RwLock<RemoteStreams>,
+    remote: RwLock<RemoteStreams>,
 }
 
 /// What is known of a stream.
@@ -138,7 +138,7 @@ impl StreamRegistry {
     /// A registry without streams.
     #[must_use]
     pub fn new(config: Config) -> Self {
-        let elsewhere = RwLock::new(RemoteStreams::new(config.copies_max));
+        let remote = RwLock::new(RemoteStreams::new(config.copies_max));
         let shared = RegistryInner {
             config,
             clock: Clock::start(),
@@ -146,7 +146,7 @@ impl StreamRegistry {
             viewers: AtomicUsize::new(0),
             keys: RwLock::default(),
             changes: watch::Sender::new(0),
-            elsewhere,
+            remote,
         };
         Self { shared: Arc::new(shared) }
     }
@@ -283,8 +283,8 @@ impl StreamRegistry {
     ) -> Publisher {
         tracing::info!(stream = %stream.name, copied = place.is_some(), "stream published");
         self.notify_change();
-        let (hub, is_coded) = (self.clone(), AtomicBool::new(false));
-        Publisher { hub, stream, ticket, ended: false, is_coded, _place: place }
+        let (registry, is_coded) = (self.clone(), AtomicBool::new(false));
+        Publisher { registry, stream, ticket, ended: false, is_coded, _place: place }
     }
 
     /// Starts playback for an external client.

@@ -21,7 +21,7 @@ use super::{
 /// A publisher's hold on a stream. Dropping it means that the push was interrupted;
 /// [`Publisher::end`], that this was all.
 pub struct Publisher {
-    pub(super) hub: StreamRegistry,
+    pub(super) registry: StreamRegistry,
     pub(super) stream: Arc<Stream>,
     pub(super) ticket: usize,
     pub(super) ended: bool,
@@ -39,7 +39,7 @@ impl Publisher {
             return false;
         }
         let is_frame = matches!(unit, Unit::Frame(_));
-        let is_news = log.push(self.hub.shared.clock.now(), unit);
+        let is_news = log.push(self.registry.shared.clock.now(), unit);
         let begins = is_news && is_frame && !self.is_coded.swap(true, Ordering::Relaxed);
         let configs =
             begins.then(|| log.configs()).map(|(video, audio)| (video.cloned(), audio.cloned()));
@@ -71,7 +71,7 @@ impl Publisher {
     /// Whether the stream has local viewers.
     #[must_use]
     pub fn is_watched(&self) -> bool {
-        self.stream.is_watched(self.hub.shared.clock.now())
+        self.stream.is_watched(self.registry.shared.clock.now())
     }
 
     /// Whether the stream has frame readers, the only consumers of [`Self::push_opus`].
@@ -99,7 +99,7 @@ impl Publisher {
 
 impl Drop for Publisher {
     fn drop(&mut self) {
-        let now = self.hub.shared.clock.now();
+        let now = self.registry.shared.clock.now();
         let mut log = write(&self.stream.log);
         if self.stream.owner.load(Ordering::Relaxed) != self.ticket {
             return;
@@ -111,7 +111,7 @@ impl Drop for Publisher {
         }
         drop(log);
         self.stream.announce();
-        self.hub.notify_change();
+        self.registry.notify_change();
         tracing::info!(stream = %self.stream.name, ended = self.ended, "stream unpublished");
     }
 }

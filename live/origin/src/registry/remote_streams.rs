@@ -60,19 +60,19 @@ impl StreamRegistry {
     #[must_use]
     pub fn remote_pulls(&self) -> mpsc::Receiver<RemotePull> {
         let (sender, fetches) = mpsc::channel(FETCHES_MAX);
-        write(&self.shared.elsewhere).fetches = Some(sender);
+        write(&self.shared.remote).fetches = Some(sender);
         fetches
     }
 
     /// Sets which streams other nodes have, and where.
     pub fn set_remote_streams(&self, streams: BTreeMap<StreamName, NodeId>) {
-        write(&self.shared.elsewhere).streams = streams;
+        write(&self.shared.remote).streams = streams;
     }
 
     /// Which streams other nodes have, and where.
     #[must_use]
     pub fn remote_streams(&self) -> BTreeMap<StreamName, NodeId> {
-        read(&self.shared.elsewhere).streams.clone()
+        read(&self.shared.remote).streams.clone()
     }
 
     /// Pulls streams that were interrupted here and continue on another node, if viewers still
@@ -108,11 +108,11 @@ impl StreamRegistry {
     }
 
     fn fetch(&self, name: &StreamName) -> Result<(), StreamError> {
-        let elsewhere = read(&self.shared.elsewhere);
-        let from = elsewhere.streams.get(name).copied().ok_or(StreamError::NotFound)?;
-        let fetches = elsewhere.fetches.clone().ok_or(StreamError::NotFound)?;
-        let place = elsewhere.acquire_permit();
-        drop(elsewhere);
+        let remote = read(&self.shared.remote);
+        let from = remote.streams.get(name).copied().ok_or(StreamError::NotFound)?;
+        let fetches = remote.fetches.clone().ok_or(StreamError::NotFound)?;
+        let place = remote.acquire_permit();
+        drop(remote);
         let full = || {
             metrics::counter!("stoa_live_remote_streams_refused_total").increment(1);
             StreamError::Full

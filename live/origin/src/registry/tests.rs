@@ -35,11 +35,11 @@ fn play(publisher: &Publisher, from_ms: u64, until_ms: u64) {
 
 #[tokio::test]
 async fn what_is_published_is_seen_by_all_who_watch() {
-    let hub = StreamRegistry::new(Config::default());
-    let publisher = hub.publish_as(&show()).unwrap();
+    let registry = StreamRegistry::new(Config::default());
+    let publisher = registry.publish_as(&show()).unwrap();
     begin(&publisher);
-    let mut viewers: Vec<_> = (0..10).map(|_| hub.watch_as(&show()).unwrap()).collect();
-    assert_eq!(hub.info(&show()).unwrap().viewers, 10);
+    let mut viewers: Vec<_> = (0..10).map(|_| registry.watch_as(&show()).unwrap()).collect();
+    assert_eq!(registry.info(&show()).unwrap().viewers, 10);
     play(&publisher, 0, 120);
     let first = viewers[0].next().await.unwrap();
     for viewer in &mut viewers[1..] {
@@ -50,55 +50,55 @@ async fn what_is_published_is_seen_by_all_who_watch() {
         while viewer.next().await.is_some() {}
     }
     drop(viewers);
-    assert_eq!(hub.info(&show()).unwrap().viewers, 0);
-    assert_eq!(hub.watch_as(&show()).unwrap_err(), StreamError::Ended);
+    assert_eq!(registry.info(&show()).unwrap().viewers, 0);
+    assert_eq!(registry.watch_as(&show()).unwrap_err(), StreamError::Ended);
 }
 
 #[tokio::test]
 async fn parts_of_the_program_read_a_stream_and_are_no_viewers() {
-    let hub = StreamRegistry::new(Config { viewers_max: 1, ..Config::default() });
-    let publisher = hub.publish_as(&show()).unwrap();
+    let registry = StreamRegistry::new(Config { viewers_max: 1, ..Config::default() });
+    let publisher = registry.publish_as(&show()).unwrap();
     begin(&publisher);
     play(&publisher, 0, 120);
-    let mut recorder = hub.read_as(&show()).unwrap();
-    assert_eq!(hub.info(&show()).unwrap().viewers, 0);
-    let viewer = hub.watch_as(&show()).unwrap();
+    let mut recorder = registry.read_as(&show()).unwrap();
+    assert_eq!(registry.info(&show()).unwrap().viewers, 0);
+    let viewer = registry.watch_as(&show()).unwrap();
     assert!(recorder.next().await.is_some());
     drop(recorder);
-    assert_eq!(hub.info(&show()).unwrap().viewers, 1, "only who is counted leaves the counts");
-    assert_eq!(hub.watch_as(&show()).unwrap_err(), StreamError::Full);
+    assert_eq!(registry.info(&show()).unwrap().viewers, 1, "only who is counted leaves the counts");
+    assert_eq!(registry.watch_as(&show()).unwrap_err(), StreamError::Full);
     drop(viewer);
-    assert_eq!(hub.info(&show()).unwrap().viewers, 0);
+    assert_eq!(registry.info(&show()).unwrap().viewers, 0);
 }
 
 #[tokio::test]
 async fn a_follower_does_not_wait_for_a_chunk() {
-    let hub = StreamRegistry::new(Config::default());
-    let publisher = hub.publish_as(&show()).unwrap();
+    let registry = StreamRegistry::new(Config::default());
+    let publisher = registry.publish_as(&show()).unwrap();
     begin(&publisher);
     play(&publisher, 0, 20);
-    let mut follower = hub.follow_as(&show()).unwrap();
+    let mut follower = registry.follow_as(&show()).unwrap();
     assert_eq!(follower.next().await.unwrap().units.len(), 2, "the configuration and a frame");
     for at in (20..400).step_by(20) {
         play(&publisher, at, at + 20);
         assert_eq!(follower.next().await.unwrap().units.len(), 1);
     }
-    assert_eq!(hub.info(&show()).unwrap().viewers, 0);
+    assert_eq!(registry.info(&show()).unwrap().viewers, 0);
     publisher.end();
     assert_eq!(follower.next().await, None);
-    assert_eq!(hub.follow_as(&show()).unwrap_err(), StreamError::Ended);
+    assert_eq!(registry.follow_as(&show()).unwrap_err(), StreamError::Ended);
 }
 
 #[tokio::test(start_paused = true)]
 async fn who_watches_a_broken_push_stays_for_its_publisher() {
-    let hub = StreamRegistry::new(Config::default());
-    let publisher = hub.publish_as(&show()).unwrap();
+    let registry = StreamRegistry::new(Config::default());
+    let publisher = registry.publish_as(&show()).unwrap();
     begin(&publisher);
     play(&publisher, 0, 200);
-    let mut viewer = hub.watch_as(&show()).unwrap();
+    let mut viewer = registry.watch_as(&show()).unwrap();
     drop(publisher);
     while tokio::time::timeout(Duration::from_millis(1), viewer.next()).await.is_ok() {}
-    let again = hub.publish_as(&show()).expect("the name waits for its publisher");
+    let again = registry.publish_as(&show()).expect("the name waits for its publisher");
     begin(&again);
     play(&again, 0, 200);
     assert!(viewer.next().await.is_some(), "the viewer stayed and goes on");
@@ -106,35 +106,36 @@ async fn who_watches_a_broken_push_stays_for_its_publisher() {
 
 #[test]
 fn a_second_publisher_waits_until_the_first_is_gone() {
-    let hub = StreamRegistry::new(Config::default());
-    let first = hub.publish_as(&show()).unwrap();
-    assert_eq!(hub.publish_as(&show()).unwrap_err(), StreamError::Busy);
+    let registry = StreamRegistry::new(Config::default());
+    let first = registry.publish_as(&show()).unwrap();
+    assert_eq!(registry.publish_as(&show()).unwrap_err(), StreamError::Busy);
     drop(first);
-    let second = hub.publish_as(&show()).unwrap();
-    assert!(hub.info(&show()).unwrap().live);
+    let second = registry.publish_as(&show()).unwrap();
+    assert!(registry.info(&show()).unwrap().live);
     assert!(
         SILENT_FOR_MAX < BROKEN_FOR_MAX,
         "viewers are still there when a silent one is replaced"
     );
     drop(second);
-    assert!(!hub.info(&show()).unwrap().live);
+    assert!(!registry.info(&show()).unwrap().live);
 }
 
 #[test]
 fn streams_and_viewers_have_a_limit() {
-    let hub = StreamRegistry::new(Config { streams_max: 1, viewers_max: 1, ..Config::default() });
-    let _publisher = hub.publish_as(&show()).unwrap();
-    assert_eq!(hub.publish_as(&"other".into()).unwrap_err(), StreamError::Full);
-    let viewer = hub.watch_as(&show()).unwrap();
-    assert_eq!(hub.watch_as(&show()).unwrap_err(), StreamError::Full);
+    let registry =
+        StreamRegistry::new(Config { streams_max: 1, viewers_max: 1, ..Config::default() });
+    let _publisher = registry.publish_as(&show()).unwrap();
+    assert_eq!(registry.publish_as(&"other".into()).unwrap_err(), StreamError::Full);
+    let viewer = registry.watch_as(&show()).unwrap();
+    assert_eq!(registry.watch_as(&show()).unwrap_err(), StreamError::Full);
     drop(viewer);
-    assert!(hub.watch_as(&show()).is_ok());
+    assert!(registry.watch_as(&show()).is_ok());
 }
 
 #[test]
 fn doors_ask_the_gate() {
     let rules = AccessRules { keys: vec!["key".into()], ..AccessRules::default() };
-    let hub = StreamRegistry::new(Config {
+    let registry = StreamRegistry::new(Config {
         access: StreamAccess { push: rules.clone(), play: rules },
         ..Config::default()
     });
@@ -145,37 +146,37 @@ fn doors_ask_the_gate() {
         referer: None,
         address: None,
     };
-    assert_eq!(hub.publish(&visit).unwrap_err(), StreamError::Denied(AccessDenied::Unsigned));
+    assert_eq!(registry.publish(&visit).unwrap_err(), StreamError::Denied(AccessDenied::Unsigned));
     let query = sign("key", "show", u64::from(u32::MAX));
     let signed = AccessRequest { query: &query, ..visit };
-    let _publisher = hub.publish(&signed).unwrap();
-    assert_eq!(hub.watch(&visit).unwrap_err(), StreamError::Denied(AccessDenied::Unsigned));
-    assert!(hub.watch(&AccessRequest { action: Action::Play, ..signed }).is_ok());
+    let _publisher = registry.publish(&signed).unwrap();
+    assert_eq!(registry.watch(&visit).unwrap_err(), StreamError::Denied(AccessDenied::Unsigned));
+    assert!(registry.watch(&AccessRequest { action: Action::Play, ..signed }).is_ok());
 }
 
 #[tokio::test]
 async fn a_key_stands_for_a_name_until_it_is_taken_back() {
     let push = AccessRules { keys: vec!["main".into()], ..AccessRules::default() };
-    let hub = StreamRegistry::new(Config {
+    let registry = StreamRegistry::new(Config {
         access: StreamAccess { push, ..StreamAccess::default() },
         ..Config::default()
     });
     let with = |stream| {
         let (action, query) = (Action::Push, "");
-        hub.publish(&AccessRequest { action, stream, query, referer: None, address: None })
+        registry.publish(&AccessRequest { action, stream, query, referer: None, address: None })
     };
     assert!(with("secret").is_err());
-    let mut changes = hub.changes();
-    hub.set_keys([("secret".to_owned(), show())].into());
+    let mut changes = registry.changes();
+    registry.set_keys([("secret".to_owned(), show())].into());
     let publisher = with("secret").unwrap();
     assert_eq!(publisher.name(), &show());
     assert!(changes.changed().await.is_ok());
-    assert_eq!(hub.publisher_of(&show()), Some(1));
-    assert!(hub.info(&"secret".into()).is_none(), "nobody reads it among the streams");
+    assert_eq!(registry.publisher_of(&show()), Some(1));
+    assert!(registry.info(&"secret".into()).is_none(), "nobody reads it among the streams");
     begin(&publisher);
-    hub.set_keys(BTreeMap::new());
+    registry.set_keys(BTreeMap::new());
     assert!(!publisher.push(Unit::Audio(Arc::new(opus()))), "its publisher is told");
-    assert_eq!(hub.publisher_of(&show()), None);
+    assert_eq!(registry.publisher_of(&show()), None);
     assert!(with("secret").is_err());
 }
 
@@ -185,12 +186,12 @@ fn opus() -> AudioConfig {
 
 #[tokio::test]
 async fn a_stream_of_another_node_is_fetched_once_for_all_who_watch() {
-    let hub = StreamRegistry::new(Config::default());
-    let mut fetches = hub.remote_pulls();
-    assert_eq!(hub.watch_as(&show()).unwrap_err(), StreamError::NotFound);
-    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
-    let mut viewers: Vec<_> = (0..3).map(|_| hub.watch_as(&show()).unwrap()).collect();
-    viewers.push(hub.read_for_viewers(&show()).unwrap());
+    let registry = StreamRegistry::new(Config::default());
+    let mut fetches = registry.remote_pulls();
+    assert_eq!(registry.watch_as(&show()).unwrap_err(), StreamError::NotFound);
+    registry.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
+    let mut viewers: Vec<_> = (0..3).map(|_| registry.watch_as(&show()).unwrap()).collect();
+    viewers.push(registry.read_for_viewers(&show()).unwrap());
     let fetch = fetches.try_recv().unwrap();
     assert_eq!((fetch.from, fetch.into.name()), (NodeId(2), &show()));
     assert!(fetches.try_recv().is_err(), "once");
@@ -206,20 +207,24 @@ async fn a_stream_of_another_node_is_fetched_once_for_all_who_watch() {
 
 #[tokio::test]
 async fn what_is_fetched_is_for_viewers_alone_and_gives_way_to_a_push() {
-    let hub = StreamRegistry::new(Config::default());
-    let mut fetches = hub.remote_pulls();
-    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
-    let mut viewer = hub.watch_as(&show()).unwrap();
+    let registry = StreamRegistry::new(Config::default());
+    let mut fetches = registry.remote_pulls();
+    registry.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
+    let mut viewer = registry.watch_as(&show()).unwrap();
     let copy = fetches.try_recv().unwrap().into;
     begin(&copy);
     play(&copy, 500_000, 500_120);
     assert!(viewer.next().await.is_some());
-    assert!(hub.info(&show()).unwrap().copied);
-    assert_eq!(hub.read_as(&show()).unwrap_err(), StreamError::NotFound, "to record or push it");
-    assert_eq!(hub.follow_as(&show()).unwrap_err(), StreamError::NotFound, "to pass it on");
-    assert_eq!((hub.publisher_of(&show()), hub.published()), (None, Vec::new()));
+    assert!(registry.info(&show()).unwrap().copied);
+    assert_eq!(
+        registry.read_as(&show()).unwrap_err(),
+        StreamError::NotFound,
+        "to record or push it"
+    );
+    assert_eq!(registry.follow_as(&show()).unwrap_err(), StreamError::NotFound, "to pass it on");
+    assert_eq!((registry.publisher_of(&show()), registry.published()), (None, Vec::new()));
 
-    let push = hub.publish_as(&show()).expect("a copy gives way");
+    let push = registry.publish_as(&show()).expect("a copy gives way");
     assert!(!copy.push(Unit::Audio(Arc::new(opus()))), "who fetches it is told");
     drop(copy);
     begin(&push);
@@ -233,11 +238,11 @@ async fn what_is_fetched_is_for_viewers_alone_and_gives_way_to_a_push() {
         }
     }
     assert!(until > Time::from_ms(150), "the stream's time goes on: {until:?}");
-    let mut recorder = hub.read_as(&show()).unwrap();
+    let mut recorder = registry.read_as(&show()).unwrap();
     push.end();
     let copy = {
         // The encoder moved to another node: local recorders end, local viewers continue.
-        let _viewer = hub.watch_as(&show()).unwrap();
+        let _viewer = registry.watch_as(&show()).unwrap();
         fetches.try_recv().unwrap().into
     };
     assert!(recorder.next().await.is_none());
@@ -246,20 +251,20 @@ async fn what_is_fetched_is_for_viewers_alone_and_gives_way_to_a_push() {
 
 #[tokio::test(start_paused = true)]
 async fn who_watches_a_stream_whose_node_dies_goes_on_with_the_next_that_has_it() {
-    let hub = StreamRegistry::new(Config::default());
-    let mut fetches = hub.remote_pulls();
-    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
-    let mut viewer = hub.watch_as(&show()).unwrap();
+    let registry = StreamRegistry::new(Config::default());
+    let mut fetches = registry.remote_pulls();
+    registry.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
+    let mut viewer = registry.watch_as(&show()).unwrap();
     let first = fetches.try_recv().unwrap().into;
     begin(&first);
     play(&first, 0, 120);
     drop(first);
-    hub.set_remote_streams(BTreeMap::new());
-    hub.pull_interrupted();
+    registry.set_remote_streams(BTreeMap::new());
+    registry.pull_interrupted();
     assert!(fetches.try_recv().is_err(), "it is nowhere");
     while tokio::time::timeout(Duration::from_millis(1), viewer.next()).await.is_ok() {}
-    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(3))]));
-    hub.pull_interrupted();
+    registry.set_remote_streams(BTreeMap::from([(show(), NodeId(3))]));
+    registry.pull_interrupted();
     let next = fetches.try_recv().unwrap();
     assert_eq!(next.from, NodeId(3));
     begin(&next.into);
@@ -267,18 +272,18 @@ async fn who_watches_a_stream_whose_node_dies_goes_on_with_the_next_that_has_it(
     assert!(viewer.next().await.is_some(), "the viewer stayed and goes on");
     drop(viewer);
     drop(next);
-    hub.pull_interrupted();
+    registry.pull_interrupted();
     assert!(fetches.try_recv().is_err(), "nobody waits for it");
 }
 
 #[test]
 fn a_node_fetches_so_many_streams_and_no_more() {
-    let hub = StreamRegistry::new(Config { copies_max: 1, ..Config::default() });
-    let mut fetches = hub.remote_pulls();
+    let registry = StreamRegistry::new(Config { copies_max: 1, ..Config::default() });
+    let mut fetches = registry.remote_pulls();
     let other = StreamName::from("other");
-    hub.set_remote_streams(BTreeMap::from([(show(), NodeId(2)), (other.clone(), NodeId(2))]));
-    let _viewer = hub.watch_as(&show()).unwrap();
-    assert_eq!(hub.watch_as(&other).unwrap_err(), StreamError::Full);
+    registry.set_remote_streams(BTreeMap::from([(show(), NodeId(2)), (other.clone(), NodeId(2))]));
+    let _viewer = registry.watch_as(&show()).unwrap();
+    assert_eq!(registry.watch_as(&other).unwrap_err(), StreamError::Full);
     fetches.try_recv().unwrap().into.end();
-    assert!(hub.watch_as(&other).is_ok());
+    assert!(registry.watch_as(&other).is_ok());
 }

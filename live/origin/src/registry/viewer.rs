@@ -31,7 +31,7 @@ impl ReaderKind {
 
 /// A viewer of one stream, or an internal component that reads it as one.
 pub struct Viewer {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     stream: Arc<Stream>,
     cursor: Cursor,
     news: watch::Receiver<u64>,
@@ -41,10 +41,10 @@ pub struct Viewer {
 }
 
 impl Viewer {
-    pub(super) fn new(hub: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
+    pub(super) fn new(registry: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
         let news = stream.updates.subscribe();
         let (cursor, behind) = (Cursor::START, Duration::ZERO);
-        Self { hub, stream, cursor, news, skips: 0, behind, purpose }
+        Self { registry, stream, cursor, news, skips: 0, behind, purpose }
     }
 
     /// Leaves nothing out that comes from now on. Call it before anything is read, as the next.
@@ -95,7 +95,7 @@ impl Viewer {
         if self.purpose.excludes(&self.stream) {
             return (Read::Ended, false);
         }
-        let now = self.hub.shared.clock.now();
+        let now = self.registry.shared.clock.now();
         let log = read(&self.stream.log);
         let (found, is_live) = (log.read(now, &mut self.cursor), log.is_live());
         if let Read::Chunk { chunk, .. } = &found {
@@ -126,7 +126,7 @@ impl Drop for Viewer {
     fn drop(&mut self) {
         if self.purpose == ReaderKind::Watch {
             self.stream.viewers.fetch_sub(1, Ordering::Relaxed);
-            self.hub.shared.viewers.fetch_sub(1, Ordering::Relaxed);
+            self.registry.shared.viewers.fetch_sub(1, Ordering::Relaxed);
         }
     }
 }
@@ -139,7 +139,7 @@ impl fmt::Debug for Viewer {
 
 /// Reads a stream frame by frame, to forward it.
 pub struct FrameReader {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     stream: Arc<Stream>,
     tail: UnitReader,
     news: watch::Receiver<()>,
@@ -147,9 +147,9 @@ pub struct FrameReader {
 }
 
 impl FrameReader {
-    pub(super) fn new(hub: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
+    pub(super) fn new(registry: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
         let news = stream.frames.subscribe();
-        Self { hub, stream, tail: UnitReader::default(), news, purpose }
+        Self { registry, stream, tail: UnitReader::default(), news, purpose }
     }
 
     /// Waits for something new; `None`: the stream has ended. Nothing is lost when the returned
@@ -160,7 +160,7 @@ impl FrameReader {
             if self.purpose.excludes(&self.stream) {
                 return None;
             }
-            let now = self.hub.shared.clock.now();
+            let now = self.registry.shared.clock.now();
             let fresh = read(&self.stream.log).follow(now, &mut self.tail)?;
             if !fresh.is_empty() {
                 return Some(fresh);

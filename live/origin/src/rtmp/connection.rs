@@ -56,12 +56,12 @@ struct Connection {
 }
 
 /// Serves a connection to its end.
-pub(super) async fn serve(socket: TcpStream, address: IpAddr, hub: StreamRegistry) {
+pub(super) async fn serve(socket: TcpStream, address: IpAddr, registry: StreamRegistry) {
     metrics::counter!("stoa_rtmp_connections_total").increment(1);
     let _ = socket.set_nodelay(true);
     let buffer = vec![0; READ_BYTES_FEW];
     let mut connection = Connection { socket, server: Server::default(), buffer };
-    let Err(fault) = connection.run(address, &hub).await else { return };
+    let Err(fault) = connection.run(address, &registry).await else { return };
     match fault {
         Fault::Io(_) | Fault::Refused => {}
         Fault::Rtmp(_) | Fault::Slow => {
@@ -72,14 +72,14 @@ pub(super) async fn serve(socket: TcpStream, address: IpAddr, hub: StreamRegistr
 }
 
 impl Connection {
-    async fn run(&mut self, address: IpAddr, hub: &StreamRegistry) -> Result<(), Fault> {
+    async fn run(&mut self, address: IpAddr, registry: &StreamRegistry) -> Result<(), Fault> {
         loop {
             let event =
                 timeout(REQUEST_TIMEOUT, self.next_event()).await.map_err(|_| Fault::Slow)??;
             match event {
                 Event::Publish(request) => {
                     let visit = self.access_request(&request, Action::Push, address).await?;
-                    match hub.publish(&visit) {
+                    match registry.publish(&visit) {
                         Ok(publisher) => self.publish(publisher, address).await?,
                         Err(refused @ StreamError::Denied(AccessDenied::Name)) => {
                             // A pasted value may have invisible trailing characters.
@@ -91,8 +91,8 @@ impl Connection {
                 }
                 Event::Play(request) => {
                     let visit = self.access_request(&request, Action::Play, address).await?;
-                    match hub.watch(&visit) {
-                        Ok(viewer) => self.play(viewer, request.sound).await?,
+                    match registry.watch(&visit) {
+                        Ok(viewer) => self.play(viewer, request.audio).await?,
                         Err(refused) => return self.refuse(&refused.to_string()).await,
                     }
                 }
@@ -181,7 +181,7 @@ impl Connection {
     }
 
     /// Sends the stream until it ends or the player goes.
-    async fn play(&mut self, mut viewer: Viewer, sound: PlayerAudio) -> Result<(), Fault> {
+    async fn play(&mut self, mut viewer: Viewer, audio: PlayerAudio) -> Result<(), Fault> {
         self.server.accept();
         self.buffer = Vec::new();
         // Without it the kernel keeps more for slow players; nothing else changes.
@@ -194,9 +194,9 @@ impl Connection {
                 chunk = viewer.next() => {
                     let Some(chunk) = chunk else { break };
                     if !std::mem::replace(&mut begun, true) {
-                        batch.push(metadata(&chunk, sound));
+                        batch.push(metadata(&chunk, audio));
                     }
-                    batch.push(chunk.rtmp(sound).clone());
+                    batch.push(chunk.rtmp(audio).clone());
                 }
                 ready = self.socket.readable() => {
                     ready?;
@@ -210,7 +210,7 @@ impl Connection {
             while !batch.is_full()
                 && let Some(chunk) = viewer.ready()
             {
-                batch.push(chunk.rtmp(sound).clone());
+                batch.push(chunk.rtmp(audio).clone());
             }
             while !batch.is_empty() {
                 let written = timeout(WRITE_TIMEOUT, batch.write(&mut self.socket)).await;
@@ -264,12 +264,14 @@ impl Connection {
 }
 
 /// The metadata that a player gets before the first chunk.
-fn metadata(first: &Chunk, sound: PlayerAudio) -> bytes::Bytes {
+fn metadata(first: &Chunk, audio_part: PlayerAudio) -> bytes::Bytes {
     let (mut video, mut audio) = (None, None);
     for unit in first.units() {
         match unit {
             Unit::Video(config) => video = Some(&**config),
-            Unit::Audio(config) => audio = Some(&**config).filter(|config| sound.has(config.codec)),
+            Unit::Audio(config) => {
+                audio = Some(&**config).filter(|config| audio_part.has(config.codec))
+            }
             Unit::Frame(_) | Unit::Data(_) => break,
         }
     }

@@ -26,7 +26,7 @@ const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// Serves publishers and players, so many connections from one address; 0: any number. Ends when
 /// dropped, and every connection with it.
-pub async fn serve(listener: TcpListener, hub: StreamRegistry, per_address_max: usize) {
+pub async fn serve(listener: TcpListener, registry: StreamRegistry, per_address_max: usize) {
     let places = ConnectionLimit::new(per_address_max);
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     let mut connections = JoinSet::new();
@@ -43,7 +43,7 @@ pub async fn serve(listener: TcpListener, hub: StreamRegistry, per_address_max: 
                     continue;
                 };
                 let Some(place) = places.take(address.ip()) else { continue };
-                let connection = connection::serve(socket, address.ip(), hub.clone());
+                let connection = connection::serve(socket, address.ip(), registry.clone());
                 connections.spawn(async move {
                     connection.await;
                     drop((permit, place));

@@ -56,7 +56,7 @@ pub enum PushState {
 /// Begins pushes.
 #[derive(Clone)]
 pub struct Pusher {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     dialer: Dialer,
 }
 
@@ -69,8 +69,8 @@ pub struct Push {
 impl Pusher {
     /// Pushes streams of `hub`.
     #[must_use]
-    pub const fn new(hub: StreamRegistry, dialer: Dialer) -> Self {
-        Self { hub, dialer }
+    pub const fn new(registry: StreamRegistry, dialer: Dialer) -> Self {
+        Self { registry, dialer }
     }
 
     /// Sends a stream to `rtmp://` or `rtmps://`, from now on and whenever it is published.
@@ -96,7 +96,7 @@ impl Pusher {
 
 impl fmt::Debug for Pusher {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Pusher").field("hub", &self.hub).finish_non_exhaustive()
+        f.debug_struct("Pusher").field("hub", &self.registry).finish_non_exhaustive()
     }
 }
 
@@ -208,7 +208,7 @@ impl Supervisor {
     /// Waits until the stream is published. `None`: the push was stopped.
     async fn viewer(&self) -> Option<Viewer> {
         loop {
-            if let Ok(viewer) = self.pusher.hub.read_as(&self.stream) {
+            if let Ok(viewer) = self.pusher.registry.read_as(&self.stream) {
                 return Some(viewer);
             }
             self.set_state(PushState::Idle);

@@ -206,8 +206,8 @@ impl Player {
                 Some(VideoConfig { codec: VideoCodec::Hevc, record, width, height })
             }
         };
-        let told = config.map(|config| Unit::Video(Arc::new(config)));
-        self.ready.extend(told);
+        let reported = config.map(|config| Unit::Video(Arc::new(config)));
+        self.ready.extend(reported);
     }
 
     /// Emits the audio configuration, which never changes.

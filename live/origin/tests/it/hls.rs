@@ -9,10 +9,10 @@ use tokio::net::TcpListener;
 
 use crate::parts::{self, check_times, probe};
 
-async fn serve(hub: StreamRegistry, hls: Hls) -> SocketAddr {
+async fn serve(registry: StreamRegistry, hls: Hls) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(async move { axum::serve(listener, http::router(hub, hls)).await });
+    tokio::spawn(async move { axum::serve(listener, http::router(registry, hls)).await });
     address
 }
 
@@ -31,11 +31,11 @@ async fn ffprobe_reads_every_frame_without_a_fault_in_their_times() {
     let units = parts::stream(13).await;
     let sent =
         |kind| units.iter().filter(|u| matches!(u, Unit::Frame(f) if f.kind == kind)).count();
-    let (pictures, sounds) = (sent(MediaKind::Video), sent(MediaKind::Audio));
-    let hub = parts::hub();
-    let hls = Hls::new(hub.clone(), hls::Config::default());
-    let address = serve(hub.clone(), hls.clone()).await;
-    let publisher = hub.publish_as(&"show".into()).unwrap();
+    let (frames, audio_frames) = (sent(MediaKind::Video), sent(MediaKind::Audio));
+    let registry = parts::hub();
+    let hls = Hls::new(registry.clone(), hls::Config::default());
+    let address = serve(registry.clone(), hls.clone()).await;
+    let publisher = registry.publish_as(&"show".into()).unwrap();
     let mut units = units.into_iter();
     publisher.push(units.next().unwrap());
     parts::until("the stream is cut", || async { hls.streams() == 1 }).await;
@@ -50,7 +50,7 @@ async fn ffprobe_reads_every_frame_without_a_fault_in_their_times() {
     assert!(main.contains("mp4a.40.2\",RESOLUTION=320x180\nshow/index.m3u8?token=7\n"), "{main}");
     let (_, _, playlist) = get(address, "/live/show/index.m3u8?token=7").await;
     assert!(playlist.contains("#EXT-X-PRELOAD-HINT:TYPE=PART,"), "{playlist}");
-    assert_eq!(hub.info(&"show".into()).unwrap().viewers, 1, "who asked twice is one viewer");
+    assert_eq!(registry.info(&"show".into()).unwrap().viewers, 1, "who asked twice is one viewer");
 
     publisher.end();
     parts::until("the end is told", || async {
@@ -58,9 +58,13 @@ async fn ffprobe_reads_every_frame_without_a_fault_in_their_times() {
     })
     .await;
     let [video, audio] = probe(&format!("http://{address}/live/show.m3u8")).await;
-    assert_eq!(video.len(), pictures);
+    assert_eq!(video.len(), frames);
     // Audio from before the first video frame is left out.
-    assert!(audio.len() <= sounds && audio.len() + 3 >= sounds, "{} of {sounds}", audio.len());
+    assert!(
+        audio.len() <= audio_frames && audio.len() + 3 >= audio_frames,
+        "{} of {audio_frames}",
+        audio.len()
+    );
     check_times(&video, 0.002);
     check_times(&audio, 0.000_1);
     assert!((video[0].pts - audio[0].pts).abs() < 0.1, "{:?} and {:?}", video[0], audio[0]);
@@ -69,11 +73,11 @@ async fn ffprobe_reads_every_frame_without_a_fault_in_their_times() {
 #[tokio::test]
 async fn who_asks_for_the_next_part_gets_it_when_it_is_there() {
     let units = parts::stream(6).await;
-    let hub = parts::hub();
-    let hls = Hls::new(hub.clone(), hls::Config { always: false, ..hls::Config::default() });
-    let address = serve(hub.clone(), hls.clone()).await;
+    let registry = parts::hub();
+    let hls = Hls::new(registry.clone(), hls::Config { always: false, ..hls::Config::default() });
+    let address = serve(registry.clone(), hls.clone()).await;
     assert_eq!(get(address, "/live/show/index.m3u8").await.0, 404);
-    let publisher = hub.publish_as(&"show".into()).unwrap();
+    let publisher = registry.publish_as(&"show".into()).unwrap();
     let (first, rest) = units.split_at(units.len() * 3 / 4);
     publisher.push(first[0].clone());
     // The first viewer starts the follower, and waits for the first segment.

@@ -22,13 +22,13 @@ use tokio::process::Command;
 /// Frames of 320x180, 30 a second with B-frames and a key frame every 2 s, and a tone in AAC.
 pub(crate) async fn stream(seconds: u32) -> Vec<Unit> {
     let seconds = seconds.to_string();
-    let picture = ["-f", "lavfi", "-i", "testsrc2=size=320x180:rate=30"];
-    let sound = ["-f", "lavfi", "-i", "sine=frequency=440:sample_rate=44100"];
+    let frame = ["-f", "lavfi", "-i", "testsrc2=size=320x180:rate=30"];
+    let audio = ["-f", "lavfi", "-i", "sine=frequency=440:sample_rate=44100"];
     let coded = "-c:v libx264 -preset ultrafast -bf 2 -g 60 -sc_threshold 0 -pix_fmt yuv420p -c:a aac -f flv pipe:1";
     let made = Command::new("ffmpeg")
         .args(["-v", "error"])
-        .args(picture)
-        .args(sound)
+        .args(frame)
+        .args(audio)
         .args(["-t", &seconds])
         .args(coded.split(' '))
         .output()
@@ -112,8 +112,8 @@ pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl 
 }
 
 /// How many video frames are in whole fragments of all files of a folder.
-pub(crate) fn pictures_in(folder: &Path) -> u32 {
-    let mut pictures = 0;
+pub(crate) fn frames_in(folder: &Path) -> u32 {
+    let mut frames = 0;
     // Files get other names meanwhile: those are found the next time.
     for file in std::fs::read_dir(folder).expect("a folder").flatten() {
         let Ok(bytes) = std::fs::read(file.path()) else { continue };
@@ -123,9 +123,9 @@ pub(crate) fn pictures_in(folder: &Path) -> u32 {
             let piece = walk.on_bytes(&bytes[at..at + len]).expect("a recording");
             if let Some(FileSection::Fragment { moof, .. }) = piece {
                 let video = moof.tracks().iter().filter(|part| part.track == VIDEO_TRACK);
-                pictures += video.map(|part| part.samples).sum::<u32>();
+                frames += video.map(|part| part.samples).sum::<u32>();
             }
         }
     }
-    pictures
+    frames
 }

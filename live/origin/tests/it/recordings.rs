@@ -14,31 +14,31 @@ use live_origin::{
 use proto::media::MediaKind;
 use tokio::sync::mpsc;
 
-use crate::parts::{self, check_times, pictures_in, probe};
+use crate::parts::{self, check_times, frames_in, probe};
 
 async fn open(
-    hub: &StreamRegistry,
+    registry: &StreamRegistry,
     folder: &Path,
     rules: Rules,
 ) -> (Recordings, mpsc::Receiver<Event>) {
     let (events, heard) = mpsc::channel(16);
     let config = Config { rules, ..Config::new(folder.to_owned()) };
-    (Recordings::open(hub.clone(), config, events).await.unwrap(), heard)
+    (Recordings::open(registry.clone(), config, events).await.unwrap(), heard)
 }
 
 /// Publishes as fast as the recorder writes: it is never more than two GOPs behind.
 async fn play(publisher: &Publisher, units: &[Unit], folder: &Path) {
-    let mut pictures = 0;
+    let mut frames = 0;
     for unit in units {
         if let Unit::Frame(frame) = unit
             && frame.kind == MediaKind::Video
         {
-            if frame.keyframe && pictures > 0 {
+            if frame.keyframe && frames > 0 {
                 // But for the second that is not whole yet.
-                let written = || async { pictures_in(folder) + 35 >= pictures };
+                let written = || async { frames_in(folder) + 35 >= frames };
                 parts::until("the pictures are written", written).await;
             }
-            pictures += 1;
+            frames += 1;
         }
         publisher.push(unit.clone());
     }
@@ -62,11 +62,11 @@ async fn closed(events: &mut mpsc::Receiver<Event>) -> String {
 
 #[tokio::test]
 async fn a_recording_is_whole_in_several_files_and_joined_in_one() {
-    let (hub, folder) = (parts::hub(), tempfile::tempdir().unwrap());
+    let (registry, folder) = (parts::hub(), tempfile::tempdir().unwrap());
     let rules = Rules { file_for: Duration::from_secs(3), ..Rules::default() };
-    let (recordings, mut events) = open(&hub, folder.path(), rules).await;
+    let (recordings, mut events) = open(&registry, folder.path(), rules).await;
     let recording = recordings.start(&"show".into(), RecordingOptions::default());
-    let publisher = hub.publish_as(&"show".into()).unwrap();
+    let publisher = registry.publish_as(&"show".into()).unwrap();
     let units = parts::stream(10).await;
     play(&publisher, &units, folder.path()).await;
     let first = closed(&mut events).await;
@@ -74,15 +74,15 @@ async fn a_recording_is_whole_in_several_files_and_joined_in_one() {
     recording.stop().await;
     let names = [first, closed(&mut events).await, closed(&mut events).await];
 
-    let mut pictures = 0;
+    let mut frames = 0;
     for name in &names {
         let [video, audio] = probe(folder.path().join(name).to_str().unwrap()).await;
         check_times(&video, 0.002);
         check_times(&audio, 0.000_1);
         assert!(video[0].dts.abs() < 0.001 && audio[0].dts < 0.1, "{:?} {:?}", video[0], audio[0]);
-        pictures += video.len();
+        frames += video.len();
     }
-    assert_eq!(pictures, 300);
+    assert_eq!(frames, 300);
 
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/v1/recordings", listener.local_addr().unwrap());
@@ -111,10 +111,10 @@ async fn a_recording_is_whole_in_several_files_and_joined_in_one() {
 
 #[tokio::test]
 async fn what_a_killed_recorder_wrote_plays_and_is_finished_at_the_next_start() {
-    let (hub, folder) = (parts::hub(), tempfile::tempdir().unwrap());
-    let (recordings, mut events) = open(&hub, folder.path(), Rules::default()).await;
+    let (registry, folder) = (parts::hub(), tempfile::tempdir().unwrap());
+    let (recordings, mut events) = open(&registry, folder.path(), Rules::default()).await;
     let recording = recordings.start(&"show".into(), RecordingOptions::default());
-    let publisher = hub.publish_as(&"show".into()).unwrap();
+    let publisher = registry.publish_as(&"show".into()).unwrap();
     let units = parts::stream(9).await;
     play(&publisher, &units, folder.path()).await;
     assert!(matches!(next(&mut events).await, Event::FileOpened { .. }));
@@ -134,7 +134,7 @@ async fn what_a_killed_recorder_wrote_plays_and_is_finished_at_the_next_start() 
     .await;
     assert!(found.status.success(), "the torn file does not play");
 
-    let (mended, _events) = open(&hub, after.path(), Rules::default()).await;
+    let (mended, _events) = open(&registry, after.path(), Rules::default()).await;
     drop(mended);
     let name = std::fs::read_dir(after.path()).unwrap().next().unwrap().unwrap().file_name();
     assert!(is_name(name.to_str().unwrap()), "{name:?}");
@@ -149,12 +149,12 @@ async fn what_a_killed_recorder_wrote_plays_and_is_finished_at_the_next_start() 
 #[tokio::test]
 async fn a_folder_that_cannot_be_written_is_told_once() {
     // As when a disk was taken out.
-    let (hub, folder) = (parts::hub(), tempfile::tempdir().unwrap());
+    let (registry, folder) = (parts::hub(), tempfile::tempdir().unwrap());
     let place = folder.path().join("recordings");
-    let (recordings, mut events) = open(&hub, &place, Rules::default()).await;
+    let (recordings, mut events) = open(&registry, &place, Rules::default()).await;
     std::fs::remove_dir(&place).unwrap();
     let recording = recordings.start(&"show".into(), RecordingOptions::default());
-    let publisher = hub.publish_as(&"show".into()).unwrap();
+    let publisher = registry.publish_as(&"show".into()).unwrap();
     for unit in parts::stream(3).await {
         publisher.push(unit);
     }
@@ -192,16 +192,16 @@ async fn a_full_disk_is_told_and_recording_goes_on_when_there_is_room() {
 }
 
 async fn on_a_small_disk(disk: &Path) {
-    let hub = parts::hub();
+    let registry = parts::hub();
     let (events, mut heard) = mpsc::channel(16);
     let config = Config { retry_every: Duration::from_millis(50), ..Config::new(disk.to_owned()) };
-    let recordings = Recordings::open(hub.clone(), config, events).await.unwrap();
+    let recordings = Recordings::open(registry.clone(), config, events).await.unwrap();
     let recording = recordings.start(&"show".into(), RecordingOptions::default());
     let units = parts::stream(20).await;
     let publishing = tokio::spawn(async move {
         let mut frames = tokio::time::interval(Duration::from_millis(1));
         loop {
-            let publisher = hub.publish_as(&"show".into()).unwrap();
+            let publisher = registry.publish_as(&"show".into()).unwrap();
             for unit in &units {
                 publisher.push(unit.clone());
                 frames.tick().await;

@@ -21,22 +21,22 @@ use tokio::{
 
 use crate::parts::{self, check_times, probe, run, until};
 
-async fn serve(hub: &StreamRegistry) -> SocketAddr {
+async fn serve(registry: &StreamRegistry) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(rtmp::serve(listener, hub.clone(), 0));
+    tokio::spawn(rtmp::serve(listener, registry.clone(), 0));
     address
 }
 
 /// Frames of 320x180 with B-frames, a key frame each second, and a tone, as fast as they are seen.
 fn publish(url: &str, seconds: u32) -> Child {
-    let picture = ["-re", "-f", "lavfi", "-i", "testsrc2=size=320x180:rate=30"];
-    let sound = ["-re", "-f", "lavfi", "-i", "sine=frequency=440:sample_rate=44100"];
+    let frame = ["-re", "-f", "lavfi", "-i", "testsrc2=size=320x180:rate=30"];
+    let audio = ["-re", "-f", "lavfi", "-i", "sine=frequency=440:sample_rate=44100"];
     let coded = "-c:v libx264 -preset ultrafast -bf 2 -g 30 -sc_threshold 0 -pix_fmt yuv420p -c:a aac -f flv";
     Command::new("ffmpeg")
         .args(["-v", "error"])
-        .args(picture)
-        .args(sound)
+        .args(frame)
+        .args(audio)
         .args(["-t", &seconds.to_string()])
         .args(coded.split(' '))
         .arg(url)
@@ -49,11 +49,11 @@ fn publish(url: &str, seconds: u32) -> Child {
 
 #[tokio::test]
 async fn what_ffmpeg_publishes_ffprobe_plays_without_a_fault_in_its_times() {
-    let hub = parts::hub();
-    let address = serve(&hub).await;
+    let registry = parts::hub();
+    let address = serve(&registry).await;
     let url = format!("rtmp://{address}/live/show");
     let mut publisher = publish(&url, 6);
-    until("the stream is live", || async { hub.info(&"show".into()).is_some_and(|i| i.live) })
+    until("the stream is live", || async { registry.info(&"show".into()).is_some_and(|i| i.live) })
         .await;
 
     let second = publish(&url, 6).wait_with_output().await.unwrap();
@@ -103,11 +103,11 @@ fn nginx(folder: &std::path::Path, port: u16) -> Child {
 
 #[tokio::test]
 async fn a_server_that_dies_gets_the_stream_again_when_it_is_back() {
-    let hub = parts::hub();
-    let address = serve(&hub).await;
+    let registry = parts::hub();
+    let address = serve(&registry).await;
     let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().port();
     let target = format!("rtmp://127.0.0.1:{free}/live/copy");
-    let pusher = Pusher::new(hub.clone(), Dialer::new().unwrap());
+    let pusher = Pusher::new(registry.clone(), Dialer::new().unwrap());
     let push = pusher.push(&"show".into(), &target).unwrap();
     assert_eq!(push.state(), PushState::Idle);
     let _publisher = publish(&format!("rtmp://{address}/live/show"), 60);
@@ -188,14 +188,14 @@ async fn a_push_over_tls_arrives_whole_where_the_certificate_is_trusted() {
     while let Some(chunk) = viewer.next().await {
         arrived.extend(chunk.units().iter().cloned());
     }
-    let pictures = |units: &[Unit]| {
+    let video_frames = |units: &[Unit]| {
         let frames = units.iter().filter_map(|unit| match unit {
             Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame.data.clone()),
             _ => None,
         });
         frames.collect::<Vec<_>>()
     };
-    assert_eq!(pictures(&arrived), pictures(&units));
+    assert_eq!(video_frames(&arrived), video_frames(&units));
 }
 
 /// Speaks until it is publishing or refused.
@@ -227,17 +227,17 @@ async fn who_does_not_say_what_it_wants_is_let_go() {
 
 #[tokio::test]
 async fn a_publisher_that_sends_nothing_is_told_so_and_its_stream_is_free() {
-    let hub = parts::hub();
-    let address = serve(&hub).await;
+    let registry = parts::hub();
+    let address = serve(&registry).await;
     let mut socket = TcpStream::connect(address).await.unwrap();
     let mut client = Client::push_to(format!("rtmp://{address}/live/show").parse().unwrap());
     begin(&mut client, &mut socket).await.unwrap();
-    assert!(hub.info(&"show".into()).unwrap().live);
+    assert!(registry.info(&"show".into()).unwrap().live);
     tokio::time::pause();
     let refused = begin(&mut client, &mut socket).await.unwrap_err();
     assert!(refused.to_string().contains("waiting for audio or video"), "{refused}");
     drop(socket);
-    until("nobody publishes", || async { !hub.info(&"show".into()).unwrap().live }).await;
+    until("nobody publishes", || async { !registry.info(&"show".into()).unwrap().live }).await;
 }
 
 #[tokio::test]
@@ -266,16 +266,16 @@ async fn what_another_server_sends_is_played_from_there_piece_by_piece() {
     let _publisher = publish(&url, 60);
     let mut player =
         Player::open(&Dialer::new().unwrap(), url.parse().unwrap(), &[free]).await.unwrap();
-    let (mut pictures, mut sounds) = (Vec::new(), Vec::new());
-    while pictures.len() < 30 || sounds.len() < 30 {
+    let (mut frames, mut audio_frames) = (Vec::new(), Vec::new());
+    while frames.len() < 30 || audio_frames.len() < 30 {
         let unit = timeout(Duration::from_secs(30), player.next()).await.expect("it goes on");
         match unit.unwrap().expect("it does not end") {
-            Unit::Frame(frame) if frame.kind == MediaKind::Video => pictures.push(frame.dts),
-            Unit::Frame(frame) => sounds.push(frame.dts),
+            Unit::Frame(frame) if frame.kind == MediaKind::Video => frames.push(frame.dts),
+            Unit::Frame(frame) => audio_frames.push(frame.dts),
             Unit::Video(config) => assert_eq!((config.width, config.height), (320, 180)),
             Unit::Audio(config) => assert_eq!(config.rate_hz, 44_100),
             Unit::Data(_) => {}
         }
     }
-    assert!(pictures.is_sorted() && sounds.is_sorted(), "{pictures:?} {sounds:?}");
+    assert!(frames.is_sorted() && audio_frames.is_sorted(), "{frames:?} {audio_frames:?}");
 }

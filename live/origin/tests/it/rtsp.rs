@@ -21,13 +21,13 @@ use crate::parts::{run, until};
 /// played.
 async fn camera(folder: &Path, codec: &str) -> (Child, SocketAddr) {
     let file = folder.join("show.mp4").to_string_lossy().into_owned();
-    let picture = "-v error -f lavfi -i testsrc2=size=320x180:rate=30 -f lavfi -i sine=sample_rate=44100 -t 8";
+    let video = "-v error -f lavfi -i testsrc2=size=320x180:rate=30 -f lavfi -i sine=sample_rate=44100 -t 8";
     let coder = match codec {
         "h264" => "-c:v libx264 -bf 3 -b_strategy 0",
         _ => "-c:v libx265 -x265-params log-level=error",
     };
     let coded = "-preset veryfast -g 30 -pix_fmt yuv420p -c:a aac";
-    let arguments = picture.split(' ').chain(coder.split(' ')).chain(coded.split(' '));
+    let arguments = video.split(' ').chain(coder.split(' ')).chain(coded.split(' '));
     let arguments = arguments.chain([file.as_str()]);
     let made = run("ffmpeg", &arguments.collect::<Vec<_>>()).await;
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
@@ -49,7 +49,7 @@ async fn open(url: &str, at: SocketAddr) -> Result<Player, RtspError> {
 }
 
 #[tokio::test]
-async fn a_camera_is_played_with_sound_and_picture_in_time() {
+async fn a_camera_is_played_with_audio_and_video_in_time() {
     let folder = tempfile::tempdir().unwrap();
     let (_server, at) = camera(folder.path(), "h264").await;
     let mut player = open(&format!("rtsp://me:se%3Acret@{at}/camera"), at).await.unwrap();
@@ -93,7 +93,7 @@ async fn a_camera_of_our_days_sends_hevc() {
     while shown.len() < 120 {
         let unit = timeout(Duration::from_secs(30), player.next()).await.expect("it goes on");
         match unit.unwrap().expect("it does not end") {
-            Unit::Video(told) => config = Some(told),
+            Unit::Video(reported) => config = Some(reported),
             Unit::Frame(frame) if frame.kind == MediaKind::Video => {
                 assert!(config.is_some(), "nobody said how pictures are coded");
                 assert!(frame.pts >= frame.dts);

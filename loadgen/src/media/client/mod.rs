@@ -48,14 +48,14 @@ pub(crate) struct Tick<'a> {
     pub(super) at: Duration,
     /// Tells our media from others'.
     pub(super) run: u32,
-    pub(super) tally: &'a mut Stats,
+    pub(super) stats: &'a mut Stats,
 }
 
 impl<'a> Tick<'a> {
     /// A moment that is now.
-    pub(super) fn begin(run: u32, tally: &'a mut Stats) -> Self {
+    pub(super) fn begin(run: u32, stats: &'a mut Stats) -> Self {
         let now = clock::instant();
-        Self { now, at: clock::since_beginning(now), run, tally }
+        Self { now, at: clock::since_beginning(now), run, stats }
     }
 
     /// Time has passed.
@@ -177,7 +177,7 @@ impl Client {
 
     /// Sends only the subscribed encodings, listed smallest first.
     pub(crate) fn want(&mut self, at: Duration, wanted: [bool; 3]) {
-        self.peer.studio.want(at, wanted);
+        self.peer.sender.want(at, wanted);
     }
 
     /// Reads what came.
@@ -207,7 +207,7 @@ impl Client {
     pub(crate) fn sum_up(&mut self, from: Duration, turn: &mut Tick<'_>) {
         for stream in std::mem::take(&mut self.peer.streams).values_mut() {
             if let Stream::Video(camera) = stream {
-                camera.end(turn.at, from, turn.tally);
+                camera.end(turn.at, from, turn.stats);
             }
         }
     }
@@ -246,7 +246,7 @@ struct Peer {
     pending: Option<SdpPendingOffer>,
     /// A section on which we receive.
     inbound: Option<Mid>,
-    studio: MediaSender,
+    sender: MediaSender,
     streams: BTreeMap<u32, Stream>,
     chat: Chat,
     liar: Option<FaultInjector>,
@@ -266,7 +266,7 @@ impl Peer {
             rtc,
             pending: None,
             inbound: None,
-            studio: MediaSender::new(setup.lies),
+            sender: MediaSender::new(setup.lies),
             streams: BTreeMap::new(),
             chat: Chat { channel: None, writes: setup.writes, next: Duration::MAX },
             liar: setup.lies.then(|| FaultInjector::new(setup.number)),
@@ -286,7 +286,7 @@ impl Peer {
             api.add_media(kind, Direction::SendOnly, stream, track, simulcast)
         };
         if let Some(turn) = setup.microphone {
-            self.studio.microphone = Some((send(MediaKind::Audio, MICROPHONE, None), turn));
+            self.sender.microphone = Some((send(MediaKind::Audio, MICROPHONE, None), turn));
         }
         if !setup.camera.is_empty() {
             let simulcast = (setup.camera.len() > 1).then(|| {
@@ -296,7 +296,7 @@ impl Peer {
                 simulcast
             });
             let mid = send(MediaKind::Video, CAMERA, simulcast);
-            self.studio.camera = Some((mid, setup.camera.clone()));
+            self.sender.camera = Some((mid, setup.camera.clone()));
         }
         if setup.has_channels {
             for (label, ordered) in [(RELIABLE, true), (LOSSY, false)] {
@@ -332,7 +332,7 @@ impl Peer {
         match self.stage {
             Stage::Gone => Duration::MAX,
             Stage::Coming | Stage::Here if self.is_moved => Duration::ZERO,
-            Stage::Coming | Stage::Here => self.timeout.min(self.studio.due()).min(self.chat.next),
+            Stage::Coming | Stage::Here => self.timeout.min(self.sender.due()).min(self.chat.next),
         }
     }
 
@@ -341,7 +341,7 @@ impl Peer {
             return;
         }
         self.is_moved = false;
-        self.studio.play(&mut self.rtc, turn);
+        self.sender.play(&mut self.rtc, turn);
         self.write(turn);
         for (ssrc, stream) in &mut self.streams {
             let Stream::Video(camera) = stream else { continue };
@@ -369,8 +369,8 @@ impl Peer {
         let words = message::write(turn.run, turn.at);
         let sent = self.rtc.channel(channel).map(|mut channel| channel.write(true, &words));
         match sent {
-            Some(Ok(true)) => turn.tally.written += 1,
-            Some(Ok(false) | Err(_)) | None => turn.tally.generator.unsent += 1,
+            Some(Ok(true)) => turn.stats.written += 1,
+            Some(Ok(false) | Err(_)) | None => turn.stats.generator.unsent += 1,
         }
     }
 
@@ -380,7 +380,7 @@ impl Peer {
         (source, datagram): (SocketAddr, &[u8]),
         turn: &mut Tick<'_>,
     ) {
-        turn.tally.received.count(datagram.len());
+        turn.stats.received.count(datagram.len());
         let received = Receive::new(Protocol::Udp, source, socket.local, datagram);
         let Ok(received) = received else { return };
         let is_denied = self.liar.as_mut().is_some_and(|liar| liar.reports_lost(datagram));
@@ -401,9 +401,9 @@ impl Peer {
                     return;
                 }
                 Ok(Output::Transmit(transmit)) => {
-                    turn.tally.sent.count(transmit.contents.len());
+                    turn.stats.sent.count(transmit.contents.len());
                     let sent = socket.send(transmit.destination, &transmit.contents);
-                    turn.tally.generator.unsent += u64::from(!sent);
+                    turn.stats.generator.unsent += u64::from(!sent);
                     let liar = self.liar.as_mut();
                     if let Some(old) = liar.and_then(|liar| liar.replay(&transmit.contents)) {
                         socket.send(transmit.destination, old);
@@ -419,15 +419,15 @@ impl Peer {
         match event {
             Event::Connected if self.stage == Stage::Coming => {
                 self.stage = Stage::Here;
-                turn.tally.participants.came += 1;
-                turn.tally.latencies.join.record(turn.at.saturating_sub(self.began));
-                self.studio.begin(&mut self.rtc, turn.at, self.number);
+                turn.stats.participants.came += 1;
+                turn.stats.latencies.join.record(turn.at.saturating_sub(self.began));
+                self.sender.begin(&mut self.rtc, turn.at, self.number);
             }
             Event::IceConnectionStateChange(IceConnectionState::Disconnected) => {
                 self.end(turn, true);
             }
             Event::RtpPacket(packet) => self.on_packet(&packet, turn),
-            Event::KeyframeRequest(request) => self.studio.refresh(request.rid),
+            Event::KeyframeRequest(request) => self.sender.refresh(request.rid),
             Event::ChannelOpen(id, label) if label == RELIABLE => {
                 self.chat.channel = Some(id);
                 self.chat.next =
@@ -435,7 +435,7 @@ impl Peer {
             }
             Event::ChannelData(data) => {
                 if let Some(sent_at) = message::sent_at(turn.run, &data.data) {
-                    turn.tally.latencies.message.record(turn.at.saturating_sub(sent_at));
+                    turn.stats.latencies.message.record(turn.at.saturating_sub(sent_at));
                 }
             }
             _ => {}
@@ -463,14 +463,14 @@ impl Peer {
                 let mark = if ends { Mark::read(turn.run, payload) } else { None };
                 let starts_key = head.is_ok_and(|head| head.starts_keyframe(payload));
                 let piece = PacketInfo { starts_key, ends, made: made(90), mark };
-                let is_seen = camera.on_piece(turn.at, seq, piece, turn.tally);
+                let is_seen = camera.on_piece(turn.at, seq, piece, turn.stats);
                 if is_seen && !std::mem::replace(&mut self.has_seen, true) {
-                    turn.tally.latencies.first_frame.record(turn.at.saturating_sub(self.began));
+                    turn.stats.latencies.first_frame.record(turn.at.saturating_sub(self.began));
                 }
             }
             Some(Stream::Audio(speaker)) => {
                 let mark = Mark::read(turn.run, payload);
-                speaker.on_sound(turn.at, (seq, made(48)), mark, turn.tally);
+                speaker.on_audio(turn.at, (seq, made(48)), mark, turn.stats);
             }
             None => {}
         }
@@ -479,8 +479,8 @@ impl Peer {
     /// It is over; `is_lost`: against their will.
     fn end(&mut self, turn: &mut Tick<'_>, is_lost: bool) {
         if self.stage == Stage::Here {
-            turn.tally.participants.went += 1;
-            turn.tally.participants.lost += u64::from(is_lost);
+            turn.stats.participants.went += 1;
+            turn.stats.participants.lost += u64::from(is_lost);
         }
         self.stage = Stage::Gone;
     }

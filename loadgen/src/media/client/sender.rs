@@ -99,10 +99,10 @@ impl MediaSender {
     pub(super) fn play(&mut self, rtc: &mut Rtc, turn: &mut Tick<'_>) {
         for track in &mut self.reels {
             while track.media.due() <= turn.at {
-                turn.tally.generator.late.record(turn.at - track.media.due());
+                turn.stats.generator.late.record(turn.at - track.media.due());
                 let time = ticks(track.media.due(), 90);
                 let payloads = track.media.frame(turn.run, turn.at);
-                turn.tally.generator.unsent += track.media.step(turn.at);
+                turn.stats.generator.unsent += track.media.step(turn.at);
                 let last = payloads.len();
                 for (nth, payload) in (1..).zip(payloads) {
                     let values = ExtensionValues::default();
@@ -113,14 +113,14 @@ impl MediaSender {
         let Some(track) = &mut self.voice else { return };
         while track.media.due() <= turn.at {
             let time = ticks(track.media.due(), 48);
-            let sound = track.media.sound(turn.run, turn.at);
-            turn.tally.generator.unsent += track.media.step(turn.at);
+            let audio = track.media.audio(turn.run, turn.at);
+            turn.stats.generator.unsent += track.media.step(turn.at);
             let values = ExtensionValues {
-                audio_level: Some(sound.level),
-                voice_activity: Some(sound.is_speech),
+                audio_level: Some(audio.level),
+                voice_activity: Some(audio.is_speech),
                 ..ExtensionValues::default()
             };
-            track.write(rtc, turn, (OPUS, time, false), sound.payload, values);
+            track.write(rtc, turn, (OPUS, time, false), audio.payload, values);
         }
     }
 }
@@ -142,7 +142,7 @@ impl<T> Track<T> {
     ) {
         let mut direct = rtc.direct_api();
         let Some(stream) = direct.stream_tx_by_mid(self.mid, self.rid) else {
-            turn.tally.generator.unsent += 1;
+            turn.stats.generator.unsent += 1;
             return;
         };
         if let Some(liar) = &mut self.liar {

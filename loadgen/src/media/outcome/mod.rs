@@ -60,16 +60,16 @@ pub(crate) struct Second {
 
 impl Second {
     /// What was counted in a second, while so many were there.
-    pub(crate) fn new(people: u64, time: Duration, tally: &Stats) -> Self {
-        let pictures = &tally.latencies.frame;
+    pub(crate) fn new(participants: u64, time: Duration, stats: &Stats) -> Self {
+        let frames = &stats.latencies.frame;
         Self {
-            people,
-            sent_mbit: tally.sent.mbit_per_s(time),
-            received_mbit: tally.received.mbit_per_s(time),
-            loss: tally.media.missing() * 100.0,
-            picture_ms: [pictures.ms(500), pictures.ms(990), pictures.max_ms()],
-            frozen: tally.video.frozen_part() * 100.0,
-            late_ms: tally.generator.late.ms(990),
+            people: participants,
+            sent_mbit: stats.sent.mbit_per_s(time),
+            received_mbit: stats.received.mbit_per_s(time),
+            loss: stats.media.missing() * 100.0,
+            picture_ms: [frames.ms(500), frames.ms(990), frames.max_ms()],
+            frozen: stats.video.frozen_part() * 100.0,
+            late_ms: stats.generator.late.ms(990),
         }
     }
 }
@@ -98,22 +98,22 @@ impl Outcome {
 
     /// Waits that there were, in milliseconds.
     fn waits(&self) -> Vec<(&'static str, [String; 4])> {
-        let Latencies { frame: picture, sound, message, .. } = &self.stats.latencies;
+        let Latencies { frame, audio, message, .. } = &self.stats.latencies;
         let all = [
             ("join, ms", &self.arrivals.join),
             ("first frame, ms", &self.arrivals.first_frame),
-            ("video, ms", picture),
-            ("audio, ms", sound),
+            ("video, ms", frame),
+            ("audio, ms", audio),
             ("data message, ms", message),
         ];
-        let told = |of: &Histogram| [of.ms(500), of.ms(950), of.ms(990), of.max_ms()].map(ms);
+        let reported = |of: &Histogram| [of.ms(500), of.ms(950), of.ms(990), of.max_ms()].map(ms);
         let there = all.into_iter().filter(|(_, of)| of.count() > 0);
-        there.map(|(name, of)| (name, told(of))).collect()
+        there.map(|(name, of)| (name, reported(of))).collect()
     }
 
     /// The rest, in words.
     fn facts(&self) -> Vec<(&'static str, String)> {
-        let Stats { media, sound, video: seen, sent, received, participants, .. } = &self.stats;
+        let Stats { media, audio, video: seen, sent, received, participants, .. } = &self.stats;
         let [expected, here] = self.participants;
         let percent = |part: f64| format!("{:.2} %", part * 100.0);
         let mut facts =
@@ -128,17 +128,19 @@ impl Outcome {
         facts.push(("received", rate(received)));
         if media.due > 0 {
             let overtaken = float(self.stats.overtaken) / float(media.due);
-            let told = format!("{}, {} came late", percent(media.missing()), percent(overtaken));
-            facts.push(("lost after repair", told));
+            let reported =
+                format!("{}, {} came late", percent(media.missing()), percent(overtaken));
+            facts.push(("lost after repair", reported));
         }
-        if sound.due > 0 {
-            facts.push(("audio concealed", percent(sound.missing())));
+        if audio.due > 0 {
+            facts.push(("audio concealed", percent(audio.missing())));
         }
         if seen.views > 0 {
             let (times, whom) = (seen.freezes, seen.frozen_views);
             let part = percent(seen.frozen_part());
-            let told = format!("{part} of the time, {times} times, {whom} of {} views", seen.views);
-            facts.push(("video frozen", told));
+            let reported =
+                format!("{part} of the time, {times} times, {whom} of {} views", seen.views);
+            facts.push(("video frozen", reported));
             facts.push(("encodings seen", self.layers()));
         }
         if self.stats.written > 0 {
@@ -190,18 +192,18 @@ impl Outcome {
 
     /// Everything, for programs.
     pub(crate) fn json(&self) -> Value {
-        let Latencies { frame, sound, message, .. } = &self.stats.latencies;
+        let Latencies { frame, audio, message, .. } = &self.stats.latencies;
         let wait = |of: &Histogram| json!({ "count": of.count(), "p50": of.ms(500), "p95": of.ms(950), "p99": of.ms(990), "max": of.max_ms() });
         let Stats { media, sent, received, video, participants, .. } = &self.stats;
         let [expected, here] = self.participants;
         json!({
             "people": { "expected": expected, "here": here, "lost": participants.lost, "refused": self.refusals },
             "joinMs": wait(&self.arrivals.join), "firstPictureMs": wait(&self.arrivals.first_frame),
-            "pictureMs": wait(frame), "soundMs": wait(sound), "messageMs": wait(message),
+            "pictureMs": wait(frame), "soundMs": wait(audio), "messageMs": wait(message),
             "measuredS": self.time.as_secs_f64(),
             "sent": { "packets": sent.packets, "bytes": sent.bytes },
             "received": { "packets": received.packets, "bytes": received.bytes, "media": media.there },
-            "lostPercent": media.missing() * 100.0, "overtaken": self.stats.overtaken, "concealedPercent": self.stats.sound.missing() * 100.0,
+            "lostPercent": media.missing() * 100.0, "overtaken": self.stats.overtaken, "concealedPercent": self.stats.audio.missing() * 100.0,
             "pictures": { "seen": video.layers, "ofOthers": video.foreign, "frozenPercent": video.frozen_part() * 100.0,
                 "freezes": video.freezes, "views": video.views, "frozenViews": video.frozen_views },
             "serverCpuS": self.server_s, "serverUsEach": self.server_us_each(),

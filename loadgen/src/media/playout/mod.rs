@@ -35,7 +35,7 @@ const DELAYS: [Duration; 2] = [Duration::ZERO, Duration::from_millis(40)];
 #[derive(Debug)]
 pub(crate) struct VideoReceiver {
     arrivals: Arrivals,
-    pictures: FrameAssembler,
+    video: FrameAssembler,
     buffer: JitterBuffer,
     flow: FreezeDetector,
     /// When something was last shown or a key frame asked for.
@@ -49,7 +49,7 @@ impl VideoReceiver {
     pub(crate) fn new(at: Duration) -> Self {
         Self {
             arrivals: Arrivals::default(),
-            pictures: FrameAssembler::default(),
+            video: FrameAssembler::default(),
             buffer: JitterBuffer::new(at, DELAYS[0]),
             flow: FreezeDetector::default(),
             moved_at: at,
@@ -64,20 +64,20 @@ impl VideoReceiver {
         at: Duration,
         seq: u64,
         piece: PacketInfo,
-        tally: &mut Stats,
+        stats: &mut Stats,
     ) -> bool {
-        tally.count(self.arrivals.on_packet(seq));
+        stats.count(self.arrivals.on_packet(seq));
         let mut is_new = false;
-        let Self { pictures, buffer, flow, froze_at, .. } = self;
-        pictures.on_piece(seq, piece, |piece| {
+        let Self { video, buffer, flow, froze_at, .. } = self;
+        video.on_piece(seq, piece, |piece| {
             is_new = true;
-            note_picture(at, piece.mark, tally);
+            note_video(at, piece.mark, stats);
             let shown_at = at + buffer.wait(at, piece.made).unwrap_or_default();
             let Some(gap) = flow.on_frame(shown_at) else { return };
-            tally.video.watched += gap.time;
+            stats.video.watched += gap.time;
             if gap.is_freeze {
-                tally.video.frozen += gap.time;
-                tally.video.freezes += 1;
+                stats.video.frozen += gap.time;
+                stats.video.freezes += 1;
                 *froze_at = Some(at);
             }
         });
@@ -90,7 +90,7 @@ impl VideoReceiver {
     /// Whether a key frame has to be asked for now.
     pub(crate) fn wants_key(&mut self, at: Duration) -> bool {
         let patience = if self.is_shown { STUCK_MAX } else { BLIND_MAX };
-        let is_late = at.saturating_sub(self.moved_at) >= patience && self.pictures.is_stuck();
+        let is_late = at.saturating_sub(self.moved_at) >= patience && self.video.is_stuck();
         if is_late {
             self.moved_at = at;
         }
@@ -98,27 +98,27 @@ impl VideoReceiver {
     }
 
     /// Ends playout. Freezes from `from` on count.
-    pub(crate) fn end(&mut self, at: Duration, from: Duration, tally: &mut Stats) {
+    pub(crate) fn end(&mut self, at: Duration, from: Duration, stats: &mut Stats) {
         if let Some(gap) = self.flow.open(at) {
-            tally.video.watched += gap.time;
+            stats.video.watched += gap.time;
             if gap.is_freeze {
-                tally.video.frozen += gap.time;
-                tally.video.freezes += 1;
+                stats.video.frozen += gap.time;
+                stats.video.freezes += 1;
                 self.froze_at = Some(at);
             }
         }
-        tally.video.views += 1;
-        tally.video.frozen_views += u64::from(self.froze_at.is_some_and(|froze| froze >= from));
+        stats.video.views += 1;
+        stats.video.frozen_views += u64::from(self.froze_at.is_some_and(|froze| froze >= from));
     }
 }
 
-fn note_picture(at: Duration, mark: Option<Mark>, tally: &mut Stats) {
+fn note_video(at: Duration, mark: Option<Mark>, stats: &mut Stats) {
     let Some(mark) = mark else {
-        tally.video.foreign += 1;
+        stats.video.foreign += 1;
         return;
     };
-    tally.latencies.frame.record(at.saturating_sub(mark.sent_at));
-    if let Some(count) = tally.video.layers.get_mut(usize::from(mark.layer)) {
+    stats.latencies.frame.record(at.saturating_sub(mark.sent_at));
+    if let Some(count) = stats.video.layers.get_mut(usize::from(mark.layer)) {
         *count += 1;
     }
 }
@@ -137,20 +137,20 @@ impl AudioReceiver {
     }
 
     /// Takes a packet by its extended number, and when it was made on the sender's clock.
-    pub(crate) fn on_sound(
+    pub(crate) fn on_audio(
         &mut self,
         at: Duration,
         (seq, made): (u64, Duration),
         mark: Option<Mark>,
-        tally: &mut Stats,
+        stats: &mut Stats,
     ) {
         let arrived = self.arrivals.on_packet(seq);
-        tally.count(arrived);
+        stats.count(arrived);
         let is_in_time = self.buffer.wait(at, made).is_some();
         let there = if is_in_time { arrived.there } else { 0 };
-        tally.sound.add(DeliveryCount { due: arrived.due, there });
+        stats.audio.add(DeliveryCount { due: arrived.due, there });
         if let Some(mark) = mark.filter(|_| arrived.there > 0) {
-            tally.latencies.sound.record(at.saturating_sub(mark.sent_at));
+            stats.latencies.audio.record(at.saturating_sub(mark.sent_at));
         }
     }
 }

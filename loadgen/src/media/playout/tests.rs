@@ -23,9 +23,9 @@ fn piece(seq: u64) -> PacketInfo {
 }
 
 fn shown(seqs: impl IntoIterator<Item = u64>) -> Vec<u64> {
-    let (mut pictures, mut shown) = (FrameAssembler::default(), Vec::new());
+    let (mut video, mut shown) = (FrameAssembler::default(), Vec::new());
     for seq in seqs {
-        pictures.on_piece(seq, piece(seq), |last| {
+        video.on_piece(seq, piece(seq), |last| {
             let mark = last.mark.expect("a mark");
             shown.push(u64::try_from(mark.sent_at.as_millis()).unwrap() / 2);
         });
@@ -79,25 +79,25 @@ fn a_key_frame_ends_the_wait_for_what_is_missing() {
 
 #[test]
 fn a_viewer_asks_for_a_key_frame_soon_at_first_and_seldom_later() {
-    let (mut camera, mut tally) = (VideoReceiver::new(ms(0)), Stats::default());
-    camera.on_piece(ms(0), 7, piece(7), &mut tally);
+    let (mut camera, mut stats) = (VideoReceiver::new(ms(0)), Stats::default());
+    camera.on_piece(ms(0), 7, piece(7), &mut stats);
     assert!(!camera.wants_key(ms(199)) && camera.wants_key(ms(200)) && !camera.wants_key(ms(201)));
-    (20..24).for_each(|seq| _ = camera.on_piece(ms(300), seq, piece(seq), &mut tally));
+    (20..24).for_each(|seq| _ = camera.on_piece(ms(300), seq, piece(seq), &mut stats));
     assert!(!camera.wants_key(ms(9_000)), "who has everything waits for the camera");
-    camera.on_piece(ms(9_000), 25, piece(25), &mut tally);
+    camera.on_piece(ms(9_000), 25, piece(25), &mut stats);
     assert!(camera.wants_key(ms(9_001)) && !camera.wants_key(ms(12_000)));
 }
 
 #[test]
 fn a_picture_that_never_moves_again_is_frozen() {
-    let (mut camera, mut tally) = (VideoReceiver::new(ms(0)), Stats::default());
+    let (mut camera, mut stats) = (VideoReceiver::new(ms(0)), Stats::default());
     for seq in 0..60 {
-        assert_eq!(camera.on_piece(ms(seq * 10), seq, piece(seq), &mut tally), seq % 2 == 1);
+        assert_eq!(camera.on_piece(ms(seq * 10), seq, piece(seq), &mut stats), seq % 2 == 1);
     }
-    camera.end(ms(2_590), ms(0), &mut tally);
-    assert_eq!((tally.video.freezes, tally.video.frozen), (1, ms(2_000)));
-    assert_eq!((tally.video.views, tally.video.frozen_views), (1, 1));
-    assert_eq!((tally.video.layers, tally.video.watched), ([0, 30, 0], ms(2_580)));
+    camera.end(ms(2_590), ms(0), &mut stats);
+    assert_eq!((stats.video.freezes, stats.video.frozen), (1, ms(2_000)));
+    assert_eq!((stats.video.views, stats.video.frozen_views), (1, 1));
+    assert_eq!((stats.video.layers, stats.video.watched), ([0, 30, 0], ms(2_580)));
 }
 
 #[test]
@@ -118,8 +118,8 @@ fn a_player_waits_as_long_as_media_lately_needed() {
 }
 
 #[test]
-fn sound_that_comes_too_late_is_concealed() {
-    let (mut speaker, mut tally) = (AudioReceiver::new(ms(5_000)), Stats::default());
+fn audio_that_comes_too_late_is_concealed() {
+    let (mut speaker, mut stats) = (AudioReceiver::new(ms(5_000)), Stats::default());
     let made = |seq: u64| ms(77_777 + seq * 20);
     // Numbers 3 and 5 are 30 and 250 ms late, 7 never comes. The sender's clock began at another
     // time.
@@ -129,10 +129,10 @@ fn sound_that_comes_too_late_is_concealed() {
             5 => 250,
             _ => 0,
         };
-        speaker.on_sound(ms(5_000 + seq * 20 + late), (seq, made(seq)), None, &mut tally);
+        speaker.on_audio(ms(5_000 + seq * 20 + late), (seq, made(seq)), None, &mut stats);
     }
-    assert_eq!(tally.sound, DeliveryCount { due: 10, there: 8 });
-    assert_eq!((tally.media, tally.overtaken), (DeliveryCount { due: 10, there: 9 }, 0));
-    speaker.on_sound(ms(5_300), (7, made(7)), None, &mut tally);
-    assert_eq!((tally.media.there, tally.overtaken), (10, 1), "better late than never");
+    assert_eq!(stats.audio, DeliveryCount { due: 10, there: 8 });
+    assert_eq!((stats.media, stats.overtaken), (DeliveryCount { due: 10, there: 9 }, 0));
+    speaker.on_audio(ms(5_300), (7, made(7)), None, &mut stats);
+    assert_eq!((stats.media.there, stats.overtaken), (10, 1), "better late than never");
 }

@@ -87,7 +87,7 @@ impl WorkerPool {
     /// Statistics since the last call. With `from`, connected clients add their playout statistics
     /// since then.
     pub(crate) async fn take(&self, from: Option<Duration>) -> Result<Stats> {
-        let mut tally = Stats::default();
+        let mut stats = Stats::default();
         for thread in 0..self.0.len() {
             let part = self.ask(thread, move |worker| {
                 if let Some(from) = from {
@@ -95,9 +95,9 @@ impl WorkerPool {
                 }
                 worker.take()
             });
-            tally.merge(&part.await?);
+            stats.merge(&part.await?);
         }
-        Ok(tally)
+        Ok(stats)
     }
 
     async fn ask<T: Send + 'static>(

@@ -31,7 +31,7 @@ pub(crate) struct Worker {
     clients: Slab<Client>,
     /// Client deadlines. An entry may be stale and fire early.
     timers: BinaryHeap<Reverse<(Duration, usize)>>,
-    tally: Stats,
+    stats: Stats,
     usage: Usage,
     orders: mpsc::Receiver<Job>,
 }
@@ -44,7 +44,7 @@ impl Worker {
             run,
             clients: Slab::new(),
             timers: BinaryHeap::new(),
-            tally: Stats::default(),
+            stats: Stats::default(),
             usage: Usage::default(),
             orders,
         }
@@ -59,7 +59,7 @@ impl Worker {
             if let Some(began) = busy_since {
                 // What came at its beginning has waited for so long.
                 let took = clock::since_beginning(clock::instant()).saturating_sub(began);
-                self.tally.generator.late.record(took);
+                self.stats.generator.late.record(took);
             }
             let next = self.timers.peek().map_or(Duration::MAX, |Reverse((at, _))| *at);
             let rest = next.saturating_sub(clock::since_beginning(clock::instant()));
@@ -123,7 +123,7 @@ impl Worker {
         act: impl FnOnce(&mut Client, &mut Tick<'_>) -> T,
     ) -> Option<T> {
         let client = self.clients.get_mut(slot)?;
-        let mut turn = Tick::begin(self.run, &mut self.tally);
+        let mut turn = Tick::begin(self.run, &mut self.stats);
         let done = act(client, &mut turn);
         client.attend(&mut turn);
         let due = client.due();
@@ -153,9 +153,9 @@ impl Worker {
 
     /// What was counted since the last time.
     pub(super) fn take(&mut self) -> Stats {
-        let mut tally = std::mem::take(&mut self.tally);
-        (tally.generator.worked, tally.generator.queued) = self.usage.grown();
-        tally
+        let mut stats = std::mem::take(&mut self.stats);
+        (stats.generator.worked, stats.generator.queued) = self.usage.grown();
+        stats
     }
 }
 

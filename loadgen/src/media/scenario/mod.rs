@@ -168,11 +168,11 @@ impl Load {
     /// How often one of the participants in a room writes, and how long after coming first: they
     /// take turns from 0 on.
     pub(crate) fn writes(&self, turn: u32) -> Option<(Duration, Duration)> {
-        let people = self.participants().max(1);
-        let seconds = float(u64::from(people)) / self.chat;
+        let participants = self.participants().max(1);
+        let seconds = float(u64::from(participants)) / self.chat;
         let every =
             (self.chat > 0.0).then(|| Duration::try_from_secs_f64(seconds).ok()).flatten()?;
-        Some((every, every / people * (turn % people)))
+        Some((every, every / participants * (turn % participants)))
     }
 
     /// What cannot be meant.

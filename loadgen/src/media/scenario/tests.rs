@@ -51,7 +51,7 @@ fn what_nobody_can_mean_is_refused() {
 }
 
 #[test]
-fn people_come_and_write_at_the_rates_that_were_asked_for() {
+fn participants_come_and_write_at_the_rates_that_were_asked_for() {
     assert_eq!(load("--rooms 5 --subscribers 19").ramp(), Duration::from_secs(2));
     assert_eq!(load("--ramp 7").ramp(), Duration::from_secs(7));
     let seconds = |every, first| Some((Duration::from_secs(every), Duration::from_secs(first)));

@@ -45,15 +45,16 @@ struct Handle {
 /// Is in a room until it is time to leave.
 pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
     let began = clock::since_beginning(clock::instant());
-    let door = Connection::reach(visit.url()?).await?;
-    let mut setup = visit.setup(began, door.ip);
+    let connection = Connection::reach(visit.url()?).await?;
+    let mut setup = visit.setup(began, connection.ip);
     let (crew, publishes) = (&visit.shared.crew, visit.person.publishes);
     // Publishers offer, and receive on another connection, which this does not open; the server
     // offers to viewers.
     (setup.has_channels, setup.sections) = (false, Sections::default());
     let (place, offer) = crew.open(setup).await?;
     let done = async {
-        let socket = door.enter("/", ("sec-websocket-protocol", "janus-protocol".into())).await?;
+        let socket =
+            connection.enter("/", ("sec-websocket-protocol", "janus-protocol".into())).await?;
         let mut handle = Handle::open(socket).await?;
         let room = ROOM_FIRST + visit.person.room;
         handle.make_room(room).await?;
@@ -88,10 +89,10 @@ impl Handle {
     /// Makes a room that does not limit what is sent, unless it exists.
     async fn make_room(&mut self, room: u32) -> Result<()> {
         let body = json!({ "request": "create", "room": room, "publishers": 1_000, "bitrate": 0, "videocodec": "vp8", "audiocodec": "opus" });
-        let (told, _) = self.ask(body, None).await?;
-        match told.get("error_code").and_then(Value::as_u64) {
+        let (response, _) = self.ask(body, None).await?;
+        match response.get("error_code").and_then(Value::as_u64) {
             None | Some(ROOM_EXISTS) => Ok(()),
-            Some(_) => bail!("no room: {told}"),
+            Some(_) => bail!("no room: {response}"),
         }
     }
 
@@ -108,13 +109,13 @@ impl Handle {
             json!({ "request": "join", "ptype": "subscriber", "room": room, "streams": streams });
         let deadline = clock::now() + PATIENCE;
         let offer = loop {
-            let (told, offer) = self.ask(body.clone(), None).await?;
+            let (response, offer) = self.ask(body.clone(), None).await?;
             if let Some(offer) = offer {
                 break offer;
             }
-            let code = told.get("error_code").and_then(Value::as_u64);
+            let code = response.get("error_code").and_then(Value::as_u64);
             if code != Some(NO_SUCH_FEED) || clock::now() >= deadline {
-                bail!("nothing to watch: {told}");
+                bail!("nothing to watch: {response}");
             }
             sleep(LOOK_EVERY).await;
         };
@@ -134,10 +135,10 @@ impl Handle {
                     return Ok(self.socket.close(None).await?);
                 }
                 _ = alive.tick() => { self.send(json!({ "janus": "keepalive" })).await?; }
-                told = read(&mut self.socket) => {
-                    let told = told?;
-                    if let Some("hangup" | "timeout") = told.get("janus").and_then(Value::as_str) {
-                        bail!("the server ended it: {told}");
+                response = read(&mut self.socket) => {
+                    let response = response?;
+                    if let Some("hangup" | "timeout") = response.get("janus").and_then(Value::as_str) {
+                        bail!("the server ended it: {response}");
                     }
                 }
             }
@@ -156,8 +157,8 @@ impl Handle {
         }
         let mut answer = self.send(message).await?;
         let sdp = answer.pointer("/jsep/sdp").and_then(Value::as_str).map(str::to_owned);
-        let told = answer.pointer_mut("/plugindata/data").map(Value::take);
-        Ok((told.context("a response without plugin data")?, sdp))
+        let response = answer.pointer_mut("/plugindata/data").map(Value::take);
+        Ok((response.context("a response without plugin data")?, sdp))
     }
 
     /// Sends a request and waits for its outcome.
@@ -176,13 +177,13 @@ impl Handle {
         let is_short = request.get("janus").and_then(Value::as_str) == Some("keepalive");
         let outcome = async {
             loop {
-                let told = read(&mut self.socket).await?;
-                let of = told.get("transaction").and_then(Value::as_str);
-                match told.get("janus").and_then(Value::as_str) {
+                let response = read(&mut self.socket).await?;
+                let of = response.get("transaction").and_then(Value::as_str);
+                match response.get("janus").and_then(Value::as_str) {
                     _ if of != Some(&transaction) => {}
                     Some("ack") if !is_short => {}
-                    Some("error") => bail!("the server refused: {told}"),
-                    _ => return Ok(told),
+                    Some("error") => bail!("the server refused: {response}"),
+                    _ => return Ok(response),
                 }
             }
         };

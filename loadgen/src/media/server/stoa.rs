@@ -9,7 +9,7 @@ use bytes::Bytes;
 use flate2::{Compression, write::GzEncoder};
 use futures_util::{SinkExt as _, StreamExt as _};
 use livekit_protocol as pb;
-use pb::{signal_request::Message as Ask, signal_response::Message as Told};
+use pb::{signal_request::Message as ClientBody, signal_response::Message as ServerBody};
 use prost::Message as _;
 use tokio::{select, time::interval};
 use tokio_tungstenite::tungstenite::Message;
@@ -49,13 +49,13 @@ struct SignalClient<'a> {
 /// Is in a room until it is time to leave.
 pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
     let began = clock::since_beginning(clock::instant());
-    let door = Connection::reach(visit.url()?).await?;
-    let (place, offer) = visit.shared.crew.open(visit.setup(began, door.ip)).await?;
+    let connection = Connection::reach(visit.url()?).await?;
+    let (place, offer) = visit.shared.crew.open(visit.setup(began, connection.ip)).await?;
     let done = async {
         let request = join_request(visit, offer.context("nothing to offer")?)?;
         let token = visit.key().room(&visit.room(), &visit.name(), visit.person.publishes)?;
         let path = format!("/rtc/v1?join_request={request}");
-        let socket = door.enter(&path, ("authorization", format!("Bearer {token}"))).await?;
+        let socket = connection.enter(&path, ("authorization", format!("Bearer {token}"))).await?;
         SignalClient { visit, place, socket, offers: 1, waits: true, wanted: None }.talk().await
     };
     let done = done.await;
@@ -69,17 +69,17 @@ impl SignalClient<'_> {
         loop {
             select! {
                 () = self.visit.leaves.cancelled() => {
-                    self.say(Ask::Leave(pb::LeaveRequest::default())).await?;
+                    self.say(ClientBody::Leave(pb::LeaveRequest::default())).await?;
                     return Ok(self.socket.close(None).await?);
                 }
                 _ = ping.tick() => {
                     let timestamp = i64::try_from(clock::unix_s()).unwrap_or(0) * 1_000;
-                    self.say(Ask::PingReq(pb::Ping { timestamp, rtt: 0 })).await?;
+                    self.say(ClientBody::PingReq(pb::Ping { timestamp, rtt: 0 })).await?;
                 }
                 message = self.socket.next() => match message.context("the server hung up")?? {
                     Message::Binary(bytes) => {
-                        if let Some(told) = pb::SignalResponse::decode(bytes)?.message {
-                            self.on_response(told).await?;
+                        if let Some(response) = pb::SignalResponse::decode(bytes)?.message {
+                            self.on_response(response).await?;
                         }
                     }
                     Message::Close(_) => bail!("the server closed the socket"),
@@ -89,15 +89,15 @@ impl SignalClient<'_> {
         }
     }
 
-    async fn on_response(&mut self, told: Told) -> Result<()> {
+    async fn on_response(&mut self, response: ServerBody) -> Result<()> {
         let (crew, place) = (&self.visit.shared.crew, self.place);
-        match told {
-            Told::Answer(answer) if answer.id == self.offers => {
+        match response {
+            ServerBody::Answer(answer) if answer.id == self.offers => {
                 let sdp = redirect(&answer.sdp, &self.visit.shared.args.target.via);
                 crew.with(place, move |client, _| client.on_answer(&sdp)).await??;
                 self.waits = false;
             }
-            Told::MediaSectionsRequirement(needed) => {
+            ServerBody::MediaSectionsRequirement(needed) => {
                 let count = |count| usize::try_from(count).unwrap_or(0);
                 let (audio, video) = (count(needed.num_audios), count(needed.num_videos));
                 let wanted = self.wanted.get_or_insert_default();
@@ -105,7 +105,9 @@ impl SignalClient<'_> {
             }
             // Clients that send several encodings leave out those without subscribers; others are
             // not asked to.
-            Told::SubscribedQualityUpdate(update) if self.visit.shared.args.load.simulcast => {
+            ServerBody::SubscribedQualityUpdate(update)
+                if self.visit.shared.args.load.simulcast =>
+            {
                 let qualities = update.subscribed_codecs.into_iter().flat_map(|c| c.qualities);
                 let mut wanted = [false; 3];
                 for quality in qualities.filter(|quality| quality.enabled) {
@@ -114,7 +116,9 @@ impl SignalClient<'_> {
                 }
                 crew.with(place, move |client, turn| client.want(turn.at, wanted)).await?;
             }
-            Told::Leave(leave) => bail!("the server ended it: {}", leave.reason().as_str_name()),
+            ServerBody::Leave(leave) => {
+                bail!("the server ended it: {}", leave.reason().as_str_name())
+            }
             _ => {}
         }
         if !self.waits
@@ -123,12 +127,12 @@ impl SignalClient<'_> {
             let sdp = self.visit.shared.crew.with(place, move |client, _| client.offer(more));
             let sdp = sdp.await?.context("nothing to offer")?;
             (self.offers, self.waits) = (self.offers + 1, true);
-            self.say(Ask::Offer(offer(sdp, self.offers))).await?;
+            self.say(ClientBody::Offer(offer(sdp, self.offers))).await?;
         }
         Ok(())
     }
 
-    async fn say(&mut self, ask: Ask) -> Result<()> {
+    async fn say(&mut self, ask: ClientBody) -> Result<()> {
         let frame = pb::SignalRequest { message: Some(ask) }.encode_to_vec();
         Ok(self.socket.send(Message::Binary(Bytes::from(frame))).await?)
     }

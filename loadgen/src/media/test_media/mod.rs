@@ -23,7 +23,7 @@ pub(crate) use self::mark::Mark;
 /// Names of simulcast encodings, the smallest first.
 pub(crate) const RIDS: [&str; 3] = ["q", "h", "f"];
 /// Time between two audio packets.
-pub(crate) const SOUND_EVERY: Duration = Duration::from_millis(20);
+pub(crate) const AUDIO_EVERY: Duration = Duration::from_millis(20);
 
 /// Bytes of a full payload, as libwebrtc cuts them.
 const PAYLOAD_MAX: usize = 1_150;
@@ -185,17 +185,17 @@ impl VideoSource {
         let is_key = std::mem::take(&mut self.wants_key);
         let [key, delta] = self.encoding.surface;
         let surface = if is_key { key } else { delta };
-        let mut picture = surface.to_vec();
-        picture.resize(self.size(is_key).max(surface.len() + Mark::LEN), 0);
-        Mark { sent_at, layer: self.layer }.write(run, &mut picture);
+        let mut frame = surface.to_vec();
+        frame.resize(self.size(is_key).max(surface.len() + Mark::LEN), 0);
+        Mark { sent_at, layer: self.layer }.write(run, &mut frame);
         self.number = (self.number + 1) % 0x8000;
         let [high, low] = self.number.to_be_bytes();
-        let parts = picture.len().div_ceil(PAYLOAD_MAX - DESCRIPTOR);
+        let parts = frame.len().div_ceil(PAYLOAD_MAX - DESCRIPTOR);
         let part = |(nth, part): (usize, &[u8])| {
             let start = if nth == 0 { 0x90 } else { 0x80 };
             [&[start, 0xe0, high | 0x80, low, low, 0], part].concat()
         };
-        picture.chunks(picture.len().div_ceil(parts)).enumerate().map(part).collect()
+        frame.chunks(frame.len().div_ceil(parts)).enumerate().map(part).collect()
     }
 
     /// Bytes of the next frame. On average they make up the encoding's rate.
@@ -248,11 +248,11 @@ impl AudioSource {
 
     /// Goes on to the next packet; how many were missed.
     pub(crate) fn step(&mut self, at: Duration) -> u64 {
-        step(&mut self.next, SOUND_EVERY, at)
+        step(&mut self.next, AUDIO_EVERY, at)
     }
 
     /// A packet that is sent now.
-    pub(crate) fn sound(&mut self, run: u32, sent_at: Duration) -> AudioPacket {
+    pub(crate) fn audio(&mut self, run: u32, sent_at: Duration) -> AudioPacket {
         let (me, all) = self.turn;
         let is_speech = sent_at.as_secs() / TURN.as_secs() % u64::from(all.max(1)) == u64::from(me);
         self.number += 1;

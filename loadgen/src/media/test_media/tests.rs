@@ -82,12 +82,13 @@ fn who_cannot_keep_up_leaves_out_what_is_too_old() {
 }
 
 #[test]
-fn people_speak_in_turns_and_packets_are_alike_in_size() {
+fn participants_speak_in_turns_and_packets_are_alike_in_size() {
     let mut voices = [0, 1].map(|me| AudioSource::new(Duration::ZERO, (me, 2)));
     for (second, speaks) in [(1, [true, false]), (5, [false, true]), (9, [true, false])] {
-        let sounds = voices.each_mut().map(|voice| voice.sound(RUN, Duration::from_secs(second)));
-        assert_eq!(sounds.each_ref().map(|sound| sound.is_speech), speaks);
-        assert_eq!(sounds[0].payload.len(), sounds[1].payload.len());
-        assert!(sounds.iter().all(|sound| Mark::read(RUN, &sound.payload).is_some()));
+        let audio_frames =
+            voices.each_mut().map(|voice| voice.audio(RUN, Duration::from_secs(second)));
+        assert_eq!(audio_frames.each_ref().map(|audio| audio.is_speech), speaks);
+        assert_eq!(audio_frames[0].payload.len(), audio_frames[1].payload.len());
+        assert!(audio_frames.iter().all(|audio| Mark::read(RUN, &audio.payload).is_some()));
     }
 }

@@ -33,10 +33,10 @@ fn start() -> Action {
 }
 
 impl House {
-    async fn mix(&self, action: Action) -> Result<Egress, NodeError> {
+    async fn egress(&self, action: Action) -> Result<Egress, NodeError> {
         let command = egress::Command { egress: "MX_1".into(), action };
         match self.call(Call::Egress(Box::new(command))).await? {
-            Answer::Egress(mix) => Ok(*mix),
+            Answer::Egress(egress) => Ok(*egress),
             answer => panic!("{answer:?} is no mix"),
         }
     }
@@ -50,10 +50,10 @@ impl House {
 }
 
 #[tokio::test]
-async fn a_mix_is_run_here_and_what_is_said_of_it_is_seen() {
+async fn an_egress_is_run_here_and_what_is_said_of_it_is_seen() {
     let mut house = house();
     house.call(Call::CreateRoom { room: room(), settings: RoomSettings::default() }).await.unwrap();
-    let begun = house.mix(start()).await.unwrap();
+    let begun = house.egress(start()).await.unwrap();
     assert_eq!(begun.stream, "show".into());
     let held = house.held(|mix| mix.holder.is_some()).await;
     let epoch = held.holder.unwrap().epoch;
@@ -61,35 +61,35 @@ async fn a_mix_is_run_here_and_what_is_said_of_it_is_seen() {
     let report = WorkerRequest::Report { egress, epoch, health, version: 1, pushes: Vec::new() };
     house.asks.send(report).await.unwrap();
     house.held(|mix| mix.state == EgressState::Live).await;
-    let Ok(Answer::Egresses(mixes)) = house.call(Call::Egresses { room: Some(room()) }).await
+    let Ok(Answer::Egresses(egresses)) = house.call(Call::Egresses { room: Some(room()) }).await
     else {
         panic!("mixes are listed");
     };
-    assert_eq!(mixes[0].state, EgressState::Live);
-    house.mix(Action::Stop).await.unwrap();
+    assert_eq!(egresses[0].state, EgressState::Live);
+    house.egress(Action::Stop).await.unwrap();
     house.held(|mix| !mix.runs()).await;
 }
 
 #[tokio::test]
-async fn those_in_a_room_are_told_while_people_outside_can_watch() {
+async fn those_in_a_room_are_told_while_participants_outside_can_watch() {
     let mut house = house();
     let mut ada = house.join("ada").await;
     assert!(!ada.joined.room.recording);
-    house.mix(start()).await.unwrap();
+    house.egress(start()).await.unwrap();
     let held = house.held(|mix| mix.holder.is_some()).await;
     let (egress, epoch, health) = (held.id, held.holder.unwrap().epoch, EgressHealth::Live);
     let report = WorkerRequest::Report { egress, epoch, health, version: 1, pushes: Vec::new() };
     house.asks.send(report).await.unwrap();
-    let told = |recording| {
+    let reported = |recording| {
         move |event: &SessionEvent| match event {
             SessionEvent::Room(room) if room.recording == recording => Some(()),
             _ => None,
         }
     };
-    ada.hears(told(true)).await;
+    ada.hears(reported(true)).await;
     assert!(house.join("bob").await.joined.room.recording, "who comes later, too");
-    house.mix(Action::Stop).await.unwrap();
-    ada.hears(told(false)).await;
+    house.egress(Action::Stop).await.unwrap();
+    ada.hears(reported(false)).await;
 }
 
 #[tokio::test]
@@ -131,23 +131,23 @@ async fn a_mixer_is_shown_who_publishes_who_fell_silent_and_no_longer_who_left()
 }
 
 #[tokio::test]
-async fn a_stopping_node_gives_its_mixes_up() {
+async fn a_stopping_node_gives_its_egresses_up() {
     let mut house = house();
     house.call(Call::CreateRoom { room: room(), settings: RoomSettings::default() }).await.unwrap();
-    house.mix(start()).await.unwrap();
-    house.held(|mix| mix.holder.is_some()).await;
+    house.egress(start()).await.unwrap();
+    house.held(|egress| egress.holder.is_some()).await;
     house.stop.send_replace(true);
     let given_up = house.held.wait_for(|held| held.is_empty());
     timeout(WITHIN, given_up).await.expect("nothing is run here").unwrap();
-    let Ok(Answer::Egresses(mixes)) = house.call(Call::Egresses { room: None }).await else {
+    let Ok(Answer::Egresses(egresses)) = house.call(Call::Egresses { room: None }).await else {
         panic!("mixes are listed");
     };
-    assert_eq!(mixes[0].holder, None);
+    assert_eq!(egresses[0].holder, None);
 }
 
 #[tokio::test]
 async fn a_room_that_is_not_open_is_not_mixed() {
-    let refusal = house().mix(start()).await.unwrap_err();
+    let refusal = house().egress(start()).await.unwrap_err();
     assert_eq!(refusal.code, ErrorCode::RoomNotFound);
 }
 
@@ -157,12 +157,12 @@ async fn a_node_that_knows_no_leader_makes_nothing_until_the_log_gives_it_back()
     let leaderless = Arc::clone(&replica.leaderless);
     let mut house = house_with(replica);
     house.call(Call::CreateRoom { room: room(), settings: RoomSettings::default() }).await.unwrap();
-    house.mix(start()).await.unwrap();
-    let before = house.held(|mix| mix.holder.is_some()).await.holder.unwrap();
+    house.egress(start()).await.unwrap();
+    let before = house.held(|egress| egress.holder.is_some()).await.holder.unwrap();
     leaderless.store(true, Ordering::Relaxed);
     let given_up = house.held.wait_for(|held| held.is_empty());
     timeout(WITHIN, given_up).await.expect("it steps down").unwrap();
     leaderless.store(false, Ordering::Relaxed);
-    let again = house.held(|mix| mix.holder.is_some()).await.holder.unwrap();
+    let again = house.held(|egress| egress.holder.is_some()).await.holder.unwrap();
     assert!(again.epoch > before.epoch, "it was given anew: {again:?} after {before:?}");
 }

@@ -269,7 +269,7 @@ async fn a_hidden_participant_is_told_to_nobody() {
     let mut ada = house.join("ada").await;
     assert!(ada.joined.others.is_empty());
     house.join("bob").await;
-    let told = ada
+    let reported = ada
         .hears(|event| match event {
             SessionEvent::Participants(list) if list.iter().any(|p| p.identity == "bob".into()) => {
                 Some(list.clone())
@@ -277,7 +277,7 @@ async fn a_hidden_participant_is_told_to_nobody() {
             _ => None,
         })
         .await;
-    assert!(told.iter().all(|p| p.sid != ghost.sid));
+    assert!(reported.iter().all(|p| p.sid != ghost.sid));
 }
 
 #[tokio::test]
@@ -407,13 +407,13 @@ async fn changed_rights_are_told_to_the_one_they_concern() {
         panic!("the participant is there");
     };
     assert_eq!((updated.name.as_str(), &updated.permission), ("Ada L.", &permission));
-    let told = ada
+    let reported = ada
         .hears(|event| match event {
             SessionEvent::Permission(participant) => Some(participant.permission.clone()),
             _ => None,
         })
         .await;
-    assert_eq!(told, permission);
+    assert_eq!(reported, permission);
 }
 
 #[tokio::test]

@@ -15,7 +15,7 @@ use std::{
     time::Duration,
 };
 
-use gateway::egress::{Pull as Told, PullState};
+use gateway::egress::{Pull as PullInfo, PullState};
 use live_origin::{Dialer, StreamRegistry, registry::Publisher, rtmp::retry_backoff};
 use proto::id::StreamName;
 use tokio::{
@@ -40,7 +40,7 @@ const STEADY_AFTER: Duration = Duration::from_secs(30);
 pub(crate) struct Pulls(Arc<PullsInner>);
 
 struct PullsInner {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     /// `None`: the system's certificates cannot be read.
     dialer: Option<Dialer>,
     /// Whether sources may be on this machine or in private networks.
@@ -76,15 +76,15 @@ impl Pulls {
     ///
     /// # Errors
     /// The file cannot be read.
-    pub(crate) fn open(hub: &StreamRegistry, data: &Path, inside: bool) -> io::Result<Self> {
+    pub(crate) fn open(registry: &StreamRegistry, data: &Path, inside: bool) -> io::Result<Self> {
         let file = data.join(PULLS);
         let kept: BTreeMap<StreamName, String> = read_state_file(&file)?;
         let dialer = Dialer::new().inspect_err(|error| {
             tracing::error!(%error, "RTMP and RTSP pulls are unavailable");
         });
-        let (hub, dialer) = (hub.clone(), dialer.ok());
+        let (registry, dialer) = (registry.clone(), dialer.ok());
         let (running, writing) = (Mutex::default(), Mutex::default());
-        let pulls = Self(Arc::new(PullsInner { hub, dialer, inside, running, file, writing }));
+        let pulls = Self(Arc::new(PullsInner { registry, dialer, inside, running, file, writing }));
         for (stream, url) in kept {
             match url.parse() {
                 Ok(source) => {
@@ -97,12 +97,12 @@ impl Pulls {
     }
 
     /// The pulls and their states.
-    pub(crate) fn list(&self) -> BTreeMap<StreamName, Told> {
-        let told = |pull: &Pull| Told {
+    pub(crate) fn list(&self) -> BTreeMap<StreamName, PullInfo> {
+        let reported = |pull: &Pull| PullInfo {
             source: pull.source.to_string(),
             state: pull.state.borrow().clone(),
         };
-        self.running().iter().map(|(stream, pull)| (stream.clone(), told(pull))).collect()
+        self.running().iter().map(|(stream, pull)| (stream.clone(), reported(pull))).collect()
     }
 
     fn begin(&self, stream: StreamName, source: PullUrl) -> StartResult {
@@ -203,10 +203,10 @@ impl Supervisor {
     /// Publishes what comes, from its first piece on, until another publisher takes the stream
     /// over.
     async fn fetch(&self, publisher: &mut Option<Publisher>) -> Result<(), PullError> {
-        let PullsInner { hub, dialer, inside, .. } = &*self.pulls.0;
+        let PullsInner { registry, dialer, inside, .. } = &*self.pulls.0;
         let mut reader = self.source.open(dialer.as_ref(), *inside).await?;
         let mut unit = reader.next().await?;
-        let publisher = publisher.insert(hub.publish_as(&self.stream)?);
+        let publisher = publisher.insert(registry.publish_as(&self.stream)?);
         tracing::info!(stream = %self.stream, source = %self.source, "pull connected");
         self.state.send_replace(PullState::Live);
         let mut left_out = None;

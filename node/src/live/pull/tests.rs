@@ -18,7 +18,7 @@ const WITHIN: Duration = Duration::from_secs(20);
 
 /// Another server, with RTMP and HTTP of its own.
 struct Server {
-    hub: StreamRegistry,
+    registry: StreamRegistry,
     rtmp: SocketAddr,
     http: SocketAddr,
 }
@@ -27,19 +27,21 @@ impl Server {
     async fn new() -> Self {
         let open = AccessRules { open: true, ..AccessRules::default() };
         let access = StreamAccess { push: open.clone(), play: open };
-        let hub = StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
+        let registry =
+            StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
         let listen = async || TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (by_rtmp, by_http) = (listen().await, listen().await);
         let (rtmp, http) = (by_rtmp.local_addr().unwrap(), by_http.local_addr().unwrap());
-        tokio::spawn(rtmp::serve(by_rtmp, hub.clone(), 0));
-        let routes = http::router(hub.clone(), Hls::new(hub.clone(), hls::Config::default()));
+        tokio::spawn(rtmp::serve(by_rtmp, registry.clone(), 0));
+        let routes =
+            http::router(registry.clone(), Hls::new(registry.clone(), hls::Config::default()));
         tokio::spawn(async move { axum::serve(by_http, routes).await });
-        Self { hub, rtmp, http }
+        Self { registry, rtmp, http }
     }
 
     /// Sends audio under a name, until the task is aborted.
     fn send(&self, name: &str) -> tokio::task::JoinHandle<()> {
-        let publisher = self.hub.publish_as(&name.into()).unwrap();
+        let publisher = self.registry.publish_as(&name.into()).unwrap();
         let record = Bytes::from_static(&[0x11, 0x90]);
         let config = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
         publisher.push(Unit::Audio(Arc::new(config)));

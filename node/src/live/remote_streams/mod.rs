@@ -50,36 +50,36 @@ enum StreamMessage {
 }
 
 /// Serves streams of this node to others, and those of others here.
-pub(crate) fn start(log: &ClusterHandle, hub: &StreamRegistry) {
-    tokio::spawn(announce(log.clone(), hub.clone()));
-    tokio::spawn(receive_announcements(log.subscribe_channel(LIVE), log.peers(), hub.clone()));
-    tokio::spawn(serve(log.incoming_streams(LIVE), hub.clone()));
-    tokio::spawn(fetch_all(log.clone(), hub.remote_pulls()));
+pub(crate) fn start(log: &ClusterHandle, registry: &StreamRegistry) {
+    tokio::spawn(announce(log.clone(), registry.clone()));
+    tokio::spawn(receive_announcements(log.subscribe_channel(LIVE), log.peers(), registry.clone()));
+    tokio::spawn(serve(log.incoming_streams(LIVE), registry.clone()));
+    tokio::spawn(fetch_all(log.clone(), registry.remote_pulls()));
 }
 
 /// Announces this node's streams to the others.
-async fn announce(log: ClusterHandle, hub: StreamRegistry) {
-    let (mut changes, mut peers) = (hub.changes(), log.peers());
+async fn announce(log: ClusterHandle, registry: StreamRegistry) {
+    let (mut changes, mut peers) = (registry.changes(), log.peers());
     let mut again = interval(ANNOUNCE_EVERY);
     again.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut told = (Peers::new(), Vec::new());
+    let mut reported = (Peers::new(), Vec::new());
     loop {
         let is_due = tokio::select! {
             changed = changes.changed() => if changed.is_err() { return } else { false },
             changed = peers.changed() => if changed.is_err() { return } else { false },
             _ = again.tick() => true,
         };
-        let now = (peers.borrow_and_update().clone(), announced_streams(&hub));
-        if is_due || now != told {
-            told = now;
-            send(&log, &told.0, &told.1);
+        let now = (peers.borrow_and_update().clone(), announced_streams(&registry));
+        if is_due || now != reported {
+            reported = now;
+            send(&log, &reported.0, &reported.1);
         }
         sleep(ANNOUNCE_GAP_MIN).await;
     }
 }
 
-fn announced_streams(hub: &StreamRegistry) -> Vec<StreamName> {
-    let mut streams = hub.published();
+fn announced_streams(registry: &StreamRegistry) -> Vec<StreamName> {
+    let mut streams = registry.published();
     if let Some(more) = streams.len().checked_sub(ANNOUNCED_MAX).filter(|more| *more > 0) {
         metrics::counter!("stoa_live_streams_unannounced_total").increment(more as u64);
         streams.truncate(ANNOUNCED_MAX);
@@ -101,7 +101,7 @@ fn send(log: &ClusterHandle, peers: &Peers, streams: &[StreamName]) {
 async fn receive_announcements(
     mut frames: mpsc::Receiver<(NodeId, Bytes)>,
     mut peers: watch::Receiver<Peers>,
-    hub: StreamRegistry,
+    registry: StreamRegistry,
 ) {
     let mut known: BTreeMap<NodeId, Vec<StreamName>> = BTreeMap::new();
     let mut looks = interval(CHECK_EVERY);
@@ -127,12 +127,12 @@ async fn receive_announcements(
                 }
             }
             _ = looks.tick() => {
-                hub.pull_interrupted();
+                registry.pull_interrupted();
                 continue;
             }
         }
-        hub.set_remote_streams(locations(&known));
-        hub.pull_interrupted();
+        registry.set_remote_streams(locations(&known));
+        registry.pull_interrupted();
     }
 }
 
@@ -148,11 +148,11 @@ fn locations(known: &BTreeMap<NodeId, Vec<StreamName>>) -> BTreeMap<StreamName, 
 }
 
 /// Sends streams to nodes that ask for them.
-async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, hub: StreamRegistry) {
+async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, registry: StreamRegistry) {
     while let Some((node, line)) = lines.recv().await {
-        let hub = hub.clone();
+        let registry = registry.clone();
         tokio::spawn(async move {
-            if let Err(error) = send_stream(&hub, line).await {
+            if let Err(error) = send_stream(&registry, line).await {
                 tracing::debug!(node = node.0, %error, "stream relay to another node ended");
             }
         });
@@ -160,11 +160,11 @@ async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, hub: StreamRegis
 }
 
 /// Sends one stream until it ends, or is not sent to this node any more.
-async fn send_stream(hub: &StreamRegistry, mut line: NodeStream) -> Result<(), LinkError> {
+async fn send_stream(registry: &StreamRegistry, mut line: NodeStream) -> Result<(), LinkError> {
     let Some(stream) = line.receive::<StreamName>().await? else { return Ok(()) };
-    let mut changes = hub.changes();
-    if hub.publisher_of(&stream).is_some()
-        && let Ok(mut follower) = hub.follow_as(&stream)
+    let mut changes = registry.changes();
+    if registry.publisher_of(&stream).is_some()
+        && let Ok(mut follower) = registry.follow_as(&stream)
     {
         loop {
             tokio::select! {
@@ -174,11 +174,11 @@ async fn send_stream(hub: &StreamRegistry, mut line: NodeStream) -> Result<(), L
                     None => break,
                 },
                 // An interrupted publisher may reconnect to another node, so do not wait here.
-                _ = changes.changed() => if hub.publisher_of(&stream).is_none() { break },
+                _ = changes.changed() => if registry.publisher_of(&stream).is_none() { break },
             }
         }
     }
-    if hub.follow_as(&stream).is_err_and(|refused| refused == StreamError::Ended) {
+    if registry.follow_as(&stream).is_err_and(|refused| refused == StreamError::Ended) {
         line.send(&StreamMessage::Ended).await?;
     }
     Ok(())

@@ -30,7 +30,7 @@ struct Pair {
     there: StreamRegistry,
     here: StreamRegistry,
     /// What `there` says that it has.
-    told: mpsc::Sender<(NodeId, Bytes)>,
+    reported: mpsc::Sender<(NodeId, Bytes)>,
     _peers: watch::Sender<Peers>,
     _journal: LogClient,
     _data: TempDir,
@@ -49,19 +49,19 @@ impl Pair {
             StreamRegistry::new(registry::Config::default()),
             StreamRegistry::new(registry::Config::default()),
         );
-        let (told, frames) = mpsc::channel(8);
+        let (reported, frames) = mpsc::channel(8);
         let (peers, seen) = watch::channel(Peers::from([(NODE, 1)]));
         tokio::spawn(serve(journal.log.incoming_streams(LIVE), there.clone()));
         tokio::spawn(fetch_all(journal.log.clone(), here.remote_pulls()));
         tokio::spawn(receive_announcements(frames, seen, here.clone()));
-        Self { there, here, told, _peers: peers, _journal: journal, _data: data }
+        Self { there, here, reported, _peers: peers, _journal: journal, _data: data }
     }
 
     /// Says what is there, and waits until that is known here.
     async fn tell(&self) {
         let streams = self.there.published();
         let frame = postcard::to_stdvec(&streams).unwrap().into();
-        self.told.send((NODE, frame)).await.unwrap();
+        self.reported.send((NODE, frame)).await.unwrap();
         let known = async {
             while self.here.remote_streams().into_keys().collect::<Vec<_>>() != streams {
                 tokio::task::yield_now().await;

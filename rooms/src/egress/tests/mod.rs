@@ -32,15 +32,15 @@ fn start(room: &str, stream: &str) -> Start {
     }
 }
 
-fn of(mix: &str, action: Action) -> Command {
-    Command { egress: mix.into(), action }
+fn of(egress: &str, action: Action) -> Command {
+    Command { egress: egress.into(), action }
 }
 
 /// Rooms and their egresses, as a node has them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct TestState {
     rooms: Rooms,
-    mixes: Egresses,
+    egresses: Egresses,
 }
 
 impl TestState {
@@ -51,17 +51,17 @@ impl TestState {
         house
     }
 
-    fn ask(&mut self, at: u64, mix: &str, action: Action) -> Result<Vec<Event>, Reject> {
-        self.mixes.apply(LogTime(at), &self.rooms, &of(mix, action))
+    fn ask(&mut self, at: u64, egress: &str, action: Action) -> Result<Vec<Event>, Reject> {
+        self.egresses.apply(LogTime(at), &self.rooms, &of(egress, action))
     }
 
-    fn start(&mut self, at: u64, mix: &str, start: Start) -> Result<Vec<Event>, Reject> {
-        self.ask(at, mix, Action::Start(Box::new(start)))
+    fn start(&mut self, at: u64, egress: &str, start: Start) -> Result<Vec<Event>, Reject> {
+        self.ask(at, egress, Action::Start(Box::new(start)))
     }
 
     fn room(&mut self, at: u64, action: RoomAction) -> Vec<Event> {
         let events = self.rooms.apply(LogTime(at), &make::command("hall", action)).unwrap();
-        self.mixes.follow(LogTime(at), &events)
+        self.egresses.follow(LogTime(at), &events)
     }
 
     /// A participant joins on a node and publishes a camera.

@@ -22,7 +22,7 @@ use crate::{egress::Egresses, tests::make};
 /// Something that is committed.
 #[derive(Clone, Debug)]
 enum Entry {
-    Mix(Command),
+    Egress(Command),
     Open(String),
     Close(String),
 }
@@ -106,7 +106,7 @@ fn action() -> impl Strategy<Value = Action> {
 fn history() -> impl Strategy<Value = Vec<Step>> {
     let entry = prop_oneof![
         10 => (name("MX_", 3), action())
-            .prop_map(|(mix, action)| Entry::Mix(Command { egress: mix.into(), action })),
+            .prop_map(|(egress, action)| Entry::Egress(Command { egress: egress.into(), action })),
         3 => name("room", 2).prop_map(Entry::Open),
         1 => name("room", 2).prop_map(Entry::Close),
     ];
@@ -124,21 +124,21 @@ fn history() -> impl Strategy<Value = Vec<Step>> {
 impl TestState {
     fn apply(&mut self, (at, entry): &Step) -> Result<Vec<Event>, Reject> {
         // As the machine of the log does: one clock for both.
-        let at = LogTime(*at).max(self.rooms.at()).max(self.mixes.at);
+        let at = LogTime(*at).max(self.rooms.at()).max(self.egresses.at);
         let command = match entry {
-            Entry::Mix(command) => return self.mixes.apply(at, &self.rooms, command),
+            Entry::Egress(command) => return self.egresses.apply(at, &self.rooms, command),
             Entry::Open(room) => make::command(room, make::create(RoomSettings::default())),
             Entry::Close(room) => make::command(room, room::command::Action::Close),
         };
         let events = self.rooms.apply(at, &command).unwrap_or_default();
-        Ok(self.mixes.follow(at, &events))
+        Ok(self.egresses.follow(at, &events))
     }
 
     /// The step with the epoch of the egress's holder where it says 0.
     fn meant(&self, (at, entry): &Step) -> Step {
         let mut entry = entry.clone();
-        if let Entry::Mix(Command { egress, action }) = &mut entry
-            && let Some(holder) = self.mixes.egress(egress).and_then(|mix| mix.holder)
+        if let Entry::Egress(Command { egress, action }) = &mut entry
+            && let Some(holder) = self.egresses.egress(egress).and_then(|mix| mix.holder)
             && let Action::Claim { instead_of: Some(epoch), .. }
             | Action::Release { epoch }
             | Action::Report { epoch, .. }
@@ -155,17 +155,19 @@ impl TestState {
     }
 }
 
-fn restored(mixes: &Egresses) -> Egresses {
-    let rows: Vec<Vec<u8>> = mixes.egresses().filter_map(|mix| mixes.row(&mix.id)).collect();
-    Egresses::from_rows(mixes.at, Some(&mixes.head()), rows.iter().map(Vec::as_slice)).unwrap()
+fn restored(egresses: &Egresses) -> Egresses {
+    let rows: Vec<Vec<u8>> =
+        egresses.egresses().filter_map(|egress| egresses.row(&egress.id)).collect();
+    Egresses::from_rows(egresses.at, Some(&egresses.head()), rows.iter().map(Vec::as_slice))
+        .unwrap()
 }
 
-fn assert_like_reference(mixes: &Egresses, reference: &Reference) {
-    assert_eq!(mixes.egresses().count(), reference.mixes.len(), "{mixes:?}");
-    for known in &reference.mixes {
-        let mix = mixes.egress(&known.id).unwrap();
-        let holder = mix.holder.map(|holder| (holder.node.0, holder.epoch));
-        let found = (&mix.room, &mix.stream, mix.version, mix.state, holder);
+fn assert_like_reference(egresses: &Egresses, reference: &Reference) {
+    assert_eq!(egresses.egresses().count(), reference.egresses.len(), "{egresses:?}");
+    for known in &reference.egresses {
+        let egress = egresses.egress(&known.id).unwrap();
+        let holder = egress.holder.map(|holder| (holder.node.0, holder.epoch));
+        let found = (&egress.room, &egress.stream, egress.version, egress.state, holder);
         let expected = (&known.room, &known.stream, known.version, known.state, known.holder);
         assert_eq!(found, expected, "{}", known.id);
     }
@@ -182,7 +184,7 @@ proptest! {
             let (step, open) = (&house.meant(step), house.open());
             let result = house.apply(step);
             let expected = match &step.1 {
-                Entry::Mix(command) => reference.apply(step.0, command, &open),
+                Entry::Egress(command) => reference.apply(step.0, command, &open),
                 Entry::Open(room) | Entry::Close(room) => {
                     let room = RoomName::from(room.as_str());
                     let is_open = matches!(step.1, Entry::Open(_));
@@ -193,7 +195,7 @@ proptest! {
                 }
             };
             prop_assert_eq!(result.is_ok(), expected.is_ok(), "{:?} was {:?}", step, result);
-            assert_like_reference(&house.mixes, &reference);
+            assert_like_reference(&house.egresses, &reference);
         }
     }
 
@@ -219,17 +221,17 @@ proptest! {
                     }
                 }
             }
-            prop_assert!(mirror.values().eq(house.mixes.egresses()));
+            prop_assert!(mirror.values().eq(house.egresses.egresses()));
         }
     }
 
     #[test]
     fn a_refusal_and_a_repetition_change_nothing(steps in history()) {
         let mut house = TestState::default();
-        for step in steps.iter().filter(|step| matches!(step.1, Entry::Mix(_))) {
-            let (step, before) = (&house.meant(step), house.mixes.clone());
+        for step in steps.iter().filter(|step| matches!(step.1, Entry::Egress(_))) {
+            let (step, before) = (&house.meant(step), house.egresses.clone());
             let first = house.apply(step);
-            let after = house.mixes.clone();
+            let after = house.egresses.clone();
             // A forgotten egress may be started again, an ended one forgotten.
             let second = house.apply(step);
             if first.is_err() || first == Ok(Vec::new()) {
@@ -248,10 +250,10 @@ proptest! {
             let step = &one.meant(step);
             prop_assert_eq!(one.apply(step), other.apply(step));
             if index == cut {
-                other.mixes = restored(&other.mixes);
+                other.egresses = restored(&other.egresses);
             }
-            prop_assert_eq!(&one.mixes, &other.mixes);
-            prop_assert_eq!(one.mixes.head(), other.mixes.head());
+            prop_assert_eq!(&one.egresses, &other.egresses);
+            prop_assert_eq!(one.egresses.head(), other.egresses.head());
         }
     }
 }

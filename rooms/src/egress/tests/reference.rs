@@ -34,22 +34,24 @@ pub(super) struct Reference {
     now: u64,
     epoch: u64,
     /// In order of starting.
-    pub(super) mixes: Vec<Known>,
+    pub(super) egresses: Vec<Known>,
 }
 
 /// The command is refused.
 #[derive(Debug)]
 pub(super) struct Refused;
 
-const fn ended(mix: &Known) -> bool {
-    matches!(mix.state, EgressState::Ended(_))
+const fn ended(egress: &Known) -> bool {
+    matches!(egress.state, EgressState::Ended(_))
 }
 
 impl Reference {
     pub(super) fn room(&mut self, at: u64, room: &RoomName, is_open: bool) {
         self.now = self.now.max(at);
-        for mix in self.mixes.iter_mut().filter(|mix| mix.room == *room && !ended(mix)) {
-            mix.alone_since = (!is_open).then_some(self.now);
+        for egress in
+            self.egresses.iter_mut().filter(|egress| egress.room == *room && !ended(egress))
+        {
+            egress.alone_since = (!is_open).then_some(self.now);
         }
     }
 
@@ -61,42 +63,42 @@ impl Reference {
     ) -> Result<(), Refused> {
         self.now = self.now.max(at);
         let now = self.now;
-        let place = self.mixes.iter().position(|mix| mix.id == command.egress);
+        let place = self.egresses.iter().position(|egress| egress.id == command.egress);
         let (place, action) = match (place, &command.action) {
             (None, Action::Start(start)) => return self.start(&command.egress, start, open),
             (None, Action::Update { .. } | Action::Stop) => return Err(Refused),
             (None, _) | (Some(_), Action::Start(_)) => return Ok(()),
             (Some(place), action) => (place, action),
         };
-        let mix = &mut self.mixes[place];
-        if ended(mix) {
-            if matches!(action, Action::Expire) && now >= mix.since + HOUR {
-                self.mixes.remove(place);
+        let egress = &mut self.egresses[place];
+        if ended(egress) {
+            if matches!(action, Action::Expire) && now >= egress.since + HOUR {
+                self.egresses.remove(place);
             }
             return if matches!(action, Action::Update { .. }) { Err(Refused) } else { Ok(()) };
         }
-        let mut state = mix.state;
+        let mut state = egress.state;
         let broken = if state == EgressState::Live { EgressState::Interrupted } else { state };
         match action {
             Action::Update { version, spec } => {
-                if version.is_some_and(|version| version != mix.version) {
+                if version.is_some_and(|version| version != egress.version) {
                     return Err(Refused);
                 }
-                mix.version += u32::from(mix.spec != **spec);
-                mix.spec = (**spec).clone();
+                egress.version += u32::from(egress.spec != **spec);
+                egress.spec = (**spec).clone();
             }
             Action::Stop => state = EgressState::Ended(EndReason::Stopped),
             Action::Claim { node, instead_of } => {
-                if mix.holder.map(|(_, epoch)| epoch) == *instead_of {
+                if egress.holder.map(|(_, epoch)| epoch) == *instead_of {
                     self.epoch += 1;
-                    (mix.holder, state) = (Some((node.0, self.epoch)), broken);
+                    (egress.holder, state) = (Some((node.0, self.epoch)), broken);
                 }
             }
-            Action::Release { epoch } if mix.holder.is_some_and(|(_, held)| held == *epoch) => {
-                (mix.holder, state) = (None, broken);
+            Action::Release { epoch } if egress.holder.is_some_and(|(_, held)| held == *epoch) => {
+                (egress.holder, state) = (None, broken);
             }
             Action::Report { epoch, health, .. }
-                if mix.holder.is_some_and(|(_, held)| held == *epoch) =>
+                if egress.holder.is_some_and(|(_, held)| held == *epoch) =>
             {
                 state = match health {
                     EgressHealth::Live => EgressState::Live,
@@ -105,8 +107,8 @@ impl Reference {
                 };
             }
             Action::Expire => {
-                let is_silent = state != EgressState::Live && now >= mix.since + HOUR;
-                if mix.alone_since.is_some_and(|since| now >= since + MINUTE) {
+                let is_silent = state != EgressState::Live && now >= egress.since + HOUR;
+                if egress.alone_since.is_some_and(|since| now >= since + MINUTE) {
                     state = EgressState::Ended(EndReason::RoomClosed);
                 } else if is_silent {
                     state = EgressState::Ended(EndReason::Failed);
@@ -120,32 +122,34 @@ impl Reference {
             | Action::FilesFinished { .. }
             | Action::MissingImages { .. } => {}
         }
-        if state != mix.state {
-            (mix.state, mix.since) = (state, now);
+        if state != egress.state {
+            (egress.state, egress.since) = (state, now);
         }
-        if ended(mix) {
-            mix.holder = None;
+        if ended(egress) {
+            egress.holder = None;
         }
         Ok(())
     }
 
     fn start(&mut self, id: &EgressId, start: &Start, open: &[RoomName]) -> Result<(), Refused> {
-        let last = self.mixes.iter().rev().find(|mix| mix.room == start.room);
+        let last = self.egresses.iter().rev().find(|egress| egress.room == start.room);
         let stream = match (&start.stream, last) {
             (StreamNaming::Exactly(name), _) | (StreamNaming::Again { or: name }, None) => {
                 name.clone()
             }
             (StreamNaming::Again { .. }, Some(last)) => last.stream.clone(),
         };
-        let running = self.mixes.iter().filter(|m| !ended(m) && m.account == start.account).count();
-        let is_taken =
-            |mix: &Known| mix.stream == stream && (!ended(mix) || mix.room != start.room);
+        let running =
+            self.egresses.iter().filter(|m| !ended(m) && m.account == start.account).count();
+        let is_taken = |egress: &Known| {
+            egress.stream == stream && (!ended(egress) || egress.room != start.room)
+        };
         let is_full = running >= start.quota.egresses as usize;
-        if !open.contains(&start.room) || self.mixes.iter().any(is_taken) || is_full {
+        if !open.contains(&start.room) || self.egresses.iter().any(is_taken) || is_full {
             return Err(Refused);
         }
-        self.mixes.retain(|mix| mix.stream != stream);
-        self.mixes.push(Known {
+        self.egresses.retain(|egress| egress.stream != stream);
+        self.egresses.push(Known {
             id: id.clone(),
             room: start.room.clone(),
             stream,

@@ -48,7 +48,7 @@ fn targets(urls: &[&str]) -> Result<(), Reject> {
 }
 
 #[test]
-fn the_defaults_are_allowed_with_and_without_a_picture() {
+fn the_defaults_are_allowed_with_and_without_an_image() {
     assert_eq!(with(|_| ()), Ok(()));
     assert_eq!(with(|spec| spec.video = None), Ok(()));
 }

@@ -36,17 +36,17 @@ fn claim(node: u16, instead_of: Option<u64>) -> Action {
 }
 
 impl TestState {
-    fn state(&self, mix: &str) -> EgressState {
-        self.mixes.egress(&mix.into()).unwrap().state
+    fn state(&self, egress: &str) -> EgressState {
+        self.egresses.egress(&egress.into()).unwrap().state
     }
 
-    fn epoch(&self, mix: &str) -> u64 {
-        self.mixes.egress(&mix.into()).unwrap().holder.unwrap().epoch
+    fn epoch(&self, egress: &str) -> u64 {
+        self.egresses.egress(&egress.into()).unwrap().holder.unwrap().epoch
     }
 }
 
 #[test]
-fn a_room_is_pushed_once_and_its_next_mix_has_the_same_stream() {
+fn a_room_is_pushed_once_and_its_next_egress_has_the_same_stream() {
     let mut house = TestState::new();
     house.start(1, "MX_1", start("hall", "first")).unwrap();
     let stream = "first".into();
@@ -76,7 +76,7 @@ fn a_name_is_kept_for_an_hour_and_then_anybodys() {
 }
 
 #[test]
-fn a_mix_outlives_its_room_by_a_minute() {
+fn an_egress_outlives_its_room_by_a_minute() {
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     house.room(SECOND, RoomAction::Close);
@@ -86,13 +86,13 @@ fn a_mix_outlives_its_room_by_a_minute() {
     assert_eq!(house.ask(due, "MX_1", Action::Expire), Ok(vec![]), "the room is back");
     house.room(due, RoomAction::Close);
     let later = due + ms(ROOM_GRACE);
-    assert!(house.mixes.due(LogTime(later)).eq([&"MX_1".into()]));
+    assert!(house.egresses.due(LogTime(later)).eq([&"MX_1".into()]));
     house.ask(later, "MX_1", Action::Expire).unwrap();
     assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::RoomClosed));
 }
 
 #[test]
-fn of_two_nodes_that_claim_a_mix_the_first_gets_it() {
+fn of_two_nodes_that_claim_an_egress_the_first_gets_it() {
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     house.ask(1, "MX_1", claim(1, None)).unwrap();
@@ -111,13 +111,13 @@ fn of_two_nodes_that_claim_a_mix_the_first_gets_it() {
 }
 
 #[test]
-fn a_mix_goes_where_the_tracks_are_and_from_a_dead_node_to_another() {
+fn an_egress_goes_where_the_tracks_are_and_from_a_dead_node_to_another() {
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     let nodes = |ids: &[u16]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let all = nodes(&[1, 2, 3]);
     let assign = |house: &TestState, nodes: &BTreeSet<NodeId>, now| {
-        house.mixes.assignments(&house.rooms, NodeId(3), nodes, LogTime(now))
+        house.egresses.assignments(&house.rooms, NodeId(3), nodes, LogTime(now))
     };
     assert_eq!(assign(&house, &all, 1), [of("MX_1", claim(1, None))]);
     house.ask(1, "MX_1", claim(1, None)).unwrap();
@@ -153,13 +153,16 @@ fn a_version_that_was_changed_meanwhile_is_told() {
         pushes: vec![PushState::TimedOut],
     };
     house.ask(4, "MX_1", push(1)).unwrap();
-    assert_eq!(house.mixes.egress(&"MX_1".into()).unwrap().pushes[0].state, PushState::Connecting);
+    assert_eq!(
+        house.egresses.egress(&"MX_1".into()).unwrap().pushes[0].state,
+        PushState::Connecting
+    );
     house.ask(5, "MX_1", push(2)).unwrap();
-    assert_eq!(house.mixes.egress(&"MX_1".into()).unwrap().pushes[0].state, PushState::TimedOut);
+    assert_eq!(house.egresses.egress(&"MX_1".into()).unwrap().pushes[0].state, PushState::TimedOut);
 }
 
 #[test]
-fn size_and_rates_of_a_picture_change_while_a_mix_runs_but_not_whether_there_is_one() {
+fn size_and_rates_of_an_image_change_while_an_egress_runs_but_not_whether_there_is_one() {
     let mut house = TestState::new();
     let spec = |video| EgressSpec { video, ..EgressSpec::default() };
     let large = VideoSpec::default();
@@ -167,8 +170,8 @@ fn size_and_rates_of_a_picture_change_while_a_mix_runs_but_not_whether_there_is_
     house.start(0, "MX_1", Start { spec: spec(Some(large)), ..start("hall", "s") }).unwrap();
     let update = |spec| Action::Update { version: None, spec: alloc::boxed::Box::new(spec) };
     house.ask(1, "MX_1", update(spec(Some(small)))).unwrap();
-    let mix = house.mixes.egress(&"MX_1".into()).unwrap();
-    assert_eq!((mix.version, mix.spec.video), (2, Some(small)));
+    let egress = house.egresses.egress(&"MX_1".into()).unwrap();
+    assert_eq!((egress.version, egress.spec.video), (2, Some(small)));
     let odd = VideoSpec { width: 641, ..small };
     let refused = house.ask(2, "MX_1", update(spec(Some(odd))));
     assert_eq!(refused, Err(Reject::SpecInvalid(Fault::Size)));
@@ -176,7 +179,7 @@ fn size_and_rates_of_a_picture_change_while_a_mix_runs_but_not_whether_there_is_
 }
 
 #[test]
-fn an_account_has_so_many_mixes_and_minutes() {
+fn an_account_has_so_many_egresses_and_minutes() {
     let mut house = TestState::new();
     let named = |stream: &str, quota| {
         let stream = StreamNaming::Exactly(stream.into());
@@ -196,7 +199,7 @@ fn an_account_has_so_many_mixes_and_minutes() {
 }
 
 #[test]
-fn a_mix_that_nothing_comes_out_of_fails_after_an_hour() {
+fn an_egress_that_nothing_comes_out_of_fails_after_an_hour() {
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     house.ask(ms(SILENT_MAX), "MX_1", Action::Expire).unwrap();
@@ -223,11 +226,11 @@ fn tell(house: &mut TestState, at: u64, was: &str, file: File) -> (Vec<EventKind
     let file = alloc::boxed::Box::new(file);
     let events = house.ask(at, "MX_1", Action::File { was: was.into(), file }).unwrap();
     let whats = events.iter().map(|event| event.kind).collect();
-    (whats, house.mixes.egress(&"MX_1".into()).unwrap().outputs.files.len())
+    (whats, house.egresses.egress(&"MX_1".into()).unwrap().outputs.files.len())
 }
 
 #[test]
-fn a_recorded_mix_that_ended_is_settled_when_its_files_are_where_they_stay() {
+fn a_recorded_egress_that_ended_is_settled_when_its_files_are_where_they_stay() {
     let mut house = TestState::new();
     let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
     house.start(0, "MX_1", Start { spec, ..start("hall", "s") }).unwrap();
@@ -242,13 +245,13 @@ fn a_recorded_mix_that_ended_is_settled_when_its_files_are_where_they_stay() {
     };
     house.ask(5, "MX_1", filed(1, 1)).unwrap();
     assert_eq!(
-        house.mixes.egress(&"MX_1".into()).unwrap().outputs.waits,
+        house.egresses.egress(&"MX_1".into()).unwrap().outputs.waits,
         ended[0].egress.outputs.waits
     );
     house.ask(5, "MX_1", filed(2, 3)).unwrap();
     house.ask(5, "MX_1", filed(2, 3)).unwrap();
     assert_eq!(
-        house.mixes.egress(&"MX_1".into()).unwrap().outputs.thumbnails.count,
+        house.egresses.egress(&"MX_1".into()).unwrap().outputs.thumbnails.count,
         6,
         "each is counted once"
     );
@@ -258,7 +261,7 @@ fn a_recorded_mix_that_ended_is_settled_when_its_files_are_where_they_stay() {
 }
 
 #[test]
-fn a_mix_waits_five_minutes_for_the_files_of_a_dead_node() {
+fn an_egress_waits_five_minutes_for_the_files_of_a_dead_node() {
     let mut house = TestState::new();
     let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
     house.start(0, "MX_1", Start { spec, ..start("hall", "s") }).unwrap();
@@ -276,17 +279,17 @@ fn a_mix_waits_five_minutes_for_the_files_of_a_dead_node() {
 }
 
 #[test]
-fn a_mix_of_an_earlier_program_is_read() {
+fn an_egress_of_an_earlier_program_is_read() {
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
-    let (row, head) = (house.mixes.row(&"MX_1".into()).unwrap(), house.mixes.head());
+    let (row, head) = (house.egresses.row(&"MX_1".into()).unwrap(), house.egresses.head());
     // In layout 2 nothing was said of missing images: there are none. In layout 1 nothing of files
     // either: no files, no thumbnails (three numbers), nothing to wait for.
     for (layout, lacks) in [(2, 1), (1, 6)] {
         let before = &row[1..row.len() - lacks];
         let row = [&[layout][..], before].concat();
         let read = crate::egress::Egresses::from_rows(LogTime(0), Some(&head), [row.as_slice()]);
-        assert_eq!(read.as_ref(), Ok(&house.mixes), "layout {layout}");
+        assert_eq!(read.as_ref(), Ok(&house.egresses), "layout {layout}");
     }
 }
 
@@ -296,7 +299,8 @@ fn pictures_that_a_holder_lacks_are_told_until_it_has_them_or_they_are_not_wante
     let mut spec = EgressSpec::default();
     spec.canvas.backdrop = Some("hall.jpg".into());
     house.start(0, "MX_1", Start { spec: spec.clone(), ..start("hall", "s") }).unwrap();
-    let missing = |house: &TestState| house.mixes.egress(&"MX_1".into()).unwrap().missing.clone();
+    let missing =
+        |house: &TestState| house.egresses.egress(&"MX_1".into()).unwrap().missing.clone();
     let miss = |epoch, name: &str| Action::MissingImages { epoch, images: vec![name.into()] };
     let mut epoch = 0;
     for (node, instead_of) in [(1, None), (2, Some(1))] {

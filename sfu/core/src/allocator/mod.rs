@@ -150,22 +150,22 @@ impl Demand {
 }
 
 /// Allocates `budget` (`None`: unlimited) among the demands; sorts them and writes their results.
-pub(crate) fn allocate(budget: Option<Bitrate>, wishes: &mut [Demand]) {
-    wishes.sort_unstable_by_key(|wish| {
-        (core::cmp::Reverse(wish.class), core::cmp::Reverse(wish.pixels), wish.slot)
+pub(crate) fn allocate(budget: Option<Bitrate>, demands: &mut [Demand]) {
+    demands.sort_unstable_by_key(|demand| {
+        (core::cmp::Reverse(demand.class), core::cmp::Reverse(demand.pixels), demand.slot)
     });
     let Some(budget) = budget else {
-        for wish in wishes {
-            wish.step = wish.steps.len.checked_sub(1);
-            wish.upgrade_pending = false;
-            wish.short = false;
-            wish.overshoots = false;
+        for demand in demands {
+            demand.step = demand.steps.len.checked_sub(1);
+            demand.upgrade_pending = false;
+            demand.short = false;
+            demand.overshoots = false;
         }
         return;
     };
     let mut purse = Budget { budget: budget.as_bps(), used: 0 };
-    start(&mut purse, wishes);
-    for class in wishes.chunk_by_mut(|a, b| a.class == b.class) {
+    start(&mut purse, demands);
+    for class in demands.chunk_by_mut(|a, b| a.class == b.class) {
         while raise(&mut purse, class) {}
     }
 }
@@ -194,33 +194,33 @@ impl Budget {
 }
 
 /// Gives every slot the first step. Where it does not fit, lower classes get nothing either.
-fn start(purse: &mut Budget, wishes: &mut [Demand]) {
+fn start(purse: &mut Budget, demands: &mut [Demand]) {
     let mut blocked = None;
-    for wish in wishes {
-        wish.step = None;
-        wish.upgrade_pending = false;
-        wish.short = false;
-        wish.overshoots = false;
-        if blocked.is_some_and(|class| wish.class < class) {
+    for demand in demands {
+        demand.step = None;
+        demand.upgrade_pending = false;
+        demand.short = false;
+        demand.overshoots = false;
+        if blocked.is_some_and(|class| demand.class < class) {
             continue;
         }
-        let after = purse.after(0, wish.steps.rate(0));
-        let may = match wish.previous {
+        let after = purse.after(0, demand.steps.rate(0));
+        let may = match demand.previous {
             PreviousAllocation::Fresh | PreviousAllocation::At(_) => {
-                wish.short = !purse.fits(after);
-                !wish.short || wish.in_grace_period
+                demand.short = !purse.fits(after);
+                !demand.short || demand.in_grace_period
             }
             PreviousAllocation::Starved => {
                 let fits = purse.fits_with_headroom(after);
-                wish.upgrade_pending = fits && !wish.ready;
-                fits && wish.ready
+                demand.upgrade_pending = fits && !demand.ready;
+                fits && demand.ready
             }
         };
         if may {
-            wish.step = Some(0);
+            demand.step = Some(0);
             purse.used = after;
         } else {
-            blocked = Some(wish.class);
+            blocked = Some(demand.class);
         }
     }
 }
@@ -228,28 +228,28 @@ fn start(purse: &mut Budget, wishes: &mut [Demand]) {
 /// Raises each of a class by one step where it fits; returns whether any was raised.
 fn raise(purse: &mut Budget, class: &mut [Demand]) -> bool {
     let mut raised = false;
-    for wish in class {
-        let Some(next) = wish.step.map(|rung| rung + 1).filter(|next| *next < wish.steps.len)
+    for demand in class {
+        let Some(next) = demand.step.map(|rung| rung + 1).filter(|next| *next < demand.steps.len)
         else {
             continue;
         };
-        let after = purse.after(wish.rate(), wish.steps.rate(next));
-        let may = match wish.previous {
+        let after = purse.after(demand.rate(), demand.steps.rate(next));
+        let may = match demand.previous {
             PreviousAllocation::At(held) if next <= held => {
                 let fits = purse.fits(after);
                 let is_strained = !fits && purse.nearly_fits(after);
-                wish.overshoots |= is_strained;
-                fits || is_strained && wish.holds
+                demand.overshoots |= is_strained;
+                fits || is_strained && demand.holds
             }
             PreviousAllocation::At(_) | PreviousAllocation::Starved => {
                 let fits = purse.fits_with_headroom(after);
-                wish.upgrade_pending |= fits && !wish.ready;
-                fits && wish.ready
+                demand.upgrade_pending |= fits && !demand.ready;
+                fits && demand.ready
             }
             PreviousAllocation::Fresh => purse.fits_with_headroom(after),
         };
         if may {
-            wish.step = Some(next);
+            demand.step = Some(next);
             purse.used = after;
             raised = true;
         }

@@ -61,7 +61,7 @@ pub(crate) struct Rewriter {
     seq: Gapless,
     time: TimeMap,
     layers: LayerFilter,
-    pictures: PictureIdMap,
+    picture_ids: PictureIdMap,
     tl0: Wrapping,
     key_index: Wrapping,
 }
@@ -75,7 +75,7 @@ impl Rewriter {
             seq: Gapless::starting_at(first as u64),
             time: TimeMap { shift: 0, last: RtpTime(0), last_at: Instant(0), slip: 0 },
             layers: LayerFilter::new(),
-            pictures: PictureIdMap::new(),
+            picture_ids: PictureIdMap::new(),
             tl0: Wrapping::new(0xff),
             key_index: Wrapping::new(0x1f),
         }
@@ -107,7 +107,7 @@ impl Rewriter {
         self.origin = Some(origin);
         self.seq.rebase(packet.seq.0);
         self.layers.restart();
-        self.pictures.rebase();
+        self.picture_ids.rebase();
         self.tl0.rebase();
         self.key_index.rebase();
     }
@@ -135,7 +135,7 @@ impl Rewriter {
                 if !self.layers.wants_vp8(packet.time, &vp8) {
                     self.seq.skip(packet.seq.0);
                     if let Some(id) = vp8.picture_id {
-                        self.pictures.skip(id);
+                        self.picture_ids.skip(id);
                     }
                     return None;
                 }
@@ -154,7 +154,7 @@ impl Rewriter {
         key_index: Option<u8>,
     ) -> Option<Rewrite> {
         let picture_id = match picture_id {
-            Some(id) => Some(self.pictures.pass(id)?),
+            Some(id) => Some(self.picture_ids.pass(id)?),
             None => None,
         };
         Some(Rewrite::Descriptor {

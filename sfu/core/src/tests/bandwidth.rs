@@ -68,7 +68,7 @@ fn the_way_up_waits_for_lasting_headroom() {
 }
 
 #[test]
-fn who_would_rather_have_pictures_late_than_none_keeps_the_smallest() {
+fn who_would_rather_have_videos_late_than_none_keeps_the_smallest() {
     let mut world = World::with_camera();
     world.put(Input::NeverPauseVideo { subscriber: ADA });
     let mut senders = Sender::simulcast(CAMERA);
@@ -79,7 +79,7 @@ fn who_would_rather_have_pictures_late_than_none_keeps_the_smallest() {
 }
 
 #[test]
-fn a_stream_without_bandwidth_is_paused_and_goes_on_and_sound_is_kept() {
+fn a_stream_without_bandwidth_is_paused_and_goes_on_and_audio_is_kept() {
     let mut world = World::with_camera();
     world.add_voice();
     world.subscribe(ADA, 1, VOICE);
@@ -193,17 +193,17 @@ fn who_stays_short_has_the_estimator_look_for_more_ever_more_rarely() {
     world.estimate(ADA, 150);
     let mut rises = |seconds| {
         let outputs = play(&mut world, &mut senders, Duration::from_secs(seconds));
-        let told: Vec<Bitrate> = outputs
+        let reported: Vec<Bitrate> = outputs
             .iter()
             .filter_map(|output| match output {
                 Output::Bitrates { desired, .. } => Some(*desired),
                 _ => None,
             })
             .collect();
-        (told.windows(2).filter(|pair| pair[1] > pair[0].percent(150)).count(), told)
+        (reported.windows(2).filter(|pair| pair[1] > pair[0].percent(150)).count(), reported)
     };
-    let (count, told) = rises(12);
-    assert_eq!(count, 2, "{told:?}");
-    let (count, told) = rises(40);
-    assert!((2..=3).contains(&count), "{told:?}");
+    let (count, reported) = rises(12);
+    assert_eq!(count, 2, "{reported:?}");
+    let (count, reported) = rises(40);
+    assert!((2..=3).contains(&count), "{reported:?}");
 }

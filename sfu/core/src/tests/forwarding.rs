@@ -295,7 +295,7 @@ fn picture_id(forward: &Forward) -> u16 {
 }
 
 #[test]
-fn sound_flows_at_once_and_asks_for_no_key_frame() {
+fn audio_flows_at_once_and_asks_for_no_key_frame() {
     let mut world = World::new();
     world.add_voice();
     world.put(Input::AddSubscriber { subscriber: ADA });

@@ -159,7 +159,7 @@ pub(crate) struct Sender {
     pub(crate) quality: Quality,
     pub(crate) seq: u64,
     pub(crate) offset: u32,
-    pub(crate) picture: u16,
+    pub(crate) frame: u16,
     pub(crate) tl0: u8,
     pub(crate) packets: u16,
     pub(crate) bytes: u16,
@@ -176,7 +176,7 @@ impl Sender {
             quality,
             seq: 40_000 + 1_000 * u64::from(n),
             offset: 0xfff0_0000_u32.wrapping_mul(u32::from(n)),
-            picture: 32_700 + 20 * n,
+            frame: 32_700 + 20 * n,
             tl0: 250,
             packets: n,
             bytes: 400,
@@ -206,7 +206,7 @@ impl Sender {
         }
         let layer = if self.temporal { [0, 2, 1, 2][self.frames % 4] } else { 0 };
         self.frames += 1;
-        self.picture = (self.picture + 1) & 0x7fff;
+        self.frame = (self.frame + 1) & 0x7fff;
         if layer == 0 {
             self.tl0 = self.tl0.wrapping_add(1);
         }
@@ -215,10 +215,10 @@ impl Sender {
         (0..self.packets)
             .map(|nth| {
                 self.seq += 1;
-                let picture = FrameInfo::Vp8(Vp8 {
+                let frame = FrameInfo::Vp8(Vp8 {
                     keyframe,
                     start: nth == 0,
-                    picture_id: Some(PictureId::Long(self.picture)),
+                    picture_id: Some(PictureId::Long(self.frame)),
                     tl0: Some(self.tl0),
                     temporal: self.temporal.then_some(layer),
                     sync: layer > 0,
@@ -231,7 +231,7 @@ impl Sender {
                     marker: nth + 1 == self.packets,
                     codec: Codec::Vp8,
                     payload_len: self.bytes,
-                    frame: picture,
+                    frame,
                     audio_level: None,
                     sender_clock: self.reports.then_some(clock),
                 };

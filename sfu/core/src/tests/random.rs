@@ -97,7 +97,7 @@ fn run(steps: &[Step], temporal: bool, reports: bool) -> Run {
 }
 
 /// Picture id of a forward.
-fn picture(forward: &Forward) -> u16 {
+fn video_frame(forward: &Forward) -> u16 {
     match forward.rewrite {
         Rewrite::Descriptor { picture_id: Some(PictureId::Long(id)), .. } => id,
         _ => unreachable!(),
@@ -164,7 +164,7 @@ proptest! {
             let ahead = b.0.time.distance_from(a.0.time);
             prop_assert!((same && ahead == 0) || (!same && ahead > 0));
             let step = u16::from(!same);
-            prop_assert_eq!(picture(&b.0), (picture(&a.0) + step) & 0x7fff);
+            prop_assert_eq!(video_frame(&b.0), (video_frame(&a.0) + step) & 0x7fff);
         }
     }
 

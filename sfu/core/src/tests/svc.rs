@@ -11,7 +11,7 @@ struct Camera {
     codec: Codec,
     seq: u64,
     id: u16,
-    pictures: usize,
+    frames: usize,
     wants_key: bool,
 }
 
@@ -29,16 +29,16 @@ fn largest(sent: &[Sent]) -> Option<u8> {
 
 impl Camera {
     fn new(codec: Codec) -> Self {
-        Self { codec, seq: 40_000, id: 32_700, pictures: 0, wants_key: true }
+        Self { codec, seq: 40_000, id: 32_700, frames: 0, wants_key: true }
     }
 
-    fn picture(&mut self, at: Instant) -> Vec<(TrackKey, Quality, Packet)> {
+    fn frame(&mut self, at: Instant) -> Vec<(TrackKey, Quality, Packet)> {
         let is_key = core::mem::take(&mut self.wants_key);
         if is_key {
-            self.pictures = 0;
+            self.frames = 0;
         }
-        let temporal = [0, 2, 1, 2][self.pictures % 4];
-        self.pictures += 1;
+        let temporal = [0, 2, 1, 2][self.frames % 4];
+        self.frames += 1;
         self.id = (self.id + 1) & 0x7fff;
         let time = RtpTime(u32::try_from(at.0 * 9 / 100).unwrap());
         let places = (0..3_u8).flat_map(|size| (0..=size).map(move |nth| (size, nth)));
@@ -80,7 +80,7 @@ impl Camera {
         let end = world.now + time;
         let mut sent = Vec::new();
         while world.now < end {
-            let packets = self.picture(world.now);
+            let packets = self.frame(world.now);
             let mut outputs = world.burst(&packets);
             let came = |forward: Forward| (forward, packets[usize::from(forward.packet)].2);
             sent.extend(forwards(&outputs).into_iter().map(came));
@@ -137,7 +137,7 @@ fn who_gets_all_sizes_costs_the_publisher_no_key_frame() {
 }
 
 /// Frames as they went out.
-fn pictures(sent: &[Sent]) -> impl Iterator<Item = &[Sent]> {
+fn frames(sent: &[Sent]) -> impl Iterator<Item = &[Sent]> {
     sent.chunk_by(|(a, _), (b, _)| a.time == b.time)
 }
 
@@ -186,10 +186,10 @@ proptest! {
             prop_assert_eq!(pair[1].0.seq.0, pair[0].0.seq.0 + 1);
         }
         let mut before: Option<&Sent> = None;
-        for picture in pictures(&sent) {
-            let (last, others) = picture.split_last().unwrap();
+        for frame in frames(&sent) {
+            let (last, others) = frame.split_last().unwrap();
             prop_assert!(last.0.marker && others.iter().all(|(forward, _)| !forward.marker));
-            let (first, is_key) = (&picture[0], layer(&picture[0].1).keyframe);
+            let (first, is_key) = (&frame[0], layer(&frame[0].1).keyframe);
             prop_assert_eq!(layer(&first.1).spatial, 0);
             if let Some(before) = before.filter(|_| !is_key) {
                 prop_assert!(layer(&last.1).spatial <= layer(&before.1).spatial, "larger without a key frame");

@@ -7,15 +7,15 @@ use super::*;
 /// Lets time pass while the publisher is there and sends what `senders` have; returns the reported
 /// timeout changes.
 fn live(world: &mut World, senders: &mut [Sender], seconds: u32) -> Vec<Output> {
-    let mut told = vec![];
+    let mut reported = vec![];
     for _ in 0..seconds {
-        told.extend(world.put(Input::PublisherActivity { track: CAMERA, at: world.now }));
-        told.extend(world.play(senders, Duration::from_secs(1)));
+        reported.extend(world.put(Input::PublisherActivity { track: CAMERA, at: world.now }));
+        reported.extend(world.play(senders, Duration::from_secs(1)));
     }
-    told.retain(|output| {
+    reported.retain(|output| {
         matches!(output, Output::TrackTimeout { .. } | Output::WantedLayers { .. })
     });
-    told
+    reported
 }
 
 fn silence(is_silent: bool) -> Output {
@@ -45,14 +45,17 @@ fn a_shared_screen_on_which_nothing_moves_is_not_told() {
     live(&mut world, &mut Sender::simulcast(CAMERA), 2);
     assert_eq!(live(&mut world, &mut [], 40), []);
     // Its publisher falls silent altogether.
-    let told = world.pass(Duration::from_secs(20));
-    assert!(told.contains(&silence(true)), "{told:?}");
+    let reported = world.pass(Duration::from_secs(20));
+    assert!(reported.contains(&silence(true)), "{reported:?}");
 }
 
 #[test]
 fn a_track_whose_publisher_nobody_tells_of_is_not_watched() {
     let mut world = World::with_camera();
     world.play(&mut Sender::simulcast(CAMERA), Duration::from_secs(1));
-    let told = world.pass(Duration::from_secs(60));
-    assert!(!told.iter().any(|output| matches!(output, Output::TrackTimeout { .. })), "{told:?}");
+    let reported = world.pass(Duration::from_secs(60));
+    assert!(
+        !reported.iter().any(|output| matches!(output, Output::TrackTimeout { .. })),
+        "{reported:?}"
+    );
 }

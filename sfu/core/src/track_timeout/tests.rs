@@ -18,35 +18,35 @@ fn tell(
     seconds: core::ops::Range<u64>,
     mut signs: impl FnMut(u64) -> TrackActivity,
 ) -> [Option<u64>; 3] {
-    let (mut silence, mut told, mut next) = (TrackTimeout::default(), [None; 3], 0);
+    let (mut silence, mut timed_out, mut next) = (TrackTimeout::default(), [None; 3], 0);
     for second in seconds {
         let before = silence.is_timed_out();
         silence = silence.on_check(at(second), AFTER, &signs(second));
         if silence.is_timed_out() != before {
-            told[next] = Some(second);
+            timed_out[next] = Some(second);
             next += 1;
         }
     }
-    told
+    timed_out
 }
 
 #[test]
 fn a_publisher_of_whom_nothing_comes_is_gone_until_something_comes() {
-    let told =
+    let timed_out =
         tell(0..60, |now| if (10..40).contains(&now) { signs(10, 10) } else { signs(now, now) });
-    assert_eq!(told, [Some(25), Some(40), None]);
+    assert_eq!(timed_out, [Some(25), Some(40), None]);
 }
 
 #[test]
 fn a_camera_that_stops_is_gone_although_its_publisher_is_there() {
-    let told = tell(0..60, |now| signs(now, if (10..40).contains(&now) { 10 } else { now }));
-    assert_eq!(told, [Some(25), Some(40), None]);
+    let timed_out = tell(0..60, |now| signs(now, if (10..40).contains(&now) { 10 } else { now }));
+    assert_eq!(timed_out, [Some(25), Some(40), None]);
 }
 
 #[test]
 fn what_may_pause_is_not_gone_while_its_publisher_is_there() {
-    let told = tell(0..60, |now| TrackActivity { is_steady: false, ..signs(now, 1) });
-    assert_eq!(told, [None; 3]);
+    let timed_out = tell(0..60, |now| TrackActivity { is_steady: false, ..signs(now, 1) });
+    assert_eq!(timed_out, [None; 3]);
 }
 
 #[test]
@@ -68,6 +68,6 @@ fn a_camera_has_as_long_to_begin_again_as_to_stop() {
 
 #[test]
 fn a_camera_that_stopped_is_not_back_because_nobody_wants_it_any_more() {
-    let told = tell(0..60, |now| TrackActivity { is_steady: now < 30, ..signs(now, 1) });
-    assert_eq!(told, [Some(16), None, None]);
+    let timed_out = tell(0..60, |now| TrackActivity { is_steady: now < 30, ..signs(now, 1) });
+    assert_eq!(timed_out, [Some(16), None, None]);
 }

@@ -90,7 +90,7 @@ pub(super) struct FeedbackHistory {
     /// How long reordered packets are waited for; learned from those that came.
     grace: Duration,
     graced_at: Instant,
-    tally: LossCount,
+    counts: LossCount,
 }
 
 impl FeedbackHistory {
@@ -150,7 +150,7 @@ impl FeedbackHistory {
         let packet = *packet;
         match packet.fate {
             PacketFate::Lost => {
-                self.tally.lost += u32::from(!packet.is_unclear);
+                self.counts.lost += u32::from(!packet.is_unclear);
                 lost.push(report.seq);
             }
             PacketFate::Arrived => {
@@ -163,8 +163,8 @@ impl FeedbackHistory {
                     self.on_reordered(overtaken_by.since(packet.at), overtaken_by);
                 }
                 if is_decided && !packet.is_unclear {
-                    self.tally.arrived += 1;
-                    self.tally.found += u32::from(was == PacketFate::Lost);
+                    self.counts.arrived += 1;
+                    self.counts.found += u32::from(was == PacketFate::Lost);
                 }
             }
             PacketFate::Unknown | PacketFate::Missing | PacketFate::Repaired => {}
@@ -194,16 +194,16 @@ impl FeedbackHistory {
             match packet.fate {
                 PacketFate::Missing => {
                     packet.fate = PacketFate::Lost;
-                    self.tally.lost += counts;
+                    self.counts.lost += counts;
                     lost.push(seq);
                 }
-                PacketFate::Arrived => self.tally.arrived += counts,
+                PacketFate::Arrived => self.counts.arrived += counts,
                 // It needs no retransmission, but the path lost it.
-                PacketFate::Repaired => self.tally.lost += counts,
+                PacketFate::Repaired => self.counts.lost += counts,
                 PacketFate::Unknown | PacketFate::Lost => {}
             }
-            self.tally.bytes += bytes;
-            self.tally.up_to = at;
+            self.counts.bytes += bytes;
+            self.counts.up_to = at;
             self.decided += 1;
         }
         while self.first < self.decided && self.packets.front().is_some_and(Packet::has_come) {
@@ -213,7 +213,7 @@ impl FeedbackHistory {
 
     /// Loss counts since the last call.
     pub(super) fn take_loss_count(&mut self) -> LossCount {
-        core::mem::take(&mut self.tally)
+        core::mem::take(&mut self.counts)
     }
 
     /// How long missing packets are waited for.

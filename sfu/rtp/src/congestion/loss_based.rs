@@ -49,7 +49,7 @@ const BOUND_GROWTH: u64 = 2;
 struct Step {
     took: Duration,
     rate: Bitrate,
-    tally: LossCount,
+    counts: LossCount,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -59,7 +59,7 @@ struct LossTrial {
     sent: Bitrate,
     bound: Bitrate,
     /// Loss counts since the rate was reduced, and their duration.
-    tally: LossCount,
+    counts: LossCount,
     less_for: Duration,
     /// Time spent waiting for the send rate to fall.
     waited: Duration,
@@ -154,16 +154,16 @@ impl LossBasedControl {
     }
 
     /// Records loss counts. `has_queue`: losses are those of a queue that is being drained.
-    pub(crate) fn on_loss_count(&mut self, tally: LossCount, has_queue: bool) {
-        self.step.add(tally);
+    pub(crate) fn on_loss_count(&mut self, counts: LossCount, has_queue: bool) {
+        self.step.add(counts);
         let took = self.step.up_to.since(self.step_from);
         if took < STEP || self.step.packets() < STEP_PACKETS_MIN {
             return;
         }
-        let tally = core::mem::take(&mut self.step);
-        self.step_from = tally.up_to;
-        let step = Step { took, rate: Bitrate::from_bytes(tally.bytes, took), tally };
-        let (before, lost) = (self.last, tally.permille());
+        let counts = core::mem::take(&mut self.step);
+        self.step_from = counts.up_to;
+        let step = Step { took, rate: Bitrate::from_bytes(counts.bytes, took), counts };
+        let (before, lost) = (self.last, counts.permille());
         self.last = lost;
         if has_queue {
             self.more_for = 0;
@@ -210,8 +210,8 @@ impl LossBasedControl {
                 let bound =
                     Bitrate::from_bps(step.rate.as_bps() * kept / 1000).percent(TRIED_PERCENT);
                 let (less_for, waited) = (Duration::ZERO, Duration::ZERO);
-                let tally = LossCount::default();
-                Phase::Trying(LossTrial { lost, sent: step.rate, bound, tally, less_for, waited })
+                let counts = LossCount::default();
+                Phase::Trying(LossTrial { lost, sent: step.rate, bound, counts, less_for, waited })
             }
             Phase::Free => Phase::Free,
             Phase::Bound(bound, _) if bound > step.rate.percent(300) => Phase::Free,
@@ -227,11 +227,11 @@ impl LossBasedControl {
             trial.waited += step.took;
         } else {
             if trial.less_for >= TRIAL_SETTLES {
-                trial.tally.add(step.tally);
+                trial.counts.add(step.counts);
             }
             trial.less_for += step.took;
         }
-        let lost = trial.tally.permille();
+        let lost = trial.counts.permille();
         if trial.less_for >= TRIAL_SETTLES + TRIAL_FOR {
             self.more_for = 0;
             self.is_narrow = lost.saturating_sub(self.baseline_loss) < excess / 2;
@@ -262,8 +262,8 @@ impl LossBasedControl {
     /// Loss above the baseline, in permille, that cannot be chance: three deviations of so few
     /// packets, or what is common here.
     fn clear_excess(&self, step: &Step) -> u32 {
-        let share = step.tally.permille().max(self.baseline_loss).min(1000);
-        let deviation = (share * (1000 - share) / step.tally.packets().max(1)).isqrt();
+        let share = step.counts.permille().max(self.baseline_loss).min(1000);
+        let deviation = (share * (1000 - share) / step.counts.packets().max(1)).isqrt();
         EXCESS_MIN.max(deviation * 3).max(self.spread * 2)
     }
 }

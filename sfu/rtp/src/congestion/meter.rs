@@ -122,13 +122,13 @@ pub(super) struct LossRate {
 }
 
 impl LossRate {
-    pub(super) fn add(&mut self, now: Instant, tally: LossCount) {
+    pub(super) fn add(&mut self, now: Instant, counts: LossCount) {
         if now.since(self.began) >= STEP {
             self.began = now;
             self.steps.rotate_right(1);
             self.steps[0] = LossCount::default();
         }
-        self.steps[0].add(tally);
+        self.steps[0].add(counts);
     }
 
     pub(super) fn permille(&self) -> u32 {

@@ -300,11 +300,11 @@ impl Estimator {
 
     /// Judges what the reports showed.
     fn update_estimate(&mut self, now: Instant) {
-        let tally = self.history.take_loss_count();
-        self.losses.add(now, tally);
+        let counts = self.history.take_loss_count();
+        self.losses.add(now, counts);
         let sent = self.send_rate.rate(now);
         let Some(queue) = self.delay.queue() else { return };
-        self.judge.on_loss_count(tally, queue >= QUEUE_LOSES.max(self.delay.held()));
+        self.judge.on_loss_count(counts, queue >= QUEUE_LOSES.max(self.delay.held()));
         let arriving =
             u64::from(1000 - self.judge.baseline_loss().min(self.losses.permille()).min(900));
         let delivered = self.delivery.rate().unwrap_or(sent);

@@ -164,8 +164,8 @@ impl Prober {
             burst.on_feedback(packet.at, news.is_first, arrived_us);
             return None;
         }
-        let told_by = burst.ended_at().map_or(burst.began + SENT_IN, |last| last + grace);
-        if packet.at <= told_by || arrived_us.is_none() {
+        let reported_by = burst.ended_at().map_or(burst.began + SENT_IN, |last| last + grace);
+        if packet.at <= reported_by || arrived_us.is_none() {
             return None;
         }
         let burst = *burst;

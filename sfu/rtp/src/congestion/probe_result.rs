@@ -110,9 +110,10 @@ impl ProbeCluster {
         let sent = Bitrate::from_bytes(self.bytes - self.bytes_last, took).min(self.probe.rate);
         // With high baseline loss, losses among so few packets are not significant.
         let arrived = self.line.points.min(self.reported);
-        let (arrived, told) = if usual >= LOSSY { (1, 1) } else { (arrived, self.reported.max(1)) };
+        let (arrived, reported) =
+            if usual >= LOSSY { (1, 1) } else { (arrived, self.reported.max(1)) };
         let carried = i128::from(sent.as_bps()) * i128::from(left) / i128::from(came.max(left));
-        let carried = carried * i128::from(arrived) / i128::from(told);
+        let carried = carried * i128::from(arrived) / i128::from(reported);
         let carried = Bitrate::from_bps(u64::try_from(carried).unwrap_or(0));
         let is_full = carried < sent.percent(90);
         if !is_full && sent < self.probe.rate.percent(SLOW_PERCENT) {

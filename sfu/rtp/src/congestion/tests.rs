@@ -82,8 +82,8 @@ fn a_packet_that_was_sent_again_before_anything_was_told_of_it_says_nothing_of_l
     let mut estimator = sent(30);
     let mut lost = Vec::new();
     [2, 4].into_iter().for_each(|seq| estimator.on_retransmitted(seq));
-    let told = [arrived(1), arrived(2), missing(3), missing(4), arrived(5), arrived(8)];
-    estimator.on_feedback(ms(100), &told, &mut lost);
+    let reported = [arrived(1), arrived(2), missing(3), missing(4), arrived(5), arrived(8)];
+    estimator.on_feedback(ms(100), &reported, &mut lost);
     assert_eq!(lost, [3, 4], "both are repaired");
     assert!((estimator.loss() - 1.0 / 3.0).abs() < 0.01, "{}", estimator.loss());
 }
@@ -147,7 +147,7 @@ fn the_pace_is_kept_in_runs() {
 }
 
 #[test]
-fn sound_that_the_path_did_not_take_holds_pictures_up_for_a_second_at_most() {
+fn audio_that_the_path_did_not_take_holds_frames_up_for_a_second_at_most() {
     let mut pacer = Pacer::new(Bitrate::from_kbps(30), ms(0));
     for nth in 0..1_000 {
         pacer.on_sent(ms(nth * 20), 500);
@@ -200,10 +200,10 @@ proptest! {
             prop_assert!(estimate >= CONFIG.min && estimate <= CONFIG.max);
             prop_assert!((0.0..=1.0).contains(&estimator.loss()));
         }
-        let told = lost.len();
+        let reported = lost.len();
         lost.sort_unstable();
         lost.dedup();
-        prop_assert_eq!(told, lost.len());
+        prop_assert_eq!(reported, lost.len());
     }
 }
 

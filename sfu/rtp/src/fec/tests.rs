@@ -63,17 +63,17 @@ fn masks_are_written_as_libwebrtc_reads_them() {
 }
 
 #[test]
-fn parity_of_other_kinds_is_refused() {
+fn fec_of_other_kinds_is_refused() {
     let mut encoder = FecEncoder::default();
     assert!(encoder.add(&packet(1, b"x", 1), &IDS));
-    let mut parity = Vec::new();
-    encoder.write(&mut parity);
+    let mut fec = Vec::new();
+    encoder.write(&mut fec);
     for (at, value) in [(0, 0x80), (0, 0x40), (8, 2)] {
-        let mut other = parity.clone();
+        let mut other = fec.clone();
         other[at] = value;
         assert_eq!(FecDecoder::default().on_fec(&other), Err(Malformed));
     }
-    assert_eq!(FecDecoder::default().on_fec(&parity[..19]), Err(Malformed));
+    assert_eq!(FecDecoder::default().on_fec(&fec[..19]), Err(Malformed));
 }
 
 #[test]
@@ -95,7 +95,7 @@ proptest! {
         payloads in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..200), 1..109),
         row in 1..20_usize,
         lost in any::<u64>(),
-        parity_first in any::<bool>(),
+        fec_first in any::<bool>(),
     ) {
         let mut decoder = FecDecoder::default();
         let mut expected = Vec::new();
@@ -111,17 +111,17 @@ proptest! {
                     % payloads.len() == within;
                 if is_lost { expected.push(packet(seq, payload, 0)) } else { arrives.push(sent) }
             }
-            let mut parity = Vec::new();
-            encoder.write(&mut parity);
-            if parity_first {
-                decoder.on_fec(&parity).unwrap();
+            let mut fec = Vec::new();
+            encoder.write(&mut fec);
+            if fec_first {
+                decoder.on_fec(&fec).unwrap();
             }
             for sent in &arrives {
                 decoder.on_packet(sent, &IDS);
                 came.extend(decoder.recover().map(<[u8]>::to_vec));
             }
-            if !parity_first {
-                decoder.on_fec(&parity).unwrap();
+            if !fec_first {
+                decoder.on_fec(&fec).unwrap();
             }
             came.extend(decoder.recover().map(<[u8]>::to_vec));
             prop_assert!(decoder.waiting.is_empty());
@@ -130,7 +130,7 @@ proptest! {
     }
 
     #[test]
-    fn any_parity_is_taken_or_refused(
+    fn any_fec_is_taken_or_refused(
         mut payloads in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..60), 0..80),
         first in any::<u16>(),
     ) {

@@ -41,7 +41,7 @@ const EXTERNAL_RTT_REPORTS: u8 = 10;
 #[derive(Debug, Default)]
 pub(super) struct PathStats {
     round_trip: Option<Duration>,
-    told: u8,
+    reported: u8,
     /// The shortest time to an answer, of so many.
     shortest: Option<Duration>,
     answered: u8,
@@ -56,7 +56,7 @@ pub(super) struct PathStats {
 impl PathStats {
     pub(super) fn set_round_trip(&mut self, rtt: Duration) {
         self.round_trip = Some(rtt);
-        self.told = EXTERNAL_RTT_REPORTS;
+        self.reported = EXTERNAL_RTT_REPORTS;
     }
 
     /// Takes the time from the first request for a packet to its answer. Where requests or answers
@@ -69,7 +69,7 @@ impl PathStats {
         if is_known {
             (self.shortest, self.answered) = (None, 0);
         }
-        if self.told == 0 && (is_known || self.round_trip.is_none_or(|rtt| took < rtt)) {
+        if self.reported == 0 && (is_known || self.round_trip.is_none_or(|rtt| took < rtt)) {
             self.round_trip = Some(shortest);
         }
     }
@@ -207,9 +207,9 @@ impl Inbound {
     fn classify_loss(&mut self, now: Instant) {
         let ArrivalCounts { arrived, lost, found, bytes } = self.arrivals.take_counts();
         let sent = bytes * u64::from(arrived + lost) / u64::from(arrived.max(1));
-        let tally = LossCount { arrived, lost, found, bytes: sent, up_to: now };
+        let counts = LossCount { arrived, lost, found, bytes: sent, up_to: now };
         let judge = self.losses.get_or_insert_with(|| LossBasedControl::new(now));
-        judge.on_loss_count(tally, false);
+        judge.on_loss_count(counts, false);
         self.arrivals.mask_loss(judge.baseline_loss(), judge.reported_loss_max());
     }
 
@@ -231,6 +231,6 @@ impl Inbound {
             Writer::new(out).receiver_report(sender, blocks);
         }
         self.reports = Reports { due: None, last_at: Some(now) };
-        self.link.told = self.link.told.saturating_sub(1);
+        self.link.reported = self.link.reported.saturating_sub(1);
     }
 }

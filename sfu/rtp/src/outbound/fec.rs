@@ -59,11 +59,11 @@ impl Stream {
     /// Sets the number of media packets per FEC packet; `None` disables FEC.
     pub(super) fn protect(&mut self, every: Option<u16>) {
         match (every.filter(|_| self.spec.fec.is_some()), &mut self.fec) {
-            (None, parity) => *parity = None,
-            (Some(every), Some(parity)) => parity.every = every,
-            (Some(every), parity) => {
+            (None, fec) => *fec = None,
+            (Some(every), Some(fec)) => fec.every = every,
+            (Some(every), fec) => {
                 let encoder = FecEncoder::default();
-                *parity = Some(Box::new(FecStage { encoder, every, weight: 0, is_whole: false }));
+                *fec = Some(Box::new(FecStage { encoder, every, weight: 0, is_whole: false }));
             }
         }
     }
@@ -77,21 +77,21 @@ impl Stream {
         last: SeqNo,
     ) -> u64 {
         let counted = self.has_transport_seq();
-        let Some(parity) = self.fec.as_mut().filter(|parity| parity.is_due()) else { return 0 };
+        let Some(fec) = self.fec.as_mut().filter(|fec| fec.is_due()) else { return 0 };
         let Some(spec) = self.spec.fec else { return 0 };
         let fixed = FixedHeader {
             payload_type: spec.payload_type,
             marker: false,
             seq: low_bits(self.fec_seq),
-            time: parity.encoder.time(),
+            time: fec.encoder.time(),
             ssrc: spec.ssrc,
         };
         let extensions =
             Extensions { transport_seq: counted.then(|| flights.next()), ..Extensions::default() };
         let start = exit.out.bytes().len();
         let header_len = write_header(exit.out.bytes(), &fixed, &self.spec.ids, &extensions);
-        parity.encoder.write(exit.out.bytes());
-        parity.weight = 0;
+        fec.encoder.write(exit.out.bytes());
+        fec.weight = 0;
         let index = self.fec_seq;
         self.fec_seq.0 += 1;
         if seal(exit, start, header_len, index).is_err() {

@@ -205,7 +205,7 @@ pub struct Outbound {
     /// What was last known of the path.
     path: Path,
     /// Extra copies of each audio packet where RED is unavailable.
-    sound_copies: u32,
+    audio_copies: u32,
     /// Proactive copies of each video packet, sent before any loss is reported.
     copies_ahead: u32,
     spent: RetransmitRate,
@@ -258,7 +258,7 @@ impl Outbound {
         let shows =
             |stream: &Stream| stream.history.newest().is_some_and(|(at, _)| now.since(at) < LIVELY);
         let is_shown = self.streams.iter().flatten().any(shows);
-        self.sound_copies = if is_shown { path.sound_copies() } else { 0 };
+        self.audio_copies = if is_shown { path.audio_copies() } else { 0 };
         self.copies_ahead = path.proactive_copies();
         for stream in self.streams.iter_mut().flatten() {
             stream.protect(path.fec_group_size());
@@ -290,9 +290,9 @@ impl Outbound {
         let stream = place.and_then(Option::as_mut).ok_or(SendError::NoStream)?;
         stream.observe(exit.now, packet);
         if stream.spec.kind == MediaKind::Audio {
-            stream.send_sound(exit, &mut self.flights, id, packet, self.path.red_depth())?;
+            stream.send_audio(exit, &mut self.flights, id, packet, self.path.red_depth())?;
             if packet.red_type.is_none() {
-                let (copies, spacing) = (self.sound_copies, self.path.spacing());
+                let (copies, spacing) = (self.audio_copies, self.path.spacing());
                 self.repairs.push_copies(exit.now + spacing, (id, packet.seq), copies, spacing);
             }
             return Ok(());
@@ -422,9 +422,9 @@ impl Stream {
         let payload_at = buffer.len();
         buffer.extend_from_slice(&kept.content.payload);
         kept.patch.apply(buffer, payload_at);
-        if let Some(parity) = self.fec.as_mut().filter(|_| is_plain) {
+        if let Some(fec) = self.fec.as_mut().filter(|_| is_plain) {
             let packet = buffer.get(start..).unwrap_or_default();
-            parity.cover(packet, &self.spec.ids, kept.is_base, kept.marker);
+            fec.cover(packet, &self.spec.ids, kept.is_base, kept.marker);
         }
         seal(exit, start, header_len, seq)?;
         flights.on_sent(exit, start, (id, seq), InFlightContent::Media, self.has_transport_seq());

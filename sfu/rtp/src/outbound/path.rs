@@ -86,7 +86,7 @@ impl Path {
     }
 
     /// Extra copies of each audio packet for clients without RED (Firefox).
-    pub(super) fn sound_copies(&self) -> u32 {
+    pub(super) fn audio_copies(&self) -> u32 {
         if self.is_congested { 0 } else { u32::try_from(self.red_depth()).unwrap_or(0) }
     }
 

@@ -67,8 +67,12 @@ impl PlayoutDelay {
     /// The extension value for the next packet, in units of 10 ms
     /// (<http://www.webrtc.org/experiments/rtp-hdrext/playout-delay>): browsers look at the first
     /// of each frame. Nothing while no delay was ever needed.
-    pub(super) fn next_extension(&mut self, now: Instant, picture: RtpTime) -> Option<(u16, u16)> {
-        let is_first = self.frame.replace(picture) != Some(picture);
+    pub(super) fn next_extension(
+        &mut self,
+        now: Instant,
+        timestamp: RtpTime,
+    ) -> Option<(u16, u16)> {
+        let is_first = self.frame.replace(timestamp) != Some(timestamp);
         if !is_first || !self.is_signalled || now < self.signal_at {
             return None;
         }

@@ -145,7 +145,7 @@ impl Outbound {
         // left to jitter.
         let is_known = |at: CompactInstant| at.age(now) * 10 >= path.round_trip * 9;
         if stream.spec.kind == MediaKind::Audio {
-            if let Some(sent_at) = stream.sound_sent_at(seq).filter(|at| is_known(**at)) {
+            if let Some(sent_at) = stream.audio_sent_at(seq).filter(|at| is_known(**at)) {
                 *sent_at = CompactInstant::of(now);
                 // RED repeats it as well: copies would only take bandwidth from video.
                 self.repairs.push(now, (id, seq), Reason::Missed);
@@ -211,7 +211,7 @@ impl Outbound {
         let place = self.streams.get_mut(usize::from(id.0));
         let Some(stream) = place.and_then(Option::as_mut) else { return false };
         let start = exit.out.bytes().len();
-        if let Some((sealed, number)) = stream.sealed_sound(seq) {
+        if let Some((sealed, number)) = stream.sealed_audio(seq) {
             exit.out.bytes().extend_from_slice(sealed);
             if let (Some(control), Some(number)) = (&mut exit.control, number) {
                 control.estimator.on_retransmitted(number);

@@ -62,8 +62,8 @@ pub(super) struct Stream {
     pub(super) upstream_delay: UpstreamDelay,
     /// The client has reported on the stream: it knows to which section it belongs.
     pub(super) is_known: bool,
-    sounds: Vec<SentAudio>,
-    sounds_newest: SeqNo,
+    sent_audio: Vec<SentAudio>,
+    newest_audio: SeqNo,
     /// The latest audio packets, newest last, for RED.
     latest: VecDeque<(RtpTime, Arc<[u8]>)>,
 }
@@ -80,8 +80,8 @@ impl Stream {
             playout: PlayoutDelay::default(),
             upstream_delay: UpstreamDelay::default(),
             is_known: false,
-            sounds: Vec::new(),
-            sounds_newest: SeqNo(0),
+            sent_audio: Vec::new(),
+            newest_audio: SeqNo(0),
             latest: VecDeque::new(),
         }
     }
@@ -114,7 +114,7 @@ impl Stream {
     }
 
     /// Sends an audio packet at once, with as many earlier ones in it as the path calls for.
-    pub(super) fn send_sound<D: Datagrams>(
+    pub(super) fn send_audio<D: Datagrams>(
         &mut self,
         exit: &mut SendContext<'_, D>,
         flights: &mut InFlightPackets,
@@ -147,7 +147,7 @@ impl Stream {
         }
         seal(exit, start, header_len, packet.seq)?;
         let number = self.has_transport_seq().then(|| flights.newest() + 1);
-        self.keep_sound(exit, start, packet, number);
+        self.keep_audio(exit, start, packet, number);
         flights.on_sent(
             exit,
             start,
@@ -178,7 +178,7 @@ impl Stream {
 
     /// Keeps the packet as it was sealed: sealing it again under another transport-wide number
     /// would use a nonce twice (RFC 7714 section 8.2).
-    fn keep_sound<D: Datagrams>(
+    fn keep_audio<D: Datagrams>(
         &mut self,
         exit: &mut SendContext<'_, D>,
         start: usize,
@@ -189,38 +189,38 @@ impl Stream {
             self.latest.pop_front();
         }
         self.latest.push_back((packet.time, Arc::clone(&packet.content.payload)));
-        let index = sound_index(packet.seq);
-        if self.sounds.len() <= index {
-            self.sounds.resize_with(index + 1, SentAudio::default);
+        let index = audio_index(packet.seq);
+        if self.sent_audio.len() <= index {
+            self.sent_audio.resize_with(index + 1, SentAudio::default);
         }
         let sealed = exit.out.bytes().get(start..).unwrap_or_default();
-        let Some(place) = self.sounds.get_mut(index) else { return };
+        let Some(place) = self.sent_audio.get_mut(index) else { return };
         (place.seq, place.number, place.sent_at) =
             (packet.seq, number, CompactInstant::of(exit.now));
         place.sealed.clear();
         place.sealed.extend_from_slice(sealed);
-        self.sounds_newest = self.sounds_newest.max(packet.seq);
+        self.newest_audio = self.newest_audio.max(packet.seq);
     }
 
     /// The extended number of a packet that the client names by the low 16 bits.
     pub(super) fn extend(&self, low: u16) -> Option<SeqNo> {
-        if self.sounds.is_empty() {
+        if self.sent_audio.is_empty() {
             return self.history.extend(low);
         }
-        let behind = (self.sounds_newest.0 & 0xffff).wrapping_sub(u64::from(low)) & 0xffff;
-        self.sounds_newest.0.checked_sub(behind).map(SeqNo)
+        let behind = (self.newest_audio.0 & 0xffff).wrapping_sub(u64::from(low)) & 0xffff;
+        self.newest_audio.0.checked_sub(behind).map(SeqNo)
     }
 
     /// When an audio packet was last sent, if it is kept.
-    pub(super) fn sound_sent_at(&mut self, seq: SeqNo) -> Option<&mut CompactInstant> {
-        let sound = self.sounds.get_mut(sound_index(seq))?;
-        (sound.seq == seq && !sound.sealed.is_empty()).then_some(&mut sound.sent_at)
+    pub(super) fn audio_sent_at(&mut self, seq: SeqNo) -> Option<&mut CompactInstant> {
+        let audio = self.sent_audio.get_mut(audio_index(seq))?;
+        (audio.seq == seq && !audio.sealed.is_empty()).then_some(&mut audio.sent_at)
     }
 
     /// An audio packet as it was sent, and the transport-wide number in it.
-    pub(super) fn sealed_sound(&self, seq: SeqNo) -> Option<(&[u8], Option<u64>)> {
-        let sound = self.sounds.get(sound_index(seq))?;
-        (sound.seq == seq && !sound.sealed.is_empty()).then_some((&*sound.sealed, sound.number))
+    pub(super) fn sealed_audio(&self, seq: SeqNo) -> Option<(&[u8], Option<u64>)> {
+        let audio = self.sent_audio.get(audio_index(seq))?;
+        (audio.seq == seq && !audio.sealed.is_empty()).then_some((&*audio.sealed, audio.number))
     }
 
     /// Its RTX SSRC.
@@ -230,6 +230,6 @@ impl Stream {
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "only bits below the ring's length are kept")]
-const fn sound_index(seq: SeqNo) -> usize {
+const fn audio_index(seq: SeqNo) -> usize {
     seq.0 as usize % AUDIO_HISTORY_MAX
 }

@@ -125,7 +125,7 @@ fn copies_are_made_for_losses_and_not_into_a_queue() {
 }
 
 #[test]
-fn pictures_are_played_later_where_repairs_take_time_and_sooner_only_after_a_while() {
+fn frames_are_played_later_where_repairs_take_time_and_sooner_only_after_a_while() {
     let path = |loss| Path { loss, round_trip: Duration::from_millis(100), is_congested: false };
     let mut playout = PlayoutDelay::default();
     let mut said = |seconds: u32, loss| {
@@ -141,7 +141,7 @@ fn pictures_are_played_later_where_repairs_take_time_and_sooner_only_after_a_whi
 }
 
 #[test]
-fn the_delay_is_said_by_first_packets_of_pictures_now_and_then() {
+fn the_delay_is_said_by_first_packets_of_frames_now_and_then() {
     let ms = |ms: u64| Instant(ms * 1_000);
     let mut playout = PlayoutDelay::default();
     assert_eq!(playout.next_extension(ms(0), RtpTime(1)), None);
@@ -155,14 +155,14 @@ fn the_delay_is_said_by_first_packets_of_pictures_now_and_then() {
 }
 
 #[test]
-fn pictures_are_played_later_where_their_publishers_way_needs_repairs() {
+fn frames_are_played_later_where_their_publishers_way_needs_repairs() {
     let mut playout = PlayoutDelay::default();
     playout.follow(Instant(1), &Path::default(), Duration::from_millis(270));
     assert_eq!(playout.next_extension(Instant(1), RtpTime(1)), Some((27, 1_000)));
 }
 
 #[test]
-fn parity_is_for_some_loss_and_neither_for_much_nor_for_a_queue() {
+fn fec_is_for_some_loss_and_neither_for_much_nor_for_a_queue() {
     let path = |loss, is_congested| Path { loss, is_congested, ..Path::default() };
     let [clean, some, much] = [0.0, 0.05, 0.4].map(|loss| path(loss, false));
     assert!(clean.fec_group_size().is_none() && some.fec_group_size().is_some());
@@ -344,11 +344,11 @@ fn what_was_repaired_is_sent_again_until_somebody_says_that_it_came() {
 }
 
 #[test]
-fn sound_is_sent_in_copies_to_who_takes_no_earlier_sound_while_pictures_show_the_loss() {
+fn audio_is_sent_in_copies_to_who_takes_no_earlier_audio_while_frames_show_the_loss() {
     let content = content(100);
     let (_, sealer) = derive(Profile::AeadAes128Gcm, &[1; 56], false).unwrap();
     let (mid, ids) = (Mid::new("0").unwrap(), ExtensionIds::default());
-    let sent = |red_type, has_pictures| {
+    let sent = |red_type, has_frames| {
         let mut outbound = Outbound::default();
         for (id, kind) in [(0, MediaKind::Video), (1, MediaKind::Audio)] {
             let ssrc = Ssrc(u32::from(id) + 5);
@@ -357,14 +357,14 @@ fn sound_is_sent_in_copies_to_who_takes_no_earlier_sound_while_pictures_show_the
         let mut now = Instant(1_000_000);
         let mut wire = Wire::default();
         let mut exit = SendContext { now, sealer: &sealer, control: None, out: &mut wire };
-        if has_pictures {
+        if has_frames {
             outbound.send(&mut exit, StreamId(0), &packet(1, now, &content)).unwrap();
         }
         let round_trip = Duration::from_millis(100);
         outbound.adapt(now, &Path { round_trip, loss: 0.4, is_congested: false });
         let before = exit.out.1.len();
-        let sound = Packet { red_type, ..packet(1, now, &content) };
-        outbound.send(&mut exit, StreamId(1), &sound).unwrap();
+        let audio = Packet { red_type, ..packet(1, now, &content) };
+        outbound.send(&mut exit, StreamId(1), &audio).unwrap();
         while let Some(due) = outbound.due_at(now, None) {
             now = now.max(due);
             outbound.flush(&mut SendContext {

@@ -40,13 +40,13 @@ impl Default for UpstreamDelay {
 
 impl UpstreamDelay {
     /// Records a packet of a frame that came so many microseconds later than the fastest.
-    pub(super) fn note(&mut self, picture: RtpTime, late_us: i64) {
-        if self.frame == Some(picture) {
+    pub(super) fn note(&mut self, timestamp: RtpTime, late_us: i64) {
+        if self.frame == Some(timestamp) {
             self.late_us = self.late_us.max(late_us);
             return;
         }
         let before = std::mem::replace(&mut self.late_us, late_us);
-        if self.frame.replace(picture).is_some() {
+        if self.frame.replace(timestamp).is_some() {
             self.count(before);
         }
     }

@@ -63,7 +63,7 @@ impl MediaShare {
 pub(super) struct ConnectionStats {
     round_trip: Option<Duration>,
     loss: f32,
-    told: Option<Bitrate>,
+    reported: Option<Bitrate>,
 }
 
 impl ConnectionStats {
@@ -100,14 +100,16 @@ impl ConnectionStats {
 
     /// Whether a rate changed enough to be reported; if so, records it as reported.
     pub(super) fn is_significant(&mut self, rate: Bitrate) -> bool {
-        let near = |told: Bitrate| {
-            let (low, high) =
-                (told.percent(100 - SIGNIFICANT_PERCENT), told.percent(100 + SIGNIFICANT_PERCENT));
+        let near = |reported: Bitrate| {
+            let (low, high) = (
+                reported.percent(100 - SIGNIFICANT_PERCENT),
+                reported.percent(100 + SIGNIFICANT_PERCENT),
+            );
             (low..=high).contains(&rate)
         };
-        let is_news = !self.told.is_some_and(near);
+        let is_news = !self.reported.is_some_and(near);
         if is_news {
-            self.told = Some(rate);
+            self.reported = Some(rate);
         }
         is_news
     }

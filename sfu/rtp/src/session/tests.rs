@@ -17,7 +17,7 @@ use crate::{
 
 const VIDEO: Ssrc = Ssrc(100);
 const REPAIR: Ssrc = Ssrc(101);
-const PARITY: Ssrc = Ssrc(102);
+const FEC: Ssrc = Ssrc(102);
 const AUDIO: Ssrc = Ssrc(200);
 const IDS: ExtensionIds = ExtensionIds {
     audio_level: 1,
@@ -56,7 +56,7 @@ impl SsrcResolver for Sources {
     fn resolve(&mut self, ssrc: Ssrc, _: u8, _: &Extensions<'_>) -> Option<SsrcRoute> {
         match ssrc {
             VIDEO => Some(SsrcRoute { encoding: EncodingId(0), role: Role::Media }),
-            REPAIR | PARITY => Some(SsrcRoute { encoding: EncodingId(0), role: Role::Repair }),
+            REPAIR | FEC => Some(SsrcRoute { encoding: EncodingId(0), role: Role::Repair }),
             AUDIO => Some(SsrcRoute { encoding: EncodingId(1), role: Role::Media }),
             _ => None,
         }
@@ -114,7 +114,7 @@ impl World {
         let mut ours = session(false);
         let mid = Mid::new("0").unwrap();
         let (ssrc, rtx, kind) = (VIDEO, Some(REPAIR), MediaKind::Video);
-        let fec = Some(FecConfig { ssrc: PARITY, payload_type: 49 });
+        let fec = Some(FecConfig { ssrc: FEC, payload_type: 49 });
         let video = Spec { ssrc, rtx, fec, kind, mid, ids: IDS };
         ours.outbound.open(StreamId(0), video.clone());
         let audio = Spec { ssrc: AUDIO, rtx: None, fec: None, kind: MediaKind::Audio, ..video };
@@ -252,7 +252,7 @@ fn what_is_lost_is_repaired_though_two_of_five_packets_are_lost() {
 }
 
 #[test]
-fn parity_brings_packets_back_whole_where_little_is_lost() {
+fn fec_brings_packets_back_whole_where_little_is_lost() {
     let mut world = World::new();
     let mut lose = dice(5);
     for seq in 0..3000 {

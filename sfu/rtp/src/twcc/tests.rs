@@ -25,7 +25,7 @@ fn feedbacks(compound: &[u8]) -> Vec<Feedback<'_>> {
 }
 
 /// Writes what is due and reads it as the sender would.
-fn told(
+fn reported(
     arrivals: &mut Arrivals,
     reader: &mut Reader,
     now: u64,
@@ -104,14 +104,14 @@ fn what_arrives_late_is_reported_late() {
     for seq in [1, 2, 4, 5] {
         arrivals.on_packet(Instant(u64::from(seq) * MS), seq, 1_000);
     }
-    let reports = told(&mut arrivals, &mut reader, 60 * MS, 0x1_0005);
+    let reports = reported(&mut arrivals, &mut reader, 60 * MS, 0x1_0005);
     let expected =
         [(1, Some(1_000)), (2, Some(2_000)), (3, None), (4, Some(4_000)), (5, Some(5_000))];
     assert_eq!(reports, expected.map(|(seq, at)| (0x1_0000 + seq, at)));
     assert_eq!(arrivals.due_at(), None);
     arrivals.on_packet(Instant(70 * MS), 3, 1_000);
     arrivals.on_packet(Instant(71 * MS), 3, 1_000);
-    let reports = told(&mut arrivals, &mut reader, 130 * MS, 0x1_0005);
+    let reports = reported(&mut arrivals, &mut reader, 130 * MS, 0x1_0005);
     assert_eq!(reports[0], (0x1_0003, Some(70_000)));
 }
 
@@ -161,8 +161,8 @@ fn heard(excused: u32, said_max: Option<u32>, is_lost: fn(u64) -> bool) -> (usiz
     }
     let (came, lost): (Vec<Report>, Vec<Report>) =
         reports.into_iter().partition(|r| r.arrived_us.is_some());
-    let told = came.last().unwrap().seq - 0x1_0000;
-    assert_eq!(came.len() as u64, (0..=told).filter(|seq| !is_lost(*seq)).count() as u64);
+    let reported = came.last().unwrap().seq - 0x1_0000;
+    assert_eq!(came.len() as u64, (0..=reported).filter(|seq| !is_lost(*seq)).count() as u64);
     (came.len(), lost.len())
 }
 
@@ -188,10 +188,10 @@ fn an_excused_packet_that_comes_after_all_is_reported() {
     for seq in [1, 2, 4, 5] {
         arrivals.on_packet(Instant(u64::from(seq) * MS), seq, 1_000);
     }
-    let reports = told(&mut arrivals, &mut reader, 60 * MS, 0x1_0005);
+    let reports = reported(&mut arrivals, &mut reader, 60 * MS, 0x1_0005);
     assert_eq!(reports.iter().map(|(seq, _)| seq - 0x1_0000).collect::<Vec<_>>(), [1, 2, 4, 5]);
     arrivals.on_packet(Instant(70 * MS), 3, 1_000);
-    let reports = told(&mut arrivals, &mut reader, 130 * MS, 0x1_0005);
+    let reports = reported(&mut arrivals, &mut reader, 130 * MS, 0x1_0005);
     assert_eq!(reports[0], (0x1_0003, Some(70_000)));
 }
 

@@ -223,7 +223,7 @@ impl Pc {
         };
         for packet in 0..content.packets() {
             let payload = match content {
-                Content::Video => picture(frame, packet, keyframe),
+                Content::Video => video_frame(frame, packet, keyframe),
                 Content::Audio => vec![7; AUDIO_BYTES],
             };
             let seq = frame * content.packets() + packet;
@@ -241,7 +241,7 @@ impl Pc {
 }
 
 /// The payload of a packet of a frame.
-fn picture(frame: u64, packet: u64, keyframe: bool) -> Vec<u8> {
+fn video_frame(frame: u64, packet: u64, keyframe: bool) -> Vec<u8> {
     let mut payload = vec![7; VIDEO_BYTES];
     let id = u16::try_from(frame % 0x8000).unwrap().to_be_bytes();
     let start = if packet == 0 { 0x90 } else { 0x80 };
@@ -260,7 +260,7 @@ pub(crate) fn run(mut way: Transport, content: Content, subscribers: usize, line
     let mut buffers =
         Buffers { bytes: vec![vec![0; 65_536]; 8], metas: vec![RecvMeta::default(); 8] };
     let every = Duration::from_secs(1) / u32::try_from(content.frames_per_second()).unwrap();
-    let (mut frame_at, mut frame, mut told) = (now(), 0, false);
+    let (mut frame_at, mut frame, mut reported) = (now(), 0, false);
     loop {
         let due = pcs.iter().map(|pc| pc.deadline).min().unwrap().min(frame_at);
         way.rest(due.saturating_duration_since(now()).min(Duration::from_millis(20)));
@@ -276,8 +276,8 @@ pub(crate) fn run(mut way: Transport, content: Content, subscribers: usize, line
             pc.drain(&mut way);
         }
         if pcs.iter().all(|pc| pc.connected) {
-            if !told {
-                told = true;
+            if !reported {
+                reported = true;
                 lines.say("connected");
             }
             if frame_at <= at {

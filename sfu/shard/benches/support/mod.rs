@@ -79,8 +79,8 @@ pub(crate) fn main(options: &[&str]) {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     match words.as_slice() {
         ["serve", engine, bwe, content, ip] => {
-            let door = Endpoint::Socket((*ip).to_owned());
-            let engine = Engine::start(engine, *bwe == "on", Content::named(content), door);
+            let endpoint = Endpoint::Socket((*ip).to_owned());
+            let engine = Engine::start(engine, *bwe == "on", Content::named(content), endpoint);
             serve::run(engine, &Lines::stdio());
         }
         ["client", content, ip, subscribers] => {

@@ -271,14 +271,14 @@ impl Row {
         let begun_at = now();
         wait(Duration::from_secs(self.seconds));
         server.send("end");
-        let figures = numbers(&server.receive("figures")?);
+        let stats = numbers(&server.receive("figures")?);
         let ended = client_metrics(client)?;
         let window = begun_at.elapsed();
         server.send("count");
         wait(COUNTING);
         server.send("counted");
         let counted = numbers(&server.receive("allocations")?);
-        if figures.first() == Some(&0) {
+        if stats.first() == Some(&0) {
             return Some(format!("{}  overloaded: forwards nothing", self.name()));
         }
         let client = Client {
@@ -286,31 +286,31 @@ impl Row {
             busy_percent: (ended.get(1)? - began.get(1)?) * 100
                 / u64::try_from(window.as_micros()).unwrap(),
         };
-        Some(self.text(&figures, &counted, &client))
+        Some(self.text(&stats, &counted, &client))
     }
 
     #[expect(clippy::cast_precision_loss, reason = "values are only displayed")]
-    fn text(&self, figures: &[u64], counted: &[u64], client: &Client) -> String {
-        let forwarded = figures[0] as f64;
-        let total = figures[1] as f64 / forwarded;
-        let ticks = figures[2] + figures[3];
+    fn text(&self, stats: &[u64], counted: &[u64], client: &Client) -> String {
+        let forwarded = stats[0] as f64;
+        let total = stats[1] as f64 / forwarded;
+        let ticks = stats[2] + stats[3];
         let share = |part: u64| match ticks {
             TICKS_MIN.. => format!("{:.2}", total * part as f64 / ticks as f64),
             _ => "-".to_owned(),
         };
-        let (user, system) = (share(figures[2]), share(figures[3]));
+        let (user, system) = (share(stats[2]), share(stats[3]));
         let allocations = counted[0] as f64 / counted[1].max(1) as f64;
         let busy = if client.busy_percent >= BUSY_PERCENT { " busy" } else { "" };
         format!(
             "{}  {:>6}  {user:>6}  {system:>6}  {total:>12.2}  {allocations:>10.2}  {:>8.2}  {:>6}  {:>7}  {:>8.1}%  {:>7}  {:>6}  {:>4} %{busy}",
             self.name(),
-            figures[0] / self.seconds,
-            forwarded / figures[4].max(1) as f64,
-            figures[6],
-            figures[7],
+            stats[0] / self.seconds,
+            forwarded / stats[4].max(1) as f64,
+            stats[6],
+            stats[7],
             client.received as f64 * 100.0 / forwarded,
-            figures[5],
-            figures[8],
+            stats[5],
+            stats[8],
             client.busy_percent,
         )
     }

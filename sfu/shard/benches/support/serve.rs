@@ -79,9 +79,9 @@ pub(crate) fn run(mut engine: Engine, lines: &Lines) {
                 lines.say(&format!("figures {}", difference(&before, &after)));
             }
             ["resources"] => {
-                let figures = (media_cpu().us, resident_kib(), count::held_kib());
+                let stats = (media_cpu().us, resident_kib(), count::held_kib());
                 count::begin();
-                lines.say(&format!("resources {} {} {}", figures.0, figures.1, figures.2));
+                lines.say(&format!("resources {} {} {}", stats.0, stats.1, stats.2));
             }
             ["count"] => {
                 before = engine.metrics();
@@ -97,7 +97,7 @@ pub(crate) fn run(mut engine: Engine, lines: &Lines) {
     }
 }
 
-fn shard(bwe: bool, content: Content, door: Endpoint) -> Engine {
+fn shard(bwe: bool, content: Content, endpoint: Endpoint) -> Engine {
     let mut config = ShardConfig {
         shard: ShardId(0),
         shards: 1,
@@ -107,7 +107,7 @@ fn shard(bwe: bool, content: Content, door: Endpoint) -> Engine {
         bwe_start: bwe.then(|| Bitrate::from_kbps(5000)),
         timeouts: Timeouts::default(),
     };
-    let shards = match door {
+    let shards = match endpoint {
         Endpoint::Socket(ip) => {
             config.udp = (ip.parse::<IpAddr>().unwrap(), 0).into();
             sfu_shard::start(vec![config], None).unwrap()
@@ -119,9 +119,9 @@ fn shard(bwe: bool, content: Content, door: Endpoint) -> Engine {
     Engine::Shard { handle, events, content, paused: 0 }
 }
 
-fn plain(bwe: bool, door: Endpoint) -> Engine {
+fn plain(bwe: bool, endpoint: Endpoint) -> Engine {
     let (asks, receiver): (_, Receiver<Request>) = sync_channel(1024);
-    let (port, local) = match door {
+    let (port, local) = match endpoint {
         Endpoint::Socket(ip) => {
             let socket = std::net::UdpSocket::bind((ip.as_str(), 0)).unwrap();
             let options = socket2::SockRef::from(&socket);
@@ -138,8 +138,8 @@ fn plain(bwe: bool, door: Endpoint) -> Engine {
 }
 
 impl Engine {
-    pub(crate) fn start(engine: &str, bwe: bool, content: Content, door: Endpoint) -> Self {
-        if engine == "shard" { shard(bwe, content, door) } else { plain(bwe, door) }
+    pub(crate) fn start(engine: &str, bwe: bool, content: Content, endpoint: Endpoint) -> Self {
+        if engine == "shard" { shard(bwe, content, endpoint) } else { plain(bwe, endpoint) }
     }
 
     /// Wakes the media thread when its memory socket has data.
@@ -181,19 +181,19 @@ impl Engine {
     }
 
     fn metrics(&mut self) -> Metrics {
-        let mut figures = Metrics { cpu: media_cpu(), ..Metrics::default() };
+        let mut stats = Metrics { cpu: media_cpu(), ..Metrics::default() };
         match self {
             Self::Shard { handle, events, paused, .. } => {
                 while let Ok((_, event)) = events.try_recv() {
                     *paused += u64::from(matches!(event, Event::StreamState { paused: true, .. }));
                 }
-                figures.paused = *paused;
+                stats.paused = *paused;
                 let counters = &handle.counters;
-                figures.forwarded = counters.forwarded.packets.get();
-                figures.sends = counters.sends.get();
-                figures.dropped =
+                stats.forwarded = counters.forwarded.packets.get();
+                stats.sends = counters.sends.get();
+                stats.dropped =
                     DropReason::ALL.iter().map(|reason| counters.dropped(*reason)).sum();
-                figures.latency = counters.latency.iter().map(Counter::get).collect();
+                stats.latency = counters.latency.iter().map(Counter::get).collect();
             }
             Self::Naive { asks, report, .. } => {
                 let (reply, reported) = sync_channel(1);
@@ -201,16 +201,16 @@ impl Engine {
                 let new = reported.recv().unwrap();
                 report.forwarded += new.forwarded;
                 report.latencies.extend(new.latencies);
-                figures.forwarded = report.forwarded;
-                figures.sends = report.forwarded;
-                figures.latency = vec![0; LATENCY_BOUNDS_US.len() + 1];
+                stats.forwarded = report.forwarded;
+                stats.sends = report.forwarded;
+                stats.latency = vec![0; LATENCY_BOUNDS_US.len() + 1];
                 for us in &report.latencies {
                     let bucket = LATENCY_BOUNDS_US.partition_point(|b| *b < u64::from(*us));
-                    figures.latency[bucket] += 1;
+                    stats.latency[bucket] += 1;
                 }
             }
         }
-        figures
+        stats
     }
 }
 

@@ -71,7 +71,7 @@ fn a_vp9_layer_says_where_it_ends_and_what_may_follow() {
 }
 
 #[test]
-fn picture_fields_are_written_anew_in_their_own_width() {
+fn picture_fields_are_written_again_in_their_own_width() {
     let payload = [0xa8, 0x81, 0x02, 0x20, 77, 9, 9];
     let (_, places) = read(Codec::Vp9, &payload);
     let mut copy = payload;

@@ -283,8 +283,8 @@ impl Downlink {
 }
 
 /// Whether later frames depend on this one; assumed when the descriptor does not say.
-const fn is_base(picture: &FrameInfo) -> bool {
-    match picture {
+const fn is_base(frame: &FrameInfo) -> bool {
+    match frame {
         FrameInfo::Opaque { .. } => true,
         FrameInfo::Vp8(vp8) => matches!(vp8.temporal, None | Some(0)),
         FrameInfo::Vp9(Vp9 { layer, .. }) | FrameInfo::Av1(layer) => layer.temporal == 0,

@@ -202,7 +202,7 @@ impl Connection {
     /// nothing.
     fn edit(&self, line: &sdp::MediaLine, free: Outbound) -> Edit<'static> {
         let occupant = self.downlink.section(line.mid).and_then(|s| s.occupant.as_ref());
-        let mut edit = Edit { sound_nack: true, ..Edit::default() };
+        let mut edit = Edit { audio_nack: true, ..Edit::default() };
         if line.direction.sends() {
             edit.fec = self.downlink.section(line.mid).and_then(|section| section.fec);
             edit.outbound = occupant.map_or(free, |occupant| {

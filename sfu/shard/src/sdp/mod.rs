@@ -224,7 +224,7 @@ pub struct Edit<'a> {
     /// Parameters appended to Opus, such as `;usedtx=1`.
     pub opus: String,
     /// Enables NACK for audio; by default browsers use it only for video.
-    pub sound_nack: bool,
+    pub audio_nack: bool,
     /// The remote side is to send audio without RED (RFC 2198): the payload type listed first is
     /// used.
     pub plain_first: bool,
@@ -302,7 +302,7 @@ fn rewrite_section(out: &mut String, section: &str, edit: &Edit<'_>) {
     if let Some(pt) = edit.fec {
         let _ = write!(out, "a=rtpmap:{pt} {FLEXFEC}\r\na=fmtp:{pt} {FLEXFEC_WINDOW}\r\n");
     }
-    if let Some(pt) = opus.filter(|_| edit.sound_nack) {
+    if let Some(pt) = opus.filter(|_| edit.audio_nack) {
         let _ = write!(out, "a=rtcp-fb:{pt} nack\r\n");
     }
     if let (false, Some(pt)) = (fmtp_seen, opus) {
@@ -317,12 +317,12 @@ fn sent_source(section: &str) -> Option<Ssrc> {
 
 /// The FEC attribute that accompanies a line about a media SSRC (RFC 5956 section 4.3).
 fn fec_ssrc_line(line: &str, source: Ssrc) -> Option<String> {
-    let parity = fec_ssrc(source).0;
+    let fec = fec_ssrc(source).0;
     if line.starts_with("a=ssrc-group:FID ") {
-        return Some(format!("a=ssrc-group:FEC-FR {} {parity}", source.0));
+        return Some(format!("a=ssrc-group:FEC-FR {} {fec}", source.0));
     }
     let (ssrc, rest) = line.strip_prefix("a=ssrc:")?.split_once(' ')?;
-    (ssrc.parse() == Ok(source.0)).then(|| format!("a=ssrc:{parity} {rest}"))
+    (ssrc.parse() == Ok(source.0)).then(|| format!("a=ssrc:{fec} {rest}"))
 }
 
 fn is_fmtp(line: &str, pt: &str) -> bool {

@@ -64,10 +64,10 @@ fn sources_are_listed_with_their_sections_and_repairs() {
 }
 
 #[test]
-fn sound_is_repaired_and_not_repeated_where_it_is_said() {
+fn audio_is_repaired_and_not_repeated_where_it_is_said() {
     let offer = ANSWER.replace("SAVPF 111", "SAVPF 63 0 111");
     let offer = offer.replace("a=rtpmap:111", "a=rtpmap:63 red/48000/2\r\na=rtpmap:111");
-    let text = rewrite(&offer, |_| Edit { sound_nack: true, plain_first: true, ..Edit::default() });
+    let text = rewrite(&offer, |_| Edit { audio_nack: true, plain_first: true, ..Edit::default() });
     assert!(text.contains("m=audio 9 UDP/TLS/RTP/SAVPF 111 63 0\r\n"), "{text}");
     assert_eq!(text.matches("a=rtcp-fb:111 nack\r\n").count(), 1);
     assert!(text.contains("m=video 9 UDP/TLS/RTP/SAVPF 96\r\n"));
@@ -105,7 +105,7 @@ fn pictures_are_wanted_by_the_codec_that_was_wished_for_and_else_by_the_one_offe
 }
 
 #[test]
-fn parity_is_described_beside_what_it_covers() {
+fn fec_is_described_beside_what_it_covers() {
     let offer = ANSWER.replace("SAVPF 96\r\n", "SAVPF 96 49\r\na=rtpmap:49 flexfec-03/90000\r\n");
     let types = fec_types(&offer);
     assert_eq!(types.get(&Mid::new("1").unwrap()), Some(&49));
@@ -115,11 +115,11 @@ fn parity_is_described_beside_what_it_covers() {
         fec: types.get(&line.mid).copied(),
         ..Edit::default()
     });
-    let parity = fec_ssrc(Ssrc(6)).0;
+    let fec = fec_ssrc(Ssrc(6)).0;
     let video = sections(&text).nth(1).unwrap();
     assert!(video.starts_with("m=video 9 UDP/TLS/RTP/SAVPF 96 49\r\n"), "{video}");
-    assert!(video.contains(&format!("a=ssrc-group:FEC-FR 6 {parity}\r\n")));
-    assert!(video.contains(&format!("a=ssrc:{parity} msid:PA_1|camera TR_2\r\n")));
+    assert!(video.contains(&format!("a=ssrc-group:FEC-FR 6 {fec}\r\n")));
+    assert!(video.contains(&format!("a=ssrc:{fec} msid:PA_1|camera TR_2\r\n")));
     assert!(video.contains("a=rtpmap:49 flexfec-03/90000\r\na=fmtp:49 repair-window=10000000\r\n"));
     assert!(!sections(&text).next().unwrap().contains("flexfec"));
     let silent =
@@ -128,7 +128,7 @@ fn parity_is_described_beside_what_it_covers() {
 }
 
 #[test]
-fn parity_that_the_other_side_sends_is_taken_without_a_source_of_ours() {
+fn fec_that_the_other_side_sends_is_taken_without_a_source_of_ours() {
     let answer =
         ANSWER.replace("a=mid:1\r\na=sendonly\r\na=msid:xyz def\r\n", "a=mid:1\r\na=recvonly\r\n");
     let answer = answer.replace("a=ssrc-group:FID 6 7\r\na=ssrc:6 msid:xyz def\r\n", "");

@@ -64,7 +64,7 @@ impl Listener {
     /// Starts the thread; it ends when `alive` is gone.
     pub(crate) fn start(
         mut self,
-        doors: Vec<ShardInbox>,
+        inboxes: Vec<ShardInbox>,
         clock: Clock,
         alive: Weak<()>,
     ) -> Result<JoinHandle<()>, Error> {
@@ -83,7 +83,7 @@ impl Listener {
                     if event.token() == LISTENER {
                         self.accept(&poll, &mut half_open, now);
                     } else {
-                        advance(&poll, &mut half_open, event.token().0, &doors);
+                        advance(&poll, &mut half_open, event.token().0, &inboxes);
                     }
                 }
                 half_open.retain(|_, connection: &mut HalfOpen| connection.deadline > now);
@@ -108,21 +108,21 @@ impl Listener {
 }
 
 /// Reads what came on a half-open connection, and hands it over when it named its owner.
-fn advance(poll: &Poll, half_open: &mut Slab<HalfOpen>, key: usize, doors: &[ShardInbox]) {
+fn advance(poll: &Poll, half_open: &mut Slab<HalfOpen>, key: usize, inboxes: &[ShardInbox]) {
     let Some(connection) = half_open.get_mut(key) else { return };
-    let door = match connection.read(doors.len()) {
+    let inbox = match connection.read(inboxes.len()) {
         First::Wait => return,
-        First::For(shard) => doors.get(shard),
+        First::For(shard) => inboxes.get(shard),
         First::Nobody => None,
     };
     let mut connection = half_open.remove(key);
     // Deregistering can only fail when the connection is gone, which its new owner will see.
     let _ = poll.registry().deregister(&mut connection.stream);
-    if let Some(door) = door {
+    if let Some(inbox) = inbox {
         let _ = connection.stream.set_nodelay(true);
         let handed =
             AcceptedConnection { stream: connection.stream.into(), bytes: connection.bytes };
-        if door.send(handed).is_err() {
+        if inbox.send(handed).is_err() {
             tracing::debug!("shard queue full; ICE-TCP connection dropped");
         }
     }

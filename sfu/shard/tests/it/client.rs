@@ -341,12 +341,12 @@ impl Source {
             let rid = self.rids.get(place).copied();
             let (pt, clock) = if self.video { (96, 1800) } else { (111, 960) };
             let time = u32::try_from(self.frame * clock).unwrap();
-            let payload = if self.video { self.picture(place) } else { vec![1; 80] };
+            let payload = if self.video { self.frame(place) } else { vec![1; 80] };
             pc.write(self.mid, rid, (pt, self.frame, time), &payload);
         }
     }
 
-    fn picture(&mut self, place: usize) -> Vec<u8> {
+    fn frame(&mut self, place: usize) -> Vec<u8> {
         let keyframe = std::mem::take(&mut self.keyframe_next[place]);
         let mut payload = vec![9; 300 * (place + 1)];
         let id = u16::try_from(self.frame % 0x8000).unwrap().to_be_bytes();

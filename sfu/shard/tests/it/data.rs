@@ -158,14 +158,14 @@ fn a_codec_that_a_viewer_has_not_offered_is_told_once() {
     let viewer = world.join(0, PeerMode::Dual, &[(Audio, RecvOnly, &[])]);
     world.send(0, Command::Codec { track, codec: Codec::H264 });
     world.subscribe(viewer, track);
-    let told = |w: &World| {
-        let is_told = |event: &&(_, Event)| matches!(event.1, Event::CodecMissing { track: t, codec: Codec::H264, .. } if t == track);
-        w.events.iter().filter(is_told).count()
+    let reported = |w: &World| {
+        let is_reported = |event: &&(_, Event)| matches!(event.1, Event::CodecMissing { track: t, codec: Codec::H264, .. } if t == track);
+        w.events.iter().filter(is_reported).count()
     };
-    world.until("it is told", |w| told(w) == 1);
+    world.until("it is told", |w| reported(w) == 1);
     world.send(0, Command::Codec { track, codec: Codec::H264 });
     world.send(0, Command::Codec { track, codec: Codec::Vp8 });
     world.until("pictures arrive", |w| w.clients[viewer].downlink().arrived.len() > 20);
-    assert_eq!(told(&world), 1);
+    assert_eq!(reported(&world), 1);
     assert!(!world.has(|e| matches!(e, Event::CodecMissing { codec: Codec::Vp8, .. })));
 }

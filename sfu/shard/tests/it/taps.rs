@@ -57,7 +57,7 @@ fn track(track: TrackKey, quality_max: Option<Quality>) -> Command {
 }
 
 #[test]
-fn a_tap_gets_every_packet_of_sound_and_pictures_with_the_senders_clock() {
+fn a_tap_gets_every_packet_of_audio_and_video_with_the_senders_clock() {
     let mut world = World::new(2, false);
     let mut tapped = Tapped::open(&world);
     let sections: &[(_, _, &[&str])] = &[(Video, SendOnly, &["q", "h"]), (Audio, SendOnly, &[])];

@@ -21,7 +21,7 @@ const PATIENCE: Timeouts = Timeouts {
     data_rate_min: Bitrate::ZERO,
 };
 
-fn told(world: &World, of: TrackKey) -> Vec<bool> {
+fn reported(world: &World, of: TrackKey) -> Vec<bool> {
     let silence = |event: &Event| match event {
         Event::TrackTimeout { track, is_silent } if *track == of => Some(*is_silent),
         _ => None,
@@ -39,10 +39,10 @@ fn a_camera_that_stops_is_told_and_so_is_its_return_but_not_pauses_in_speech() {
     world.subscribe(viewer, camera);
     world.until("pictures arrive", |w| w.clients[viewer].publisher.arrived.len() > 20);
     let sources = std::mem::take(&mut world.clients[publisher].sources);
-    world.until("the camera is missed", |w| told(w, camera) == [true]);
+    world.until("the camera is missed", |w| reported(w, camera) == [true]);
     world.clients[publisher].sources = sources;
-    world.until("it is back", |w| told(w, camera) == [true, false]);
-    assert_eq!(told(&world, voice), [false; 0]);
+    world.until("it is back", |w| reported(w, camera) == [true, false]);
+    assert_eq!(reported(&world, voice), [false; 0]);
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn a_client_that_stops_altogether_is_silent_at_first_and_then_given_up() {
     });
     let peer = world.clients[publisher].id;
     world.clients[publisher].is_frozen = true;
-    world.until("it is missed", |w| told(w, voice) == [true]);
+    world.until("it is missed", |w| reported(w, voice) == [true]);
     let gone =
         |e: &Event| matches!(e, Event::Failed { peer: p, error: Error::Timeout } if *p == peer);
     assert!(!world.has(gone));

@@ -65,10 +65,10 @@ fn those_who_come_late_are_told_the_newest() {
 #[test]
 fn too_much_is_refused_with_the_time_to_wait_and_not_said() {
     let mut world = World::new(1, 1);
-    let mut people: Vec<_> = (0..12).map(|_| world.enter(0, "show")).collect();
+    let mut users: Vec<_> = (0..12).map(|_| world.enter(0, "show")).collect();
     let mut taken = 0;
     let mut waits = Vec::new();
-    for person in &mut people {
+    for person in &mut users {
         for _ in 0..5 {
             let rid = world.send(person, "show", said("x", pb::Priority::Low)).unwrap();
             person.read();
@@ -80,7 +80,7 @@ fn too_much_is_refused_with_the_time_to_wait_and_not_said() {
     }
     assert_eq!(taken, 10, "ten of low priority a second");
     assert!(waits.iter().all(|wait| *wait > 0 && *wait <= 1_000), "{waits:?}");
-    let one = &mut people[0];
+    let one = &mut users[0];
     let mut own = 0;
     for _ in 0..20 {
         let rid = world.send(one, "show", said("x", pb::Priority::High)).unwrap();
@@ -132,7 +132,7 @@ fn what_happens_in_one_room_does_not_touch_another() {
 }
 
 #[test]
-fn without_a_leader_people_are_told_to_try_again() {
+fn without_a_leader_users_are_told_to_try_again() {
     let mut world = World::new(1, 1);
     world.log.without_leader = true;
     let mut ada = world.person(0);
@@ -149,7 +149,7 @@ fn without_a_leader_people_are_told_to_try_again() {
 }
 
 #[test]
-fn an_ended_room_is_ended_for_everybody_and_may_begin_anew() {
+fn an_ended_room_is_ended_for_everybody_and_may_begin_again() {
     let mut world = World::new(1, 1);
     let mut ada = world.enter(0, "show");
     world.say(&mut ada, "show", "farewell");

@@ -22,50 +22,50 @@ fn holder(world: &World) -> NodeId {
 }
 
 #[test]
-fn people_on_all_nodes_see_the_same_in_the_same_order() {
+fn users_on_all_nodes_see_the_same_in_the_same_order() {
     let mut world = World::new(3, 1);
-    let mut people = show(&mut world);
+    let mut users = show(&mut world);
     assert_eq!(holder(&world), id(0));
     for round in 0..4 {
-        for person in &mut people {
+        for person in &mut users {
             let text = format!("{}-{round}", person.mailbox.owner.user);
             world.send(person, "show", said(&text, pb::Priority::High)).unwrap();
         }
         world.pass(SECOND / 2);
     }
-    world.like(&people[1], "show", 7);
-    world.like(&people[2], "show", 4);
+    world.like(&users[1], "show", 7);
+    world.like(&users[2], "show", 4);
     world.pass(SECOND);
-    for person in &mut people {
+    for person in &mut users {
         person.read();
         let sent = person.answers.values().filter(|body| matches!(body, Body::LiveSent(_)));
         assert_eq!(sent.count(), 4);
         assert_eq!((person.likes, person.audience), (11, 3));
     }
-    assert_eq!(people[0].shown.len(), 12);
-    assert!(people.iter().all(|person| person.shown == people[0].shown));
+    assert_eq!(users[0].shown.len(), 12);
+    assert!(users.iter().all(|person| person.shown == users[0].shown));
     let late = world.enter(1, "show");
-    assert_eq!((late.shown, late.epoch), (people[0].shown.clone(), people[0].epoch));
-    let (now, session) = (world.now, people[2].mailbox.id);
+    assert_eq!((late.shown, late.epoch), (users[0].shown.clone(), users[0].epoch));
+    let (now, session) = (world.now, users[2].mailbox.id);
     world.live(2).leave_all(now, session);
     world.pass(SECOND);
-    people[0].read();
-    assert_eq!((people[0].audience, people[0].went), (3, 1));
+    users[0].read();
+    assert_eq!((users[0].audience, users[0].went), (3, 1));
     assert_eq!(world.live(2).counts(), (0, 0));
 }
 
 #[test]
 fn rates_are_of_the_room_wherever_one_is() {
     let mut world = World::new(3, 1);
-    let mut people = show(&mut world);
+    let mut users = show(&mut world);
     let mut taken = 0;
     for _ in 0..5 {
-        for person in &mut people {
+        for person in &mut users {
             world.send(person, "show", said("x", pb::Priority::Low)).unwrap();
         }
     }
     world.pass(SECOND / 2);
-    for person in &mut people {
+    for person in &mut users {
         person.read();
         for body in person.answers.values() {
             match body {
@@ -79,7 +79,7 @@ fn rates_are_of_the_room_wherever_one_is() {
         }
     }
     assert_eq!(taken, 10);
-    assert_eq!(people[2].shown.len(), 10);
+    assert_eq!(users[2].shown.len(), 10);
 }
 
 /// Every acknowledged message reaches every client at the same offset, despite loss and delay.
@@ -87,28 +87,28 @@ fn rates_are_of_the_room_wherever_one_is() {
 fn what_links_lose_is_made_good() {
     for seed in 0..40 {
         let mut world = World::new(3, seed);
-        let mut people = show(&mut world);
+        let mut users = show(&mut world);
         (world.lost, world.delay) = (25, 150);
         let mut likes = 0;
         for round in 0..30_u64 {
             let who = usize::try_from(world.random(3)).unwrap();
             let text = format!("{seed}-{round}");
-            let person = &mut people[who];
+            let person = &mut users[who];
             if world.send(person, "show", said(&text, pb::Priority::Normal)).is_ok() {
                 likes += 1;
-                world.like(&people[who], "show", 1);
+                world.like(&users[who], "show", 1);
             }
             let pause = Duration::from_millis(world.random(400));
             world.pass(pause);
-            people.iter_mut().for_each(TestClient::read);
+            users.iter_mut().for_each(TestClient::read);
         }
         (world.lost, world.delay) = (0, 1);
         for _ in 0..25 {
             world.pass(SECOND);
-            people.iter_mut().for_each(TestClient::read);
+            users.iter_mut().for_each(TestClient::read);
         }
         let mut acknowledged = BTreeMap::new();
-        for person in &mut people {
+        for person in &mut users {
             person.read();
             for body in person.answers.values() {
                 if let Body::LiveSent(sent) = body {
@@ -116,8 +116,8 @@ fn what_links_lose_is_made_good() {
                 }
             }
         }
-        for person in &people {
-            assert_eq!(person.shown, people[0].shown, "seed {seed}");
+        for person in &users {
+            assert_eq!(person.shown, users[0].shown, "seed {seed}");
             assert!(acknowledged.keys().all(|offset| person.shown.contains_key(offset)));
             assert_eq!((person.likes, person.audience), (likes, 3), "seed {seed}");
         }
@@ -127,25 +127,25 @@ fn what_links_lose_is_made_good() {
 #[test]
 fn a_dead_holder_is_replaced_under_a_new_epoch_with_what_was_said() {
     let mut world = World::new(3, 1);
-    let mut people = show(&mut world);
+    let mut users = show(&mut world);
     for text in ["one", "two"] {
-        world.say(&mut people[1], "show", text);
+        world.say(&mut users[1], "show", text);
     }
-    world.like(&people[1], "show", 5);
+    world.like(&users[1], "show", 5);
     world.pass(SECOND);
-    people[1].read();
-    let before = people[1].epoch;
-    let waits = world.send(&mut people[1], "show", said("lost?", pb::Priority::High)).unwrap();
+    users[1].read();
+    let before = users[1].epoch;
+    let waits = world.send(&mut users[1], "show", said("lost?", pb::Priority::High)).unwrap();
     world.kill(0);
-    people[1].read();
-    let Body::Error(error) = &people[1].answers[&waits] else { panic!() };
+    users[1].read();
+    let Body::Error(error) = &users[1].answers[&waits] else { panic!() };
     assert!(error.name == "LiveUnavailable" && error.unknown && error.retry_after_ms.is_some());
     let early = said("too early", pb::Priority::High);
-    assert_eq!(world.send(&mut people[1], "show", early), Err(LiveChatError::Unavailable));
+    assert_eq!(world.send(&mut users[1], "show", early), Err(LiveChatError::Unavailable));
     world.pass(TAKE_AFTER + SECOND / 2);
     assert_ne!(holder(&world), id(0));
-    assert!(matches!(world.say(&mut people[1], "show", "three"), Body::LiveSent(_)));
-    for person in &mut people[1..] {
+    assert!(matches!(world.say(&mut users[1], "show", "three"), Body::LiveSent(_)));
+    for person in &mut users[1..] {
         person.read();
         assert!(person.epoch > before);
         assert_eq!(person.texts(), ["one", "two", "three"]);
@@ -156,40 +156,40 @@ fn a_dead_holder_is_replaced_under_a_new_epoch_with_what_was_said() {
 }
 
 #[test]
-fn a_holder_that_began_anew_orders_anew() {
+fn a_holder_that_began_again_orders_again() {
     let mut world = World::new(3, 1);
-    let mut people = show(&mut world);
-    world.say(&mut people[1], "show", "one");
-    let before = people[1].epoch;
+    let mut users = show(&mut world);
+    world.say(&mut users[1], "show", "one");
+    let before = users[1].epoch;
     // So quickly that no node noticed.
     world.start(0);
     world.pass(SECOND);
-    assert!(matches!(world.say(&mut people[1], "show", "two"), Body::LiveSent(_)));
-    people[2].read();
-    assert!(people[2].epoch > before);
-    assert_eq!(people[2].texts().last(), Some(&"two"));
-    assert_eq!(people[2].audience, 2);
+    assert!(matches!(world.say(&mut users[1], "show", "two"), Body::LiveSent(_)));
+    users[2].read();
+    assert!(users[2].epoch > before);
+    assert_eq!(users[2].texts().last(), Some(&"two"));
+    assert_eq!(users[2].audience, 2);
 }
 
 #[test]
 fn a_holder_without_a_quorum_orders_nothing_and_follows_when_it_is_back() {
     let mut world = World::new(3, 1);
-    let mut people = show(&mut world);
-    world.say(&mut people[0], "show", "one");
+    let mut users = show(&mut world);
+    world.say(&mut users[0], "show", "one");
     world.cut_off(0, true);
-    let refused = world.send(&mut people[0], "show", said("alone", pb::Priority::High));
+    let refused = world.send(&mut users[0], "show", said("alone", pb::Priority::High));
     assert_eq!(refused, Err(LiveChatError::Unavailable));
     world.pass(2 * SECOND);
     assert_ne!(holder(&world), id(0));
-    assert!(matches!(world.say(&mut people[1], "show", "two"), Body::LiveSent(_)));
-    let refused = world.send(&mut people[0], "show", said("alone", pb::Priority::High));
+    assert!(matches!(world.say(&mut users[1], "show", "two"), Body::LiveSent(_)));
+    let refused = world.send(&mut users[0], "show", said("alone", pb::Priority::High));
     assert_eq!(refused, Err(LiveChatError::Unavailable));
-    people[0].read();
-    assert_eq!(people[0].texts(), ["one"]);
+    users[0].read();
+    assert_eq!(users[0].texts(), ["one"]);
     world.cut_off(0, false);
     world.pass(3 * SECOND);
-    assert!(matches!(world.say(&mut people[0], "show", "three"), Body::LiveSent(_)));
-    for person in &mut people {
+    assert!(matches!(world.say(&mut users[0], "show", "three"), Body::LiveSent(_)));
+    for person in &mut users {
         person.read();
         assert_eq!(person.texts(), ["one", "two", "three"]);
         assert_eq!(person.audience, 3);
@@ -200,22 +200,22 @@ fn a_holder_without_a_quorum_orders_nothing_and_follows_when_it_is_back() {
 #[test]
 fn a_quorum_that_was_lost_for_a_moment_changes_nothing() {
     let mut world = World::new(3, 1);
-    let mut people = show(&mut world);
-    world.say(&mut people[0], "show", "one");
-    let (before, now) = (people[0].epoch, world.now);
+    let mut users = show(&mut world);
+    world.say(&mut users[0], "show", "one");
+    let (before, now) = (users[0].epoch, world.now);
     world.live(0).set_quorum(now, false);
     world.pass(SECOND / 10);
     let now = world.now;
     world.live(0).set_quorum(now, true);
     world.pass(2 * SECOND);
-    assert!(matches!(world.say(&mut people[2], "show", "two"), Body::LiveSent(_)));
-    assert_eq!((people[2].epoch, people[2].texts()), (before, vec!["one", "two"]));
+    assert!(matches!(world.say(&mut users[2], "show", "two"), Body::LiveSent(_)));
+    assert_eq!((users[2].epoch, users[2].texts()), (before, vec!["one", "two"]));
 }
 
 #[test]
 fn two_nodes_that_do_not_see_each_other_take_turns_more_and_more_slowly() {
     let mut world = World::new(3, 1);
-    let _people = show(&mut world);
+    let _users = show(&mut world);
     for (one, two) in [(0, 1), (1, 0)] {
         world.cut.insert((one, two));
         let now = world.now;

@@ -30,7 +30,7 @@ use crate::{
         resume_buffer::{Close, ResumeBuffer},
         wire::{
             PartialFrame,
-            pb::{self, client_frame::Body, server_frame::Body as Told},
+            pb::{self, client_frame::Body, server_frame::Body as ServerBody},
         },
     },
     rate_limit::TokenBucket,
@@ -41,7 +41,7 @@ pub(super) const BATCH_FRAMES_MAX: usize = 64;
 /// Pings that may go unanswered.
 const MISSES_MAX: u32 = 2;
 
-type ResponseFuture = BoxFuture<'static, (u32, Told)>;
+type ResponseFuture = BoxFuture<'static, (u32, ServerBody)>;
 type Answers = FuturesUnordered<ResponseFuture>;
 
 pub(super) struct ChatConnection {
@@ -251,7 +251,7 @@ impl ChatConnection {
         };
         if batch.frames.len() > BATCH_FRAMES_MAX {
             let error = Error::Malformed("a batch has more than 64 frames");
-            self.mailbox.put_answer(frame.rid, Told::Error(output::error(&error)));
+            self.mailbox.put_answer(frame.rid, ServerBody::Error(output::error(&error)));
             return Ok(());
         }
         for frame in batch.frames {
@@ -273,10 +273,14 @@ impl ChatConnection {
         self.on_result(rid, result)
     }
 
-    fn on_result(&mut self, rid: u32, result: Result<Option<Told>, Error>) -> Result<(), Close> {
+    fn on_result(
+        &mut self,
+        rid: u32,
+        result: Result<Option<ServerBody>, Error>,
+    ) -> Result<(), Close> {
         match result {
             Ok(None) => {}
-            Ok(Some(told)) => self.mailbox.put_answer(rid, told),
+            Ok(Some(response)) => self.mailbox.put_answer(rid, response),
             Err(error) => {
                 if matches!(error, Error::RateLimited { .. }) {
                     self.rates.refused += 1;
@@ -284,7 +288,7 @@ impl ChatConnection {
                         return Err(Close::TooFast);
                     }
                 }
-                self.mailbox.put_answer(rid, Told::Error(output::error(&error)));
+                self.mailbox.put_answer(rid, ServerBody::Error(output::error(&error)));
             }
         }
         Ok(())
@@ -320,8 +324,8 @@ impl ChatConnection {
     }
 
     /// Serves a request: the answer, if it is there at once.
-    async fn serve(&mut self, rid: u32, body: Body) -> Result<Option<Told>, Error> {
-        let done = Ok(Some(Told::Done(pb::Done {})));
+    async fn serve(&mut self, rid: u32, body: Body) -> Result<Option<ServerBody>, Error> {
+        let done = Ok(Some(ServerBody::Done(pb::Done {})));
         match body {
             Body::Connect(_) => Err(Error::Malformed("connected already")),
             Body::Batch(_) => Err(Error::Malformed("batches do not nest")),
@@ -448,16 +452,17 @@ fn answering(
     about: String,
 ) -> ResponseFuture {
     let chat = chat.clone();
-    let told =
-        |told: Result<Told, Error>| told.unwrap_or_else(|error| Told::Error(output::error(&error)));
+    let response = |response: Result<ServerBody, Error>| {
+        response.unwrap_or_else(|error| ServerBody::Error(output::error(&error)))
+    };
     match (pending, then) {
         // Most are, and it is far smaller than the others.
         (Pending::Change(reply), None) => Box::pin(async move {
             let reply = chat.reply(reply).await;
-            (rid, told(reply.map(|reply| output::reply(reply, &about))))
+            (rid, response(reply.map(|reply| output::reply(reply, &about))))
         }),
         (pending, then) => {
-            Box::pin(async move { (rid, told(complete(&chat, pending, then, &about).await)) })
+            Box::pin(async move { (rid, response(complete(&chat, pending, then, &about).await)) })
         }
     }
 }
@@ -468,8 +473,8 @@ async fn complete(
     pending: Pending,
     then: Option<Query>,
     about: &str,
-) -> Result<Told, Error> {
-    let told = match pending {
+) -> Result<ServerBody, Error> {
+    let response = match pending {
         Pending::Question(answer) => output::answer(&*chat.answer(answer).await?, about),
         Pending::Change(reply) => {
             let reply = chat.reply(reply).await?;
@@ -479,7 +484,7 @@ async fn complete(
             }
         }
     };
-    told.ok_or(Error::Internal)
+    response.ok_or(Error::Internal)
 }
 
 fn jittered(every: Duration) -> Duration {

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use proto::im::{id::UserId, live_chat::LiveChatId};
 use tokio::time::Instant;
 
-use super::{Body, ChatConnection, Guest, Told};
+use super::{Body, ChatConnection, Guest, ServerBody};
 use crate::{
     error::Error,
     im::{
@@ -20,7 +20,7 @@ use crate::{
 };
 
 impl ChatConnection {
-    pub(super) fn serve_presence(&self, body: Body) -> Result<Told, Error> {
+    pub(super) fn serve_presence(&self, body: Body) -> Result<ServerBody, Error> {
         let name = &self.mailbox.owner.user;
         let refused = |error| match error {
             PresenceError::TextTooLong => {
@@ -36,14 +36,14 @@ impl ChatConnection {
         };
         match body {
             Body::PresenceSet(set) => {
-                let wish = PresenceSetting { status: set.status(), text: set.text };
+                let setting = PresenceSetting { status: set.status(), text: set.text };
                 let now = Instant::now();
-                self.chat.hub(|hub| hub.set_presence(now, name, wish)).map_err(refused)?;
+                self.chat.hub(|hub| hub.set_presence(now, name, setting)).map_err(refused)?;
             }
             Body::PresenceSubscribe(watch) => {
                 let others = users(&watch.users)?;
                 let presences = self.chat.hub(|hub| hub.watch(name, others));
-                return presences.map(Told::Presences).map_err(refused);
+                return presences.map(ServerBody::Presences).map_err(refused);
             }
             Body::PresenceUnsubscribe(watch) => {
                 let others = users(&watch.users)?;
@@ -51,11 +51,11 @@ impl ChatConnection {
             }
             _ => return Err(Error::Unsupported("this request")),
         }
-        Ok(Told::Done(pb::Done {}))
+        Ok(ServerBody::Done(pb::Done {}))
     }
 
     /// Answers may come later, through the resume buffer.
-    pub(super) fn serve_live(&self, rid: u32, body: Body) -> Result<Option<Told>, Error> {
+    pub(super) fn serve_live(&self, rid: u32, body: Body) -> Result<Option<ServerBody>, Error> {
         let (now, session) = (Instant::now(), self.mailbox.id);
         match body {
             Body::LiveJoin(join) => {
@@ -74,7 +74,7 @@ impl ChatConnection {
             Body::LiveLeave(leave) => {
                 let room = live_room(&leave.room)?;
                 self.chat.live(|live| live.leave(now, session, &room));
-                return Ok(Some(Told::Done(pb::Done {})));
+                return Ok(Some(ServerBody::Done(pb::Done {})));
             }
             Body::LiveSend(send) => {
                 let room = live_room(&send.room)?;

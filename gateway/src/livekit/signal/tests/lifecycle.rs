@@ -10,7 +10,7 @@ fn data_is_forwarded_with_its_sender_and_replays_are_dropped() {
         let packet = pb::DataPacket { sequence, ..Default::default() };
         let payload = packet.encode_to_vec().into();
         bench.event(SessionEvent::DataFromClient { delivery, payload });
-        bench.told.len()
+        bench.reported.len()
     };
     assert_eq!(send(1, Delivery::Reliable), 1);
     assert_eq!(send(2, Delivery::Reliable), 1);
@@ -28,7 +28,7 @@ fn data_beyond_the_limit_is_dropped() {
     let mut bench = Bench::up(|_| ());
     let payload = vec![0; 1025].into();
     bench.event(SessionEvent::DataFromClient { delivery: Delivery::Reliable, payload });
-    assert!(bench.told.is_empty());
+    assert!(bench.reported.is_empty());
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn data_without_the_right_to_send_it_is_dropped() {
     bench.event(SessionEvent::Permission(me));
     let payload = bytes::Bytes::new();
     bench.event(SessionEvent::DataFromClient { delivery: Delivery::Reliable, payload });
-    assert!(bench.told.is_empty());
+    assert!(bench.reported.is_empty());
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn a_good_bye_ends_the_session_at_once() {
     let mut bench = Bench::up(|_| ());
     bench.request(Request::Leave(pb::LeaveRequest::default()));
     assert!(matches!(
-        bench.told.as_slice(),
+        bench.reported.as_slice(),
         [Message::Leave { reason: LeaveReason::ClientInitiated }]
     ));
     assert!(bench.is_over() && bench.signal.poll_timeout().is_none());
@@ -64,16 +64,16 @@ fn the_nodes_good_bye_is_told_with_reason_and_what_to_do() {
         (LeaveReason::ServerShutdown, true, R::ServerShutdown, Action::Reconnect),
         (LeaveReason::MediaFailed, true, R::MediaFailure, Action::Reconnect),
     ];
-    for (reason, rejoin, told, action) in table {
+    for (reason, rejoin, reported, action) in table {
         let mut bench = Bench::up(|_| ());
         bench.event(SessionEvent::Leave(Leave { reason, rejoin }));
-        assert_eq!(bench.leave(), (told, action));
-        assert!(bench.is_over() && bench.told.is_empty());
+        assert_eq!(bench.leave(), (reported, action));
+        assert!(bench.is_over() && bench.reported.is_empty());
     }
 }
 
 #[test]
-fn a_refused_offer_makes_the_client_start_anew_instead_of_waiting() {
+fn a_refused_offer_makes_the_client_start_again_instead_of_waiting() {
     let mut bench = Bench::up(|_| ());
     let event =
         |request, code| SessionEvent::NegotiationRefused { request, refusal: refusal(code) };
@@ -81,16 +81,22 @@ fn a_refused_offer_makes_the_client_start_anew_instead_of_waiting() {
     assert!(bench.sent.is_empty(), "one bad candidate is survived");
     bench.event(event(Some(1), ErrorCode::SdpMalformed));
     assert_eq!(bench.leave().1, pb::leave_request::Action::Reconnect);
-    assert!(matches!(bench.told.as_slice(), [Message::Leave { reason: LeaveReason::MediaFailed }]));
+    assert!(matches!(
+        bench.reported.as_slice(),
+        [Message::Leave { reason: LeaveReason::MediaFailed }]
+    ));
 }
 
 #[test]
 fn a_lost_client_is_kept_and_then_signed_off() {
     let mut bench = Bench::up(|_| ());
     bench.disconnect();
-    assert!(bench.pass(Duration::from_secs(14)).told.is_empty());
+    assert!(bench.pass(Duration::from_secs(14)).reported.is_empty());
     bench.pass(Duration::from_secs(1));
-    assert!(matches!(bench.told.as_slice(), [Message::Leave { reason: LeaveReason::SignalLost }]));
+    assert!(matches!(
+        bench.reported.as_slice(),
+        [Message::Leave { reason: LeaveReason::SignalLost }]
+    ));
     assert!(bench.is_over());
 }
 
@@ -98,7 +104,10 @@ fn a_lost_client_is_kept_and_then_signed_off() {
 fn a_client_that_never_opens_its_socket_is_signed_off() {
     let mut bench = Bench::new(|_| ());
     bench.pass(Duration::from_secs(15));
-    assert!(matches!(bench.told.as_slice(), [Message::Leave { reason: LeaveReason::SignalLost }]));
+    assert!(matches!(
+        bench.reported.as_slice(),
+        [Message::Leave { reason: LeaveReason::SignalLost }]
+    ));
 }
 
 #[test]
@@ -117,7 +126,7 @@ fn who_comes_back_hears_reconnect_first_then_everything_that_changed() {
     bench.connect();
     assert!(matches!(bench.said(), Response::Reconnect(_)));
     assert!(matches!(bench.rest.as_slice(), [Output::Resync(room)] if room.as_str() == "standup"));
-    assert!(matches!(bench.told.as_slice(), [Message::Resumed]));
+    assert!(matches!(bench.reported.as_slice(), [Message::Resumed]));
     let roster = [testing::participant("ada", &[]), testing::participant("eve", &[])];
     bench.signal.handle_roster(Some(&testing::room("standup")), &roster);
     bench.drain();
@@ -136,7 +145,7 @@ fn who_comes_back_hears_reconnect_first_then_everything_that_changed() {
 }
 
 #[test]
-fn a_returning_client_that_claims_unknown_tracks_joins_anew() {
+fn a_returning_client_that_claims_unknown_tracks_joins_again() {
     let state = |sid: &str| {
         let track = pb::TrackInfo { sid: sid.to_owned(), ..Default::default() };
         let published = pb::TrackPublishedResponse { cid: "cam".to_owned(), track: Some(track) };
@@ -152,7 +161,7 @@ fn a_returning_client_that_claims_unknown_tracks_joins_anew() {
     let mut bench = Bench::up(|_| ());
     bench.publish("cam", "TR_cam");
     bench.request(state("TR_cam"));
-    assert!(matches!(bench.told.as_slice(), [Message::Subscribe { subscribed: false, .. }]));
+    assert!(matches!(bench.reported.as_slice(), [Message::Subscribe { subscribed: false, .. }]));
     bench.request(state("TR_other"));
     assert_eq!(
         bench.leave(),
@@ -166,17 +175,17 @@ fn faults_are_simulated_only_where_that_is_allowed() {
     let scenario = |scenario| Request::Simulate(pb::SimulateScenario { scenario: Some(scenario) });
     let mut bench = Bench::up(|profile| profile.dev = false);
     bench.request(scenario(Scenario::NodeFailure(true)));
-    assert!(bench.told.is_empty() && bench.rest.is_empty());
+    assert!(bench.reported.is_empty() && bench.rest.is_empty());
 
     let mut bench = Bench::up(|_| ());
     bench.request(scenario(Scenario::SpeakerUpdate(3)));
     assert!(matches!(
-        bench.told.as_slice(),
+        bench.reported.as_slice(),
         [Message::Simulate(Simulation::Speakers { seconds: 3 })]
     ));
     bench.request(scenario(Scenario::SubscriberBandwidth(1000)));
     assert!(matches!(
-        bench.told.as_slice(),
+        bench.reported.as_slice(),
         [Message::Simulate(Simulation::SubscriberBandwidth { bps: 1000 })]
     ));
     bench.request(scenario(Scenario::Migration(true)));
@@ -192,7 +201,7 @@ fn faults_are_simulated_only_where_that_is_allowed() {
         let mut bench = Bench::up(|_| ());
         bench.request(scenario(fault));
         assert_eq!(bench.leave().1, action);
-        assert!(matches!(bench.told.as_slice(), [Message::Leave { .. }]) && bench.is_over());
+        assert!(matches!(bench.reported.as_slice(), [Message::Leave { .. }]) && bench.is_over());
     }
 }
 

@@ -29,7 +29,7 @@ struct Bench {
     signal: Signal,
     now: Moment,
     sent: Vec<Response>,
-    told: Vec<Message>,
+    reported: Vec<Message>,
     fresh: Vec<Token>,
     rest: Vec<Output>,
 }
@@ -57,8 +57,8 @@ impl Bench {
         };
         let now = Moment { at: Instant(1), wall: LogTime(testing::NOW_S * 1000) };
         let signal = Signal::new(now, profile, joined, opening);
-        let (sent, told, fresh, rest) = Default::default();
-        Self { signal, now, sent, told, fresh, rest }
+        let (sent, reported, fresh, rest) = Default::default();
+        Self { signal, now, sent, reported, fresh, rest }
     }
 
     /// A session whose client has been greeted.
@@ -98,11 +98,11 @@ impl Bench {
     }
 
     fn drain(&mut self) -> &mut Self {
-        (self.sent, self.told, self.fresh, self.rest) = Default::default();
+        (self.sent, self.reported, self.fresh, self.rest) = Default::default();
         while let Some(output) = self.signal.poll_output() {
             match output {
                 Output::Send(response) => self.sent.push(*response),
-                Output::Node(message) => self.told.push(*message),
+                Output::Node(message) => self.reported.push(*message),
                 Output::Refresh(token) => self.fresh.push(*token),
                 other => self.rest.push(other),
             }
@@ -190,7 +190,7 @@ fn what_came_with_the_join_is_handled_after_join_and_in_order() {
     bench.connect();
     assert!(matches!(bench.said(), Response::Join(_)));
     assert!(matches!(
-        bench.told.as_slice(),
+        bench.reported.as_slice(),
         [Message::Publish(_), Message::Offer { request: 1, .. }]
     ));
 }
@@ -215,7 +215,7 @@ fn offers_are_passed_with_their_sending_sections_and_answered_with_their_id() {
     bench.request(add_track("cam"));
     let sdp = "v=0\nm=video 9 X 96\na=mid:3\na=sendonly\na=msid:s cam\n";
     bench.request(offer(7, sdp));
-    let [Message::Offer { request: 7, sending, .. }] = bench.told.as_slice() else { panic!() };
+    let [Message::Offer { request: 7, sending, .. }] = bench.reported.as_slice() else { panic!() };
     assert_eq!(sending, &[(Mid::new("3").unwrap(), "cam".to_owned(), MediaKind::Video)]);
     let section = |mid, outbound| Section {
         mid: Mid::new(mid).unwrap(),
@@ -239,7 +239,7 @@ fn our_offers_are_numbered_upwards() {
         assert!(matches!(bench.said(), Response::Offer(o) if o.id == id && o.r#type == "offer"));
     }
     bench.request(Request::Answer(pb::SessionDescription::default()));
-    assert!(matches!(bench.told.as_slice(), [Message::Answer { .. }]));
+    assert!(matches!(bench.reported.as_slice(), [Message::Answer { .. }]));
 }
 
 #[test]
@@ -261,10 +261,10 @@ fn candidates_go_to_the_connection_they_name_and_ends_are_not_passed_on() {
         let mut bench = Bench::up(|profile| profile.single_pc = single);
         bench.request(trickle(json, target));
         assert!(
-            matches!(bench.told.as_slice(), [Message::Candidate { pc, .. }] if *pc == expected)
+            matches!(bench.reported.as_slice(), [Message::Candidate { pc, .. }] if *pc == expected)
         );
-        assert!(bench.request(trickle(r#"{"candidate":""}"#, target)).told.is_empty());
-        assert!(bench.request(trickle("no json", target)).told.is_empty());
+        assert!(bench.request(trickle(r#"{"candidate":""}"#, target)).reported.is_empty());
+        assert!(bench.request(trickle("no json", target)).reported.is_empty());
     }
 }
 
@@ -272,7 +272,7 @@ fn candidates_go_to_the_connection_they_name_and_ends_are_not_passed_on() {
 fn a_track_is_announced_accepted_muted_and_ended() {
     let mut bench = Bench::up(|_| ());
     bench.request(add_track("cam"));
-    assert!(matches!(bench.told.as_slice(), [Message::Publish(intent)] if intent.cid == "cam"));
+    assert!(matches!(bench.reported.as_slice(), [Message::Publish(intent)] if intent.cid == "cam"));
     let publication = testing::publication("TR_cam", Source::Camera);
     bench.event(SessionEvent::Published { cid: "cam".to_owned(), publication });
     let Response::TrackPublished(published) = bench.said() else { panic!() };
@@ -281,7 +281,7 @@ fn a_track_is_announced_accepted_muted_and_ended() {
         ("cam", "TR_cam")
     );
     bench.request(Request::Mute(pb::MuteTrackRequest { sid: "TR_cam".to_owned(), muted: true }));
-    assert!(matches!(bench.told.as_slice(), [Message::Mute { muted: true, .. }]));
+    assert!(matches!(bench.reported.as_slice(), [Message::Mute { muted: true, .. }]));
     bench.event(SessionEvent::Muted { track: "TR_cam".into(), muted: true });
     assert!(matches!(bench.said(), Response::Mute(mute) if mute.muted));
     bench.event(SessionEvent::Unpublished { track: "TR_cam".into() });
@@ -316,7 +316,7 @@ fn a_second_announcement_of_a_sent_track_is_queued_and_has_its_turn() {
     bench.publish("cam", "TR_1");
     assert_eq!(bench.request(add_track("cam")).reason(), Reason::Queued);
     bench.event(SessionEvent::Unpublished { track: "TR_1".into() });
-    assert!(matches!(bench.told.as_slice(), [Message::Publish(_)]));
+    assert!(matches!(bench.reported.as_slice(), [Message::Publish(_)]));
 }
 
 #[test]
@@ -331,7 +331,7 @@ fn requests_about_tracks_of_others_are_refused() {
     for request in requests {
         let mut bench = Bench::up(|_| ());
         assert_eq!(bench.request(request).reason(), Reason::NotFound);
-        assert!(bench.told.is_empty());
+        assert!(bench.reported.is_empty());
     }
 }
 
@@ -349,7 +349,7 @@ fn what_is_not_supported_is_said_where_there_is_a_way_to_say_it() {
     let refused = bench.request(Request::StoreDataBlobRequest(blob)).reason();
     assert_eq!(refused, Reason::NotAllowed);
     bench.request(Request::UpdateVideoTrack(pb::UpdateLocalVideoTrack::default()));
-    assert!(bench.sent.is_empty() && bench.told.is_empty());
+    assert!(bench.sent.is_empty() && bench.reported.is_empty());
 }
 
 #[test]
@@ -363,7 +363,9 @@ fn subscriptions_name_tracks_in_either_list() {
         }],
         subscribe: true,
     }));
-    let [Message::Subscribe { tracks, subscribed: true }] = bench.told.as_slice() else { panic!() };
+    let [Message::Subscribe { tracks, subscribed: true }] = bench.reported.as_slice() else {
+        panic!()
+    };
     assert_eq!(tracks.iter().map(TrackSid::as_str).collect::<Vec<_>>(), ["TR_a", "TR_b"]);
 }
 
@@ -388,7 +390,7 @@ fn a_view_is_by_size_where_one_is_given_and_by_quality_otherwise() {
     for (request, expected) in table {
         let mut bench = Bench::up(|_| ());
         bench.request(Request::TrackSetting(request));
-        let [Message::View { settings, .. }] = bench.told.as_slice() else { panic!() };
+        let [Message::View { settings, .. }] = bench.reported.as_slice() else { panic!() };
         assert_eq!(*settings, expected);
     }
 }
@@ -408,9 +410,9 @@ fn an_audience_is_by_identity_or_by_session() {
         track_permissions: vec![entry("bob", true), entry("eve", false), entry("", true)],
     }));
     let [Message::SetAudience { audience: Audience::Only(named), by_session }] =
-        bench.told.as_slice()
+        bench.reported.as_slice()
     else {
-        panic!("{:?}", bench.told)
+        panic!("{:?}", bench.reported)
     };
     assert_eq!(by_session[&ParticipantSid::from("PA_cyd")], TrackAccess::All);
     assert_eq!(named.len(), 2);
@@ -435,7 +437,8 @@ fn changes_of_its_own_description_are_always_answered() {
     for (protocol, result, expected) in table {
         let mut bench = Bench::up(|profile| profile.protocol = protocol);
         bench.request(Request::UpdateMetadata(update.clone()));
-        let [Message::Update { request, name, metadata: None, attributes }] = bench.told.as_slice()
+        let [Message::Update { request, name, metadata: None, attributes }] =
+            bench.reported.as_slice()
         else {
             panic!()
         };
@@ -457,7 +460,7 @@ fn changes_under_way_have_a_limit() {
     let mut bench = Bench::up(|_| ());
     for _ in 0..UPDATES_MAX {
         bench.request(Request::UpdateMetadata(pb::UpdateParticipantMetadata::default()));
-        assert_eq!(bench.told.len(), 1);
+        assert_eq!(bench.reported.len(), 1);
     }
     bench.request(Request::UpdateMetadata(pb::UpdateParticipantMetadata::default()));
     assert_eq!(bench.reason(), Reason::LimitExceeded);
@@ -583,7 +586,7 @@ fn a_track_whose_section_is_refused_ends_in_whatever_order_it_came() {
     bench.request(offer(1, sdp));
     bench.event(answer());
     assert!(
-        matches!(bench.told.as_slice(), [Message::Unpublish { track }] if track.as_str() == "TR_cam")
+        matches!(bench.reported.as_slice(), [Message::Unpublish { track }] if track.as_str() == "TR_cam")
     );
     bench.event(SessionEvent::Unpublished { track: "TR_cam".into() });
     assert!(matches!(bench.said(), Response::TrackUnpublished(_)));
@@ -591,26 +594,26 @@ fn a_track_whose_section_is_refused_ends_in_whatever_order_it_came() {
     let mut bench = Bench::up(|_| ());
     bench.request(offer(1, sdp));
     bench.event(answer());
-    assert!(bench.told.is_empty());
+    assert!(bench.reported.is_empty());
     bench.publish("cam", "TR_cam");
-    assert!(matches!(bench.told.as_slice(), [Message::Unpublish { .. }]));
+    assert!(matches!(bench.reported.as_slice(), [Message::Unpublish { .. }]));
 }
 
 #[test]
 fn a_track_of_a_kind_without_codecs_is_refused_at_once() {
     let mut bench = Bench::up(|profile| profile.codecs = vec![Codec::Opus]);
     assert_eq!(bench.request(add_track("cam")).reason(), Reason::UnsupportedType);
-    assert!(bench.told.is_empty());
+    assert!(bench.reported.is_empty());
 }
 
 #[test]
 fn the_node_is_told_of_a_client_that_wants_no_pauses() {
-    let told = |keeps_pictures| {
-        let mut bench = Bench::new(|profile| profile.never_pause_video = keeps_pictures);
+    let reported = |never_pauses| {
+        let mut bench = Bench::new(|profile| profile.never_pause_video = never_pauses);
         bench.connect();
-        bench.told.iter().any(|message| matches!(message, Message::DisableVideoPause))
+        bench.reported.iter().any(|message| matches!(message, Message::DisableVideoPause))
     };
-    assert!(told(true) && !told(false));
+    assert!(reported(true) && !reported(false));
 }
 
 #[test]

@@ -66,19 +66,19 @@ impl Caller<'_> {
 
     async fn update_layout(&self, request: pb::UpdateLayoutRequest) -> Outcome {
         let layout = egress::layout(&request.layout).ok_or_else(no_layout)?;
-        let mix = self.running(&request.egress_id).await?;
+        let egress = self.running(&request.egress_id).await?;
         let change = |spec: &mut EgressSpec| {
             spec.layout = layout.clone();
             Ok(())
         };
-        let mix = self.api.shared.update_egress_spec(mix, None, change).await?;
-        self.form.write(&egress::info(&mix))
+        let egress = self.api.shared.update_egress_spec(egress, None, change).await?;
+        self.form.write(&egress::info(&egress))
     }
 
     async fn update_stream(&self, request: pb::UpdateStreamRequest) -> Outcome {
-        let mix = self.running(&request.egress_id).await?;
+        let egress = self.running(&request.egress_id).await?;
         let (add, remove) = (&request.add_output_urls, &request.remove_output_urls);
-        let is_there = |url: &String| mix.spec.targets.iter().any(|target| target.url == *url);
+        let is_there = |url: &String| egress.spec.targets.iter().any(|target| target.url == *url);
         if !remove.iter().all(is_there) {
             return Err(TwirpError::invalid("a URL to remove is not among the outputs"));
         }
@@ -89,8 +89,8 @@ impl Caller<'_> {
             spec.targets.extend(new.map(|url| Target { url: url.clone() }));
             Ok(())
         };
-        let mix = self.api.shared.update_egress_spec(mix.clone(), None, change).await?;
-        self.form.write(&egress::info(&mix))
+        let egress = self.api.shared.update_egress_spec(egress.clone(), None, change).await?;
+        self.form.write(&egress::info(&egress))
     }
 
     async fn list_egress(&self, request: pb::ListEgressRequest) -> Outcome {
@@ -102,23 +102,23 @@ impl Caller<'_> {
             None if self.rights.claims.grant.room_record => {}
             None => return Err(Error::GrantMissing("roomRecord").into()),
         }
-        let mixes = self.api.shared.egresses(room).await?;
-        let is_meant = |mix: &&Egress| {
+        let egresses = self.api.shared.egresses(room).await?;
+        let is_meant = |egress: &&Egress| {
             let id = &request.egress_id;
-            (id.is_empty() || mix.id.as_str() == id) && (!request.active || mix.runs())
+            (id.is_empty() || egress.id.as_str() == id) && (!request.active || egress.runs())
         };
-        let items = mixes.iter().filter(is_meant).map(egress::info).collect();
+        let items = egresses.iter().filter(is_meant).map(egress::info).collect();
         self.form.write(&pb::ListEgressResponse { items, next_page_token: None })
     }
 
     async fn stop_egress(&self, request: pb::StopEgressRequest) -> Outcome {
-        let mix = self.running(&request.egress_id).await?;
-        self.egress_response(Action::Stop, mix.id).await
+        let egress = self.running(&request.egress_id).await?;
+        self.egress_response(Action::Stop, egress.id).await
     }
 
-    async fn egress_response(&self, action: Action, mix: proto::id::EgressId) -> Outcome {
-        let mix = self.api.shared.change_egress(mix, action).await?;
-        self.form.write(&egress::info(&mix))
+    async fn egress_response(&self, action: Action, egress: proto::id::EgressId) -> Outcome {
+        let egress = self.api.shared.change_egress(egress, action).await?;
+        self.form.write(&egress::info(&egress))
     }
 
     /// An egress that runs, if the token is good for its room.
@@ -127,15 +127,15 @@ impl Caller<'_> {
         if !rights.grant.room_record && !rights.grant.room_admin {
             return Err(Error::GrantMissing("roomRecord").into());
         }
-        let mixes = self.api.shared.egresses(rights.grant.room.clone()).await?;
+        let egresses = self.api.shared.egresses(rights.grant.room.clone()).await?;
         let refuse = |code: ErrorCode| {
             let message = code.text().to_owned();
             TwirpError::from(NodeError { code, message, retry: Retry::Never })
         };
-        let mix = mixes.into_iter().find(|mix| mix.id.as_str() == id);
-        let mix = mix.ok_or_else(|| refuse(ErrorCode::MixNotFound))?;
-        check_rights(rights, &mix.room)?;
-        if mix.runs() { Ok(mix) } else { Err(refuse(ErrorCode::MixEnded)) }
+        let egress = egresses.into_iter().find(|egress| egress.id.as_str() == id);
+        let egress = egress.ok_or_else(|| refuse(ErrorCode::MixNotFound))?;
+        check_rights(rights, &egress.room)?;
+        if egress.runs() { Ok(egress) } else { Err(refuse(ErrorCode::MixEnded)) }
     }
 }
 
@@ -177,13 +177,13 @@ fn spec(request: &pb::RoomCompositeEgressRequest) -> Result<EgressSpec, TwirpErr
         recording: file::recording(&files, &request.room_name)?,
         ..EgressSpec::default()
     };
-    let (video, sound) = match &request.options {
+    let (video, audio) = match &request.options {
         Some(Options::Advanced(options)) => advanced(options)?,
         Some(Options::Preset(preset)) => (preset_of(*preset)?, None),
         None => (preset_of(pb::EncodingOptionsPreset::H264720p30.into())?, None),
     };
     spec.video = (!request.audio_only).then_some(video);
-    spec.audio.bitrate = sound.unwrap_or(spec.audio.bitrate);
+    spec.audio.bitrate = audio.unwrap_or(spec.audio.bitrate);
     Ok(spec)
 }
 

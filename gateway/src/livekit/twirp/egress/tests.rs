@@ -33,7 +33,7 @@ impl Api {
 }
 
 #[tokio::test]
-async fn a_room_composite_is_a_mix_that_the_other_calls_change() {
+async fn a_room_composite_is_an_egress_that_the_other_calls_change() {
     let api = Api::new(testing::recorder(None)).await;
     let output = json!([{"protocol": "RTMP", "urls": ["rtmp://a.example/live/one"]}]);
     let start = json!({"roomName": "hall", "layout": "grid-dark", "streamOutputs": output});

@@ -10,7 +10,7 @@ use crate::{
 };
 
 #[test]
-fn each_segment_is_fetched_once_and_who_is_far_behind_begins_anew() {
+fn each_segment_is_fetched_once_and_who_is_far_behind_begins_again() {
     let mut follower = PlaylistReader::default();
     let mut new = |first: u64, count: u64| {
         let segments = (0..count).map(|nth| format!("{}", first.wrapping_add(nth))).collect();

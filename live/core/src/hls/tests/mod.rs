@@ -11,7 +11,7 @@ use self::rules::Watcher;
 use super::{Availability, BlockingReload, File, LiveEdge, Query, QueryError, Segmenter, Settings};
 use crate::{
     media::{Frame, Time, Unit},
-    mp4::tests::{audio_config, picture, sound, stream, video_config},
+    mp4::tests::{audio_config, audio_part, stream, video_config, video_frame},
 };
 
 const WALL_MS: u64 = 1_797_487_057_000;
@@ -142,7 +142,7 @@ struct Stretch {
     fps: u64,
     /// Frames from key frame to key frame.
     gop: u64,
-    sound: bool,
+    audio: bool,
     /// Frames are shown this many places later, as with B-frames.
     reordered: u64,
     /// Frames of this many seconds are missing in the middle.
@@ -161,8 +161,8 @@ fn stretches() -> impl Strategy<Value = Vec<Stretch>> {
         0_u64..3,
         prop::sample::select(vec![640, 1280]),
     );
-    let stretch = stretch.prop_map(|((seconds, fps), gop, sound, reordered, stalls, width)| {
-        Stretch { seconds, fps, gop, sound: sound || fps == 0, reordered, stalls, width }
+    let stretch = stretch.prop_map(|((seconds, fps), gop, audio, reordered, stalls, width)| {
+        Stretch { seconds, fps, gop, audio: audio || fps == 0, reordered, stalls, width }
     });
     prop::collection::vec(stretch, 1..4)
 }
@@ -175,22 +175,22 @@ fn units(stretches: &[Stretch]) -> Vec<Unit> {
             stretch.seconds * 500_000..stretch.seconds * 500_000 + stretch.stalls * 1_000_000;
         let mut frames: Vec<Frame> = Vec::new();
         for i in 0..stretch.seconds * stretch.fps {
-            let mut frame = picture(ms(i * 1_000_000 / stretch.fps), i % stretch.gop == 0);
+            let mut frame = video_frame(ms(i * 1_000_000 / stretch.fps), i % stretch.gop == 0);
             frame.pts = Time(frame.dts.0 + stretch.reordered * 1_000_000 / stretch.fps);
             frames.push(frame);
         }
         frames.retain(|frame| !stall.contains(&(frame.dts.0 - start)));
-        if stretch.sound {
+        if stretch.audio {
             frames.extend(
                 (0..stretch.seconds * 48_000 / 1_024)
-                    .map(|i| sound(ms(i * 1_024_000_000 / 48_000))),
+                    .map(|i| audio_part(ms(i * 1_024_000_000 / 48_000))),
             );
         }
         frames.sort_by_key(|frame| frame.dts);
         if stretch.fps > 0 {
             units.push(Unit::Video(video_config(stretch.width)));
         }
-        if stretch.sound {
+        if stretch.audio {
             units.push(Unit::Audio(audio_config()));
         }
         units.extend(frames.into_iter().map(Unit::Frame));

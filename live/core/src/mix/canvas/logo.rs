@@ -8,10 +8,10 @@ use crate::mix::layout::even;
 /// The logo's place on a canvas of `width` times `height` pixels: as wide as it is to be, in its
 /// corner, with the aspect ratio of `picture`. One that would be higher than the canvas is smaller.
 #[must_use]
-pub fn place_logo((width, height): (u32, u32), picture: (u32, u32), logo: &Logo) -> Area {
+pub fn place_logo((width, height): (u32, u32), image: (u32, u32), logo: &Logo) -> Area {
     let margin = even((height / 48).max(6));
     let room = |side: u32| even(side.saturating_sub(2 * margin)).max(2);
-    let (across, down) = (u64::from(picture.0.max(1)), u64::from(picture.1.max(1)));
+    let (across, down) = (u64::from(image.0.max(1)), u64::from(image.1.max(1)));
     let wide = (width * u32::from(logo.width_percent) / 100).clamp(2, room(width));
     let tall = u64::from(wide) * down / across;
     let (wide, tall) = match u32::try_from(tall) {

@@ -50,10 +50,10 @@ impl Scene {
         &mut self,
         layout: &Layout,
         (width, height): (u32, u32),
-        people: &MixParticipants,
+        participants: &MixParticipants,
     ) -> bool {
         let canvas = Area { x: 0, y: 0, width: even(width), height: even(height) };
-        let mut tiles = tiles(layout, canvas, people);
+        let mut tiles = tiles(layout, canvas, participants);
         tiles.sort_by_key(|tile| tile.z);
         let changed = tiles != self.tiles;
         if changed {
@@ -65,10 +65,12 @@ impl Scene {
 
     /// The tracks that are seen, and which encoding fits their largest box.
     #[must_use]
-    pub fn wanted_layers(&self, people: &MixParticipants) -> BTreeMap<TrackKey, Quality> {
+    pub fn wanted_layers(&self, participants: &MixParticipants) -> BTreeMap<TrackKey, Quality> {
         let mut views = BTreeMap::new();
         for tile in &self.tiles {
-            let Some(info) = tile.track.and_then(|track| people.track(track)) else { continue };
+            let Some(info) = tile.track.and_then(|track| participants.track(track)) else {
+                continue;
+            };
             let quality = quality_for(&info.encodings, tile);
             let most = views.entry(info.track).or_insert(quality);
             *most = quality.max(*most);
@@ -114,19 +116,19 @@ pub fn quality_for(encodings: &[Encoding], tile: &Tile) -> Quality {
 #[derive(Clone, Copy)]
 struct LayoutItem<'a> {
     person: &'a MixParticipant,
-    picture: Option<&'a TrackInfo>,
+    video: Option<&'a TrackInfo>,
 }
 
 impl LayoutItem<'_> {
     fn is_screen(&self) -> bool {
-        self.picture.is_some_and(|track| track.source == Source::ScreenShare)
+        self.video.is_some_and(|track| track.source == Source::ScreenShare)
     }
 
     fn tile(&self, area: Area) -> Tile {
         Tile {
             identity: self.person.identity.clone(),
             name: self.person.name.clone(),
-            track: self.picture.map(|track| track.track),
+            track: self.video.map(|track| track.track),
             area,
             z: 0,
             fit: self.is_screen().then_some(Fit::Contain),
@@ -136,29 +138,29 @@ impl LayoutItem<'_> {
 
 /// All publishing participants in join order: one item for each video track, or one for a
 /// participant without video. If not all fit, items with video take priority.
-fn layout_items(people: &MixParticipants) -> Vec<LayoutItem<'_>> {
+fn layout_items(participants: &MixParticipants) -> Vec<LayoutItem<'_>> {
     let mut seats = Vec::new();
-    for person in people.iter().filter(|person| !person.tracks.is_empty()) {
+    for person in participants.iter().filter(|person| !person.tracks.is_empty()) {
         let before = seats.len();
-        let pictures = person.video_tracks(true).chain(person.video_tracks(false));
-        seats.extend(pictures.map(|track| LayoutItem { person, picture: Some(track) }));
+        let video_tracks = person.video_tracks(true).chain(person.video_tracks(false));
+        seats.extend(video_tracks.map(|track| LayoutItem { person, video: Some(track) }));
         if seats.len() == before {
-            seats.push(LayoutItem { person, picture: None });
+            seats.push(LayoutItem { person, video: None });
         }
     }
     if seats.len() > REGIONS_MAX {
-        seats.sort_by_key(|seat| seat.picture.is_none());
+        seats.sort_by_key(|seat| seat.video.is_none());
         seats.truncate(REGIONS_MAX);
     }
     seats
 }
 
-fn tiles(layout: &Layout, canvas: Area, people: &MixParticipants) -> Vec<Tile> {
-    let seats = layout_items(people);
-    let speaks = |seat: &LayoutItem<'_>| people.speaker() == Some(&seat.person.identity);
+fn tiles(layout: &Layout, canvas: Area, participants: &MixParticipants) -> Vec<Tile> {
+    let seats = layout_items(participants);
+    let speaks = |seat: &LayoutItem<'_>| participants.speaker() == Some(&seat.person.identity);
     let speaker = || {
         let shown = seats.iter().position(|seat| speaks(seat) && !seat.is_screen());
-        shown.or_else(|| seats.iter().position(|seat| seat.picture.is_some())).unwrap_or(0)
+        shown.or_else(|| seats.iter().position(|seat| seat.video.is_some())).unwrap_or(0)
     };
     match layout {
         Layout::Grid => grid(canvas, &seats),
@@ -189,7 +191,7 @@ fn beside(canvas: Area, seats: &[LayoutItem<'_>], large: usize) -> Vec<Tile> {
     let Some(main) = seats.get(large) else { return Vec::new() };
     let others = seats.iter().enumerate().filter(|(at, _)| *at != large).map(|(_, seat)| seat);
     let mut others: Vec<_> = others.collect();
-    others.sort_by_key(|seat| seat.picture.is_none());
+    others.sort_by_key(|seat| seat.video.is_none());
     others.truncate(STRIP_MAX);
     let (rest, strip) = canvas.strip(others.len());
     let area = if main.is_screen() { rest } else { rest.shaped() };

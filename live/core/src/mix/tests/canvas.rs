@@ -7,8 +7,8 @@ use super::super::*;
 
 const RED: Colour = Colour { red: 255, green: 0, blue: 0 };
 
-fn pixel(picture: &VideoFrame, x: usize, y: usize) -> [u8; 3] {
-    let view = picture.view();
+fn pixel(frame: &VideoFrame, x: usize, y: usize) -> [u8; 3] {
+    let view = frame.view();
     [0, 1, 2].map(|plane| {
         let shift = usize::from(plane > 0);
         view.planes[plane].bytes[(y >> shift) * view.planes[plane].stride + (x >> shift)]
@@ -64,20 +64,20 @@ fn a_logo_covers_as_much_as_its_pixels_and_its_opacity_say() {
 
 #[test]
 fn colours_that_were_multiplied_by_what_they_cover_are_as_before() {
-    let mut picture = VideoFrame::new(4, 2);
+    let mut frame = VideoFrame::new(4, 2);
     for (plane, value) in [49, 109, 184].into_iter().enumerate() {
-        picture.plane_mut(plane).0.fill(value);
+        frame.plane_mut(plane).0.fill(value);
     }
     let half = Mask { width: 4, coverage: vec![128; 8] };
-    let [light, blue, red] = pixel(&ImageOverlay::from_premultiplied(picture, half).image, 3, 1);
+    let [light, blue, red] = pixel(&ImageOverlay::from_premultiplied(frame, half).image, 3, 1);
     assert!(light.abs_diff(82) < 3 && blue.abs_diff(90) < 3 && red.abs_diff(240) < 3);
 }
 
 #[test]
 fn a_logo_lies_in_its_corner_with_its_shape_and_never_leaves_the_canvas() {
-    let place = |corner, width_percent, picture| {
+    let place = |corner, width_percent, frame| {
         let logo = Logo { image: "a.png".into(), corner, width_percent, opacity_percent: 100 };
-        place_logo((1_280, 720), picture, &logo)
+        place_logo((1_280, 720), frame, &logo)
     };
     let area = |x, y, width, height| Area { x, y, width, height };
     assert_eq!(place(Corner::TopLeft, 10, (400, 200)), area(14, 14, 128, 64));
@@ -107,12 +107,12 @@ proptest! {
     /// scaling stays affordable.
     #[test]
     fn a_cut_is_always_inside(
-        picture in (1_u32..5_000, 1_u32..5_000),
+        frame in (1_u32..5_000, 1_u32..5_000),
         side in (8_u32..960, 8_u32..960),
         fit in prop_oneof![Just(None), Just(Some(Fit::Cover)), Just(Some(Fit::Contain))],
     ) {
         let area = Area { x: 6, y: 8, width: side.0 * 2, height: side.1 * 2 };
-        let cut = Crop::new(picture, &area, fit);
+        let cut = Crop::new(frame, &area, fit);
         prop_assert!(cut.x + cut.area.width <= cut.width && cut.y + cut.area.height <= cut.height, "{cut:?}");
         prop_assert!(cut.area.x >= area.x && cut.area.x + cut.area.width <= area.x + area.width, "{cut:?}");
         prop_assert!(cut.area.y >= area.y && cut.area.y + cut.area.height <= area.y + area.height, "{cut:?}");

@@ -9,17 +9,17 @@ use super::super::*;
 
 #[test]
 fn key_frames_stay_on_their_grid_when_some_are_late_or_refused() {
-    let mut pictures = VideoClock::new(Instant(0), 30, Duration::from_secs(2));
+    let mut frames = VideoClock::new(Instant(0), 30, Duration::from_secs(2));
     let mut keys = Vec::new();
     let mut now = 0;
     while now < 9_000_000 {
-        now = pictures.due_at().0;
+        now = frames.due_at().0;
         // The processor is away where the second and the third key frame would be.
         now += if now == 2_000_000 || now == 4_000_000 { 100_000 } else { 0 };
-        let tick = pictures.take(Instant(now)).unwrap();
+        let tick = frames.take(Instant(now)).unwrap();
         if now == 6_000_000 {
             assert!(tick.keyframe);
-            pictures.give_back(&tick);
+            frames.give_back(&tick);
         } else if tick.keyframe {
             keys.push(tick.time.as_ms());
         }
@@ -29,16 +29,16 @@ fn key_frames_stay_on_their_grid_when_some_are_late_or_refused() {
 
 #[test]
 fn another_rate_goes_on_from_where_the_last_one_was() {
-    let mut pictures = VideoClock::new(Instant(0), 30, Duration::from_secs(2));
-    let take = |pictures: &mut VideoClock| pictures.take(pictures.due_at()).unwrap();
+    let mut frames = VideoClock::new(Instant(0), 30, Duration::from_secs(2));
+    let take = |frames: &mut VideoClock| frames.take(frames.due_at()).unwrap();
     for _ in 0..30 {
-        take(&mut pictures);
+        take(&mut frames);
     }
-    let before = take(&mut pictures);
+    let before = take(&mut frames);
     assert_eq!((before.time.as_ms(), before.keyframe), (1_000, false));
     for (fps, next, after) in [(30, 1_033, 1_066), (25, 1_120, 1_160), (60, 1_200, 1_216)] {
-        pictures.change(fps, Duration::from_secs(2));
-        let [first, second] = [(); 2].map(|()| take(&mut pictures));
+        frames.change(fps, Duration::from_secs(2));
+        let [first, second] = [(); 2].map(|()| take(&mut frames));
         assert_eq!((first.time.as_ms(), first.keyframe, first.late), (next, true, 0), "{fps}");
         assert_eq!((second.time.as_ms(), second.keyframe), (after, false), "{fps}");
     }
@@ -50,11 +50,11 @@ proptest! {
     /// or as late.
     #[test]
     fn pictures_are_regular_and_lateness_never_adds_up(fps in 1_u32..=60, waits in proptest::collection::vec(0_u64..200_000, 1..300)) {
-        let mut pictures = VideoClock::new(Instant(7), fps, Duration::from_secs(2));
+        let mut frames = VideoClock::new(Instant(7), fps, Duration::from_secs(2));
         let (mut now, mut counted, mut last) = (7, 0, None);
         for wait in waits {
             now += wait;
-            while let Some(tick) = pictures.take(Instant(now)) {
+            while let Some(tick) = frames.take(Instant(now)) {
                 counted += u64::from(tick.late) + 1;
                 let frame = tick.time.as_ticks(fps);
                 prop_assert_eq!(frame + 1, counted);
@@ -63,14 +63,14 @@ proptest! {
                 prop_assert!(now - 7 - tick.time.0 <= 1_000_000 / u64::from(fps) + 1);
                 last = Some(tick.time);
             }
-            prop_assert!(pictures.due_at() > Instant(now));
+            prop_assert!(frames.due_at() > Instant(now));
         }
     }
 
     /// Audio comes in blocks without a hole or a sample twice, and is never more than a block
     /// behind.
     #[test]
-    fn sound_is_continuous(waits in proptest::collection::vec(0_u64..500_000, 1..100)) {
+    fn audio_is_continuous(waits in proptest::collection::vec(0_u64..500_000, 1..100)) {
         let mut samples = AudioClock::new(Instant(7), 480);
         let (mut now, mut next) = (7, 0);
         for wait in waits {
@@ -86,7 +86,7 @@ proptest! {
 }
 
 #[test]
-fn after_standing_still_for_minutes_sound_goes_on_from_now() {
+fn after_standing_still_for_minutes_audio_goes_on_from_now() {
     let mut samples = AudioClock::new(Instant(0), 480);
     let first = samples.take(Instant(600_000_000)).unwrap();
     assert_eq!((first % 480, first / 48_000), (0, 599));

@@ -9,9 +9,9 @@ use proto::{
 
 use super::{super::*, participants, track};
 
-fn arrange(layout: &Layout, people: &MixParticipants) -> Vec<(String, Area)> {
+fn arrange(layout: &Layout, participants: &MixParticipants) -> Vec<(String, Area)> {
     let mut scene = Scene::default();
-    scene.arrange(layout, (1_280, 720), people);
+    scene.arrange(layout, (1_280, 720), participants);
     scene.tiles.iter().map(|tile| (tile.identity.to_string(), tile.area)).collect()
 }
 
@@ -37,16 +37,16 @@ fn four_cameras_share_the_canvas_and_a_listener_gets_no_box() {
 
 /// How much of a 1280x720 canvas is covered by so many cameras, in percent.
 fn covered(count: u64, camera: (u32, u32)) -> u32 {
-    let mut people = MixParticipants::default();
-    (1..=count).for_each(|key| people.publish(track(&key.to_string(), key, Source::Camera)));
+    let mut participants = MixParticipants::default();
+    (1..=count).for_each(|key| participants.publish(track(&key.to_string(), key, Source::Camera)));
     let mut scene = Scene::default();
-    scene.arrange(&Layout::Grid, (1_280, 720), &people);
+    scene.arrange(&Layout::Grid, (1_280, 720), &participants);
     let cuts = scene.tiles.iter().map(|tile| Crop::new(camera, &tile.area, tile.fit).area);
     cuts.map(|area| area.width * area.height).sum::<u32>() * 100 / (1_280 * 720)
 }
 
 #[test]
-fn two_people_share_the_canvas_between_them_and_a_grid_leaves_little_of_it_empty() {
+fn two_participants_share_the_canvas_between_them_and_a_grid_leaves_little_of_it_empty() {
     let people = participants(&[("a", Source::Camera), ("b", Source::Camera)]);
     let halves = [("a", area(0, 0, 640, 720)), ("b", area(640, 0, 640, 720))];
     assert_eq!(arrange(&Layout::Grid, &people), halves.map(|(who, area)| (who.to_owned(), area)));
@@ -63,7 +63,7 @@ fn two_people_share_the_canvas_between_them_and_a_grid_leaves_little_of_it_empty
 }
 
 #[test]
-fn a_shared_screen_is_large_with_people_beside_it_and_without_one_it_is_a_grid() {
+fn a_shared_screen_is_large_with_participants_beside_it_and_without_one_it_is_a_grid() {
     let mut people =
         participants(&[("a", Source::Camera), ("b", Source::Camera), ("b", Source::ScreenShare)]);
     let boxes = arrange(&Layout::Screen, &people);
@@ -104,20 +104,20 @@ fn own_boxes_go_to_whom_they_name_and_the_rest_to_the_next_in_order() {
 
 #[test]
 fn each_picture_is_asked_for_in_the_smallest_encoding_that_fills_its_box() {
-    let mut people = MixParticipants::default();
+    let mut participants = MixParticipants::default();
     for key in 1..=16 {
-        people.publish(track(&key.to_string(), key, Source::Camera));
-        let views = |people: &MixParticipants| {
+        participants.publish(track(&key.to_string(), key, Source::Camera));
+        let views = |participants: &MixParticipants| {
             let mut scene = Scene::default();
-            scene.arrange(&Layout::Grid, (1_280, 720), people);
-            scene.wanted_layers(people).into_values().max()
+            scene.arrange(&Layout::Grid, (1_280, 720), participants);
+            scene.wanted_layers(participants).into_values().max()
         };
         let expected = match key {
             1 | 2 => Quality::High,
             3..=15 => Quality::Medium,
             _ => Quality::Low,
         };
-        assert_eq!(views(&people), Some(expected), "{key} people");
+        assert_eq!(views(&participants), Some(expected), "{key} people");
     }
     let mut only = track("only", 99, Source::Camera);
     only.encodings.push(Encoding {
@@ -176,13 +176,13 @@ proptest! {
         tracks in proptest::collection::vec((0_u8..40, sources()), 0..60),
         size in (32_u32..960, 32_u32..960),
     ) {
-        let mut people = MixParticipants::default();
+        let mut participants = MixParticipants::default();
         for ((who, source), key) in tracks.iter().zip(1..) {
-            people.publish(track(&who.to_string(), key, *source));
+            participants.publish(track(&who.to_string(), key, *source));
         }
         let (width, height) = (size.0 * 2, size.1 * 2);
         let mut scene = Scene::default();
-        scene.arrange(&layout, (width, height), &people);
+        scene.arrange(&layout, (width, height), &participants);
         prop_assert!(!scene.overlaps());
         prop_assert!(scene.tiles.len() <= 25);
         let mut seen = std::collections::BTreeSet::new();
@@ -193,8 +193,8 @@ proptest! {
             prop_assert!(tile.track.is_none_or(|track| seen.insert(track)));
         }
         if layout == Layout::Grid {
-            let pictures = people.iter().flat_map(|p| p.video_tracks(true).chain(p.video_tracks(false))).count();
-            prop_assert_eq!(seen.len(), pictures.min(25));
+            let frames = participants.iter().flat_map(|p| p.video_tracks(true).chain(p.video_tracks(false))).count();
+            prop_assert_eq!(seen.len(), frames.min(25));
         }
     }
 }

@@ -1,10 +1,10 @@
 //! Property tests and virtual-time tests of the mixer logic.
 
+mod audio;
 mod canvas;
 mod clock;
 mod layout;
 mod participants;
-mod sound;
 mod sync;
 
 use proto::{
@@ -17,11 +17,11 @@ use crate::worker_protocol::TrackInfo;
 
 /// A track that is not muted, of the participant `who`.
 fn track(who: &str, key: u64, source: Source) -> TrackInfo {
-    let is_sound = matches!(source, Source::Microphone | Source::ScreenShareAudio);
+    let is_audio = matches!(source, Source::Microphone | Source::ScreenShareAudio);
     TrackInfo {
         track: TrackKey(key),
         identity: Identity::from(who),
-        kind: if is_sound { MediaKind::Audio } else { MediaKind::Video },
+        kind: if is_audio { MediaKind::Audio } else { MediaKind::Video },
         source,
         muted: false,
         encodings: Vec::new(),

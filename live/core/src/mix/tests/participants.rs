@@ -5,15 +5,19 @@ use proto::{id::TrackKey, media::Source, time::Instant};
 use super::participants;
 
 /// Applies the given audio levels for a time, and returns the active speaker afterwards.
-fn speak(people: &mut super::MixParticipants, now: &mut u64, ms: u64, loud: [u32; 2]) -> String {
+fn speak(
+    participants: &mut super::MixParticipants,
+    now: &mut u64,
+    ms: u64,
+    loud: [u32; 2],
+) -> String {
     for _ in 0..ms / 100 {
         *now += 100_000;
-        people.update_speaker(
-            Instant(*now),
-            |track| if track == TrackKey(1) { loud[0] } else { loud[1] },
-        );
+        participants.update_speaker(Instant(*now), |track| {
+            if track == TrackKey(1) { loud[0] } else { loud[1] }
+        });
     }
-    people.speaker().map(ToString::to_string).unwrap_or_default()
+    participants.speaker().map(ToString::to_string).unwrap_or_default()
 }
 
 #[test]

@@ -165,9 +165,9 @@ fn watch_clocks(
     let mut camera = Track::new(Codec::Vp8, camera);
     let mut microphone = Track::new(Codec::Opus, microphone);
     let mut clocks = SenderClocks::new();
-    let mut pictures = VideoClock::new(Instant(100_000), 30, std::time::Duration::from_secs(2));
-    let mut samples = AudioClock::new(pictures.sound_began(), 480);
-    let mut sound = AudioMix::default();
+    let mut frames = VideoClock::new(Instant(100_000), 30, std::time::Duration::from_secs(2));
+    let mut samples = AudioClock::new(frames.audio_began(), 480);
+    let mut audio = AudioMix::default();
     let mut waiting: VecDeque<(u64, Instant)> = VecDeque::new();
     let (mut heard, mut seen) = (Heard::default(), VecDeque::new());
     let (mut spoken, mut apart) = (0, Vec::new());
@@ -187,14 +187,14 @@ fn watch_clocks(
                 [((captured + at * 1_000 / 48) % RAMP_US) as f32 / RAMP_US as f32 * 0.4 + 0.1; 2]
             };
             let block: Vec<_> = (0..960).map(ramp).collect();
-            sound.push(TrackKey(1), samples.position(play_at), &block);
+            audio.push(TrackKey(1), samples.position(play_at), &block);
         }
         while let Some(first) = samples.take(Instant(now)) {
             let mut block = [[0.0; 2]; 480];
-            sound.mix(i64::try_from(first).unwrap(), &mut block);
+            audio.mix(i64::try_from(first).unwrap(), &mut block);
             heard.add(&block);
         }
-        if let Some(tick) = pictures.take(Instant(now)) {
+        if let Some(tick) = frames.take(Instant(now)) {
             let mut shown = None;
             while let Some(next) = waiting.pop_front_if(|(_, play_at)| *play_at <= Instant(now)) {
                 shown = Some(next.0);
@@ -202,17 +202,17 @@ fn watch_clocks(
             seen.extend(shown.map(|captured| (tick.time, captured)));
         }
         while let Some((time, captured)) = seen.front().copied()
-            && let Some(told) = heard.apart(time, captured)
+            && let Some(reported) = heard.apart(time, captured)
         {
             seen.pop_front();
-            apart.extend(told.filter(|_| time.as_ms() > 3_000));
+            apart.extend(reported.filter(|_| time.as_ms() > 3_000));
         }
     }
     apart
 }
 
 #[test]
-fn sound_and_picture_stay_together_though_pictures_take_longer() {
+fn audio_and_video_stay_together_though_pictures_take_longer() {
     let apart = watch(20, |kind| Some(if kind == MediaKind::Video { 55_000 } else { 20_000 }));
     assert!(apart.len() > 400, "{} pictures", apart.len());
     assert!(apart.iter().all(|apart| apart.abs() <= APART_MAX), "{apart:?}");

@@ -22,7 +22,7 @@ use self::{target_delay::TargetDelay, windowed_min::WindowedMin};
 const CLOCK_MAX: i64 = 1 << 56;
 
 /// Audio may be played this much faster or slower, in microseconds a second: not heard.
-const SLEW_SOUND: i64 = 5_000;
+const SLEW_AUDIO: i64 = 5_000;
 
 /// A clock that differs by more than this has been reset.
 const CLOCK_JUMP: i64 = 5_000_000;
@@ -49,7 +49,7 @@ pub struct SenderClocks {
     /// From the sender's wall clock to ours, by the packets that were quickest.
     transit: WindowedMin,
     /// The same by audio packets alone.
-    sound: WindowedMin,
+    audio: WindowedMin,
     late_since: Option<i64>,
     /// By how much the audio is played later than it should be, as of then.
     held: i64,
@@ -92,7 +92,7 @@ impl SenderClocks {
 
     /// Extra delay that video needs to match the delayed audio.
     fn held(&mut self, at: i64) -> i64 {
-        slew_towards(&mut self.held, 0, &mut self.held_at, at, SLEW_SOUND);
+        slew_towards(&mut self.held, 0, &mut self.held_at, at, SLEW_AUDIO);
         self.held
     }
 
@@ -121,7 +121,7 @@ impl SenderClocks {
     }
 
     fn restart(&mut self, at: i64, way: i64, kind: MediaKind) {
-        (self.transit, self.sound) = (WindowedMin::default(), WindowedMin::default());
+        (self.transit, self.audio) = (WindowedMin::default(), WindowedMin::default());
         self.add(at, way, kind);
         self.late_since = None;
     }
@@ -129,7 +129,7 @@ impl SenderClocks {
     fn add(&mut self, at: i64, way: i64, kind: MediaKind) {
         self.transit.add(at, way);
         if kind == MediaKind::Audio {
-            self.sound.add(at, way);
+            self.audio.add(at, way);
         }
     }
 }

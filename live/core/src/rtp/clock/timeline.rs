@@ -3,7 +3,7 @@
 use proto::media::{MediaKind, RtpTime};
 
 use super::{
-    CLOCK_JUMP, CLOCK_MAX, LATE_MAX, SLEW_SOUND, SenderClocks, signed, slew_towards,
+    CLOCK_JUMP, CLOCK_MAX, LATE_MAX, SLEW_AUDIO, SenderClocks, signed, slew_towards,
     windowed_min::WindowedMin,
 };
 use crate::worker_protocol::{Packet, SenderClock};
@@ -111,9 +111,9 @@ impl Timeline {
     /// Moves the timeline towards where it should be.
     fn follow(&mut self, at: i64, clocks: &mut SenderClocks) -> i64 {
         let (target, slew) = match (self.basis, self.kind) {
-            (Basis::Arrival, MediaKind::Audio) => (self.transit.get().unwrap_or(0), SLEW_SOUND),
+            (Basis::Arrival, MediaKind::Audio) => (self.transit.get().unwrap_or(0), SLEW_AUDIO),
             (Basis::Arrival, MediaKind::Video) => (self.transit.get().unwrap_or(0), SLEW_VIDEO),
-            (Basis::Report { zero }, MediaKind::Audio) => (zero + clocks.offset(), SLEW_SOUND),
+            (Basis::Report { zero }, MediaKind::Audio) => (zero + clocks.offset(), SLEW_AUDIO),
             (Basis::Report { zero }, MediaKind::Video) => {
                 let dated_back = self.dated_back(zero, clocks);
                 (zero + clocks.offset() + dated_back + clocks.held(at), SLEW_VIDEO)
@@ -131,9 +131,9 @@ impl Timeline {
     /// By how much video frames were captured later than their clock says: not even the quickest
     /// recent ones were coded so slowly.
     fn dated_back(&mut self, zero: i64, clocks: &SenderClocks) -> i64 {
-        let Some((way, sound)) = self.transit.get().zip(clocks.sound.get()) else { return 0 };
-        let coding = way - zero - sound;
-        if self.transit.is_whole() && clocks.sound.is_whole() {
+        let Some((way, audio)) = self.transit.get().zip(clocks.audio.get()) else { return 0 };
+        let coding = way - zero - audio;
+        if self.transit.is_whole() && clocks.audio.is_whole() {
             self.coding = Some(self.coding.map_or(coding, |least| least.min(coding)));
         }
         let believed =
@@ -158,12 +158,12 @@ impl Timeline {
         self.read = Some(clock);
         let reported = near(ticks, clock.time);
         let wall = signed(clock.wallclock_us);
-        let is_sound =
+        let is_audio =
             wall < CLOCK_MAX && (self.us(ticks) - self.us(reported)).abs() <= REPORT_AGE_MAX;
-        if is_sound {
+        if is_audio {
             self.basis = Basis::Report { zero: wall - self.us(reported) };
         }
-        is_sound
+        is_audio
     }
 
     /// RTP time with its rounds of 32 bits: the round that is nearest to what should have come by

@@ -41,27 +41,27 @@ pub(super) struct DepacketizedFrame {
 /// The depacketizer of one codec.
 #[derive(Clone, Debug)]
 pub(super) enum Depacketizer {
-    Sound(Opus),
-    Pictures(FrameAssembler),
+    Audio(Opus),
+    Video(FrameAssembler),
 }
 
 impl Depacketizer {
     pub(super) fn new(codec: Codec) -> Self {
         let coding = match codec {
-            Codec::Opus | Codec::OpusRed => return Self::Sound(Opus::new(codec)),
+            Codec::Opus | Codec::OpusRed => return Self::Audio(Opus::new(codec)),
             Codec::Vp8 => Coding::Vp8(Vp8::default()),
             Codec::Vp9 => Coding::Vp9(Vp9::default()),
             Codec::H264 => Coding::H264(H264::default()),
             Codec::Av1 => Coding::Av1(Av1::default()),
         };
-        Self::Pictures(FrameAssembler { codec, coding, time: None, state: State::Between, len: 0 })
+        Self::Video(FrameAssembler { codec, coding, time: None, state: State::Between, len: 0 })
     }
 
     /// Whether it is made for a codec.
     pub(super) fn is_for(&self, codec: Codec) -> bool {
         match self {
-            Self::Sound(opus) => opus.codec == codec,
-            Self::Pictures(pictures) => pictures.codec == codec,
+            Self::Audio(opus) => opus.codec == codec,
+            Self::Video(video) => video.codec == codec,
         }
     }
 
@@ -69,16 +69,16 @@ impl Depacketizer {
     pub(super) fn push(&mut self, packet: &Packet, out: &mut Vec<DepacketizedFrame>) {
         match self {
             _ if packet.payload.is_empty() => {} // Padding.
-            Self::Sound(opus) => opus.push(packet, out),
-            Self::Pictures(pictures) => pictures.push(packet, out),
+            Self::Audio(opus) => opus.push(packet, out),
+            Self::Video(video) => video.push(packet, out),
         }
     }
 
     /// Packets are missing before the next one.
     pub(super) fn lose(&mut self) {
-        if let Self::Pictures(pictures) = self {
-            pictures.coding.clear();
-            pictures.state = State::Corrupt;
+        if let Self::Video(video) = self {
+            video.coding.clear();
+            video.state = State::Corrupt;
         }
     }
 }

@@ -30,7 +30,7 @@ fn packet(codec: Codec, time: u32, marker: bool, payload: &[u8]) -> Packet {
 }
 
 /// What comes of payloads of one frame.
-fn picture(
+fn video_frame(
     unpacker: &mut Depacketizer,
     codec: Codec,
     time: u32,
@@ -66,14 +66,14 @@ fn vp9_is_put_together_and_described_as_others_do() {
         // Picture id of 15 bits, layers and a scalability structure in the first packet.
         let first = [&bytes("aa 8123 00 05 18 0142 00b2 01 04 01")[..], &frame[..10]].concat();
         let second = [&bytes("a4 8123 00 05")[..], &frame[10..]].concat();
-        let (unpacked, config) = one(picture(&mut unpacker, Codec::Vp9, 7, &[&first, &second]));
+        let (unpacked, config) = one(video_frame(&mut unpacker, Codec::Vp9, 7, &[&first, &second]));
         assert!(unpacked.keyframe);
         assert_eq!(unpacked.data, frame);
         assert_eq!((config.codec, config.width, config.height), (VideoCodec::Vp9, 322, 178));
         assert_eq!(config.record, bytes(record));
         // Flexible mode with two references, a frame that needs others.
         let next = bytes("fc 8124 20 03 02 86004092");
-        let (unpacked, _) = one(picture(&mut unpacker, Codec::Vp9, 8, &[&next]));
+        let (unpacked, _) = one(video_frame(&mut unpacker, Codec::Vp9, 8, &[&next]));
         assert!(!unpacked.keyframe);
         assert_eq!(unpacked.data, bytes("86004092"));
     }
@@ -85,7 +85,7 @@ fn spatial_layers_of_vp9_become_a_superframe() {
     let lower = [&bytes("2c 00 05")[..], &frame].concat();
     let upper = bytes("2c 02 05 86004092");
     let mut unpacker = Depacketizer::new(Codec::Vp9);
-    let (unpacked, _) = one(picture(&mut unpacker, Codec::Vp9, 7, &[&lower, &upper]));
+    let (unpacked, _) = one(video_frame(&mut unpacker, Codec::Vp9, 7, &[&lower, &upper]));
     let index = bytes("d9 18000000 04000000 d9");
     assert_eq!(unpacked.data, [&frame[..], &bytes("86004092"), &index].concat());
 }
@@ -110,23 +110,23 @@ fn av1_gets_sizes_and_the_record_that_others_write() {
         let third = [&[0x90], &frame[200..]].concat();
         let mut unpacker = Depacketizer::new(Codec::Av1);
         let payloads: &[&[u8]] = &[&first, &second, &third];
-        let (unpacked, config) = one(picture(&mut unpacker, Codec::Av1, 7, payloads));
+        let (unpacked, config) = one(video_frame(&mut unpacker, Codec::Av1, 7, payloads));
         assert!(unpacked.keyframe);
         assert_eq!(unpacked.data, [&header[..], &[0x32, 0xAC, 0x02], &frame].concat());
         assert_eq!((config.width, config.height), size);
         assert_eq!(config.record, [&bytes(record)[..], &header].concat());
-        let (unpacked, _) = one(picture(&mut unpacker, Codec::Av1, 8, &[&[0x10, 0x30, 9, 9]]));
+        let (unpacked, _) = one(video_frame(&mut unpacker, Codec::Av1, 8, &[&[0x10, 0x30, 9, 9]]));
         assert!(!unpacked.keyframe);
         assert_eq!(unpacked.data[..], [0x32, 2, 9, 9]);
         unpacker.lose();
-        let lost = picture(&mut unpacker, Codec::Av1, 9, &[&[0x10, 0x30, 9, 9]]);
+        let lost = video_frame(&mut unpacker, Codec::Av1, 9, &[&[0x10, 0x30, 9, 9]]);
         assert_eq!(lost, [], "nobody knows whether this is all of it");
-        assert_eq!(picture(&mut unpacker, Codec::Av1, 10, payloads).len(), 1);
+        assert_eq!(video_frame(&mut unpacker, Codec::Av1, 10, payloads).len(), 1);
     }
 }
 
 #[test]
-fn a_picture_without_its_first_or_last_part_is_left_out() {
+fn a_frame_without_its_first_or_last_part_is_left_out() {
     let key = bytes("10 10 0000 9d012a 4201 b200 0102");
     let mut unpacker = Depacketizer::new(Codec::Vp8);
     let mut out = Vec::new();
@@ -134,7 +134,7 @@ fn a_picture_without_its_first_or_last_part_is_left_out() {
     unpacker.lose();
     unpacker.push(&packet(Codec::Vp8, 1, true, &[0, 1, 2]), &mut out);
     assert_eq!(out, [], "its middle is missing");
-    let (unpacked, config) = one(picture(&mut unpacker, Codec::Vp8, 2, &[&key, &[0, 1, 2]]));
+    let (unpacked, config) = one(video_frame(&mut unpacker, Codec::Vp8, 2, &[&key, &[0, 1, 2]]));
     assert_eq!(unpacked.data, [&key[1..], &[1, 2]].concat());
     assert_eq!((config.width, config.height), (322, 178));
     // Without a marker the next frame ends it.
@@ -145,7 +145,7 @@ fn a_picture_without_its_first_or_last_part_is_left_out() {
 }
 
 #[test]
-fn sound_that_was_lost_comes_with_the_next_packet_if_that_is_redundant() {
+fn audio_that_was_lost_comes_with_the_next_packet_if_that_is_redundant() {
     let mut unpacker = Depacketizer::new(Codec::OpusRed);
     let mut out = Vec::new();
     // 960 and 1920 ticks older, of 2 and 1 bytes; then the packet's own.

@@ -101,8 +101,8 @@ fn descriptor(mut rest: &[u8]) -> Option<(bool, &[u8])> {
         }
         if structure & 0x08 != 0 {
             for _ in 0..byte(&mut rest)? {
-                let picture = byte(&mut rest)?;
-                bytes(&mut rest, usize::from(picture >> 2 & 3))?;
+                let picture_id = byte(&mut rest)?;
+                bytes(&mut rest, usize::from(picture_id >> 2 & 3))?;
             }
         }
     }

@@ -146,7 +146,7 @@ proptest! {
         let frames: Vec<Frame> = (0..).zip(lens).map(|(n, len)| frame(codec, n, len)).collect();
         let (received, lost) = receive(&packets(codec, &frames), &fates);
         let mut expected = None;
-        let mut told = 0;
+        let mut reported = 0;
         let mut asked = BTreeSet::new();
         for received in received {
             match received {
@@ -156,13 +156,13 @@ proptest! {
                     prop_assert!(expected.is_none_or(|expected| number >= expected));
                     expected = Some(number + 1);
                 }
-                ReceiverEvent::Lost { packets } => told += packets as usize,
+                ReceiverEvent::Lost { packets } => reported += packets as usize,
                 ReceiverEvent::NeedKeyframe { quality } => {
                     asked.insert(quality);
                 }
                 ReceiverEvent::Video { .. } | ReceiverEvent::Audio { .. } => {}
             }
         }
-        prop_assert!(told <= lost, "{told} of {lost}");
+        prop_assert!(reported <= lost, "{reported} of {lost}");
     }
 }

@@ -54,8 +54,8 @@ fn track(codec: Codec) -> Track {
 
 /// One participant and the network.
 struct Person {
-    sound: Track,
-    picture: Track,
+    audio: Track,
+    frame: Track,
     /// By how many millionths the sender's clock runs fast.
     ppm: i64,
     /// Delay of the network: at least, and at random on top.
@@ -68,8 +68,8 @@ struct Person {
 impl Person {
     fn new() -> Self {
         Self {
-            sound: track(Codec::Opus),
-            picture: track(Codec::Vp8),
+            audio: track(Codec::Opus),
+            frame: track(Codec::Vp8),
             ppm: 0,
             network: (30_000, 20_000),
             outage: (u64::MAX, 0),
@@ -103,7 +103,7 @@ impl Person {
     }
 
     fn track(&mut self, which: usize) -> &mut Track {
-        if which == 0 { &mut self.sound } else { &mut self.picture }
+        if which == 0 { &mut self.audio } else { &mut self.frame }
     }
 
     fn random(&mut self, below: u64) -> u64 {
@@ -151,25 +151,25 @@ impl Person {
 
     /// How far audio and video are apart at most, of what was captured between two times.
     fn apart(&self, from: u64, to: u64) -> i64 {
-        let mut sound = self.sound.played.iter().peekable();
-        let pictures = self.picture.played.iter().filter(|(at, _)| (from..to).contains(at));
-        let apart = pictures.filter_map(|(at, picture)| {
-            while sound.next_if(|(other, _)| *other + 20_000 <= *at).is_some() {}
-            let (other, sound) = sound.peek()?;
-            (other.abs_diff(*at) <= 20_000).then(|| (picture - sound).abs())
+        let mut audio = self.audio.played.iter().peekable();
+        let frames = self.frame.played.iter().filter(|(at, _)| (from..to).contains(at));
+        let apart = frames.filter_map(|(at, frame)| {
+            while audio.next_if(|(other, _)| *other + 20_000 <= *at).is_some() {}
+            let (other, audio) = audio.peek()?;
+            (other.abs_diff(*at) <= 20_000).then(|| (frame - audio).abs())
         });
         apart.max().unwrap()
     }
 
     /// The longest from capture to play.
     fn latest(&self, from: u64) -> i64 {
-        let played = self.sound.played.iter().chain(&self.picture.played);
+        let played = self.audio.played.iter().chain(&self.frame.played);
         played.filter(|(at, _)| *at >= from).map(|(_, late)| *late).max().unwrap()
     }
 }
 
 #[test]
-fn sound_and_picture_are_together_from_the_beginning() {
+fn audio_and_video_are_together_from_the_beginning() {
     let mut person = Person::new();
     person.talk(20 * SECOND);
     assert!(
@@ -191,8 +191,8 @@ fn clocks_that_run_wrong_and_rounds_of_32_bits_do_not_part_them() {
         let mut person = Person::new();
         person.ppm = ppm;
         // Both go round within the first minute.
-        person.sound.time = u32::MAX - 20 * 48_000;
-        person.picture.time = u32::MAX - 40 * 90_000;
+        person.audio.time = u32::MAX - 20 * 48_000;
+        person.frame.time = u32::MAX - 40 * 90_000;
         person.talk(1_800 * SECOND);
         let apart = person.apart(5 * SECOND, 1_800 * SECOND);
         assert!(apart <= 10_000, "{apart} us at {ppm} ppm");
@@ -203,9 +203,9 @@ fn clocks_that_run_wrong_and_rounds_of_32_bits_do_not_part_them() {
 #[test]
 fn late_reports_bring_them_together() {
     let mut person = Person::new();
-    person.picture.encoding = 90_000;
-    person.picture.reports = (3 * SECOND, SECOND);
-    person.sound.reports = (7 * SECOND, 5 * SECOND);
+    person.frame.encoding = 90_000;
+    person.frame.reports = (3 * SECOND, SECOND);
+    person.audio.reports = (7 * SECOND, 5 * SECOND);
     person.talk(30 * SECOND);
     assert!(person.apart(SECOND, 3 * SECOND) > NOTICED_US, "nobody can know before");
     let apart = person.apart(9 * SECOND, 30 * SECOND);
@@ -216,30 +216,30 @@ fn late_reports_bring_them_together() {
 #[test]
 fn a_capture_that_stalls_while_rtp_time_goes_on_is_put_right_by_the_next_report() {
     for stall in [150_000, 400_000, 3 * SECOND, 30 * SECOND] {
-        for sound in [true, false] {
+        for audio in [true, false] {
             let mut person = Person::new();
-            let track = if sound { &mut person.sound } else { &mut person.picture };
+            let track = if audio { &mut person.audio } else { &mut person.frame };
             track.stall = (10 * SECOND, stall);
             let after = 10 * SECOND + stall;
             person.talk(after + 30 * SECOND);
             let apart = person.apart(after + 2 * SECOND, after + 30 * SECOND);
-            assert!(apart <= NOTICED_US, "{apart} after {stall}, sound: {sound}");
+            assert!(apart <= NOTICED_US, "{apart} after {stall}, sound: {audio}");
             let latest = person.latest(after + 2 * SECOND);
-            assert!(latest <= 400_000, "{latest} after {stall}, sound: {sound}");
+            assert!(latest <= 400_000, "{latest} after {stall}, sound: {audio}");
         }
     }
 }
 
 /// As libwebrtc does after frames came late to its encoder for a moment.
 #[test]
-fn pictures_that_a_browser_dates_back_for_good_are_with_their_sound_again_after_ten_seconds() {
+fn frames_that_a_browser_dates_back_for_good_are_with_their_audio_again_after_ten_seconds() {
     for back in [60_000, 150_000, 290_000] {
         for coding in [20_000, 50_000, 100_000] {
             // Those that were there before, and a mixer that starts later.
             for since in [20 * SECOND, SECOND] {
                 let mut person = Person::new();
-                person.picture.encoding = coding;
-                person.picture.dated_back = (since, back);
+                person.frame.encoding = coding;
+                person.frame.dated_back = (since, back);
                 person.talk(60 * SECOND);
                 let apart = person.apart(since + 12 * SECOND, 60 * SECOND);
                 // What is known of a coder from before helps.
@@ -272,7 +272,7 @@ fn the_delay_follows_the_network_up_at_once_and_down_slowly() {
         let mut person = Person::new();
         person.network = (30_000, jitter);
         person.talk(seconds * SECOND);
-        let (_, late) = person.sound.played.last().unwrap();
+        let (_, late) = person.audio.played.last().unwrap();
         // Minus the minimum transit time.
         late - 50_000
     };

@@ -2,7 +2,7 @@
 
 use ffmpeg_next::{
     Dictionary, Packet as Coded, codec, decoder,
-    frame::{Audio as Block, Video as Picture},
+    frame::{Audio as Block, Video as RawFrame},
 };
 use live_core::{
     h264,
@@ -17,15 +17,15 @@ pub(crate) struct Viewer {
     audio: Option<decoder::Audio>,
     sets: Vec<u8>,
     /// The latest frame.
-    pub(crate) picture: Option<Picture>,
+    pub(crate) frame: Option<RawFrame>,
     /// The latest audio, left ear, at most a second.
-    pub(crate) sound: Vec<f32>,
+    pub(crate) audio_part: Vec<f32>,
     /// The same audio for viewers over WebRTC.
-    pub(crate) opus_sound: Vec<f32>,
+    pub(crate) opus_audio: Vec<f32>,
     opus: Option<opus::Decoder>,
     /// Timestamps of the video and audio frames, in microseconds.
-    pub(crate) pictures: Vec<u64>,
-    pub(crate) sounds: Vec<u64>,
+    pub(crate) frames: Vec<u64>,
+    pub(crate) audio_frames: Vec<u64>,
     /// The latest layout SEI.
     pub(crate) layout: Option<serde_json::Value>,
 }
@@ -67,9 +67,9 @@ impl Viewer {
     }
 
     fn see(&mut self, frame: &Frame) {
-        assert!(self.pictures.last().is_none_or(|last| *last < frame.dts.0), "time goes on");
+        assert!(self.frames.last().is_none_or(|last| *last < frame.dts.0), "time goes on");
         assert_eq!(frame.pts, frame.dts, "no frame waits for another");
-        self.pictures.push(frame.pts.0);
+        self.frames.push(frame.pts.0);
         let mut stream = if frame.keyframe { self.sets.clone() } else { Vec::new() };
         for nal in h264::nals(&frame.data) {
             if h264::nal_type(nal) == h264::SEI {
@@ -81,22 +81,22 @@ impl Viewer {
         }
         let video = self.video.as_mut().expect("the configuration comes first");
         video.send_packet(&Coded::copy(&stream)).expect("a picture");
-        let mut picture = Picture::empty();
-        while video.receive_frame(&mut picture).is_ok() {
-            self.picture = Some(std::mem::replace(&mut picture, Picture::empty()));
+        let mut video_frame = RawFrame::empty();
+        while video.receive_frame(&mut video_frame).is_ok() {
+            self.frame = Some(std::mem::replace(&mut video_frame, RawFrame::empty()));
         }
     }
 
     fn hear(&mut self, frame: &Frame) {
-        self.sounds.push(frame.pts.0);
+        self.audio_frames.push(frame.pts.0);
         let audio = self.audio.as_mut().expect("the configuration comes first");
         audio.send_packet(&Coded::copy(&frame.data)).expect("sound");
         let mut block = Block::empty();
         while audio.receive_frame(&mut block).is_ok() {
-            self.sound.extend(block.plane::<f32>(0));
+            self.audio_part.extend(block.plane::<f32>(0));
         }
-        let over = self.sound.len().saturating_sub(48_000);
-        self.sound.drain(..over);
+        let over = self.audio_part.len().saturating_sub(48_000);
+        self.audio_part.drain(..over);
     }
 
     /// Takes a frame of Opus.
@@ -105,33 +105,33 @@ impl Viewer {
         let mut block = [0.0; 960];
         let opus = self.opus.get_or_insert_with(opened);
         assert_eq!(opus.decode_float(&frame.data, &mut block, false).unwrap(), 960);
-        self.opus_sound.extend(block);
-        let over = self.opus_sound.len().saturating_sub(48_000);
-        self.opus_sound.drain(..over);
+        self.opus_audio.extend(block);
+        let over = self.opus_audio.len().saturating_sub(48_000);
+        self.opus_audio.drain(..over);
     }
 
     /// Luma, blue and red difference of a pixel of the latest frame.
     pub(crate) fn pixel(&self, x: usize, y: usize) -> Option<[u8; 3]> {
-        let picture = self.picture.as_ref()?;
+        let frame = self.frame.as_ref()?;
         let at = |plane: usize, shift: usize| {
-            picture.data(plane)[(y >> shift) * picture.stride(plane) + (x >> shift)]
+            frame.data(plane)[(y >> shift) * frame.stride(plane) + (x >> shift)]
         };
         Some([at(0, 0), at(1, 1), at(2, 1)])
     }
 
     /// How loud a tone is at present.
     pub(crate) fn tone(&self, hertz: f32) -> f32 {
-        loudness(&self.sound, hertz)
+        loudness(&self.audio_part, hertz)
     }
 }
 
 /// How loud a tone is in the last fifth of a second, 0.0..=1.0 (one bin of a Fourier transform).
-pub(crate) fn loudness(sound: &[f32], hertz: f32) -> f32 {
-    let sound = &sound[sound.len().saturating_sub(9_600)..];
+pub(crate) fn loudness(audio: &[f32], hertz: f32) -> f32 {
+    let audio = &audio[audio.len().saturating_sub(9_600)..];
     let step = hertz / 48_000.0 * std::f32::consts::TAU;
-    let (sin, cos) = sound.iter().enumerate().fold((0.0, 0.0), |(sin, cos), (at, value)| {
+    let (sin, cos) = audio.iter().enumerate().fold((0.0, 0.0), |(sin, cos), (at, value)| {
         let angle = at as f32 * step;
         (sin + value * angle.sin(), cos + value * angle.cos())
     });
-    2.0 * (sin * sin + cos * cos).sqrt() / sound.len().max(1) as f32
+    2.0 * (sin * sin + cos * cos).sqrt() / audio.len().max(1) as f32
 }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use ffmpeg_next::{
-    Dictionary, Packet as Coded, Rational, codec, encoder, frame::Video as Picture, picture::Type,
+    Dictionary, Packet as Coded, Rational, codec, encoder, frame::Video as RawFrame, picture::Type,
     util::format::Pixel,
 };
 use live_core::worker_protocol::{Packet, SenderClock, ToMixer, TrackInfo};
@@ -73,7 +73,7 @@ pub(crate) struct Person {
     /// Every other half second they are white and loud, else black and silent.
     pub(crate) claps: bool,
     pub(crate) wants_keyframe: bool,
-    picture: Picture,
+    frame: RawFrame,
     vp8: encoder::Video,
     opus: opus::Encoder,
     frames: i64,
@@ -108,7 +108,7 @@ impl Person {
             tone,
             claps: false,
             wants_keyframe: true,
-            picture: Picture::new(Pixel::YUV420P, width, height),
+            frame: RawFrame::new(Pixel::YUV420P, width, height),
             vp8,
             opus: opus::Encoder::new(48_000, opus::Channels::Stereo, opus::Application::Audio)
                 .unwrap(),
@@ -151,13 +151,13 @@ impl Person {
             false => [16, 128, 128],
         };
         for (plane, value) in colour.into_iter().enumerate() {
-            self.picture.data_mut(plane).fill(value);
+            self.frame.data_mut(plane).fill(value);
         }
         self.frames += 1;
-        self.picture.set_pts(Some(self.frames));
+        self.frame.set_pts(Some(self.frames));
         let keyframe = std::mem::take(&mut self.wants_keyframe);
-        self.picture.set_kind(if keyframe { Type::I } else { Type::None });
-        self.vp8.send_frame(&self.picture).unwrap();
+        self.frame.set_kind(if keyframe { Type::I } else { Type::None });
+        self.vp8.send_frame(&self.frame).unwrap();
         let mut coded = Coded::empty();
         self.vp8.receive_packet(&mut coded).expect("no frame waits");
         self.send(us, coded.data().unwrap())
@@ -180,13 +180,13 @@ impl Person {
         if self.microphone.info.muted {
             return Vec::new();
         }
-        let sound = (0..960).flat_map(|at| {
+        let audio = (0..960).flat_map(|at| {
             self.phase = (self.phase + self.tone / 48_000.0).fract();
             let volume = if self.claps && !is_clap(us + at * 125 / 6) { 0.0 } else { 0.4 };
             [(self.phase * std::f32::consts::TAU).sin() * volume; 2]
         });
-        let sound: Vec<f32> = sound.collect();
-        let coded = self.opus.encode_vec_float(&sound, 1_275).unwrap();
+        let audio: Vec<f32> = audio.collect();
+        let coded = self.opus.encode_vec_float(&audio, 1_275).unwrap();
         vec![self.microphone.packet(Codec::Opus, us, false, coded)]
     }
 }

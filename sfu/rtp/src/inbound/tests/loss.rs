@@ -35,7 +35,7 @@ fn lost_audio_is_repaired_by_what_follows_and_never_asked_for() {
 }
 
 #[test]
-fn lost_video_is_repaired_by_parity() {
+fn lost_video_is_repaired_by_fec() {
     let mut call = Call::new();
     for row in 0..6_u64 {
         let mut encoder = crate::fec::FecEncoder::default();
@@ -48,10 +48,10 @@ fn lost_video_is_repaired_by_parity() {
                 call.deliver(packet).unwrap();
             }
         }
-        let mut parity = Vec::new();
-        encoder.write(&mut parity);
-        let parity = call.packet(Ssrc(103), VIDEO_FEC, row, &parity);
-        call.deliver(parity).unwrap();
+        let mut fec = Vec::new();
+        encoder.write(&mut fec);
+        let fec = call.packet(Ssrc(103), VIDEO_FEC, row, &fec);
+        call.deliver(fec).unwrap();
     }
     let mut numbers = call.numbers();
     numbers.sort_unstable();
@@ -81,7 +81,7 @@ fn audio_is_asked_for_only_where_the_peer_may_send_it_again() {
 }
 
 #[test]
-fn who_did_not_offer_to_send_sound_again_is_asked_until_nothing_comes_of_it() {
+fn who_did_not_offer_to_send_audio_again_is_asked_until_nothing_comes_of_it() {
     for (resends, is_asked) in [(NackSupport::Unsignalled, false), (NackSupport::Signalled, true)] {
         let mut call = Call::new();
         call.inbound.set_negotiated(payload_types(resends), IDS);

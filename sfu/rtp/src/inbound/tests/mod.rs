@@ -66,13 +66,13 @@ struct Call {
     taken: Vec<Taken>,
 }
 
-fn payload_types(of_sound: NackSupport) -> PayloadTypes {
+fn payload_types(of_audio: NackSupport) -> PayloadTypes {
     let mut types = PayloadTypes::default();
     let media = |kind, clock_hz, nack_support| Payload::Media { kind, clock_hz, nack_support };
     types.set(VIDEO, media(MediaKind::Video, 90_000, NackSupport::Signalled));
     types.set(VIDEO_RTX, Payload::Rtx { original: VIDEO });
     types.set(VIDEO_FEC, Payload::Fec);
-    types.set(AUDIO, media(MediaKind::Audio, 48_000, of_sound));
+    types.set(AUDIO, media(MediaKind::Audio, 48_000, of_audio));
     types.set(AUDIO_RED, Payload::Red { primary: AUDIO });
     types
 }

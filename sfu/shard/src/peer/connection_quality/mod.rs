@@ -44,12 +44,12 @@ pub(crate) struct QualityMeter {
     loss: f32,
     rtt_ms: f32,
     judge_at: Instant,
-    told: Option<ConnectionQuality>,
+    reported: Option<ConnectionQuality>,
 }
 
 impl QualityMeter {
     pub(crate) fn new(now: Instant) -> Self {
-        Self { loss: 0.0, rtt_ms: 0.0, judge_at: now + EVALUATE_EVERY, told: None }
+        Self { loss: 0.0, rtt_ms: 0.0, judge_at: now + EVALUATE_EVERY, reported: None }
     }
 
     pub(crate) fn on_health(&mut self, health: &Health) {
@@ -85,7 +85,7 @@ impl QualityMeter {
         } else {
             ConnectionQuality::Poor
         };
-        let changed = self.told.replace(quality) != Some(quality);
+        let changed = self.reported.replace(quality) != Some(quality);
         let score = if quality == ConnectionQuality::Lost { 1.0 } else { score };
         changed.then_some((quality, score))
     }

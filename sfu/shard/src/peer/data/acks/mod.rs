@@ -46,9 +46,9 @@ impl Acks {
         if packet.get(CHUNK_AT) != Some(&SACK) || packet.len() < SHORTEST {
             return None;
         }
-        if let (true, Some(told)) = (self.is_shut, self.acked_tsn) {
+        if let (true, Some(reported)) = (self.is_shut, self.acked_tsn) {
             self.held = Some(packet.to_vec());
-            return Some(closed(packet, told));
+            return Some(closed(packet, reported));
         }
         self.acked_tsn = packet
             .get(ACKED_AT..)

@@ -13,7 +13,7 @@ fn tone(at: i64) -> Sample {
 /// Plays a tone whose sender's clock is off by `ppm`, in packets of 20 ms of which those that
 /// `comes` refuses are lost, and returns what was heard in `seconds`.
 fn play(ppm: i64, seconds: i64, comes: impl Fn(i64) -> bool) -> Vec<Sample> {
-    let mut sound = AudioMix::default();
+    let mut audio = AudioMix::default();
     let (mut heard, mut packet) = (Vec::new(), 0);
     for block in 0..seconds * 100 {
         // Packets come 60 ms before they are heard. The sender's samples are short by so many
@@ -21,12 +21,12 @@ fn play(ppm: i64, seconds: i64, comes: impl Fn(i64) -> bool) -> Vec<Sample> {
         while packet * 960 * (1_000_000 - ppm) / 1_000_000 <= block * 480 + 2_880 {
             let samples: Vec<_> = (packet * 960..packet * 960 + 960).map(tone).collect();
             if comes(packet) {
-                sound.push(TrackKey(1), packet * 960 * (1_000_000 - ppm) / 1_000_000, &samples);
+                audio.push(TrackKey(1), packet * 960 * (1_000_000 - ppm) / 1_000_000, &samples);
             }
             packet += 1;
         }
         let mut out = [[0.0; 2]; 480];
-        sound.mix(block * 480, &mut out);
+        audio.mix(block * 480, &mut out);
         heard.extend(out);
     }
     heard
@@ -71,20 +71,20 @@ fn a_clock_that_runs_differently_is_followed_without_clicks() {
 
 #[test]
 fn only_the_loudest_are_heard_and_all_fade() {
-    let mut sound = AudioMix::default();
+    let mut audio = AudioMix::default();
     let mut last = [[0.0; 2]; 480];
     for block in 0..200 {
         for key in 0..40_u8 {
             let loud = if key < 16 { 0.04 } else { 0.01 };
-            sound.push(TrackKey(key.into()), block * 480, &[[loud; 2]; 480]);
+            audio.push(TrackKey(key.into()), block * 480, &[[loud; 2]; 480]);
         }
-        sound.mix(block * 480, &mut last);
+        audio.mix(block * 480, &mut last);
     }
     assert!((last[479][0] - 0.64).abs() < 0.001, "{}", last[479][0]);
-    (0..40).for_each(|key| sound.end(TrackKey(key)));
-    sound.mix(200 * 480, &mut last);
+    (0..40).for_each(|key| audio.end(TrackKey(key)));
+    audio.mix(200 * 480, &mut last);
     assert!(last[0][0] > 0.5 && last[479][0].abs() < 0.001, "ends softly");
-    sound.mix(201 * 480, &mut last);
+    audio.mix(201 * 480, &mut last);
     assert!(last.iter().flatten().all(|value| value.abs() < 0.001));
 }
 

@@ -42,7 +42,7 @@ struct SampleBuffer {
 }
 
 impl SampleBuffer {
-    fn add(&mut self, first: u64, sound: &[Sample]) {
+    fn add(&mut self, first: u64, audio: &[Sample]) {
         // Where the timeline has a gap, what was left before it makes no frame any more.
         if first != self.first + self.samples.len() as u64 {
             self.samples.clear();
@@ -50,7 +50,7 @@ impl SampleBuffer {
         if self.samples.is_empty() {
             self.first = first;
         }
-        self.samples.extend(sound);
+        self.samples.extend(audio);
     }
 
     /// The next frame's place and audio.
@@ -63,7 +63,7 @@ impl SampleBuffer {
 }
 
 /// Both encoders.
-pub(crate) struct SoundEncoders {
+pub(crate) struct AudioEncoders {
     aac: encoder::audio::Encoder,
     for_aac: SampleBuffer,
     block: Block,
@@ -73,7 +73,7 @@ pub(crate) struct SoundEncoders {
     out: NodeSender,
 }
 
-impl SoundEncoders {
+impl AudioEncoders {
     /// Opens the encoders and emits the AAC configuration.
     pub(crate) fn start(spec: &AudioSpec, out: NodeSender) -> anyhow::Result<Self> {
         let channels = spec.channels.clamp(1, 2);
@@ -113,9 +113,9 @@ impl SoundEncoders {
 
     /// Takes the audio from `first` on, in samples of the timeline, and sends what makes whole
     /// frames. Returns how many were left out because the node does not read.
-    pub(crate) fn encode(&mut self, first: u64, sound: &[Sample]) -> anyhow::Result<u32> {
+    pub(crate) fn encode(&mut self, first: u64, audio: &[Sample]) -> anyhow::Result<u32> {
         let mut unread = 0;
-        self.for_aac.add(first, sound);
+        self.for_aac.add(first, audio);
         while let Some((first, samples)) = self.for_aac.take::<AAC_SAMPLES>() {
             fill(&mut self.block, &samples);
             self.block.set_pts(i64::try_from(first).ok());
@@ -125,7 +125,7 @@ impl SoundEncoders {
         if !self.wants_opus {
             return Ok(unread);
         }
-        self.for_opus.add(first, sound);
+        self.for_opus.add(first, audio);
         while let Some((first, samples)) = self.for_opus.take::<OPUS_SAMPLES>() {
             let data = self.opus.encode_vec_float(samples.as_flattened(), OPUS_BYTES_MAX)?;
             unread += u32::from(!self.out.try_send(FromMixer::Opus(frame(first, data.into()))));
