@@ -43,7 +43,7 @@ pub(crate) struct Services {
     pub(crate) behind_proxy: bool,
 }
 
-/// Serves `doors` on `listener` until `shutdown` is ready, then lets open requests end.
+/// Serves `services` on `listener` until `shutdown` is ready, then lets open requests end.
 pub(crate) async fn serve(
     listener: TcpListener,
     services: Services,

@@ -92,6 +92,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         calls: calls.clone(),
         room_settings: config.room_settings(),
         auto_create: config.room.auto_create,
+        node_lost_s: config.timeouts.node_lost_s,
         gauges: gauges_out,
         node_channels: data_streams::connect(&journal.log, DATA),
         egress_queues,
@@ -204,6 +205,7 @@ fn chat_config(config: &Config, log: &cluster::ClusterHandle) -> im::Config {
         live_in_calls: !config.chat.live_in_calls_disabled,
         live_in_calls_open: config.chat.live_in_calls_open,
         node: log.node(),
+        offline_after: config.timeouts.offline(),
         limits: config.chat.limits.over(im::Limits::default()),
         ..im::Config::new(secret)
     }
@@ -232,6 +234,7 @@ fn gateway_config(config: &Config, streams: Streams) -> gateway::Config {
     let usual = gateway::rate_limit::Limits::default();
     let limits = gateway::rate_limit::Limits {
         sockets_max: config.limit.sockets_max,
+        send_timeout: config.timeouts.write(),
         joins: gateway::rate_limit::Rate {
             per_second: config.limit.joins_per_second,
             ..usual.joins

@@ -176,7 +176,7 @@ scenario("a call on one node is in the roster of every node and can be moderated
 });
 
 scenario("those whom a killed node carried leave every roster, and the others hear of it", shared, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3));
+  const cluster = later(await Cluster.start(3, () => ({ env: { STOA_TIMEOUTS__NODE_LOST_S: "2" } })));
   const [one, two, three] = cluster.all;
   const api = (node) => new RoomServiceClient(node.http, KEY, SECRET);
   const dead = cluster.nodes.get(await cluster.leader());

@@ -95,7 +95,7 @@ impl Chat {
             entries: rest::rate_limit::RequestLimits::default(),
             replays: rest::idempotency::IdempotencyCache::default(),
             requests,
-            hub: Mutex::default(),
+            hub: Mutex::new(Hub::new(config.offline_after)),
             live: Mutex::new(live),
             earlier: Notify::new(),
             config,

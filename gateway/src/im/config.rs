@@ -24,6 +24,8 @@ pub struct Config {
     pub live_in_calls_open: bool,
     /// The open rooms, maintained by the node.
     pub calls: OpenRooms,
+    /// How long a user whose last socket broke stays online.
+    pub offline_after: Duration,
     /// This node.
     pub node: NodeId,
     /// Bounds of what clients may use.
@@ -42,6 +44,7 @@ impl Config {
             live_in_calls: true,
             live_in_calls_open: false,
             calls: OpenRooms::default(),
+            offline_after: Duration::from_secs(5),
             node: NodeId::default(),
             limits: Limits::default(),
         }

@@ -73,7 +73,7 @@ fn skip_profile(bits: &mut Bits<'_>, layers: u8) -> Option<()> {
 }
 
 /// Whether viewers can start at this frame: any IRAP picture (7.4.2.2), including open-GOP ones.
-/// `picture` is its NAL units with 4-byte length prefixes.
+/// `frame` is its NAL units with 4-byte length prefixes.
 #[must_use]
 pub fn is_keyframe(frame: &[u8]) -> bool {
     let mut rest = frame;

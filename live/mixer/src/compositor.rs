@@ -123,7 +123,7 @@ impl Compositor {
             scene.tiles.iter().map(|tile| TileState { name: name(tile), scaler: None }).collect();
     }
 
-    /// Paints on an output frame what is new to it. `pictures` finds what a box is to show.
+    /// Paints on an output frame what is new to it. `frames` finds what a box is to show.
     pub(crate) fn paint<'a>(
         &mut self,
         scene: &Scene,

@@ -5,6 +5,8 @@
 
 use anyhow::bail;
 
+use super::log_targets;
+
 const LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug", "trace"];
 /// What holds where nothing is said of everything.
 const USUAL: &str = "info";
@@ -80,6 +82,8 @@ pub(super) fn parse(text: &str) -> anyhow::Result<Filter> {
         .find(|part| is_misread(part))
         .filter(|_| !parts().any(|part| level(part).is_some()));
     let mut directives: Vec<String> = parts().map(directive).collect::<anyhow::Result<_>>()?;
+    let moved: Vec<_> = directives.iter().filter_map(|one| log_targets::current(one)).collect();
+    directives.extend(moved);
     if strange.is_some() || directives.is_empty() {
         directives.insert(0, USUAL.to_owned());
     }
@@ -153,6 +157,9 @@ mod tests {
             ("sfu_shard=debug", "sfu_shard=debug"),
             (" info, gateway::im = Warning ,", "info,gateway::im=warn"),
             ("warn,gateway::im", "warn,gateway::im"),
+            ("stoa::mixes=debug", "stoa::mixes=debug,stoa::egress=debug"),
+            ("stoa::mixes::keeper", "stoa::mixes::keeper,stoa::egress::supervisor"),
+            ("stoa::mixes::worker=off", "stoa::mixes::worker=off,stoa::egress::worker=off"),
             ("warn,tower_http", "warn,tower_http"),
             ("off,[join{room=a}]=trace", "off,[join{room=a}]=trace"),
         ] {

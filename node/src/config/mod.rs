@@ -7,8 +7,10 @@
 mod aliases;
 mod environment;
 mod filter;
+mod log_targets;
 mod secrets;
 mod settings;
+mod timeouts;
 
 use std::{
     collections::BTreeMap,
@@ -86,6 +88,10 @@ impl Config {
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = secrets::warnings(self);
         warnings.extend(self.log.filter().ok().and_then(|filter| filter.warning));
+        let unknown = self.rtc.ice_servers.iter().flat_map(|server| server.unknown.keys());
+        warnings.extend(unknown.map(|key| {
+            format!("rtc.ice_servers.{key} is ignored: a server has urls, username and credential.")
+        }));
         warnings
     }
 
@@ -130,6 +136,7 @@ impl Config {
             bail!("webhook.api_key {:?} is none of the configured keys", self.webhook.api_key);
         }
         self.chat.limits.check()?;
+        self.timeouts.check()?;
         let Live { hls_window_s: window, hls_unwatched_s: unwatched, .. } = self.live;
         if !(10..=3_600).contains(&window) || unwatched > window {
             bail!(

@@ -12,7 +12,7 @@ use proto::unit::Bitrate;
 use serde::{Deserialize, Serialize};
 use sfu_shard::api::Timeouts;
 
-use super::PORT_BASE;
+use super::{PORT_BASE, timeouts::TimeoutsConfig};
 use crate::{limits::ChatLimits, live::AccessConfig};
 
 /// Everything an operator can set.
@@ -48,6 +48,8 @@ pub(crate) struct Config {
     pub(crate) cluster: Cluster,
     /// Limits of the HTTP endpoints.
     pub(crate) limit: Limit,
+    /// Timeouts for nodes, clients and viewers.
+    pub(crate) timeouts: TimeoutsConfig,
     /// Logging.
     pub(crate) log: Log,
     /// How long a stopping node waits for its rooms to empty, in seconds.
@@ -92,6 +94,9 @@ pub(crate) struct IceServer {
     pub(crate) username: String,
     /// Password.
     pub(crate) credential: String,
+    /// Other keys. They cause a warning and no error, because released versions accept them.
+    #[serde(flatten)]
+    pub(super) unknown: figment::value::Dict,
 }
 
 /// Defaults of rooms that do not say otherwise.
@@ -236,6 +241,7 @@ impl Default for Config {
             webhook: Webhook::default(),
             cluster: Cluster::default(),
             limit: Limit::default(),
+            timeouts: TimeoutsConfig::default(),
             log: Log::default(),
             drain_s: 60,
         }

@@ -184,3 +184,19 @@ fn the_manual_lists_every_key() {
     keys.retain(|key| !manual.contains(&format!("`{key}`")));
     assert_eq!(keys, [""; 0]);
 }
+
+#[test]
+fn a_timeout_in_milliseconds_or_of_zero_is_refused() {
+    assert_eq!(load("timeouts.write_s = 2").unwrap().timeouts.write(), Duration::from_secs(2));
+    for wrong in ["node_lost_s = 10000", "write_s = 0", "hls_viewer_s = 0", "offline_s = 5000"] {
+        let error = load(&format!("timeouts.{wrong}")).unwrap_err().to_string();
+        assert!(error.contains(&wrong.replace('=', "is")) && error.contains("seconds"), "{error}");
+    }
+}
+
+#[test]
+fn an_unknown_key_of_an_ice_server_is_named_without_its_value() {
+    let config = load("[[rtc.ice_servers]]\nurls = ['turn:a']\npassword = 'hunter2'").unwrap();
+    let [warning] = &config.warnings()[..] else { panic!("{:?}", config.warnings()) };
+    assert!(warning.contains("rtc.ice_servers.password") && !warning.contains("hunter2"));
+}

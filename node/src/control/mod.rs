@@ -77,6 +77,8 @@ pub(crate) struct Parts<R> {
     pub(crate) room_settings: RoomSettings,
     /// Whether a join opens a room.
     pub(crate) auto_create: bool,
+    /// Seconds after which the participants of an unreachable node are removed.
+    pub(crate) node_lost_s: u32,
     /// Gauges for metrics.
     pub(crate) gauges: watch::Sender<NodeGauges>,
     /// The other nodes.
@@ -202,7 +204,7 @@ impl<R: Replica> Control<R> {
             ids: IdCounters::default(),
             notifications: notifications::Notifications::default(),
             gauges: parts.gauges,
-            other_nodes: OtherNodes::new(peers, out),
+            other_nodes: OtherNodes::new(peers, out, parts.node_lost_s),
             egress_rooms: EgressRooms::new(has_worker, assigned),
             ingress_targets,
         };

@@ -116,8 +116,12 @@ impl Origin {
             push: rules(config, &config.live.push, "push"),
             play: rules(config, &config.live.play, "play"),
         };
-        let registry =
-            StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
+        let registry = StreamRegistry::new(registry::Config {
+            access,
+            write_timeout: config.timeouts.write(),
+            hls_viewer_timeout: config.timeouts.hls_viewer(),
+            ..registry::Config::default()
+        });
         remote_streams::start(log, &registry);
         let folder = match config.live.recordings.as_os_str() {
             none if none.is_empty() => config.data.join("recordings"),

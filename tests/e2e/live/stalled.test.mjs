@@ -8,7 +8,7 @@ import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { push } from "./kit/stream.mjs";
 
-const shared = stage({});
+const shared = stage({ node: { config: "[timeouts]\nwrite_s = 2\nhls_viewer_s = 2" } });
 
 async function viewers(stream) {
   const headers = { authorization: `Bearer ${await token({ roomRecord: true })}` };

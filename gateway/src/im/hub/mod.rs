@@ -11,6 +11,7 @@ use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
+    time::Duration,
 };
 
 use bytes::Bytes;
@@ -50,6 +51,7 @@ pub const SUBSCRIPTIONS_MAX: usize = 500;
 /// Local sessions, and the soft state of other nodes.
 #[derive(Debug, Default)]
 pub struct Hub {
+    offline_after: Duration,
     users: BTreeMap<UserId, User>,
     /// Members of groups who are connected here.
     groups: BTreeMap<GroupId, BTreeSet<UserId>>,
@@ -87,6 +89,12 @@ struct User {
 }
 
 impl Hub {
+    /// A hub without sessions. A user whose last socket broke stays online for `offline_after`.
+    #[must_use]
+    pub fn new(offline_after: Duration) -> Self {
+        Self { offline_after, ..Self::default() }
+    }
+
     /// A session comes in. True: the user's groups are not known, and [`Self::load`] must follow.
     pub fn attach(&mut self, now: Instant, mailbox: Arc<ResumeBuffer>) -> bool {
         let name = mailbox.owner.user.clone();
@@ -145,7 +153,7 @@ impl Hub {
         let Some(user) = self.users.get_mut(name) else { return };
         user.live = user.live.saturating_sub(1);
         if user.live == 0 {
-            let at = now + presence::OFFLINE_AFTER;
+            let at = now + self.offline_after;
             user.offline_at = Some(at);
             self.leaving.insert((at, name.clone()));
         }

@@ -18,8 +18,6 @@ use crate::im::{
 
 /// Changes wait for this long, so that several become one.
 pub const COALESCE_FOR: Duration = Duration::from_secs(1);
-/// Grace period after a user's last socket broke: most clients reconnect at once.
-pub const OFFLINE_AFTER: Duration = Duration::from_secs(5);
 /// Interval for resending local presence, in case a node joined later or a frame was lost.
 pub const REFRESH_EVERY: Duration = Duration::from_secs(30);
 /// Lifetime of another node's report: the node may have died silently.

@@ -21,8 +21,7 @@ use tokio::time::Instant;
 use super::{
     Hub, SESSIONS_MAX, SUBSCRIPTIONS_MAX,
     presence::{
-        COALESCE_FOR, OFFLINE_AFTER, PresenceError, PresenceSetting, REFRESH_EVERY, REMOTE_TTL,
-        STALE_TTL,
+        COALESCE_FOR, PresenceError, PresenceSetting, REFRESH_EVERY, REMOTE_TTL, STALE_TTL,
     },
 };
 use crate::im::{
@@ -32,6 +31,8 @@ use crate::im::{
         pb::{self, server_frame::Body},
     },
 };
+
+const OFFLINE_AFTER: Duration = Duration::from_secs(5);
 
 fn user(name: &str) -> UserId {
     name.parse().unwrap()
@@ -53,7 +54,7 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        Self { hub: Hub::default(), now: Instant::now(), sessions: 0 }
+        Self { hub: Hub::new(OFFLINE_AFTER), now: Instant::now(), sessions: 0 }
     }
 
     fn attach(&mut self, name: &str, device: &str) -> Arc<ResumeBuffer> {

@@ -10,13 +10,11 @@ use proto::time::Instant;
 /// Bits of one window: 2 KiB. Ten viewers are counted as ten, thousands to about one percent.
 const BITS: usize = 16_384;
 const WORDS: usize = BITS / 64;
-/// A viewer without a request for this long, or up to twice as long, has left. Players reload the
-/// playlist every few seconds.
-const WINDOW: Duration = Duration::from_secs(10);
 
 /// Estimates the number of distinct recent viewers.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct ViewerEstimate {
+    window: Duration,
     /// Bitmaps of the window since `began_at` and of the previous one; empty until the first
     /// request.
     now: Vec<u64>,
@@ -25,6 +23,12 @@ pub struct ViewerEstimate {
 }
 
 impl ViewerEstimate {
+    /// A viewer without a request for `window`, or up to twice as long, has left.
+    #[must_use]
+    pub const fn new(window: Duration) -> Self {
+        Self { window, now: Vec::new(), before: Vec::new(), began_at: Instant(0) }
+    }
+
     /// Records a request. `who` is a stable and preferably unique hash of the viewer.
     pub fn record(&mut self, now: Instant, who: u64) {
         self.rotate(now);
@@ -56,11 +60,11 @@ impl ViewerEstimate {
 
     fn rotate(&mut self, now: Instant) {
         let passed = now.since(self.began_at);
-        if passed < WINDOW {
+        if passed < self.window {
             return;
         }
         self.before = std::mem::take(&mut self.now);
-        if passed >= WINDOW * 2 {
+        if passed >= self.window * 2 {
             self.before = Vec::new();
         }
         self.began_at = now;
@@ -74,14 +78,16 @@ fn to_f64(number: usize) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use super::ViewerEstimate;
+    use super::{Duration, ViewerEstimate};
+
+    const WINDOW: Duration = Duration::from_secs(10);
 
     fn at(seconds: u64) -> proto::time::Instant {
         proto::time::Instant(seconds * 1_000_000)
     }
 
     /// Numbers as hashes are: anything.
-    fn participants(count: u64) -> impl Iterator<Item = u64> {
+    fn viewers(count: u64) -> impl Iterator<Item = u64> {
         // SplitMix64 (Steele, Lea and Flood 2014).
         (1..=count).map(|n| {
             let n = n.wrapping_mul(0x9E37_79B9_7F4A_7C15);
@@ -93,32 +99,32 @@ mod tests {
 
     #[test]
     fn everybody_is_counted_once_however_often_they_ask() {
-        let mut crowd = ViewerEstimate::default();
-        assert_eq!(crowd.count(at(100)), 0);
+        let mut estimate = ViewerEstimate::new(WINDOW);
+        assert_eq!(estimate.count(at(100)), 0);
         for second in 100..108 {
-            participants(7).for_each(|who| crowd.record(at(second), who));
+            viewers(7).for_each(|who| estimate.record(at(second), who));
         }
-        assert_eq!(crowd.count(at(108)), 7);
+        assert_eq!(estimate.count(at(108)), 7);
     }
 
     #[test]
     fn many_are_counted_to_a_few_percent() {
         for count in [1_000, 10_000, 40_000] {
-            let mut crowd = ViewerEstimate::default();
-            participants(count).for_each(|who| crowd.record(at(1), who));
-            let found = crowd.count(at(1)) as u64;
+            let mut estimate = ViewerEstimate::new(WINDOW);
+            viewers(count).for_each(|who| estimate.record(at(1), who));
+            let found = estimate.count(at(1)) as u64;
             assert!(found.abs_diff(count) * 20 < count, "{found} of {count}");
         }
     }
 
     #[test]
     fn who_asks_no_more_has_gone_within_two_windows() {
-        let mut crowd = ViewerEstimate::default();
-        participants(5).for_each(|who| crowd.record(at(100), who));
-        assert_eq!(crowd.count(at(109)), 5);
-        participants(2).for_each(|who| crowd.record(at(111), who));
-        assert_eq!(crowd.count(at(111)), 5, "they may ask again in a moment");
-        assert_eq!(crowd.count(at(122)), 2);
-        assert_eq!(crowd.count(at(200)), 0);
+        let mut estimate = ViewerEstimate::new(WINDOW);
+        viewers(5).for_each(|who| estimate.record(at(100), who));
+        assert_eq!(estimate.count(at(109)), 5);
+        viewers(2).for_each(|who| estimate.record(at(111), who));
+        assert_eq!(estimate.count(at(111)), 5, "they may ask again in a moment");
+        assert_eq!(estimate.count(at(122)), 2);
+        assert_eq!(estimate.count(at(200)), 0);
     }
 }

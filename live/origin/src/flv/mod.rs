@@ -22,8 +22,6 @@ use tokio::time::timeout;
 
 use crate::{Error, StreamRegistry, http::StreamRequest, registry::Viewer};
 
-/// A viewer that takes nothing for this long has gone.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bytes that may wait for one WebSocket viewer: two key frames. More is left out by the registry.
 const WAITING_BYTES_MAX: usize = 1024 * 1024;
 
@@ -38,13 +36,14 @@ pub(crate) async fn play(
         Err(refused) => return Error::from(refused).into_response(),
     };
     let audio = PlayerAudio::from_user_agent(asked.user_agent().unwrap_or_default());
+    let write_timeout = registry.write_timeout();
     match WebSocketUpgrade::from_request_parts(&mut asked.parts, &()).await {
         Ok(upgrade) => upgrade
             .read_buffer_size(2048)
             .write_buffer_size(0)
             .max_write_buffer_size(WAITING_BYTES_MAX)
             .max_message_size(2048)
-            .on_upgrade(move |socket| over_socket(socket, viewer, audio)),
+            .on_upgrade(move |socket| over_socket(socket, viewer, audio, write_timeout)),
         Err(_) => over_http(viewer, audio),
     }
 }
@@ -68,7 +67,12 @@ fn over_http(viewer: Viewer, audio: PlayerAudio) -> Response {
     (head, Body::from_stream(pieces)).into_response()
 }
 
-async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, audio: PlayerAudio) {
+async fn over_socket(
+    mut socket: WebSocket,
+    mut viewer: Viewer,
+    audio: PlayerAudio,
+    write_timeout: Duration,
+) {
     let mut first = true;
     loop {
         let chunk = tokio::select! {
@@ -80,19 +84,21 @@ async fn over_socket(mut socket: WebSocket, mut viewer: Viewer, audio: PlayerAud
             },
         };
         let Some(chunk) = chunk else { break };
-        if std::mem::take(&mut first) && !send(&mut socket, head_of(&chunk, audio)).await {
+        if std::mem::take(&mut first)
+            && !send(&mut socket, head_of(&chunk, audio), write_timeout).await
+        {
             return;
         }
-        if !send(&mut socket, chunk.flv(audio).clone()).await {
+        if !send(&mut socket, chunk.flv(audio).clone(), write_timeout).await {
             return;
         }
     }
-    let _ = timeout(WRITE_TIMEOUT, socket.send(Message::Close(None))).await;
+    let _ = timeout(write_timeout, socket.send(Message::Close(None))).await;
 }
 
 /// `false`: the viewer has gone, or takes nothing.
-async fn send(socket: &mut WebSocket, bytes: Bytes) -> bool {
-    matches!(timeout(WRITE_TIMEOUT, socket.send(Message::Binary(bytes))).await, Ok(Ok(())))
+async fn send(socket: &mut WebSocket, bytes: Bytes, write_timeout: Duration) -> bool {
+    matches!(timeout(write_timeout, socket.send(Message::Binary(bytes))).await, Ok(Ok(())))
 }
 
 /// The file's head, which says what is in it. Players wait for audio that is announced, so only

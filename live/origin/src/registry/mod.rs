@@ -24,6 +24,7 @@ use std::{
 
 use live_core::{
     gop_cache::GopCache,
+    hls::ViewerEstimate,
     media::{AudioCodec, VideoCodec},
     url_signing::{self, AccessDenied, AccessRequest, StreamAccess, is_name},
 };
@@ -62,6 +63,10 @@ pub struct Config {
     pub viewers_max: usize,
     /// Most streams that are fetched from other nodes at once.
     pub copies_max: usize,
+    /// An RTMP or WebSocket client that accepts no byte for this long is disconnected.
+    pub write_timeout: Duration,
+    /// An HLS viewer without a request for this long, or up to twice as long, has left.
+    pub hls_viewer_timeout: Duration,
 }
 
 impl Default for Config {
@@ -73,6 +78,8 @@ impl Default for Config {
             streams_max: 10_000,
             viewers_max: 20_000,
             copies_max: 500,
+            write_timeout: Duration::from_secs(10),
+            hls_viewer_timeout: Duration::from_secs(10),
         }
     }
 }
@@ -254,7 +261,8 @@ impl StreamRegistry {
                 return Err(StreamError::Full);
             }
             let log = GopCache::new(now, self.shared.config.flush_every);
-            let stream = Arc::new(Stream::new(name.clone(), log));
+            let hls_viewers = ViewerEstimate::new(self.shared.config.hls_viewer_timeout);
+            let stream = Arc::new(Stream::new(name.clone(), log, hls_viewers));
             streams.insert(name.clone(), Arc::clone(&stream));
             let ticket = stream.pass_to(place.is_some());
             return Ok(self.publisher(stream, ticket, place));
@@ -349,7 +357,7 @@ impl StreamRegistry {
     /// Counts a connectionless (HLS) viewer for some seconds. `who` is a stable hash of the viewer.
     pub(crate) fn record_hls_viewer(&self, name: &StreamName, who: u64) {
         if let Some(stream) = read(&self.shared.streams).get(name) {
-            stream.crowd().record(self.shared.clock.now(), who);
+            stream.hls_viewers().record(self.shared.clock.now(), who);
         }
     }
 
@@ -399,6 +407,11 @@ impl StreamRegistry {
     /// not check.
     pub(crate) fn is_cacheable(&self) -> bool {
         self.shared.config.access.play.is_cacheable()
+    }
+
+    /// See [`Config::write_timeout`].
+    pub(crate) fn write_timeout(&self) -> Duration {
+        self.shared.config.write_timeout
     }
 
     /// The access check, which is the same for every endpoint.

@@ -38,13 +38,13 @@ pub(super) struct Stream {
     pub(super) is_copy: AtomicBool,
     pub(super) viewers: AtomicUsize,
     /// Viewers without a connection: they ask for playlists.
-    pub(super) crowd: Mutex<ViewerEstimate>,
+    pub(super) hls_viewers: Mutex<ViewerEstimate>,
     /// Human-readable faults of the latest publisher's stream, by stage.
     faults: Mutex<BTreeMap<FaultStage, String>>,
 }
 
 impl Stream {
-    pub(super) fn new(name: StreamName, log: GopCache) -> Self {
+    pub(super) fn new(name: StreamName, log: GopCache, hls_viewers: ViewerEstimate) -> Self {
         Self {
             name,
             log: RwLock::new(log),
@@ -53,7 +53,7 @@ impl Stream {
             owner: AtomicUsize::new(0),
             is_copy: AtomicBool::new(false),
             viewers: AtomicUsize::new(0),
-            crowd: Mutex::default(),
+            hls_viewers: Mutex::new(hls_viewers),
             faults: Mutex::default(),
         }
     }
@@ -96,15 +96,15 @@ impl Stream {
 
     /// The number of local viewers.
     pub(super) fn count(&self, now: Instant) -> usize {
-        self.viewers.load(Ordering::Relaxed) + self.crowd().count(now)
+        self.viewers.load(Ordering::Relaxed) + self.hls_viewers().count(now)
     }
 
     pub(super) fn is_watched(&self, now: Instant) -> bool {
         self.count(now) > 0
     }
 
-    pub(super) fn crowd(&self) -> MutexGuard<'_, ViewerEstimate> {
-        self.crowd.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn hls_viewers(&self) -> MutexGuard<'_, ViewerEstimate> {
+        self.hls_viewers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Records a fault and logs it once; `None` clears it.

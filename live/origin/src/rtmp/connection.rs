@@ -25,8 +25,6 @@ use crate::{
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// A publisher that sends neither audio nor video for this long has gone.
 const SILENT_FOR_MAX: Duration = Duration::from_secs(30);
-/// A peer that accepts no byte for this long is gone.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bytes that may wait in the kernel for one player, beyond what is under way. More would only make
 /// it late: the registry leaves out what a slow player misses.
 const WAITING_BYTES_MAX: u32 = 256 * 1024;
@@ -53,6 +51,7 @@ struct Connection {
     socket: TcpStream,
     server: Server,
     buffer: Vec<u8>,
+    write_timeout: Duration,
 }
 
 /// Serves a connection to its end.
@@ -60,7 +59,8 @@ pub(super) async fn serve(socket: TcpStream, address: IpAddr, registry: StreamRe
     metrics::counter!("stoa_rtmp_connections_total").increment(1);
     let _ = socket.set_nodelay(true);
     let buffer = vec![0; READ_BYTES_FEW];
-    let mut connection = Connection { socket, server: Server::default(), buffer };
+    let write_timeout = registry.write_timeout();
+    let mut connection = Connection { socket, server: Server::default(), buffer, write_timeout };
     let Err(fault) = connection.run(address, &registry).await else { return };
     match fault {
         Fault::Io(_) | Fault::Refused => {}
@@ -213,7 +213,7 @@ impl Connection {
                 batch.push(chunk.rtmp(audio).clone());
             }
             while !batch.is_empty() {
-                let written = timeout(WRITE_TIMEOUT, batch.write(&mut self.socket)).await;
+                let written = timeout(self.write_timeout, batch.write(&mut self.socket)).await;
                 written.map_err(|_| Fault::Slow)??;
             }
         }
@@ -256,7 +256,7 @@ impl Connection {
 
     async fn flush(&mut self) -> Result<(), Fault> {
         while let Some(bytes) = self.server.poll_output() {
-            let written = timeout(WRITE_TIMEOUT, self.socket.write_all(&bytes)).await;
+            let written = timeout(self.write_timeout, self.socket.write_all(&bytes)).await;
             written.map_err(|_| Fault::Slow)??;
         }
         Ok(())

@@ -19,10 +19,6 @@ use super::{Continuation, Control, Replica};
 
 /// Ticks of 250 ms between the leader's reachability checks.
 const CHECK_EVERY: u32 = 4;
-/// Failed checks after which a node and its participants are lost. Counted, not timed: a leader
-/// that was paused must not declare all other nodes dead. 10 s is generous: clients of a dead node
-/// reconnect to any node much sooner, and those of a partitioned node continue meanwhile.
-const LOST_AFTER: u32 = 10;
 /// A node that knew no leader for so many ticks is not ready: 3 s, and it takes 2 s to notice that
 /// a leader lost its majority. Many times what an election takes.
 const LEADERLESS_MAX: u32 = 12;
@@ -51,14 +47,25 @@ pub(super) struct OtherNodes {
     ticks: u32,
     /// Failed checks per node, while this node is the leader.
     silent: BTreeMap<NodeId, u32>,
+    /// Failed checks, one a second, after which a node and its participants are lost. Counted, not
+    /// timed: a leader that was paused must not declare all other nodes dead.
+    lost_after: u32,
 }
 
 impl OtherNodes {
     pub(super) const fn new(
         peers: watch::Receiver<Peers>,
         out: mpsc::Sender<(NodeId, Bytes)>,
+        lost_after: u32,
     ) -> Self {
-        Self { peers, out, leaderless: LEADERLESS_MAX, ticks: 0, silent: BTreeMap::new() }
+        Self {
+            peers,
+            out,
+            leaderless: LEADERLESS_MAX,
+            ticks: 0,
+            silent: BTreeMap::new(),
+            lost_after,
+        }
     }
 
     /// Whether no leader has been known for longer than an election takes, or since the start.
@@ -88,7 +95,7 @@ impl OtherNodes {
         let counted =
             silent.map(|node| (node, self.silent.get(&node).map_or(1, |looks| looks + 1)));
         let (lost, silent): (BTreeMap<_, _>, _) =
-            counted.partition(|(_, looks)| *looks >= LOST_AFTER);
+            counted.partition(|(_, looks)| *looks >= self.lost_after);
         drop(peers);
         self.silent = silent;
         lost.into_keys().collect()

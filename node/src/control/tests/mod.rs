@@ -125,6 +125,7 @@ fn house_with(replica: LocalReplica) -> House {
         calls: OpenRooms::default(),
         room_settings: RoomSettings::default(),
         auto_create: true,
+        node_lost_s: 10,
         gauges,
         node_channels: NodeChannels { peers: seen, out, incoming },
         egress_queues,

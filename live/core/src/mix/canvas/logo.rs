@@ -6,7 +6,7 @@ use super::Area;
 use crate::mix::layout::even;
 
 /// The logo's place on a canvas of `width` times `height` pixels: as wide as it is to be, in its
-/// corner, with the aspect ratio of `picture`. One that would be higher than the canvas is smaller.
+/// corner, with the aspect ratio of `image`. One that would be higher than the canvas is smaller.
 #[must_use]
 pub fn place_logo((width, height): (u32, u32), image: (u32, u32), logo: &Logo) -> Area {
     let margin = even((height / 48).max(6));
