@@ -13,7 +13,8 @@
 //!
 //! let keys: Keys = [("devkey", "secret")].into_iter().collect();
 //! let (requests, _node) = tokio::sync::mpsc::channel(64);
-//! let gateway = Gateway::new(Config { keys: keys.clone(), ..Config::default() }, requests, Clock::system());
+//! let config = Config { keys: keys.clone(), ..Config::default() };
+//! let gateway = Gateway::new(config, requests, Clock::system());
 //! let router = gateway.router();
 //!
 //! let token = keys.sign(None, &Token::join("ada", "standup", 1_800_000_000)).unwrap();
@@ -34,19 +35,16 @@
 //! LiveKit signalling and the server API; [`egress`] rooms sent out as streams; `ingress` streams
 //! published into rooms; [`whip`], [`webhook`] and `web` the other interfaces.
 
-pub mod auth;
 mod body;
 mod client_address;
 pub mod clock;
 pub mod config;
 pub mod egress;
-pub mod error;
 pub mod im;
 mod ingress;
 mod listen;
 pub mod livekit;
 mod long_headers;
-pub mod node_api;
 pub mod rate_limit;
 mod rest;
 mod route_aliases;
@@ -62,5 +60,6 @@ pub mod whip;
 pub use clock::Clock;
 pub use config::{Config, IceServer, Webhook};
 pub use error::Error;
+pub use gateway_core::{auth, error, node_api};
 pub use server::Gateway;
 pub(crate) use state::ApiState;

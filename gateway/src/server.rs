@@ -12,6 +12,7 @@ use axum::{
     middleware::{self, Next},
     response::{IntoResponse, Response},
 };
+use futures_util::future::BoxFuture;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
@@ -97,7 +98,7 @@ impl Gateway {
             clock: self.shared.clock.clone(),
             behind_proxy: self.shared.config.behind_proxy,
         };
-        listen::serve(listener, services, self.shared.config.limits, shutdown).await;
+        serve_boxed(listener, services, self.shared.config.limits, Box::pin(shutdown)).await;
         tracing::info!(%address, "HTTP server stopped");
         Ok(())
     }
@@ -112,6 +113,16 @@ impl Gateway {
     pub fn draining(&self) -> bool {
         self.shared.draining()
     }
+}
+
+/// Boxed so that the HTTP server is compiled here, and not in each caller of [`Gateway::serve`].
+fn serve_boxed(
+    listener: TcpListener,
+    services: listen::Services,
+    limits: Limits,
+    shutdown: BoxFuture<'static, ()>,
+) -> BoxFuture<'static, ()> {
+    Box::pin(listen::serve(listener, services, limits, shutdown))
 }
 
 /// Any origin: tokens, not cookies, give rights here. The layer is outermost, so errors carry the

@@ -2,31 +2,21 @@
 
 use std::sync::{Arc, Mutex};
 
+pub(crate) use gateway_core::fixtures::{KEY, NOW_S, keys, participant, publication, room};
 use proto::{
     egress::{self, Egress},
     error::{ErrorCode, Retry},
-    id::{EgressId, Identity, ParticipantSid, RoomName, RoomSid, TrackSid},
+    id::EgressId,
     ingress::{self, Ingress},
-    media::{Codec, MediaKind, Source},
-    room::{Participant, ParticipantState, Publication, Room, RoomSettings},
     time::LogTime,
 };
 use tokio::{net::TcpListener, sync::mpsc};
 
 use crate::{
     Clock, Config, Gateway,
-    auth::{Keys, Token, VideoGrant},
+    auth::{Token, VideoGrant},
     node_api::{Answer, Call, NodeError, Request},
 };
-
-pub(crate) const KEY: &str = "devkey";
-pub(crate) const SECRET: &str = "a secret of more than thirty-two bytes";
-/// The time tests begin at.
-pub(crate) const NOW_S: u64 = 1_800_000_000;
-
-pub(crate) fn keys() -> Keys {
-    [(KEY, SECRET)].into_iter().collect()
-}
 
 pub(crate) fn config() -> Config {
     Config { keys: keys(), ..Config::default() }
@@ -116,45 +106,6 @@ pub(crate) fn administrator(room: &str) -> String {
         ..VideoGrant::default()
     };
     token("", video)
-}
-
-pub(crate) fn room(name: &str) -> Room {
-    Room {
-        sid: RoomSid::from("RM_1"),
-        name: RoomName::from(name),
-        settings: RoomSettings::default(),
-        created_at: LogTime(NOW_S * 1000),
-        participants: 1,
-        publishers: 1,
-        recording: false,
-    }
-}
-
-pub(crate) fn participant(identity: &str, tracks: &[(&str, Source)]) -> Participant {
-    Participant {
-        name: identity.to_uppercase(),
-        state: ParticipantState::Active,
-        joined_at: LogTime(NOW_S * 1000),
-        version: 1,
-        client: proto::room::model::ClientTraits { protocol: 2, capabilities: Vec::new() },
-        publications: tracks
-            .iter()
-            .map(|(sid, source)| (TrackSid::from(*sid), publication(sid, *source)))
-            .collect(),
-        ..Participant::new(ParticipantSid::from(format!("PA_{identity}")), Identity::from(identity))
-    }
-}
-
-pub(crate) fn publication(sid: &str, source: Source) -> Publication {
-    let audio = matches!(source, Source::Microphone | Source::ScreenShareAudio);
-    Publication {
-        codec: Some(if audio { Codec::Opus } else { Codec::Vp8 }),
-        ..Publication::new(
-            TrackSid::from(sid),
-            if audio { MediaKind::Audio } else { MediaKind::Video },
-            source,
-        )
-    }
 }
 
 /// A minimal fake node that applies egress commands.

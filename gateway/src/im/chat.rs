@@ -154,7 +154,7 @@ impl Chat {
                     }
                     OpenRoomEvent::Opened(_) => {}
                     OpenRoomEvent::Removed(room, identity) => {
-                        live.follow_removal(now, &room, &identity)
+                        live.follow_removal(now, &room, &identity);
                     }
                 }
             }
@@ -202,7 +202,7 @@ impl Chat {
         });
         if !for_live.is_empty() {
             self.live(|live| {
-                for_live.into_iter().for_each(|news| notify_live_chats(live, now, news))
+                for_live.into_iter().for_each(|news| notify_live_chats(live, now, news));
             });
         }
         // Replies first, then wake-ups for events: a session that gets both writes once.

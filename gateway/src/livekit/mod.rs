@@ -1,18 +1,12 @@
-//! LiveKit protocol adapter: wire protocol 17 outside, our commands and events inside.
+//! LiveKit endpoints: the I/O shell around [`gateway_core::livekit`].
 //!
 //! Codemap: [`join`] the endpoints `/rtc` and `/rtc/v1`; `session` one task per participant;
-//! [`signal`] its pure state machine; [`negotiate`] and [`sdp`] SDP inspection; [`data`] data
-//! packet rewriting; [`client`] browser detection; `convert`, `egress` and `ingress` type
-//! conversions; `twirp` the server API.
+//! `twirp` the server API; `egress` and `ingress` its type conversions.
 
-pub mod client;
-pub(crate) mod convert;
-pub mod data;
 pub(crate) mod egress;
 pub(crate) mod ingress;
 pub mod join;
-pub mod negotiate;
-pub mod sdp;
 pub(crate) mod session;
-pub mod signal;
 pub(crate) mod twirp;
+
+pub use gateway_core::livekit::{client, convert, data, negotiate, sdp, signal};

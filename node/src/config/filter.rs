@@ -28,11 +28,12 @@ const OTHER_NAMES: [(&str, &str); 12] = [
 ];
 
 /// Modules whose bare name asks for everything that they say, and for nothing else.
-const MODULES: [&str; 24] = [
+const MODULES: [&str; 25] = [
     "axum",
     "cluster",
     "figment",
     "gateway",
+    "gateway_core",
     "h2",
     "hyper",
     "im",

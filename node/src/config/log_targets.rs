@@ -3,6 +3,7 @@
 
 /// Released paths of modules that log, and their current ones.
 const MOVED: &[(&str, &str)] = &[
+    ("gateway::livekit", "gateway_core::livekit"),
     ("cluster::log::committer", "cluster::log::wal_writer"),
     ("cluster::store::table", "cluster::store::memtable"),
     ("gateway::ingresses", "gateway::ingress"),

@@ -158,7 +158,8 @@ impl ChatConnection {
         let mut sending = pin!(self.pipe.send(frame));
         loop {
             tokio::select! {
-                // Nearly every frame fits into the socket's buffer: then nothing else needs to be looked at.
+                // Nearly every frame fits into the socket's buffer: then nothing else needs to be
+                // looked at.
                 biased;
                 sent = &mut sending => return sent.map_err(|_| Some(Close::Gone)),
                 () = sleep_until(deadline) => return Err(Some(Close::TooSlow)),

@@ -1,0 +1,81 @@
+//! Translation of client requests into commands and queries, and of results into the wire schema.
+//!
+//! Pure and shared by the WebSocket and the REST API. Random values and hashes are arguments.
+
+mod accounts;
+mod content;
+mod group;
+pub mod output;
+pub mod parse;
+mod text;
+pub mod time;
+
+pub use accounts::{profile, read_platform, read_rules, write_account};
+pub use content::{read as read_content, read_options};
+pub use group::{read_kind, read_role, read_rules as read_group_rules, write_plain};
+pub use parse::read;
+use proto::im::{
+    command::Action,
+    id::{ClientKey, UserId},
+    query::QueryKind,
+};
+pub use text::{conversation, group as group_id, id, key, session, user};
+
+use crate::error::Error;
+
+/// A parsed request: a command, a query, or a command followed by a query.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ChatRequest {
+    /// The command.
+    pub action: Option<Action>,
+    /// The query; its result is returned instead of the command's reply.
+    pub ask: Option<QueryKind>,
+    /// What the answer is about, where the node's answer does not say: a conversation or a name.
+    pub about: String,
+}
+
+/// The user on whose behalf a request is parsed.
+#[derive(Clone, Copy, Debug)]
+pub struct RequestActor<'a> {
+    /// The user.
+    pub user: &'a UserId,
+    /// A fresh key, for requests that bring none.
+    pub key: ClientKey,
+}
+
+impl ChatRequest {
+    pub(crate) fn change(action: Action) -> Self {
+        Self { action: Some(action), ..Self::default() }
+    }
+
+    pub(crate) fn query(ask: QueryKind) -> Self {
+        Self { ask: Some(ask), ..Self::default() }
+    }
+
+    pub(crate) fn about(self, about: impl Into<String>) -> Self {
+        Self { about: about.into(), ..self }
+    }
+
+    pub(crate) fn then(self, ask: QueryKind) -> Self {
+        Self { ask: Some(ask), ..self }
+    }
+}
+
+/// An enum variant by number. Unknown numbers are rejected: the default would do something other
+/// than what was requested.
+pub(crate) fn known<E: TryFrom<i32>>(field: &str, number: i32) -> Result<E, Error> {
+    E::try_from(number).map_err(|_| Error::field(field, format!("{number} is not known here")))
+}
+
+/// What reading a request gives.
+pub type Read = Result<ChatRequest, Error>;
+
+/// The content of a live message, checked as that of any other.
+///
+/// # Errors
+/// [`Error::Malformed`].
+pub fn live_content(
+    content: Option<crate::im::wire::pb::Content>,
+) -> Result<crate::im::wire::pb::Content, Error> {
+    content::read(content).map(|content| content::write(&content))
+}

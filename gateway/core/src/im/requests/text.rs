@@ -1,0 +1,198 @@
+//! Parsers for request fields: ids, keys, pages, cursors.
+
+use std::{collections::BTreeMap, str::FromStr};
+
+use icu_normalizer::ComposingNormalizerBorrowed;
+use proto::{
+    im::{
+        id::{ClientKey, ConversationId, GroupId, IdError, Sequence, SessionId, UserId},
+        limit::PAGE_MAX,
+        query::{HeadCursor, ListCursor, PageOf, Search, SearchCursor},
+    },
+    time::LogTime,
+};
+
+use crate::{
+    error::Error,
+    im::wire::{normalise::quoted, pb},
+};
+
+/// Bytes that come of the text of a UUID where base64 is read.
+const UUID_TEXT: usize = 27;
+/// Rows of a page where the request does not say.
+const PAGE: usize = 50;
+
+/// The id that a field holds.
+///
+/// # Errors
+/// The text is no such id.
+pub fn id<T: FromStr<Err = IdError>>(field: &str, text: &str) -> Result<T, Error> {
+    text.parse().map_err(|error| match error {
+        IdError::Length { bytes: 0 } => Error::field(field, "this is missing or empty"),
+        error => Error::field(field, format!("{} is not a valid id: {error}", quoted(text))),
+    })
+}
+
+/// Parses a user id.
+///
+/// # Errors
+/// The text is no such id.
+pub fn user(text: &str) -> Result<UserId, Error> {
+    id("user", text)
+}
+
+/// Parses a group id.
+///
+/// # Errors
+/// The text is no such id.
+pub fn group(text: &str) -> Result<GroupId, Error> {
+    id("group", text)
+}
+
+/// Parses a conversation id.
+///
+/// # Errors
+/// The text is no such id.
+pub fn conversation(text: &str) -> Result<ConversationId, Error> {
+    let read = id("conversation", text);
+    // The client sorted the ids by locale, or not at all.
+    let swapped = || {
+        let (high, low) = text.strip_prefix("c:")?.split_once(':')?;
+        format!("c:{low}:{high}").parse::<ConversationId>().ok()
+    };
+    read.map_err(|error| match swapped() {
+        Some(meant) => {
+            let cause = format!("the ids must be in the order of their bytes: {meant}");
+            Error::field("conversation", cause)
+        }
+        None => error,
+    })
+}
+
+/// Parses the id of a login.
+///
+/// # Errors
+/// The text is no such id.
+pub fn session(text: &str) -> Result<SessionId, Error> {
+    let malformed = || Error::Malformed("session is not an id");
+    let digits = text.strip_prefix("se_").ok_or_else(malformed)?;
+    u64::from_str_radix(digits, 16).map(SessionId).map_err(|_| malformed())
+}
+
+pub(crate) fn users<C: FromIterator<UserId>>(field: &str, texts: &[String]) -> Result<C, Error> {
+    texts.iter().map(|text| id(field, text)).collect()
+}
+
+/// A client's key has 16 bytes.
+///
+/// # Errors
+/// It has another length.
+pub fn key(field: &str, bytes: &[u8]) -> Result<ClientKey, Error> {
+    let wrong = || {
+        let uuid =
+            if bytes.len() == UUID_TEXT { "; send the UUID's bytes, not its text" } else { "" };
+        Error::field(field, format!("this has {} bytes instead of 16{uuid}", bytes.len()))
+    };
+    bytes.try_into().map(ClientKey).map_err(|_| wrong())
+}
+
+/// Without a key, `fresh` is used, and repeating the request is not harmless.
+pub(crate) fn key_or(bytes: &[u8], fresh: ClientKey) -> Result<ClientKey, Error> {
+    if bytes.is_empty() { Ok(fresh) } else { key("key", bytes) }
+}
+
+/// Normalises a label, so that it compares equal whatever keyboard it was typed on.
+pub(crate) fn label(text: String) -> String {
+    ComposingNormalizerBorrowed::new_nfc().normalize(&text).into_owned()
+}
+
+pub(crate) const fn limit(asked: u32) -> usize {
+    match asked as usize {
+        0 => PAGE,
+        asked if asked > PAGE_MAX => PAGE_MAX,
+        asked => asked,
+    }
+}
+
+pub(crate) fn page<K: FromStr>(after: &str, asked: u32) -> Result<PageOf<K>, Error> {
+    let after = if after.is_empty() {
+        None
+    } else {
+        Some(after.parse().map_err(|_| Error::Malformed("after is not from an earlier page"))?)
+    };
+    Ok(PageOf { after, limit: limit(asked) })
+}
+
+/// Empty values remove.
+pub(crate) fn fields(set: BTreeMap<String, String>) -> BTreeMap<String, Option<String>> {
+    set.into_iter().map(|(key, value)| (key, (!value.is_empty()).then_some(value))).collect()
+}
+
+pub(crate) fn page_cursor_text(place: &ListCursor) -> String {
+    let ListCursor { pinned, at, conversation, latest } = place;
+    format!("{}.{}-{}.{conversation}", u8::from(*pinned), at.0, latest.0)
+}
+
+pub(crate) fn page_cursor(after: &str, asked: u32) -> Result<PageOf<ListCursor>, Error> {
+    let read = || {
+        let mut parts = after.splitn(3, '.');
+        let pinned = match parts.next()? {
+            "0" => false,
+            "1" => true,
+            _ => return None,
+        };
+        let times = parts.next()?;
+        // Pages that an earlier version began do not say it.
+        let (at, latest) = times.split_once('-').unwrap_or((times, "18446744073709551615"));
+        let (at, latest) = (LogTime(at.parse().ok()?), LogTime(latest.parse().ok()?));
+        Some(ListCursor { pinned, at, conversation: parts.next()?.parse().ok()?, latest })
+    };
+    let malformed = Error::Malformed("after is not from an earlier page");
+    let after = if after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
+    Ok(PageOf { after, limit: limit(asked) })
+}
+
+pub(crate) fn heads_text(heads: &HeadCursor) -> String {
+    let after = heads.after.as_ref().map(ToString::to_string).unwrap_or_default();
+    format!("{}.{after}", heads.at.0)
+}
+
+pub(crate) fn heads(text: &str) -> Result<HeadCursor, Error> {
+    if text.is_empty() {
+        return Ok(HeadCursor::default());
+    }
+    let read = || {
+        let (at, after) = text.split_once('.')?;
+        let after = if after.is_empty() { None } else { Some(after.parse().ok()?) };
+        Some(HeadCursor { at: LogTime(at.parse().ok()?), after })
+    };
+    read().ok_or(Error::Malformed("heads is not from an earlier answer"))
+}
+
+/// What to search for, and how far an earlier answer came: `conversation.before`.
+pub(crate) fn search(user: UserId, asked: pb::Search) -> Result<Search, Error> {
+    let read = || {
+        let (conversation, before) = asked.after.rsplit_once('.')?;
+        let before = Sequence(before.parse().ok()?);
+        Some(SearchCursor { conversation: conversation.parse().ok()?, before })
+    };
+    let malformed = Error::Malformed("after is not from an earlier answer");
+    let after = if asked.after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
+    let named = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+    Ok(Search {
+        user,
+        conversation: named(&asked.conversation).map(|id| conversation(&id)).transpose()?,
+        sender: named(&asked.sender).map(|text| id("sender", &text)).transpose()?,
+        after,
+        limit: limit(asked.limit),
+        words: asked.words,
+    })
+}
+
+pub(crate) fn search_text(place: &SearchCursor) -> String {
+    format!("{}.{}", place.conversation, place.before.0)
+}
+
+pub(crate) fn sequences<C: FromIterator<Sequence>>(seqs: &[u64]) -> C {
+    seqs.iter().copied().map(Sequence).collect()
+}

@@ -1,0 +1,156 @@
+//! Validation of client timestamps, in milliseconds since 1970.
+//!
+//! A value in another unit would lie in the distant past or future, and the request would succeed
+//! without effect. It is rejected with an error that names the unit.
+
+use std::{ops::RangeInclusive, time::Duration};
+
+use proto::time::LogTime;
+
+use crate::error::Error;
+
+/// March 1973 in milliseconds, and the year 5138 in seconds.
+const MILLIS_FROM: u64 = 100_000_000_000;
+/// 1973 to 5138 in seconds.
+const SECONDS_FROM: u64 = 100_000_000;
+/// 2001 to 2128 in microseconds and in nanoseconds. Numbers between and above stand for ever in
+/// several languages.
+const MICROS: RangeInclusive<u64> = 1_000_000_000_000_000..=4_999_999_999_999_999;
+const NANOS: RangeInclusive<u64> = 1_000_000_000_000_000_000..=4_999_999_999_999_999_999;
+/// Clocks may differ by so much.
+const AHEAD_MAX: Duration = Duration::from_hours(24);
+/// Shortest time that anything is done for.
+const LASTS_MIN: Duration = Duration::from_secs(1);
+const MINUTE: Duration = Duration::from_mins(1);
+
+/// A moment; 0 where the field says what it stands for.
+///
+/// # Errors
+/// It is not in milliseconds.
+pub fn timestamp(field: &str, ms: u64) -> Result<LogTime, Error> {
+    let unit = match ms {
+        0 => return Ok(LogTime(0)),
+        SECONDS_FROM..MILLIS_FROM => "in seconds",
+        1..SECONDS_FROM => "a duration",
+        _ if MICROS.contains(&ms) => "in microseconds",
+        _ if NANOS.contains(&ms) => "in nanoseconds",
+        _ => return Ok(LogTime(ms)),
+    };
+    let cause = format!("{ms} seems to be {unit}; times are milliseconds since 1970");
+    Err(Error::field(field, cause))
+}
+
+/// A moment that has passed; 0: not known.
+///
+/// # Errors
+/// It is not in milliseconds, or lies in the future.
+pub fn past(field: &str, ms: u64, now: LogTime) -> Result<LogTime, Error> {
+    let at = timestamp(field, ms)?;
+    if at > now + AHEAD_MAX {
+        return Err(Error::field(field, format!("{ms} is in the future; it is {} now", now.0)));
+    }
+    Ok(at)
+}
+
+/// How long something lasts; 0 where the field says what it stands for.
+///
+/// # Errors
+/// It is implausible as a length of time.
+pub fn duration(field: &str, ms: u64) -> Result<Duration, Error> {
+    let time = Duration::from_millis(ms);
+    if ms > 0 && time < LASTS_MIN {
+        let cause = format!("{ms} milliseconds are less than a second");
+        return Err(Error::field(field, cause));
+    }
+    Ok(time)
+}
+
+/// How long messages are kept. What is older goes at once and for good, so that days in seconds
+/// must not pass for milliseconds: those never come to whole minutes but for every 25th.
+pub(crate) fn retention(field: &str, ms: u64) -> Result<Duration, Error> {
+    let time = Duration::from_millis(ms);
+    let is_whole = time.as_millis().is_multiple_of(MINUTE.as_millis());
+    if time < MINUTE || (time < Duration::from_hours(24) && !is_whole) {
+        let cause = format!(
+            "{ms} milliseconds are less than a minute, or less than a day and no whole minutes"
+        );
+        return Err(Error::field(field, cause));
+    }
+    Ok(time)
+}
+
+/// A day as `YYYYMMDD`; 0: none. Month and day may be 0 where they are not known.
+pub(crate) fn day(field: &str, number: u32) -> Result<u32, Error> {
+    let (year, month, day) = (number / 10_000, number / 100 % 100, number % 100);
+    let is_leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
+    let days = match month {
+        2 if is_leap || year == 0 => 29,
+        2 => 28,
+        4 | 6 | 9 | 11 => 30,
+        _ => 31,
+    };
+    if year > 9_999 || month > 12 || day > days {
+        return Err(Error::field(field, format!("{number} is not a date in the form YYYYMMDD")));
+    }
+    Ok(number)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use proto::time::LogTime;
+
+    use super::{day, duration, past, retention, timestamp};
+
+    const NOW: LogTime = LogTime(1_800_000_000_000);
+
+    #[test]
+    fn a_time_in_another_unit_is_named_and_not_taken() {
+        for (ms, unit) in [
+            (1_800_000_000, "in seconds"),
+            (3_600_000, "a duration"),
+            (1_800_000_000_000_000, "microseconds"),
+            (1_800_000_000_000_000_000, "nanoseconds"),
+        ] {
+            let refused = timestamp("until", ms).unwrap_err().to_string();
+            assert!(refused.contains("until: ") && refused.contains(unit), "{refused}");
+        }
+        // Never, now, the year 9999, and the largest numbers of JavaScript, Java and protobuf.
+        let largest = (1 << 53) - 1;
+        for ms in [0, NOW.0, 253_402_300_799_999, largest, i64::MAX.unsigned_abs(), u64::MAX] {
+            assert_eq!(timestamp("until", ms), Ok(LogTime(ms)));
+        }
+    }
+
+    #[test]
+    fn what_was_does_not_lie_ahead() {
+        assert_eq!(past("at", NOW.0 + 60_000, NOW), Ok(LogTime(NOW.0 + 60_000)));
+        assert!(past("at", NOW.0 * 2, NOW).unwrap_err().to_string().contains("future"));
+    }
+
+    #[test]
+    fn a_number_of_seconds_is_no_time_to_keep_messages_for() {
+        for days in [1, 7, 30, 90, 180, 365] {
+            assert!(retention("retentionMs", days * 86_400).is_err(), "{days} days in seconds");
+            let time = Duration::from_hours(24 * days);
+            assert_eq!(retention("retentionMs", days * 86_400_000), Ok(time));
+        }
+        for minutes in [1, 5, 60] {
+            let time = Duration::from_mins(minutes);
+            assert_eq!(retention("retentionMs", 60_000 * minutes), Ok(time));
+        }
+        assert!(duration("ttlMs", 60).is_err());
+        assert_eq!(duration("ttlMs", 1_000), Ok(Duration::from_secs(1)));
+    }
+
+    #[test]
+    fn a_birthday_is_a_day() {
+        for good in [0, 19_901_231, 20_000_229, 19_900_000, 512] {
+            assert_eq!(day("birthday", good), Ok(good));
+        }
+        for bad in [20_261_399, 20_260_431, 19_000_229, 631_152_000] {
+            assert!(day("birthday", bad).is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,441 @@
+//! Normalisation of lenient JSON for the generated types, with errors that name the field.
+//!
+//! `null` means absent, an integer may be a string or `1.0`, a string may be an integer, and keys
+//! may use the schema's spelling (`ban_until`). The generated types reject unknown keys and enum
+//! names, so most unknown keys are removed first: they come from a newer client, from the
+//! application, or from a response that is sent back. A key is still rejected if it looks like a
+//! misspelt field, or appears where an absent field has an effect.
+
+use std::{collections::BTreeMap, fmt, sync::OnceLock};
+
+use pbjson::private::BytesDeserialize;
+use serde::{
+    Deserialize as _,
+    de::{DeserializeOwned, IntoDeserializer as _, value},
+};
+use serde_json::{Map, Value};
+
+/// Keys without a field in one object that are compared with every field; others are ignored.
+const COMPARED_MAX: usize = 32;
+/// Most ignored keys that are listed in a report.
+const NAMED_MAX: usize = 8;
+/// Longest text of a request that is repeated in an error, in letters.
+const QUOTED_MAX: usize = 40;
+
+/// Messages that have an unintended, often permanent effect when none of these fields is given:
+/// they lift a mute, remove a role, admit all users, or give an old message today's date. An
+/// unknown key may have been meant for one of them.
+const DECIDING: &[(&str, &[&str])] = &[
+    ("ContactRules", &["friends", "messages", "invitations"]),
+    ("ContactRulesSet", &["rules"]),
+    ("FriendAnswer", &["accept"]),
+    ("FriendsImport", &["friends"]),
+    ("GroupJoinAnswer", &["accept"]),
+    ("GroupMute", &["until"]),
+    ("GroupMuteAll", &["on"]),
+    ("GroupRole", &["role"]),
+    ("GroupRules", &["join", "invite", "membersMax", "openHistory", "retentionMs"]),
+    ("GroupsImport", &["groups"]),
+    ("Import", &["accounts"]),
+    ("LiveRestrain", &["forMs"]),
+    ("MembersImport", &["members"]),
+    ("MessageImport", &["at"]),
+    ("MessagesImport", &["messages"]),
+    ("StateSet", &["disabled"]),
+];
+
+/// Messages that hold one thing of many. Where it is there, no other key was meant for it.
+const ONE_OF: &[&str] = &["ClientFrame", "Content"];
+
+/// Enumerations of which the socket takes an unknown name for the default, as it always did: it
+/// does no harm there.
+const HARMLESS: &[&str] = &["Platform", "Priority"];
+
+/// An invalid field and its path.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FieldError {
+    /// The field, such as `accounts[3].user`; empty for the whole.
+    pub path: String,
+    /// What is wrong with it.
+    pub cause: String,
+}
+
+/// Where a message comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Transport {
+    /// The socket.
+    Socket,
+    /// The REST API, which refuses every unknown name of an enumeration.
+    Rest,
+}
+
+/// Keys that were ignored because no field has them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct IgnoredKeys(Vec<String>);
+
+impl IgnoredKeys {
+    fn add(&mut self, key: &str) {
+        let key = quoted(key);
+        if self.0.len() < NAMED_MAX && !self.0.contains(&key) {
+            self.0.push(key);
+        }
+    }
+
+    /// One of them.
+    pub fn first(&self) -> Option<&str> {
+        self.0.first().map(String::as_str)
+    }
+}
+
+impl fmt::Display for IgnoredKeys {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "ignored, no such fields: {}", self.0.join(", "))
+    }
+}
+
+/// What a field holds.
+#[derive(Debug, PartialEq, Eq)]
+enum Kind {
+    Text,
+    Bytes,
+    Flag,
+    Number { least: i128, most: i128 },
+    Name { names: Vec<String>, is_harmless: bool },
+    Message(String),
+    List(Box<Self>),
+    Map(Box<Self>),
+}
+
+type Fields = BTreeMap<String, Kind>;
+type Messages = BTreeMap<String, Fields>;
+
+impl FieldError {
+    /// A fault of the field at `place`.
+    pub fn new(place: impl Into<String>, cause: impl fmt::Display) -> Self {
+        Self { path: place.into(), cause: cause.to_string() }
+    }
+
+    fn here(cause: impl fmt::Display) -> Self {
+        Self::new("", cause)
+    }
+
+    /// The same, seen from the object or list around it.
+    pub fn within(mut self, outer: &str) -> Self {
+        let dot = if self.path.is_empty() || self.path.starts_with('[') { "" } else { "." };
+        self.path = format!("{outer}{dot}{}", self.path);
+        self
+    }
+}
+
+impl fmt::Display for FieldError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.path.is_empty() {
+            return f.write_str(&self.cause);
+        }
+        write!(f, "{}: {}", self.path, self.cause)
+    }
+}
+
+/// Brings the fields of a message into the form that its type takes, and reports the ignored keys.
+///
+/// # Errors
+/// The first [`FieldError`].
+pub fn normalise_fields(
+    message: &str,
+    fields: &mut Map<String, Value>,
+    transport: Transport,
+) -> Result<IgnoredKeys, FieldError> {
+    let mut mender = Normaliser { messages: messages(), transport, passed: IgnoredKeys::default() };
+    mender.message(message, fields)?;
+    Ok(mender.passed)
+}
+
+/// Reads a message.
+///
+/// # Errors
+/// The first [`FieldError`].
+pub fn read<T: DeserializeOwned>(
+    message: &str,
+    mut fields: Map<String, Value>,
+    transport: Transport,
+) -> Result<T, FieldError> {
+    normalise_fields(message, &mut fields, transport)?;
+    typed(fields)
+}
+
+/// What is said of a key that no field of a message has.
+pub fn no_field(message: &str, key: &str) -> FieldError {
+    let known = messages().get(message).into_iter().flatten();
+    let names: Vec<&str> = known.map(|(name, _)| name.as_str()).collect();
+    let cause = format!("there is no such field; there are {}", names.join(", "));
+    FieldError::new(quoted(key), cause)
+}
+
+/// Reads fields that were normalised.
+///
+/// # Errors
+/// A [`FieldError`] where two fields exclude each other.
+pub fn typed<T: DeserializeOwned>(fields: Map<String, Value>) -> Result<T, FieldError> {
+    serde_json::from_value(Value::Object(fields)).map_err(FieldError::here)
+}
+
+/// The message of which a list consists.
+pub fn rows_of(message: &str, list: &str) -> Option<&'static str> {
+    match messages().get(message)?.get(list)? {
+        Kind::List(of) => match of.as_ref() {
+            Kind::Message(name) => Some(name),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// Writes the keys of a message as JSON has them.
+pub fn rename(message: &str, fields: &mut Map<String, Value>) {
+    let Some(known) = messages().get(message) else { return };
+    let other = |key: &&String| !known.contains_key(*key) && known.contains_key(&camel(key));
+    let others: Vec<String> = fields.keys().filter(other).cloned().collect();
+    for key in others {
+        let name = camel(&key);
+        if let Some(value) = fields.remove(&key)
+            && !fields.contains_key(&name)
+        {
+            fields.insert(name, value);
+        }
+    }
+}
+
+/// `ban_until` as `banUntil`.
+fn camel(name: &str) -> String {
+    let mut parts = name.split('_');
+    let mut camel = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let mut letters = part.chars();
+        camel.extend(letters.next().map(|letter| letter.to_ascii_uppercase()));
+        camel.push_str(letters.as_str());
+    }
+    camel
+}
+
+/// A whole number, however it is written.
+pub(crate) fn whole(value: &Value) -> Option<i128> {
+    match value {
+        Value::String(text) => text.parse().ok(),
+        Value::Number(number) if number.is_f64() => {
+            let float = number.as_f64().filter(|float| float.fract() == 0.0)?;
+            format!("{float:.0}").parse().ok()
+        }
+        Value::Number(number) => number.to_string().parse().ok(),
+        Value::Null | Value::Bool(_) | Value::Array(_) | Value::Object(_) => None,
+    }
+}
+
+struct Normaliser {
+    messages: &'static Messages,
+    transport: Transport,
+    passed: IgnoredKeys,
+}
+
+impl Normaliser {
+    fn message(&mut self, name: &str, fields: &mut Map<String, Value>) -> Result<(), FieldError> {
+        let Some(known) = self.messages.get(name) else { return Ok(()) };
+        fields.retain(|_, value| !value.is_null());
+        rename(name, fields);
+        let odd = |key: &&String| !known.contains_key(*key);
+        let odd: Vec<String> = fields.keys().filter(odd).cloned().collect();
+        for key in &odd {
+            fields.remove(key);
+            self.passed.add(key);
+        }
+        odd.iter().take(COMPARED_MAX).try_for_each(|key| check_odd(name, known, fields, key))?;
+        for (key, value) in fields {
+            if let Some(kind) = known.get(key) {
+                self.value(kind, value).map_err(|fault| fault.within(key))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn value(&mut self, kind: &Kind, value: &mut Value) -> Result<(), FieldError> {
+        match (kind, &mut *value) {
+            (Kind::Message(name), Value::Object(fields)) => self.message(name, fields),
+            (Kind::Map(of), Value::Object(entries)) => {
+                entries.iter_mut().try_for_each(|(key, value)| {
+                    self.value(of, value).map_err(|fault| fault.within(&quoted(key)))
+                })
+            }
+            (Kind::List(of), Value::Array(items)) => {
+                items.iter_mut().enumerate().try_for_each(|(index, item)| {
+                    self.value(of, item).map_err(|fault| fault.within(&format!("[{index}]")))
+                })
+            }
+            (Kind::Text, Value::String(_)) | (Kind::Flag, Value::Bool(_)) => Ok(()),
+            (Kind::Text, Value::Number(number)) if !number.is_f64() => {
+                *value = Value::String(number.to_string());
+                Ok(())
+            }
+            (Kind::Bytes, Value::String(text)) => check_base64(text),
+            (Kind::Number { least, most }, Value::String(_) | Value::Number(_)) => {
+                let number = whole(value).filter(|number| (*least..=*most).contains(number));
+                let number = number.ok_or_else(|| {
+                    let given = quoted(&value.to_string());
+                    FieldError::here(format!("{given} is not an integer from {least} to {most}"))
+                })?;
+                *value = Value::String(number.to_string());
+                Ok(())
+            }
+            (Kind::Name { names, is_harmless }, Value::String(name)) if !names.contains(name) => {
+                if *is_harmless && self.transport == Transport::Socket {
+                    *value = Value::from(0);
+                    return Ok(());
+                }
+                let name = quoted(name);
+                Err(FieldError::here(format!("{name} is none of {}", names.join(", "))))
+            }
+            (Kind::Name { .. }, Value::String(_)) => Ok(()),
+            (Kind::Name { names, .. }, Value::Number(number)) => {
+                let place = number.as_u64().and_then(|number| usize::try_from(number).ok());
+                if place.is_some_and(|place| place < names.len()) {
+                    return Ok(());
+                }
+                Err(FieldError::here(format!("{number} is none of {}", names.join(", "))))
+            }
+            (kind, other) => Err(FieldError::here(format!(
+                "{} is expected, not {}",
+                kind.words(),
+                type_name(other)
+            ))),
+        }
+    }
+}
+
+/// Refuses a key without a field that may have been meant for one that is absent.
+fn check_odd(
+    message: &str,
+    known: &Fields,
+    fields: &Map<String, Value>,
+    key: &str,
+) -> Result<(), FieldError> {
+    if ONE_OF.contains(&message) && fields.keys().any(|field| field != "rid") {
+        return Ok(());
+    }
+    let mut absent = known.keys().filter(|field| !fields.contains_key(*field));
+    if let Some(meant) = absent.find(|field| is_typo(key, field)) {
+        let cause = format!("there is no such field; did you mean {meant}?");
+        return Err(FieldError::new(quoted(key), cause));
+    }
+    let deciding = DECIDING.iter().find(|(name, _)| *name == message).map(|(_, fields)| *fields);
+    let acts = |deciding: &[&str]| !deciding.iter().any(|field| fields.contains_key(*field));
+    if is_own(key) || !deciding.is_some_and(acts) {
+        return Ok(());
+    }
+    Err(no_field(message, key))
+}
+
+/// Whether a key is one that programs add for themselves, such as `_id`, `__typename` and `@type`.
+fn is_own(key: &str) -> bool {
+    !key.starts_with(|letter: char| letter.is_alphanumeric())
+}
+
+impl Kind {
+    const fn words(&self) -> &'static str {
+        match self {
+            Self::Text => "text",
+            Self::Bytes => "text in base64",
+            Self::Flag => "true or false",
+            Self::Number { .. } => "a whole number",
+            Self::Name { .. } => "the name of an enumeration",
+            Self::Message(_) | Self::Map(_) => "an object",
+            Self::List(_) => "a list",
+        }
+    }
+
+    fn of(all: &Map<String, Value>, schema: &Value) -> Self {
+        let text = |name: &str| schema.get(name).and_then(Value::as_str);
+        if let Some(name) = text("$ref").and_then(|path| path.rsplit('/').next()) {
+            let names = all.get(name).and_then(|schema| schema.get("enum")?.as_array());
+            let names = names.map(|names| names.iter().filter_map(Value::as_str));
+            return names.map_or_else(
+                || Self::Message(name.to_owned()),
+                |names| Self::Name {
+                    names: names.map(ToOwned::to_owned).collect(),
+                    is_harmless: HARMLESS.contains(&name),
+                },
+            );
+        }
+        let inner = |name: &str| Box::new(Self::of(all, schema.get(name).unwrap_or(&Value::Null)));
+        let bound = |name: &str| schema.get(name).and_then(Value::as_i64).map_or(0, i128::from);
+        match (text("type"), text("pattern"), text("contentEncoding")) {
+            (Some("boolean"), ..) => Self::Flag,
+            (Some("array"), ..) => Self::List(inner("items")),
+            (Some("object"), ..) => Self::Map(inner("additionalProperties")),
+            (Some("integer"), ..) => {
+                Self::Number { least: bound("minimum"), most: bound("maximum") }
+            }
+            (_, Some(pattern), _) if pattern.contains("-?") => {
+                Self::Number { least: i64::MIN.into(), most: i64::MAX.into() }
+            }
+            (_, Some(_), _) => Self::Number { least: 0, most: u64::MAX.into() },
+            (_, None, Some(_)) => Self::Bytes,
+            (_, None, None) => Self::Text,
+        }
+    }
+}
+
+fn messages() -> &'static Messages {
+    static MESSAGES: OnceLock<Messages> = OnceLock::new();
+    MESSAGES.get_or_init(|| {
+        let all: Map<String, Value> =
+            serde_json::from_str(schema::JSON_SCHEMAS).unwrap_or_default();
+        let fields = |schema: &Value| {
+            let properties = schema.get("properties")?.as_object()?.iter();
+            Some(properties.map(|(name, of)| (name.clone(), Kind::of(&all, of))).collect())
+        };
+        all.iter().filter_map(|(name, schema)| Some((name.clone(), fields(schema)?))).collect()
+    })
+}
+
+/// Whether a key looks like a misspelt field. Words differ from others by a letter or two as well:
+/// the shorter a name is, the less may be wrong with it.
+pub fn is_typo(key: &str, field: &str) -> bool {
+    let plain = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
+    // Nothing longer is a typo, and comparing costs the product of both lengths.
+    if is_own(key) || key.len() > field.len() + 4 {
+        return false;
+    }
+    let (key, field) = (plain(key), plain(field));
+    let most = match field.len() {
+        0..=2 => 0,
+        3..=7 => 1,
+        _ => 2,
+    };
+    // `unblocked` for `unblock`.
+    let forms = [Some(&*key), key.strip_suffix("ed")];
+    forms.into_iter().flatten().any(|key| strsim::osa_distance(key, &field) <= most)
+}
+
+fn check_base64(text: &str) -> Result<(), FieldError> {
+    let read: Result<BytesDeserialize<Vec<u8>>, value::Error> =
+        BytesDeserialize::deserialize(text.into_deserializer());
+    read.map(|_| ()).map_err(|_| FieldError::here("this is not base64"))
+}
+
+/// What a request holds, short enough to be repeated.
+pub fn quoted(text: &str) -> String {
+    match text.char_indices().nth(QUOTED_MAX) {
+        Some((end, _)) => format!("{}..", text.split_at(end).0),
+        None => text.to_owned(),
+    }
+}
+
+/// What a value of JSON is.
+pub const fn type_name(value: &Value) -> &'static str {
+    match value {
+        Value::Null => "null",
+        Value::Bool(_) => "true or false",
+        Value::Number(_) => "a number",
+        Value::String(_) => "text",
+        Value::Array(_) => "a list",
+        Value::Object(_) => "an object",
+    }
+}
