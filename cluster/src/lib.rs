@@ -22,8 +22,8 @@
 //! openraft adapter, apply thread, snapshots; `proposer` and `pending_proposals` forwarding of
 //! commands to the leader; `link` QUIC with mutual TLS, in-memory transport, certificates, and
 //! channels and streams for other planes; `membership` membership changes; `watches` and `status`
-//! cluster status, and `report` its logging; `owner` ownership of the data folder; `start` and
-//! `handle` the public API.
+//! cluster status, and `report` its logging; `owner` ownership of the data folder; `start`,
+//! `restore` and `handle` the public API.
 
 mod clock;
 mod error;
@@ -39,6 +39,7 @@ mod pending_proposals;
 mod proposer;
 mod raft;
 mod report;
+mod restore;
 mod rpc;
 mod start;
 mod status;
@@ -62,7 +63,8 @@ pub use self::{
     pending_proposals::{WRITE_BOUNDS_US, WriteLatency},
     raft::Timing,
     report::FREE_BYTES_MIN,
-    start::{Config, LinkConfig, Start, restore, start, verify},
+    restore::{restore, verify},
+    start::{Config, LinkConfig, Start, start},
     status::Status,
 };
 

@@ -207,7 +207,7 @@ impl Reporter {
             let (node, address, role) = (*node, member.address.clone(), *role);
             match before.get(&node) {
                 None => notes.push(Note::Added { node, address, role }),
-                Some(known) if known != &view.nodes[&node] => {
+                Some(known) if view.nodes.get(&node) != Some(known) => {
                     notes.push(Note::Changed { node, address, role });
                 }
                 Some(_) => {}
@@ -232,7 +232,7 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
             tracing::info!(after_s = after.as_secs(), "quorum restored; writes resume");
         }
         Note::Waits => {
-            tracing::info!("this node belongs to no cluster yet; it waits for `stoa cluster add`")
+            tracing::info!("this node belongs to no cluster yet; it waits for `stoa cluster add`");
         }
         Note::Out => tracing::warn!(
             "this node was removed from its cluster, which goes on without it: stop it"

@@ -1,11 +1,10 @@
-//! Node startup, and restore from a backup.
+//! Node startup: opens the stores, connects the links, and starts raft and its tasks.
 
 use std::{
     collections::BTreeMap,
-    fs::{self, File},
-    io::{self, BufReader, Read},
+    io::{self, Read},
     net::SocketAddr,
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
@@ -13,10 +12,11 @@ use std::{
     time::Duration,
 };
 
-use openraft::{Membership, async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
-use proto::{id::NodeId, store::Batch};
+use futures_util::future::BoxFuture;
+use openraft::{async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
+use proto::id::NodeId;
 use tokio::{
-    sync::{Mutex, mpsc, oneshot, watch},
+    sync::{Mutex, mpsc, watch},
     task::JoinSet,
     time::{MissedTickBehavior, interval},
 };
@@ -29,7 +29,7 @@ use crate::{
         Connect, Incoming, Transport, channel::Channels, memory::MemoryNetwork, pki::Identity,
         quic::QuicTransport,
     },
-    log::{self, EntryId, Log, Vote},
+    log::{self, Log},
     log_time::ClusterClock,
     member::{Member, Role},
     membership::{self, MembershipManager},
@@ -43,7 +43,6 @@ use crate::{
         network::Network,
         serve::Server,
         snapshot::{Header, Snapshots},
-        types::{StoredMembership, id_of},
     },
     report,
     rpc::{RpcClient, node_id},
@@ -201,16 +200,19 @@ fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flush
 }
 
 /// Reads the log and brings the machine to what was committed; nothing runs yet.
-async fn build_raft(
+///
+/// The future is boxed because the body of an `async fn` is compiled where it is awaited: all of
+/// openraft would be compiled again in every crate that calls [`start`].
+fn build_raft(
     config: &Config,
     links: &Arc<RpcClient>,
     log: &Log,
     host: MachineHost,
-) -> Result<Raft, StartError> {
+) -> BoxFuture<'static, Result<Raft, StartError>> {
     let id = u64::from(config.node.0);
     let network = Network { links: Arc::clone(links) };
-    let raft_config = raft::config(config.timing)?;
-    Ok(Raft::build(id, raft_config, network, LogStore::new(log.clone()), host).await?)
+    let (timing, log) = (config.timing, LogStore::new(log.clone()));
+    Box::pin(async move { Ok(Raft::build(id, raft::config(timing)?, network, log, host).await?) })
 }
 
 /// Starts a node. Entries that were committed before and are replayed now are not shown as events:
@@ -256,12 +258,8 @@ pub async fn start<M: StateMachine>(
     let (pending_here, links_here) = (Arc::clone(&pending), Arc::clone(&links));
     let proposer = Proposer { queue, pending: pending_here, links: links_here, leader, events };
     tasks.spawn(proposer.run());
-    tasks.spawn(Arc::clone(&channels).follow(links.transport.peers()));
-    tasks.spawn(watch_for_failure(raft.clone(), failed));
-    tasks.spawn(run_compaction(raft.clone(), log.clone(), config.snapshot_after_bytes));
     let clock = Arc::new(ClusterClock::new());
     let administrator = MembershipManager::new(raft.clone(), store.clone());
-    tasks.spawn(administrator.clone().finish_changes());
     let server = Server {
         raft: raft.clone(),
         snapshots: snapshots.clone(),
@@ -270,9 +268,8 @@ pub async fn start<M: StateMachine>(
         received: Arc::default(),
         clock: Arc::clone(&clock),
     };
-    tasks.spawn(server.run(incoming));
-    let me = u64::from(config.node.0);
-    tasks.spawn(Arc::clone(&clock).run_sync(me, raft.clone(), Arc::clone(&links)));
+    spawn_maintenance(&mut tasks, &raft, &log, &config, failed);
+    spawn_server(&mut tasks, server, incoming, &links, config.node);
     let shared = ClusterInner {
         node: config.node,
         raft,
@@ -292,6 +289,33 @@ pub async fn start<M: StateMachine>(
     let handle = ClusterHandle { shared: Arc::new(shared), proposals };
     begin(&handle, &config).await?;
     Ok((handle, LogEvents::new(received)))
+}
+
+/// Starts log compaction, and the task that reports a failure of raft.
+fn spawn_maintenance(
+    tasks: &mut JoinSet<()>,
+    raft: &Raft,
+    log: &Log,
+    config: &Config,
+    failed: watch::Sender<bool>,
+) {
+    tasks.spawn(watch_for_failure(raft.clone(), failed));
+    tasks.spawn(run_compaction(raft.clone(), log.clone(), config.snapshot_after_bytes));
+}
+
+/// Starts the tasks that talk to other nodes: requests, channels, membership and clock.
+fn spawn_server(
+    tasks: &mut JoinSet<()>,
+    server: Server,
+    incoming: Incoming,
+    links: &Arc<RpcClient>,
+    node: NodeId,
+) {
+    tasks.spawn(Arc::clone(&server.channels).follow(links.transport.peers()));
+    tasks.spawn(server.administrator.clone().finish_changes());
+    let (clock, raft) = (Arc::clone(&server.clock), server.raft.clone());
+    tasks.spawn(clock.run_sync(node.0.into(), raft, Arc::clone(links)));
+    tasks.spawn(server.run(incoming));
 }
 
 /// Starts the tasks that track and log leadership.
@@ -428,79 +452,4 @@ async fn run_compaction(raft: Raft, log: Log, after_bytes: u64) {
             }
         }
     }
-}
-
-/// Makes a data folder from a backup: a cluster of this one node, which others may then join under
-/// ids that were never used.
-///
-/// # Errors
-/// The folder has data, or the backup is damaged or cut; the folder is removed then.
-pub fn restore(
-    backup: impl Read,
-    dir: &Path,
-    node: NodeId,
-    member: Member,
-) -> Result<(), StartError> {
-    if dir.exists() && fs::read_dir(dir)?.next().is_some() {
-        return Err(StartError::NotEmpty(dir.to_owned()));
-    }
-    let restored = restore_into(backup, dir, node, member);
-    if restored.is_err() {
-        let _stays = fs::remove_dir_all(dir);
-    }
-    restored
-}
-
-fn restore_into(
-    backup: impl Read,
-    dir: &Path,
-    node: NodeId,
-    member: Member,
-) -> Result<(), StartError> {
-    let id = u64::from(node.0);
-    let (store, _) = Store::open(&dir.join("store"), store::Options::default())?;
-    let header: Header = store.import(BufReader::new(backup))?;
-    if store.read(|view| machine::is_used(view, id))? && !is_member(&header, id) {
-        return Err(StartError::Bootstrap("the node id was used and removed before".into()));
-    }
-    let nodes = BTreeMap::from([(id, member)]);
-    let voters = vec![std::iter::once(id).collect()];
-    let membership =
-        Membership::new(voters, nodes).map_err(|error| StartError::Bootstrap(error.to_string()))?;
-    let membership = StoredMembership::new(header.last, membership);
-    let header = Header { membership, ..header };
-    let mut batch = Batch::new();
-    machine::put_header(&mut batch, &header).map_err(io::Error::other)?;
-    machine::put_used(&mut batch, id);
-    store.commit(batch)?;
-    store.flush()?;
-    owner::claim(dir, node, None)?;
-    Snapshots::open(&dir.join("snapshot"))?.build(&store)?;
-    // The new log goes on behind the old one's last entry, in a later term than any it can have
-    // known.
-    let log = Log::open(&dir.join("log"), log::Options::default())?;
-    let last = header.last.map_or_else(EntryId::default, id_of);
-    let vote = Vote { term: last.term.saturating_add(1), node: id, committed: false };
-    let (done, saved) = oneshot::channel();
-    log.blocking_save_vote(vote, Box::new(move |outcome| drop(done.send(outcome))))?;
-    saved.blocking_recv().map_err(io::Error::other)??;
-    let (done, closed) = oneshot::channel();
-    log.blocking_close(Box::new(move |outcome| drop(done.send(outcome))))?;
-    closed.blocking_recv().map_err(io::Error::other)??;
-    Ok(())
-}
-
-fn is_member(header: &Header, id: u64) -> bool {
-    header.membership.nodes().any(|(node, _)| *node == id)
-}
-
-/// Reads a backup to its end and says up to which index it goes.
-///
-/// # Errors
-/// It is damaged or cut.
-pub fn verify(backup: &Path) -> Result<Option<u64>, StartError> {
-    let file = BufReader::new(File::open(backup)?);
-    let (mut reader, header) = store::row_file::FrameReader::begin::<Header>(file)?;
-    while reader.rows()?.is_some() {}
-    Ok(header.last.map(|last| last.index))
 }

@@ -145,7 +145,7 @@ impl View for MemtablesView<'_> {
                 MemtableOverlay { base: &base, changes: active }.scan(from, to, direction, visit);
             }
             None => {
-                MemtableOverlay { base: &rows, changes: active }.scan(from, to, direction, visit)
+                MemtableOverlay { base: &rows, changes: active }.scan(from, to, direction, visit);
             }
         }
     }

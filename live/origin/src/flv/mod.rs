@@ -109,7 +109,7 @@ fn head_of(first: &Arc<Chunk>, audio_part: PlayerAudio) -> Bytes {
         match unit {
             Unit::Video(config) => video = Some(&**config),
             Unit::Audio(config) => {
-                audio = Some(&**config).filter(|config| audio_part.has(config.codec))
+                audio = Some(&**config).filter(|config| audio_part.has(config.codec));
             }
             Unit::Frame(_) | Unit::Data(_) => {}
         }

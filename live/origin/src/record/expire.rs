@@ -38,7 +38,7 @@ pub(super) async fn run(shared: Weak<RecordingsInner>) {
         match tokio::task::spawn_blocking(work).await {
             Ok(Ok(0)) => {}
             Ok(Ok(deleted)) => {
-                tracing::info!(deleted, "deleted expired recordings and screenshots")
+                tracing::info!(deleted, "deleted expired recordings and screenshots");
             }
             Ok(Err(error)) => tracing::error!(%error, "old recordings cannot be deleted"),
             Err(error) => tracing::error!(%error, "recording retention task failed"),

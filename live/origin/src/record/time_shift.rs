@@ -213,7 +213,7 @@ impl RecordingsInner {
         while let Some(piece) = files::step(&file, &mut walk)? {
             match (piece, &mut chapters) {
                 (FileSection::Head(head), _) => {
-                    chapters = Some(Arc::new(VodSegmentIndex::new(head)))
+                    chapters = Some(Arc::new(VodSegmentIndex::new(head)));
                 }
                 (FileSection::Fragment { at, len, moof }, Some(chapters)) => {
                     Arc::make_mut(chapters).fragment(&moof, at, len);

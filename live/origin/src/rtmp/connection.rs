@@ -270,7 +270,7 @@ fn metadata(first: &Chunk, audio_part: PlayerAudio) -> bytes::Bytes {
         match unit {
             Unit::Video(config) => video = Some(&**config),
             Unit::Audio(config) => {
-                audio = Some(&**config).filter(|config| audio_part.has(config.codec))
+                audio = Some(&**config).filter(|config| audio_part.has(config.codec));
             }
             Unit::Frame(_) | Unit::Data(_) => break,
         }

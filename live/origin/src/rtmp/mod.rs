@@ -8,6 +8,7 @@ mod push;
 
 use std::{sync::Arc, time::Duration};
 
+use futures_util::future::BoxFuture;
 use tokio::{net::TcpListener, sync::Semaphore, task::JoinSet, time::sleep};
 
 use self::connection_limit::ConnectionLimit;
@@ -26,7 +27,17 @@ const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// Serves publishers and players, so many connections from one address; 0: any number. Ends when
 /// dropped, and every connection with it.
-pub async fn serve(listener: TcpListener, registry: StreamRegistry, per_address_max: usize) {
+///
+/// The future is boxed so that the server is compiled here, and not in each caller.
+pub fn serve(
+    listener: TcpListener,
+    registry: StreamRegistry,
+    per_address_max: usize,
+) -> BoxFuture<'static, ()> {
+    Box::pin(accept(listener, registry, per_address_max))
+}
+
+async fn accept(listener: TcpListener, registry: StreamRegistry, per_address_max: usize) {
     let places = ConnectionLimit::new(per_address_max);
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     let mut connections = JoinSet::new();

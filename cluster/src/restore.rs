@@ -1,0 +1,101 @@
+//! Backup verification, and restoring a backup as the first node of a new cluster.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    io::{self, BufReader, Read},
+    path::Path,
+};
+
+use openraft::{Membership, vote::RaftLeaderId};
+use proto::{id::NodeId, store::Batch};
+use tokio::sync::oneshot;
+
+use crate::{
+    error::StartError,
+    link::Transport,
+    log::{self, EntryId, Log, Vote},
+    member::Member,
+    owner,
+    raft::{
+        machine::{self},
+        snapshot::{Header, Snapshots},
+        types::{StoredMembership, id_of},
+    },
+    store::{self, Store},
+};
+
+/// Makes a data folder from a backup: a cluster of this one node, which others may then join under
+/// ids that were never used.
+///
+/// # Errors
+/// The folder has data, or the backup is damaged or cut; the folder is removed then.
+pub fn restore(
+    backup: impl Read,
+    dir: &Path,
+    node: NodeId,
+    member: Member,
+) -> Result<(), StartError> {
+    if dir.exists() && fs::read_dir(dir)?.next().is_some() {
+        return Err(StartError::NotEmpty(dir.to_owned()));
+    }
+    let restored = restore_into(backup, dir, node, member);
+    if restored.is_err() {
+        let _stays = fs::remove_dir_all(dir);
+    }
+    restored
+}
+
+fn restore_into(
+    backup: impl Read,
+    dir: &Path,
+    node: NodeId,
+    member: Member,
+) -> Result<(), StartError> {
+    let id = u64::from(node.0);
+    let (store, _) = Store::open(&dir.join("store"), store::Options::default())?;
+    let header: Header = store.import(BufReader::new(backup))?;
+    if store.read(|view| machine::is_used(view, id))? && !is_member(&header, id) {
+        return Err(StartError::Bootstrap("the node id was used and removed before".into()));
+    }
+    let nodes = BTreeMap::from([(id, member)]);
+    let voters = vec![std::iter::once(id).collect()];
+    let membership =
+        Membership::new(voters, nodes).map_err(|error| StartError::Bootstrap(error.to_string()))?;
+    let membership = StoredMembership::new(header.last, membership);
+    let header = Header { membership, ..header };
+    let mut batch = Batch::new();
+    machine::put_header(&mut batch, &header).map_err(io::Error::other)?;
+    machine::put_used(&mut batch, id);
+    store.commit(batch)?;
+    store.flush()?;
+    owner::claim(dir, node, None)?;
+    Snapshots::open(&dir.join("snapshot"))?.build(&store)?;
+    // The new log goes on behind the old one's last entry, in a later term than any it can have
+    // known.
+    let log = Log::open(&dir.join("log"), log::Options::default())?;
+    let last = header.last.map_or_else(EntryId::default, id_of);
+    let vote = Vote { term: last.term.saturating_add(1), node: id, committed: false };
+    let (done, saved) = oneshot::channel();
+    log.blocking_save_vote(vote, Box::new(move |outcome| drop(done.send(outcome))))?;
+    saved.blocking_recv().map_err(io::Error::other)??;
+    let (done, closed) = oneshot::channel();
+    log.blocking_close(Box::new(move |outcome| drop(done.send(outcome))))?;
+    closed.blocking_recv().map_err(io::Error::other)??;
+    Ok(())
+}
+
+fn is_member(header: &Header, id: u64) -> bool {
+    header.membership.nodes().any(|(node, _)| *node == id)
+}
+
+/// Reads a backup to its end and says up to which index it goes.
+///
+/// # Errors
+/// It is damaged or cut.
+pub fn verify(backup: &Path) -> Result<Option<u64>, StartError> {
+    let file = BufReader::new(File::open(backup)?);
+    let (mut reader, header) = store::row_file::FrameReader::begin::<Header>(file)?;
+    while reader.rows()?.is_some() {}
+    Ok(header.last.map(|last| last.index))
+}
