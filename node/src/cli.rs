@@ -266,7 +266,8 @@ async fn compare_keys(target: &Target, node: u16, http: &str) {
 /// Whether a refusal only says that the cluster is not there yet.
 fn is_in_progress(problem: &str) -> bool {
     let problem: serde_json::Value = serde_json::from_str(problem).unwrap_or_default();
-    problem["name"] == "ClusterUnchanged" && !problem["retry"].is_null()
+    problem.get("name").is_some_and(|name| name == "ClusterUnchanged")
+        && problem.get("retry").is_some_and(|retry| !retry.is_null())
 }
 
 /// Says what a node that is being added waits for, if that takes a while.

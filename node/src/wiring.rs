@@ -21,6 +21,7 @@ use tokio::{
     net::TcpListener,
     signal::unix::{SignalKind, signal},
     sync::{mpsc, watch},
+    task::JoinHandle,
 };
 
 use crate::{
@@ -58,33 +59,29 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     std::fs::create_dir_all(&config.data)
         .with_context(|| format!("creating the data directory {}", config.data.display()))?;
     let addresses = node_addresses(&config);
-    let journal =
+    let log_client::LogClient { log, rooms, chat } =
         log_client::start(log_client::config(&config)?).await.context("starting the log")?;
     let shards = start_shards(&config, &addresses)?;
     let (handles, threads) = (shards.handles.clone(), shards.threads);
     let (gauges_out, gauges) = watch::channel(NodeGauges::default());
-    let figures = Metrics::start(
-        shards.handles.clone(),
-        gauges.clone(),
-        journal.log.clone(),
-        config.data.clone(),
-    )?;
-    let clock = clock(journal.log.clone());
-    let origin = Origin::start(&config, &journal.log).await?;
+    let metrics =
+        Metrics::start(shards.handles.clone(), gauges.clone(), log.clone(), config.data.clone())?;
+    let clock = clock(log.clone());
+    let origin = Origin::start(&config, &log).await?;
     let (registry, recordings) = (origin.registry.clone(), origin.recordings.clone());
     let worker = egress::worker(&config.egress.worker);
     let transcoders = Transcoders::new(worker.clone());
     let (whep, shard_events) =
         Whep::start(registry.clone(), transcoders.clone(), &shards.handles, shards.events);
-    let api_config = gateway_config(&config, Streams::new(&origin, whep, journal.log.node()));
+    let api_config = gateway_config(&config, Streams::new(&origin, whep, log.node()));
     let webhooks = webhooks(&api_config, &clock)?;
     let (stop_sessions, sessions_stopped) = watch::channel(false);
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
     let calls = im::OpenRooms::default();
-    let (egress_queues, asks) =
+    let (egress_queues, worker_requests) =
         egress::start(worker, config.images(), registry.clone(), recordings.clone());
     let control = tokio::spawn(Control::run(Parts {
-        replica: LogReplica::follow(journal.log.clone(), journal.rooms)?,
+        replica: LogReplica::follow(log.clone(), rooms)?,
         shards: shards.handles,
         shard_events,
         requests,
@@ -94,43 +91,55 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         auto_create: config.room.auto_create,
         node_lost_s: config.timeouts.node_lost_s,
         gauges: gauges_out,
-        node_channels: data_streams::connect(&journal.log, DATA),
+        node_channels: data_streams::connect(&log, DATA),
         egress_queues,
         ingress_queues: ingress::start(registry, transcoders, &handles),
         stop: sessions_stopped,
     }));
     let gateway = Gateway::new(api_config, requests_out, clock);
-    let chat_config = im::Config { calls, ..chat_config(&config, &journal.log) };
-    let chat = start_chat(chat_config, &gateway, (&journal.log, journal.chat), &webhooks);
-    let (routes, files) = routes(&config, &journal.log, origin, (&webhooks, asks)).await?;
+    let chat_config = im::Config { calls, ..chat_config(&config, &log) };
+    let chat = start_chat(chat_config, &gateway, (&log, chat), &webhooks);
+    let (routes, files) = routes(&config, &log, origin, (&webhooks, worker_requests)).await?;
     let listener = listen(config.http()).await?;
-    announce(&config, &addresses, &figures);
-    let (stop, stopped) = watch::channel(false);
-    let serving = tokio::spawn({
-        let (gateway, chat_routes) = (gateway.clone().with_files(files), chat.router());
-        let metrics = axum::Router::new()
-            .route("/metrics", axum::routing::get(move || async move { figures.render() }));
-        let extra = metrics.merge(chat_routes).merge(routes);
-        async move { gateway.serve(listener, extra, wait_for(stopped)).await }
-    });
-    until_stopped(&config, &gateway, gauges.clone(), &journal.log).await?;
-    transfer_leadership(&journal.log).await;
+    announce(&config, &addresses, &metrics);
+    let routes = metrics.router().merge(chat.router()).merge(routes);
+    let server = HttpServer::spawn(gateway.clone().with_files(files), listener, routes);
+    until_stopped(&config, &gateway, gauges.clone(), &log).await?;
+    transfer_leadership(&log).await;
     chat.close_all(Close::Draining);
     stop_sessions.send_replace(true);
     let _ =
         tokio::time::timeout(CLOSE_WITHIN, gauges.clone().wait_for(|c| c.participants == 0)).await;
-    stop.send_replace(true);
     drop(gateway);
-    if tokio::time::timeout(CLOSE_WITHIN, serving).await.is_err() {
-        tracing::warn!("some sockets did not close in time");
-    }
+    server.stop().await;
     finish(&recordings, &webhooks).await;
     control.abort();
-    shut(&journal.log).await;
+    shut(&log).await;
     stop_shards(&handles);
     tokio::task::spawn_blocking(move || threads.join()).await?;
     tracing::info!("stopped");
     Ok(())
+}
+
+/// The task that serves HTTP.
+struct HttpServer {
+    task: JoinHandle<std::io::Result<()>>,
+    stop: watch::Sender<bool>,
+}
+
+impl HttpServer {
+    fn spawn(gateway: Gateway, listener: TcpListener, routes: axum::Router) -> Self {
+        let (stop, stopped) = watch::channel(false);
+        let serve = async move { gateway.serve(listener, routes, wait_for(stopped)).await };
+        Self { task: tokio::spawn(serve), stop }
+    }
+
+    async fn stop(self) {
+        self.stop.send_replace(true);
+        if tokio::time::timeout(CLOSE_WITHIN, self.task).await.is_err() {
+            tracing::warn!("some sockets did not close in time");
+        }
+    }
 }
 
 /// The gateway's clock: log time, so that one wrong clock expires no tokens.
@@ -175,7 +184,7 @@ async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
     TcpListener::bind(address).await.with_context(|| format!("listening on {address}"))
 }
 
-/// Chat's endpoints, and the tasks between them and the log.
+/// Chat's endpoints, and the tworker_requests between them and the log.
 fn start_chat(
     config: im::Config,
     gateway: &Gateway,
@@ -288,8 +297,8 @@ fn node_addresses(config: &Config) -> Vec<IpAddr> {
         return vec![bind];
     }
     let loopback = IpAddr::from([127, 0, 0, 1]);
-    // Connecting a UDP socket sends nothing: it only asks the routing table which address would be
-    // used.
+    // Connecting a UDP socket sends nothing: it only worker_requests the routing table which
+    // address would be used.
     let own = UdpSocket::bind((bind, 0))
         .and_then(|socket| socket.connect(("192.0.2.1", 9)).and_then(|()| socket.local_addr()));
     match own {

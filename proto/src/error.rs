@@ -17,7 +17,8 @@ pub enum Retry {
 
 macro_rules! codes {
     ($($number:literal $name:ident $text:literal $action:literal;)*) => {
-        /// Every error a client can meet, by number: 1xxx access and protocol, 2xxx rooms, 3xxx chat, 4xxx media, 5xxx node, 9xxx internal.
+        /// Every error a client can meet, by number: 1xxx access and protocol, 2xxx rooms, 3xxx
+        /// chat, 4xxx media, 5xxx node, 9xxx internal.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(u16)]
         #[non_exhaustive]
@@ -75,7 +76,7 @@ codes! {
     2006 NameTooLong "a name or identity is longer than 256 bytes" "Use a shorter one.";
     2007 MetadataTooLarge "metadata or attributes are larger than their limit" "Keep metadata below 512 KiB and attributes below 64 KiB.";
     2008 TooManyTracks "the participant has reached its track limit" "Unpublish a track first.";
-    2009 RemoteUnmuteDisabled "a moderator may not unmute another participant's track" "Ask the participant to unmute, or enable remote unmute in the configuration.";
+    2009 RemoteUnmuteDisabled "a moderator may not unmute another participant's track" "Ask the participant, or set room.enable_remote_unmute.";
     2010 StaleSession "the session is no longer known" "Join again.";
     2011 RoomExists "the room exists with other settings" "Use the existing room or delete it first.";
     2012 NothingPublished "the room has nothing to watch" "Wait until a track is published.";
@@ -126,7 +127,7 @@ codes! {
     4010 StreamNotFound "there is no such live stream" "Check the name; start the push or the egress first.";
     4011 StreamEnded "the stream has ended" "Check for a recording.";
     4012 StreamBusy "another publisher holds this stream" "Stop the other publisher, or use another name.";
-    4013 StreamDenied "the URL may not be used: its signature, page or address is not accepted" "Ask for a freshly signed URL; the message says what is wrong.";
+    4013 StreamDenied "the URL's signature, the referrer or the address is not accepted" "Ask for a freshly signed URL; the message says what is wrong.";
     4014 StreamNotReady "the stream is live, but is starting or stalled" "Ask again in some seconds.";
     4101 AlreadyLive "the stream is live already" "Stop the egress that sends it, change that one, or name another stream.";
     4102 TooManyMixes "account has reached its egress limit" "Stop one first, or have the limit raised.";

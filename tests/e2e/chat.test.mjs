@@ -11,7 +11,7 @@ import { Puppet } from "../harness/puppet.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage();
+const shared = stage({ node: { config: "timeouts.offline_s = 1" } });
 const count = (n, make) => Array.from({ length: n }, (_, index) => make(index));
 const seqs = (messages) => messages.map(({ seq }) => Number(seq));
 const dense = (n) => count(n, (index) => index + 1);

@@ -7,7 +7,7 @@ import { ROOT } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { config: "timeouts.offline_s = 2" }, chromium: true });
 const PICTURE = join(ROOT, "docs/images/call.png");
 const PHONE = { width: 360, height: 740 };
 

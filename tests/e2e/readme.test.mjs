@@ -32,9 +32,9 @@ scenario("every example of the README does what it says", shared, async () => {
   assert.match(call.stdout, /^in the room with/m);
 
   await run("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "testsrc=r=10:s=160x120", "-t", "2", "-g", "10", "-pix_fmt", "yuv420p", "film.mp4"], { cwd });
-  const [push, goLive] = live.split("\n");
+  const [push, ...egress] = live.split("\n");
   await run("bash", ["-c", push], { cwd });
-  const { playback } = JSON.parse((await run("bash", ["-c", goLive], { cwd })).stdout);
+  const { playback } = JSON.parse((await run("bash", ["-c", egress.join("\n")], { cwd })).stdout);
   for (const way of ["rtmp", "flv", "hls"]) assert.ok(playback[way].includes("://"), way);
 
   const account = JSON.parse((await run("bash", ["-c", chat], { cwd })).stdout);

@@ -39,7 +39,7 @@ struct Args {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Installs what is missing, builds, and runs one node with the demo page on http://127.0.0.1:7880/.
+    /// Installs what is missing, builds, and runs one node with the demo page on port 7880.
     Up {
         /// Builds with optimisation for production instead of quickly.
         #[arg(long)]

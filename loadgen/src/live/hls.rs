@@ -104,7 +104,8 @@ struct Connection {
 }
 
 thread_local! {
-    /// Where the kernel would put what it drops. One for each player would cost more than all that they do.
+    /// Where the kernel would put what it drops. One for each player would cost more than all that
+    /// they do.
     static SCRAP: RefCell<Vec<u8>> = RefCell::new(Vec::with_capacity(AT_ONCE_MAX));
 }
 

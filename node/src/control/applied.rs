@@ -31,10 +31,10 @@ impl<R: Replica> Control<R> {
         match happened {
             RoomLogEvent::Applied(applied) => self.on_applied(applied),
             RoomLogEvent::Egress { command_id, result } => {
-                self.on_egress_applied(command_id, result)
+                self.on_egress_applied(command_id, result);
             }
             RoomLogEvent::Ingress { command_id, result } => {
-                self.on_ingress_applied(command_id, result)
+                self.on_ingress_applied(command_id, result);
             }
             RoomLogEvent::Refused { command_id, refusal } => {
                 if let Some(then) = self.waiting.remove(&command_id) {
@@ -230,7 +230,7 @@ impl<R: Replica> Control<R> {
                 self.on_participant_left(&room, participant, reason);
             }
             EventKind::TrackPublished(_, publication) => {
-                self.on_track_published(&room, &publication)
+                self.on_track_published(&room, &publication);
             }
             EventKind::TrackChanged(owner, publication) => {
                 let owner = self.session_of(&room, &owner).filter(|_| foreign);

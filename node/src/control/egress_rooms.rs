@@ -166,7 +166,7 @@ impl<R: Replica> Control<R> {
                 self.egress_rooms.taps.insert(tap, watcher);
             }
             WorkerRequest::View { tap, track, quality_max } => {
-                self.tap_track(tap, track, quality_max)
+                self.tap_track(tap, track, quality_max);
             }
             WorkerRequest::Keyframe { track, quality } => {
                 if let Some(home) = self.index.tracks.get(&track).map(|track| track.home) {

@@ -128,7 +128,7 @@ impl EgressSupervisor {
                 Ok(publisher) => return Some(publisher),
                 Err(StreamError::Busy) => {}
                 Err(refused) => {
-                    tracing::warn!(egress = %self.id, %refused, "egress could not publish its stream")
+                    tracing::warn!(egress = %self.id, %refused, "egress could not publish its stream");
                 }
             }
             self.pause(NAME_EVERY).await;

@@ -3,6 +3,7 @@
 
 use std::{net::SocketAddr, path::PathBuf};
 
+use axum::{Router, routing::get};
 use cluster::{Status, WRITE_BOUNDS_US, link::Peers};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use sfu_shard::{
@@ -47,9 +48,13 @@ impl Metrics {
         Ok(Self { recorder, shards, gauges, log, data, started_at: log_time().as_secs() })
     }
 
+    /// The route `/metrics`.
+    pub(crate) fn router(self) -> Router {
+        Router::new().route("/metrics", get(move || async move { self.render() }))
+    }
+
     /// Renders a scrape in Prometheus' text format.
-    #[must_use]
-    pub(crate) fn render(&self) -> String {
+    fn render(&self) -> String {
         let mut scrape = Exposition::from_recorder(&self.recorder.render());
         self.collect_process(&mut scrape);
         collect_rooms(&mut scrape, *self.gauges.borrow());

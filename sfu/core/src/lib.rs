@@ -14,8 +14,8 @@
 //! use sfu_core::{Config, Core, Input, Output, SlotId, SubscriberId, Track};
 //! let mut core = Core::new(Config::default());
 //! let (track, subscriber) = (TrackKey(1), SubscriberId(0));
-//! let spec =
-//!     Track { kind: MediaKind::Video, source: Source::Camera, encodings: [None; 3], muted: false, home: true };
+//! let (kind, source) = (MediaKind::Video, Source::Camera);
+//! let spec = Track { kind, source, encodings: [None; 3], muted: false, home: true };
 //! for input in [
 //!     Input::AddTrack { track, spec },
 //!     Input::AddSubscriber { subscriber },

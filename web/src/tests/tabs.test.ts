@@ -14,14 +14,14 @@ class Browser {
   private names = 0;
 
   /** `sleeps`: it hears nothing, as tabs that the browser has frozen. */
-  neighbours(isAsleep = () => false): Neighbours {
+  neighbours(isFrozen = () => false): Neighbours {
     const tab = (this.tabs += 1);
     return {
       post: (word) => {
         for (const [other, hear] of this.ears) if (other !== tab) void Promise.resolve().then(() => hear(structuredClone(word)));
       },
       listen: (hear) => {
-        this.ears.set(tab, (word) => isAsleep() || hear(word));
+        this.ears.set(tab, (word) => isFrozen() || hear(word));
         return () => this.ears.delete(tab);
       },
       lead: (force, taken, lost) => {

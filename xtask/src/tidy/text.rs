@@ -17,7 +17,8 @@ const ROW_COLUMNS_MAX: usize = 160;
 /// Lines that break a rule of text.
 pub(crate) fn check(files: &[File]) -> Vec<String> {
     let mut broken = Vec::new();
-    for file in files.iter().filter(|file| !file.path.starts_with(SELF) && !is_corpus(&file.path)) {
+    for file in files.iter().filter(|file| !file.path.starts_with(SELF) && !is_recorded(&file.path))
+    {
         let Some(text) = &file.text else { continue };
         for (number, line) in text.lines().enumerate() {
             let faults = line_rules(&file.path, line);
@@ -53,11 +54,10 @@ fn line_rules(path: &str, line: &str) -> Vec<&'static str> {
     faults
 }
 
-/// The limit for a line of prose; `None`: it is code, or a released program that stays as it was.
+/// The limit for a line of prose; `None`: it is code.
 fn columns_max(path: &str, line: &str) -> Option<usize> {
     let starts = |marks: &[&str]| marks.iter().any(|mark| line.trim_start().starts_with(mark));
     match path.rsplit_once('.')?.1 {
-        _ if path.starts_with("tests/released/") => None,
         "md" if starts(&["|"]) || line.starts_with("    ") => Some(ROW_COLUMNS_MAX),
         "md" => Some(PROSE_COLUMNS_MAX),
         "rs" | "proto" if starts(&["//"]) => Some(RUST_COMMENT_COLUMNS_MAX),
@@ -79,9 +79,9 @@ fn is_code(path: &str) -> bool {
         .any(|end| path.ends_with(end))
 }
 
-/// Recorded inputs of fuzz targets are what they are.
-fn is_corpus(path: &str) -> bool {
-    path.starts_with("fuzz/corpus/")
+/// Inputs of fuzz targets, and the programs and data of released versions, stay as they were.
+fn is_recorded(path: &str) -> bool {
+    path.starts_with("fuzz/corpus/") || path.starts_with("tests/released/")
 }
 
 fn has_word(line: &str, word: &str) -> bool {

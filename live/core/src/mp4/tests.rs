@@ -299,7 +299,7 @@ fn a_kind_that_stops_leaves_the_segments_but_not_the_file() {
         while let Some(fed) = feed.pop() {
             match fed {
                 InterleavedUnit::Begin(tracks) => {
-                    begins.push((tracks.video.is_some(), tracks.audio.is_some()))
+                    begins.push((tracks.video.is_some(), tracks.audio.is_some()));
                 }
                 InterleavedUnit::Frame(frame) if frame.kind == MediaKind::Video => video += 1,
                 InterleavedUnit::Frame(_) => audio += 1,

@@ -218,7 +218,8 @@ proptest! {
         packets in prop::collection::vec((0..30_000_u64, 0..100_u8, 0..800_000_u64), 1..1_500),
         loss in 0..90_u8,
     ) {
-        // Each packet is sent some time after the last one, and is lost, or arrives after a delay of its own.
+        // Each packet is sent some time after the last one, and is lost, or arrives after a delay
+        // of its own.
         let mut sent_at = 0;
         let mut events = Vec::new();
         for (number, (gap, luck, delay)) in packets.iter().enumerate() {

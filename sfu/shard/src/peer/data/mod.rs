@@ -144,7 +144,7 @@ impl Channels {
         }
         match self.reliable.and_then(|id| rtc.channel(id)) {
             Some(mut channel) => {
-                self.outgoing.check_slow(&mut channel, (now, waited_for), counters)
+                self.outgoing.check_slow(&mut channel, (now, waited_for), counters);
             }
             None => self.outgoing.check_unopened(now, counters),
         }

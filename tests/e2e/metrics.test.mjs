@@ -1,0 +1,58 @@
+// Metrics, judged by Prometheus' own linter and held against the manual and the released names.
+
+import { strict as assert } from "node:assert";
+import { spawnSync } from "node:child_process";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { Cluster } from "../harness/cluster.mjs";
+import { ROOT } from "../harness/node.mjs";
+import { scenario, stage } from "../harness/scenario.mjs";
+
+const shared = stage();
+
+const read = (path) => readFile(join(ROOT, path), "utf8");
+const scrape = async (node) => (await fetch(`${node.http}/metrics`)).text();
+const withoutAliases = (text) => text.split(/^(?=# HELP )/m).filter((family) => !family.includes(" Alias of ")).join("");
+const hasSample = (text, name) => new RegExp(`^${name}(_count)?[{ ]`, "m").test(text);
+
+function promtool(args, input) {
+  const { status, stdout, stderr, error } = spawnSync("promtool", args, { input, encoding: "utf8" });
+  assert.ifError(error);
+  return { status, output: stdout + stderr };
+}
+
+scenario("promtool objects to released aliases only", shared, async () => {
+  const text = await scrape(shared.node);
+  assert.deepEqual(promtool(["check", "metrics"], withoutAliases(text)), { status: 0, output: "" });
+  const all = promtool(["check", "metrics"], text);
+  assert.equal(all.status, 3, "3 stands for lints, 1 for text that Prometheus cannot parse");
+  assert.match(all.output, /^livekit_room_total /m);
+});
+
+scenario("every metric of the manual is there from the start, with its labels", {}, async ({ later }) => {
+  const text = await scrape(later(await Cluster.start(2)).all[0]);
+  const listed = [...(await read("docs/metrics.md")).matchAll(/^- `(\w+)(?:\{(.*?)\})?`/gm)];
+  assert.ok(listed.length > 100);
+  for (const [, name, labels] of listed) {
+    const pairs = labels?.split(",").map((label) => `${label}="[^"]+"`);
+    const sample = new RegExp(`^${name}(_count)?${pairs ? `\\{${pairs}\\}` : ""} \\d`, "m");
+    assert.ok(sample.test(text), name);
+  }
+});
+
+scenario("every released metric is there, the rare ones too", shared, async () => {
+  const lists = await Promise.all(["metrics", "metrics-rare"].map((list) => read(`tests/released/1633759/${list}.txt`)));
+  const text = await scrape(shared.node);
+  assert.deepEqual(lists.join("\n").match(/\w+/g).filter((name) => !hasSample(text, name)), []);
+});
+
+scenario("the manual's alerts are valid rules over metrics of the manual", shared, async () => {
+  const [alerts] = /^ {4}- alert:.*\n( {4}.*\n)+/m.exec(await read("docs/operations.md"));
+  const file = join(shared.node.data, "alerts.yml");
+  await writeFile(file, `groups:\n  - name: stoa\n    rules:\n${alerts}`);
+  const { status, output } = promtool(["check", "rules", file]);
+  assert.equal(status, 0, output);
+  const manual = await read("docs/metrics.md");
+  assert.deepEqual(alerts.match(/stoa_\w+/g).filter((name) => !new RegExp(`\`${name}\\b`).test(manual)), []);
+});
