@@ -239,3 +239,25 @@ scenario("a back end says something, mutes and sends users away, and ends a room
   assert.deepEqual(shown(ana, room).said, [], "a room that begins anew is empty");
   assert.deepEqual([...ana.faults, ...eve.faults], []);
 });
+
+scenario("a token that is revoked for a call does not open its live chat on any node, and a newer one does", shared, async ({ room, later }) => {
+  const [one, two, three] = shared.cluster.all;
+  const old = await joinToken(room, "ana");
+  const ana = later(new Chatter(two, "ana", { token: old }));
+  await ana.open();
+  await join(ana, room);
+  await ana.ask({ liveLeave: { room } });
+  const revokedUntil = Math.floor(Date.now() / 1000) + 1;
+  const removal = new RoomServiceClient(one.http, KEY, SECRET).removeParticipant(room, "ana", { revokeTokenTs: BigInt(revokedUntil) });
+  // She is not in the call, and her tokens are revoked all the same.
+  await removal.catch((error) => assert.equal(error.code, "not_found"));
+  for (const node of [two, three]) {
+    await until("the revocation to be applied", async () => (await fetch(`${node.http}/rtc/validate?access_token=${old}`)).status === 401);
+  }
+  assert.equal((await ana.refused({ liveJoin: { room } })).name, "TokenExpired");
+  const account = await somebody(later, 3);
+  assert.match((await account.refused({ liveJoin: { room, token: old } })).message, /revoked/);
+  await until("new tokens to be newer", () => Date.now() >= revokedUntil * 1000);
+  await ana.ask({ renew: { token: await joinToken(room, "ana") } });
+  await join(ana, room);
+});

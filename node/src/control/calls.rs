@@ -43,6 +43,10 @@ impl<R: Replica> Control<R> {
             Call::Ready => {
                 let _ = reply.send(self.readiness());
             }
+            Call::CheckToken { room, identity, token } => {
+                let checked = self.check_token(&room, &identity, Some(&token));
+                let _ = reply.send(checked.map(|()| Answer::Done));
+            }
             Call::ListRooms { names } => {
                 let rooms = self.replica.state().rooms();
                 let listed = rooms.filter(|room| names.is_empty() || names.contains(&room.name));
@@ -242,6 +246,7 @@ fn participant_call(call: Call) -> Option<(Command, PendingAnswer)> {
         | Call::DeleteRoom { .. }
         | Call::UpdateRoomMetadata { .. }
         | Call::Ready
+        | Call::CheckToken { .. }
         | Call::ListRooms { .. }
         | Call::ListParticipants { .. }
         | Call::Participant { .. }

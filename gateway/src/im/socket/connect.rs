@@ -108,7 +108,7 @@ async fn admit_guest(
 ) -> Result<Connected, Refusal> {
     let mailbox = Guest::mailbox(chat, pipe.codec).map_err(refused)?;
     let socket = mailbox.reopen();
-    let expires_at_s = guest.expires_at_s;
+    let expires_at_s = guest.dates.expires_at_s;
     let connected = connected(chat, &mailbox, (guest.speaker.id.clone(), expires_at_s), false);
     let frame = pb::ServerFrame { rid, push: 0, body: Some(Body::Connected(connected)) };
     metrics::counter!("stoa_im_guests_total").increment(1);

@@ -4,7 +4,10 @@
 
 use std::sync::Arc;
 
-use proto::im::{LiveChatId, id::DeviceId};
+use proto::{
+    im::{LiveChatId, id::DeviceId},
+    room::command::TokenDates,
+};
 use serde_json::Value;
 
 use crate::{
@@ -15,6 +18,7 @@ use crate::{
         resume_buffer::{Owner, ResumeBuffer},
         wire::Codec,
     },
+    node_api::Call,
     rest::viewers::tokens::{WATCHES, has_claim},
 };
 
@@ -28,7 +32,7 @@ const NAME_CHARS_MAX: usize = 64;
 pub(super) struct Guest {
     pub(super) room: LiveChatId,
     pub(super) speaker: ChatMember,
-    pub(super) expires_at_s: u64,
+    pub(super) dates: TokenDates,
 }
 
 impl Guest {
@@ -42,6 +46,7 @@ impl Guest {
             return None;
         }
         let room = claims.grant.room.as_ref().map(|room| LiveChatId::try_from(room.as_str()));
+        let dates = claims.dates();
         Some(match (room, claims.identity) {
             (None, _) => Err(Error::RoomMissing),
             (Some(Err(_)), _) => Err(Error::Malformed("room is not a name")),
@@ -61,18 +66,26 @@ impl Guest {
                     may_send: claims.grant.permission.can_publish_data,
                     at: 0,
                 },
-                expires_at_s: claims.expires_at_s,
+                dates,
             }),
         })
     }
 
-    /// The guest as a live chat member, from `at` on.
-    pub(super) fn speaker_in(&self, room: &LiveChatId, at: u64) -> Result<ChatMember, Error> {
-        if self.room == *room {
-            Ok(ChatMember { at, ..self.speaker.clone() })
-        } else {
-            Err(Error::WrongRoom)
+    /// The guest as a member of a live chat from now on. A token that is revoked for a call is
+    /// revoked for its chat too.
+    pub(super) async fn speaker_in(
+        &self,
+        chat: &Chat,
+        room: &LiveChatId,
+    ) -> Result<ChatMember, Error> {
+        if self.room != *room {
+            return Err(Error::WrongRoom);
         }
+        if let AccessProof::Token(identity) = &self.speaker.proof {
+            let (room, identity) = (room.as_str().into(), identity.clone());
+            chat.shared.call(Call::CheckToken { room, identity, token: self.dates }).await?;
+        }
+        Ok(ChatMember { at: chat.shared.clock.now().0, ..self.speaker.clone() })
     }
 
     /// Creates the guest's buffer. Guests cannot resume: live chat frames are not retained.

@@ -81,7 +81,8 @@ pub(crate) fn token(user: &str, claim: &str) -> String {
 
 impl World {
     pub(crate) async fn start(script: Script) -> Self {
-        let (requests_in, _requests) = mpsc::channel(64);
+        let (requests_in, requests) = mpsc::channel(64);
+        tokio::spawn(revoke_no_token(requests));
         let config = Config { keys: keys(), ..Config::default() };
         let gateway = Gateway::new(config, requests_in, Clock::new(|| LogTime(NOW_S * 1000)));
         let (asks_in, asks) = mpsc::channel(1024);
@@ -321,4 +322,14 @@ pub(crate) fn text(conversation: &str, text: &str) -> client_frame::Body {
         content: Some(pb::Content { kind: Some(kind) }),
         options: None,
     })
+}
+
+/// The rooms' side of the node, where no token is revoked.
+async fn revoke_no_token(mut requests: mpsc::Receiver<gateway::node_api::Request>) {
+    use gateway::node_api::{Answer, Call, Request};
+    while let Some(request) = requests.recv().await {
+        if let Request::Api { call: Call::CheckToken { .. }, reply } = request {
+            let _ = reply.send(Ok(Answer::Done));
+        }
+    }
 }

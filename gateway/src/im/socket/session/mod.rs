@@ -339,7 +339,14 @@ impl ChatConnection {
                 done
             }
             Body::Ping(_) => done,
-            Body::LiveJoin(_) | Body::LiveLeave(_) | Body::LiveSend(_) | Body::LiveLike(_) => {
+            Body::LiveJoin(join) => {
+                let guest = self.guest.as_deref();
+                // Boxed, so that the future of every other frame stays small.
+                Box::pin(soft_state::join_live(&self.chat, &self.mailbox, guest, rid, join))
+                    .await?;
+                Ok(None)
+            }
+            Body::LiveLeave(_) | Body::LiveSend(_) | Body::LiveLike(_) => {
                 self.serve_live(rid, body)
             }
             // A guest may use only its room's live chat.
@@ -375,7 +382,8 @@ impl ChatConnection {
                     "the token belongs to another session: reconnect with it",
                 ));
             }
-            self.expires_at = instant_of(&self.chat, Instant::now(), renewed.expires_at_s);
+            self.expires_at = instant_of(&self.chat, Instant::now(), renewed.dates.expires_at_s);
+            self.guest = Some(Box::new(renewed));
             return Ok(());
         }
         let user = user_of(&self.chat, token)?;

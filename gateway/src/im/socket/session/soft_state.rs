@@ -9,12 +9,14 @@ use super::{Body, ChatConnection, Guest, ServerBody};
 use crate::{
     error::Error,
     im::{
+        chat::Chat,
         hub::{
             SUBSCRIPTIONS_MAX,
             presence::{PresenceError, PresenceSetting},
         },
         live_chat::{AccessProof, ChatMember, LiveChatError},
         requests,
+        resume_buffer::ResumeBuffer,
         wire::pb,
     },
 };
@@ -58,19 +60,6 @@ impl ChatConnection {
     pub(super) fn serve_live(&self, rid: u32, body: Body) -> Result<Option<ServerBody>, Error> {
         let (now, session) = (Instant::now(), self.mailbox.id);
         match body {
-            Body::LiveJoin(join) => {
-                let room = live_room(&join.room)?;
-                let speaker = self.speaker(&room, &join.token)?;
-                let who = (Arc::clone(&self.mailbox), rid);
-                self.chat.live(|live| {
-                    // Checked under the live chat lock, so that a room that opens next sees this
-                    // member.
-                    if speaker.proof == AccessProof::Nothing && self.chat.is_for_its_call(&room) {
-                        return Err(LiveChatError::Closed);
-                    }
-                    live.join(now, who, &room, speaker)
-                })?;
-            }
             Body::LiveLeave(leave) => {
                 let room = live_room(&leave.room)?;
                 self.chat.live(|live| live.leave(now, session, &room));
@@ -94,22 +83,45 @@ impl ChatConnection {
         }
         Ok(None)
     }
+}
 
-    /// The client as a live chat member. A room token, if given, sets its permissions.
-    fn speaker(&self, room: &LiveChatId, token: &str) -> Result<ChatMember, Error> {
-        let at = self.chat.shared.clock.now().0;
-        if let Some(guest) = &self.guest {
-            return guest.speaker_in(room, at);
+/// Joins a live chat. The answer comes later, through the resume buffer.
+pub(super) async fn join_live(
+    chat: &Chat,
+    session: &Arc<ResumeBuffer>,
+    guest: Option<&Guest>,
+    rid: u32,
+    join: pb::LiveJoin,
+) -> Result<(), Error> {
+    let room = live_room(&join.room)?;
+    let member = match guest {
+        Some(guest) => guest.speaker_in(chat, &room).await?,
+        None => member_of_account(chat, &session.owner.user, &room, &join.token).await?,
+    };
+    Ok(chat.live(|live| {
+        // Checked under the live chat lock, so that a room that opens next sees this member.
+        if member.proof == AccessProof::Nothing && chat.is_for_its_call(&room) {
+            return Err(LiveChatError::Closed);
         }
-        let id = self.mailbox.owner.user.to_string();
-        let own = ChatMember { id, may_send: true, at, ..ChatMember::default() };
-        if token.is_empty() {
-            return Ok(own);
-        }
-        let guest = Guest::read(&self.chat, token).ok_or(Error::GrantMissing("roomJoin"))??;
-        let ChatMember { proof, may_send, .. } = guest.speaker_in(room, at)?;
-        Ok(ChatMember { proof, may_send, ..own })
+        live.join(Instant::now(), (Arc::clone(session), rid), &room, member)
+    })?)
+}
+
+/// An account as a live chat member. A room token, if given, sets its permissions.
+async fn member_of_account(
+    chat: &Chat,
+    user: &UserId,
+    room: &LiveChatId,
+    token: &str,
+) -> Result<ChatMember, Error> {
+    let at = chat.shared.clock.now().0;
+    let own = ChatMember { id: user.to_string(), may_send: true, at, ..ChatMember::default() };
+    if token.is_empty() {
+        return Ok(own);
     }
+    let guest = Guest::read(chat, token).ok_or(Error::GrantMissing("roomJoin"))??;
+    let ChatMember { proof, may_send, .. } = guest.speaker_in(chat, room).await?;
+    Ok(ChatMember { proof, may_send, ..own })
 }
 
 fn users(names: &[String]) -> Result<BTreeSet<UserId>, Error> {
