@@ -102,7 +102,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let (routes, files) = routes(&config, &log, origin, (&webhooks, worker_requests)).await?;
     let listener = listen(config.http()).await?;
     announce(&config, &addresses, &metrics);
-    let routes = metrics.router().merge(chat.router()).merge(routes);
+    let routes = metrics.router(webhooks.clone()).merge(chat.router()).merge(routes);
     let server = HttpServer::spawn(gateway.clone().with_files(files), listener, routes);
     until_stopped(&config, &gateway, gauges.clone(), &log).await?;
     transfer_leadership(&log).await;

@@ -134,6 +134,7 @@ metrics! {
         Counter stoa_gateway_missed_dropped_total() "Events not kept for a resume."
         Counter stoa_gateway_data_refused_total(why) "Data messages refused."
         Counter stoa_gateway_rate_limit_evictions_total() "Evictions from a full rate limiter."
+        Counter stoa_webhooks_total(result) "Webhooks sent, refused by the receiver, or dropped."
         Counter stoa_rest_requests_limited_total() "REST requests over the rate limit."
     }
     "Chat" {
@@ -170,6 +171,7 @@ metrics! {
         Counter stoa_live_viewer_events_dropped_total() "Events that no WHEP viewer took."
         Counter stoa_live_webrtc_viewers_total() "WHEP viewers of streams."
         Counter stoa_live_whip_packets_lost_total() "WHIP packets never received."
+        Counter stoa_live_fault_events_lost_total() "Stream faults without a webhook."
         Counter stoa_live_pull_failures_total() "Failed pulls from other servers."
         Counter stoa_live_push_failures_total() "Failed pushes to other servers."
         Counter stoa_live_transcoders_refused_total() "Transcoders beyond 64."

@@ -60,12 +60,10 @@ pub(super) fn event(
     track: Option<&Publication>,
 ) -> pb::WebhookEvent {
     pb::WebhookEvent {
-        event: kind.event().to_owned(),
-        id: format!("EV_{:016x}", rand::random::<u64>()),
         room: Some(convert::room(room)),
         participant: participant.map(|p| unknown_enums::participant(convert::participant_info(p))),
         track: track.map(|t| unknown_enums::track(convert::track_info(t))),
-        ..pb::WebhookEvent::default()
+        ..kind.new_event()
     }
 }
 
@@ -77,22 +75,12 @@ pub(super) fn left_event(room: &Room, gone: &Participant, reason: LeaveReason) -
 
 /// Describes what happened to an egress, likewise.
 pub(super) fn egress_event(kind: WebhookKind, egress: &Egress) -> pb::WebhookEvent {
-    pb::WebhookEvent {
-        event: kind.event().to_owned(),
-        id: format!("EV_{:016x}", rand::random::<u64>()),
-        egress_info: Some(egress::info(egress)),
-        ..pb::WebhookEvent::default()
-    }
+    pb::WebhookEvent { egress_info: Some(egress::info(egress)), ..kind.new_event() }
 }
 
 /// Describes what became of an ingress, likewise. Its key stays secret.
 pub(super) fn ingress_event(kind: WebhookKind, ingress: &Ingress) -> pb::WebhookEvent {
-    pb::WebhookEvent {
-        event: kind.event().to_owned(),
-        id: format!("EV_{:016x}", rand::random::<u64>()),
-        ingress_info: Some(ingress::info(ingress)),
-        ..pb::WebhookEvent::default()
-    }
+    pb::WebhookEvent { ingress_info: Some(ingress::info(ingress)), ..kind.new_event() }
 }
 
 /// Delivers what waits for an address and a room, in order, until nothing waits.
@@ -175,10 +163,13 @@ async fn deliver(inner: &Inner, url: usize, item: &Item, dropped: u32) -> End {
 }
 
 /// The event in proto3 JSON with our extension fields; receivers ignore unknown fields.
-fn body(event: &pb::WebhookEvent, recording: Option<&Value>) -> serde_json::Result<Vec<u8>> {
+fn body(
+    event: &pb::WebhookEvent,
+    extension: Option<&(&str, Value)>,
+) -> serde_json::Result<Vec<u8>> {
     let mut json = serde_json::to_value(event)?;
-    if let (Some(fields), Some(recording)) = (json.as_object_mut(), recording) {
-        fields.insert("recording".to_owned(), recording.clone());
+    if let (Some(fields), Some((name, value))) = (json.as_object_mut(), extension) {
+        fields.insert((*name).to_owned(), value.clone());
     }
     serde_json::to_vec(&json)
 }

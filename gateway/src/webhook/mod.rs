@@ -21,7 +21,7 @@ use std::{
 use livekit_protocol as pb;
 use proto::{
     egress::Egress,
-    id::RoomName,
+    id::{RoomName, StreamName},
     ingress::Ingress,
     room::{LeaveReason, Participant, Publication, Room},
 };
@@ -31,7 +31,7 @@ use tokio::{
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use self::queue::{Item, Push, Queues};
+use self::queue::{Item, Push, Queues, WebhookPayload};
 pub use self::recording::RecordingInfo;
 use crate::{auth::Keys, clock::Clock, config::Webhook};
 
@@ -104,6 +104,8 @@ pub enum WebhookKind {
     RecordingFailed,
     /// A screenshot of a stream was taken.
     ScreenshotTaken,
+    /// Media of a stream cannot be forwarded, segmented or recorded.
+    StreamFault,
 }
 
 impl WebhookKind {
@@ -129,7 +131,14 @@ impl WebhookKind {
             Self::RecordingStored => "recording_stored",
             Self::RecordingFailed => "recording_failed",
             Self::ScreenshotTaken => "screenshot_taken",
+            Self::StreamFault => "stream_fault",
         }
+    }
+
+    /// An event of this kind with a fresh id and no subject.
+    fn new_event(self) -> pb::WebhookEvent {
+        let id = format!("EV_{:016x}", rand::random::<u64>());
+        pb::WebhookEvent { event: self.event().to_owned(), id, ..pb::WebhookEvent::default() }
     }
 }
 
@@ -247,25 +256,29 @@ impl Webhooks {
 
     /// Queues a recording event for every URL. Never blocks.
     pub fn notify_recording(&self, kind: WebhookKind, recorded: &RecordingInfo) {
-        self.send_with(&recorded.queue(), || (recorded.event(kind), recorded.json()));
+        self.send_with(&recorded.queue(), || (recorded.event(kind), recorded.extension()));
+    }
+
+    /// Queues a stream's fault for every URL. Never blocks.
+    pub fn notify_stream_fault(&self, stream: &StreamName, stage: &str, reason: &str) {
+        self.send_with(&stream.as_str().into(), || {
+            let fault = serde_json::json!({ "stream": stream, "stage": stage, "reason": reason });
+            (WebhookKind::StreamFault.new_event(), Some(("fault", fault)))
+        });
     }
 
     fn send(&self, room: &RoomName, event: impl FnOnce() -> pb::WebhookEvent) {
         self.send_with(room, || (event(), None));
     }
 
-    fn send_with(
-        &self,
-        room: &RoomName,
-        event: impl FnOnce() -> (pb::WebhookEvent, Option<serde_json::Value>),
-    ) {
+    fn send_with(&self, room: &RoomName, event: impl FnOnce() -> WebhookPayload) {
         let inner = &self.inner;
         if inner.urls.is_empty() || inner.stop.is_cancelled() {
             return;
         }
         let created_at = i64::try_from(inner.signer.clock.now().as_secs()).unwrap_or(i64::MAX);
-        let (event, recording) = event();
-        let event = Arc::new((pb::WebhookEvent { created_at, ..event }, recording));
+        let (event, extension) = event();
+        let event = Arc::new((pb::WebhookEvent { created_at, ..event }, extension));
         for url in 0..inner.urls.len() {
             self.enqueue(url, room, Arc::clone(&event));
         }
@@ -281,7 +294,7 @@ impl Webhooks {
         receiver
     }
 
-    fn enqueue(&self, url: usize, room: &RoomName, event: Arc<queue::WebhookPayload>) {
+    fn enqueue(&self, url: usize, room: &RoomName, event: Arc<WebhookPayload>) {
         let inner = &self.inner;
         match inner.queues.push(url, room, Item::new(event)) {
             Push::Full => {

@@ -11,8 +11,8 @@ use tokio::time::Instant;
 
 use super::{QUEUE_MAX, QUEUED_TOTAL_MAX};
 
-/// An event and our extension field `recording`.
-pub(super) type WebhookPayload = (pb::WebhookEvent, Option<serde_json::Value>);
+/// An event and the name and value of our extension field.
+pub(super) type WebhookPayload = (pb::WebhookEvent, Option<(&'static str, serde_json::Value)>);
 
 /// An event that waits.
 pub(super) struct Item {

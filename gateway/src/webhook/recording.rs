@@ -65,15 +65,10 @@ impl RecordingInfo {
             error: self.fault.clone().unwrap_or_default(),
             ..pb::EgressInfo::default()
         };
-        pb::WebhookEvent {
-            event: kind.event().to_owned(),
-            id: format!("EV_{:016x}", rand::random::<u64>()),
-            egress_info: self.mix.as_ref().map(egress),
-            ..pb::WebhookEvent::default()
-        }
+        pb::WebhookEvent { egress_info: self.mix.as_ref().map(egress), ..kind.new_event() }
     }
 
-    pub(super) fn json(&self) -> Option<Value> {
-        serde_json::to_value(self).ok()
+    pub(super) fn extension(&self) -> Option<(&'static str, Value)> {
+        Some(("recording", serde_json::to_value(self).ok()?))
     }
 }

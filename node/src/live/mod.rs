@@ -1,5 +1,6 @@
 //! This node's live origin: publish and play authorization, listeners, recording and signed URLs.
 
+mod faults;
 mod public_address;
 pub(crate) mod pull;
 mod recording;
@@ -30,7 +31,10 @@ use live_origin::{
     registry,
 };
 use serde::{Deserialize, Serialize};
-use tokio::{net::TcpListener, sync::mpsc};
+use tokio::{
+    net::TcpListener,
+    sync::{broadcast, mpsc},
+};
 
 use self::{
     public_address::PublicAddress, pull::Pulls, recording_jobs::RecordingJobs,
@@ -103,6 +107,7 @@ pub(crate) struct Origin {
     place: PublicAddress,
     /// What happens to recordings.
     events: mpsc::Receiver<record::Event>,
+    faults: broadcast::Receiver<registry::StreamFault>,
 }
 
 impl Origin {
@@ -122,6 +127,7 @@ impl Origin {
             hls_viewer_timeout: config.timeouts.hls_viewer(),
             ..registry::Config::default()
         });
+        let faults = registry.subscribe_faults();
         remote_streams::start(log, &registry);
         let folder = match config.live.recordings.as_os_str() {
             none if none.is_empty() => config.data.join("recordings"),
@@ -146,7 +152,7 @@ impl Origin {
         let inside = config.live.pull_private_networks || config.dev;
         let pulls = Pulls::open(&registry, &config.data, inside).context("reading pulls.json")?;
         let place = PublicAddress::new(&config.cluster.http, log);
-        Ok(Self { registry, recordings, pulls, place, events })
+        Ok(Self { registry, recordings, pulls, place, events, faults })
     }
 
     /// Starts the non-HTTP listeners and returns the HTTP routes and the HLS files.
@@ -158,7 +164,7 @@ impl Origin {
         config: &Config,
         listeners: RecordingListeners,
     ) -> anyhow::Result<(Router, Files)> {
-        let Self { registry, recordings, pulls, place, events } = self;
+        let Self { registry, recordings, pulls, place, events, faults } = self;
         let address = config.rtmp();
         let listener = TcpListener::bind(address)
             .await
@@ -166,6 +172,7 @@ impl Origin {
         tracing::info!(%address, "listening for RTMP");
         let per_address = config.live.rtmp_per_address;
         tokio::spawn(live_origin::rtmp::serve(listener, registry.clone(), per_address));
+        tokio::spawn(faults::report(faults, listeners.webhooks.clone()));
         tokio::spawn(recording::report(events, listeners, place, recordings.has_store()));
         let file = config.data.join(RUNNING);
         let worker = egress::worker(&config.egress.worker);

@@ -144,7 +144,7 @@ pub(super) async fn report(
                 (WebhookKind::RecordingStored, recorded(subject, file, location))
             }
             Event::Failed { subject, reason, full } => {
-                tracing::error!(?subject, reason, full, "recording paused: disk not writable");
+                tracing::error!(?subject, reason, full, "recording failed; will retry");
                 let fault = if full { "the disk is full".to_owned() } else { reason };
                 let recorded = recorded(subject, RecordingFile::default(), String::new());
                 let began_at = log_time();

@@ -5,6 +5,7 @@ use std::{net::SocketAddr, path::PathBuf};
 
 use axum::{Router, routing::get};
 use cluster::{Status, WRITE_BOUNDS_US, link::Peers};
+use gateway::webhook::{WebhookCounts, Webhooks};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use sfu_shard::{
     ShardHandle,
@@ -49,15 +50,16 @@ impl Metrics {
     }
 
     /// The route `/metrics`.
-    pub(crate) fn router(self) -> Router {
-        Router::new().route("/metrics", get(move || async move { self.render() }))
+    pub(crate) fn router(self, webhooks: Webhooks) -> Router {
+        Router::new().route("/metrics", get(move || async move { self.render(webhooks.counts()) }))
     }
 
     /// Renders a scrape in Prometheus' text format.
-    fn render(&self) -> String {
+    fn render(&self, webhooks: WebhookCounts) -> String {
         let mut scrape = Exposition::from_recorder(&self.recorder.render());
         self.collect_process(&mut scrape);
         collect_rooms(&mut scrape, *self.gauges.borrow());
+        collect_webhooks(&mut scrape, webhooks);
         let status = self.log.status();
         collect_raft(&mut scrape, &status);
         collect_links(&mut scrape, &status, &self.log.peers().borrow());
@@ -110,6 +112,13 @@ fn collect_rooms(scrape: &mut Exposition, gauges: NodeGauges) {
     scrape.count("stoa_participants", &[], gauges.participants as u64);
     scrape.count("stoa_tracks", &[], gauges.tracks as u64);
     scrape.count("stoa_subscriptions", &[], gauges.subscriptions as u64);
+}
+
+fn collect_webhooks(scrape: &mut Exposition, counts: WebhookCounts) {
+    let WebhookCounts { sent, refused, dropped } = counts;
+    for (result, count) in [("sent", sent), ("refused", refused), ("dropped", dropped)] {
+        scrape.count("stoa_webhooks_total", &[("result", result)], count);
+    }
 }
 
 fn collect_raft(scrape: &mut Exposition, status: &Status) {

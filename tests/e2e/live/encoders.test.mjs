@@ -5,16 +5,23 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { KEY } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
+import { Webhooks } from "../../harness/webhook.mjs";
 import { faults, passOn, probe, push } from "./kit/stream.mjs";
 
-const shared = stage({});
+const shared = stage({
+  node: async (shared) => {
+    shared.webhooks = await Webhooks.listen();
+    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"` };
+  },
+});
 
 async function ask(method, path, body) {
   const headers = { authorization: `Bearer ${await token({ roomRecord: true })}` };
-  // Without a type, as programs and participants send it.
+  // Without a type, as `curl -d` sends it.
   return fetch(`${shared.node.http}/v1${path}`, { method, headers, body: body && new Blob([JSON.stringify(body)]) });
 }
 
@@ -59,11 +66,16 @@ scenario("a recording that is asked for again with another body goes on like tha
   assert.deepEqual((await recorded(room)).map((name) => name.split(".").at(-1)).sort(), ["m4a", "mp4"]);
 });
 
-scenario("video goes on without audio that nobody can play, and who asks is told why", shared, async ({ room, later }) => {
+scenario("video goes on without unplayable audio, and the listing and one webhook say why", shared, async ({ room, later }) => {
   await copied(later, "flv", rtmp(room), ["-c:a", "libmp3lame", "-ar", "44100"]);
   await until("the stream to be there", async () => (await fetch(`${shared.node.http}/live/${room}.m3u8`)).ok);
   const seen = await probe(`${shared.node.http}/live/${room}.flv`, 2);
   assert.deepEqual(seen.streams.map((one) => one.codec_name), ["h264"]);
   const { lives } = await (await ask("GET", "/streams")).json();
   assert.match(lives.find(({ stream }) => stream === room).faults.join(), /audio codec 0x2 is not supported/);
+  await until("the public receiver to accept the webhook", () => shared.webhooks.of("stream_fault").length > 0);
+  const reported = shared.webhooks.raw.flatMap(({ body }) => JSON.parse(body).fault ?? []);
+  assert.deepEqual(reported.map(({ stream, stage }) => [stream, stage]), [[room, "input"]]);
+  assert.match(reported[0].reason, /audio codec 0x2 is not supported/);
+  await until("it to be counted", async () => (await shared.node.counted("stoa_webhooks_total", "result", "sent")) === shared.webhooks.raw.length);
 });

@@ -29,12 +29,12 @@ use live_core::{
     url_signing::{self, AccessDenied, AccessRequest, StreamAccess, is_name},
 };
 use proto::id::StreamName;
-use tokio::sync::watch;
+use tokio::sync::{broadcast, watch};
 
 pub use self::{
     publisher::Publisher,
     remote_streams::RemotePull,
-    stream::FaultStage,
+    stream::{FaultStage, StreamFault},
     viewer::{FrameReader, Viewer},
 };
 use self::{
@@ -43,6 +43,9 @@ use self::{
     viewer::ReaderKind,
 };
 use crate::clock::{Clock, unix_s};
+
+/// Most faults that wait for a subscriber; beyond it the subscriber misses the oldest.
+const FAULTS_MAX: usize = 1_024;
 
 /// A key's own signature need not last longer than the request it is made for.
 const KEY_SIGNS_FOR_S: u64 = 60;
@@ -119,6 +122,7 @@ struct RegistryInner {
     keys: RwLock<BTreeMap<String, StreamName>>,
     /// Counts publish and unpublish events.
     changes: watch::Sender<u64>,
+    faults: broadcast::Sender<StreamFault>,
     remote: RwLock<RemoteStreams>,
 }
 
@@ -153,6 +157,7 @@ impl StreamRegistry {
             viewers: AtomicUsize::new(0),
             keys: RwLock::default(),
             changes: watch::Sender::new(0),
+            faults: broadcast::Sender::new(FAULTS_MAX),
             remote,
         };
         Self { shared: Arc::new(shared) }
@@ -373,9 +378,25 @@ impl StreamRegistry {
     }
 
     /// Records why a stage loses media, for status queries; `None` clears the fault.
-    pub fn set_fault(&self, name: &StreamName, part: FaultStage, fault: Option<String>) {
+    pub fn set_fault(&self, name: &StreamName, stage: FaultStage, fault: Option<String>) {
         if let Some(stream) = read(&self.shared.streams).get(name) {
-            stream.set_fault(part, fault);
+            self.report_fault(stream, stage, fault);
+        }
+    }
+
+    /// New faults of the streams that are published to this node, from now on.
+    #[must_use]
+    pub fn subscribe_faults(&self) -> broadcast::Receiver<StreamFault> {
+        self.shared.faults.subscribe()
+    }
+
+    fn report_fault(&self, stream: &Stream, stage: FaultStage, reason: Option<String>) {
+        let Some(fault) = stream.set_fault(stage, reason) else { return };
+        let (stage, reason) = (stage.name(), &fault.reason);
+        tracing::warn!(stream = %stream.name, stage, reason, "stream is losing media");
+        // The origin of a copy reports the same fault.
+        if !stream.is_copy() {
+            let _no_subscriber = self.shared.faults.send(fault);
         }
     }
 

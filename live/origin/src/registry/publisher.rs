@@ -82,7 +82,7 @@ impl Publisher {
 
     /// Takes note of why some of what is sent cannot be passed on.
     pub fn set_fault(&self, fault: Option<String>) {
-        self.stream.set_fault(FaultStage::Input, fault);
+        self.registry.report_fault(&self.stream, FaultStage::Input, fault);
     }
 
     /// The stream's name.

@@ -25,6 +25,29 @@ pub enum FaultStage {
     Recording,
 }
 
+impl FaultStage {
+    /// Its name in logs and webhooks.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Input => "input",
+            Self::Hls => "hls",
+            Self::Recording => "recording",
+        }
+    }
+}
+
+/// A stream began to lose media.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamFault {
+    /// The stream.
+    pub stream: StreamName,
+    /// Where the media is lost.
+    pub stage: FaultStage,
+    /// The cause, for operators.
+    pub reason: String,
+}
+
 /// One stream.
 pub(super) struct Stream {
     pub(super) name: StreamName,
@@ -107,21 +130,18 @@ impl Stream {
         self.hls_viewers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records a fault and logs it once; `None` clears it.
-    pub(super) fn set_fault(&self, part: FaultStage, fault: Option<String>) {
-        let mut faults = self.faults();
-        if faults.get(&part) == fault.as_ref() {
-            return;
-        }
-        match fault {
-            Some(fault) => {
-                tracing::warn!(stream = %self.name, ?part, fault, "stream is losing media");
-                faults.insert(part, fault);
-            }
-            None => {
-                faults.remove(&part);
-            }
-        }
+    /// Records a fault, or clears it with `None`. Returns it if it is new.
+    pub(super) fn set_fault(
+        &self,
+        stage: FaultStage,
+        reason: Option<String>,
+    ) -> Option<StreamFault> {
+        let Some(reason) = reason else {
+            self.faults().remove(&stage);
+            return None;
+        };
+        let is_new = self.faults().insert(stage, reason.clone()).as_ref() != Some(&reason);
+        is_new.then(|| StreamFault { stream: self.name.clone(), stage, reason })
     }
 
     fn faults(&self) -> MutexGuard<'_, BTreeMap<FaultStage, String>> {

@@ -1,0 +1,20 @@
+//! Webhooks for streams that lose media.
+
+use gateway::webhook::Webhooks;
+use live_origin::registry::StreamFault;
+use tokio::sync::broadcast::{Receiver, error::RecvError};
+
+/// Sends `stream_fault` for each fault, until the registry is gone.
+pub(super) async fn report(mut faults: Receiver<StreamFault>, webhooks: Webhooks) {
+    loop {
+        match faults.recv().await {
+            Ok(StreamFault { stream, stage, reason }) => {
+                webhooks.notify_stream_fault(&stream, stage.name(), &reason);
+            }
+            Err(RecvError::Lagged(missed)) => {
+                metrics::counter!("stoa_live_fault_events_lost_total").increment(missed);
+            }
+            Err(RecvError::Closed) => return,
+        }
+    }
+}
