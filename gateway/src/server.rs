@@ -222,5 +222,8 @@ async fn assign_request_id(request: Request, next: Next) -> Response {
     } else {
         tracing::debug!(request_id = id, %method, path, %error, "request refused");
     }
-    error.problem(&id)
+    // Only the body is replaced: the router may have added headers, such as `Allow`.
+    let (mut head, _) = response.into_parts();
+    head.headers.remove(header::CONTENT_LENGTH);
+    Response::from_parts(head, error.problem(&id).into_body())
 }

@@ -125,6 +125,33 @@ pub enum LimitKind {
     LiveRestrained,
 }
 
+impl LimitKind {
+    /// A human-readable name.
+    const fn words(self) -> &'static str {
+        match self {
+            Self::Friends => "friends",
+            Self::Requests => "pending requests",
+            Self::Blocks => "blocked accounts",
+            Self::Follows => "followed accounts",
+            Self::FriendGroups => "friend groups",
+            Self::Conversations => "conversations",
+            Self::Groups => "groups",
+            Self::PinnedConversations => "pinned conversations",
+            Self::Folders => "folders",
+            Self::Members => "members",
+            Self::Admins => "admins",
+            Self::Fields => "custom fields",
+            Self::Attributes => "attributes or counters",
+            Self::Pins => "pinned messages",
+            Self::Reactions => "reactions",
+            Self::Edits => "edits",
+            Self::Mentions => "mentions",
+            Self::LiveRooms => "live chats",
+            Self::LiveRestrained => "muted or banned users",
+        }
+    }
+}
+
 /// A refusal, with what explains it.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum Reject {
@@ -273,7 +300,7 @@ pub enum Reject {
         limit: usize,
     },
     /// There are too many of something.
-    #[error("{what:?}: {limit} is the limit")]
+    #[error("too many {}: the limit is {limit}", what.words())]
     TooMany {
         /// The kind of item.
         what: LimitKind,

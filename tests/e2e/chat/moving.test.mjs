@@ -80,6 +80,7 @@ scenario("what would be without effect is refused, and the message says what was
   assert.match(await refused("PUT", `/conversations/${c}/read?as=${a}&seq=1`, {}), /seq: .*body/);
   assert.match(await refused("PATCH", `/conversations/${c}?as=${a}`, { archived: true }), /archived: there is no such field/);
   assert.match(await refused("PUT", "/accounts", {}, 405), /method/);
+  assert.match((await fetch(`${shared.node.http}/v1/accounts`, { method: "PUT" })).headers.get("allow"), /POST/);
   for (const [body, cause] of [
     [{ withdraw: { conversation: c, seq, how: "DELETED" } }, /GONE_HOW_DELETED/],
     [{ groupMute: { group: "g", user: b, until: Math.floor(Date.now() / 1000) + 3_600 } }, /in seconds/],
