@@ -7,18 +7,17 @@ use std::{
     path::Path,
 };
 
-use openraft::{Membership, vote::RaftLeaderId};
+use openraft::Membership;
 use proto::{id::NodeId, store::Batch};
 use tokio::sync::oneshot;
 
 use crate::{
     error::StartError,
-    link::Transport,
     log::{self, EntryId, Log, Vote},
     member::Member,
     owner,
     raft::{
-        machine::{self},
+        machine,
         snapshot::{Header, Snapshots},
         types::{StoredMembership, id_of},
     },

@@ -2,7 +2,7 @@
 
 use std::{
     collections::BTreeMap,
-    io::{self, Read},
+    io,
     net::SocketAddr,
     path::PathBuf,
     sync::{

@@ -4,7 +4,7 @@ import { PythonParticipant } from "../harness/puppet.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 
 // Firefox reaches a node of its own machine by the machine's address, never by loopback.
-const shared = stage({ node: { args: ["--bind", "0.0.0.0"] }, chromium: true, firefox: true });
+const shared = stage({ node: { args: ["--bind", "0.0.0.0"] }, chromium: true, firefox: true, camera: "h720" });
 const publish = ["camera", "microphone"];
 
 for (const [mode, single] of [["one peer connection", true], ["two peer connections", false]]) {

@@ -501,7 +501,7 @@ scenario("windows of one person share their messages, and when one closes the ot
   await second.say("yes");
   await ben.hears("yes");
   await ana.hears("yes");
-  assert.equal(await ana.text(".notice"), "");
+  assert.equal(await ana.page.$eval(".notice", (notice) => notice.checkVisibility()), false);
   await ana.page.close();
   await ben.say("still?");
   for (const window of [second, third]) await window.hears("still?");

@@ -5,7 +5,7 @@ import { strict as assert } from "node:assert";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ chromium: true, camera: "h720" });
 const publish = ["camera"];
 
 const width = async (viewer, of = "ana") => (await viewer.received())[of]?.camera?.width ?? 0;

@@ -1,6 +1,7 @@
 // The call page in real browsers: two tabs, video, a chat message.
 
 import { strict as assert } from "node:assert";
+import { readFile } from "node:fs/promises";
 
 import { scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
@@ -187,12 +188,13 @@ scenario("after a long outage the call comes back by itself, with its chat and w
 scenario("pages come compressed to browsers that take it", shared, async () => {
   const get = (path, codings) => fetch(`${shared.node.http}${path}`, { headers: { "accept-encoding": codings } });
   const script = /src="([^"]+\.js)"/.exec(await (await get("/", "identity")).text())[1];
+  const built = await readFile(new URL(`../../web/dist/${script}`, import.meta.url), "utf8");
   const tags = new Set();
   for (const [codings, coding] of [["identity", null], ["gzip", "gzip"], ["gzip, deflate, br", "br"]]) {
     const answer = await get(`/${script}`, codings);
     assert.equal(answer.headers.get("content-encoding"), coding);
     assert.match(answer.headers.get("vary"), /accept-encoding/);
-    assert.ok((await answer.text()).length > 10_000);
+    assert.equal(await answer.text(), built);
     tags.add(answer.headers.get("etag"));
   }
   assert.equal(tags.size, 3);

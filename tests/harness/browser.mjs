@@ -18,7 +18,8 @@ const CHROMIUM = ["/usr/bin/chromium", "/usr/bin/google-chrome", "/usr/bin/chrom
 const FIREFOX = ["/usr/bin/firefox-esr", "/usr/bin/firefox"];
 
 const CHROMIUM_ARGS = [
-  "--no-sandbox",
+  // Chromium does not start as root with its sandbox.
+  ...(process.getuid?.() === 0 ? ["--no-sandbox"] : []),
   "--use-fake-device-for-media-stream",
   "--use-fake-ui-for-media-stream",
   "--autoplay-policy=no-user-gesture-required",
@@ -33,13 +34,16 @@ const CHROMIUM_ARGS = [
   "--disable-backgrounding-occluded-windows",
   "--disable-renderer-backgrounding",
   "--disable-features=WebRtcHideLocalIpsWithMdns,CalculateNativeWinOcclusion",
+  // Each window would start renderers for its address bar, which doubles the time it takes to open.
+  "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup",
+  "--disable-features=PreloadTopChromeWebUI,SpareRendererForSitePerProcess",
 ];
 
 const SAMPLES_PER_SECOND = 48_000;
 const VOICE_SECONDS = 2;
 const VOICE_HERTZ = 300;
 
-/** A audio file of somebody who never falls silent: the fake microphone's own beeps are too short to be speech. */
+/** An audio file of a voice that never pauses: the fake microphone's own beeps are too short to be speech. */
 function voice() {
   mkdirSync(OUT, { recursive: true });
   const path = join(OUT, "voice.wav");
@@ -96,6 +100,9 @@ async function servePages() {
 }
 
 export class Browser {
+  /** The SDK's preset for cameras. */
+  camera = "h720";
+
   static async chromium(extraArgs = []) {
     const args = [...CHROMIUM_ARGS, `--use-file-for-fake-audio-capture=${voice()}`, ...extraArgs];
     const executablePath = CHROMIUM.find(existsSync);
@@ -130,7 +137,7 @@ export class Browser {
   async participant(identity) {
     const page = await this.open(`${this.pages.origin}/index.html?${identity}`);
     await until("the SDK to be loaded", () => page.evaluate(() => Boolean(window.ready)));
-    const participant = new Participant(identity, page);
+    const participant = new Participant(identity, page, this.camera);
     this.participants.push(participant);
     return participant;
   }
@@ -148,6 +155,8 @@ export class Browser {
     mkdirSync(OUT, { recursive: true });
     const pages = await this.puppet.pages();
     for (const [index, page] of pages.entries()) {
+      // A tab in the background is never painted, and its screenshot never comes.
+      await page.bringToFront().catch(() => {});
       await page.screenshot({ path: join(OUT, `${name}-${this.kind}-${index}.png`) }).catch(() => {});
     }
   }
@@ -160,7 +169,8 @@ export class Browser {
 
 /** A participant in a browser's page; `window.room` is its room there. */
 export class Participant {
-  constructor(identity, page) {
+  constructor(identity, page, camera) {
+    this.camera = camera;
     this.identity = identity;
     this.page = page;
   }
@@ -176,7 +186,7 @@ export class Participant {
 
   /** `options` are those that the SDK has for publishing. */
   publish(source, options = {}) {
-    const done = this.run((source, options) => window.publish(source, options), source, options);
+    const done = this.run((source, options) => window.publish(source, options), source, { preset: this.camera, ...options });
     return within(`${this.identity} to publish its ${source}`, done);
   }
 

@@ -12,13 +12,16 @@ const OUT = join(dirname(fileURLToPath(import.meta.url)), "../out");
 /** No scenario may hang the run. */
 const SCENARIO_MS = 240_000;
 
-/** Declares what the scenarios of a file share: `{node, chromium, firefox}` as asked for. */
-export function stage({ node = {}, chromium = false, firefox = false } = {}) {
+/**
+ * Declares what the scenarios of a file share: `{node, chromium, firefox}` as asked for. Cameras send two simulcast
+ * layers; `camera: "h720"` sends three, with four times the pixels to encode.
+ */
+export function stage({ node = {}, chromium = false, firefox = false, camera = "h360" } = {}) {
   const shared = {};
   before(async () => {
     if (node) shared.node = await StoaNode.start(typeof node === "function" ? await node(shared) : node);
-    if (chromium) shared.chromium = await Browser.chromium();
-    if (firefox) shared.firefox = await Browser.firefox();
+    if (chromium) shared.chromium = Object.assign(await Browser.chromium(), { camera });
+    if (firefox) shared.firefox = Object.assign(await Browser.firefox(), { camera });
   });
   after(async () => {
     await shared.chromium?.close();

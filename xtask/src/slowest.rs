@@ -22,6 +22,8 @@ pub(crate) struct Durations {
     taken: Vec<(f64, String)>,
     /// The test program that cargo runs at the moment.
     program: String,
+    /// The crate whose unit tests ran last.
+    unit: String,
 }
 
 impl Durations {
@@ -34,7 +36,11 @@ impl Durations {
             if let Some((what, file)) = running.split_once(" (") {
                 let file = file.trim_end_matches(')').rsplit('/').next().unwrap_or(file);
                 let name = file.rsplit_once('-').map_or(file, |(name, _hash)| name);
-                self.program = format!("{name}, {what}");
+                // Every crate's integration tests are named `it`, and follow its unit tests.
+                if what.starts_with("unittests") {
+                    name.clone_into(&mut self.unit);
+                }
+                self.program = format!("{}, {what}", self.unit);
             }
         } else if let Some((_, seconds)) = line.split_once("; finished in ") {
             if let Ok(seconds) = seconds.trim_end_matches('s').parse() {
@@ -104,6 +110,8 @@ mod tests {
         for line in [
             "     Running unittests src/lib.rs (target/debug/deps/sfu_core-0f12ab)",
             "test result: ok. 3 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; finished in 2.50s",
+            "     Running tests/it/main.rs (target/debug/deps/it-34cd)",
+            "test result: ok. 1 passed; 0 failed; finished in 1.00s",
             "  ✔ two people see each other (12345.6ms)",
             "ℹ pass 5",
             "✖ a call goes on (700ms)",
@@ -113,6 +121,7 @@ mod tests {
         let expected = [
             "   12.3 s  two people see each other",
             "    2.5 s  tests of sfu_core, unittests src/lib.rs",
+            "    1.0 s  tests of sfu_core, tests/it/main.rs",
             "    0.7 s  a call goes on",
         ];
         assert_eq!(durations.longest(), expected);

@@ -221,6 +221,6 @@ mod tests {
         let back = vec![write(1, 9, "a", Outcome::Position(0)), read(2, 3, 1), read(4, 5, 0)];
         find(back, &["a"], "a read returned 0 when 1");
         let future = vec![write(1, 2, "a", Outcome::Position(0)), read(3, 4, 2)];
-        find(future, &["a"], "told 2 of 1");
+        find(future, &["a"], "returned 2 of 1");
     }
 }

@@ -1,4 +1,6 @@
 //! Node metrics and their changes over an interval.
+//!
+//! They are read by their released names, so that older nodes can be measured beside newer ones.
 
 use std::collections::BTreeMap;
 

@@ -18,6 +18,9 @@ import { Webhooks } from "../../harness/webhook.mjs";
 import { colours, faults, probe as probeWhole } from "./kit/stream.mjs";
 
 const run = promisify(execFile);
+/** How long an egress is watched for faults; `cargo xtask test --all` watches for longer. */
+const WATCH_S = Number(process.env.WATCH_S ?? 15);
+
 const shared = stage({
   chromium: true,
   node: async (shared) => {
@@ -102,7 +105,7 @@ async function loudness(url, hertz) {
   return Number(/mean_volume: (\S+) dB/.exec(stderr)[1]);
 }
 
-scenario("a browser and the Python SDK are in their boxes and heard, and a minute of it has no fault in its times by any protocol", shared, async ({ room, later }) => {
+scenario("a browser and the Python SDK are in their boxes and heard, and the timestamps have no fault by any protocol", shared, async ({ room, later }) => {
   const ana = later(await shared.chromium.join(shared.node, room, "ana"));
   await ana.run(beRed, 1_000);
   later(await PythonParticipant.join(shared.node, room, "ben", { publish: ["camera", "microphone"] }));
@@ -117,8 +120,8 @@ scenario("a browser and the Python SDK are in their boxes and heard, and a minut
   const [ours, theirs, nobodys] = await Promise.all([1_000, 440, 2_500].map((hertz) => loudness(playback.flv, hertz)));
   assert.ok(Math.min(ours, theirs) > nobodys + 20, `${ours}, ${theirs} and ${nobodys} dB`);
   const ways = [playback.rtmp, playback.flv, playback.hls];
-  for (const [way, seen] of (await Promise.all(ways.map((url) => probeWhole(url, 60)))).entries()) {
-    assert.ok(seen.video.length > 1_500, `${ways[way]}: ${seen.video.length} pictures`);
+  for (const [way, seen] of (await Promise.all(ways.map((url) => probeWhole(url, WATCH_S)))).entries()) {
+    assert.ok(seen.video.length > 25 * WATCH_S, `${ways[way]}: ${seen.video.length} pictures`);
     assert.deepEqual([seen.log, faults(seen.video, 0.5), faults(seen.audio, 0.05)], [[], [], []], ways[way]);
   }
 });

@@ -9,7 +9,7 @@ import { scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken } from "../../harness/token.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ chromium: true, camera: "h720" });
 /** Applications with libwebrtc in them may send FEC; Chromium does it when it is told to. */
 const SENDS_PARITY = "--force-fieldtrials=WebRTC-FlexFEC-03-Advertised/Enabled/WebRTC-FlexFEC-03/Enabled/";
 

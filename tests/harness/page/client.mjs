@@ -105,7 +105,7 @@ function listenTo(track) {
 }
 
 /**
- * Adds up how loud a track is at each look. Without a audio device Firefox starts no audio context: its decoder tells.
+ * Adds up how loud a track is at each look. Without an audio device Firefox starts no audio context: its decoder tells.
  */
 function listenNow(track, inbound) {
   if (navigator.userAgent.includes("Firefox")) return inbound.totalAudioEnergy ?? 0;

@@ -87,16 +87,16 @@ mod tests {
     }
 
     #[test]
-    fn each_sign_of_being_tired_is_told_with_its_figure() {
-        let rested = Saturation::default();
-        for (tired, sign) in [
-            (Saturation { late_p99_ms: 31.0, ..rested }, "31 ms"),
-            (Saturation { busy: 0.97, ..rested }, "97 %"),
-            (Saturation { queued: 0.4, ..rested }, "40 %"),
-            (Saturation { unsent: 7, ..rested }, "7 things"),
-            (Saturation { dropped: 9, ..rested }, "9 datagrams"),
+    fn each_sign_of_overload_is_reported_with_its_value() {
+        let idle = Saturation::default();
+        for (overloaded, sign) in [
+            (Saturation { late_p99_ms: 31.0, ..idle }, "31 ms"),
+            (Saturation { busy: 0.97, ..idle }, "97 %"),
+            (Saturation { queued: 0.4, ..idle }, "40 %"),
+            (Saturation { unsent: 7, ..idle }, "7 frames"),
+            (Saturation { dropped: 9, ..idle }, "9 datagrams"),
         ] {
-            let complaints = tired.complaints();
+            let complaints = overloaded.complaints();
             assert!(complaints.len() == 1 && complaints[0].contains(sign), "{complaints:?}");
         }
     }
