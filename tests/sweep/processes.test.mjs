@@ -14,7 +14,7 @@ const ROUND_S = 60;
 const REST_MS = 3_000;
 const MASK = (1n << 64n) - 1n;
 
-/** SplitMix64, as in chaos/src/dice.rs. */
+/** SplitMix64, as in chaos/src/rng.rs. */
 function dice(seed) {
   let state = seed;
   return (end) => {

@@ -43,12 +43,9 @@ const THOROUGH: &str = "thorough";
 enum Work {
     /// Something of its own.
     Own(fn(&mut Results) -> Result<()>),
-    /// A command that may run beside the end-to-end tests, which often wait.
-    Beside(fn() -> Command),
+    /// A command that may run beside the step of this name, whose tests often wait.
+    Beside(&'static str, fn() -> Command),
 }
-
-/// The step beside which others run.
-const LONGEST: &str = "e2e";
 
 /// Every step in order: the cheap and telling ones first. `build`, `unit` and `e2e` share one
 /// build, `clippy` and `doc` the other; there is no third.
@@ -59,11 +56,11 @@ const STEPS: &[Step] = &[
     Step { name: "web", needed: false, work: Work::Own(web) },
     Step { name: "build", needed: true, work: Work::Own(build) },
     Step { name: "unit", needed: false, work: Work::Own(unit) },
-    Step { name: LONGEST, needed: false, work: Work::Own(e2e) },
-    Step { name: "released", needed: false, work: Work::Own(released) },
+    Step { name: "e2e", needed: false, work: Work::Own(e2e) },
+    Step { name: "released", needed: false, work: Work::Beside("unit", released) },
     Step { name: THOROUGH, needed: false, work: Work::Own(thorough) },
-    Step { name: "clippy", needed: false, work: Work::Beside(clippy) },
-    Step { name: "doc", needed: false, work: Work::Beside(doc) },
+    Step { name: "clippy", needed: false, work: Work::Beside("e2e", || idly(&clippy())) },
+    Step { name: "doc", needed: false, work: Work::Beside("e2e", || idly(&doc())) },
 ];
 
 /// What became of a step.
@@ -93,26 +90,23 @@ pub(crate) fn check(only: &[String], all: bool) -> Result<()> {
         only => only.iter().any(|name| name == step.name),
     };
     let steps: Vec<&'static Step> = STEPS.iter().filter(chosen).collect();
-    let has_longest = steps.iter().any(|step| step.name == LONGEST);
-    let (mut finished, mut beside): (Vec<Finished>, Option<Beside>) = (Vec::new(), None);
+    let is_chosen = |name: &str| steps.iter().any(|step| step.name == name);
+    let mut finished = Vec::new();
     for step in &steps {
-        match step.work {
-            Work::Beside(_) if has_longest => continue,
-            _ if step.name == LONGEST => beside = Some(start_beside(&steps)),
-            _ => {}
+        if matches!(step.work, Work::Beside(host, _) if is_chosen(host)) {
+            continue;
         }
+        let beside = start_beside(step.name, &steps);
         let last = here(step);
         let ends = step.needed && last.done.is_err();
         finished.push(last);
+        let Ok(others) = beside.join() else { bail!("what ran beside {} panicked", step.name) };
+        for (other, printed) in others {
+            say(&format!("== {} (ran beside {})\n{printed}", other.name, step.name));
+            finished.push(other);
+        }
         if ends {
             break;
-        }
-    }
-    if let Some(beside) = beside {
-        let Ok(others) = beside.join() else { bail!("what ran beside the tests panicked") };
-        for (step, printed) in others {
-            say(&format!("== {} (ran beside {LONGEST})\n{printed}", step.name));
-            finished.push(step);
         }
     }
     summarise(finished)
@@ -124,22 +118,22 @@ fn here(step: &Step) -> Finished {
     let (began_at, mut results) = (now(), Results::default());
     let done = match step.work {
         Work::Own(work) => work(&mut results),
-        Work::Beside(command) => run(&mut command()),
+        Work::Beside(_, command) => run(&mut command()),
     };
     Finished { name: step.name, seconds: began_at.elapsed().as_secs(), results, done }
 }
 
-/// Starts what may run beside the longest step. It gets the processors when nobody else wants them.
-fn start_beside(steps: &[&'static Step]) -> Beside {
+/// Starts the steps that run beside the one named `host`.
+fn start_beside(host: &str, steps: &[&'static Step]) -> Beside {
     let command = |step: &&'static Step| match step.work {
-        Work::Beside(command) => Some((step.name, command)),
+        Work::Beside(name, command) => (name == host).then_some((step.name, command)),
         Work::Own(_) => None,
     };
     let commands: Vec<_> = steps.iter().filter_map(command).collect();
     thread::spawn(move || {
         let one = |(name, command): (&'static str, fn() -> Command)| {
             let began_at = now();
-            let (done, printed) = run_quietly(&mut idly(&command()));
+            let (done, printed) = run_quietly(&mut command());
             let seconds = began_at.elapsed().as_secs();
             (Finished { name, seconds, results: Results::default(), done }, printed)
         };
@@ -253,8 +247,8 @@ fn e2e(results: &mut Results) -> Result<()> {
 }
 
 /// Data and programs of released versions go on working.
-fn released(_: &mut Results) -> Result<()> {
-    run(&mut command("tests/released/1633759/run.sh", &[&up::stoa(false)]))
+fn released() -> Command {
+    command("tests/released/1633759/run.sh", &[&up::stoa(false)])
 }
 
 fn thorough(results: &mut Results) -> Result<()> {

@@ -25,7 +25,7 @@ const LONG: usize = 1_000_000;
 
 /// A server with `/files/short`, `/files/long`, `/files/who` and `/files/never`, and everything
 /// else through the router. Behind a proxy.
-async fn doors() -> (SocketAddr, Arc<AtomicUsize>) {
+async fn services() -> (SocketAddr, Arc<AtomicUsize>) {
     let mut long = tempfile::tempfile().unwrap();
     long.write_all(&[7; LONG]).unwrap();
     let (long, never) = (Arc::new(long), Arc::new(AtomicUsize::new(0)));
@@ -53,8 +53,9 @@ async fn doors() -> (SocketAddr, Arc<AtomicUsize>) {
         .route("/who", get(|request: Request| async move { client(request.extensions()) }))
         .fallback(get(|request: Request| async move { format!("usual {}", request.uri()) }));
     let clock = Clock::new(|| LogTime(784_111_777_000));
-    let doors = listen::Services { router: usual, files: Some(files), clock, behind_proxy: true };
-    tokio::spawn(listen::serve(listener, doors, Limits::default(), std::future::pending()));
+    let services =
+        listen::Services { router: usual, files: Some(files), clock, behind_proxy: true };
+    tokio::spawn(listen::serve(listener, services, Limits::default(), std::future::pending()));
     (address, never)
 }
 
@@ -88,7 +89,7 @@ async fn ask(socket: &mut TcpStream, request: &str) -> (String, Vec<u8>) {
 
 #[tokio::test]
 async fn files_and_everything_else_come_over_one_connection() {
-    let (address, _) = doors().await;
+    let (address, _) = services().await;
     let mut socket = TcpStream::connect(address).await.unwrap();
     let (head, body) = ask(&mut socket, "GET /files/short HTTP/1.1\r\nhost: x\r\n\r\n").await;
     assert_eq!(body, b"short");
@@ -110,7 +111,7 @@ async fn files_and_everything_else_come_over_one_connection() {
 
 #[tokio::test]
 async fn what_is_no_plain_request_for_a_file_takes_the_usual_way() {
-    let (address, _) = doors().await;
+    let (address, _) = services().await;
     for request in [
         "GET /files/short HTTP/1.1\r\nconnection: close\r\n\r\n",
         "GET /files/short HTTP/1.1\r\ncontent-length: 0\r\n\r\n",
@@ -130,7 +131,7 @@ async fn what_is_no_plain_request_for_a_file_takes_the_usual_way() {
 
 #[tokio::test]
 async fn whom_a_proxy_asks_for_is_the_same_on_both_ways() {
-    let (address, _) = doors().await;
+    let (address, _) = services().await;
     for path in ["/files/who", "/who"] {
         for (header, expected) in
             [("", "127.0.0.1"), ("x-forwarded-for: 1.2.3.4, 192.0.2.7\r\n", "192.0.2.7")]
@@ -145,7 +146,7 @@ async fn whom_a_proxy_asks_for_is_the_same_on_both_ways() {
 
 #[tokio::test]
 async fn who_hangs_up_is_not_waited_for() {
-    let (address, waiting) = doors().await;
+    let (address, waiting) = services().await;
     let mut socket = TcpStream::connect(address).await.unwrap();
     socket.write_all(b"GET /files/never HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
     while waiting.load(Ordering::SeqCst) == 0 {
