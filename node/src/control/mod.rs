@@ -300,7 +300,8 @@ impl<R: Replica> Control<R> {
         let Some(session) = self.sessions.get(sid) else {
             return;
         };
-        if session.events.try_send(event).is_err() {
+        // A closed queue belongs to a client that left, whose reason is still on its way here.
+        if let Err(mpsc::error::TrySendError::Full(_)) = session.events.try_send(event) {
             metrics::counter!("stoa_sessions_too_slow_total").increment(1);
             self.notifications.stuck.insert(sid.clone());
         }

@@ -33,9 +33,18 @@ impl<R: Replica> Control<R> {
             tracing::info!(participant = %sid, "media connection timed out");
             self.end_session(&sid, LeaveReason::MediaFailed, false);
         }
+        self.end_abandoned_sessions();
         self.end_simulated_speakers(now);
         self.flush_all_notifications();
         self.prune_watchers();
+    }
+
+    /// Ends sessions whose gateway task is gone and sent no leave.
+    fn end_abandoned_sessions(&mut self) {
+        let abandoned = self.sessions.values().filter(|session| session.events.is_closed());
+        for sid in abandoned.map(|session| session.sid.clone()).collect::<Vec<_>>() {
+            self.end_session(&sid, LeaveReason::SignalLost, true);
+        }
     }
 
     /// Has the log close the rooms whose time has come. What is still on its way from the last tick

@@ -269,7 +269,7 @@ async fn a_hidden_participant_is_told_to_nobody() {
     let ghost = house.try_join("ghost", hidden).await.unwrap();
     let mut ada = house.join("ada").await;
     assert!(ada.joined.others.is_empty());
-    house.join("bob").await;
+    let _bob = house.join("bob").await;
     let reported = ada
         .hears(|event| match event {
             SessionEvent::Participants(list) if list.iter().any(|p| p.identity == "bob".into()) => {
@@ -386,7 +386,7 @@ async fn a_full_room_is_known_before_the_join() {
         tokio::time::timeout(WITHIN, answer).await.unwrap().unwrap()
     };
     assert_eq!(validate("bob").await, Ok(()));
-    house.join("ada").await;
+    let _ada = house.join("ada").await;
     assert_eq!(validate("ada").await, Ok(()), "she takes her own place");
     assert_eq!(validate("bob").await.unwrap_err().code, ErrorCode::RoomFull);
 }
@@ -474,6 +474,21 @@ async fn a_session_that_does_not_drain_its_events_is_ended_and_others_go_on() {
     drop(slow);
 }
 
+#[tokio::test]
+async fn a_session_whose_gateway_task_is_gone_is_ended() {
+    let house = house();
+    let gone = house.join("gone").await;
+    let mut ada = house.join("ada").await;
+    drop(gone);
+    ada.hears(|event| match event {
+        SessionEvent::Room(room) => (room.participants == 1).then_some(()),
+        _ => None,
+    })
+    .await;
+    let found = house.call(Call::Participant { room: room(), identity: "gone".into() }).await;
+    assert_eq!(found.unwrap_err().code, ErrorCode::ParticipantNotFound);
+}
+
 /// A replica in which another node carries a participant.
 fn with_somebody_elsewhere(node: NodeId) -> LocalReplica {
     let participant = Participant { node, ..Participant::new("PA_eve".into(), "eve".into()) };
@@ -506,7 +521,7 @@ async fn data_reaches_those_whom_another_node_carries() {
         to_sids,
         payload,
     };
-    house.join("ada").await;
+    let _ada = house.join("ada").await;
     house.call(send(data("ada"))).await.unwrap();
     house.call(send(data("eve"))).await.unwrap();
     let relayed = tokio::time::timeout(WITHIN, house.relayed.recv()).await.unwrap().unwrap();
@@ -518,7 +533,7 @@ async fn data_reaches_those_whom_another_node_carries() {
 #[tokio::test]
 async fn a_frame_that_does_not_read_does_no_harm() {
     let house = house();
-    house.join("ada").await;
+    let _ada = house.join("ada").await;
     house.frames.send((ELSEWHERE, Bytes::from_static(b"\xff\xff\xff\xff"))).await.unwrap();
     assert!(house.call(Call::ListParticipants { room: room() }).await.is_ok());
 }
