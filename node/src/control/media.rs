@@ -141,10 +141,9 @@ impl<R: Replica> Control<R> {
         let stream = Arc::from(format!("{}|{stream}", owner.sid));
         let msid = TrackNames { stream, track: Arc::from(track.as_str()) };
         let spec = spec_of(publication);
-        self.shard(shard, Command::Subscribe { peer, track: key, home, spec, msid });
-        if let Some(codec) = codec {
-            self.shard(shard, Command::Codec { track: key, codec });
-        }
+        // Until media arrives, the codec that the publisher announced counts.
+        let codec = codec.or(publication.codec);
+        self.shard(shard, Command::Subscribe { peer, track: key, home, spec, msid, codec });
         let Some(session) = self.sessions.get_mut(subscriber) else {
             return;
         };

@@ -152,8 +152,10 @@ impl Viewer {
         for (track, _) in tracks.into_iter().filter(|(_, is_there)| *is_there) {
             let msid = TrackNames { stream: "live".into(), track: track.name.into() };
             let (track, spec) = (track.key, track.spec.clone());
-            self.shared
-                .send_command(self.shard, Command::Subscribe { peer, track, home, spec, msid });
+            self.shared.send_command(
+                self.shard,
+                Command::Subscribe { peer, track, home, spec, msid, codec: None },
+            );
         }
         metrics::counter!("stoa_live_webrtc_viewers_total").increment(1);
         Ok(())

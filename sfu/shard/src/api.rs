@@ -160,6 +160,8 @@ pub enum Command {
         spec: TrackSpec,
         /// Its names in SDP.
         msid: TrackNames,
+        /// Its codec, if known: see [`Self::Codec`].
+        codec: Option<Codec>,
     },
     /// A peer no longer receives a track.
     Unsubscribe {
@@ -446,7 +448,7 @@ impl Default for Timeouts {
         Self {
             track_timeout: Duration::from_secs(15),
             peer_timeout: Duration::from_secs(90),
-            data_rate_min: Bitrate::from_kbps(64),
+            data_rate_min: Bitrate::from_kbps(32),
         }
     }
 }

@@ -222,7 +222,7 @@ fn publish(handle: &ShardHandle, peer: PeerId, mid: Mid, content: Content) {
 fn subscribe(handle: &ShardHandle, peer: PeerId, content: Content) {
     let msid = TrackNames { stream: Arc::from("stream"), track: Arc::from("track") };
     let (home, spec) = (ShardId(0), spec(content));
-    handle.send(Command::Subscribe { peer, track: TRACK, home, spec, msid }).unwrap();
+    handle.send(Command::Subscribe { peer, track: TRACK, home, spec, msid, codec: None }).unwrap();
 }
 
 fn spec(content: Content) -> TrackSpec {

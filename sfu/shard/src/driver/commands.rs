@@ -50,8 +50,11 @@ impl Shard {
             Command::Publish { peer, mid, track, spec } => self.publish(peer, mid, track, spec),
             Command::Unpublish { track } => self.end_track(track),
             Command::Mute { track, muted } => self.mute(track, muted),
-            Command::Subscribe { peer, track, home, spec, msid } => {
+            Command::Subscribe { peer, track, home, spec, msid, codec } => {
                 self.subscribe(peer, track, home, (spec, msid));
+                if let Some(codec) = codec {
+                    self.on_codec(track, codec);
+                }
             }
             Command::Unsubscribe { peer, track } => {
                 if let Some(index) = self.peer_index(peer) {

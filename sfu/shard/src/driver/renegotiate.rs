@@ -20,7 +20,9 @@ impl Shard {
         for index in std::mem::take(&mut self.work.stale) {
             let Some(peer) = self.peers.get_mut(index) else { continue };
             peer.stale = false;
-            if peer.is_dual() {
+            let is_dual = peer.is_dual();
+            self.report_missing_codecs(index);
+            if is_dual {
                 self.renegotiate_dual(index);
             } else {
                 self.renegotiate_single(index);
@@ -36,7 +38,7 @@ impl Shard {
         let Some(peer) = self.peers.get_mut(index) else { return missing };
         let Some(connection) = self.connections.get_mut(peer.downlink()) else { return missing };
         for subscription in &mut peer.subscriptions {
-            if subscription.state != SubscriptionState::Waiting {
+            if !subscription.needs_section() {
                 continue;
             }
             if connection.assign(subscription.kind, occupant(subscription), grow) {
@@ -126,10 +128,16 @@ impl Shard {
     /// Records a track's codec.
     pub(super) fn on_codec(&mut self, track: TrackKey, codec: Codec) {
         let Some(known) = self.media.tracks.get_mut(&track) else { return };
-        known.codec = Some(codec);
-        let slots = known.slots.iter().filter_map(|slot| self.media.slots.get(slot.0 as usize));
-        let peers: Vec<usize> = slots.map(|slot| slot.peer).collect();
-        peers.into_iter().for_each(|index| self.report_missing_codecs(index));
+        if known.codec.replace(codec) == Some(codec) {
+            return;
+        }
+        let subscribers = self
+            .peers
+            .iter_mut()
+            .filter_map(|(index, peer)| peer.subscription(track).map(|_| index));
+        for index in subscribers.collect::<Vec<_>>() {
+            self.mark_stale(index);
+        }
     }
 
     /// Notifies the node once of each track that a peer is to receive and cannot, because it lacks
@@ -159,12 +167,12 @@ impl Shard {
             let (request, error) = (Some(request), Error::NoConnection);
             return self.event(Event::Refused { peer: id, request, error });
         };
+        self.report_missing_codecs(index);
         let Some(peer) = self.peers.get_mut(index) else { return };
         let dual = peer.is_dual();
         let slot = peer.publisher;
         (peer.sections_requested, peer.reoffer_requested) = ((0, 0), false);
-        let waiting =
-            peer.subscriptions.iter().filter(|s| !dual && s.state == SubscriptionState::Waiting);
+        let waiting = peer.subscriptions.iter().filter(|s| !dual && s.needs_section());
         let mut waiting: Vec<_> = waiting.map(|s| (s.kind, occupant(s))).collect();
         let seat = self.defaults.clone();
         let answered = self.with(slot, |connection, sink| {
@@ -205,7 +213,7 @@ impl Shard {
                     ended.push((track, slot));
                 }
                 subscription.state = SubscriptionState::Waiting;
-            } else if subscription.state == SubscriptionState::Waiting
+            } else if subscription.needs_section()
                 && !left.iter().any(|(_, occupant)| occupant.track == track)
             {
                 subscription.state = SubscriptionState::Assigned;

@@ -482,7 +482,7 @@ impl Connection {
         if open { self.downlink.ready(track) } else { None }
     }
 
-    /// Whether a track could be sent if the client had its codec.
+    /// Whether the client is known to lack the codec of a track.
     pub(crate) fn lacks(&self, track: TrackKey, codec: Codec) -> bool {
         self.downlink.lacks(track, codec)
     }

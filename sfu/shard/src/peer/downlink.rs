@@ -110,12 +110,17 @@ impl Downlink {
         })
     }
 
-    /// Whether a track's section is ready, but not for a codec.
+    /// Whether the client is known to lack a codec: in the track's section, or, until that is
+    /// ready, in every negotiated section of the codec's kind.
     pub(super) fn lacks(&self, track: TrackKey, codec: Codec) -> bool {
-        let section = self.ready(track).and_then(|section| self.sections.get(section));
-        let types =
-            section.and_then(|section| section.wire.as_ref()).map(|wire| &wire.payload_types);
-        types.is_some_and(|types| types.get(index(codec)).is_none_or(Option::is_none))
+        let own = self.ready(track);
+        let counts = |(at, section): &(usize, &Section)| {
+            own.map_or_else(|| section.kind == codec.kind(), |own| own == *at)
+        };
+        let sections = self.sections.iter().enumerate().filter(counts);
+        let mut wires = sections.filter_map(|(_, section)| section.wire.as_ref()).peekable();
+        wires.peek().is_some()
+            && wires.all(|wire| wire.payload_types.get(index(codec)).is_none_or(Option::is_none))
     }
 
     /// Whether what a description should say differs from what the last one said.

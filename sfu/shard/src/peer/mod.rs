@@ -81,6 +81,14 @@ pub(crate) struct Subscription {
     pub(crate) lacks: Option<Codec>,
 }
 
+impl Subscription {
+    /// Whether it waits for a section. One whose codec the client lacks gets none, because the
+    /// client would show a track that stays black.
+    pub(crate) fn needs_section(&self) -> bool {
+        self.state == SubscriptionState::Waiting && self.lacks.is_none()
+    }
+}
+
 /// Negotiation state of a subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SubscriptionState {

@@ -169,3 +169,25 @@ fn a_codec_that_a_viewer_has_not_offered_is_told_once() {
     assert_eq!(reported(&world), 1);
     assert!(!world.has(|e| matches!(e, Event::CodecMissing { codec: Codec::Vp8, .. })));
 }
+
+#[test]
+fn a_track_gets_no_section_while_the_subscriber_is_known_to_lack_its_codec() {
+    let mut world = World::new(1, false);
+    let [first, second] = [(); 2].map(|()| {
+        let publisher = world.join(0, PeerMode::Single, &[(Video, SendOnly, &[])]);
+        world.publish(publisher, 0, &[])
+    });
+    let viewer = world.join(0, PeerMode::Dual, &[(Audio, RecvOnly, &[])]);
+    world.subscribe(viewer, first);
+    world.until("video arrives", |w| w.clients[viewer].downlink().arrived.len() > 20);
+    world.send(0, Command::Codec { track: second, codec: Codec::H264 });
+    world.subscribe(viewer, second);
+    world.until("the codec is reported", |w| w.has(|e| matches!(e, Event::CodecMissing { .. })));
+    let offers_it = |event: &Event| {
+        let Event::Offer { sections, .. } = event else { return false };
+        sections.iter().flat_map(|section| &section.outbound).any(|(track, _)| *track == second)
+    };
+    assert!(!world.has(offers_it));
+    world.send(0, Command::Codec { track: second, codec: Codec::Vp8 });
+    world.until("it is offered in a codec that fits", |w| w.has(offers_it));
+}

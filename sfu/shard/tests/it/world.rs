@@ -194,7 +194,10 @@ impl World {
             stream: Arc::from(format!("PA_x|TR_{}", track.0)),
             track: Arc::from(format!("TR_{}", track.0)),
         };
-        self.send(client.shard, Command::Subscribe { peer: client.id, track, home, spec, msid });
+        self.send(
+            client.shard,
+            Command::Subscribe { peer: client.id, track, home, spec, msid, codec: None },
+        );
     }
 
     pub(crate) fn unsubscribe(&self, client: usize, track: TrackKey) {
