@@ -130,6 +130,12 @@ pub fn apply(
     Ok(CommandOutput { reply, events })
 }
 
+/// Whether a live chat has a lease.
+#[must_use]
+pub fn has_live_chat(view: &dyn View, room: &proto::im::LiveChatId) -> bool {
+    Tx::new(view, &Batch::new(), LogTime(0)).read(&key::live(room)).is_some()
+}
+
 fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
     let asker = VerifiedActor::new(tx, &command.actor)?;
     match &command.action {

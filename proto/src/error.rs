@@ -1,5 +1,6 @@
 //! Stable error numbers. A number is never reused; docs/errors.md is generated from this table.
 
+use alloc::string::{String, ToString as _};
 use core::{fmt, time::Duration};
 
 use crate::id::NodeId;
@@ -147,6 +148,8 @@ codes! {
     5003 OutcomeUnknown "it is not known whether the request had its effect" "Repeat it with the same key: it is done once.";
     5004 NoLeader "the cluster has no leader now" "Try again after the retry field says, here or at another node.";
     5010 ClusterUnchanged "the cluster was not changed" "The message says why.";
+    5011 FeatureNotYet "the cluster's feature level is too low for this" "Finish the upgrade; `stoa cluster status` says what it waits for.";
+    5020 TooManyJobs "the job limit is reached" "Stop some pulls or recordings first.";
     9001 Internal "the node failed to do this" "Report the request id to the operator.";
 }
 
@@ -176,6 +179,32 @@ impl ErrorCode {
 impl fmt::Display for ErrorCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.number(), self.name())
+    }
+}
+
+/// Why the node refused, ready for the client.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct NodeError {
+    /// Stable code.
+    pub code: ErrorCode,
+    /// Human-readable cause and remedy. Exposes no internals.
+    pub message: String,
+    /// Whether trying again makes sense.
+    pub retry: Retry,
+}
+
+impl NodeError {
+    /// A refusal that repeating the request does not change.
+    #[must_use]
+    pub fn new(code: ErrorCode, message: impl fmt::Display) -> Self {
+        Self { code, message: message.to_string(), retry: Retry::Never }
+    }
+}
+
+impl From<ErrorCode> for NodeError {
+    fn from(code: ErrorCode) -> Self {
+        Self::new(code, code.text())
     }
 }
 

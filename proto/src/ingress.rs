@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::{
-    error::ErrorCode,
+    error::{ErrorCode, NodeError},
     id::{Identity, IngressId, ParticipantSid, RoomName, StreamName},
     room,
     time::LogTime,
@@ -230,6 +230,12 @@ pub enum Reject {
         /// Whose identity it is.
         ingress: IngressId,
     },
+}
+
+impl From<Reject> for NodeError {
+    fn from(reject: Reject) -> Self {
+        Self::new(reject.code(), reject)
+    }
 }
 
 impl Reject {

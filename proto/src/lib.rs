@@ -14,7 +14,7 @@
 //! RTP newtypes, kinds, codecs, layers; [`grant`] what a token allows; [`room`] the replicated
 //! model, its commands, events and refusals; [`im`] the same of chat; [`egress`] rooms sent out as
 //! streams; [`ingress`] streams that come into rooms; [`store`] ordered rows and their changes;
-//! [`error`] stable codes.
+//! [`lease`] leases of jobs; [`level`] feature levels; [`error`] stable codes.
 #![no_std]
 extern crate alloc;
 
@@ -25,6 +25,8 @@ pub mod grant;
 pub mod id;
 pub mod im;
 pub mod ingress;
+pub mod lease;
+pub mod level;
 pub mod media;
 pub mod metric;
 pub mod room;

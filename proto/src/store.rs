@@ -11,6 +11,8 @@ use core::ops::Bound;
 pub mod space {
     /// The cluster's own rows: applied index, membership, nodes.
     pub const CLUSTER: u8 = b'c';
+    /// Tables of the domains in `state`; the domain's tag follows.
+    pub const DOMAINS: u8 = b'd';
     /// Rows of `im`.
     pub const IM: u8 = b'i';
     /// Rows of `rooms`.

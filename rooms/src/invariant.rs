@@ -88,7 +88,7 @@ impl Rooms {
     /// The first broken invariant, as an error.
     pub(crate) fn find_violation(&self) -> Result<(), Violation> {
         within(self.rooms.len(), ROOMS_MAX)?;
-        for (at, room) in &self.expiries {
+        for (at, room) in self.expiries.iter() {
             if self.rooms.get(room).and_then(OpenRoom::expires_at) != Some(*at) {
                 return Err(Violation::ExpiryMisfiled { room: room.clone() });
             }

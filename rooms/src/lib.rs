@@ -58,7 +58,7 @@
 //!
 //! Codemap: `room` one open room; `roster` its members; `publication` tracks; `subscription`
 //! derived subscriptions; `permission` permission checks; `revocation` tokens that are refused;
-//! `limit` bounds; `snapshot` bytes; `invariant` consistency checks; [`egress`] outgoing and
+//! `limit` bounds; [`shared`] persistent maps; `snapshot` bytes; `invariant` consistency checks; [`egress`] outgoing and
 //! [`ingress`] incoming streams, beside the rooms.
 #![no_std]
 extern crate alloc;
@@ -74,6 +74,7 @@ mod publication;
 mod revocation;
 mod room;
 mod roster;
+pub mod shared;
 mod snapshot;
 mod subscription;
 
@@ -83,6 +84,7 @@ use alloc::{
     vec::Vec,
 };
 
+use crate::shared::{SharedMap, SharedSet};
 use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName, RoomSid, TrackSid},
     media::Source,
@@ -109,9 +111,9 @@ use crate::{revocation::Revocations, room::OpenRoom};
 pub struct Rooms {
     /// The latest time a command came with.
     at: LogTime,
-    rooms: BTreeMap<RoomName, OpenRoom>,
+    rooms: SharedMap<RoomName, OpenRoom>,
     /// When each empty room closes; derived from `rooms`.
-    expiries: BTreeSet<(LogTime, RoomName)>,
+    expiries: SharedSet<(LogTime, RoomName)>,
     revocations: Revocations,
 }
 
@@ -149,6 +151,12 @@ impl Rooms {
     /// Every open room, by name.
     pub fn rooms(&self) -> impl Iterator<Item = Room> {
         self.rooms.values().map(OpenRoom::view)
+    }
+
+    /// How many rooms are open.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.rooms.len()
     }
 
     /// A room's participants, by identity; empty if it is not open.

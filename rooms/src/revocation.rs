@@ -2,12 +2,12 @@
 //! closed must not reopen it.
 
 use alloc::{
-    collections::{BTreeMap, BTreeSet},
     vec,
     vec::Vec,
 };
 use core::time::Duration;
 
+use crate::shared::{SharedMap, SharedSet};
 use proto::{
     id::{Identity, RoomName},
     room::{
@@ -46,9 +46,9 @@ struct Revocation {
 /// Every revocation, by room and identity.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Revocations {
-    all: BTreeMap<Key, Revocation>,
+    all: SharedMap<Key, Revocation>,
     /// The first to end first; derived from `all`.
-    ends: BTreeSet<(LogTime, Key)>,
+    ends: SharedSet<(LogTime, Key)>,
 }
 
 impl Revocations {

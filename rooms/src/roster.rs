@@ -2,6 +2,7 @@
 
 use alloc::collections::{BTreeMap, BTreeSet};
 
+use crate::shared::{SharedMap};
 use proto::{
     grant::ParticipantKind,
     id::{Identity, ParticipantSid, TrackSid},
@@ -37,8 +38,8 @@ pub(crate) struct MemberCounts {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "BTreeMap<Identity, Member>")]
 pub(crate) struct Roster {
-    members: BTreeMap<Identity, Member>,
-    owners: BTreeMap<TrackSid, Identity>,
+    members: SharedMap<Identity, Member>,
+    owners: SharedMap<TrackSid, Identity>,
     counts: MemberCounts,
 }
 
@@ -86,7 +87,7 @@ impl Roster {
     }
 
     /// Every published track with its owner, by sid.
-    pub(crate) fn owners(&self) -> &BTreeMap<TrackSid, Identity> {
+    pub(crate) fn owners(&self) -> &SharedMap<TrackSid, Identity> {
         &self.owners
     }
 
@@ -177,8 +178,12 @@ impl Roster {
 
     fn forget(&mut self, track: &TrackSid) {
         self.owners.remove(track);
-        for member in self.members.values_mut() {
-            member.exceptions.remove(track);
+        // Only the members that change are copied.
+        let before = self.members.clone();
+        for (identity, _) in before.iter().filter(|(_, member)| member.exceptions.contains(track)) {
+            if let Some(member) = self.members.get_mut(identity) {
+                member.exceptions.remove(track);
+            }
         }
     }
 }
@@ -215,7 +220,7 @@ impl From<BTreeMap<Identity, Member>> for Roster {
 
 impl Serialize for Roster {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.members.serialize(serializer)
+        serializer.collect_map(self.members.iter())
     }
 }
 

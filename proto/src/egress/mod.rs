@@ -17,7 +17,7 @@ mod spec_versions;
 pub use command::Command;
 pub use event::Event;
 pub use layout::{Fit, Layout, Region};
-pub use model::{Egress, EgressLease, EgressState, EndReason, Push, PushState};
+pub use model::{Egress, EgressState, EndReason, Push, PushState};
 pub use outputs::{EgressOutputs, File, PendingOutput, Thumbnails};
 pub use recording::{PassthroughSource, Recording, Screenshots};
 pub use reject::Reject;

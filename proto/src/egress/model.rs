@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{outputs::EgressOutputs, spec::EgressSpec};
 use crate::{
-    id::{EgressId, NodeId, RoomName, StreamName},
+    id::{EgressId, RoomName, StreamName},
+    lease::Lease,
     time::LogTime,
 };
 
@@ -45,7 +46,7 @@ pub struct Egress {
     /// When it was asked for. The stream's own time begins here.
     pub created_at: LogTime,
     /// The lease of the node that runs it.
-    pub holder: Option<EgressLease>,
+    pub holder: Option<Lease>,
     /// When its room closed, if it is closed.
     pub room_closed_at: Option<LogTime>,
     /// How each of the spec's targets is, in their order.
@@ -54,18 +55,6 @@ pub struct Egress {
     pub outputs: EgressOutputs,
     /// Images of its canvas that its holder does not have or cannot read.
     pub missing: Vec<String>,
-}
-
-/// The node that runs an egress.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EgressLease {
-    /// The node.
-    pub node: NodeId,
-    /// Fencing token, greater than all earlier epochs of any egress: reports under an older one
-    /// are ignored.
-    pub epoch: u64,
-    /// Since when.
-    pub since: LogTime,
 }
 
 /// The state of an egress.

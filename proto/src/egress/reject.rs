@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::{
-    error::ErrorCode,
+    error::{ErrorCode, NodeError},
     id::{EgressId, RoomName, StreamName},
 };
 
@@ -120,6 +120,12 @@ pub enum Fault {
         "image names have 1 to 128 letters, digits, _, - and ., and a logo's size and opacity are from 1 to 100 percent"
     )]
     Image,
+}
+
+impl From<Reject> for NodeError {
+    fn from(reject: Reject) -> Self {
+        Self::new(reject.code(), reject)
+    }
 }
 
 impl Reject {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::id::{GroupId, Sequence, UserId};
-use crate::{error::ErrorCode, time::LogTime};
+use crate::{error::{ErrorCode, NodeError}, time::LogTime};
 
 /// What was too long, too large or too many.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -310,6 +310,12 @@ pub enum Reject {
     /// An imported message is older than the last one of its conversation.
     #[error("the conversation has a later message")]
     OutOfOrder,
+}
+
+impl From<Reject> for NodeError {
+    fn from(reject: Reject) -> Self {
+        Self::new(reject.code(), reject)
+    }
 }
 
 impl Reject {

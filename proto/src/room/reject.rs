@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::{
-    error::ErrorCode,
+    error::{ErrorCode, NodeError},
     id::{Identity, RoomName, TrackSid},
     media::Source,
 };
@@ -90,6 +90,12 @@ pub enum Reject {
         /// How many may be open.
         limit: usize,
     },
+}
+
+impl From<Reject> for NodeError {
+    fn from(reject: Reject) -> Self {
+        Self::new(reject.code(), reject)
+    }
 }
 
 impl Reject {

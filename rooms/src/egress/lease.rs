@@ -4,8 +4,9 @@ use alloc::{collections::BTreeSet, vec::Vec};
 use core::time::Duration;
 
 use proto::{
-    egress::{Command, Egress, EgressLease, Event, command::Action},
+    egress::{Command, Egress, Event, command::Action},
     id::{EgressId, NodeId},
+    lease::Lease,
     time::LogTime,
 };
 
@@ -62,7 +63,7 @@ impl Egresses {
         self.epoch = self.epoch.saturating_add(1);
         let (epoch, since) = (self.epoch, self.at);
         self.change(id, |egress| {
-            egress.holder = Some(EgressLease { node, epoch, since });
+            egress.holder = Some(Lease { node, epoch, since });
             // What one node lacks another may have.
             egress.missing.clear();
             set_state(egress, interrupted(egress.state), since);

@@ -17,12 +17,13 @@ mod tests;
 mod usage;
 
 use alloc::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     string::String,
     vec,
     vec::Vec,
 };
 
+use crate::shared::{SharedMap, SharedSet};
 use proto::{
     egress::{
         Command, Egress, EgressOutputs, EgressSpec, EgressState, EndReason, Event, Push, PushState,
@@ -49,7 +50,7 @@ pub struct Egresses {
     epoch: u64,
     /// What accounts used of their minutes.
     used: BTreeMap<String, Usage>,
-    egresses: BTreeMap<EgressId, Egress>,
+    egresses: SharedMap<EgressId, Egress>,
     index: Index,
 }
 
@@ -57,11 +58,11 @@ pub struct Egresses {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Index {
     /// When something is to be done about each.
-    due: BTreeSet<(LogTime, EgressId)>,
+    due: SharedSet<(LogTime, EgressId)>,
     /// The egress that owns each stream name.
-    streams: BTreeMap<StreamName, EgressId>,
+    streams: SharedMap<StreamName, EgressId>,
     /// Egresses by room, with the time they were asked for.
-    rooms: BTreeSet<(RoomName, LogTime, EgressId)>,
+    rooms: SharedSet<(RoomName, LogTime, EgressId)>,
 }
 
 type Outcome = Result<Vec<Event>, Reject>;

@@ -31,14 +31,14 @@ impl Egresses {
     /// from its beginning.
     pub(super) fn check_quota(&self, start: &Start) -> Result<(), Reject> {
         let allowance = start.quota;
-        let running = self.egresses.values().filter(|m| m.runs() && m.account == start.account);
-        if running.clone().count() >= usize::try_from(allowance.egresses).unwrap_or(usize::MAX) {
+        let running = || self.egresses.values().filter(|m| m.runs() && m.account == start.account);
+        if running().count() >= usize::try_from(allowance.egresses).unwrap_or(usize::MAX) {
             return Err(Reject::TooManyEgresses { limit: allowance.egresses });
         }
         let period = period(self.at);
         let spent = self.used.get(&start.account).filter(|usage| usage.period == period);
         let spent = spent.map_or(Duration::ZERO, |usage| usage.spent);
-        let spent = running.fold(spent, |sum, egress| sum + self.at.since(egress.created_at));
+        let spent = running().fold(spent, |sum, egress| sum + self.at.since(egress.created_at));
         let minutes = allowance.minutes;
         if minutes > 0 && spent >= Duration::from_secs(60 * u64::from(minutes)) {
             return Err(Reject::MinutesUsedUp { minutes });

@@ -7,8 +7,9 @@
 #[cfg(test)]
 mod tests;
 
-use alloc::{collections::BTreeMap, vec, vec::Vec};
+use alloc::{vec, vec::Vec};
 
+use crate::shared::{SharedMap};
 use proto::{
     grant::ParticipantKind,
     id::{IngressId, ParticipantSid, RoomName},
@@ -30,7 +31,7 @@ const LAYOUT: u16 = 1;
 
 /// Every ingress.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Ingresses(BTreeMap<IngressId, Ingress>);
+pub struct Ingresses(SharedMap<IngressId, Ingress>);
 
 type Outcome = Result<Vec<Event>, Reject>;
 
@@ -92,7 +93,7 @@ impl Ingresses {
     /// # Errors
     /// [`RestoreError`] says in which way the rows are not a state. Nothing in them is trusted.
     pub fn from_rows<'a>(rows: impl IntoIterator<Item = &'a [u8]>) -> Result<Self, RestoreError> {
-        let mut all = BTreeMap::new();
+        let mut all = SharedMap::default();
         for row in rows {
             let ingress: Ingress = read_row(LAYOUT, row)?;
             if all.insert(ingress.id.clone(), ingress).is_some() {
@@ -184,18 +185,18 @@ impl Ingresses {
 
     /// Handles a joined participant, which may be the stream of an ingress.
     fn enter(&mut self, at: LogTime, room: &RoomName, who: &Participant) -> Option<Event> {
-        let is_it = |ingress: &&mut Ingress| {
+        let is_it = |ingress: &Ingress| {
             let IngressParticipant { identity, enabled, .. } = &ingress.guest;
             *enabled && ingress.guest.room == *room && *identity == who.identity
         };
-        let ingress = self.0.values_mut().find(is_it)?;
+        let ingress = self.0.find_mut(is_it)?;
         set_state(ingress, State::Live { participant: who.sid.clone() }, at);
         Some(Event { kind: EventKind::Started, ingress: ingress.clone(), dismissed: None })
     }
 
     fn leave(&mut self, at: LogTime, who: &ParticipantSid) -> Option<Event> {
-        let is_it = |ingress: &&mut Ingress| matches!(&ingress.state, State::Live { participant } if participant == who);
-        let ingress = self.0.values_mut().find(is_it)?;
+        let is_it = |ingress: &Ingress| matches!(&ingress.state, State::Live { participant } if participant == who);
+        let ingress = self.0.find_mut(is_it)?;
         set_state(ingress, State::Waiting, at);
         Some(Event { kind: EventKind::Ended, ingress: ingress.clone(), dismissed: None })
     }

@@ -120,7 +120,7 @@ fn crowd(rooms: &mut Rooms, sessions: core::ops::Range<usize>, hidden: bool) {
         newcomer.permission.hidden = hidden;
         room.join(LogTime(0), &newcomer).unwrap();
     }
-    rooms.expiries.clear();
+    rooms.expiries = Default::default();
     rooms.check_invariants();
 }
 

@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+pub use proto::error::NodeError;
 use proto::{
-    error::{ErrorCode, Retry},
     grant::Grant,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::{Codec, ConnectionQuality, Delivery, MediaKind, Mid, Quality, ViewSettings},
@@ -27,18 +27,6 @@ pub use self::{
     call::{Answer, Call},
     viewer::ViewerMessage,
 };
-
-/// Why the node refused, ready for the client.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{message}")]
-pub struct NodeError {
-    /// Stable code.
-    pub code: ErrorCode,
-    /// Human-readable cause and remedy. Exposes no internals.
-    pub message: String,
-    /// Whether trying again makes sense.
-    pub retry: Retry,
-}
 
 /// The queue towards the node.
 pub type Requests = mpsc::Sender<Request>;

@@ -1,0 +1,206 @@
+//! Submitting commands and reading the state.
+
+use std::{fmt, ops::Deref, sync::Arc};
+
+use bytes::Bytes;
+use proto::{
+    error::{ErrorCode, NodeError, Retry},
+    id::NodeId,
+    level::Level,
+    store::View,
+    time::LogTime,
+};
+use state::{Domain, State};
+use tokio::sync::{Semaphore, oneshot};
+
+use crate::{
+    Dispatcher, Log, LogEvent, MemoryLog, Subscription,
+    dispatch::{Completion, Waiter},
+    timers,
+};
+
+/// Concurrent reads of rows; more are refused, because each may hold a thread.
+const READS_MAX: usize = 1_024;
+
+/// Why a command has no output.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SubmitError<R> {
+    /// Its domain rejected it.
+    #[error(transparent)]
+    Rejected(R),
+    /// It is in no log, unless the code is [`ErrorCode::OutcomeUnknown`].
+    #[error(transparent)]
+    Refused(NodeError),
+}
+
+impl<R: Into<Self>> From<SubmitError<R>> for NodeError {
+    fn from(error: SubmitError<R>) -> Self {
+        match error {
+            SubmitError::Rejected(reject) => reject.into(),
+            SubmitError::Refused(refusal) => refusal,
+        }
+    }
+}
+
+/// How a command of a domain ended.
+pub type Submitted<D> = Result<<D as Domain>::Output, SubmitError<<D as Domain>::Reject>>;
+
+/// The replicated state, as one node uses it. Cheap to clone. Dereferences to its [`Log`], for the
+/// time, the level and the leader.
+#[derive(Clone)]
+pub struct LogClient(pub(crate) Arc<Inner>);
+
+pub(crate) struct Inner {
+    log: Arc<dyn Log>,
+    pub(crate) dispatcher: Arc<Dispatcher>,
+    reads: Arc<Semaphore>,
+}
+
+impl LogClient {
+    /// Connects to a log that has started, and whose events go to `dispatcher` from now on. Within
+    /// a runtime it also starts the task that submits due commands.
+    #[must_use]
+    pub fn new(log: Arc<dyn Log>, dispatcher: Arc<Dispatcher>) -> Self {
+        // Entries replayed at startup have no events.
+        dispatcher.dispatch([LogEvent::Restored]);
+        let inner = Arc::new(Inner { log, dispatcher, reads: Arc::new(Semaphore::new(READS_MAX)) });
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            runtime.spawn(timers::run(Arc::downgrade(&inner), Arc::clone(&inner.dispatcher)));
+        }
+        Self(inner)
+    }
+
+    /// A client of a new [`MemoryLog`].
+    #[must_use]
+    pub fn in_memory(node: NodeId, clock: impl Fn() -> LogTime + Send + Sync + 'static) -> Self {
+        MemoryLog::start(node, clock).1
+    }
+
+    /// A client of a new log in this node's memory, with the cluster's clock. It holds the work that
+    /// a cluster below the work's level cannot replicate.
+    #[must_use]
+    pub fn node_local(&self) -> Self {
+        let cluster = self.clone();
+        Self::in_memory(self.node(), move || cluster.now())
+    }
+
+    /// Submits a command at once, after those that this node submitted before. The future ends when
+    /// it is durable and applied here; dropping it does not withdraw the command.
+    ///
+    /// # Errors
+    /// [`SubmitError`].
+    pub fn submit<D: Domain>(
+        &self,
+        command: &D::Command,
+    ) -> impl Future<Output = Submitted<D>> + Send + use<D> {
+        let completion = self.submit_encoded(self.encode::<D>(command));
+        async { typed::<D>(completion.await) }
+    }
+
+    /// Submits an idempotent command again and again, until it is applied.
+    ///
+    /// # Errors
+    /// It was rejected, or refused for a reason that waiting does not change.
+    pub async fn submit_until_applied<D: Domain>(&self, command: &D::Command) -> Submitted<D> {
+        loop {
+            let pause = match self.submit::<D>(command).await {
+                Err(SubmitError::Refused(NodeError { retry: Retry::After(pause), .. })) => pause,
+                submitted => return submitted,
+            };
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// The events of a domain from now on.
+    #[must_use]
+    pub fn subscribe<D: Domain>(&self) -> Subscription<D> {
+        Subscription::new(self)
+    }
+
+    /// The state in memory, with every command that was acknowledged on this node.
+    #[must_use]
+    pub fn state(&self) -> Arc<State> {
+        self.0.dispatcher.state()
+    }
+
+    /// Reads rows, on a thread that may wait for the disk. It sees every command that was
+    /// acknowledged on this node; after [`Log::linearizable`], on any node.
+    ///
+    /// # Errors
+    /// Too many reads are under way, or the node is stopping.
+    pub async fn read<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(&dyn View) -> T + Send + 'static,
+    ) -> Result<T, NodeError> {
+        let Ok(permit) = Arc::clone(&self.0.reads).try_acquire_owned() else {
+            metrics::counter!("stoa_im_reads_refused_total").increment(1);
+            let retry = Retry::After(timers::TICK);
+            return Err(NodeError { retry, ..ErrorCode::NodeOverloaded.into() });
+        };
+        let log = Arc::clone(&self.0.log);
+        let read = tokio::task::spawn_blocking(move || {
+            let (_permit, mut look, mut seen) = (permit, Some(look), None);
+            log.view(&mut |rows| seen = look.take().map(|look| look(rows))).map(|()| seen)
+        });
+        read.await.unwrap_or(Ok(None))?.ok_or_else(|| ErrorCode::Internal.into())
+    }
+
+    /// Ends when the cluster has a level.
+    pub async fn until_level(&self, level: Level) {
+        while self.level() < level {
+            tokio::time::sleep(timers::TICK).await;
+        }
+    }
+
+    /// Checks the level here, because a leader of an older program would not.
+    pub(crate) fn encode<D: Domain>(&self, command: &D::Command) -> Result<Vec<u8>, NodeError> {
+        let needed = D::level(command);
+        if needed > Level::BASE && needed > self.level() {
+            let (level, obstacle) = (self.level(), self.level_obstacle());
+            let message = format!("needs level {needed}, the cluster has {level}: {obstacle}");
+            return Err(NodeError::new(ErrorCode::FeatureNotYet, message));
+        }
+        state::encode::<D>(command).map_err(|error| {
+            tracing::error!(%error, "a command does not read back and was not proposed");
+            ErrorCode::Internal.into()
+        })
+    }
+
+    pub(crate) fn submit_encoded(
+        &self,
+        command: Result<Vec<u8>, NodeError>,
+    ) -> impl Future<Output = Completion> + Send + use<> {
+        let (sender, receiver) = oneshot::channel();
+        self.propose_for(command, Box::new(|completion, _| drop(sender.send(completion))));
+        async { receiver.await.unwrap_or_else(|_| Err(ErrorCode::OutcomeUnknown.into())) }
+    }
+
+    pub(crate) fn propose_for(&self, command: Result<Vec<u8>, NodeError>, waiter: Waiter) {
+        let id = self.0.dispatcher.register(waiter);
+        if let Err(error) = command.and_then(|command| self.propose(id, Bytes::from(command))) {
+            self.0.dispatcher.complete(id, Err(error), None);
+        }
+    }
+}
+
+impl Deref for LogClient {
+    type Target = dyn Log;
+
+    fn deref(&self) -> &dyn Log {
+        &*self.0.log
+    }
+}
+
+impl fmt::Debug for LogClient {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "log client of node {}", self.node().0)
+    }
+}
+
+/// Restores the type of a completion; the tag of the command chose its domain.
+pub(crate) fn typed<D: Domain>(completion: Completion) -> Submitted<D> {
+    let result = completion.map_err(SubmitError::Refused)?;
+    let result = result.downcast::<Result<D::Output, D::Reject>>();
+    let result = result.map_err(|_| SubmitError::Refused(ErrorCode::Internal.into()))?;
+    result.map_err(SubmitError::Rejected)
+}

@@ -1,0 +1,159 @@
+//! Dispatch of applied commands to their submitters and to subscribers, in log order.
+
+use std::{
+    any::Any,
+    collections::BTreeMap,
+    sync::{Arc, Mutex, Weak},
+};
+
+use proto::error::{ErrorCode, NodeError};
+use state::{Events, State};
+use tokio::sync::Notify;
+
+use crate::{Outcome, Replica, lock, replica::Versioned};
+
+/// What comes out of the log.
+#[derive(Debug)]
+pub enum LogEvent {
+    /// A command was applied.
+    Applied {
+        /// Its id, on the node that proposed it.
+        id: Option<u64>,
+        /// Its outcome.
+        outcome: Outcome,
+    },
+    /// A command of this node was not applied, or its outcome is unknown.
+    Refused {
+        /// Its id.
+        id: u64,
+        /// The reason.
+        error: NodeError,
+    },
+    /// A snapshot replaced the rows: the commands in between have no events.
+    Restored,
+}
+
+/// A domain's `Result<Output, Reject>`, or why there is none.
+pub(crate) type Completion = Result<Box<dyn Any + Send>, NodeError>;
+/// Receives the completion of a command, and the state after it if it was applied.
+pub(crate) type Waiter = Box<dyn FnOnce(Completion, Option<&Arc<State>>) + Send>;
+
+/// A subscription with its types erased.
+pub(crate) trait Subscriber: Send + Sync {
+    fn tag(&self) -> u8;
+    /// Queues a `Vec<Event>`; the last subscriber takes it, the others copy it.
+    fn push(&self, events: &mut dyn Any, is_last: bool, is_local: bool, state: &Arc<State>);
+    fn gap(&self, state: &Arc<State>);
+    /// Wakes the consumer if anything is queued.
+    fn wake(&self);
+}
+
+/// Receives the log's events for a [`crate::LogClient`].
+pub struct Dispatcher {
+    /// The apply thread's state, which may be ahead of the events.
+    latest: Arc<Mutex<Versioned>>,
+    stream: Mutex<Stream>,
+    pending: Mutex<Pending>,
+    pub(crate) due: Notify,
+}
+
+#[derive(Default)]
+struct Stream {
+    /// The state after the last dispatched event.
+    current: Versioned,
+    subscribers: Vec<Weak<dyn Subscriber>>,
+}
+
+/// Bounded by the log, which refuses proposals when too many have no outcome.
+#[derive(Default)]
+struct Pending {
+    next: u64,
+    waiters: BTreeMap<u64, Waiter>,
+}
+
+impl Dispatcher {
+    /// A dispatcher for the outcomes of a replica.
+    #[must_use]
+    pub fn of(replica: &Replica) -> Arc<Self> {
+        Arc::new(Self {
+            latest: Arc::clone(&replica.latest),
+            stream: Mutex::default(),
+            pending: Mutex::default(),
+            due: Notify::new(),
+        })
+    }
+
+    /// Dispatches a round of events. It never waits for a consumer, and wakes each once.
+    pub fn dispatch(&self, round: impl IntoIterator<Item = LogEvent>) {
+        let mut stream = lock(&self.stream);
+        let subscribers: Vec<_> = stream.subscribers.iter().filter_map(Weak::upgrade).collect();
+        let current = &mut stream.current;
+        for event in round {
+            match event {
+                LogEvent::Applied { id, outcome: Outcome { applied, version } } => {
+                    if let Some(state) = applied.state.filter(|_| version > current.version) {
+                        *current = Versioned { version, state };
+                    }
+                    for events in applied.events {
+                        fan_out(&subscribers, events, id.is_some(), &current.state);
+                    }
+                    if let Some(id) = id {
+                        self.complete(id, Ok(applied.result), Some(&current.state));
+                    }
+                    if applied.wakes_leader {
+                        self.due.notify_one();
+                    }
+                }
+                LogEvent::Refused { id, error } => self.complete(id, Err(error), None),
+                LogEvent::Restored => {
+                    current.clone_from(&lock(&self.latest));
+                    subscribers.iter().for_each(|subscriber| subscriber.gap(&current.state));
+                }
+            }
+        }
+        drop(stream);
+        subscribers.iter().for_each(|subscriber| subscriber.wake());
+    }
+
+    /// Ends the commands that have no outcome, because the log has stopped.
+    pub fn close(&self) {
+        let waiters = std::mem::take(&mut lock(&self.pending).waiters);
+        waiters.into_values().for_each(|waiter| waiter(Err(ErrorCode::OutcomeUnknown.into()), None));
+    }
+
+    pub(crate) fn state(&self) -> Arc<State> {
+        Arc::clone(&lock(&self.latest).state)
+    }
+
+    /// Adds a subscriber, and returns the state before its first event.
+    pub(crate) fn subscribe(&self, subscriber: Weak<dyn Subscriber>) -> Arc<State> {
+        let mut stream = lock(&self.stream);
+        stream.subscribers.retain(|subscriber| subscriber.strong_count() > 0);
+        stream.subscribers.push(subscriber);
+        Arc::clone(&stream.current.state)
+    }
+
+    /// Registers a waiter, and returns the id to propose under.
+    pub(crate) fn register(&self, waiter: Waiter) -> u64 {
+        let mut pending = lock(&self.pending);
+        let id = pending.next;
+        pending.next += 1;
+        pending.waiters.insert(id, waiter);
+        id
+    }
+
+    pub(crate) fn complete(&self, id: u64, completion: Completion, state: Option<&Arc<State>>) {
+        let waiter = lock(&self.pending).waiters.remove(&id);
+        if let Some(waiter) = waiter {
+            waiter(completion, state);
+        }
+    }
+}
+
+fn fan_out(all: &[Arc<dyn Subscriber>], events: Events, is_local: bool, state: &Arc<State>) {
+    let Events { tag, mut events } = events;
+    let mut subscribers = all.iter().filter(|subscriber| subscriber.tag() == tag).peekable();
+    while let Some(subscriber) = subscribers.next() {
+        subscriber.push(&mut *events, subscribers.peek().is_none(), is_local, state);
+    }
+}

@@ -1,0 +1,97 @@
+//! Lease fencing: decides which of the leases that name this node it may act on.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use proto::lease::Lease;
+use state::jobs::Leased;
+use tokio::time::{Interval, MissedTickBehavior};
+
+use crate::{LogClient, timers::TICK};
+
+/// A node that knew no leader for so many ticks stops its work: 2 s, after the 2 s it takes to
+/// notice. An election is much shorter.
+const CUT_OFF_TICKS: u32 = 8;
+/// How long a stopping node waits for the log to take its releases.
+const RELEASE_WITHIN: Duration = Duration::from_secs(1);
+
+/// Watches this node's leases in one domain.
+///
+/// A node that starts, or was cut off, may see leases that other nodes have taken over since. It
+/// acts on them only after claiming them again under a new epoch.
+pub struct LeaseKeeper<L: Leased> {
+    log: LogClient,
+    is_kept: fn(&L::Id) -> bool,
+    ticks: Interval,
+    leaderless_ticks: u32,
+    /// Leases up to this epoch are in doubt.
+    fenced_epoch: u64,
+    is_closed: bool,
+}
+
+impl<L: Leased> LeaseKeeper<L> {
+    /// A keeper of the leases whose ids `is_kept` selects.
+    #[must_use]
+    pub fn new(log: LogClient, is_kept: fn(&L::Id) -> bool) -> Self {
+        let mut ticks = tokio::time::interval(TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let leaderless_ticks = CUT_OFF_TICKS;
+        let mut keeper =
+            Self { log, is_kept, ticks, leaderless_ticks, fenced_epoch: 0, is_closed: false };
+        keeper.check();
+        keeper
+    }
+
+    /// Waits for the next check, after which [`Self::holds`] may answer differently. Cancel safe.
+    pub async fn tick(&mut self) {
+        self.ticks.tick().await;
+        self.check();
+    }
+
+    /// Whether this node may work at all.
+    #[must_use]
+    pub const fn is_active(&self) -> bool {
+        !self.is_closed && self.leaderless_ticks < CUT_OFF_TICKS
+    }
+
+    /// Whether this node may act on a lease.
+    #[must_use]
+    pub fn holds(&self, lease: Lease) -> bool {
+        self.is_active() && lease.node == self.log.node() && lease.epoch > self.fenced_epoch
+    }
+
+    /// Gives up all leases for good, so that other nodes need not wait for this one to vanish.
+    pub async fn release_all(&mut self) {
+        self.is_closed = true;
+        let releases = self.own().into_iter().map(|(id, epoch)| L::release(id, epoch));
+        let releases = join_all(releases.map(|release| self.log.submit::<L>(&release)));
+        // The leader releases what is left.
+        let _ = tokio::time::timeout(RELEASE_WITHIN, releases).await;
+    }
+
+    fn check(&mut self) {
+        let was_active = self.is_active();
+        let ticks = self.leaderless_ticks.saturating_add(1);
+        self.leaderless_ticks = if self.log.has_leader() { 0 } else { ticks };
+        let own = self.own();
+        if !self.is_active() {
+            if was_active && !own.is_empty() {
+                tracing::warn!(leases = own.len(), "no leader; stopping this node's jobs");
+            }
+            return;
+        }
+        if !was_active {
+            self.fenced_epoch = own.iter().map(|(_, epoch)| *epoch).fold(self.fenced_epoch, u64::max);
+        }
+        // Repeated until it is applied; without effect if another node has taken over.
+        for (id, epoch) in own.into_iter().filter(|(_, epoch)| *epoch <= self.fenced_epoch) {
+            drop(self.log.submit::<L>(&L::claim(id, self.log.node(), Some(epoch))));
+        }
+    }
+
+    fn own(&self) -> Vec<(L::Id, u64)> {
+        let (state, node) = (self.log.state(), self.log.node());
+        let own = L::leases(&state).filter(|(id, lease)| lease.node == node && (self.is_kept)(id));
+        own.map(|(id, lease)| (id.clone(), lease.epoch)).collect()
+    }
+}

@@ -1,0 +1,16 @@
+//! Running replicated jobs on this node.
+//!
+//! Codemap: `lease_keeper` fencing of this node's leases; `runner` claims jobs and runs their
+//! [`Worker`]; `queue` jobs that also work while the cluster is at level 0.
+
+mod lease_keeper;
+mod queue;
+mod runner;
+#[cfg(test)]
+mod tests;
+
+pub use self::{
+    lease_keeper::LeaseKeeper,
+    queue::JobQueue,
+    runner::{Attempt, AttemptEnd, Runner, Worker},
+};

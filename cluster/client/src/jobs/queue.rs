@@ -1,0 +1,102 @@
+//! Job queues for work that exists at level 0, where the log cannot hold jobs.
+
+use std::sync::Arc;
+
+use proto::{error::NodeError, level::Level};
+use state::jobs::{self, Command, Job, JobId, JobKind, Jobs, Policy};
+use tokio::sync::{RwLock, watch};
+
+use super::{Runner, Worker};
+use crate::LogClient;
+
+/// The jobs of one kind. At level 0 they are this node's own, and their owner keeps them on its
+/// disk if they are to outlive the process. At the raise they move into the replicated log.
+#[derive(Clone)]
+pub struct JobQueue {
+    kind: &'static str,
+    /// The log that holds the jobs, and its runner.
+    active: watch::Sender<(LogClient, Runner)>,
+    is_replicated: watch::Sender<bool>,
+    /// Commands wait while the jobs move.
+    moving: Arc<RwLock<()>>,
+}
+
+impl JobQueue {
+    /// Starts a worker. `kept` are commands of [`jobs::create`] for the jobs on this node's disk.
+    pub fn start<W: Worker>(log: &LogClient, worker: Arc<W>, kept: &[Command]) -> Self {
+        let is_replicated = log.level() >= Level::JOBS && kept.is_empty();
+        let first = if is_replicated { log.clone() } else { log.node_local() };
+        for command in kept {
+            drop(first.submit::<Jobs>(command));
+        }
+        let runner = Runner::start(&first, Arc::clone(&worker));
+        let queue = Self {
+            kind: W::Kind::KIND,
+            active: watch::Sender::new((first, runner)),
+            is_replicated: watch::Sender::new(is_replicated),
+            moving: Arc::default(),
+        };
+        if !is_replicated {
+            tokio::spawn(queue.clone().replicate(log.clone(), worker));
+        }
+        queue
+    }
+
+    /// Submits a command, and returns the job as it was before.
+    ///
+    /// # Errors
+    /// A limit is reached, or the log refused it.
+    pub async fn submit(&self, command: &Command) -> Result<Option<Box<Job>>, NodeError> {
+        let _settled = self.moving.read().await;
+        Ok(self.log().submit::<Jobs>(command).await?)
+    }
+
+    /// A job.
+    #[must_use]
+    pub fn job(&self, name: &str) -> Option<Job> {
+        self.log().state().jobs.get(&JobId { kind: self.kind.into(), name: name.into() }).cloned()
+    }
+
+    /// Every job, by name.
+    #[must_use]
+    pub fn jobs(&self) -> Vec<Job> {
+        self.log().state().jobs.of_kind(self.kind).cloned().collect()
+    }
+
+    /// Becomes true when the replicated log holds all jobs, and this node's copy can go.
+    #[must_use]
+    pub fn is_replicated(&self) -> watch::Receiver<bool> {
+        self.is_replicated.subscribe()
+    }
+
+    /// The runner on this node.
+    #[must_use]
+    pub fn runner(&self) -> Runner {
+        self.active.borrow().1.clone()
+    }
+
+    /// The log that holds the jobs now.
+    #[must_use]
+    pub fn log(&self) -> LogClient {
+        self.active.borrow().0.clone()
+    }
+
+    async fn replicate<W: Worker>(self, log: LogClient, worker: Arc<W>) {
+        log.until_level(Level::JOBS).await;
+        let _moving = self.moving.write().await;
+        self.runner().stop().await;
+        for job in self.jobs().iter().filter(|job| !job.is_finished()) {
+            let Some(spec) = job.spec::<W::Kind>() else { continue };
+            let policy = Policy { prefer: Some(log.node()), ..job.policy };
+            let command = jobs::create::<W::Kind>(&job.id.name, &spec, policy);
+            if let Err(error) = log.submit_until_applied::<Jobs>(&command).await {
+                tracing::error!(kind = self.kind, %error, "jobs stay on this node until it restarts");
+                let local = self.log();
+                self.active.send_replace((local.clone(), Runner::start(&local, worker)));
+                return;
+            }
+        }
+        self.active.send_replace((log.clone(), Runner::start(&log, worker)));
+        self.is_replicated.send_replace(true);
+    }
+}

@@ -1,0 +1,49 @@
+//! The typed client of the replicated log: submit a domain's command, subscribe to its events, read
+//! the state.
+//!
+//! It correlates outcomes with their submitters, keeps log order, refuses commands above the
+//! cluster's feature level, and submits what is due while this node leads. The [`Log`] below it
+//! finds the leader and resends what a deposed leader lost.
+//!
+//! ```
+//! use log_client::LogClient;
+//! use proto::room::{Command, RoomSettings, command::Action};
+//! use proto::{id::NodeId, time::LogTime};
+//! use state::rooms::Rooms;
+//!
+//! # #[tokio::main(flavor = "current_thread")] async fn main() {
+//! let log = LogClient::in_memory(NodeId(1), || LogTime(0));
+//! let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
+//! log.submit::<Rooms>(&Command { room: "hall".into(), action }).await.unwrap();
+//! assert_eq!(log.state().rooms.count(), 1);
+//! # }
+//! ```
+//!
+//! Codemap: `client` submit and read; `subscription`; `dispatch` outcomes to submitters and
+//! subscribers; `replica` the state machine on the apply thread; `log` the interface to the log;
+//! `memory` a log of one node; `timers` due commands; [`jobs`] leases and workers.
+
+mod client;
+mod dispatch;
+pub mod jobs;
+mod log;
+mod memory;
+mod replica;
+mod subscription;
+#[cfg(test)]
+mod tests;
+mod timers;
+
+pub use self::{
+    client::{LogClient, SubmitError, Submitted},
+    dispatch::{Dispatcher, LogEvent},
+    log::Log,
+    memory::MemoryLog,
+    replica::{Outcome, Replica},
+    subscription::{Submitter, Subscription, Update},
+};
+
+/// Locks a mutex whose contents are valid after any panic.
+fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}

@@ -1,0 +1,46 @@
+//! The interface to the log below the client, which keeps raft out of the client's users.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use proto::{error::NodeError, id::NodeId, level::Level, store::View, time::LogTime};
+
+/// A log of encoded commands, and this node's view of its cluster.
+pub trait Log: Send + Sync + 'static {
+    /// Proposes a command. Exactly one [`crate::LogEvent`] with the id follows.
+    ///
+    /// # Errors
+    /// The command is in no log, and no event follows.
+    fn propose(&self, id: u64, command: Bytes) -> Result<(), NodeError>;
+
+    /// Shows this node's rows.
+    ///
+    /// # Errors
+    /// They are unreadable, and the node is stopping.
+    fn view(&self, look: &mut dyn FnMut(&dyn View)) -> Result<(), NodeError>;
+
+    /// Ends when this node has applied all that was acknowledged anywhere before the call.
+    fn linearizable(&self) -> BoxFuture<'_, Result<(), NodeError>>;
+
+    /// This node.
+    fn node(&self) -> NodeId;
+
+    /// The cluster's time.
+    fn now(&self) -> LogTime;
+
+    /// The cluster's feature level, as far as this node has applied the log.
+    fn level(&self) -> Level;
+
+    /// What the next level waits for, as a sentence for operators.
+    fn level_obstacle(&self) -> String;
+
+    /// Whether this node leads.
+    fn is_leader(&self) -> bool;
+
+    /// Whether this node knows a leader that a majority follows.
+    fn has_leader(&self) -> bool;
+
+    /// This node and those it has a link to.
+    fn reachable(&self) -> BTreeSet<NodeId>;
+}

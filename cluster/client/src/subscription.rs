@@ -1,0 +1,150 @@
+//! Subscriptions: the events of a domain in log order, each with the state after it.
+
+use std::{
+    any::Any,
+    collections::VecDeque,
+    convert::Infallible,
+    sync::{Arc, Mutex},
+};
+
+use state::{Domain, State};
+use tokio::sync::Notify;
+
+use crate::{LogClient, Submitted, client::typed, dispatch::Subscriber, lock};
+
+/// A consumer that is this many commands behind gets a gap, so that it stops nobody.
+pub(crate) const BACKLOG_MAX: usize = 65_536;
+
+/// An item of a subscription.
+pub enum Update<D: Domain, T = Infallible> {
+    /// The events of one command.
+    Events {
+        /// At least one.
+        events: Vec<D::Event>,
+        /// This node submitted the command.
+        is_local: bool,
+    },
+    /// The end of a command of this subscription's [`Submitter`], with its context. It follows the
+    /// command's events, and is never dropped.
+    Done(T, Submitted<D>),
+    /// Events were skipped, by a snapshot or because the consumer was too slow: read the state.
+    Gap,
+}
+
+/// The events of a domain. A consumer that must handle the results of its own commands in log order
+/// submits them by [`Subscription::submitter`], each with a context `T`.
+pub struct Subscription<D: Domain, T = Infallible> {
+    submitter: Submitter<D, T>,
+    state: Arc<State>,
+}
+
+/// Submits commands whose results arrive in a [`Subscription`].
+pub struct Submitter<D: Domain, T> {
+    log: LogClient,
+    queue: Arc<Queue<D, T>>,
+}
+
+type Item<D, T> = (Update<D, T>, Option<Arc<State>>);
+
+struct Queue<D: Domain, T> {
+    items: Mutex<VecDeque<Item<D, T>>>,
+    filled: Notify,
+}
+
+impl<D: Domain, T: Send + 'static> Subscription<D, T> {
+    /// Subscribes from now on.
+    #[must_use]
+    pub fn new(log: &LogClient) -> Self {
+        let queue = Arc::new(Queue { items: Mutex::default(), filled: Notify::new() });
+        let state = log.0.dispatcher.subscribe(Arc::<Queue<D, T>>::downgrade(&queue));
+        Self { submitter: Submitter { log: log.clone(), queue }, state }
+    }
+
+    /// The next update. Cancel safe.
+    pub async fn next(&mut self) -> Update<D, T> {
+        loop {
+            if let Some(update) = self.try_next() {
+                return update;
+            }
+            self.submitter.queue.filled.notified().await;
+        }
+    }
+
+    /// The next update, if one is ready.
+    pub fn try_next(&mut self) -> Option<Update<D, T>> {
+        let (update, state) = lock(&self.submitter.queue.items).pop_front()?;
+        if let Some(state) = state {
+            self.state = state;
+        }
+        Some(update)
+    }
+
+    /// The state after the last update that was taken.
+    #[must_use]
+    pub fn state(&self) -> &State {
+        &self.state
+    }
+
+    /// The submitter of this subscription.
+    #[must_use]
+    pub const fn submitter(&self) -> &Submitter<D, T> {
+        &self.submitter
+    }
+}
+
+impl<D: Domain, T: Send + 'static> Submitter<D, T> {
+    /// Submits a command of this domain, or of one with the same results.
+    pub fn submit<C>(&self, command: &C::Command, context: T)
+    where
+        C: Domain<Output = D::Output, Reject = D::Reject>,
+    {
+        let queue = Arc::clone(&self.queue);
+        self.log.propose_for(
+            self.log.encode::<C>(command),
+            Box::new(move |completion, state| {
+                let done = Update::Done(context, typed::<D>(completion));
+                lock(&queue.items).push_back((done, state.cloned()));
+                // An applied command is part of a round, at whose end the consumer is woken.
+                if state.is_none() {
+                    queue.filled.notify_one();
+                }
+            }),
+        );
+    }
+}
+
+impl<D: Domain, T> Clone for Submitter<D, T> {
+    fn clone(&self) -> Self {
+        Self { log: self.log.clone(), queue: Arc::clone(&self.queue) }
+    }
+}
+
+impl<D: Domain, T: Send> Subscriber for Queue<D, T> {
+    fn tag(&self) -> u8 {
+        D::TAG
+    }
+
+    fn push(&self, events: &mut dyn Any, is_last: bool, is_local: bool, state: &Arc<State>) {
+        let Some(events) = events.downcast_mut::<Vec<D::Event>>() else { return };
+        let events = if is_last { std::mem::take(events) } else { events.clone() };
+        let mut items = lock(&self.items);
+        let update = if items.len() < BACKLOG_MAX {
+            Update::Events { events, is_local }
+        } else {
+            metrics::counter!("stoa_log_subscription_overflows_total").increment(1);
+            items.retain(|(update, _)| matches!(update, Update::Done(..)));
+            Update::Gap
+        };
+        items.push_back((update, Some(Arc::clone(state))));
+    }
+
+    fn gap(&self, state: &Arc<State>) {
+        lock(&self.items).push_back((Update::Gap, Some(Arc::clone(state))));
+    }
+
+    fn wake(&self) {
+        if !lock(&self.items).is_empty() {
+            self.filled.notify_one();
+        }
+    }
+}

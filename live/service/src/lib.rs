@@ -1,0 +1,1 @@
+//! Egress, ingress, pulls, recordings and WHEP of live streams.

@@ -1,0 +1,35 @@
+//! Feature levels: the commands, rules and rows that every node of a cluster understands.
+//!
+//! A new kind of command or row, a new field, and a changed rule in `apply` each need a level that
+//! no released program has. The cluster's level never falls.
+
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// A feature level.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+#[serde(transparent)]
+pub struct Level(pub u16);
+
+impl Level {
+    /// Commit 1633759, which has no notion of levels.
+    pub const BASE: Self = Self(0);
+    /// Jobs, the webhook outbox, room transactions, token revocation, notes, and corrected rules of
+    /// chat.
+    pub const JOBS: Self = Self(1);
+    /// The highest level of this program.
+    pub const MAX: Self = Self::JOBS;
+}
+
+impl fmt::Display for Level {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// The first byte of the cluster's own commands, such as a raise of the level. Domains use smaller
+/// tags.
+pub const CLUSTER_TAG: u8 = 127;

@@ -1,0 +1,1 @@
+//! The control loop: makes sessions and media threads follow the replicated rooms.

@@ -1,0 +1,101 @@
+//! The `Domain` trait, and the encoding of commands in the log: the domain's tag, then postcard.
+
+use alloc::{collections::BTreeSet, vec::Vec};
+
+use proto::{error::NodeError, id::NodeId, level::Level, room, store::View, time::LogTime};
+use serde::{Serialize, de::DeserializeOwned};
+
+use crate::{State, Transaction};
+
+/// Most commands are shorter; a vector that grows is copied each time.
+const COMMAND_BYTES_USUAL: usize = 512;
+
+/// The replicated part of a capability.
+pub trait Domain: 'static {
+    /// The first byte of its commands, below [`proto::level::CLUSTER_TAG`]. Never reused.
+    const TAG: u8;
+
+    /// A change. Ids and randomness travel in it. Its encoding is stored: a new variant comes last,
+    /// and needs a new level.
+    type Command: Serialize + DeserializeOwned + Send + Sync;
+    /// The answer to the submitter.
+    type Output: Send;
+    /// Why a command changed nothing.
+    type Reject: Into<NodeError> + Send;
+    /// What subscribers on every node receive.
+    type Event: Clone + Send;
+
+    /// The feature level below which a command must not enter the log.
+    fn level(command: &Self::Command) -> Level;
+
+    /// Applies a committed command, with the same result on every node.
+    ///
+    /// # Errors
+    /// The command is rejected. Check first and write then: nothing is rolled back.
+    fn apply(
+        tx: &mut Transaction<'_>,
+        command: Self::Command,
+    ) -> Result<Self::Output, Self::Reject>;
+
+    /// Reacts to the events of one room command, within that command's transaction.
+    fn follow(_tx: &mut Transaction<'_>, _events: &[room::Event]) {}
+
+    /// The commands that the leader is to submit now: expiries and assignments. They may be applied
+    /// late or twice.
+    fn due(_tick: &Tick<'_>) -> Vec<Self::Command> {
+        Vec::new()
+    }
+}
+
+/// The leader's view when it looks for due commands.
+pub struct Tick<'a> {
+    /// Its clock.
+    pub now: LogTime,
+    /// The cluster's level.
+    pub level: Level,
+    /// The leader.
+    pub leader: NodeId,
+    /// The leader and the nodes it has a link to.
+    pub reachable: &'a BTreeSet<NodeId>,
+    /// The state in memory.
+    pub state: &'a State,
+    /// The rows.
+    pub rows: &'a dyn View,
+}
+
+/// Why bytes are no command of this program.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Unreadable {
+    /// There are none.
+    #[error("the command is empty")]
+    Empty,
+    /// No domain has the tag.
+    #[error("no domain has the tag {0}")]
+    UnknownDomain(u8),
+    /// It has an unknown variant, or ends early.
+    #[error("a command of domain {0} does not decode")]
+    Malformed(u8),
+    /// It has fields that this program would ignore.
+    #[error("a command of domain {0} is followed by unknown bytes")]
+    TrailingBytes(u8),
+}
+
+/// Encodes a command and reads it back: one that no node can read would stop them all.
+///
+/// # Errors
+/// The command holds a value that its own type refuses to decode.
+pub fn encode<D: Domain>(command: &D::Command) -> Result<Vec<u8>, Unreadable> {
+    let bytes = postcard::to_extend(&(D::TAG, command), Vec::with_capacity(COMMAND_BYTES_USUAL));
+    let bytes = bytes.map_err(|_| Unreadable::Malformed(D::TAG))?;
+    decode::<D>(bytes.get(1..).unwrap_or_default())?;
+    Ok(bytes)
+}
+
+/// Decodes what follows the tag, all of it.
+pub(crate) fn decode<D: Domain>(bytes: &[u8]) -> Result<D::Command, Unreadable> {
+    match postcard::take_from_bytes(bytes) {
+        Ok((command, [])) => Ok(command),
+        Ok(_) => Err(Unreadable::TrailingBytes(D::TAG)),
+        Err(_) => Err(Unreadable::Malformed(D::TAG)),
+    }
+}

@@ -1,0 +1,95 @@
+//! The egress domain. Its rules are in `rooms::egress`.
+//!
+//! An egress is a job whose lease is part of its own row, where level 0 keeps it.
+
+use alloc::{boxed::Box, vec, vec::Vec};
+
+use proto::{
+    egress::{Command, Egress, Event, Reject, command::Action, event::EventKind},
+    id::{EgressId, NodeId},
+    lease::Lease,
+    level::Level,
+    room,
+};
+
+use crate::{
+    Domain, State, Tick, Transaction,
+    jobs::Leased,
+    outbox,
+    rooms::{RoomEvent, Rooms},
+    snapshot::{self, EGRESS, EGRESS_HEAD},
+};
+
+/// Egresses ended or forgotten in one tick at most.
+const EXPIRIES_MAX: usize = 64;
+
+/// Rooms sent out as streams.
+pub struct Egresses;
+
+impl Domain for Egresses {
+    const TAG: u8 = 2;
+    type Command = Command;
+    /// The egress after the command, unless it is unknown or forgotten.
+    type Output = Option<Box<Egress>>;
+    type Reject = Reject;
+    type Event = Event;
+
+    fn level(_: &Command) -> Level {
+        Level::BASE
+    }
+
+    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, Reject> {
+        let at = snapshot::advance(tx);
+        let State { rooms, egresses, .. } = tx.state_mut();
+        let events = egresses.apply(at, rooms, &command)?;
+        commit(tx, events);
+        Ok(tx.state().egresses.egress(&command.egress).cloned().map(Box::new))
+    }
+
+    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+        let at = tx.at;
+        let events = tx.state_mut().egresses.follow(at, events);
+        commit(tx, events);
+    }
+
+    fn due(tick: &Tick<'_>) -> Vec<Command> {
+        let State { rooms, egresses, .. } = tick.state;
+        let expire = |egress: &EgressId| Command { egress: egress.clone(), action: Action::Expire };
+        let assignments = egresses.assignments(rooms, tick.leader, tick.reachable, tick.now);
+        egresses.due(tick.now).take(EXPIRIES_MAX).map(expire).chain(assignments).collect()
+    }
+}
+
+impl Leased for Egresses {
+    type Id = EgressId;
+
+    fn leases(state: &State) -> impl Iterator<Item = (&EgressId, Lease)> {
+        let running = state.egresses.egresses().filter(|egress| egress.runs());
+        running.filter_map(|egress| Some((&egress.id, egress.holder?)))
+    }
+
+    fn claim(egress: EgressId, node: NodeId, instead_of: Option<u64>) -> Command {
+        Command { egress, action: Action::Claim { node, instead_of } }
+    }
+
+    fn release(egress: EgressId, epoch: u64) -> Command {
+        Command { egress, action: Action::Release { epoch } }
+    }
+}
+
+/// Writes the rows that events changed, and emits them.
+fn commit(tx: &mut Transaction<'_>, events: Vec<Event>) {
+    for event in &events {
+        let Egress { id, room, .. } = &event.egress;
+        tx.set_row(EGRESS, id.as_str().as_bytes(), tx.state().egresses.row(id));
+        tx.emit::<Rooms>(vec![RoomEvent::EgressChanged(room.clone())]);
+        outbox::on_egress(tx, event);
+        if event.kind == EventKind::Started {
+            tx.wake_leader();
+        }
+    }
+    if !events.is_empty() {
+        tx.set_row(EGRESS_HEAD, &[], Some(tx.state().egresses.head()));
+    }
+    tx.emit::<Egresses>(events);
+}

@@ -1,0 +1,260 @@
+//! Jobs: work under an epoch lease, with attempts, back-off, a deadline and a result.
+//!
+//! A node claims a queued job in the log before it does any of it. The leader releases the leases
+//! of nodes that it cannot reach, so leases need no renewal and an idle cluster writes nothing.
+//! Every report carries its epoch, which fences off earlier holders.
+
+mod model;
+#[cfg(test)]
+mod tests;
+
+use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::NodeId,
+    lease::Lease,
+    level::Level,
+    store::View,
+    time::LogTime,
+};
+use rooms::shared::SharedMap;
+
+pub use self::model::{
+    Action, Command, Job, JobId, JobKind, Policy, Report, Status, create, put, remove,
+};
+use crate::{Domain, State, Table, Tick, Transaction, key};
+
+/// Most jobs of one kind, finished ones included.
+pub const JOBS_OF_KIND_MAX: usize = 4_096;
+/// The largest spec, checkpoint or output.
+pub const VALUE_BYTES_MAX: usize = 256 << 10;
+/// Errors are cut to this length.
+const ERROR_BYTES_MAX: usize = 1_024;
+
+const JOBS: Table<Job> = Table::of::<Jobs>(0);
+/// The last epoch that was given, under the empty key.
+const EPOCH: Table<u64> = Table::of::<Jobs>(1);
+
+/// A domain whose objects run on one node at a time, under a [`Lease`].
+pub trait Leased: Domain {
+    /// Names an object.
+    type Id: Clone + Send;
+
+    /// The leases that are held.
+    fn leases(state: &State) -> impl Iterator<Item = (&Self::Id, Lease)>;
+    /// The command that takes a lease which has the epoch `instead_of`, or is free.
+    fn claim(id: Self::Id, node: NodeId, instead_of: Option<u64>) -> Self::Command;
+    /// The command that gives a lease up.
+    fn release(id: Self::Id, epoch: u64) -> Self::Command;
+}
+
+/// Every job.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct JobTable(SharedMap<JobId, Job>);
+
+impl JobTable {
+    pub(crate) fn read(rows: &dyn View) -> Self {
+        let mut table = Self::default();
+        for job in JOBS.list(rows, &[], usize::MAX) {
+            table.0.insert(job.id.clone(), job);
+        }
+        table
+    }
+
+    /// A job.
+    #[must_use]
+    pub fn get(&self, id: &JobId) -> Option<&Job> {
+        self.0.get(id)
+    }
+
+    /// Every job, by kind and name.
+    pub fn all(&self) -> impl Iterator<Item = &Job> {
+        self.0.values()
+    }
+
+    /// The jobs of a kind, by name.
+    pub fn of_kind<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = &'a Job> {
+        let first = JobId { kind: kind.into(), name: String::new() };
+        self.0.range(first..).map(|(_, job)| job).take_while(move |job| job.id.kind == kind)
+    }
+}
+
+/// The job domain.
+pub struct Jobs;
+
+impl Domain for Jobs {
+    const TAG: u8 = 4;
+    type Command = Command;
+    /// The job before the command.
+    type Output = Option<Box<Job>>;
+    type Reject = NodeError;
+    /// A job that changed.
+    type Event = JobId;
+
+    fn level(_: &Command) -> Level {
+        Level::JOBS
+    }
+
+    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, NodeError> {
+        let Command { job: id, action } = command;
+        let before = tx.state().jobs.get(&id).cloned();
+        let after = match (action, before.clone()) {
+            (Action::Put { spec, replace, .. }, Some(job))
+                if !job.is_finished() && (!replace || job.spec == spec) =>
+            {
+                Some(job)
+            }
+            (Action::Put { spec, policy, .. }, _) => Some(queue(tx, &id, spec, policy)?),
+            (Action::Remove, _) | (_, None) => None,
+            (Action::Claim { node, instead_of }, Some(job)) => {
+                Some(claim(tx, job, node, instead_of))
+            }
+            (Action::Report { epoch, report }, Some(job)) => {
+                Some(on_report(tx.at, job, epoch, report)?)
+            }
+            (Action::Expire, Some(job)) => expire(tx.at, job),
+        };
+        if after != before {
+            write(tx, id, after);
+        }
+        Ok(before.map(Box::new))
+    }
+
+    fn due(tick: &Tick<'_>) -> Vec<Command> {
+        let due = |job: &Job| {
+            if is_expired(job, tick.now) {
+                return Some(Command { job: job.id.clone(), action: Action::Expire });
+            }
+            let lost = job.lease().filter(|lease| !tick.reachable.contains(&lease.node))?;
+            Some(Self::release(job.id.clone(), lost.epoch))
+        };
+        tick.state.jobs.all().filter_map(due).collect()
+    }
+}
+
+impl Leased for Jobs {
+    type Id = JobId;
+
+    fn leases(state: &State) -> impl Iterator<Item = (&JobId, Lease)> {
+        state.jobs.all().filter_map(|job| Some((&job.id, job.lease()?)))
+    }
+
+    fn claim(job: JobId, node: NodeId, instead_of: Option<u64>) -> Command {
+        Command { job, action: Action::Claim { node, instead_of } }
+    }
+
+    fn release(job: JobId, epoch: u64) -> Command {
+        Command { job, action: Action::Report { epoch, report: Report::Released } }
+    }
+}
+
+fn queue(tx: &Transaction<'_>, id: &JobId, spec: Vec<u8>, policy: Policy) -> Result<Job, NodeError> {
+    check_size(&spec)?;
+    let jobs = &tx.state().jobs;
+    if jobs.get(id).is_none() && jobs.of_kind(&id.kind).count() >= JOBS_OF_KIND_MAX {
+        let message = format!("there are {JOBS_OF_KIND_MAX} jobs of the kind {} already", id.kind);
+        return Err(NodeError::new(ErrorCode::TooManyJobs, message));
+    }
+    Ok(Job {
+        id: id.clone(),
+        policy,
+        created_at: tx.at,
+        status: Status::Queued { not_before: tx.at },
+        attempts: 0,
+        failures: 0,
+        last_error: None,
+        spec,
+        checkpoint: None,
+    })
+}
+
+fn claim(tx: &mut Transaction<'_>, job: Job, node: NodeId, instead_of: Option<u64>) -> Job {
+    let is_free = match job.status {
+        Status::Queued { not_before } => instead_of.is_none() && not_before <= tx.at,
+        Status::Running(lease) => instead_of == Some(lease.epoch),
+        Status::Finished { .. } => false,
+    };
+    if !is_free || is_expired(&job, tx.at) {
+        return job;
+    }
+    let epoch = EPOCH.get(tx, &[]).unwrap_or_default() + 1;
+    EPOCH.put(tx, &[], &epoch);
+    let status = Status::Running(Lease { node, epoch, since: tx.at });
+    Job { status, attempts: job.attempts.saturating_add(1), ..job }
+}
+
+fn on_report(at: LogTime, mut job: Job, epoch: u64, report: Report) -> Result<Job, NodeError> {
+    if job.lease().is_none_or(|lease| lease.epoch != epoch) {
+        return Ok(job);
+    }
+    match report {
+        Report::Checkpoint(checkpoint) => {
+            check_size(&checkpoint)?;
+            job.checkpoint = Some(checkpoint);
+        }
+        Report::Released => job.status = Status::Queued { not_before: at },
+        Report::Failed(error) => {
+            let (error, policy) = (shortened(error), job.policy);
+            let pause = policy.backoff.saturating_mul(2_u32.saturating_pow(job.failures));
+            job.failures = job.failures.saturating_add(1);
+            job.status = if job.failures < policy.failures_max {
+                Status::Queued { not_before: at + pause.min(policy.backoff_max) }
+            } else {
+                Status::Finished { at, result: Err(error.clone()) }
+            };
+            job.last_error = Some(error);
+        }
+        Report::Finished(result) => {
+            // Rejecting an output would leave the job running for ever.
+            let checked = |output: Vec<u8>| match check_size(&output) {
+                Ok(()) => Ok(output),
+                Err(error) => Err(error.message),
+            };
+            job.status = Status::Finished { at, result: result.map_err(shortened).and_then(checked) };
+        }
+    }
+    Ok(job)
+}
+
+fn is_expired(job: &Job, now: LogTime) -> bool {
+    match job.status {
+        Status::Finished { at, .. } => at + job.policy.keep_for <= now,
+        Status::Queued { .. } | Status::Running(_) => {
+            job.policy.deadline.is_some_and(|deadline| deadline <= now)
+        }
+    }
+}
+
+fn expire(at: LogTime, job: Job) -> Option<Job> {
+    if !is_expired(&job, at) {
+        return Some(job);
+    }
+    let status = Status::Finished { at, result: Err("the deadline has passed".into()) };
+    (!job.is_finished()).then_some(Job { status, ..job })
+}
+
+fn write(tx: &mut Transaction<'_>, id: JobId, job: Option<Job>) {
+    let key = key(&[&id.kind, &id.name]);
+    if let Some(job) = job {
+        JOBS.put(tx, &key, &job);
+        tx.state_mut().jobs.0.insert(id.clone(), job);
+    } else {
+        JOBS.remove(tx, &key);
+        tx.state_mut().jobs.0.remove(&id);
+    }
+    tx.emit::<Jobs>(vec![id]);
+}
+
+fn check_size(value: &[u8]) -> Result<(), NodeError> {
+    if value.len() <= VALUE_BYTES_MAX {
+        return Ok(());
+    }
+    let message = format!("the job has {} bytes, more than {VALUE_BYTES_MAX}", value.len());
+    Err(NodeError::new(ErrorCode::RequestTooLarge, message))
+}
+
+fn shortened(mut error: String) -> String {
+    error.truncate(error.floor_char_boundary(ERROR_BYTES_MAX));
+    error
+}

@@ -1,0 +1,49 @@
+//! The replicated state machine: one [`Domain`] for each capability, under one applied index.
+//!
+//! A domain states its commands, outputs and events, and applies a command within a
+//! [`Transaction`]. This crate has no I/O, clock or randomness and does not know raft: `log-client`
+//! submits commands and delivers the results. docs/capabilities.md shows how to add a domain.
+//!
+//! Codemap: `domain` the trait and the command encoding; `machine` dispatch by tag; `transaction`;
+//! `table` typed rows; `snapshot` the state kept in memory; then one module for each domain.
+#![no_std]
+extern crate alloc;
+#[cfg(test)]
+extern crate std;
+
+pub mod chat;
+mod domain;
+pub mod egress;
+pub mod ingress;
+pub mod jobs;
+mod machine;
+pub mod outbox;
+pub mod rooms;
+mod snapshot;
+mod table;
+#[cfg(test)]
+mod tests;
+mod transaction;
+
+pub use ::rooms::RestoreError;
+
+use self::machine::Registration;
+pub use self::{
+    domain::{Domain, Tick, Unreadable, encode},
+    machine::{Applied, Machine, due},
+    snapshot::State,
+    table::{Table, key},
+    transaction::{Events, Transaction},
+};
+
+/// Every domain, in the order in which they follow room events. The outbox comes first, so that the
+/// webhook of a cause precedes those of its effects.
+const DOMAINS: &[Registration] = &[
+    Registration::of::<outbox::Outbox>(),
+    Registration::of::<rooms::Rooms>(),
+    Registration::of::<rooms::RoomTransactions>(),
+    Registration::of::<chat::Chat>(),
+    Registration::of::<egress::Egresses>(),
+    Registration::of::<ingress::Ingresses>(),
+    Registration::of::<jobs::Jobs>(),
+];

@@ -1,0 +1,100 @@
+//! Dispatch of log entries to their domains.
+
+use alloc::{boxed::Box, sync::Arc, vec::Vec};
+use core::any::Any;
+
+use proto::{
+    level::Level,
+    room,
+    store::{Batch, View},
+    time::LogTime,
+};
+use rooms::RestoreError;
+
+use crate::{DOMAINS, Domain, Events, State, Tick, Transaction, Unreadable, domain};
+
+/// A domain's `Result<Output, Reject>`.
+type AnyResult = Box<dyn Any + Send>;
+
+/// All domains of one node.
+#[derive(Debug, Default)]
+pub struct Machine {
+    state: Arc<State>,
+}
+
+/// The outcome of one command.
+#[derive(Debug)]
+pub struct Applied {
+    /// The `Result<Output, Reject>` of the command's domain.
+    pub result: AnyResult,
+    /// The events it caused, in any domain.
+    pub events: Vec<Events>,
+    /// The state in memory after it, if that changed.
+    pub state: Option<Arc<State>>,
+    /// The leader should look for due commands at once.
+    pub wakes_leader: bool,
+}
+
+impl Machine {
+    /// Loads the state that is kept in memory.
+    ///
+    /// # Errors
+    /// A row is damaged, or was written by a later program.
+    pub fn restore(rows: &dyn View) -> Result<Self, RestoreError> {
+        Ok(Self { state: Arc::new(State::read(rows)?) })
+    }
+
+    /// Applies a committed command; `batch` receives the changed rows.
+    ///
+    /// # Errors
+    /// The command cannot be read whole. Nothing was changed, and the node must stop.
+    pub fn apply(
+        &mut self,
+        rows: &dyn View,
+        at: LogTime,
+        level: Level,
+        command: &[u8],
+        batch: &mut Batch,
+    ) -> Result<Applied, Unreadable> {
+        let (tag, command) = command.split_first().ok_or(Unreadable::Empty)?;
+        let domain = DOMAINS.iter().find(|domain| domain.tag == *tag);
+        let domain = domain.ok_or(Unreadable::UnknownDomain(*tag))?;
+        let mut tx = Transaction::new(rows, at, level, &mut self.state, batch);
+        let result = (domain.apply)(&mut tx, command)?;
+        Ok(tx.finish(result))
+    }
+
+    /// The state in memory.
+    #[must_use]
+    pub const fn state(&self) -> &Arc<State> {
+        &self.state
+    }
+}
+
+/// The encoded commands that are due in any domain.
+#[must_use]
+pub fn due(tick: &Tick<'_>) -> Vec<Vec<u8>> {
+    DOMAINS.iter().flat_map(|domain| (domain.due)(tick)).collect()
+}
+
+/// A domain with its types erased.
+pub(crate) struct Registration {
+    pub(crate) tag: u8,
+    apply: fn(&mut Transaction<'_>, &[u8]) -> Result<AnyResult, Unreadable>,
+    pub(crate) follow: fn(&mut Transaction<'_>, &[room::Event]),
+    due: fn(&Tick<'_>) -> Vec<Vec<u8>>,
+}
+
+impl Registration {
+    pub(crate) const fn of<D: Domain>() -> Self {
+        Self {
+            tag: D::TAG,
+            apply: |tx, bytes| Ok(Box::new(D::apply(tx, domain::decode::<D>(bytes)?))),
+            follow: D::follow,
+            due: |tick| {
+                let due = D::due(tick).into_iter().filter(|due| D::level(due) <= tick.level);
+                due.filter_map(|due| domain::encode::<D>(&due).ok()).collect()
+            },
+        }
+    }
+}

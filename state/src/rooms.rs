@@ -1,0 +1,121 @@
+//! The room domain. Its rules are in the crate `rooms`.
+
+use alloc::{string::String, vec, vec::Vec};
+
+use proto::{
+    id::{ParticipantSid, RoomName},
+    level::Level,
+    room::{self, Command, Reject, command::Action, event::EventKind},
+};
+use serde::Serialize;
+
+use crate::{
+    DOMAINS, Domain, Tick, Transaction, outbox,
+    snapshot::{self, REVOKED, ROOM},
+};
+
+/// Rooms closed in one tick at most, so that a flood of expiries does not hold up calls.
+const EXPIRIES_MAX: usize = 64;
+
+/// Rooms, participants and tracks.
+pub struct Rooms;
+
+/// What the nodes that host participants act on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RoomEvent {
+    /// The events of one room command.
+    Changed(Vec<room::Event>),
+    /// An egress of the room changed: participants see whether they are watched.
+    EgressChanged(RoomName),
+    /// The ingress of this participant was changed or deleted: it must leave.
+    Dismissed(ParticipantSid),
+    /// A data message for every participant of a room; see [`announce`].
+    Announced {
+        /// The room.
+        room: RoomName,
+        /// The event's name.
+        event: &'static str,
+        /// Its subject, as JSON.
+        json: String,
+    },
+}
+
+impl Domain for Rooms {
+    const TAG: u8 = 0;
+    type Command = Command;
+    type Output = ();
+    type Reject = Reject;
+    type Event = RoomEvent;
+
+    fn level(command: &Command) -> Level {
+        if matches!(command.action, Action::Revoke { .. }) { Level::JOBS } else { Level::BASE }
+    }
+
+    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), Reject> {
+        let at = snapshot::advance(tx);
+        let events = tx.state_mut().rooms.apply(at, &command)?;
+        tx.set_row(ROOM, command.room.as_str().as_bytes(), tx.state().rooms.row(&command.room));
+        write_revocations(tx, &events);
+        for domain in DOMAINS {
+            (domain.follow)(tx, &events);
+        }
+        tx.emit::<Self>(vec![RoomEvent::Changed(events)]);
+        Ok(())
+    }
+
+    fn due(tick: &Tick<'_>) -> Vec<Command> {
+        let due = tick.state.rooms.due(tick.now).take(EXPIRIES_MAX);
+        due.map(|room| Command { room: room.clone(), action: Action::Expire }).collect()
+    }
+}
+
+/// Several room commands that take effect together or not at all, such as the two halves of a move.
+/// Their events are those of [`Rooms`].
+pub struct RoomTransactions;
+
+impl Domain for RoomTransactions {
+    const TAG: u8 = 6;
+    type Command = Vec<Command>;
+    type Output = ();
+    type Reject = Reject;
+    type Event = ();
+
+    fn level(commands: &Vec<Command>) -> Level {
+        commands.iter().map(Rooms::level).fold(Level::JOBS, Level::max)
+    }
+
+    fn apply(tx: &mut Transaction<'_>, commands: Vec<Command>) -> Result<(), Reject> {
+        let mut trial = tx.state().rooms.clone();
+        for command in &commands {
+            trial.apply(tx.at, command)?;
+        }
+        commands.into_iter().try_for_each(|command| Rooms::apply(tx, command))
+    }
+}
+
+/// Announces a domain's event about a room: to its participants as a data message with the topic
+/// `stoa.EVENT`, and to back ends as the webhook `EVENT` with the subject under `field`.
+pub fn announce(
+    tx: &mut Transaction<'_>,
+    room: &RoomName,
+    event: &'static str,
+    field: &'static str,
+    subject: &impl Serialize,
+) {
+    // Only a map with keys that are no texts fails, on every node alike.
+    let json = serde_json::to_string(subject).unwrap_or_else(|_| "null".into());
+    outbox::on_announcement(tx, room, event, field, &json);
+    tx.emit::<Rooms>(vec![RoomEvent::Announced { room: room.clone(), event, json }]);
+}
+
+fn write_revocations(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    for event in events {
+        let (room, identity) = match &event.kind {
+            EventKind::TokensRevoked(identity) => (&event.room, identity),
+            EventKind::RevocationEnded(room, identity) => (room, identity),
+            _ => continue,
+        };
+        let name = [room.as_str().as_bytes(), identity.as_str().as_bytes()].join(&0xff);
+        tx.set_row(REVOKED, &name, tx.state().rooms.revocation_row(room, identity));
+    }
+}

@@ -1,0 +1,83 @@
+//! The part of the replicated state that is kept in memory, as an immutable snapshot.
+
+use alloc::vec::Vec;
+
+use proto::{
+    store::{Direction, ScanControl, View, space},
+    time::LogTime,
+};
+use rooms::{RestoreError, Rooms, egress::Egresses, ingress::Ingresses};
+use serde::{Deserialize, Serialize};
+
+use crate::{Transaction, jobs::JobTable, table};
+
+/// Row of [`Position`].
+const POSITION: &[u8] = &[space::ROOMS, 0];
+/// Prefix of the rows of open rooms; the name follows.
+pub(crate) const ROOM: &[u8] = &[space::ROOMS, 1];
+/// Row of what belongs to no single egress.
+pub(crate) const EGRESS_HEAD: &[u8] = &[space::ROOMS, 2];
+/// Prefix of the rows of egresses; the id follows.
+pub(crate) const EGRESS: &[u8] = &[space::ROOMS, 3];
+/// Prefix of the rows of ingresses; the id follows.
+pub(crate) const INGRESS: &[u8] = &[space::ROOMS, 8];
+/// Prefix of the rows of revoked tokens; room and identity follow, with 0xff between them.
+pub(crate) const REVOKED: &[u8] = &[space::ROOMS, 9];
+
+/// What is read too often to be decoded from rows. A clone shares its contents.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct State {
+    /// Open rooms and revoked tokens.
+    pub rooms: Rooms,
+    /// Running and recently ended egresses.
+    pub egresses: Egresses,
+    /// Ingresses.
+    pub ingresses: Ingresses,
+    /// Jobs.
+    pub jobs: JobTable,
+    position: Position,
+}
+
+/// The progress of rooms, egress and ingress together.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Position {
+    /// The latest time a command came with.
+    at: LogTime,
+    /// Applied commands. Programs of level 0 find their place in the log by it.
+    count: u64,
+}
+
+impl State {
+    pub(crate) fn read(view: &dyn View) -> Result<Self, RestoreError> {
+        let position = match view.get(POSITION) {
+            None => Position::default(),
+            Some(row) => postcard::from_bytes(&row).map_err(|_| RestoreError::Malformed)?,
+        };
+        let rows = |prefix: &[u8]| {
+            let mut rows = Vec::new();
+            view.scan_prefix(prefix, Direction::Up, &mut |_, row| {
+                rows.push(row.to_vec());
+                ScanControl::Continue
+            });
+            rows
+        };
+        let (at, head) = (position.at, view.get(EGRESS_HEAD));
+        let rooms = Rooms::from_rows(at, rows(ROOM).iter().map(Vec::as_slice))?
+            .with_revocations(rows(REVOKED).iter().map(Vec::as_slice))?;
+        let egresses =
+            Egresses::from_rows(at, head.as_deref(), rows(EGRESS).iter().map(Vec::as_slice))?;
+        let ingresses = Ingresses::from_rows(rows(INGRESS).iter().map(Vec::as_slice))?;
+        Ok(Self { rooms, egresses, ingresses, jobs: JobTable::read(view), position })
+    }
+}
+
+/// Counts a command of rooms, egress or ingress, and returns its time. They share one clock, so that
+/// a replica restored from rows continues like the one that wrote them.
+pub(crate) fn advance(tx: &mut Transaction<'_>) -> LogTime {
+    let before = tx.state().position;
+    let position = Position { at: before.at.max(tx.at), count: before.count + 1 };
+    tx.at = position.at;
+    tx.state_mut().position = position;
+    tx.set_row(POSITION, &[], Some(table::encode(&position)));
+    position.at
+}

@@ -1,0 +1,82 @@
+//! Typed tables over the ordered rows.
+
+use alloc::vec::Vec;
+use core::marker::PhantomData;
+
+use proto::store::{Direction, ScanControl, View, after_prefix, space};
+use serde::{Serialize, de::DeserializeOwned};
+
+use crate::{Domain, Transaction};
+
+/// Rows of one type, ordered by key. The type's encoding is stored: a changed type is a new table,
+/// at a new level.
+pub struct Table<V> {
+    prefix: [u8; 3],
+    value: PhantomData<fn() -> V>,
+}
+
+/// A key made of texts. The key of the first ones is a prefix of it, and of no other texts' keys.
+#[must_use]
+pub fn key(parts: &[&str]) -> Vec<u8> {
+    // UTF-8 never has this byte.
+    parts.iter().flat_map(|part| part.bytes().chain([0xff])).collect()
+}
+
+impl<V: Serialize + DeserializeOwned> Table<V> {
+    /// A domain's table of this number.
+    #[must_use]
+    pub const fn of<D: Domain>(number: u8) -> Self {
+        Self { prefix: [space::DOMAINS, D::TAG, number], value: PhantomData }
+    }
+
+    /// The value of a key.
+    #[must_use]
+    pub fn get(&self, rows: &dyn View, key: &[u8]) -> Option<V> {
+        rows.get(&[&self.prefix, key].concat()).map(|row| decode(&row))
+    }
+
+    /// At most `limit` values whose keys begin with `prefix`.
+    #[must_use]
+    pub fn list(&self, rows: &dyn View, prefix: &[u8], limit: usize) -> Vec<V> {
+        self.page(rows, prefix, prefix, limit)
+    }
+
+    /// As [`Self::list`], from the key `from` on.
+    #[must_use]
+    pub fn page(&self, rows: &dyn View, prefix: &[u8], from: &[u8], limit: usize) -> Vec<V> {
+        let to = after_prefix(&[&self.prefix, prefix].concat());
+        let from = [&self.prefix, from.max(prefix)].concat();
+        let mut values = Vec::new();
+        rows.scan(&from, &to, Direction::Up, &mut |_, row| {
+            if values.len() == limit {
+                return ScanControl::Stop;
+            }
+            values.push(decode(row));
+            ScanControl::Continue
+        });
+        values
+    }
+
+    /// Writes a row.
+    pub fn put(&self, tx: &mut Transaction<'_>, key: &[u8], value: &V) {
+        tx.set_row(&self.prefix, key, Some(encode(value)));
+    }
+
+    /// Removes a row.
+    pub fn remove(&self, tx: &mut Transaction<'_>, key: &[u8]) {
+        tx.set_row(&self.prefix, key, None);
+    }
+}
+
+#[expect(clippy::expect_used, reason = "a replica that cannot write its state must stop")]
+pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
+    postcard::to_allocvec(value).expect("rows are serialisable")
+}
+
+#[expect(clippy::panic, reason = "a replica whose rows are damaged must not go on")]
+fn decode<V: DeserializeOwned>(row: &[u8]) -> V {
+    match postcard::take_from_bytes(row) {
+        Ok((value, [])) => value,
+        Ok(_) | Err(_) => panic!("a row of {} is damaged", core::any::type_name::<V>()),
+    }
+}

@@ -1,0 +1,105 @@
+//! The transaction of one command: its time and level, the rows, and the events it causes.
+
+use alloc::{boxed::Box, sync::Arc, vec::Vec};
+use core::any::Any;
+
+use proto::{
+    level::Level,
+    store::{Batch, Direction, Overlay, ScanControl, View},
+    time::LogTime,
+};
+
+use crate::{Applied, Domain, State};
+
+/// What a command reads and changes. As a [`View`] it shows its own writes.
+pub struct Transaction<'a> {
+    /// The log's time.
+    pub at: LogTime,
+    /// The cluster's level at this entry. A changed rule applies from its level on.
+    pub level: Level,
+    pub(crate) rows: &'a dyn View,
+    pub(crate) batch: &'a mut Batch,
+    state: &'a mut Arc<State>,
+    is_state_changed: bool,
+    events: Vec<Events>,
+    wakes_leader: bool,
+}
+
+/// The events of one command in one domain.
+#[derive(Debug)]
+pub struct Events {
+    /// The domain's tag.
+    pub tag: u8,
+    /// Its `Vec<Event>`.
+    pub events: Box<dyn Any + Send>,
+}
+
+impl<'a> Transaction<'a> {
+    pub(crate) fn new(
+        rows: &'a dyn View,
+        at: LogTime,
+        level: Level,
+        state: &'a mut Arc<State>,
+        batch: &'a mut Batch,
+    ) -> Self {
+        let events = Vec::new();
+        Self { at, level, rows, batch, state, is_state_changed: false, events, wakes_leader: false }
+    }
+
+    /// The state in memory.
+    #[must_use]
+    pub fn state(&self) -> &State {
+        self.state
+    }
+
+    /// The state in memory, to change. The caller also writes the rows it is restored from.
+    pub(crate) fn state_mut(&mut self) -> &mut State {
+        self.is_state_changed = true;
+        Arc::make_mut(self.state)
+    }
+
+    /// Emits events to the subscribers of a domain.
+    pub fn emit<D: Domain>(&mut self, mut events: Vec<D::Event>) {
+        let earlier = self.events.iter_mut().find(|earlier| earlier.tag == D::TAG);
+        match earlier.and_then(|earlier| earlier.events.downcast_mut::<Vec<D::Event>>()) {
+            Some(earlier) => earlier.append(&mut events),
+            None if events.is_empty() => {}
+            None => self.events.push(Events { tag: D::TAG, events: Box::new(events) }),
+        }
+    }
+
+    /// Has the leader call [`Domain::due`] without waiting for its next tick.
+    pub const fn wake_leader(&mut self) {
+        self.wakes_leader = true;
+    }
+
+    /// Writes a row, or removes it for `None`.
+    pub(crate) fn set_row(&mut self, prefix: &[u8], name: &[u8], row: Option<Vec<u8>>) {
+        let key = [prefix, name].concat();
+        match row {
+            Some(row) => self.batch.put(key, row),
+            None => self.batch.remove(key),
+        }
+    }
+
+    pub(crate) fn finish(self, result: Box<dyn Any + Send>) -> Applied {
+        let state = self.is_state_changed.then(|| Arc::clone(self.state));
+        Applied { result, events: self.events, state, wakes_leader: self.wakes_leader }
+    }
+}
+
+impl View for Transaction<'_> {
+    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        Overlay { base: self.rows, batch: self.batch }.get(key)
+    }
+
+    fn scan(
+        &self,
+        from: &[u8],
+        to: &[u8],
+        direction: Direction,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
+    ) {
+        Overlay { base: self.rows, batch: self.batch }.scan(from, to, direction, visit);
+    }
+}
