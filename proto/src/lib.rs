@@ -14,7 +14,8 @@
 //! RTP newtypes, kinds, codecs, layers; [`grant`] what a token allows; [`room`] the replicated
 //! model, its commands, events and refusals; [`im`] the same of chat; [`egress`] rooms sent out as
 //! streams; [`ingress`] streams that come into rooms; [`store`] ordered rows and their changes;
-//! [`lease`] leases of jobs; [`level`] feature levels; [`error`] stable codes.
+//! [`recorded_file`] recordings and screenshots; [`lease`] leases of jobs; [`level`] feature
+//! levels; [`error`] stable codes.
 #![no_std]
 extern crate alloc;
 
@@ -29,6 +30,7 @@ pub mod lease;
 pub mod level;
 pub mod media;
 pub mod metric;
+pub mod recorded_file;
 pub mod room;
 pub mod store;
 pub mod time;
