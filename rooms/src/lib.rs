@@ -153,6 +153,11 @@ impl Rooms {
         self.rooms.values().map(OpenRoom::view)
     }
 
+    /// The names of the open rooms.
+    pub fn names(&self) -> impl Iterator<Item = &RoomName> {
+        self.rooms.keys()
+    }
+
     /// How many rooms are open.
     #[must_use]
     pub fn count(&self) -> usize {
