@@ -2,14 +2,17 @@
 
 use alloc::vec::Vec;
 
-use proto::im::{
-    Account, AccountState, Credential, Entity, Event, Reject, Reply, UserId,
-    account::{ContactRules, NewAccount, Profile},
-    command::{AccountAction, Keep},
-    event::{ImportResult, SessionEnd},
-    id::ClientKey,
-    limit::{CREDENTIAL_BYTES_MAX, IMPORT_MAX},
-    reject::Part,
+use proto::{
+    im::{
+        Account, AccountState, Credential, Entity, Event, Reject, Reply, UserId,
+        account::{ContactRules, NewAccount, Profile},
+        command::{AccountAction, Keep},
+        event::{ImportResult, SessionEnd},
+        id::ClientKey,
+        limit::{CREDENTIAL_BYTES_MAX, IMPORT_MAX},
+        reject::Part,
+    },
+    level::Level,
 };
 
 use crate::{
@@ -80,7 +83,9 @@ pub(crate) fn import(
     check::within(Part::List, accounts.len(), IMPORT_MAX)?;
     let make = |new: &NewAccount| {
         // The id of a deleted account is refused below.
-        if tx.account(&new.user).is_some_and(|known| known.state != AccountState::Deleted) {
+        let exists =
+            |known: Account| known.state != AccountState::Deleted || tx.level < Level::JOBS;
+        if tx.account(&new.user).is_some_and(exists) {
             return ImportResult::Exists;
         }
         let what = (&new.credential, &new.profile, new.rules);

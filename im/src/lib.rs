@@ -9,8 +9,8 @@
 //! # The loop
 //! 1. The gateway turns a request into a [`Command`], minting and hashing whatever is in it, and
 //!    proposes it to the log.
-//! 2. Each replica passes the committed command, with the leader's time stamp, to [`apply`], and
-//!    writes the batch.
+//! 2. Each replica passes the committed command, with the leader's time stamp, to
+//!    [`apply_at_level`], and writes the batch.
 //! 3. Nodes hand the events to the sockets they hold; endpoints return the reply, and read with
 //!    [`query()`].
 //! 4. When [`QueryKind::NextDue`](proto::im::QueryKind::NextDue) is due, the leader proposes
@@ -61,6 +61,11 @@
 //! - A user's change log has one row for each thing that changed, and a floor under what was
 //!   forgotten.
 //!
+//! # Feature levels
+//! From [`Level::JOBS`] on, a mute outlasts its membership, a message that is withdrawn or expires
+//! stops counting as unread, and imports date memberships back, move read cursors and refuse ids
+//! that cannot be used again. A raise rewrites no row, and queries do not depend on the level.
+//!
 //! # Rows
 //! Every key begins with `space::IM`, a table and its owner: an account or a conversation. `key`
 //! lists them. A send reads the account, two buckets of keys, the head and the member (in private
@@ -99,6 +104,7 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{Action, Command, CommandOutput, Event, Reject, Reply, account::Settings},
+    level::Level,
     store::{Batch, View},
     time::LogTime,
 };
@@ -109,6 +115,19 @@ pub use crate::{
     query::query,
 };
 
+/// [`apply_at_level`] with the rules of [`Level::MAX`].
+///
+/// # Errors
+/// As [`apply_at_level`].
+pub fn apply(
+    view: &dyn View,
+    at: LogTime,
+    command: &Command,
+    batch: &mut Batch,
+) -> Result<CommandOutput, Reject> {
+    apply_at_level(view, at, Level::MAX, command, batch)
+}
+
 /// Applies a committed command. `view` shows the rows before it, with or without what `batch` holds
 /// already; its own changes are added to `batch`. `at` is the log's time and must not go back.
 ///
@@ -117,13 +136,14 @@ pub use crate::{
 ///
 /// # Panics
 /// When a row cannot be read: the replica is damaged and must not go on.
-pub fn apply(
+pub fn apply_at_level(
     view: &dyn View,
     at: LogTime,
+    level: Level,
     command: &Command,
     batch: &mut Batch,
 ) -> Result<CommandOutput, Reject> {
-    let mut tx = Tx::new(view, batch, at);
+    let mut tx = Tx::new(view, batch, at, level);
     let reply = dispatch(&mut tx, command)?;
     let (own, events): (Batch, Vec<Event>) = tx.finish();
     batch.merge(own);
@@ -133,7 +153,7 @@ pub fn apply(
 /// Whether a live chat has a lease.
 #[must_use]
 pub fn has_live_chat(view: &dyn View, room: &proto::im::LiveChatId) -> bool {
-    Tx::new(view, &Batch::new(), LogTime(0)).read(&key::live(room)).is_some()
+    tx::read(view, &key::live(room)).is_some()
 }
 
 fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {

@@ -12,6 +12,7 @@ use proto::{
         message::{Content, Edit, RemovalReason},
         reject::{LimitKind, Part},
     },
+    level::Level,
     store::{Direction, ScanControl, View},
     time::LogTime,
 };
@@ -178,7 +179,7 @@ pub(crate) fn empty(
     (how, by): (RemovalReason, Option<UserId>),
 ) {
     message.body = Body::Gone { how, by, at: tx.at };
-    if head.counts && message.may_count() {
+    if tx.level >= Level::JOBS && head.counts && message.may_count() {
         tx.put(key::gone(conversation, message.seq), &());
     }
     for number in 0..message.edits {

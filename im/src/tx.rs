@@ -10,6 +10,7 @@ use proto::{
         id::UserSeq,
         limit::CHANGES_MAX,
     },
+    level::Level,
     store::{Batch, Direction, Overlay, ScanControl, View},
     time::LogTime,
 };
@@ -84,6 +85,8 @@ pub(crate) struct Tx<'a> {
     events: Vec<Event>,
     /// The log's time.
     pub(crate) at: LogTime,
+    /// The feature level whose rules apply.
+    pub(crate) level: Level,
 }
 
 impl View for Tx<'_> {
@@ -108,8 +111,8 @@ impl View for Tx<'_> {
 
 impl<'a> Tx<'a> {
     /// Begins.
-    pub(crate) fn new(base: &'a dyn View, earlier: &'a Batch, at: LogTime) -> Self {
-        Self { base, earlier, own: Batch::new(), events: Vec::new(), at }
+    pub(crate) fn new(base: &'a dyn View, earlier: &'a Batch, at: LogTime, level: Level) -> Self {
+        Self { base, earlier, own: Batch::new(), events: Vec::new(), at, level }
     }
 
     /// Ends: what was written and what happened.

@@ -8,10 +8,11 @@
 //! # The loop
 //! 1. A node turns a request into a [`Command`], minting every id in it, and proposes it to the
 //!    log.
-//! 2. Each replica passes the committed command, with the leader's time stamp, to [`Rooms::apply`].
+//! 2. Each replica passes the committed command, with the leader's time stamp, to
+//!    [`Rooms::apply_at_level`].
 //! 3. Nodes act on the returned [`Event`]s, and read the state to reconcile (subscriptions above
 //!    all).
-//! 4. When [`Rooms::next_expiry`] is due, a node proposes [`Action::Expire`] for that room.
+//! 4. A node proposes [`Action::Expire`] for the rooms that are [`Rooms::due`].
 //!
 //! ```
 //! use proto::room::command::Action;
@@ -44,7 +45,7 @@
 //! - An identity has at most one session in a room; a message of an older session is refused.
 //! - A published track has one owner, who is allowed to publish it, and ends with that permission.
 //! - A room stays open for standard, ingress and SIP participants; agents and recorders alone do
-//!   not keep it open.
+//!   not keep it open (from [`Level::JOBS`] on).
 //! - Every map has a limit ([`ROOMS_MAX`], [`MEMBERS_MAX`], [`EXCEPTIONS_MAX`],
 //!   [`REVOCATIONS_MAX`], ..).
 //! - Equal histories give byte-identical snapshots.
@@ -58,8 +59,8 @@
 //!
 //! Codemap: `room` one open room; `roster` its members; `publication` tracks; `subscription`
 //! derived subscriptions; `permission` permission checks; `revocation` tokens that are refused;
-//! `limit` bounds; [`shared`] persistent maps; `snapshot` bytes; `invariant` consistency checks; [`egress`] outgoing and
-//! [`ingress`] incoming streams, beside the rooms.
+//! `limit` bounds; [`shared`] persistent maps; `snapshot` bytes; `invariant` consistency checks;
+//! [`egress`] outgoing and [`ingress`] incoming streams, beside the rooms.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
@@ -84,9 +85,9 @@ use alloc::{
     vec::Vec,
 };
 
-use crate::shared::{SharedMap, SharedSet};
 use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName, RoomSid, TrackSid},
+    level::Level,
     media::Source,
     room::{
         Command, Event, LeaveReason, Participant, Publication, Reject, Room, RoomSettings,
@@ -104,7 +105,11 @@ pub use crate::{
     revocation::REVOCATIONS_MAX,
     snapshot::{RestoreError, SNAPSHOT_LAYOUT},
 };
-use crate::{revocation::Revocations, room::OpenRoom};
+use crate::{
+    revocation::Revocations,
+    room::OpenRoom,
+    shared::{SharedMap, SharedSet},
+};
 
 /// Every open room.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -112,7 +117,8 @@ pub struct Rooms {
     /// The latest time a command came with.
     at: LogTime,
     rooms: SharedMap<RoomName, OpenRoom>,
-    /// When each empty room closes; derived from `rooms`.
+    /// When each empty room closes; derived from `rooms` alone, so that a raise of the level
+    /// leaves it valid. At a lower level, some of these rooms stay open.
     expiries: SharedSet<(LogTime, RoomName)>,
     revocations: Revocations,
 }
@@ -124,16 +130,29 @@ impl Rooms {
         Self::default()
     }
 
+    /// [`Rooms::apply_at_level`] with the rules of [`Level::MAX`].
+    ///
+    /// # Errors
+    /// As [`Rooms::apply_at_level`].
+    pub fn apply(&mut self, at: LogTime, command: &Command) -> Result<Vec<Event>, Reject> {
+        self.apply_at_level(at, Level::MAX, command)
+    }
+
     /// Applies a committed command. `at` is the log's time; should it go back, the latest time seen
     /// holds.
     ///
     /// # Errors
     /// A [`Reject`] says why the command was refused; nothing but the time was changed by it.
-    pub fn apply(&mut self, at: LogTime, command: &Command) -> Result<Vec<Event>, Reject> {
+    pub fn apply_at_level(
+        &mut self,
+        at: LogTime,
+        level: Level,
+        command: &Command,
+    ) -> Result<Vec<Event>, Reject> {
         self.at = self.at.max(at);
         let room = &command.room;
         let due_before = self.expires_at(room);
-        let result = self.dispatch(room, &command.action);
+        let result = self.dispatch(level, room, &command.action);
         self.file_expiry(room, due_before);
         if cfg!(debug_assertions) {
             self.check_room(room);
@@ -291,42 +310,52 @@ impl Rooms {
         permission::check_publish(open.roster.session(identity, None)?, source)
     }
 
-    /// The next time at which [`Action::Expire`] closes a room, and which.
+    /// The next time at which [`Action::Expire`] closes a room at [`Level::MAX`], and which.
     #[must_use]
     pub fn next_expiry(&self) -> Option<(LogTime, RoomName)> {
         self.expiries.first().cloned()
     }
 
     /// The rooms that [`Action::Expire`] closes at a time, the first to be due first.
-    pub fn due(&self, at: LogTime) -> impl Iterator<Item = &RoomName> {
-        self.expiries.iter().take_while(move |(due, _)| *due <= at).map(|(_, room)| room)
+    pub fn due(&self, at: LogTime, level: Level) -> impl Iterator<Item = &RoomName> {
+        let filed = self.expiries.iter().take_while(move |(due, _)| *due <= at);
+        filed.map(|(_, room)| room).filter(move |room| self.is_due(room, at, level))
     }
 
-    fn dispatch(&mut self, name: &RoomName, action: &Action) -> Result<Vec<EventKind>, Reject> {
+    fn is_due(&self, name: &RoomName, at: LogTime, level: Level) -> bool {
+        self.rooms.get(name).is_some_and(|room| room.is_due(at, level))
+    }
+
+    fn dispatch(
+        &mut self,
+        level: Level,
+        name: &RoomName,
+        action: &Action,
+    ) -> Result<Vec<EventKind>, Reject> {
         match action {
             Action::Create { sid, settings } => self.create(name, sid, settings),
             Action::Close => self.close(name, LeaveReason::RoomDeleted),
-            Action::Expire => match self.expires_at(name) {
-                Some(due) if due <= self.at => self.close(name, LeaveReason::RoomClosed),
-                Some(_) | None => Ok(Vec::new()),
-            },
+            Action::Expire if self.is_due(name, self.at, level) => {
+                self.close(name, LeaveReason::RoomClosed)
+            }
+            Action::Expire => Ok(Vec::new()),
             Action::SetMetadata { metadata } => self.open(name)?.set_metadata(metadata),
             Action::Join { room_sid, create, participant } => match create {
                 Some(settings) if !self.rooms.contains_key(name) => {
-                    self.open_with(name, room_sid, settings, participant)
+                    self.open_with(level, name, room_sid, settings, participant)
                 }
                 Some(_) | None => {
                     let at = self.at;
-                    self.open(name)?.join(at, participant)
+                    self.open(name)?.join(at, level, participant)
                 }
             },
             Action::Participant { identity, sid, action } => {
                 let at = self.at;
-                self.open(name)?.act(at, identity, sid.as_ref(), action)
+                self.open(name)?.act(at, level, identity, sid.as_ref(), action)
             }
             Action::Lose { node, until } => {
                 let at = self.at;
-                Ok(self.open(name)?.lose(at, *node, *until))
+                Ok(self.open(name)?.lose(at, level, *node, *until))
             }
             Action::Revoke { identity, tokens } => {
                 self.revocations.add(self.at, (name, identity), tokens)
@@ -353,6 +382,7 @@ impl Rooms {
     /// Opens a room for its first participant; if that one is refused, the room stays closed.
     fn open_with(
         &mut self,
+        level: Level,
         name: &RoomName,
         sid: &RoomSid,
         settings: &RoomSettings,
@@ -361,7 +391,7 @@ impl Rooms {
         self.check_room_for_another()?;
         let mut room = OpenRoom::open(name, sid, settings, self.at)?;
         let mut whats = vec![EventKind::RoomOpened(room.view())];
-        whats.append(&mut room.join(self.at, first)?);
+        whats.append(&mut room.join(self.at, level, first)?);
         self.rooms.insert(name.clone(), room);
         Ok(whats)
     }

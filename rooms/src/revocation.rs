@@ -1,13 +1,9 @@
 //! Token revocation. Stored apart from open rooms: a participant removed from a room that has since
 //! closed must not reopen it.
 
-use alloc::{
-    vec,
-    vec::Vec,
-};
+use alloc::{vec, vec::Vec};
 use core::time::Duration;
 
-use crate::shared::{SharedMap, SharedSet};
 use proto::{
     id::{Identity, RoomName},
     room::{
@@ -22,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     RestoreError, Rooms,
     limit::check_id,
+    shared::{SharedMap, SharedSet},
     snapshot::{read_row, write_row},
 };
 

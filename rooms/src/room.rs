@@ -9,6 +9,7 @@ use alloc::{
 
 use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName, RoomSid},
+    level::Level,
     room::{
         LeaveReason, Participant, ParticipantState, Reject, Room, RoomSettings,
         command::ParticipantAction, event::EventKind, model::PARTICIPANTS_MAX,
@@ -83,6 +84,12 @@ impl OpenRoom {
         })
     }
 
+    /// Whether the room is to close. Below [`Level::JOBS`], agents and recorders keep it open too.
+    pub(crate) fn is_due(&self, at: LogTime, level: Level) -> bool {
+        let is_kept = level < Level::JOBS && self.roster.len() > 0;
+        !is_kept && self.expires_at().is_some_and(|due| due <= at)
+    }
+
     /// Replaces the room's metadata.
     pub(crate) fn set_metadata(&mut self, metadata: &str) -> Result<Vec<EventKind>, Reject> {
         limit::check_metadata(metadata)?;
@@ -97,6 +104,7 @@ impl OpenRoom {
     pub(crate) fn join(
         &mut self,
         at: LogTime,
+        level: Level,
         newcomer: &Participant,
     ) -> Result<Vec<EventKind>, Reject> {
         limit::check_participant(newcomer)?;
@@ -115,7 +123,7 @@ impl OpenRoom {
         participant.attributes.retain(|_, value| !value.is_empty());
         whats.push(EventKind::ParticipantJoined(participant.clone()));
         self.roster.insert(Member { participant, exceptions: BTreeSet::new() });
-        self.note_departure(at, kept);
+        self.note_departure(at, level, kept, &whats);
         self.emit_if_counts_changed(before, &mut whats);
         Ok(whats)
     }
@@ -124,6 +132,7 @@ impl OpenRoom {
     pub(crate) fn act(
         &mut self,
         at: LogTime,
+        level: Level,
         identity: &Identity,
         sid: Option<&ParticipantSid>,
         action: &ParticipantAction,
@@ -158,13 +167,19 @@ impl OpenRoom {
             }
             ParticipantAction::SetAudience { audience } => self.set_audience(identity, audience),
         }?;
-        self.note_departure(at, kept);
+        self.note_departure(at, level, kept, &whats);
         self.emit_if_counts_changed(before, &mut whats);
         Ok(whats)
     }
 
     /// Removes the participants hosted by `node` that joined no later than `until`.
-    pub(crate) fn lose(&mut self, at: LogTime, node: NodeId, until: LogTime) -> Vec<EventKind> {
+    pub(crate) fn lose(
+        &mut self,
+        at: LogTime,
+        level: Level,
+        node: NodeId,
+        until: LogTime,
+    ) -> Vec<EventKind> {
         let (before, kept) = (self.counts(), self.roster.counts().keepers);
         let lost = |who: &&Participant| who.node == node && who.joined_at <= until;
         let lost: Vec<Identity> =
@@ -173,7 +188,7 @@ impl OpenRoom {
             .iter()
             .flat_map(|identity| self.remove_participant(identity, LeaveReason::NodeLost))
             .collect();
-        self.note_departure(at, kept);
+        self.note_departure(at, level, kept, &whats);
         self.emit_if_counts_changed(before, &mut whats);
         whats
     }
@@ -278,9 +293,14 @@ impl OpenRoom {
     }
 
     /// Takes note of the time when those for whom the room stays open, `kept` until now, are all
-    /// gone.
-    fn note_departure(&mut self, at: LogTime, kept: u32) {
-        if kept > 0 && self.roster.counts().keepers == 0 {
+    /// gone. Below [`Level::JOBS`], of every departure.
+    fn note_departure(&mut self, at: LogTime, level: Level, kept: u32, events: &[EventKind]) {
+        let has_left = if level >= Level::JOBS {
+            kept > 0 && self.roster.counts().keepers == 0
+        } else {
+            events.iter().any(|event| matches!(event, EventKind::ParticipantLeft(..)))
+        };
+        if has_left {
             self.last_left_at = Some(at);
         }
     }

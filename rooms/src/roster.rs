@@ -2,13 +2,14 @@
 
 use alloc::collections::{BTreeMap, BTreeSet};
 
-use crate::shared::{SharedMap};
 use proto::{
     grant::ParticipantKind,
     id::{Identity, ParticipantSid, TrackSid},
     room::{Participant, Publication, Reject},
 };
 use serde::{Deserialize, Serialize, Serializer};
+
+use crate::shared::SharedMap;
 
 /// One session with what the room remembers about it alone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -43,7 +43,7 @@ impl Domain for Chat {
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Reply, Reject> {
-        let output = im::apply(tx.rows, tx.at, &command, tx.batch)?;
+        let output = im::apply_at_level(tx.rows, tx.at, tx.level, &command, tx.batch)?;
         tx.emit::<Self>(output.events);
         Ok(output.reply)
     }

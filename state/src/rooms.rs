@@ -52,8 +52,8 @@ impl Domain for Rooms {
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), Reject> {
-        let at = snapshot::advance(tx);
-        let events = tx.state_mut().rooms.apply(at, &command)?;
+        let (at, level) = (snapshot::advance(tx), tx.level);
+        let events = tx.state_mut().rooms.apply_at_level(at, level, &command)?;
         tx.set_row(ROOM, command.room.as_str().as_bytes(), tx.state().rooms.row(&command.room));
         write_revocations(tx, &events);
         for domain in DOMAINS {
@@ -64,7 +64,7 @@ impl Domain for Rooms {
     }
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {
-        let due = tick.state.rooms.due(tick.now).take(EXPIRIES_MAX);
+        let due = tick.state.rooms.due(tick.now, tick.level).take(EXPIRIES_MAX);
         due.map(|room| Command { room: room.clone(), action: Action::Expire }).collect()
     }
 }
@@ -87,7 +87,7 @@ impl Domain for RoomTransactions {
     fn apply(tx: &mut Transaction<'_>, commands: Vec<Command>) -> Result<(), Reject> {
         let mut trial = tx.state().rooms.clone();
         for command in &commands {
-            trial.apply(tx.at, command)?;
+            trial.apply_at_level(snapshot::now(tx), tx.level, command)?;
         }
         commands.into_iter().try_for_each(|command| Rooms::apply(tx, command))
     }

@@ -71,11 +71,15 @@ impl State {
     }
 }
 
-/// Counts a command of rooms, egress or ingress, and returns its time. They share one clock, so that
-/// a replica restored from rows continues like the one that wrote them.
+/// The time of the next command of rooms, egress or ingress.
+pub(crate) fn now(tx: &Transaction<'_>) -> LogTime {
+    tx.state().position.at.max(tx.at)
+}
+
+/// Counts a command of rooms, egress or ingress, and returns its time. They share one clock, so
+/// that a replica restored from rows continues like the one that wrote them.
 pub(crate) fn advance(tx: &mut Transaction<'_>) -> LogTime {
-    let before = tx.state().position;
-    let position = Position { at: before.at.max(tx.at), count: before.count + 1 };
+    let position = Position { at: now(tx), count: tx.state().position.count + 1 };
     tx.at = position.at;
     tx.state_mut().position = position;
     tx.set_row(POSITION, &[], Some(table::encode(&position)));

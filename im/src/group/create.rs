@@ -73,7 +73,6 @@ pub(super) fn create_with_owner<'a>(
     let conversation = ConversationId::Group(id.clone());
     let mut head = message::new_head(tx);
     head.counts = policy.counts;
-    head.said_at = created_at;
     let mut open = GroupContext { actor, id, conversation, group, head, member: None, policy };
     info::apply_retention(tx, &mut open);
     join::admit_owner(tx, &mut open, owner, created_at)?;

@@ -2,12 +2,15 @@
 
 use alloc::vec::Vec;
 
-use proto::im::{
-    Event, Member, Reject, Reply, Role, Sequence,
-    command::{NewMember, OldGroup},
-    event::ImportResult,
-    limit::{ADMINS_MAX, IMPORT_MAX, LABEL_BYTES_MAX},
-    reject::{LimitKind, Part},
+use proto::{
+    im::{
+        Event, Member, Reject, Reply, Role, Sequence,
+        command::{NewMember, OldGroup},
+        event::ImportResult,
+        limit::{ADMINS_MAX, IMPORT_MAX, LABEL_BYTES_MAX},
+        reject::{LimitKind, Part},
+    },
+    level::Level,
 };
 
 use super::{GroupContext, create, join};
@@ -17,11 +20,16 @@ use crate::{actor::VerifiedActor, check, key, message::import::past, tx::Tx};
 pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
     if let Some(group) = tx.read(&key::group(&old.group)) {
         let taken = || Reject::GroupExists { group: old.group.clone() };
-        return if group.dismissed_at.is_none() { Ok(ImportResult::Exists) } else { Err(taken()) };
+        let exists = group.dismissed_at.is_none() || tx.level < Level::JOBS;
+        return if exists { Ok(ImportResult::Exists) } else { Err(taken()) };
     }
     let asker = VerifiedActor::backend_for(tx, &old.owner)?;
     let created_at = past(tx, old.created_at);
-    let mut open = create::create_with_owner(tx, &asker, &old.group, &old.new, created_at)?;
+    // The time of the owner's membership and of the announcement.
+    let owned_since = if tx.level >= Level::JOBS { created_at } else { tx.at };
+    let mut open = create::create_with_owner(tx, &asker, &old.group, &old.new, owned_since)?;
+    open.group.created_at = created_at;
+    open.head.said_at = created_at;
     let new = |user| NewMember {
         user,
         role: Role::Member,

@@ -15,6 +15,7 @@ use proto::{
         message::SystemMessage,
         reject::{LimitKind, Part},
     },
+    level::Level,
     time::LogTime,
 };
 
@@ -279,7 +280,8 @@ pub(super) fn write_member(
     }
     tx.put(key::member(&open.conversation, user), &Member { muted_until, ..member.clone() });
     // Its position in the user's list, until the next message.
-    let own = UserConversation { since: member.joined_at, ..UserConversation::default() };
+    let since = if tx.level >= Level::JOBS { member.joined_at } else { tx.at };
+    let own = UserConversation { since, ..UserConversation::default() };
     tx.put(key::own(user, &open.conversation), &own);
     tx.count(user, |counts| {
         counts.conversations += 1;

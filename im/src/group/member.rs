@@ -16,6 +16,7 @@ use proto::{
         message::SystemMessage,
         reject::{LimitKind, Part},
     },
+    level::Level,
     time::LogTime,
 };
 
@@ -70,7 +71,7 @@ pub(crate) fn remove_membership(
     member: &Member,
 ) {
     remove_rows(tx, open.id, user);
-    if member.muted_until > tx.at {
+    if tx.level >= Level::JOBS && member.muted_until > tx.at {
         tx.put(key::mute(open.id, user), &member.muted_until);
     }
     open.head.members -= 1;

@@ -12,6 +12,7 @@ use proto::{
         message::Mentions,
         reject::Part,
     },
+    level::Level,
     time::LogTime,
 };
 
@@ -112,10 +113,19 @@ pub(crate) fn messages(
     asker.backend_only()?;
     check::within(Part::List, messages.len(), IMPORT_MAX)?;
     let mut target = Target::new(tx, conversation)?;
+    if tx.level < Level::JOBS
+        && let Some(pair) = target.opens.take()
+    {
+        // At this level it opens now, even if every message is refused.
+        open_private(tx, pair, conversation, tx.at)?;
+        tx.put(key::head(conversation), &target.head);
+    }
     let before = target.head.head;
     let outcomes = messages.iter().map(|old| outcome(message(tx, &mut target, old))).collect();
     if target.head.head > before {
-        read_by_both(tx, conversation, &target.head, before);
+        if tx.level >= Level::JOBS {
+            read_by_both(tx, conversation, &target.head, before);
+        }
         // What came with its old time may be due before anything that was filed.
         expiry::reschedule_trim(tx, conversation, &mut target.head);
         tx.put(key::head(conversation), &target.head);
@@ -146,6 +156,9 @@ fn message(
     match idempotency::find(tx, conversation, &old.sender, old.key) {
         Some(CompletedRequest::Sent { seq, .. }) => {
             return Ok(ImportResult::Placed { seq, known: true });
+        }
+        Some(CompletedRequest::Counted { .. }) if tx.level < Level::JOBS => {
+            return Ok(ImportResult::Exists);
         }
         Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
         None => {}

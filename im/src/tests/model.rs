@@ -6,6 +6,7 @@ use alloc::{collections::BTreeMap, vec::Vec};
 use proptest::prelude::*;
 use proto::{
     im::{Command, CommandOutput, Event, Reject},
+    level::Level,
     store::{Batch, Memory},
 };
 
@@ -13,11 +14,19 @@ use super::{
     reference::{Reference, commands},
     strategy::{Step, config, history, history_of},
 };
-use crate::{apply, check_invariants};
+use crate::{apply, apply_at_level, check_invariants};
 
-fn run(rows: &mut Memory, (at, command): &Step) -> Result<CommandOutput, Reject> {
+fn run(rows: &mut Memory, step: &Step) -> Result<CommandOutput, Reject> {
+    run_at_level(rows, Level::MAX, step)
+}
+
+fn run_at_level(
+    rows: &mut Memory,
+    level: Level,
+    (at, command): &Step,
+) -> Result<CommandOutput, Reject> {
     let mut batch = Batch::new();
-    let result = apply(rows, *at, command, &mut batch);
+    let result = apply_at_level(rows, *at, level, command, &mut batch);
     assert!(result.is_ok() || batch.is_empty(), "a refusal wrote rows");
     rows.write(batch);
     result
@@ -27,10 +36,11 @@ proptest! {
     #![proptest_config(config(192))]
 
     #[test]
-    fn random_histories_keep_every_invariant(steps in history(250)) {
+    fn random_histories_keep_every_invariant(steps in history(250), raise in 0..100_usize) {
         let mut rows = Memory::default();
-        for step in &steps {
-            let _outcome = run(&mut rows, step);
+        for (index, step) in steps.iter().enumerate() {
+            let level = if index < raise { Level::BASE } else { Level::MAX };
+            let _outcome = run_at_level(&mut rows, level, step);
             prop_assert_eq!(check_invariants(&rows), Ok(()), "after {:?}", step);
         }
     }

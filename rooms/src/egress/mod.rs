@@ -16,14 +16,8 @@ mod snapshot;
 mod tests;
 mod usage;
 
-use alloc::{
-    collections::BTreeMap,
-    string::String,
-    vec,
-    vec::Vec,
-};
+use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 
-use crate::shared::{SharedMap, SharedSet};
 use proto::{
     egress::{
         Command, Egress, EgressOutputs, EgressSpec, EgressState, EndReason, Event, Push, PushState,
@@ -39,7 +33,10 @@ use proto::{
 };
 
 use self::usage::Usage;
-use crate::Rooms;
+use crate::{
+    Rooms,
+    shared::{SharedMap, SharedSet},
+};
 
 /// Every egress that runs, and those that ended recently.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

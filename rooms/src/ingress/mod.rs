@@ -9,7 +9,6 @@ mod tests;
 
 use alloc::{vec, vec::Vec};
 
-use crate::shared::{SharedMap};
 use proto::{
     grant::ParticipantKind,
     id::{IngressId, ParticipantSid, RoomName},
@@ -23,6 +22,7 @@ use proto::{
 
 use crate::{
     RestoreError, limit,
+    shared::SharedMap,
     snapshot::{read_row, write_row},
 };
 

@@ -8,6 +8,7 @@ use alloc::{
 use std::format;
 
 use proto::{
+    level::Level,
     media::Source,
     room::{
         Reject, RoomSettings,
@@ -118,7 +119,7 @@ fn crowd(rooms: &mut Rooms, sessions: core::ops::Range<usize>, hidden: bool) {
     for n in sessions {
         let mut newcomer = participant(&format!("{n}"), &format!("PA_{n}"));
         newcomer.permission.hidden = hidden;
-        room.join(LogTime(0), &newcomer).unwrap();
+        room.join(LogTime(0), Level::MAX, &newcomer).unwrap();
     }
     rooms.expiries = Default::default();
     rooms.check_invariants();

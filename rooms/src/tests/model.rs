@@ -18,6 +18,7 @@ use proptest::{
 use proto::{
     grant::Permission,
     id::{Identity, NodeId, RoomName, TrackSid},
+    level::Level,
     media::{Codec, Source},
     room::{
         Command, Event, LeaveReason, Participant, ParticipantState, Reject, Room, RoomSettings,
@@ -352,6 +353,25 @@ proptest! {
             if first.is_err() || first == Ok(Vec::new()) {
                 prop_assert_eq!(&first, &second);
                 prop_assert_eq!(Rooms { at: rooms.at, ..before }, after);
+            }
+        }
+    }
+
+    #[test]
+    fn a_restored_replica_keeps_step_across_a_raise(steps in history(), raise in 0..80_usize) {
+        let mut rooms = Rooms::new();
+        for (index, (at, command)) in steps.iter().enumerate() {
+            let level = if index < raise { Level::BASE } else { Level::MAX };
+            let at = rooms.at().max(LogTime(*at));
+            let is_due = rooms.due(at, level).any(|room| *room == command.room);
+            let is_empty = rooms.participants(&command.room).next().is_none();
+            prop_assert!(!is_due || is_empty || level >= Level::JOBS);
+            let mut restored = Rooms::restore(&rooms.snapshot()).unwrap();
+            let result = rooms.apply_at_level(at, level, command);
+            prop_assert_eq!(&restored.apply_at_level(at, level, command), &result);
+            prop_assert_eq!(&restored, &rooms);
+            if command.action == Action::Expire {
+                prop_assert_eq!(result != Ok(Vec::new()), is_due);
             }
         }
     }
