@@ -26,6 +26,7 @@ pub mod media;
 pub mod mix;
 pub mod mp4;
 pub mod passthrough;
+mod player_audio;
 pub mod record;
 pub mod rtmp;
 pub mod rtp;

@@ -21,4 +21,5 @@ pub mod red;
 pub mod rtcp;
 pub mod session;
 pub mod srtp;
+mod transport_feedback;
 pub mod twcc;

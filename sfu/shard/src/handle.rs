@@ -15,22 +15,13 @@ use crate::{
     memory_socket::MemorySocket,
     metrics::ShardMetrics,
     peer::ProcessCrypto,
-    queue,
+    queue::{self, Overloaded},
     tcp::{self, Listener},
     udp::Udp,
 };
 
-/// Commands that wait for a shard at most. A larger queue hides overload, a smaller one refuses
-/// join bursts.
-pub const COMMANDS_MAX: usize = 4096;
-
 /// Events that wait for the node at most, of all shards together.
 pub const EVENTS_MAX: usize = 16_384;
-
-/// The shard's command queue is full, or its thread has ended; the command comes back.
-#[derive(Debug, thiserror::Error)]
-#[error("media thread queue is full or closed")]
-pub struct Overloaded(pub Box<Command>);
 
 /// Events for the node, each with its shard.
 pub type Events = mpsc::Receiver<(ShardId, Event)>;

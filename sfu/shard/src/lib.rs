@@ -65,7 +65,5 @@ pub mod ufrag;
 
 pub use error::Error;
 pub use flow::Flow;
-pub use handle::{
-    COMMANDS_MAX, EVENTS_MAX, Events, Overloaded, ShardHandle, Shards, Threads, start,
-    start_in_memory,
-};
+pub use handle::{EVENTS_MAX, Events, ShardHandle, Shards, Threads, start, start_in_memory};
+pub use queue::{COMMANDS_MAX, Overloaded};

@@ -11,10 +11,16 @@ use std::{
 
 use proto::media::Delivery;
 
-use crate::{
-    api::Command,
-    handle::{COMMANDS_MAX, Overloaded},
-};
+use crate::api::Command;
+
+/// Commands that wait for a shard at most. A larger queue hides overload, a smaller one refuses
+/// join bursts.
+pub const COMMANDS_MAX: usize = 4096;
+
+/// The shard's command queue is full, or its thread has ended; the command comes back.
+#[derive(Debug, thiserror::Error)]
+#[error("media thread queue is full or closed")]
+pub struct Overloaded(pub Box<Command>);
 
 /// Reliable data messages that wait beyond the queue at most. Their senders are held back, each
 /// after a few dozen.

@@ -7,43 +7,13 @@ use proto::media::MediaKind;
 
 use crate::{
     flv::{self, Context},
-    media::{AudioCodec, AudioConfig, Time, Unit, VideoConfig},
+    media::{AudioConfig, Time, Unit, VideoConfig},
+    player_audio::PlayerAudio,
     rtmp,
 };
 
 /// Most bytes of script data in one chunk: it is incidental to the media.
 const DATA_BYTES_MAX: usize = 64 * 1024;
-
-/// The audio codecs that a player supports. Other audio is omitted for it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum PlayerAudio {
-    /// Every codec.
-    #[default]
-    Any,
-    /// AAC alone, as before Enhanced RTMP v2: FFmpeg up to version 7 probes any other audio codec
-    /// for 90 s before it plays.
-    Aac,
-}
-
-impl PlayerAudio {
-    /// Of a program that asks for FLV, by its `User-Agent`.
-    #[must_use]
-    pub fn from_user_agent(agent: &str) -> Self {
-        // FFmpeg 8 is the first that knows more, and has version 62 of libavformat. VLC 3 has an
-        // older one.
-        let is_old = |name: &str, known_from: u32| {
-            let version = agent.strip_prefix(name).and_then(|rest| rest.split('.').next());
-            version.and_then(|version| version.parse().ok()).is_some_and(|v: u32| v < known_from)
-        };
-        if is_old("Lavf/", 62) || is_old("VLC/", 4) { Self::Aac } else { Self::Any }
-    }
-
-    /// Whether the codec is supported.
-    #[must_use]
-    pub fn has(self, codec: AudioCodec) -> bool {
-        self == Self::Any || codec == AudioCodec::Aac
-    }
-}
 
 type Put = fn(&mut BytesMut, &Unit, Context);
 

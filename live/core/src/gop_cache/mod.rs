@@ -9,11 +9,12 @@ mod unit_reader;
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
-pub use chunk::{Chunk, PlayerAudio};
+pub use chunk::Chunk;
 use proto::{media::MediaKind, time::Instant};
 pub use unit_reader::{NewUnits, UnitReader};
 
 use self::chunk::OpenChunk;
+pub use crate::player_audio::PlayerAudio;
 use crate::{
     ingest::{Ingest, IngestEvent},
     media::{AudioConfig, Frame, Time, Unit, VideoConfig},

@@ -15,8 +15,8 @@ use super::{
 use crate::{
     amf::{self, Value},
     flv,
-    gop_cache::PlayerAudio,
     media::Unit,
+    player_audio::PlayerAudio,
 };
 
 /// Which codecs we take beyond H.264 and AAC, as Enhanced RTMP names them.

@@ -12,6 +12,7 @@ pub use self::{
     read::{Blocks, FirEntries, NackItems, Packet, Reader, Ssrcs, read},
     write::Writer,
 };
+pub(crate) use crate::transport_feedback::{NACK, TRANSPORT_FEEDBACK, TWCC};
 
 /// Report blocks in one packet at most: their count has five bits.
 pub const BLOCKS_MAX: usize = 31;
@@ -21,12 +22,7 @@ const SENDER_REPORT: u8 = 200;
 const RECEIVER_REPORT: u8 = 201;
 const SDES: u8 = 202;
 const GOODBYE: u8 = 203;
-pub(crate) const TRANSPORT_FEEDBACK: u8 = 205;
 const PAYLOAD_FEEDBACK: u8 = 206;
-
-/// Transport-layer feedback formats: generic NACK and TWCC.
-const NACK: u8 = 1;
-pub(crate) const TWCC: u8 = 15;
 
 /// Payload-specific feedback formats: PLI, FIR and application-defined.
 const PLI: u8 = 1;

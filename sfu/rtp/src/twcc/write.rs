@@ -3,7 +3,7 @@
 use proto::{media::Ssrc, time::Instant};
 
 use super::{HEADER_LEN, LARGE, LOST, REFERENCE_TICKS, SMALL, TICK_US};
-use crate::rtcp::{TRANSPORT_FEEDBACK, TWCC};
+use crate::transport_feedback::{TRANSPORT_FEEDBACK, TWCC};
 
 /// A feedback packet stays below this: it shares a datagram with other reports.
 const BYTES_MAX: usize = 1_100;
