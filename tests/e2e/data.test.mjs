@@ -39,9 +39,11 @@ const takesFiles = (participant) =>
     window.files = [];
     window.room.registerByteStreamHandler("file", async (reader, from) => {
       const file = { from: from.identity, bytes: 0, wrong: 0 };
+      let state = 1;
       try {
         for (const chunk of await reader.readAll()) {
-          for (const byte of chunk) file.wrong += byte === file.bytes++ % 251 ? 0 : 1;
+          file.bytes += chunk.length;
+          for (const byte of chunk) file.wrong += byte === (state = (state * 48_271) % 0x7fffffff) % 256 ? 0 : 1;
         }
       } catch (error) {
         file.error = String(error);
@@ -52,7 +54,9 @@ const takesFiles = (participant) =>
 
 const sendFile = (participant, bytes, to) =>
   participant.run((bytes, to) => {
-    const file = new File([Uint8Array.from({ length: bytes }, (_, at) => at % 251)], "file.bin");
+    // Noise, because the SDK compresses files.
+    let state = 1;
+    const file = new File([Uint8Array.from({ length: bytes }, () => (state = (state * 48_271) % 0x7fffffff) % 256)], "file.bin");
     // The page goes on: it is told of errors by `window.sending`.
     window.sending = "under way";
     const sent = window.room.localParticipant.sendFile(file, { topic: "file", destinationIdentities: to });
@@ -95,7 +99,7 @@ scenario("a file arrives whole over a slow line, and others are answered meanwhi
   assert.equal(await cleo.ask("call", { to: "ben", method: "echo", payload: "hello" }), "hello");
   await ana.run(() => window.room.localParticipant.publishData(new TextEncoder().encode("still here"), { topic: "t", reliable: true }).then(() => {}));
   await until("cleo to hear ana", async () => (await cleo.ask("events", { name: "dataReceived" })).some((e) => e.text === "still here"));
-  assert.equal(await ben.run(() => window.files.length), 0, "the line was not slow");
+  assert.deepEqual(await ben.run(() => window.files), []);
   const [file] = await until("the file to arrive", () => ben.run(() => window.files.length > 0 && window.files));
   assert.deepEqual(file, { from: "ana", bytes: FILE_BYTES, wrong: 0 });
   assert.equal(await ana.run(() => window.sending), "done");
