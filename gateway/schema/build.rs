@@ -1,24 +1,23 @@
 //! Code generation without protoc: types and codecs of the chat schema, JSON schemas for OpenAPI.
 
-use std::{env, error::Error, fs, path::Path};
+use std::{
+    env,
+    error::Error,
+    fs, io,
+    path::{Path, PathBuf},
+};
 
 use prost::Message as _;
 use serde_json::{Map, Value, json};
 
-const FILES: &[&str] = &[
-    "stoa/im/v1/im.proto",
-    "stoa/im/v1/relay.proto",
-    "stoa/im/v1/rest.proto",
-    "stoa/im/v1/bypass.proto",
-    "stoa/im/v1/ingress.proto",
-    "stoa/im/v1/audience.proto",
-];
+/// Every `.proto` file here is compiled.
+const SOURCES: &str = "stoa/im/v1";
 const FOLDER: &str = ".";
 const PACKAGE: &str = ".stoa.im.v1";
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=stoa");
-    let descriptors = protox::compile(FILES, [FOLDER])?;
+    let descriptors = protox::compile(files()?, [FOLDER])?;
     let encoded = descriptors.encode_to_vec();
     let schemas = schemas(&descriptors);
     prost_build::Config::new().bytes([PACKAGE]).btree_map([PACKAGE]).compile_fds(descriptors)?;
@@ -30,6 +29,15 @@ fn main() -> Result<(), Box<dyn Error>> {
     fs::write(Path::new(&out).join("schemas.json"), serde_json::to_vec(&schemas)?)?;
     fs::write(Path::new(&out).join("json.rs"), json_of(&schemas))?;
     Ok(())
+}
+
+/// Sorted, so that builds are reproducible.
+fn files() -> io::Result<Vec<PathBuf>> {
+    let paths = fs::read_dir(SOURCES)?.map(|entry| Ok(entry?.path()));
+    let mut paths = paths.collect::<io::Result<Vec<_>>>()?;
+    paths.retain(|path| path.extension().is_some_and(|extension| extension == "proto"));
+    paths.sort();
+    Ok(paths)
 }
 
 /// Has the JSON of every message compiled in this crate: what is generic would else be compiled

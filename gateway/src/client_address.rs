@@ -1,8 +1,11 @@
 //! Client IP address: the TCP peer, or `X-Forwarded-For` behind a proxy.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use axum::{extract::ConnectInfo, http::HeaderMap};
+use axum::{
+    extract::ConnectInfo,
+    http::{Extensions, HeaderMap},
+};
 
 /// The other end of a connection.
 #[derive(Clone, Copy, Debug)]
@@ -23,6 +26,12 @@ impl ClientAddress {
         let client = self.is_proxy.then(forwarded).flatten();
         ConnectInfo(client.map_or(self.address, |ip| SocketAddr::new(ip, self.address.port())))
     }
+}
+
+/// The client's address.
+pub(crate) fn address(extensions: &Extensions) -> IpAddr {
+    let known = extensions.get::<ConnectInfo<SocketAddr>>();
+    known.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |ConnectInfo(address)| address.ip())
 }
 
 /// An address, which some proxies write with its port.

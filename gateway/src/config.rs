@@ -22,8 +22,6 @@ pub struct Config {
     pub ice_servers: Vec<IceServer>,
     /// Moderators may unmute another participant's track.
     pub enable_remote_unmute: bool,
-    /// Webhook receivers.
-    pub webhook: Option<Webhook>,
     /// Codecs that may be published.
     pub codecs: Vec<Codec>,
     /// What rooms are opened with where a token's `roomConfig` leaves something open.
@@ -51,7 +49,6 @@ impl Default for Config {
             node: "ND_0".to_owned(),
             ice_servers: Vec::new(),
             enable_remote_unmute: false,
-            webhook: None,
             codecs: vec![
                 Codec::Opus,
                 Codec::OpusRed,
@@ -79,13 +76,4 @@ pub struct IceServer {
     pub username: String,
     /// Secret for TURN.
     pub credential: String,
-}
-
-/// Webhook configuration.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Webhook {
-    /// The key that signs them.
-    pub api_key: String,
-    /// The back ends.
-    pub urls: Vec<String>,
 }

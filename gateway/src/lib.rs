@@ -1,12 +1,12 @@
-//! HTTP and WebSocket gateway: room signalling, server API, WHIP and WHEP, webhooks, pages.
+//! HTTP and WebSocket gateway: room signalling, server API, WHIP and WHEP, REST, chat, pages.
 //!
 //! The gateway checks tokens and limits, translates client protocols into [`node_api::Request`]s
 //! and [`node_api::SessionEvent`]s back, and decides nothing about rooms.
 //!
 //! It is not a media server and not a store: media bypasses it, and its session state (the socket,
-//! the client's track ids) is rebuilt when the client rejoins. It knows no rooms, no shards and no
-//! cluster: it sends requests over one bounded queue, and each session listens on a bounded queue
-//! of its own.
+//! the client's track ids) is rebuilt when the client rejoins. Room requests go over one bounded
+//! queue, and each session listens on a bounded queue of its own. Other capabilities submit their
+//! commands to the replicated log.
 //!
 //! ```
 //! use gateway::{Clock, Config, Gateway, auth::{Keys, Token}};
@@ -14,7 +14,8 @@
 //! let keys: Keys = [("devkey", "secret")].into_iter().collect();
 //! let (requests, _node) = tokio::sync::mpsc::channel(64);
 //! let config = Config { keys: keys.clone(), ..Config::default() };
-//! let gateway = Gateway::new(config, requests, Clock::system());
+//! let log = log_client::LogClient::in_memory(proto::id::NodeId(1), || Clock::system().now());
+//! let gateway = Gateway::new(config, requests, log, Clock::system());
 //! let router = gateway.router();
 //!
 //! let token = keys.sign(None, &Token::join("ada", "standup", 1_800_000_000)).unwrap();
@@ -31,17 +32,20 @@
 //! Codemap: [`node_api`] the interface to the node; [`auth`] tokens; [`error`] errors in each
 //! protocol's form; [`rate_limit`] rate and resource limits; `listen` the accept loop;
 //! `long_headers` oversized request headers; `client_address` client IP addresses; [`sendfile`] the
-//! fast path for files; `server` routes and middleware; `state` shared handler state; [`livekit`]
-//! LiveKit signalling and the server API; [`egress`] rooms sent out as streams; `ingress` streams
-//! published into rooms; [`whip`], [`webhook`] and `web` the other interfaces.
+//! fast path for files; `server` routes and middleware; `caller` authentication and grants; `api`
+//! shared handler state; `idempotency` cached responses; [`livekit`] LiveKit signalling and the
+//! server API; [`egress`] the interface to live streams; `viewer_tokens` tokens of their viewers;
+//! [`im`], `rest`, [`whip`] and `web` the other interfaces.
 
+mod api;
 mod body;
+mod caller;
 mod client_address;
 pub mod clock;
 pub mod config;
 pub mod egress;
+mod idempotency;
 pub mod im;
-mod ingress;
 mod listen;
 pub mod livekit;
 mod long_headers;
@@ -50,16 +54,16 @@ mod rest;
 mod route_aliases;
 pub mod sendfile;
 mod server;
-mod state;
 #[cfg(test)]
 mod testing;
+mod viewer_tokens;
 mod web;
-pub mod webhook;
 pub mod whip;
 
+pub use api::ApiState;
+pub use caller::{Authenticator, Caller};
 pub use clock::Clock;
-pub use config::{Config, IceServer, Webhook};
+pub use config::{Config, IceServer};
 pub use error::Error;
 pub use gateway_core::{auth, error, node_api};
 pub use server::Gateway;
-pub(crate) use state::ApiState;

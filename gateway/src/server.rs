@@ -13,6 +13,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures_util::future::BoxFuture;
+use log_client::LogClient;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
@@ -20,9 +21,10 @@ use crate::{
     ApiState, Config,
     clock::Clock,
     error::{Error, Problem},
+    im::{self, Chat},
     listen, livekit, node_api,
     rate_limit::Limits,
-    route_aliases,
+    rest, route_aliases,
     sendfile::Files,
     web, whip,
 };
@@ -34,14 +36,15 @@ const CORS_AGE_MAX: Duration = Duration::from_secs(86_400);
 #[derive(Clone, Debug)]
 pub struct Gateway {
     shared: ApiState,
+    chat: Option<Chat>,
     files: Option<Files>,
 }
 
 impl Gateway {
-    /// A gateway that reaches the node through `requests`.
+    /// A gateway that reaches rooms through `requests`, and the replicated state through `log`.
     #[must_use]
-    pub fn new(config: Config, requests: node_api::Requests, clock: Clock) -> Self {
-        Self { shared: ApiState::new(config, requests, clock), files: None }
+    pub fn new(config: Config, requests: node_api::Requests, log: LogClient, clock: Clock) -> Self {
+        Self { shared: ApiState::new(config, requests, log, clock), chat: None, files: None }
     }
 
     /// Adds the `sendfile` fast path.
@@ -50,7 +53,15 @@ impl Gateway {
         Self { files: Some(files), ..self }
     }
 
-    pub(crate) const fn shared(&self) -> &ApiState {
+    /// Adds chat's socket and REST API.
+    #[must_use]
+    pub fn with_chat(self, chat: Chat) -> Self {
+        Self { chat: Some(chat), ..self }
+    }
+
+    /// The state of its handlers, for [`Chat::new`].
+    #[must_use]
+    pub const fn state(&self) -> &ApiState {
         &self.shared
     }
 
@@ -68,6 +79,8 @@ impl Gateway {
             .merge(livekit::twirp::router(self.shared.clone()))
             .merge(whip::router(self.shared.clone()))
             .merge(web::router(self.shared.clone()))
+            .merge(rest::router(self.shared.clone(), self.chat.clone()))
+            .merge(self.chat.clone().map(im::socket::router).unwrap_or_default())
             .merge(extra);
         Router::new()
             .fallback_service(routes)

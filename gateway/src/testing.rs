@@ -1,20 +1,25 @@
-//! Test fixtures: a gateway on a loopback port, tokens, and a fake node.
+//! Test fixtures: a gateway on a loopback port, tokens, a log in memory, and a fake node.
 
 use std::sync::{Arc, Mutex};
 
 pub(crate) use gateway_core::fixtures::{KEY, NOW_S, keys, participant, publication, room};
+use log_client::LogClient;
 use proto::{
-    egress::{self, Egress},
-    error::{ErrorCode, Retry},
-    id::EgressId,
-    ingress::{self, Ingress},
+    egress::{
+        Command, PushState,
+        command::{Action, EgressHealth},
+    },
+    id::NodeId,
+    room,
     time::LogTime,
 };
+use state::{egress::Egresses, rooms::Rooms};
 use tokio::{net::TcpListener, sync::mpsc};
 
 use crate::{
     Clock, Config, Gateway,
     auth::{Token, VideoGrant},
+    im::{self, Chat, Mint, Secret},
     node_api::{Answer, Call, NodeError, Request},
 };
 
@@ -30,6 +35,7 @@ pub(crate) fn clock() -> Clock {
 pub(crate) struct Served {
     pub(crate) url: String,
     pub(crate) gateway: Gateway,
+    pub(crate) log: LogClient,
     pub(crate) requests: mpsc::Receiver<Request>,
 }
 
@@ -40,14 +46,18 @@ pub(crate) async fn serve(config: Config) -> Served {
 
 pub(crate) async fn serve_at(config: Config, clock: Clock) -> Served {
     let (requests_in, requests) = mpsc::channel(64);
-    let gateway = Gateway::new(config, requests_in, clock);
+    let log = log().await;
+    let gateway = Gateway::new(config, requests_in, log.clone(), clock);
+    let config = im::Config::new(Secret::from("a secret of chat"));
+    let chat = Chat::new(gateway.state(), config, mpsc::channel(1).0, Mint::system());
+    let gateway = gateway.with_chat(chat);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let served = gateway.clone();
     tokio::spawn(async move {
         served.serve(listener, axum::Router::new(), std::future::pending()).await.unwrap();
     });
-    Served { url, gateway, requests }
+    Served { url, gateway, log, requests }
 }
 
 /// The calls a node was asked for, in order.
@@ -108,101 +118,26 @@ pub(crate) fn administrator(room: &str) -> String {
     token("", video)
 }
 
-/// A minimal fake node that applies egress commands.
-pub(crate) fn egresses() -> impl Fn(&Call) -> Result<Answer, NodeError> + Send + 'static {
-    let mixes = Mutex::new(Vec::<Egress>::new());
-    let refuse = |code: ErrorCode| {
-        Err(NodeError { code, message: code.text().to_owned(), retry: Retry::Never })
-    };
-    move |call| {
-        let mut mixes = mixes.lock().unwrap();
-        let command = match call {
-            Call::Egresses { room } => {
-                let is_meant = |mix: &&Egress| room.as_ref().is_none_or(|room| *room == mix.room);
-                return Ok(Answer::Egresses(mixes.iter().filter(is_meant).cloned().collect()));
-            }
-            Call::Egress(command) => command,
-            other => panic!("{other:?} is not about mixes"),
-        };
-        if let egress::command::Action::Start(start) = &command.action {
-            if start.room.as_str() == "busy" {
-                return refuse(ErrorCode::AlreadyLive);
-            }
-            mixes.push(egress(&command.egress, start));
-        }
-        let mix = mixes.iter_mut().find(|mix| mix.id == command.egress);
-        let Some(mix) = mix else { return refuse(ErrorCode::MixNotFound) };
-        match &command.action {
-            egress::command::Action::Update { version, .. } if *version != Some(mix.version) => {
-                return refuse(ErrorCode::MixChanged);
-            }
-            egress::command::Action::Update { spec, .. } => {
-                mix.spec = (**spec).clone();
-                mix.version += 1;
-                mix.pushes.resize(mix.spec.targets.len(), egress::Push::default());
-            }
-            egress::command::Action::Stop => {
-                mix.state = egress::EgressState::Ended(egress::EndReason::Stopped);
-            }
-            _ => {}
-        }
-        Ok(Answer::Egress(Box::new(mix.clone())))
+/// A log with the open rooms `hall`, `loft` and `yard`.
+async fn log() -> LogClient {
+    let log = LogClient::in_memory(NodeId(1), || LogTime(NOW_S * 1000));
+    for name in ["hall", "loft", "yard"] {
+        let (sid, settings) = (format!("RM_{name}").into(), room::RoomSettings::default());
+        let action = room::command::Action::Create { sid, settings };
+        log.submit::<Rooms>(&room::Command { room: name.into(), action }).await.unwrap();
     }
+    log
 }
 
-fn egress(id: &EgressId, start: &egress::command::Start) -> Egress {
-    let (egress::command::StreamNaming::Exactly(stream)
-    | egress::command::StreamNaming::Again { or: stream }) = &start.stream;
-    let timed_out =
-        egress::Push { state: egress::PushState::TimedOut, since: LogTime(NOW_S * 1000) };
-    Egress {
-        id: id.clone(),
-        room: start.room.clone(),
-        stream: stream.clone(),
-        account: start.account.clone(),
-        spec: start.spec.clone(),
-        version: 1,
-        state: egress::EgressState::Live,
-        since: LogTime(NOW_S * 1000),
-        created_at: LogTime(NOW_S * 1000),
-        holder: None,
-        room_closed_at: None,
-        pushes: vec![timed_out; start.spec.targets.len()],
-        outputs: egress::EgressOutputs::default(),
-        missing: Vec::new(),
-    }
-}
-
-/// A minimal fake node that applies ingress commands.
-pub(crate) fn ingresses() -> impl Fn(&Call) -> Result<Answer, NodeError> + Send + 'static {
-    let all = Mutex::new(Vec::<Ingress>::new());
-    move |call| {
-        let mut all = all.lock().unwrap();
-        let command = match call {
-            Call::Ingresses => return Ok(Answer::Ingresses(all.clone())),
-            Call::Ingress(command) => command,
-            other => panic!("{other:?} is not about ingresses"),
-        };
-        let id = &command.ingress;
-        match &command.action {
-            ingress::Action::Create { input, guest } => all.push(Ingress {
-                id: id.clone(),
-                input: input.clone(),
-                guest: (**guest).clone(),
-                state: ingress::State::Waiting,
-                since: LogTime(NOW_S * 1000),
-                created_at: LogTime(NOW_S * 1000),
-            }),
-            ingress::Action::Update { guest } => {
-                let one = all.iter_mut().find(|one| one.id == *id).unwrap();
-                one.guest = (**guest).clone();
-            }
-            ingress::Action::Delete => all.retain(|one| one.id != *id),
-            ingress::Action::Report { .. } => {}
-        }
-        let found = all.iter().find(|one| one.id == *id).cloned();
-        Ok(found.map_or(Answer::Done, |one| Answer::Ingress(Box::new(one))))
-    }
+/// Reports as the worker of the only egress that it is live, and that its pushes timed out.
+pub(crate) async fn report_live(log: &LogClient) {
+    let egress = log.state().egresses.egresses().next().unwrap().id.clone();
+    let submit = |action| log.submit::<Egresses>(&Command { egress: egress.clone(), action });
+    let claim = Action::Claim { node: log.node(), instead_of: None };
+    let held = submit(claim).await.unwrap().unwrap();
+    let (epoch, version) = (held.holder.unwrap().epoch, held.version);
+    let pushes = vec![PushState::TimedOut; held.pushes.len()];
+    submit(Action::Report { epoch, health: EgressHealth::Live, version, pushes }).await.unwrap();
 }
 
 /// A token that allows egresses: of one room, or a back end's for all.

@@ -4,13 +4,15 @@ use std::{fmt, sync::Arc, time::Duration};
 
 use axum_core::response::{IntoResponse, Response};
 use http::{HeaderValue, StatusCode, header};
+use log_client::SubmitError;
 use proto::{
-    error::{ErrorCode, Retry},
+    error::{ErrorCode, NodeError, Retry},
     im::reject::Reject,
 };
 use serde_json::json;
 
-use crate::{auth::AuthError, im::wire::FieldError, node_api::NodeError};
+use crate::auth::AuthError;
+pub use crate::field_error::FieldError;
 
 /// Why a request was not served.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -283,6 +285,18 @@ impl Error {
     }
 }
 
+impl<R: Into<NodeError>> From<SubmitError<R>> for Error {
+    fn from(error: SubmitError<R>) -> Self {
+        Self::Refused(error.into())
+    }
+}
+
+impl From<ErrorCode> for Error {
+    fn from(code: ErrorCode) -> Self {
+        Self::Refused(code.into())
+    }
+}
+
 /// An error on its way out. The outermost layer renders it again with the request's id.
 #[derive(Clone)]
 pub struct Problem(pub Arc<Error>);
@@ -314,7 +328,7 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::CandidateMalformed => StatusCode::BAD_REQUEST,
         ErrorCode::MethodUnknown => StatusCode::METHOD_NOT_ALLOWED,
         ErrorCode::RequestTooLarge | ErrorCode::MetadataTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
-        ErrorCode::RateLimited => StatusCode::TOO_MANY_REQUESTS,
+        ErrorCode::RateLimited | ErrorCode::TooManyJobs => StatusCode::TOO_MANY_REQUESTS,
         ErrorCode::NotFound
         | ErrorCode::RoomNotFound
         | ErrorCode::ParticipantNotFound
@@ -333,6 +347,7 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::NoLeader
         | ErrorCode::StreamNotReady => StatusCode::SERVICE_UNAVAILABLE,
         ErrorCode::ClusterUnchanged
+        | ErrorCode::FeatureNotYet
         | ErrorCode::StreamBusy
         | ErrorCode::AlreadyLive
         | ErrorCode::StreamKept

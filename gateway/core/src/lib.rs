@@ -9,6 +9,7 @@
 
 pub mod auth;
 pub mod error;
+mod field_error;
 #[cfg(any(test, feature = "fixtures"))]
 pub mod fixtures;
 pub mod im;

@@ -21,6 +21,9 @@ pub const JSON_SCHEMAS: &str = include_str!(concat!(env!("OUT_DIR"), "/schemas.j
 
 /// A message that is read from JSON and written as such.
 pub trait Json: Sized {
+    /// Its name in [`JSON_SCHEMAS`].
+    const NAME: &'static str;
+
     /// Reads a whole text.
     ///
     /// # Errors
@@ -43,6 +46,8 @@ pub trait Json: Sized {
 macro_rules! json {
     ($($name:ident),*) => {$(
         impl Json for $name {
+            const NAME: &'static str = stringify!($name);
+
             fn from_bytes(json: &[u8]) -> serde_json::Result<Self> {
                 serde_json::from_slice(json)
             }

@@ -5,17 +5,15 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use axum::Router;
 use proto::{
-    id::{NodeId, RoomName},
+    id::NodeId,
     im::{
-        Action, Answer, Command, LiveChatAction, LiveChatId, LiveChatLease, Query, Reply,
-        account::AccountState, command::Actor, event::Event, id::UserId, query::QueryKind,
-        reject::Reject,
+        Action, Answer, Command, LiveChatId, LiveChatLease, Query, Reply, account::AccountState,
+        command::Actor, event::Event, id::UserId, query::QueryKind, reject::Reject,
     },
 };
 use tokio::{
-    sync::{Notify, mpsc, oneshot},
+    sync::{Notify, oneshot},
     time::{Instant, sleep_until},
 };
 
@@ -31,11 +29,10 @@ use super::{
     open_rooms::OpenRoomEvent,
     password::Hasher,
     resume_buffer::{Close, ResumeBuffer},
-    socket,
     token::{Tokens, User},
     wire::pb,
 };
-use crate::{ApiState, Gateway, error::Error, rest};
+use crate::{ApiState, error::Error, idempotency::IdempotencyCache, rate_limit::RequestLimits};
 
 /// Node events handled per acquisition of the hub's lock.
 const EVENTS_PER_BATCH: usize = 128;
@@ -53,10 +50,10 @@ pub struct Inner {
     pub(crate) hasher: Hasher,
     pub(crate) mint: Mint,
     /// Requests, and refreshes of tokens.
-    pub(crate) attempts: rest::rate_limit::RequestLimits,
+    pub(crate) attempts: RequestLimits,
     /// Logins and sign-ups, which cost a hash each.
-    pub(crate) entries: rest::rate_limit::RequestLimits,
-    pub(crate) replays: rest::idempotency::IdempotencyCache,
+    pub(crate) entries: RequestLimits,
+    pub(crate) replays: IdempotencyCache,
     requests: Requests,
     hub: Mutex<Hub>,
     live: Mutex<LiveChats>,
@@ -79,10 +76,10 @@ pub(crate) enum Pending {
 }
 
 impl Chat {
-    /// Chat for `gateway`, which reaches the node through `requests`. [`Self::run`] must run.
+    /// Chat for a gateway, which reaches the node through `requests`. [`Self::run`] must run.
     #[must_use]
-    pub fn new(gateway: &Gateway, config: Config, requests: Requests, mint: Mint) -> Self {
-        let shared = gateway.shared().clone();
+    pub fn new(api: &ApiState, config: Config, requests: Requests, mint: Mint) -> Self {
+        let shared = api.clone();
         let live = LiveChats::new(config.node, shared.clock.now().0);
         let tokens = Tokens::new(&config.secret, shared.config.keys.clone());
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
@@ -91,20 +88,15 @@ impl Chat {
             tokens,
             hasher: Hasher::new(processors),
             mint,
-            attempts: rest::rate_limit::RequestLimits::default(),
-            entries: rest::rate_limit::RequestLimits::default(),
-            replays: rest::idempotency::IdempotencyCache::default(),
+            attempts: RequestLimits::default(),
+            entries: RequestLimits::default(),
+            replays: IdempotencyCache::default(),
             requests,
             hub: Mutex::new(Hub::new(config.offline_after)),
             live: Mutex::new(live),
             earlier: Notify::new(),
             config,
         }))
-    }
-
-    /// The socket and the REST API.
-    pub fn router(&self) -> Router {
-        socket::router(self.clone()).merge(rest::router(self.clone()))
     }
 
     /// Delivers node events and runs timers. Ends when the node closes its queue.
@@ -253,22 +245,6 @@ impl Chat {
         for relay in relays {
             if self.requests.try_send(Request::SendToPeer(relay)).is_err() {
                 metrics::counter!("stoa_im_node_messages_dropped_total").increment(1);
-            }
-        }
-    }
-
-    /// Ends the live chats of calls that closed. Ends when the channel closes.
-    pub async fn end_with_calls(self, mut closed: mpsc::Receiver<RoomName>) {
-        while let Some(name) = closed.recv().await {
-            let Ok(room) = LiveChatId::try_from(name.as_str()) else { continue };
-            if !self.config.live_in_calls {
-                continue;
-            }
-            let action = LiveChatAction::End { epoch: None };
-            let action = Action::Live { room, action };
-            let ended = self.change(Command { actor: Self::by_backend(None), action }).await;
-            if let Err(error) = ended {
-                tracing::warn!(%error, "could not end the live chat of a closed room");
             }
         }
     }

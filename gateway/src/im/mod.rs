@@ -1,11 +1,14 @@
 //! Chat endpoints: the WebSocket ([`socket`]), and [`Chat`], the I/O shell around
 //! [`gateway_core::im`].
 
+mod announcer;
 mod chat;
+pub mod log;
 pub mod mint;
 mod password;
 pub mod socket;
 
+pub(crate) use announcer::{Announcer, announce};
 pub use chat::Chat;
 pub use config::{Config, Limits, RestLimits, Secret};
 pub use gateway_core::im::{

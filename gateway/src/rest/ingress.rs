@@ -1,204 +1,191 @@
 //! Ingress endpoints: `/v1/rooms/{room}/ingress`. They take room tokens, not chat tokens.
 
 use axum::{
-    Router,
+    Json,
     extract::{Path, Request, State},
     http::{StatusCode, header, request::Parts},
-    response::Response,
-    routing::get,
 };
-use bytes::Bytes;
+use gateway_core::im::wire::pb;
 use proto::{
-    error::{ErrorCode, Retry},
+    error::ErrorCode,
     id::RoomName,
     ingress::{Action, Ingress, IngressParticipant, Input, State as Doing},
 };
-use tokio::time::Instant;
 
 use super::{
-    handle::{encode, idempotency_key, object, parse, respond},
-    openapi::Extra,
+    endpoints::{Endpoints, Operation},
+    request::{RestRequest, idempotency_key},
 };
 use crate::{
-    auth::Claims,
+    ApiState, Caller,
+    api::ingress::{IngestUrl, ingress_id, stream_key},
+    client_address::address,
     egress::StreamClient,
     error::Error,
-    im::{Chat, wire::pb},
-    ingress::{IngestUrl, check_rights, ingress_id, stream_key},
-    livekit::join::address,
-    node_api::NodeError,
+    rate_limit::Limits,
 };
 
 const ALL: &str = "/v1/rooms/{room}/ingress";
 const ONE: &str = "/v1/rooms/{room}/ingress/{id}";
 
-pub(super) const EXTRAS: &[Extra] = &[
-    Extra {
-        keyed: true,
-        created: true,
-        ..Extra::new(
-            ("POST", ALL),
-            Some("IngressSpec"),
-            "Ingress",
-            "Creates an ingress: the stream joins the room as a participant whenever it is published. Needs a token with roomAdmin for the room, or a back end's.",
-        )
-    },
-    Extra::new(("GET", ALL), None, "Ingresses", "Lists the ingresses of a room."),
-    Extra::new(("GET", ONE), None, "Ingress", "Returns an ingress and its state."),
-    Extra::new(
-        ("PATCH", ONE),
+const CREATE: Operation = Operation {
+    keyed: true,
+    created: true,
+    ..Operation::new(
+        ("POST", ALL),
         Some("IngressSpec"),
         "Ingress",
-        "Updates the ingress participant. If it is in the room, it leaves and rejoins.",
-    ),
-    Extra::new(
-        ("DELETE", ONE),
-        None,
-        "Done",
-        "Deletes an ingress: removes its participant and revokes its stream key.",
-    ),
-];
+        "Creates an ingress: the stream joins the room as a participant whenever it is published. Needs a token with roomAdmin for the room, or a back end's.",
+    )
+};
+const LIST: Operation =
+    Operation::new(("GET", ALL), None, "Ingresses", "Lists the ingresses of a room.");
+const SHOW: Operation =
+    Operation::new(("GET", ONE), None, "Ingress", "Returns an ingress and its state.");
+const CHANGE: Operation = Operation::new(
+    ("PATCH", ONE),
+    Some("IngressSpec"),
+    "Ingress",
+    "Updates the ingress participant. If it is in the room, it leaves and rejoins.",
+);
+const REMOVE: Operation = Operation::new(
+    ("DELETE", ONE),
+    None,
+    "Done",
+    "Deletes an ingress: removes its participant and revokes its stream key.",
+);
 
-pub(super) fn router() -> Router<Chat> {
-    Router::new()
-        .route(ALL, get(list).post(create))
-        .route(ONE, get(show).patch(change).delete(remove))
+pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
+    endpoints
+        .route(LIST, list)
+        .route(SHOW, show)
+        .route(CREATE, create)
+        .route(CHANGE, change)
+        .route(REMOVE, remove)
+}
+
+fn per_key(caller: &Caller, limits: &Limits) -> (String, u32) {
+    (format!("ingresses of {}", caller.key), limits.rest_backend_per_second)
 }
 
 /// A request whose token allows ingresses of its room.
 struct AuthorizedRequest {
     room: RoomName,
-    claims: Claims,
+    caller: Caller,
     parts: Parts,
     given: pb::IngressSpec,
 }
 
 impl AuthorizedRequest {
-    async fn read(chat: &Chat, room: String, request: Request) -> Result<Self, Error> {
-        let (parts, fields, _) = object(request).await?;
-        let claims = chat.shared.authorize(&parts.headers, parts.uri.query())?;
-        let name = format!("ingresses of {}", claims.key);
-        chat.attempts.second(Instant::now(), name, chat.config.limits.rest.backend_per_second)?;
+    async fn read(api: &ApiState, room: String, request: Request) -> Result<Self, Error> {
+        let request = RestRequest::read(api, request, per_key).await?;
         let room = RoomName::from(room);
-        check_rights(&claims, Some(&room))?;
-        Ok(Self { room, claims, parts, given: parse("IngressSpec", fields)? })
+        request.caller.require_ingress(Some(&room))?;
+        Ok(Self { room, given: request.body()?, caller: request.caller, parts: request.parts })
     }
 
-    async fn ingress(&self, chat: &Chat, id: &str) -> Result<Ingress, Error> {
-        let ingress = chat.shared.ingress(&self.claims, id).await?;
+    fn ingress(&self, api: &ApiState, id: &str) -> Result<Ingress, Error> {
+        let ingress = api.ingress(&self.caller, id)?;
         if ingress.guest.room == self.room { Ok(ingress) } else { Err(Error::NotFound) }
     }
 
     /// A room's administrator may use only streams it may play, so the request carries the stream's
     /// signature.
-    fn check_input(&self, chat: &Chat, input: &Input) -> Result<(), Error> {
-        let (Input::Stream { name }, Some(_)) = (input, &self.claims.grant.room) else {
+    fn check_input(&self, api: &ApiState, input: &Input) -> Result<(), Error> {
+        let (Input::Stream { name }, Some(_)) = (input, &self.caller.grant.room) else {
             return Ok(());
         };
         let Parts { headers, extensions, uri, .. } = &self.parts;
         let address = address(extensions);
         let referer = headers.get(header::REFERER).and_then(|value| value.to_str().ok());
         let watcher = StreamClient { query: uri.query().unwrap_or_default(), referer, address };
-        let origin = chat.shared.config.live.origin.as_ref();
+        let origin = api.config.live.origin.as_ref();
         if origin.is_some_and(|origin| origin.admits(name, &watcher)) {
             return Ok(());
         }
-        let code = ErrorCode::StreamDenied;
-        Err(NodeError { code, message: code.text().to_owned(), retry: Retry::Never }.into())
+        Err(ErrorCode::StreamDenied.into())
     }
 
-    fn response(&self, chat: &Chat, ingress: &Ingress) -> pb::Ingress {
-        to_wire(ingress, chat.shared.ingest_url(&self.parts.headers, ingress))
+    fn response(&self, api: &ApiState, ingress: &Ingress) -> pb::Ingress {
+        to_wire(ingress, api.ingest_url(&self.parts.headers, ingress))
     }
 }
 
-async fn create(State(chat): State<Chat>, Path(room): Path<String>, request: Request) -> Response {
-    let answer = async {
-        let asked = AuthorizedRequest::read(&chat, room, request).await?;
-        let of = format!("ingresses of {}", asked.claims.key);
-        let key = idempotency_key(&of, &asked.parts.headers)?;
-        // The same key makes the same ingress, whichever node is asked.
-        let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
-        let id = ingress_id(bits.unwrap_or_else(rand::random));
-        let guest = IngressParticipant {
-            room: asked.room.clone(),
-            identity: id.as_str().into(),
-            name: String::new(),
-            metadata: String::new(),
-            label: String::new(),
-            enabled: true,
-        };
-        let guest = changed(guest, &asked.given);
-        let input = input(&asked.given)?;
-        asked.check_input(&chat, &input)?;
-        let ingress = chat.shared.create_ingress(id, input, guest).await?;
-        if ingress.guest.room != asked.room {
-            return Err(Error::KeyReused);
-        }
-        encode(&asked.response(&chat, &ingress))
+async fn create(
+    State(api): State<ApiState>,
+    Path(room): Path<String>,
+    request: Request,
+) -> Result<(StatusCode, Json<pb::Ingress>), Error> {
+    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    let of = format!("ingresses of {}", asked.caller.key);
+    let key = idempotency_key(&of, &asked.parts.headers)?;
+    // The same key makes the same ingress, whichever node is asked.
+    let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
+    let id = ingress_id(bits.unwrap_or_else(rand::random));
+    let guest = IngressParticipant {
+        room: asked.room.clone(),
+        identity: id.as_str().into(),
+        name: String::new(),
+        metadata: String::new(),
+        label: String::new(),
+        enabled: true,
     };
-    let mut response = respond(Box::pin(answer).await);
-    if response.status() == StatusCode::OK {
-        *response.status_mut() = StatusCode::CREATED;
+    let guest = changed(guest, &asked.given);
+    let input = input(&asked.given)?;
+    asked.check_input(&api, &input)?;
+    let ingress = api.create_ingress(id, input, guest).await?;
+    if ingress.guest.room != asked.room {
+        return Err(Error::KeyReused);
     }
-    response
+    Ok((StatusCode::CREATED, Json(asked.response(&api, &ingress))))
 }
 
-async fn list(State(chat): State<Chat>, Path(room): Path<String>, request: Request) -> Response {
-    let answer = async {
-        let asked = AuthorizedRequest::read(&chat, room, request).await?;
-        let all = chat.shared.ingresses(&asked.claims).await?.into_iter();
-        let all = all.filter(|one| one.guest.room == asked.room);
-        encode(&pb::Ingresses { ingresses: all.map(|one| asked.response(&chat, &one)).collect() })
-    };
-    respond(Box::pin(answer).await)
+async fn list(
+    State(api): State<ApiState>,
+    Path(room): Path<String>,
+    request: Request,
+) -> Result<Json<pb::Ingresses>, Error> {
+    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    let all = api.ingresses(&asked.caller)?.into_iter();
+    let all = all.filter(|one| one.guest.room == asked.room);
+    Ok(Json(pb::Ingresses { ingresses: all.map(|one| asked.response(&api, &one)).collect() }))
 }
 
 async fn show(
-    State(chat): State<Chat>,
+    State(api): State<ApiState>,
     Path((room, id)): Path<(String, String)>,
     request: Request,
-) -> Response {
-    let answer = async {
-        let asked = AuthorizedRequest::read(&chat, room, request).await?;
-        let ingress = asked.ingress(&chat, &id).await?;
-        encode(&asked.response(&chat, &ingress))
-    };
-    respond(Box::pin(answer).await)
+) -> Result<Json<pb::Ingress>, Error> {
+    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    let ingress = asked.ingress(&api, &id)?;
+    Ok(Json(asked.response(&api, &ingress)))
 }
 
 async fn change(
-    State(chat): State<Chat>,
+    State(api): State<ApiState>,
     Path((room, id)): Path<(String, String)>,
     request: Request,
-) -> Response {
-    let answer = async {
-        let asked = AuthorizedRequest::read(&chat, room, request).await?;
-        if asked.given.input.is_some() || asked.given.stream.is_some() {
-            return Err(Error::Malformed("the input cannot be changed; create another ingress"));
-        }
-        let before = asked.ingress(&chat, &id).await?;
-        let guest = Box::new(changed(before.guest, &asked.given));
-        let update = Action::Update { guest };
-        let ingress = chat.shared.change_ingress(before.id, update).await?;
-        encode(&asked.response(&chat, &ingress.ok_or(Error::NotFound)?))
-    };
-    respond(Box::pin(answer).await)
+) -> Result<Json<pb::Ingress>, Error> {
+    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    if asked.given.input.is_some() || asked.given.stream.is_some() {
+        return Err(Error::Malformed("the input cannot be changed; create another ingress"));
+    }
+    let before = asked.ingress(&api, &id)?;
+    let guest = Box::new(changed(before.guest, &asked.given));
+    let update = Action::Update { guest };
+    let ingress = api.change_ingress(before.id, update).await?;
+    Ok(Json(asked.response(&api, &ingress.ok_or(Error::NotFound)?)))
 }
 
 async fn remove(
-    State(chat): State<Chat>,
+    State(api): State<ApiState>,
     Path((room, id)): Path<(String, String)>,
     request: Request,
-) -> Response {
-    let answer = async {
-        let asked = AuthorizedRequest::read(&chat, room, request).await?;
-        let ingress = asked.ingress(&chat, &id).await?;
-        chat.shared.change_ingress(ingress.id, Action::Delete).await?;
-        encode(&pb::Done {})
-    };
-    let answer: Result<Bytes, Error> = Box::pin(answer).await;
-    respond(answer)
+) -> Result<Json<pb::Done>, Error> {
+    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    let ingress = asked.ingress(&api, &id)?;
+    api.change_ingress(ingress.id, Action::Delete).await?;
+    Ok(Json(pb::Done {}))
 }
 
 fn input(given: &pb::IngressSpec) -> Result<Input, Error> {

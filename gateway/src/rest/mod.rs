@@ -1,49 +1,44 @@
-//! The REST API under `/v1/`: the chat socket's operations over HTTP, for users, back ends and
-//! administrators.
+//! The REST API under `/v1/`.
 //!
-//! Most routes are rows of a table ([`routes`]): each maps to one socket frame. Accounts, sessions,
-//! imports, settings and lists for back ends are in [`accounts`], [`sessions`], [`import`],
-//! [`settings`] and [`groups`]; streams out of and into rooms are in [`egress`] and [`ingress`].
-//! The OpenAPI document is generated from the same table and the schema.
+//! A capability is a module with an entry in [`CAPABILITIES`]. Its [`Endpoints`] give both the
+//! routes and the OpenAPI document; its handlers take a [`request::RestRequest`], which is
+//! authenticated and rate-limited, and fail with an [`Error`], which becomes problem details.
+//! [`chat`] has tokens and limits of its own.
 
-mod accounts;
 mod body;
+mod chat;
 mod egress;
-mod groups;
-mod handle;
-mod history;
-pub(crate) mod idempotency;
-mod import;
+mod endpoints;
 mod ingress;
-mod live_chat;
 mod openapi;
-pub(crate) mod rate_limit;
-mod routes;
-mod sessions;
-mod settings;
-pub(crate) mod viewers;
+mod query;
+mod request;
+mod response;
+mod viewers;
 
-use axum::Router;
+use axum::{Extension, Router};
 
-use crate::{error::Error, im::Chat};
+use self::endpoints::Endpoints;
+use crate::{
+    ApiState,
+    error::Error,
+    im::{Announcer, Chat},
+};
+
+const CAPABILITIES: &[fn(Endpoints) -> Endpoints] =
+    &[egress::endpoints, ingress::endpoints, viewers::endpoints];
+
+fn endpoints() -> Endpoints {
+    CAPABILITIES.iter().fold(Endpoints::default(), |endpoints, add| add(endpoints))
+}
 
 /// Every route.
-pub(crate) fn router(chat: Chat) -> Router {
-    let mut router = Router::new();
-    for route in routes::ROUTES {
-        router = router.route(route.path, handle::method(route));
-    }
+pub(crate) fn router(api: ApiState, chat: Option<Chat>) -> Router {
+    let Endpoints { router, operations } = endpoints();
     router
-        .merge(accounts::router())
-        .merge(viewers::router())
-        .merge(egress::router())
-        .merge(groups::router())
-        .merge(import::router())
-        .merge(ingress::router())
-        .merge(live_chat::router())
-        .merge(sessions::router())
-        .merge(settings::router())
-        .merge(openapi::router())
+        .with_state(api)
+        .route_layer(Extension(Announcer::new(chat.clone())))
+        .merge(chat.map(chat::router).unwrap_or_default())
+        .merge(openapi::router(operations))
         .method_not_allowed_fallback(|| async { Error::MethodUnknown })
-        .with_state(chat)
 }

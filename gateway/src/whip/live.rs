@@ -32,10 +32,9 @@ use super::{
     session::PatchOutcome,
 };
 use crate::{
-    ApiState,
+    ApiState, client_address,
     egress::StreamClient,
     error::Error,
-    livekit::join,
     node_api::{NodeError, ViewerMessage},
 };
 
@@ -98,7 +97,7 @@ impl WhipState {
         if shared.draining() {
             return Err(Error::Draining);
         }
-        let address = join::address(request.extensions());
+        let address = client_address::address(request.extensions());
         shared.limiter.join(Instant::now(), address)?;
         let stream = StreamName::from(stream);
         let refusal = |code: ErrorCode| {

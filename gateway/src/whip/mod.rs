@@ -49,14 +49,10 @@ use self::{
     sessions::{Handle, SessionTable},
 };
 use crate::{
-    ApiState,
-    auth::Claims,
-    body,
+    ApiState, Caller, body, client_address,
     config::{Config, IceServer},
     error::Error,
-    livekit::join,
     node_api::NodeError,
-    state::token_of,
 };
 
 /// The media type of offers and answers.
@@ -177,7 +173,7 @@ async fn patch_session(
     State(state): State<WhipState>,
     request: Request,
 ) -> Result<Response, Error> {
-    let handle = state.find(request.headers(), request.uri()).await?;
+    let handle = state.find(request.headers(), request.uri())?;
     let TrickleRequest { fragment, if_match } = TrickleRequest::read(request).await?;
     let (reply, patched) = oneshot::channel();
     let patch = Box::new(Patch { fragment, if_match, reply });
@@ -187,7 +183,7 @@ async fn patch_session(
 }
 
 async fn end_session(State(state): State<WhipState>, request: Request) -> Result<Response, Error> {
-    let handle = state.find(request.headers(), request.uri()).await?;
+    let handle = state.find(request.headers(), request.uri())?;
     let (reply, ended) = oneshot::channel();
     let sent = handle.commands.send(Command::End { reply }).await;
     sent.map_err(|_| Error::NotFound)?;
@@ -208,11 +204,12 @@ impl WhipState {
         if self.shared.draining() {
             return Err(Error::Draining);
         }
-        let address = join::address(request.extensions());
+        let address = client_address::address(request.extensions());
         self.shared.limiter.join(Instant::now(), address)?;
         let (headers, query) = (request.headers(), request.uri().query());
-        let claims = self.shared.authorize_or_key(headers, query).await?;
-        let (room, identity) = entitled(&claims, direction, &room)?;
+        let credentials = self.shared.authenticator.credentials(headers, query);
+        let caller = self.shared.verify_token_or_key(&credentials)?;
+        let (room, identity) = entitled(&caller, direction, &room)?;
         media_type(request.headers(), SDP)?;
         let resource = request.uri().path().trim_end_matches('/').to_owned();
         let body = read(request, OFFER_BYTES_MAX).await?;
@@ -220,7 +217,7 @@ impl WhipState {
         let parsed = usable(direction, parsed, &self.shared.config.codecs)?;
         // It was read as text a moment ago.
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
-        let mut grant = claims.grant.clone();
+        let mut grant = caller.grant.clone();
         match direction {
             MediaDirection::Whip => grant.kind = ParticipantKind::Ingress,
             MediaDirection::Whep => {
@@ -229,9 +226,9 @@ impl WhipState {
                 grant.permission.can_publish_data = false;
             }
         }
-        let create = claims.room_settings(&self.shared.config.room_defaults);
+        let create = caller.room_settings(&self.shared.config.room_defaults);
         // The key of an ingress is no token: it is revoked with its ingress.
-        let token = (!claims.key.is_empty()).then(|| claims.dates());
+        let token = (!caller.key.is_empty()).then(|| caller.dates());
         Ok(SessionRequest {
             direction,
             resource,
@@ -262,26 +259,23 @@ impl WhipState {
 
     /// The session a request names, if its token is of the same identity. A token that was good
     /// when the session began stays good for it.
-    async fn find(&self, headers: &HeaderMap, uri: &Uri) -> Result<Handle, Error> {
-        let query = uri.query();
+    fn find(&self, headers: &HeaderMap, uri: &Uri) -> Result<Handle, Error> {
+        let credentials = self.shared.authenticator.credentials(headers, uri.query());
         let id = uri.path().rsplit('/').next().unwrap_or_default();
         let handle = self.table.find(id);
         // Finding a stream key scans all ingresses, so it is not done for made-up sessions.
         let checked = if handle.is_some() {
-            self.shared.authorize_or_key(headers, query).await
+            self.shared.verify_token_or_key(&credentials)
         } else {
-            self.shared.authorize(headers, query)
+            credentials.verify()
         };
-        let claims = match (checked, &handle) {
-            (Err(error), Some(handle)) => {
-                let token = token_of(headers, query).ok_or(error)?;
-                self.shared.config.keys.verify(&token, handle.since.as_secs())?
-            }
+        let caller = match (checked, &handle) {
+            (Err(_), Some(handle)) => credentials.verify_at(handle.since)?,
             (checked, _) => checked?,
         };
         let handle = handle.ok_or(Error::NotFound)?;
-        let room = claims.grant.room.as_ref();
-        let same = claims.identity.as_ref() == Some(&handle.identity)
+        let room = caller.grant.room.as_ref();
+        let same = caller.identity.as_ref() == Some(&handle.identity)
             && room.is_none_or(|room| *room == handle.room);
         if same { Ok(handle) } else { Err(Error::NotFound) }
     }
@@ -347,7 +341,7 @@ fn links(server: &IceServer) -> impl Iterator<Item = String> {
 
 /// The room and identity a token is good for at an endpoint.
 fn entitled(
-    claims: &Claims,
+    caller: &Caller,
     direction: MediaDirection,
     room: &str,
 ) -> Result<(RoomName, Identity), Error> {
@@ -355,10 +349,8 @@ fn entitled(
         return Err(Error::NameTooLong { what: "the room's name", limit: NAME_BYTES_MAX });
     }
     let room = RoomName::from(room);
-    let grant = &claims.grant;
-    if !grant.room_join {
-        return Err(Error::GrantMissing("roomJoin"));
-    }
+    let grant = &caller.grant;
+    caller.require_room_join()?;
     if grant.room.as_ref().is_some_and(|granted| *granted != room) {
         return Err(Error::WrongRoom);
     }
@@ -371,7 +363,7 @@ fn entitled(
         }
         MediaDirection::Whip | MediaDirection::Whep => {}
     }
-    let identity = claims.identity.clone().ok_or(Error::IdentityMissing)?;
+    let identity = caller.identity.clone().ok_or(Error::IdentityMissing)?;
     if identity.as_str().len() > NAME_BYTES_MAX {
         return Err(Error::NameTooLong { what: "the identity", limit: NAME_BYTES_MAX });
     }

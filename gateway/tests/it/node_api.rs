@@ -7,8 +7,9 @@ use gateway::{
     auth::{Keys, Token},
     node_api::{Answer, Call, Join, Joined, Message, NodeError, Request, SessionEvent},
 };
+use log_client::LogClient;
 use proto::{
-    id::ParticipantSid,
+    id::{NodeId, ParticipantSid},
     room::{Participant, Room, RoomSettings},
     time::LogTime,
 };
@@ -51,7 +52,9 @@ pub(crate) fn token(identity: &str) -> String {
 impl Node {
     pub(crate) async fn start(config: Config) -> Self {
         let (requests_in, requests) = mpsc::channel(64);
-        let gateway = Gateway::new(config, requests_in, Clock::new(|| LogTime(NOW_S * 1000)));
+        let now = || LogTime(NOW_S * 1000);
+        let log = LogClient::in_memory(NodeId(1), now);
+        let gateway = Gateway::new(config, requests_in, log, Clock::new(now));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let served = gateway.clone();

@@ -1,11 +1,15 @@
 //! LiveKit signalling, wire protocol 17.
 //!
 //! Codemap: [`signal`] the state machine of a session; [`negotiate`] and [`sdp`] SDP inspection;
-//! [`data`] data packet rewriting; [`client`] browser detection; [`convert`] type conversions.
+//! [`data`] data packet rewriting; [`client`] browser detection; [`convert`], [`egress`] and
+//! [`ingress`] type conversions; [`unknown_enums`] what JSON cannot carry.
 
 pub mod client;
 pub mod convert;
 pub mod data;
+pub mod egress;
+pub mod ingress;
 pub mod negotiate;
 pub mod sdp;
 pub mod signal;
+pub mod unknown_enums;

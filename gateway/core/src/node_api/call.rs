@@ -4,10 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use proto::{
-    egress::{self, Egress},
     grant::Permission,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    ingress::{self, Ingress},
     media::Delivery,
     room::{Participant, Publication, Room, RoomSettings, command::TokenDates},
 };
@@ -131,18 +129,6 @@ pub enum Call {
         /// The destination room.
         destination: RoomName,
     },
-    /// An egress command. Answer: [`Answer::Egress`], with the new state.
-    Egress(Box<egress::Command>),
-    /// Lists egresses, including recently ended ones. Answer: [`Answer::Egresses`].
-    Egresses {
-        /// Of which room; `None`: of all.
-        room: Option<RoomName>,
-    },
-    /// An ingress command. Answer: [`Answer::Ingress`], with the new state, or [`Answer::Done`]
-    /// when there is none any more.
-    Ingress(Box<ingress::Command>),
-    /// Lists ingresses. Answer: [`Answer::Ingresses`].
-    Ingresses,
 }
 
 /// The answer to a [`Call`].
@@ -160,12 +146,4 @@ pub enum Answer {
     Participants(Vec<Participant>),
     /// A track.
     Track(Box<Publication>),
-    /// An egress.
-    Egress(Box<Egress>),
-    /// Egresses.
-    Egresses(Vec<Egress>),
-    /// An ingress.
-    Ingress(Box<Ingress>),
-    /// Ingresses.
-    Ingresses(Vec<Ingress>),
 }

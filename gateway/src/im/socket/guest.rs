@@ -8,9 +8,9 @@ use proto::{
     im::{LiveChatId, id::DeviceId},
     room::command::TokenDates,
 };
-use serde_json::Value;
 
 use crate::{
+    caller::has_claim,
     error::Error,
     im::{
         chat::Chat,
@@ -19,7 +19,7 @@ use crate::{
         wire::Codec,
     },
     node_api::Call,
-    rest::viewers::tokens::{WATCHES, has_claim},
+    viewer_tokens::WATCHES,
 };
 
 /// What stands in the place of an account; nothing that needs an account is done with it.
@@ -39,8 +39,7 @@ impl Guest {
     /// The guest that a room token admits; `None` for other kinds of token.
     pub(super) fn read(chat: &Chat, token: &str) -> Option<Result<Self, Error>> {
         let claims = chat.shared.config.keys.verify(token, chat.now_s()).ok()?;
-        let flag = |name: &str| claims.token.other.get(name).and_then(Value::as_bool);
-        let is_for_chat = flag("im") == Some(true) || flag("imAdmin") == Some(true);
+        let is_for_chat = has_claim(&claims, "im") || has_claim(&claims, "imAdmin");
         let is_guest = claims.grant.room_join || has_claim(&claims, WATCHES);
         if is_for_chat || !is_guest || !chat.config.live_in_calls {
             return None;

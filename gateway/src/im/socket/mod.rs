@@ -20,7 +20,7 @@ use super::{
     token::{Bearer, User},
     wire::Codec,
 };
-use crate::{error::Error, livekit::join::address, state::token_of};
+use crate::{client_address::address, error::Error};
 
 /// Bytes read from a socket at once: one buffer a socket, and most sockets are idle.
 const READ_BYTES: usize = 2 * 1024;
@@ -29,7 +29,7 @@ const WRITE_BYTES: usize = 0;
 /// Largest message that is written, in bytes: a page of the largest messages.
 const WRITE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-pub(super) fn router(chat: Chat) -> Router {
+pub(crate) fn router(chat: Chat) -> Router {
     Router::new().route("/im/v1/ws", get(open)).with_state(chat)
 }
 
@@ -49,10 +49,8 @@ async fn open(
         if shared.draining() {
             return Err(Error::Draining);
         }
-        let user = match token_of(&parts.headers, parts.uri.query()) {
-            Some(token) => Some(authenticate(&chat, &token)?),
-            None => None,
-        };
+        let credentials = shared.authenticator.credentials(&parts.headers, parts.uri.query());
+        let user = credentials.token().map(|token| authenticate(&chat, token)).transpose()?;
         Ok((user, shared.limiter.socket()?))
     };
     let (user, permit) = match let_in() {

@@ -3,15 +3,13 @@
 //! A participant is admitted before the WebSocket upgrade, so that the HTTP status can explain a
 //! refusal.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-
 use axum::{
     Router,
     extract::{
-        ConnectInfo, Request, State,
+        Request, State,
         ws::{WebSocketUpgrade, rejection::WebSocketUpgradeRejection},
     },
-    http::{Extensions, HeaderMap, StatusCode, header, request::Parts},
+    http::{HeaderMap, StatusCode, header, request::Parts},
     response::{IntoResponse, Response},
     routing::get,
 };
@@ -26,12 +24,13 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
     client, convert, sdp,
-    session::{self, Arrival, Entry},
+    session::{self, Entry},
     signal::{DIALECT_VERSION, PROTOCOL, Profile},
 };
 use crate::{
-    ApiState,
-    auth::Claims,
+    ApiState, Caller,
+    api::sessions::Arrival,
+    client_address::address,
     error::Error,
     node_api::{self, Joined},
 };
@@ -114,7 +113,7 @@ async fn check(shared: &ApiState, parts: &Parts) -> Result<(), Error> {
     if shared.draining() {
         return Err(Error::Draining);
     }
-    let (token, grant) = (visit.claims.dates(), Box::new(visit.claims.grant));
+    let (token, grant) = (visit.caller.dates(), Box::new(visit.caller.0.grant));
     let (room, identity) = (visit.room, visit.identity);
     let ask = |reply| node_api::Request::Validate { room, identity, grant, token, reply };
     Ok(shared.ask(ask).await?)
@@ -169,7 +168,7 @@ fn start(
     events: mpsc::Receiver<node_api::SessionEvent>,
 ) -> mpsc::Sender<Arrival> {
     let profile = visit.profile(shared);
-    let key = visit.claims.key;
+    let key = visit.caller.0.key;
     session::start(shared, Entry { profile, joined, opening: visit.attempt.opening, key, events })
 }
 
@@ -199,7 +198,7 @@ fn resume_session(
 
 /// An authorized join request.
 struct AuthorizedJoin {
-    claims: Claims,
+    caller: Caller,
     room: RoomName,
     identity: Identity,
     attempt: Attempt,
@@ -210,7 +209,7 @@ impl AuthorizedJoin {
         let address = address(&parts.extensions);
         shared.limiter.join(tokio::time::Instant::now(), address)?;
         let query = parts.uri.query();
-        let claims = shared.authorize(&parts.headers, query)?;
+        let caller = shared.authenticator.authenticate(parts)?;
         let agent = user_agent(&parts.headers);
         let is_v1 = parts.uri.path().starts_with("/rtc/v1");
         let dual_only = &shared.config.dual_pc_agents;
@@ -229,8 +228,8 @@ impl AuthorizedJoin {
         {
             return Err(Error::NotFound);
         }
-        let (room, identity) = room_and_identity(&claims)?;
-        Ok(Self { claims, room, identity, attempt })
+        let (room, identity) = room_and_identity(&caller)?;
+        Ok(Self { caller, room, identity, attempt })
     }
 
     fn join(
@@ -238,7 +237,7 @@ impl AuthorizedJoin {
         shared: &ApiState,
         events: mpsc::Sender<node_api::SessionEvent>,
     ) -> node_api::Join {
-        let mut grant = self.claims.grant.clone();
+        let mut grant = self.caller.grant.clone();
         if grant.permission.can_update_metadata {
             if !self.attempt.metadata.is_empty() {
                 grant.metadata.clone_from(&self.attempt.metadata);
@@ -255,8 +254,8 @@ impl AuthorizedJoin {
             client_protocol: self.attempt.client.client_protocol,
             capabilities: self.attempt.client.capabilities.clone(),
             codecs: without(&shared.config.codecs, &unusable),
-            token: Some(self.claims.dates()),
-            create: self.claims.room_settings(&shared.config.room_defaults),
+            token: Some(self.caller.dates()),
+            create: self.caller.room_settings(&shared.config.room_defaults),
             events,
         }
     }
@@ -300,7 +299,7 @@ impl AuthorizedJoin {
             never_pause_video: !self.attempt.allow_pause,
             protocol: self.attempt.client.protocol.max(PROTOCOL_MIN),
             data_bytes_max: config.limits.data_bytes_max,
-            token: self.claims.token.clone(),
+            token: self.caller.token.clone(),
         }
     }
 }
@@ -321,12 +320,10 @@ fn needs_two_connections(attempt: &Attempt, codecs: &[Codec]) -> bool {
 }
 
 /// The room and identity that a token grants.
-fn room_and_identity(claims: &Claims) -> Result<(RoomName, Identity), Error> {
-    if !claims.grant.room_join {
-        return Err(Error::GrantMissing("roomJoin"));
-    }
-    let identity = claims.identity.clone().ok_or(Error::IdentityMissing)?;
-    let room = claims.grant.room.clone().ok_or(Error::RoomMissing)?;
+fn room_and_identity(caller: &Caller) -> Result<(RoomName, Identity), Error> {
+    caller.require_room_join()?;
+    let identity = caller.identity.clone().ok_or(Error::IdentityMissing)?;
+    let room = caller.grant.room.clone().ok_or(Error::RoomMissing)?;
     for (what, text) in [("identity", identity.as_str()), ("room name", room.as_str())] {
         if text.len() > NAME_BYTES_MAX {
             return Err(Error::NameTooLong { what, limit: NAME_BYTES_MAX });
@@ -341,10 +338,4 @@ fn without(codecs: &[Codec], disabled: &[Codec]) -> Vec<Codec> {
 
 fn user_agent(headers: &HeaderMap) -> &str {
     headers.get(header::USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default()
-}
-
-/// The client's address.
-pub(crate) fn address(extensions: &Extensions) -> IpAddr {
-    let known = extensions.get::<ConnectInfo<SocketAddr>>();
-    known.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |ConnectInfo(address)| address.ip())
 }

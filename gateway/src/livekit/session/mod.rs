@@ -3,28 +3,24 @@
 //! The loop takes one input, passes it to [`Signal`], performs the outputs and waits. It makes no
 //! decisions itself.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
-use axum::extract::ws::WebSocket;
 use livekit_protocol as pb;
 use pb::signal_response::Message as Response;
 use prost::Message as _;
 use proto::{
-    id::{Identity, ParticipantSid, RoomName},
+    id::{ParticipantSid, RoomName},
     room::LeaveReason,
 };
 use tokio::{
-    sync::{OwnedSemaphorePermit, mpsc},
+    sync::mpsc,
     time::{Instant, sleep_until},
 };
 
 use super::signal::{Moment, Output, Profile, Signal, leave_request};
 use crate::{
     ApiState,
+    api::sessions::{Arrival, Handle},
     auth::Token,
     node_api::{Answer, Call, Joined, Leave, Message, Request, SessionEvent},
 };
@@ -32,15 +28,6 @@ use crate::{
 mod signal_socket;
 
 use signal_socket::{Incoming, SignalSocket};
-
-/// A socket for a session.
-pub(crate) struct Arrival {
-    pub(crate) socket: WebSocket,
-    /// Held as long as the socket is open.
-    pub(crate) permit: OwnedSemaphorePermit,
-    /// Requests that came with it.
-    pub(crate) opening: Vec<pb::signal_request::Message>,
-}
 
 /// What a session starts with.
 pub(crate) struct Entry {
@@ -50,39 +37,6 @@ pub(crate) struct Entry {
     /// The API key that signs its fresh tokens.
     pub(crate) key: String,
     pub(crate) events: mpsc::Receiver<SessionEvent>,
-}
-
-/// Sessions by participant, for resuming.
-#[derive(Debug, Default)]
-pub(crate) struct Registry(Mutex<BTreeMap<ParticipantSid, Handle>>);
-
-#[derive(Clone, Debug)]
-struct Handle {
-    room: RoomName,
-    identity: Identity,
-    arrivals: mpsc::Sender<Arrival>,
-}
-
-impl Registry {
-    /// The session of `sid`, if it is of this identity in this room.
-    pub(crate) fn find(
-        &self,
-        sid: &ParticipantSid,
-        room: &RoomName,
-        identity: &Identity,
-    ) -> Option<mpsc::Sender<Arrival>> {
-        let sessions = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let handle = sessions.get(sid)?;
-        (handle.room == *room && handle.identity == *identity).then(|| handle.arrivals.clone())
-    }
-
-    fn insert(&self, sid: ParticipantSid, handle: Handle) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(sid, handle);
-    }
-
-    fn remove(&self, sid: &ParticipantSid) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(sid);
-    }
 }
 
 /// Starts a session. Its first socket goes to the sender that is returned.
@@ -280,12 +234,7 @@ struct RegistryGuard {
 
 impl RegistryGuard {
     fn rename(&mut self, sid: ParticipantSid, room: Option<RoomName>) {
-        let mut sessions = self.shared.sessions.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(mut handle) = sessions.remove(&self.sid) {
-            handle.room = room.unwrap_or(handle.room);
-            sessions.insert(sid.clone(), handle);
-        }
-        drop(sessions);
+        self.shared.sessions.rename(&self.sid, sid.clone(), room);
         self.sid = sid;
     }
 }

@@ -14,7 +14,6 @@ mod room;
 mod spelling;
 #[cfg(test)]
 mod tests;
-pub(crate) mod unknown_enums;
 
 use std::sync::Arc;
 
@@ -25,10 +24,9 @@ use axum::{
     response::{IntoResponse, Response},
     routing::any,
 };
-use proto::id::RoomName;
 
-use self::{body::Form, deduplicate::RecentNonces, error::TwirpError, room::Caller};
-use crate::{ApiState, auth::Claims, error::Error};
+use self::{body::Form, deduplicate::RecentNonces, error::TwirpError, room::Rpc};
+use crate::{ApiState, error::Error};
 
 /// Services of this API that other programs serve elsewhere in the field, and that are not part of
 /// this one.
@@ -71,58 +69,17 @@ impl Api {
         if !matches!(service, "livekit.RoomService" | "livekit.Egress" | "livekit.Ingress") {
             return Err(TwirpError::bad_route("there is no such service"));
         }
-        let claims = self.shared.authorize(request.headers(), request.uri().query())?;
-        let form = Form::of(request.headers())?;
-        let limit = self.shared.config.limits.body_bytes_max;
         let (parts, body) = request.into_parts();
+        let caller = self.shared.authenticator.authenticate(&parts)?;
+        let form = Form::of(&parts.headers)?;
+        let limit = self.shared.config.limits.body_bytes_max;
         let body = crate::body::read(body, limit).await;
         let body = body.map_err(|crate::body::TooLarge| Error::TooLarge { limit })?;
-        let rights = Rights { claims: &claims };
-        let caller = Caller { api: self, rights, form, headers: &parts.headers };
+        let rpc = Rpc { api: self, caller, form, headers: &parts.headers };
         match service {
-            "livekit.Egress" => caller.call_egress(method, &body).await,
-            "livekit.Ingress" => caller.call_ingress(method, &body).await,
-            _ => caller.call(method, &body).await,
-        }
-    }
-}
-
-/// What the caller's token allows.
-struct Rights<'a> {
-    claims: &'a Claims,
-}
-
-impl Rights<'_> {
-    fn create(&self) -> Result<(), Error> {
-        if self.claims.grant.room_create { Ok(()) } else { Err(Error::GrantMissing("roomCreate")) }
-    }
-
-    fn list(&self) -> Result<(), Error> {
-        if self.claims.grant.room_list { Ok(()) } else { Err(Error::GrantMissing("roomList")) }
-    }
-
-    fn admin(&self, room: &RoomName) -> Result<(), Error> {
-        if !self.claims.grant.room_admin {
-            return Err(Error::GrantMissing("roomAdmin"));
-        }
-        match &self.claims.grant.room {
-            Some(granted) if granted == room => Ok(()),
-            Some(_) => Err(Error::WrongRoom),
-            None if self.operates() => Ok(()),
-            None => Err(Error::GrantMissing("room")),
-        }
-    }
-
-    /// Operators' tokens that name no room are for every room.
-    fn operates(&self) -> bool {
-        self.claims.token.other.get("nodeAdmin").and_then(serde_json::Value::as_bool) == Some(true)
-    }
-
-    fn destination(&self, room: &RoomName) -> Result<(), Error> {
-        match &self.claims.grant.destination_room {
-            Some(granted) if granted == room => Ok(()),
-            Some(_) => Err(Error::WrongRoom),
-            None => Err(Error::GrantMissing("destinationRoom")),
+            "livekit.Egress" => rpc.call_egress(method, &body).await,
+            "livekit.Ingress" => rpc.call_ingress(method, &body).await,
+            _ => rpc.call(method, &body).await,
         }
     }
 }

@@ -12,10 +12,11 @@ use proto::{
     room::{Participant, RoomSettings, model::NAME_BYTES_MAX},
 };
 
-use super::{Api, Rights, body::Form, error::TwirpError, spelling::Shape, unknown_enums};
+use super::{Api, body::Form, error::TwirpError, spelling::Shape};
 use crate::{
+    Caller,
     error::Error,
-    livekit::convert,
+    livekit::{convert, unknown_enums},
     node_api::{Answer, Call, NodeError},
 };
 
@@ -28,15 +29,15 @@ const NAMES_MAX: usize = 10_000;
 pub(super) type Outcome = Result<Response, TwirpError>;
 
 /// One call: what it may do and how it is answered.
-pub(super) struct Caller<'a> {
+pub(super) struct Rpc<'a> {
     pub(super) api: &'a Api,
-    pub(super) rights: Rights<'a>,
+    pub(super) caller: Caller,
     pub(super) form: Form,
     /// Of the request: they say by which address it came.
     pub(super) headers: &'a HeaderMap,
 }
 
-impl Caller<'_> {
+impl Rpc<'_> {
     /// Reads the body for `method` and does it.
     pub(super) async fn call(&self, method: &str, body: &[u8]) -> Outcome {
         let form = self.form;
@@ -60,7 +61,7 @@ impl Caller<'_> {
     }
 
     async fn create_room(&self, request: pb::CreateRoomRequest) -> Outcome {
-        self.rights.create()?;
+        self.caller.require_room_create()?;
         let room = room_name(&request.name)?;
         if request.egress.is_some() {
             return Err(TwirpError::unimplemented("egress in CreateRoom is not supported"));
@@ -88,7 +89,7 @@ impl Caller<'_> {
     }
 
     async fn list_rooms(&self, request: pb::ListRoomsRequest) -> Outcome {
-        self.rights.list()?;
+        self.caller.require_room_list()?;
         within(request.names.len(), "names")?;
         let names = request.names.iter().map(|name| room_name(name));
         let names = names.collect::<Result<Vec<_>, _>>()?;
@@ -102,7 +103,7 @@ impl Caller<'_> {
     }
 
     async fn delete_room(&self, request: pb::DeleteRoomRequest) -> Outcome {
-        self.rights.create()?;
+        self.caller.require_room_create()?;
         let room = room_name(&request.room)?;
         self.done(Call::DeleteRoom { room }, &pb::DeleteRoomResponse {}).await
     }
@@ -218,7 +219,7 @@ impl Caller<'_> {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
         let destination = room_name(&request.destination_room)?;
-        self.rights.destination(&destination)?;
+        self.caller.require_destination(&destination)?;
         if room == destination {
             return Err(TwirpError::invalid("destination_room is the room itself"));
         }
@@ -239,7 +240,7 @@ impl Caller<'_> {
     /// The room a moderator names, if its token is good for it.
     fn administered(&self, room: &str) -> Result<RoomName, TwirpError> {
         let room = room_name(room)?;
-        self.rights.admin(&room)?;
+        self.caller.require_room_admin(&room)?;
         Ok(room)
     }
 

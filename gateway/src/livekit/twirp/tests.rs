@@ -52,9 +52,6 @@ fn answer(call: &Call) -> Result<Answer, NodeError> {
             Answer::Participant(Box::new(ada()))
         }
         Call::MuteTrack { .. } => Answer::Track(Box::new(camera())),
-        Call::Egress(_) | Call::Egresses { .. } | Call::Ingress(_) | Call::Ingresses => {
-            panic!("{call:?} is for the tests of egress and ingress")
-        }
     })
 }
 

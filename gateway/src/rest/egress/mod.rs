@@ -11,13 +11,12 @@ mod spec;
 mod tests;
 
 use axum::{
-    Router,
-    extract::{Path, Request, State},
-    http::{HeaderMap, HeaderValue, StatusCode, header, request::Parts},
+    Json,
+    extract::{Path, State},
+    http::{HeaderMap, StatusCode, header},
     response::{IntoResponse as _, Response},
-    routing::get,
 };
-use bytes::Bytes;
+use gateway_core::im::wire::{normalise, pb};
 use proto::{
     egress::{
         Egress, EgressSpec,
@@ -25,256 +24,192 @@ use proto::{
     },
     id::RoomName,
 };
-use serde_json::{Map, Value};
+use serde::Deserialize;
 use tokio::time::Instant;
 
 use super::{
-    handle::{encode, idempotency_key, object, parse, query_of, respond},
-    idempotency,
-    openapi::Extra,
+    endpoints::{Endpoints, Operation},
+    query::query_of,
+    request::{RestRequest, idempotency_key},
+    response::{encode, respond},
 };
 use crate::{
-    auth::Claims,
-    egress::{check_rights, egress_id, stream_name},
+    ApiState,
+    api::egress::{egress_id, stream_name},
     error::Error,
-    im::{
-        Chat,
-        wire::{normalise, pb},
-    },
+    idempotency,
 };
 
 const ONE: &str = "/v1/rooms/{room}/egress";
 const NAMED: &str = "/v1/rooms/{room}/egress/{id}";
 
-const fn extra(
-    method: &'static str,
-    path: &'static str,
-    answer: &'static str,
-    summary: &'static str,
-) -> Extra {
-    Extra::new((method, path), None, answer, summary)
-}
-
-pub(super) const EXTRAS: &[Extra] = &[
-    Extra {
-        request: Some("BypassSpec"),
-        keyed: true,
-        created: true,
-        ..extra(
-            "POST",
-            ONE,
-            "Bypass",
-            "Starts an egress: sends a room out as a live stream. Needs a token with roomRecord or roomAdmin.",
-        )
-    },
-    extra("GET", ONE, "Bypass", "Returns the room's newest egress."),
-    Extra {
-        request: Some("BypassSpec"),
-        ..extra("PATCH", ONE, "Bypass", "Updates the room's newest egress while it runs.")
-    },
-    extra(
-        "DELETE",
-        ONE,
+const START: Operation = Operation {
+    keyed: true,
+    created: true,
+    ..Operation::new(
+        ("POST", ONE),
+        Some("BypassSpec"),
         "Bypass",
-        "Stops the room's newest egress. Its URLs stay reserved for an hour.",
-    ),
-    extra("GET", NAMED, "Bypass", "Returns an egress, even one that ended within the last hour."),
-    Extra {
-        request: Some("BypassSpec"),
-        ..extra(
-            "PATCH",
-            NAMED,
-            "Bypass",
-            "Updates a running egress. If-Match gives the expected version.",
-        )
-    },
-    extra("DELETE", NAMED, "Bypass", "Stops an egress. Its URLs stay reserved for an hour."),
-    Extra {
-        query: &["room"],
-        ..extra(
-            "GET",
-            "/v1/streams",
-            "Lives",
-            "Lists streams: egresses, and streams published to any node.",
-        )
-    },
-];
+        "Starts an egress: sends a room out as a live stream. Needs a token with roomRecord or roomAdmin.",
+    )
+};
+const SHOW_NEWEST: Operation =
+    Operation::new(("GET", ONE), None, "Bypass", "Returns the room's newest egress.");
+const CHANGE_NEWEST: Operation = Operation::new(
+    ("PATCH", ONE),
+    Some("BypassSpec"),
+    "Bypass",
+    "Updates the room's newest egress while it runs.",
+);
+const STOP_NEWEST: Operation = Operation::new(
+    ("DELETE", ONE),
+    None,
+    "Bypass",
+    "Stops the room's newest egress. Its URLs stay reserved for an hour.",
+);
+const SHOW: Operation = Operation::new(
+    ("GET", NAMED),
+    None,
+    "Bypass",
+    "Returns an egress, even one that ended within the last hour.",
+);
+const CHANGE: Operation = Operation::new(
+    ("PATCH", NAMED),
+    Some("BypassSpec"),
+    "Bypass",
+    "Updates a running egress. If-Match gives the expected version.",
+);
+const STOP: Operation = Operation::new(
+    ("DELETE", NAMED),
+    None,
+    "Bypass",
+    "Stops an egress. Its URLs stay reserved for an hour.",
+);
+const LIST_STREAMS: Operation = Operation {
+    query: &["room"],
+    ..Operation::new(
+        ("GET", "/v1/streams"),
+        None,
+        "Lives",
+        "Lists streams: egresses, and streams published to any node.",
+    )
+};
 
-pub(super) fn router() -> Router<Chat> {
-    Router::new()
-        .route(ONE, get(show).post(start).patch(change).delete(stop))
-        .route(NAMED, get(show_named).patch(change_named).delete(stop_named))
-        .route("/v1/streams", get(list_streams))
+pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
+    endpoints
+        .route(SHOW_NEWEST, show)
+        .route(SHOW, show)
+        .route(START, start)
+        .route(CHANGE_NEWEST, change)
+        .route(STOP_NEWEST, stop)
+        .route(CHANGE, change)
+        .route(STOP, stop)
+        .route(LIST_STREAMS, list_streams)
 }
 
-/// A request whose token allows egresses of its room.
-struct AuthorizedRequest {
+#[derive(Deserialize)]
+struct EgressPath {
     room: RoomName,
-    claims: Claims,
-    parts: Parts,
-    fields: Map<String, Value>,
-    body: Bytes,
+    id: Option<String>,
 }
 
-impl AuthorizedRequest {
-    async fn read(chat: &Chat, room: &str, request: Request) -> Result<Self, Error> {
-        let (parts, mut fields, body) = object(request).await?;
-        // Below, the keys distinguish null and empty lists from absent fields.
-        normalise::rename("BypassSpec", &mut fields);
-        let claims = authorize(chat, &parts)?;
-        let room = RoomName::from(room);
-        check_rights(&claims, &room)?;
-        Ok(Self { room, claims, parts, fields, body })
-    }
-
+impl EgressPath {
     /// The named egress of the room, or the newest.
-    async fn egress(&self, chat: &Chat, id: Option<&str>) -> Result<Egress, Error> {
-        let egresses = chat.shared.egresses(Some(self.room.clone())).await?;
-        let is_meant = |egress: &Egress| id.is_none_or(|id| egress.id.as_str() == id);
-        egresses.into_iter().rev().find(is_meant).ok_or(Error::NotFound)
-    }
-
-    fn response(&self, chat: &Chat, egress: &Egress) -> Result<Bytes, Error> {
-        encode(&spec::to_wire(egress, chat.shared.playback(&self.parts.headers, &egress.stream)))
+    fn egress(&self, api: &ApiState) -> Result<Egress, Error> {
+        let is_meant = |egress: &Egress| self.id.as_ref().is_none_or(|id| egress.id.as_str() == id);
+        api.egresses(Some(&self.room)).into_iter().rev().find(is_meant).ok_or(Error::NotFound)
     }
 }
 
-/// Verifies the token and applies its bearer's rate limit.
-fn authorize(chat: &Chat, parts: &Parts) -> Result<Claims, Error> {
-    let claims = chat.shared.authorize(&parts.headers, parts.uri.query())?;
-    let identity = claims.identity.as_ref().map_or("", |who| who.as_str());
-    let name = format!("key {} {identity}", claims.key);
-    let limits = &chat.config.limits.rest;
-    let limit =
-        if identity.is_empty() { limits.backend_per_second } else { limits.user_per_second };
-    chat.attempts.second(Instant::now(), name, limit)?;
-    Ok(claims)
+/// Reads the body. Its keys are renamed too: they tell null and empty lists from absent fields.
+fn read_spec(request: &mut RestRequest) -> Result<pb::BypassSpec, Error> {
+    normalise::rename("BypassSpec", &mut request.fields);
+    request.body()
 }
 
-async fn start(State(chat): State<Chat>, Path(room): Path<String>, request: Request) -> Response {
-    let answer = async {
-        let asked = AuthorizedRequest::read(&chat, &room, request).await?;
-        let key = idempotency_key(&format!("mixes of {}", asked.claims.key), &asked.parts.headers)?;
-        let what = idempotency::name(&[b"bypass", asked.room.as_str().as_bytes(), &asked.body]);
-        if let Some(key) = &key
-            && let Some(answer) = chat.replays.find(Instant::now(), key, &what)?
-        {
-            return Ok(answer);
-        }
-        let mut spec = EgressSpec::default();
-        let given: pb::BypassSpec = parse("BypassSpec", asked.fields.clone())?;
-        spec::begin(&mut spec, &given);
-        spec::apply(&mut spec, &given, &asked.fields)?;
-        images::check(&chat.shared.config.live.images, &given).await?;
-        let stream = match given.stream.as_deref() {
-            Some(name) => StreamNaming::Exactly(name.into()),
-            None => StreamNaming::Again { or: stream_name() },
-        };
-        let begin = Start {
-            room: asked.room.clone(),
-            stream,
-            account: asked.claims.key.clone(),
-            spec,
-            quota: chat.shared.config.live.quota,
-        };
-        // The same key makes the same egress, whichever node is asked.
-        let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
-        let id = egress_id(bits.unwrap_or_else(rand::random));
-        let egress = chat.shared.change_egress(id, Action::Start(Box::new(begin))).await?;
-        if egress.room != asked.room {
-            return Err(Error::KeyReused);
-        }
-        let answer = asked.response(&chat, &egress)?;
-        if let Some(key) = key {
-            chat.replays.keep(Instant::now(), key, what, answer.clone());
-        }
-        Ok(answer)
+async fn start(
+    State(api): State<ApiState>,
+    Path(room): Path<RoomName>,
+    mut request: RestRequest,
+) -> Result<(StatusCode, Response), Error> {
+    request.caller.require_egress(&room)?;
+    let account = request.caller.key.clone();
+    let key = idempotency_key(&format!("mixes of {account}"), &request.parts.headers)?;
+    let what = idempotency::name(&[b"bypass", room.as_str().as_bytes(), &request.canonical]);
+    if let Some(key) = &key
+        && let Some(answer) = api.replays.find(Instant::now(), key, &what)?
+    {
+        return Ok((StatusCode::CREATED, respond(Ok(answer))));
+    }
+    let mut spec = EgressSpec::default();
+    let given = read_spec(&mut request)?;
+    spec::begin(&mut spec, &given);
+    spec::apply(&mut spec, &given, &request.fields)?;
+    images::check(&api.config.live.images, &given).await?;
+    let stream = match given.stream.as_deref() {
+        Some(name) => StreamNaming::Exactly(name.into()),
+        None => StreamNaming::Again { or: stream_name() },
     };
-    let mut response = respond(Box::pin(answer).await);
-    if response.status() == StatusCode::OK {
-        *response.status_mut() = StatusCode::CREATED;
+    let begin = Start { room: room.clone(), stream, account, spec, quota: api.config.live.quota };
+    // The same key makes the same egress, whichever node is asked.
+    let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
+    let id = egress_id(bits.unwrap_or_else(rand::random));
+    let egress = api.change_egress(id, Action::Start(Box::new(begin))).await?;
+    if egress.room != room {
+        return Err(Error::KeyReused);
     }
-    response
+    let answer = encode(&to_wire(&api, &request, &egress))?;
+    if let Some(key) = key {
+        api.replays.keep(Instant::now(), key, what, answer.clone());
+    }
+    Ok((StatusCode::CREATED, respond(Ok(answer))))
 }
 
-async fn show(State(chat): State<Chat>, Path(room): Path<String>, request: Request) -> Response {
-    respond_with(&chat, Box::pin(look(&chat, &room, None, request)).await)
+async fn show(
+    State(api): State<ApiState>,
+    Path(path): Path<EgressPath>,
+    request: RestRequest,
+) -> Result<Response, Error> {
+    request.caller.require_egress(&path.room)?;
+    Ok(with_etag(&api, &request, &path.egress(&api)?))
 }
 
-async fn show_named(
-    State(chat): State<Chat>,
-    Path((room, id)): Path<(String, String)>,
-    request: Request,
-) -> Response {
-    respond_with(&chat, Box::pin(look(&chat, &room, Some(&id), request)).await)
-}
-
-async fn change(State(chat): State<Chat>, Path(room): Path<String>, request: Request) -> Response {
-    respond_with(&chat, Box::pin(alter(&chat, &room, None, request)).await)
-}
-
-async fn change_named(
-    State(chat): State<Chat>,
-    Path((room, id)): Path<(String, String)>,
-    request: Request,
-) -> Response {
-    respond_with(&chat, Box::pin(alter(&chat, &room, Some(&id), request)).await)
-}
-
-async fn stop(State(chat): State<Chat>, Path(room): Path<String>, request: Request) -> Response {
-    respond_with(&chat, Box::pin(end(&chat, &room, None, request)).await)
-}
-
-async fn stop_named(
-    State(chat): State<Chat>,
-    Path((room, id)): Path<(String, String)>,
-    request: Request,
-) -> Response {
-    respond_with(&chat, Box::pin(end(&chat, &room, Some(&id), request)).await)
-}
-
-type AuthorizedEgress = Result<(AuthorizedRequest, Egress), Error>;
-
-async fn look(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> AuthorizedEgress {
-    let asked = AuthorizedRequest::read(chat, room, request).await?;
-    let egress = asked.egress(chat, id).await?;
-    Ok((asked, egress))
-}
-
-async fn alter(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> AuthorizedEgress {
-    let asked = AuthorizedRequest::read(chat, room, request).await?;
-    let given: pb::BypassSpec = parse("BypassSpec", asked.fields.clone())?;
-    let version = version(&asked.parts.headers)?;
-    let egress = asked.egress(chat, id).await?;
+async fn change(
+    State(api): State<ApiState>,
+    Path(path): Path<EgressPath>,
+    mut request: RestRequest,
+) -> Result<Response, Error> {
+    request.caller.require_egress(&path.room)?;
+    let given = read_spec(&mut request)?;
+    let version = version(&request.parts.headers)?;
+    let egress = path.egress(&api)?;
     if given.stream.as_deref().is_some_and(|name| name != egress.stream.as_str()) {
         return Err(Error::Malformed("the stream name cannot be changed"));
     }
-    images::check(&chat.shared.config.live.images, &given).await?;
-    let change = |spec: &mut EgressSpec| spec::apply(spec, &given, &asked.fields);
-    let egress = chat.shared.update_egress_spec(egress, version, change).await?;
-    Ok((asked, egress))
+    images::check(&api.config.live.images, &given).await?;
+    let change = |spec: &mut EgressSpec| spec::apply(spec, &given, &request.fields);
+    let egress = api.update_egress_spec(egress, version, change).await?;
+    Ok(with_etag(&api, &request, &egress))
 }
 
-async fn end(chat: &Chat, room: &str, id: Option<&str>, request: Request) -> AuthorizedEgress {
-    let asked = AuthorizedRequest::read(chat, room, request).await?;
-    let egress = asked.egress(chat, id).await?;
-    let egress = chat.shared.change_egress(egress.id, Action::Stop).await?;
-    Ok((asked, egress))
+async fn stop(
+    State(api): State<ApiState>,
+    Path(path): Path<EgressPath>,
+    request: RestRequest,
+) -> Result<Response, Error> {
+    request.caller.require_egress(&path.room)?;
+    let egress = api.change_egress(path.egress(&api)?.id, Action::Stop).await?;
+    Ok(with_etag(&api, &request, &egress))
+}
+
+fn to_wire(api: &ApiState, request: &RestRequest, egress: &Egress) -> pb::Bypass {
+    spec::to_wire(egress, api.playback(&request.parts.headers, &egress.stream))
 }
 
 /// An egress, with its version as the entity tag.
-fn respond_with(chat: &Chat, authorized: AuthorizedEgress) -> Response {
-    let answer =
-        authorized.and_then(|(asked, egress)| Ok((asked.response(chat, &egress)?, egress.version)));
-    match answer {
-        Ok((json, version)) => {
-            let mut response = respond(Ok(json));
-            let tag = HeaderValue::from_str(&format!("\"{version}\""));
-            response.headers_mut().extend(tag.ok().map(|tag| (header::ETAG, tag)));
-            response
-        }
-        Err(error) => error.into_response(),
-    }
+fn with_etag(api: &ApiState, request: &RestRequest, egress: &Egress) -> Response {
+    let tag = [(header::ETAG, format!("\"{}\"", egress.version))];
+    (tag, Json(to_wire(api, request, egress))).into_response()
 }
 
 /// The version a change is for: the entity tag in `If-Match`.
@@ -288,47 +223,46 @@ fn version(headers: &HeaderMap) -> Result<Option<u32>, Error> {
     number.map(Some).map_err(|_| Error::Malformed("If-Match is not an egress version"))
 }
 
-async fn list_streams(State(chat): State<Chat>, request: Request) -> Response {
-    let answer = async {
-        let (parts, _, _) = object(request).await?;
-        let claims = authorize(&chat, &parts)?;
-        let pairs = query_of(parts.uri.query(), &["room"])?;
-        let room = pairs.into_iter().find(|(name, _)| name == "room").map(|(_, room)| room.into());
-        // A token for one room shows that room alone.
-        let room = room.or_else(|| claims.grant.room.clone());
-        match &room {
-            Some(room) => check_rights(&claims, room)?,
-            None if claims.grant.room_record => {}
-            None => return Err(Error::GrantMissing("roomRecord")),
+async fn list_streams(
+    State(api): State<ApiState>,
+    request: RestRequest,
+) -> Result<Json<pb::Lives>, Error> {
+    let RestRequest { caller, parts, .. } = request;
+    let pairs = query_of(parts.uri.query(), &["room"])?;
+    let room = pairs.into_iter().find(|(name, _)| name == "room").map(|(_, room)| room.into());
+    // A token for one room shows that room alone.
+    let room = room.or_else(|| caller.grant.room.clone());
+    match &room {
+        Some(room) => caller.require_egress(room)?,
+        None if caller.grant.room_record => {}
+        None => return Err(Error::GrantMissing("roomRecord")),
+    }
+    let egresses = api.egresses(room.as_ref());
+    let origin = api.config.live.origin.as_ref();
+    let streams = origin.map(|origin| origin.streams()).unwrap_or_default();
+    let mut lives: Vec<pb::LiveStream> =
+        egresses.iter().filter(|egress| egress.runs()).map(spec::live).collect();
+    for stream in streams {
+        let viewers = u32::try_from(stream.viewers).unwrap_or(u32::MAX);
+        let name = stream.name.as_str();
+        match lives.iter_mut().find(|live| live.stream == name) {
+            Some(live) => (live.viewers, live.faults) = (viewers, stream.faults),
+            // A token for one room must not reveal other streams.
+            None if room.is_none() => lives.push(pb::LiveStream {
+                stream: name.to_owned(),
+                live: stream.live,
+                viewers,
+                node: Some(stream.node.0.into()),
+                pull: stream.pull.map(spec::pull),
+                faults: stream.faults,
+                ..pb::LiveStream::default()
+            }),
+            None => {}
         }
-        let egresses = chat.shared.egresses(room.clone()).await?;
-        let origin = chat.shared.config.live.origin.as_ref();
-        let streams = origin.map(|origin| origin.streams()).unwrap_or_default();
-        let mut lives: Vec<pb::LiveStream> =
-            egresses.iter().filter(|egress| egress.runs()).map(spec::live).collect();
-        for stream in streams {
-            let viewers = u32::try_from(stream.viewers).unwrap_or(u32::MAX);
-            let name = stream.name.as_str();
-            match lives.iter_mut().find(|live| live.stream == name) {
-                Some(live) => (live.viewers, live.faults) = (viewers, stream.faults),
-                // A token for one room must not reveal other streams.
-                None if room.is_none() => lives.push(pb::LiveStream {
-                    stream: name.to_owned(),
-                    live: stream.live,
-                    viewers,
-                    node: Some(stream.node.0.into()),
-                    pull: stream.pull.map(spec::pull),
-                    faults: stream.faults,
-                    ..pb::LiveStream::default()
-                }),
-                None => {}
-            }
-        }
-        for live in &mut lives {
-            let playback = chat.shared.playback(&parts.headers, &live.stream.as_str().into());
-            live.playback = Some(spec::playback(playback));
-        }
-        encode(&pb::Lives { lives })
-    };
-    respond(Box::pin(answer).await)
+    }
+    for live in &mut lives {
+        let playback = api.playback(&parts.headers, &live.stream.as_str().into());
+        live.playback = Some(spec::playback(playback));
+    }
+    Ok(Json(pb::Lives { lives }))
 }

@@ -15,7 +15,8 @@ use serde_json::{Map, Value};
 
 use super::{images, recording};
 use crate::{
-    egress::{PlaybackUrls, Pull, PullState},
+    api::egress::PlaybackUrls,
+    egress::{Pull, PullState},
     error::Error,
     im::wire::pb,
 };

@@ -1,17 +1,14 @@
 //! Tests of the egress endpoints.
 
+use log_client::LogClient;
 use reqwest::{Client, Method, header::HeaderMap};
 use serde_json::{Value, json};
-use tokio::{net::TcpListener, sync::mpsc};
 
-use crate::{
-    Config, Gateway,
-    im::{self, Chat, Mint, Secret},
-    testing,
-};
+use crate::{Config, testing};
 
 struct Api {
     url: String,
+    log: LogClient,
     client: Client,
 }
 
@@ -21,18 +18,8 @@ impl Api {
     }
 
     async fn with(config: Config) -> Self {
-        let (requests_in, requests) = mpsc::channel(64);
-        let gateway = Gateway::new(config, requests_in, testing::clock());
-        testing::answer_calls(requests, testing::egresses());
-        let (chat_requests, _) = mpsc::channel(1);
-        let config = im::Config::new(Secret::from("a secret of chat"));
-        let chat = Chat::new(&gateway, config, chat_requests, Mint::system());
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
-        tokio::spawn(async move {
-            gateway.serve(listener, chat.router(), std::future::pending()).await.unwrap();
-        });
-        Self { url, client: Client::new() }
+        let testing::Served { url, log, .. } = testing::serve(config).await;
+        Self { url, log, client: Client::new() }
     }
 
     async fn ask(
@@ -75,10 +62,12 @@ async fn an_egress_begins_is_changed_and_ends() {
     assert_eq!(begun["playback"]["whep"], format!("http://{host}/whep/live/{stream}"));
     assert_eq!(begun["spec"]["video"]["width"], 1280);
     assert_eq!(begun["targets"][0]["url"], "rtmp://a.example/live/***");
-    assert_eq!(begun["targets"][0]["fault"]["knownAs"], 6012);
     assert!(!begun.to_string().contains("secret"), "{begun}");
 
     let path = format!("/rooms/hall/egress/{}", begun["id"].as_str().unwrap());
+    testing::report_live(&api.log).await;
+    let (_, _, shown) = api.ask((Method::GET, &path), &token, &[], Value::Null).await;
+    assert_eq!(shown["targets"][0]["fault"]["knownAs"], 6012);
     let change = json!({"layout": "single", "identity": "ada", "names": true});
     let (status, headers, changed) =
         api.ask((Method::PATCH, &path), &token, &[("if-match", "\"1\"")], change.clone()).await;
@@ -183,17 +172,44 @@ async fn only_who_may_record_a_room_egresses_it() {
         let (found, answer) = api.post("hall", token, json!({})).await;
         assert_eq!((found, &answer["name"]), (status, &json!(name)), "{answer}");
     }
-    for token in [testing::recorder(None), testing::administrator("hall")] {
-        assert_eq!(api.post("hall", &token, json!({})).await.0, 201);
+    for (room, token) in
+        [("yard", testing::recorder(None)), ("hall", testing::administrator("hall"))]
+    {
+        assert_eq!(api.post(room, &token, json!({})).await.0, 201);
     }
 }
 
 #[tokio::test]
 async fn a_refusal_also_has_the_number_that_other_platforms_know() {
     let api = Api::new().await;
-    let (status, answer) = api.post("busy", &testing::recorder(None), json!({})).await;
+    assert_eq!(api.post("hall", &testing::recorder(None), json!({})).await.0, 201);
+    let (status, answer) = api.post("hall", &testing::recorder(None), json!({})).await;
     assert_eq!((status, &answer["code"]), (409, &json!(4101)), "{answer}");
     assert_eq!(answer["known_as"], 40_000_415);
+}
+
+#[tokio::test]
+async fn without_a_mixer_only_passthrough_starts() {
+    let mut config = testing::config();
+    config.live.is_mixing_disabled = true;
+    let (api, token) = (Api::with(config).await, testing::recorder(None));
+    let (status, refused) = api.post("hall", &token, json!({})).await;
+    assert_eq!((status, &refused["name"]), (501, &json!("LiveDisabled")));
+    let passthrough = json!({"identity": "ada", "transcode": false});
+    assert_eq!(api.post("hall", &token, passthrough.clone()).await.0, 201);
+    let (status, refused) = api.post("closed", &token, passthrough).await;
+    assert_eq!((status, &refused["name"]), (404, &json!("RoomNotFound")));
+}
+
+#[tokio::test]
+async fn each_identity_has_its_own_rate_limit() {
+    let mut config = testing::config();
+    config.limits.rest_user_per_second = 1;
+    let (api, ada) = (Api::with(config).await, testing::joiner("ada", "hall"));
+    let requests = (0..40).map(|_| api.post("hall", &ada, json!({})));
+    let answers = futures_util::future::join_all(requests).await;
+    assert!(answers.iter().any(|(status, _)| *status == 429));
+    assert_eq!(api.post("hall", &testing::joiner("bob", "hall"), json!({})).await.0, 403);
 }
 
 #[tokio::test]

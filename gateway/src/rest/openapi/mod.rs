@@ -1,118 +1,31 @@
 //! OpenAPI 3.1 document, generated from the route table and the schema so that it cannot drift.
 
-use std::{collections::BTreeMap, sync::OnceLock};
+use std::sync::{Arc, LazyLock};
 
-use axum::{
-    Router,
-    http::header,
-    response::{IntoResponse as _, Response},
-    routing::get,
-};
+use axum::{Router, routing::get};
 use serde_json::{Map, Value, json};
 
 use super::{
-    accounts, egress, groups, handle, import, ingress, live_chat,
-    routes::{Acting, ROUTES, Route},
-    sessions, settings, viewers,
+    chat::{
+        self,
+        fields::{FIELDS, Kind},
+        routes::{Acting, ROUTES},
+    },
+    endpoints::Operation,
+    response::{encode, respond},
 };
-use crate::{
-    error::Error,
-    im::{Chat, wire::pb::JSON_SCHEMAS},
-    route_aliases::ROUTE_ALIASES,
-};
+use crate::{im::wire::pb::JSON_SCHEMAS, route_aliases::ROUTE_ALIASES};
 
 #[cfg(test)]
 mod tests;
 
-pub(super) fn router() -> Router<Chat> {
-    Router::new().route("/v1/openapi.json", get(serve))
+/// Serves the document of chat and of `operations`.
+pub(super) fn router(operations: Vec<Operation>) -> Router {
+    let text = Arc::new(LazyLock::new(move || encode(&document(&operations))));
+    Router::new().route("/v1/openapi.json", get(move || async move { respond((**text).clone()) }))
 }
 
-async fn serve() -> Response {
-    static TEXT: OnceLock<Option<String>> = OnceLock::new();
-    let text = TEXT.get_or_init(|| serde_json::to_string(&document()).ok());
-    match text {
-        Some(text) => ([(header::CONTENT_TYPE, "application/json")], text.clone()).into_response(),
-        None => handle::respond(Err(Error::Internal)),
-    }
-}
-
-/// How a field is written in a query.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
-    Flag,
-    List,
-    Text,
-}
-
-type Fields = BTreeMap<String, BTreeMap<String, Kind>>;
-
-/// What kind of field it is; `None`: the message has no such field, or one that no query can hold.
-pub(super) fn kind(message: &str, field: &str) -> Option<Kind> {
-    static FIELDS: OnceLock<Fields> = OnceLock::new();
-    FIELDS.get_or_init(fields).get(message)?.get(field).copied()
-}
-
-/// Names of the fields of a route's request that its path does not hold: parameters of the query
-/// where the route is a query.
-pub(super) fn parameters(route: &Route) -> Vec<&'static str> {
-    static FIELDS: OnceLock<Fields> = OnceLock::new();
-    let fields = FIELDS.get_or_init(fields).get(route.request);
-    let in_path = |name: &str| route.path.contains(&format!("{{{name}}}"));
-    let names = fields.into_iter().flatten().map(|(name, _)| name.as_str());
-    names.filter(|name| !in_path(name) && *name != route.fixed).collect()
-}
-
-fn fields() -> Fields {
-    let schemas: Map<String, Value> = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
-    let of_message = |schema: &Value| {
-        let properties = schema.get("properties").and_then(Value::as_object);
-        let properties = properties.into_iter().flatten();
-        properties.filter_map(|(name, schema)| Some((name.clone(), kind_of(schema)?))).collect()
-    };
-    schemas.iter().map(|(name, schema)| (name.clone(), of_message(schema))).collect()
-}
-
-fn kind_of(schema: &Value) -> Option<Kind> {
-    match schema.get("type")?.as_str()? {
-        "boolean" => Some(Kind::Flag),
-        "array" => schema.get("items")?.get("type").map(|_| Kind::List),
-        "string" | "integer" => Some(Kind::Text),
-        _ => None,
-    }
-}
-
-/// A route that is not in the table.
-pub(super) struct Extra {
-    pub(super) method: &'static str,
-    pub(super) path: &'static str,
-    pub(super) request: Option<&'static str>,
-    pub(super) answer: &'static str,
-    pub(super) summary: &'static str,
-    /// Whether a token is needed.
-    pub(super) secured: bool,
-    /// Whether an idempotency key does something.
-    pub(super) keyed: bool,
-    /// Whether it makes something, and answers 201.
-    pub(super) created: bool,
-    /// Names of query parameters.
-    pub(super) query: &'static [&'static str],
-}
-
-impl Extra {
-    /// An operation that needs a token; `request` and `answer` are types of the schema.
-    pub(super) const fn new(
-        (method, path): (&'static str, &'static str),
-        request: Option<&'static str>,
-        answer: &'static str,
-        summary: &'static str,
-    ) -> Self {
-        let (keyed, created) = (false, false);
-        Self { method, path, request, answer, summary, secured: true, keyed, created, query: &[] }
-    }
-}
-
-fn document() -> Value {
+fn document(operations: &[Operation]) -> Value {
     let mut paths = Map::new();
     let mut add = |method: &str, path: &str, operation: Value| {
         let item = paths.entry(path.to_owned()).or_insert_with(|| json!({}));
@@ -137,21 +50,10 @@ fn document() -> Value {
         }
         add(route.method, route.path, operation);
     }
-    let extras = [
-        accounts::EXTRAS,
-        viewers::EXTRAS,
-        egress::EXTRAS,
-        groups::EXTRAS,
-        import::EXTRAS,
-        ingress::EXTRAS,
-        live_chat::EXTRAS,
-        sessions::EXTRAS,
-        settings::EXTRAS,
-    ];
-    for extra in extras.into_iter().flatten() {
+    for extra in chat::OPERATIONS.into_iter().flatten().chain(operations) {
         add(extra.method, extra.path, extra_operation(extra));
         for (path, _) in ROUTE_ALIASES.into_iter().filter(|(_, current)| *current == extra.path) {
-            add(extra.method, path, deprecated(extra_operation(&Extra { path, ..*extra })));
+            add(extra.method, path, deprecated(extra_operation(&Operation { path, ..*extra })));
         }
     }
     let schemas: Value = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
@@ -173,7 +75,7 @@ fn document() -> Value {
 }
 
 /// A route that is in no table.
-fn extra_operation(extra: &Extra) -> Value {
+fn extra_operation(extra: &Operation) -> Value {
     let mut parameters = path_parameters(extra.path);
     let text = |name: &&str| parameter(name, "query", false, &json!({ "type": "string" }));
     parameters.extend(extra.query.iter().map(text));
@@ -240,8 +142,7 @@ fn path_parameters(path: &str) -> Vec<Value> {
 }
 
 fn query_parameters(request: &str, taken: &[Value]) -> Vec<Value> {
-    static FIELDS: OnceLock<Fields> = OnceLock::new();
-    let fields = FIELDS.get_or_init(fields).get(request);
+    let fields = FIELDS.get(request);
     let is_taken = |name: &str| taken.iter().any(|other| other.get("name") == Some(&name.into()));
     let fields = fields.into_iter().flatten().filter(|(name, _)| !is_taken(name));
     let one = |(name, kind): (&String, &Kind)| match kind {

@@ -2,12 +2,15 @@
 
 use serde_json::Value;
 
-use super::{Kind, ROUTES, document, kind, words};
-use crate::im::wire::pb;
+use super::{Kind, ROUTES, document, words};
+use crate::{
+    im::wire::pb,
+    rest::{chat::fields::kind, endpoints},
+};
 
 #[test]
 fn the_document_names_only_what_it_defines() {
-    let document = document();
+    let document = document(&endpoints().operations);
     let text = document.to_string();
     assert!(document["paths"].as_object().unwrap().len() > 40);
     let schemas = document["components"]["schemas"].as_object().unwrap();
@@ -46,7 +49,7 @@ fn fields_are_written_as_their_type_asks() {
 
 #[test]
 fn numbers_of_64_bits_are_strings_as_proto3_json_writes_them() {
-    let schemas = &document()["components"]["schemas"];
+    let schemas = &document(&endpoints().operations)["components"]["schemas"];
     assert_eq!(schemas["Message"]["properties"]["seq"]["type"], Value::from("string"));
     assert_eq!(schemas["Message"]["properties"]["cmid"]["contentEncoding"], Value::from("base64"));
     let reactions = &schemas["Message"]["properties"]["reactions"];

@@ -2,20 +2,19 @@
 
 use std::sync::{Arc, Mutex};
 
+use log_client::LogClient;
 use proto::id::{NodeId, RoomName, StreamName};
 use reqwest::{Client, Method};
 use serde_json::{Value, json};
-use tokio::{net::TcpListener, sync::mpsc};
+use tokio::sync::mpsc;
 
-use super::tokens;
 use crate::{
-    Gateway,
     auth::{Claims, Token, VideoGrant},
     egress::{Origin, Stream, StreamClient},
     error::Error,
-    im::{self, Chat, Mint, Secret},
     node_api::{NodeError, ViewerMessage},
     testing::{self, NOW_S},
+    viewer_tokens as tokens,
 };
 
 /// An origin that admits clients with a secret word and records their other details.
@@ -53,6 +52,7 @@ impl Origin for FakeOrigin {
 
 struct Api {
     url: String,
+    log: LogClient,
     endpoint: Arc<FakeOrigin>,
 }
 
@@ -60,18 +60,8 @@ impl Api {
     async fn new() -> Self {
         let (endpoint, mut config) = (Arc::<FakeOrigin>::default(), testing::config());
         config.live.origin = Some(Arc::clone(&endpoint) as Arc<dyn Origin>);
-        let (requests_in, requests) = mpsc::channel(64);
-        let gateway = Gateway::new(config, requests_in, testing::clock());
-        testing::answer_calls(requests, testing::egresses());
-        let (chat_requests, _) = mpsc::channel(1);
-        let config = im::Config::new(Secret::from("a secret of chat"));
-        let chat = Chat::new(&gateway, config, chat_requests, Mint::system());
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
-        tokio::spawn(async move {
-            gateway.serve(listener, chat.router(), std::future::pending()).await.unwrap();
-        });
-        Self { url, endpoint }
+        let testing::Served { url, log, .. } = testing::serve(config).await;
+        Self { url, log, endpoint }
     }
 
     async fn ask(&self, method: Method, path: &str, token: &str, body: Value) -> (u16, Value) {
@@ -90,6 +80,7 @@ impl Api {
         let token = testing::recorder(Some("hall"));
         let begun = self.ask(Method::POST, "/rooms/hall/egress", &token, json!({"stream": "show"}));
         assert_eq!(begun.await.0, 201);
+        testing::report_live(&self.log).await;
     }
 }
 

@@ -16,7 +16,9 @@ use gateway::{
         wire::pb::{self, client_frame, server_frame::Body},
     },
 };
+use log_client::LogClient;
 use proto::{
+    id::NodeId,
     im::{
         Answer, Command, Event, LiveChatAction, LiveChatId, LiveChatLease, Query, QueryKind, Reply,
         account::AccountState,
@@ -84,18 +86,20 @@ impl World {
         let (requests_in, requests) = mpsc::channel(64);
         tokio::spawn(revoke_no_token(requests));
         let config = Config { keys: keys(), ..Config::default() };
-        let gateway = Gateway::new(config, requests_in, Clock::new(|| LogTime(NOW_S * 1000)));
+        let now = || LogTime(NOW_S * 1000);
+        let log = LogClient::in_memory(NodeId(1), now);
+        let gateway = Gateway::new(config, requests_in, log, Clock::new(now));
         let (asks_in, asks) = mpsc::channel(1024);
         let (notices, notices_out) = mpsc::channel(1024);
-        let chat = Chat::new(&gateway, script.config.clone(), asks_in, Mint::system());
+        let chat = Chat::new(gateway.state(), script.config.clone(), asks_in, Mint::system());
         tokio::spawn(chat.clone().run(notices_out));
         let changes = Changes::default();
         tokio::spawn(node(asks, notices.clone(), script, Arc::clone(&changes)));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
-        let router = chat.router();
+        let gateway = gateway.with_chat(chat.clone());
         tokio::spawn(async move {
-            gateway.serve(listener, router, std::future::pending()).await.unwrap();
+            gateway.serve(listener, axum::Router::new(), std::future::pending()).await.unwrap();
         });
         Self { address, chat, notices, changes }
     }

@@ -11,6 +11,7 @@ use proto::{
         query::{Answer, ConversationView, HistoryPage, Page, SyncAnswer, Value},
         reject::Reject,
     },
+    level::Level,
 };
 
 use super::{accounts, content, content::names, group, text};
@@ -90,8 +91,8 @@ pub fn error(error: &Error) -> pb::Error {
 /// The result of the query after a command, merged with the command's reply: the users who could
 /// not be added to a new group.
 #[must_use]
-pub fn completed(answer: &Answer, reply: &Reply, about: &str) -> Option<Body> {
-    let mut response = self::answer(answer, about)?;
+pub fn completed(answer: &Answer, reply: &Reply, about: &str, level: Level) -> Option<Body> {
+    let mut response = self::answer(answer, about, level)?;
     if let (Body::Group(group), Reply::Members { failed, .. }) = (&mut response, reply) {
         group.failed = failed.iter().map(|(user, why)| member_failed(user, why)).collect();
     }
@@ -100,7 +101,7 @@ pub fn completed(answer: &Answer, reply: &Reply, about: &str) -> Option<Body> {
 
 /// The answer to a query, `about` what the request said; `None` for queries that no client asks.
 #[must_use]
-pub fn answer(answer: &Answer, about: &str) -> Option<Body> {
+pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
     let body = match answer {
         Answer::Account(account) => Body::Account(accounts::write_account(about, account)),
         Answer::Devices(devices) => {
@@ -117,7 +118,9 @@ pub fn answer(answer: &Answer, about: &str) -> Option<Body> {
             let next = if page.more { page.rows.last() } else { None };
             Body::Conversations(pb::Conversations {
                 conversations: page.rows.iter().map(|(_, view)| conversation(view)).collect(),
-                next: next.map(|(place, _)| text::page_cursor_text(place)).unwrap_or_default(),
+                next: next
+                    .map(|(place, _)| text::page_cursor_text(place, level))
+                    .unwrap_or_default(),
             })
         }
         Answer::Conversation(view) => Body::Conversation(conversation(view)),
@@ -163,7 +166,7 @@ pub fn answer(answer: &Answer, about: &str) -> Option<Body> {
     Some(body)
 }
 
-fn answer_accounts(answer: &Answer, about: &str) -> Option<Body> {
+fn answer_accounts(answer: &Answer, about: &str, level: Level) -> Option<Body> {
     Some(match answer {
         Answer::Relation(relation) => {
             Body::Relation(accounts::write_relation(&about.parse().ok()?, relation))

@@ -9,6 +9,7 @@ use proto::{
         limit::PAGE_MAX,
         query::{HeadCursor, ListCursor, PageOf, Search, SearchCursor},
     },
+    level::Level,
     time::LogTime,
 };
 
@@ -128,9 +129,11 @@ pub(crate) fn fields(set: BTreeMap<String, String>) -> BTreeMap<String, Option<S
     set.into_iter().map(|(key, value)| (key, (!value.is_empty()).then_some(value))).collect()
 }
 
-pub(crate) fn page_cursor_text(place: &ListCursor) -> String {
+/// The next page may be asked of any node, and programs of level 0 cannot read `latest`.
+pub(crate) fn page_cursor_text(place: &ListCursor, level: Level) -> String {
     let ListCursor { pinned, at, conversation, latest } = place;
-    format!("{}.{}-{}.{conversation}", u8::from(*pinned), at.0, latest.0)
+    let latest = if level > Level::BASE { format!("-{}", latest.0) } else { String::new() };
+    format!("{}.{}{latest}.{conversation}", u8::from(*pinned), at.0)
 }
 
 pub(crate) fn page_cursor(after: &str, asked: u32) -> Result<PageOf<ListCursor>, Error> {
@@ -195,4 +198,17 @@ pub(crate) fn search_text(place: &SearchCursor) -> String {
 
 pub(crate) fn sequences<C: FromIterator<Sequence>>(seqs: &[u64]) -> C {
     seqs.iter().copied().map(Sequence).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Level, page_cursor, page_cursor_text};
+
+    #[test]
+    fn a_cursor_has_the_form_that_every_node_of_its_level_reads() {
+        let cursor = page_cursor("1.5-9.g:team", 0).unwrap().after.unwrap();
+        assert_eq!(page_cursor_text(&cursor, Level::JOBS), "1.5-9.g:team");
+        assert_eq!(page_cursor_text(&cursor, Level::BASE), "1.5.g:team");
+        assert!(page_cursor("1.5.g:team", 0).is_ok());
+    }
 }

@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use serde_json::{Map, Value};
 
 use super::{
-    DecodeError, PartialFrame,
-    normalise::{self, FieldError, Transport},
+    DecodeError, FieldError, PartialFrame,
+    normalise::{self, Transport},
     pb,
 };
 

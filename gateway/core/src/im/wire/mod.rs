@@ -12,9 +12,10 @@ pub mod normalise;
 #[cfg(test)]
 mod tests;
 
-pub use normalise::FieldError;
 /// Types generated from the schema.
 pub use schema as pb;
+
+pub use crate::error::FieldError;
 
 /// Number of the field `push` in `ServerFrame`.
 const PUSH_TAG: u32 = 2;

@@ -15,6 +15,8 @@ use serde::{
 };
 use serde_json::{Map, Value};
 
+use crate::error::FieldError;
+
 /// Keys without a field in one object that are compared with every field; others are ignored.
 const COMPARED_MAX: usize = 32;
 /// Most ignored keys that are listed in a report.
@@ -50,15 +52,6 @@ const ONE_OF: &[&str] = &["ClientFrame", "Content"];
 /// Enumerations of which the socket takes an unknown name for the default, as it always did: it
 /// does no harm there.
 const HARMLESS: &[&str] = &["Platform", "Priority"];
-
-/// An invalid field and its path.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FieldError {
-    /// The field, such as `accounts[3].user`; empty for the whole.
-    pub path: String,
-    /// What is wrong with it.
-    pub cause: String,
-}
 
 /// Where a message comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,33 +101,6 @@ enum Kind {
 
 type Fields = BTreeMap<String, Kind>;
 type Messages = BTreeMap<String, Fields>;
-
-impl FieldError {
-    /// A fault of the field at `place`.
-    pub fn new(place: impl Into<String>, cause: impl fmt::Display) -> Self {
-        Self { path: place.into(), cause: cause.to_string() }
-    }
-
-    fn here(cause: impl fmt::Display) -> Self {
-        Self::new("", cause)
-    }
-
-    /// The same, seen from the object or list around it.
-    pub fn within(mut self, outer: &str) -> Self {
-        let dot = if self.path.is_empty() || self.path.starts_with('[') { "" } else { "." };
-        self.path = format!("{outer}{dot}{}", self.path);
-        self
-    }
-}
-
-impl fmt::Display for FieldError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.path.is_empty() {
-            return f.write_str(&self.cause);
-        }
-        write!(f, "{}: {}", self.path, self.cause)
-    }
-}
 
 /// Brings the fields of a message into the form that its type takes, and reports the ignored keys.
 ///

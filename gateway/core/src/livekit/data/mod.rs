@@ -29,7 +29,9 @@ const SEQUENCE: u32 = 16;
 const SENDER_SID: u32 = 17;
 
 const USER_SENDER_SID: u32 = 1;
+const USER_PAYLOAD: u32 = 2;
 const USER_RECEIVER_SIDS: u32 = 3;
+const USER_TOPIC: u32 = 4;
 const USER_SENDER_IDENTITY: u32 = 5;
 const USER_RECEIVERS: u32 = 6;
 
@@ -71,6 +73,16 @@ pub enum DataError {
     /// It is of a kind that clients may not send to each other.
     #[error("data messages of this kind are not forwarded")]
     NotForwarded,
+}
+
+/// A reliable `DataPacket` of the server itself, which has no sender.
+#[must_use]
+pub fn from_server(topic: &str, payload: &[u8]) -> Bytes {
+    let (mut user, mut packet) = (Vec::new(), Vec::new());
+    put_bytes(USER_PAYLOAD, payload, &mut user);
+    put_text(USER_TOPIC, topic, &mut user);
+    put_bytes(USER, &user, &mut packet);
+    packet.into()
 }
 
 /// Rewrites `packet`, a `DataPacket` that came by `delivery` from `sender`.

@@ -483,13 +483,14 @@ async fn complete(
     then: Option<Query>,
     about: &str,
 ) -> Result<ServerBody, Error> {
+    let level = chat.shared.log.level();
     let response = match pending {
-        Pending::Question(answer) => output::answer(&*chat.answer(answer).await?, about),
+        Pending::Question(answer) => output::answer(&*chat.answer(answer).await?, about, level),
         Pending::Change(reply) => {
             let reply = chat.reply(reply).await?;
             match then {
                 None => Some(output::reply(reply, about)),
-                Some(query) => output::completed(&*chat.query(query).await?, &reply, about),
+                Some(query) => output::completed(&*chat.query(query).await?, &reply, about, level),
             }
         }
     };

@@ -19,16 +19,16 @@ use proto::{
 
 use super::{
     error::TwirpError,
-    room::{Caller, Outcome, room_name},
+    room::{Outcome, Rpc, room_name},
 };
 use crate::{
-    egress::{check_rights, egress_id, stream_name},
+    api::egress::{egress_id, stream_name},
     error::Error,
     livekit::egress,
     node_api::NodeError,
 };
 
-impl Caller<'_> {
+impl Rpc<'_> {
     /// Reads the body for `method` and does it.
     pub(super) async fn call_egress(&self, method: &str, body: &[u8]) -> Outcome {
         let form = self.form;
@@ -36,7 +36,7 @@ impl Caller<'_> {
             "StartRoomCompositeEgress" => self.start_room_composite(form.read(body)?).await,
             "UpdateLayout" => self.update_layout(form.read(body)?).await,
             "UpdateStream" => self.update_stream(form.read(body)?).await,
-            "ListEgress" => self.list_egress(form.read(body)?).await,
+            "ListEgress" => self.list_egress(form.read(body)?),
             "StopEgress" => self.stop_egress(form.read(body)?).await,
             "StartWebEgress"
             | "StartParticipantEgress"
@@ -52,12 +52,12 @@ impl Caller<'_> {
 
     async fn start_room_composite(&self, request: pb::RoomCompositeEgressRequest) -> Outcome {
         let room = room_name(&request.room_name)?;
-        check_rights(self.rights.claims, &room)?;
+        self.caller.require_egress(&room)?;
         let start = Start {
             room,
             // Each has a stream of its own: callers run several for one room.
             stream: StreamNaming::Exactly(stream_name()),
-            account: self.rights.claims.key.clone(),
+            account: self.caller.key.clone(),
             spec: spec(&request)?,
             quota: self.api.shared.config.live.quota,
         };
@@ -66,7 +66,7 @@ impl Caller<'_> {
 
     async fn update_layout(&self, request: pb::UpdateLayoutRequest) -> Outcome {
         let layout = egress::layout(&request.layout).ok_or_else(no_layout)?;
-        let egress = self.running(&request.egress_id).await?;
+        let egress = self.running(&request.egress_id)?;
         let change = |spec: &mut EgressSpec| {
             spec.layout = layout.clone();
             Ok(())
@@ -76,7 +76,7 @@ impl Caller<'_> {
     }
 
     async fn update_stream(&self, request: pb::UpdateStreamRequest) -> Outcome {
-        let egress = self.running(&request.egress_id).await?;
+        let egress = self.running(&request.egress_id)?;
         let (add, remove) = (&request.add_output_urls, &request.remove_output_urls);
         let is_there = |url: &String| egress.spec.targets.iter().any(|target| target.url == *url);
         if !remove.iter().all(is_there) {
@@ -93,16 +93,16 @@ impl Caller<'_> {
         self.form.write(&egress::info(&egress))
     }
 
-    async fn list_egress(&self, request: pb::ListEgressRequest) -> Outcome {
-        let granted = self.rights.claims.grant.room.clone();
+    fn list_egress(&self, request: pb::ListEgressRequest) -> Outcome {
+        let granted = self.caller.grant.room.clone();
         let named = (!request.room_name.is_empty()).then(|| RoomName::from(request.room_name));
         let room = named.or(granted);
         match &room {
-            Some(room) => check_rights(self.rights.claims, room)?,
-            None if self.rights.claims.grant.room_record => {}
+            Some(room) => self.caller.require_egress(room)?,
+            None if self.caller.grant.room_record => {}
             None => return Err(Error::GrantMissing("roomRecord").into()),
         }
-        let egresses = self.api.shared.egresses(room).await?;
+        let egresses = self.api.shared.egresses(room.as_ref());
         let is_meant = |egress: &&Egress| {
             let id = &request.egress_id;
             (id.is_empty() || egress.id.as_str() == id) && (!request.active || egress.runs())
@@ -112,7 +112,7 @@ impl Caller<'_> {
     }
 
     async fn stop_egress(&self, request: pb::StopEgressRequest) -> Outcome {
-        let egress = self.running(&request.egress_id).await?;
+        let egress = self.running(&request.egress_id)?;
         self.egress_response(Action::Stop, egress.id).await
     }
 
@@ -122,19 +122,19 @@ impl Caller<'_> {
     }
 
     /// An egress that runs, if the token is good for its room.
-    async fn running(&self, id: &str) -> Result<Egress, TwirpError> {
-        let rights = self.rights.claims;
-        if !rights.grant.room_record && !rights.grant.room_admin {
+    fn running(&self, id: &str) -> Result<Egress, TwirpError> {
+        let caller = &self.caller;
+        if !caller.grant.room_record && !caller.grant.room_admin {
             return Err(Error::GrantMissing("roomRecord").into());
         }
-        let egresses = self.api.shared.egresses(rights.grant.room.clone()).await?;
+        let egresses = self.api.shared.egresses(caller.grant.room.as_ref());
         let refuse = |code: ErrorCode| {
             let message = code.text().to_owned();
             TwirpError::from(NodeError { code, message, retry: Retry::Never })
         };
         let egress = egresses.into_iter().find(|egress| egress.id.as_str() == id);
         let egress = egress.ok_or_else(|| refuse(ErrorCode::MixNotFound))?;
-        check_rights(rights, &egress.room)?;
+        caller.require_egress(&egress.room)?;
         if egress.runs() { Ok(egress) } else { Err(refuse(ErrorCode::MixEnded)) }
     }
 }

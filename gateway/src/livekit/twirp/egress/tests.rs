@@ -6,6 +6,7 @@ use crate::testing;
 
 struct Api {
     url: String,
+    log: log_client::LogClient,
     client: reqwest::Client,
     token: String,
 }
@@ -13,8 +14,7 @@ struct Api {
 impl Api {
     async fn new(token: String) -> Self {
         let served = testing::serve(testing::config()).await;
-        testing::answer_calls(served.requests, testing::egresses());
-        Self { url: served.url, client: reqwest::Client::new(), token }
+        Self { url: served.url, log: served.log, client: reqwest::Client::new(), token }
     }
 
     async fn call(&self, method: &str, body: Value) -> (u16, Value) {
@@ -38,11 +38,14 @@ async fn a_room_composite_is_an_egress_that_the_other_calls_change() {
     let output = json!([{"protocol": "RTMP", "urls": ["rtmp://a.example/live/one"]}]);
     let start = json!({"roomName": "hall", "layout": "grid-dark", "streamOutputs": output});
     let begun = api.done("StartRoomCompositeEgress", start).await;
-    assert_eq!((&begun["status"], &begun["roomName"]), (&json!("EGRESS_ACTIVE"), &json!("hall")));
+    // EGRESS_STARTING is the default, which JSON leaves out.
+    assert_eq!((&begun["status"], &begun["roomName"]), (&Value::Null, &json!("hall")));
+    testing::report_live(&api.log).await;
     let id = &begun["egressId"];
     let layout = json!({"egressId": id, "layout": "speaker"});
     let changed = api.done("UpdateLayout", layout).await;
     assert_eq!(changed["roomComposite"]["layout"], "speaker");
+    assert_eq!(changed["status"], "EGRESS_ACTIVE");
     let urls = json!({
         "egressId": id,
         "addOutputUrls": ["rtmp://b.example/live/two"],

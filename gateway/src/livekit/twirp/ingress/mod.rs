@@ -11,21 +11,21 @@ use proto::{
 
 use super::{
     error::TwirpError,
-    room::{Caller, Outcome, room_name},
+    room::{Outcome, Rpc, room_name},
 };
 use crate::{
-    ingress::{IngestUrl, check_rights, ingress_id, stream_key},
+    api::ingress::{IngestUrl, ingress_id, stream_key},
     livekit::ingress,
 };
 
-impl Caller<'_> {
+impl Rpc<'_> {
     /// Reads the body for `method` and does it.
     pub(super) async fn call_ingress(&self, method: &str, body: &[u8]) -> Outcome {
         let form = self.form;
         match method {
             "CreateIngress" => self.create_ingress(form.read(body)?).await,
             "UpdateIngress" => self.update_ingress(form.read(body)?).await,
-            "ListIngress" => self.list_ingress(form.read(body)?).await,
+            "ListIngress" => self.list_ingress(form.read(body)?),
             "DeleteIngress" => self.delete_ingress(form.read(body)?).await,
             _ => Err(TwirpError::bad_route("there is no such method")),
         }
@@ -33,7 +33,7 @@ impl Caller<'_> {
 
     async fn create_ingress(&self, request: pb::CreateIngressRequest) -> Outcome {
         let room = room_name(&request.room_name)?;
-        check_rights(self.rights.claims, Some(&room))?;
+        self.caller.require_ingress(Some(&room))?;
         let input = match pb::IngressInput::try_from(request.input_type) {
             Ok(pb::IngressInput::RtmpInput) => Input::Encoder { key: stream_key() },
             Ok(pb::IngressInput::WhipInput) => Input::Whip { key: stream_key() },
@@ -62,7 +62,7 @@ impl Caller<'_> {
     /// Empty fields stay as they are, as LiveKit has it.
     async fn update_ingress(&self, request: pb::UpdateIngressRequest) -> Outcome {
         let shared = &self.api.shared;
-        let before = shared.ingress(self.rights.claims, &request.ingress_id).await?;
+        let before = shared.ingress(&self.caller, &request.ingress_id)?;
         let text = |new: String, old: String| if new.is_empty() { old } else { new };
         let old = before.guest;
         let guest = IngressParticipant {
@@ -73,14 +73,14 @@ impl Caller<'_> {
             label: text(request.name, old.label),
             enabled: request.enabled.unwrap_or(old.enabled),
         };
-        check_rights(self.rights.claims, Some(&guest.room))?;
+        self.caller.require_ingress(Some(&guest.room))?;
         let update = Action::Update { guest: Box::new(guest) };
         let changed = shared.change_ingress(before.id, update).await?;
         self.show(&changed.ok_or(crate::Error::NotFound)?)
     }
 
-    async fn list_ingress(&self, request: pb::ListIngressRequest) -> Outcome {
-        let all = self.api.shared.ingresses(self.rights.claims).await?;
+    fn list_ingress(&self, request: pb::ListIngressRequest) -> Outcome {
+        let all = self.api.shared.ingresses(&self.caller)?;
         let room = (!request.room_name.is_empty()).then(|| RoomName::from(request.room_name));
         let is_meant = |one: &&Ingress| {
             let id = &request.ingress_id;
@@ -93,7 +93,7 @@ impl Caller<'_> {
 
     async fn delete_ingress(&self, request: pb::DeleteIngressRequest) -> Outcome {
         let shared = &self.api.shared;
-        let ingress = shared.ingress(self.rights.claims, &request.ingress_id).await?;
+        let ingress = shared.ingress(&self.caller, &request.ingress_id)?;
         shared.change_ingress(ingress.id.clone(), Action::Delete).await?;
         self.show(&ingress)
     }

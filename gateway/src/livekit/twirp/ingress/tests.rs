@@ -2,10 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{
-    auth::VideoGrant,
-    testing::{self, ingresses},
-};
+use crate::{auth::VideoGrant, testing};
 
 struct Api {
     url: String,
@@ -16,7 +13,6 @@ struct Api {
 impl Api {
     async fn new(token: String) -> Self {
         let served = testing::serve(testing::config()).await;
-        testing::answer_calls(served.requests, ingresses());
         Self { url: served.url, client: reqwest::Client::new(), token }
     }
 

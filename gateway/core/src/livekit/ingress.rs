@@ -8,7 +8,8 @@ use proto::{
 
 /// An ingress as the server API and webhooks report it, without its stream key, which only its
 /// managers may see.
-pub(crate) fn info(ingress: &Ingress) -> pb::IngressInfo {
+#[must_use]
+pub fn info(ingress: &Ingress) -> pb::IngressInfo {
     let guest = &ingress.guest;
     let since = nanoseconds(ingress.since);
     let (status, error) = match &ingress.state {

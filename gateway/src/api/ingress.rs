@@ -1,43 +1,24 @@
-//! Ingress logic shared by REST, the server API and WHIP: authorization, ingest URLs, stream keys.
+//! Ingress logic shared by REST, the server API and WHIP: commands, ingest URLs, stream keys.
 
 use axum::http::HeaderMap;
 use proto::{
-    error::{ErrorCode, Retry},
+    error::ErrorCode,
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, RoomName},
     ingress::{Action, Command, Ingress, IngressParticipant, Input, StreamKey},
 };
 use reqwest::Url;
-use serde_json::Value;
+use state::ingress::Ingresses;
 
-use crate::{
+use super::{
     ApiState,
-    auth::{AuthError, Claims, Token},
     egress::{Host, minted},
-    error::Error,
-    node_api::{Answer, Call, NodeError},
 };
-
-/// Whether a token may manage the ingresses of a room, or of all rooms: `roomAdmin` or
-/// `ingressAdmin` for the room; `ingressAdmin`, or `roomRecord` as back ends have it, without one.
-pub(crate) fn check_rights(claims: &Claims, room: Option<&RoomName>) -> Result<(), Error> {
-    let grant = &claims.grant;
-    let video = claims.token.video.as_ref();
-    let is_ingress_admin =
-        video.and_then(|video| video.other.get("ingressAdmin")).and_then(Value::as_bool)
-            == Some(true);
-    match &grant.room {
-        None if is_ingress_admin || grant.room_record => Ok(()),
-        Some(granted) if is_ingress_admin || grant.room_admin => {
-            if room == Some(granted) {
-                Ok(())
-            } else {
-                Err(Error::WrongRoom)
-            }
-        }
-        Some(_) | None => Err(Error::GrantMissing("ingressAdmin")),
-    }
-}
+use crate::{
+    auth::{AuthError, Claims, Token},
+    caller::{Caller, Credentials},
+    error::Error,
+};
 
 /// An id made of 96 bits that are random, or that come of an idempotency key.
 pub(crate) fn ingress_id(bits: [u8; 12]) -> IngressId {
@@ -64,11 +45,7 @@ impl ApiState {
         ingress: IngressId,
         action: Action,
     ) -> Result<Option<Ingress>, Error> {
-        match self.call(Call::Ingress(Box::new(Command { ingress, action }))).await? {
-            Answer::Ingress(ingress) => Ok(Some(*ingress)),
-            Answer::Done => Ok(None),
-            answer => Err(unexpected(&answer)),
-        }
+        Ok(self.submit::<Ingresses>(&Command { ingress, action }).await?.map(|ingress| *ingress))
     }
 
     /// Makes an ingress.
@@ -82,28 +59,18 @@ impl ApiState {
         self.change_ingress(id, create).await?.ok_or(Error::NotFound)
     }
 
-    /// Every ingress that a token may manage.
-    pub(crate) async fn ingresses(&self, claims: &Claims) -> Result<Vec<Ingress>, Error> {
-        check_rights(claims, claims.grant.room.as_ref())?;
-        let room = claims.grant.room.as_ref();
-        let all = self.all_ingresses().await?.into_iter();
-        Ok(all.filter(|one| room.is_none_or(|room| *room == one.guest.room)).collect())
+    /// Every ingress that a caller may manage.
+    pub(crate) fn ingresses(&self, caller: &Caller) -> Result<Vec<Ingress>, Error> {
+        let room = caller.grant.room.as_ref();
+        caller.require_ingress(room)?;
+        let is_managed = |one: &&Ingress| room.is_none_or(|room| *room == one.guest.room);
+        Ok(self.log.state().ingresses.ingresses().filter(is_managed).cloned().collect())
     }
 
-    /// One that a token may manage.
-    pub(crate) async fn ingress(&self, claims: &Claims, id: &str) -> Result<Ingress, Error> {
-        let found = self.ingresses(claims).await?.into_iter().find(|one| one.id.as_str() == id);
-        found.ok_or_else(|| {
-            let code = ErrorCode::IngressNotFound;
-            NodeError { code, message: code.text().to_owned(), retry: Retry::Never }.into()
-        })
-    }
-
-    async fn all_ingresses(&self) -> Result<Vec<Ingress>, Error> {
-        match self.call(Call::Ingresses).await? {
-            Answer::Ingresses(all) => Ok(all),
-            answer => Err(unexpected(&answer)),
-        }
+    /// One that a caller may manage.
+    pub(crate) fn ingress(&self, caller: &Caller, id: &str) -> Result<Ingress, Error> {
+        let found = self.ingresses(caller)?.into_iter().find(|one| one.id.as_str() == id);
+        Ok(found.ok_or(ErrorCode::IngressNotFound)?)
     }
 
     /// The ingest URL of an ingress, on the request's host. An ingress of an existing stream has
@@ -120,18 +87,17 @@ impl ApiState {
         IngestUrl { url, key: ingress.key().map(|key| key.0.clone()).unwrap_or_default() }
     }
 
-    /// What a token allows, or the key of an ingress in its place.
-    pub(crate) async fn authorize_or_key(
+    /// Verifies a token, or the stream key of a WHIP ingress in its place.
+    pub(crate) fn verify_token_or_key(
         &self,
-        headers: &HeaderMap,
-        query: Option<&str>,
-    ) -> Result<Claims, Error> {
-        let token = crate::state::token_of(headers, query).ok_or(AuthError::Missing)?;
+        credentials: &Credentials<'_>,
+    ) -> Result<Caller, Error> {
+        let token = credentials.token().ok_or(AuthError::Missing)?;
         // Tokens have two dots, keys none.
         if token.contains('.') {
-            return self.authorize(headers, query);
+            return credentials.verify();
         }
-        let is_it = |one: &Ingress| {
+        let is_it = |one: &&Ingress| {
             let key = one.key().filter(|_| matches!(one.input, Input::Whip { .. }));
             let same = |key: &StreamKey| {
                 aws_lc_rs::constant_time::verify_slices_are_equal(
@@ -141,8 +107,8 @@ impl ApiState {
             };
             one.guest.enabled && key.is_some_and(|key| same(key).is_ok())
         };
-        let found = self.all_ingresses().await?.into_iter().find(is_it);
-        Ok(claims(found.ok_or(AuthError::Malformed)?.guest, self.clock.now().as_secs()))
+        let found = self.log.state().ingresses.ingresses().find(is_it).cloned();
+        Ok(Caller(claims(found.ok_or(AuthError::Malformed)?.guest, self.clock.now().as_secs())))
     }
 }
 
@@ -169,9 +135,4 @@ fn whip_endpoint(host: &Host<'_>, room: &RoomName) -> Option<String> {
     let mut url = Url::parse(&format!("{}://{}/whip", host.scheme, host.authority)).ok()?;
     url.path_segments_mut().ok()?.push(room.as_str());
     Some(url.into())
-}
-
-fn unexpected(answer: &Answer) -> Error {
-    tracing::error!(?answer, "internal: unexpected response type");
-    Error::Internal
 }

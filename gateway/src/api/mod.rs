@@ -1,4 +1,8 @@
-//! Shared handler state: configuration, keys, the queue to the node, the clock and the limits.
+//! Shared handler state: configuration, keys, the log, the queue to the node, clock and limits.
+
+pub(crate) mod egress;
+pub(crate) mod ingress;
+pub(crate) mod sessions;
 
 use std::{
     ops::Deref,
@@ -9,30 +13,39 @@ use std::{
     time::Duration,
 };
 
-use axum::http::{HeaderMap, header};
+use axum::extract::FromRef;
+use log_client::LogClient;
 use proto::error::{ErrorCode, Retry};
+use state::Domain;
 use tokio::{sync::oneshot, time::Instant};
 
+use self::sessions::Registry;
 use crate::{
-    auth::{AuthError, Claims},
+    caller::Authenticator,
     clock::Clock,
     config::Config,
     error::Error,
-    livekit::session::Registry,
+    idempotency::IdempotencyCache,
     node_api::{Answer, Call, NodeError, Reply, Request, Requests},
-    rate_limit::RequestLimiter,
+    rate_limit::{RequestLimiter, RequestLimits},
 };
 
-/// Cheap to clone; one per gateway.
+/// What all handlers share. Cheap to clone; one per gateway.
 #[derive(Clone, Debug)]
-pub(crate) struct ApiState(Arc<Inner>);
+pub struct ApiState(Arc<Inner>);
 
+/// The contents of [`ApiState`]; opaque.
 #[derive(Debug)]
-pub(crate) struct Inner {
+pub struct Inner {
     pub(crate) config: Config,
     pub(crate) requests: Requests,
+    pub(crate) log: LogClient,
+    pub(crate) authenticator: Authenticator,
     pub(crate) clock: Clock,
     pub(crate) limiter: RequestLimiter,
+    /// REST requests, except those of chat.
+    pub(crate) rest_limiter: RequestLimits,
+    pub(crate) replays: IdempotencyCache,
     pub(crate) sessions: Registry,
     /// The zero of the sessions' timers.
     pub(crate) started: Instant,
@@ -47,22 +60,37 @@ impl Deref for ApiState {
     }
 }
 
+impl FromRef<ApiState> for Authenticator {
+    fn from_ref(api: &ApiState) -> Self {
+        api.authenticator.clone()
+    }
+}
+
 impl ApiState {
-    pub(crate) fn new(config: Config, requests: Requests, clock: Clock) -> Self {
-        let limiter = RequestLimiter::new(config.limits);
-        let draining = AtomicBool::new(false);
-        let (sessions, started) = (Registry::default(), Instant::now());
-        Self(Arc::new(Inner { config, requests, clock, limiter, sessions, started, draining }))
+    pub(crate) fn new(config: Config, requests: Requests, log: LogClient, clock: Clock) -> Self {
+        Self(Arc::new(Inner {
+            authenticator: Authenticator::for_clients(config.keys.clone(), clock.clone()),
+            limiter: RequestLimiter::new(config.limits),
+            rest_limiter: RequestLimits::default(),
+            replays: IdempotencyCache::default(),
+            sessions: Registry::default(),
+            started: Instant::now(),
+            draining: AtomicBool::new(false),
+            config,
+            requests,
+            log,
+            clock,
+        }))
     }
 
-    /// Checks the token of a request: bearer header first, then the `access_token` query parameter.
-    pub(crate) fn authorize(
+    /// Submits a command for a caller whose grants were checked, and waits for its output.
+    pub(crate) async fn submit<D: Domain<Reject: Into<NodeError>>>(
         &self,
-        headers: &HeaderMap,
-        query: Option<&str>,
-    ) -> Result<Claims, Error> {
-        let token = token_of(headers, query).ok_or(AuthError::Missing)?;
-        Ok(self.config.keys.verify(&token, self.clock.now().as_secs())?)
+        command: &D::Command,
+    ) -> Result<D::Output, Error> {
+        let patience = self.config.limits.answer_after_max;
+        let submitted = tokio::time::timeout(patience, self.log.submit::<D>(command)).await;
+        Ok(submitted.map_err(|_| overloaded())??)
     }
 
     /// Asks the node on behalf of an administrator or back end whose rights were checked.
@@ -99,20 +127,6 @@ impl ApiState {
     pub(crate) fn draining(&self) -> bool {
         self.0.draining.load(Ordering::Relaxed)
     }
-}
-
-/// The token of a request, wherever it is.
-pub(crate) fn token_of(headers: &HeaderMap, query: Option<&str>) -> Option<String> {
-    let bearer = headers
-        .get(header::AUTHORIZATION)
-        .and_then(|value| value.to_str().ok())
-        .and_then(|value| value.split_once(' '))
-        .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
-        .map(|(_, token)| token.trim().to_owned());
-    bearer.or_else(|| {
-        let pairs = serde_urlencoded::from_str::<Vec<(String, String)>>(query?).ok()?;
-        pairs.into_iter().find(|(name, _)| name == "access_token").map(|(_, token)| token)
-    })
 }
 
 fn overloaded() -> NodeError {

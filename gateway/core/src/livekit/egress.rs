@@ -11,7 +11,8 @@ use proto::{
 };
 
 /// An egress as the server API and webhooks report it. Stream keys of targets are redacted.
-pub(crate) fn info(egress: &Egress) -> pb::EgressInfo {
+#[must_use]
+pub fn info(egress: &Egress) -> pb::EgressInfo {
     let ended_at = if egress.runs() { LogTime(0) } else { egress.since };
     let (status, error) = match egress.state {
         EgressState::Starting => (pb::EgressStatus::EgressStarting, ""),
@@ -61,7 +62,8 @@ pub(crate) fn info(egress: &Egress) -> pb::EgressInfo {
 }
 
 /// A finished file.
-pub(crate) fn file_info(file: &File) -> pb::FileInfo {
+#[must_use]
+pub fn file_info(file: &File) -> pb::FileInfo {
     let File { name, bytes, began_at, duration_ms, location, is_uploading: _ } = file;
     let lasts = std::time::Duration::from_millis((*duration_ms).into());
     pb::FileInfo {
@@ -116,7 +118,8 @@ fn nanoseconds(at: LogTime) -> i64 {
 }
 
 /// A layout by its LiveKit name, ignoring the colour scheme. `None` for unknown names.
-pub(crate) fn layout(name: &str) -> Option<Layout> {
+#[must_use]
+pub fn layout(name: &str) -> Option<Layout> {
     let plain = name.strip_suffix("-dark").or_else(|| name.strip_suffix("-light")).unwrap_or(name);
     match plain {
         // In LiveKit's grid a shared screen is large.

@@ -4,10 +4,10 @@
 //! viewer it names, which only that viewer has.
 
 use proto::id::RoomName;
-use serde_json::Value;
 
 use crate::{
     auth::{Claims, Token, VideoGrant},
+    caller::has_claim,
     error::Error,
 };
 
@@ -20,11 +20,6 @@ const CHAT_TOKEN_S: u64 = 6 * 60 * 60;
 const INVITATION_S: u64 = 5 * 60;
 /// Lifetime of the room token, which is refreshed during the call.
 const ADMISSION_S: u64 = 10 * 60;
-
-/// Whether a token has one of the claims above.
-pub(crate) fn has_claim(claims: &Claims, claim: &str) -> bool {
-    claims.token.other.get(claim).and_then(Value::as_bool) == Some(true)
-}
 
 fn token(identity: &str, room: &RoomName, claim: &str, expires_at_s: u64) -> Token {
     let video = VideoGrant {
@@ -44,7 +39,7 @@ fn token(identity: &str, room: &RoomName, claim: &str, expires_at_s: u64) -> Tok
 }
 
 /// A chat token for a viewer of a room. An earlier token for the same room keeps the identity.
-pub(super) fn chat_token(
+pub(crate) fn chat_token(
     before: Option<&Claims>,
     fresh: String,
     name: &str,
@@ -59,7 +54,7 @@ pub(super) fn chat_token(
 }
 
 /// An invitation of one viewer into a room.
-pub(super) fn invitation(identity: &str, room: &RoomName, now_s: u64) -> Token {
+pub(crate) fn invitation(identity: &str, room: &RoomName, now_s: u64) -> Token {
     token(identity, room, INVITED, now_s.saturating_add(INVITATION_S))
 }
 
@@ -68,7 +63,7 @@ pub(super) fn invitation(identity: &str, room: &RoomName, now_s: u64) -> Token {
 /// # Errors
 /// [`Error::GrantMissing`] or [`Error::WrongRoom`]: the two are not for each other, or not for this
 /// room.
-pub(super) fn admission(
+pub(crate) fn admission(
     pass: &Claims,
     invitation: &Claims,
     room: &RoomName,

@@ -9,17 +9,18 @@ use axum::{
 use bytes::Bytes;
 use proto::im::{Answer, Query, id::GroupId, query::QueryKind};
 
-use super::{
-    accounts::page_of,
-    handle::{caller, encode, object, respond},
-    openapi::Extra,
-};
+use super::{accounts::page_of, handle::caller};
 use crate::{
     error::Error,
     im::{Chat, requests, requests::output, wire::pb},
+    rest::{
+        endpoints::Operation,
+        request::object,
+        response::{encode, respond},
+    },
 };
 
-pub(super) const EXTRAS: &[Extra] = &[Extra {
+pub(super) const OPERATIONS: &[Operation] = &[Operation {
     method: "GET",
     path: "/v1/groups",
     request: None,
@@ -41,7 +42,7 @@ async fn list(State(chat): State<Chat>, request: Request) -> Response {
 
 async fn try_list(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, _, _) = object(request).await?;
-    caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
+    caller(chat, &parts).await?.backend_only()?;
     let page = page_of(parts.uri.query(), |text| requests::id::<GroupId>("after", text))?;
     let answer = chat.query(Query { viewer: None, kind: QueryKind::Groups(page) }).await?;
     let Answer::Groups(page) = *answer else { return Err(Error::Internal) };

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use axum::{
-    extract::{Path, Request, State, rejection::PathRejection},
-    http::{HeaderMap, Method, StatusCode, header, request::Parts},
-    response::{IntoResponse as _, Response},
-    routing::{MethodFilter, MethodRouter, on},
+    extract::{Request, State},
+    http::request::Parts,
+    routing::{MethodRouter, on},
 };
 use bytes::Bytes;
 use proto::im::{
@@ -20,13 +19,12 @@ use serde_json::{Map, Value};
 use tokio::time::Instant;
 
 use super::{
-    body,
-    idempotency::{self, Name},
-    openapi,
+    fields,
     routes::{Acting, Route},
 };
 use crate::{
     error::Error,
+    idempotency::{self, Name},
     im::{
         Chat,
         requests::{self, ChatRequest, RequestActor, output},
@@ -37,52 +35,29 @@ use crate::{
             pb,
         },
     },
-    state::token_of,
+    rest::{
+        endpoints::method_filter,
+        query::{pairs, query_of},
+        request::{PathParameters, idempotency_key, object, read},
+        response::{encode, respond},
+    },
 };
 
-/// Longest idempotency key, in bytes.
-const KEY_BYTES_MAX: usize = 128;
-
-/// Pagination parameters of this and other APIs.
-const PAGINATION_PARAMETERS: &[&str] =
-    &["after", "before", "cursor", "from", "next", "offset", "page", "skip", "start"];
-
-/// The query of a request, in order.
-type Pairs = Vec<(String, String)>;
-
 pub(super) fn method(route: &'static Route) -> MethodRouter<Chat> {
-    let filter = Method::try_from(route.method).ok();
-    let filter = filter.and_then(|method| MethodFilter::try_from(method).ok());
-    let handler = move |State(chat): State<Chat>,
-                        path: Result<Path<BTreeMap<String, String>>, PathRejection>,
-                        request: Request| async move {
-        let Ok(Path(path)) = path else {
-            return respond(Err(Error::Malformed("the path has invalid percent-encoding")));
-        };
+    let handler = move |State(chat): State<Chat>, PathParameters(path), request: Request| async move {
         respond(Box::pin(serve(&chat, route, path, request)).await)
     };
-    on(filter.unwrap_or(MethodFilter::GET), handler)
-}
-
-/// An answer in JSON, or a problem.
-pub(super) fn respond(answer: Result<Bytes, Error>) -> Response {
-    match answer {
-        Ok(json) => {
-            let kind = [(header::CONTENT_TYPE, "application/json")];
-            (StatusCode::OK, kind, json).into_response()
-        }
-        Err(error) => error.into_response(),
-    }
+    on(method_filter(route.method), handler)
 }
 
 /// The caller, and the user it acts for.
-pub(super) struct Caller {
+pub(super) struct ChatCaller {
     bearer: Bearer,
     /// The user that acts, if one does.
     pub(super) user: Option<UserId>,
 }
 
-impl Caller {
+impl ChatCaller {
     pub(super) const fn is_backend(&self) -> bool {
         matches!(self.bearer, Bearer::Backend)
     }
@@ -117,13 +92,10 @@ impl Caller {
 }
 
 /// Verifies the token and applies its bearer's rate limit.
-pub(super) async fn caller(
-    chat: &Chat,
-    headers: &HeaderMap,
-    query: Option<&str>,
-) -> Result<Caller, Error> {
-    let token = token_of(headers, query).unwrap_or_default();
-    let bearer = chat.tokens.verify(&token, chat.now_s())?;
+pub(super) async fn caller(chat: &Chat, parts: &Parts) -> Result<ChatCaller, Error> {
+    let query = parts.uri.query();
+    let credentials = chat.shared.authenticator.credentials(&parts.headers, query);
+    let bearer = credentials.verify_for_chat(&chat.tokens)?;
     let (now, limits) = (Instant::now(), &chat.config.limits.rest);
     match bearer {
         Bearer::User(user) => {
@@ -131,74 +103,20 @@ pub(super) async fn caller(
             chat.attempts.second(now, name, limits.user_per_second)?;
             chat.check_access(&user).await?;
             let name = Some(user.user.clone());
-            Ok(Caller { bearer: Bearer::User(user), user: name })
+            Ok(ChatCaller { bearer: Bearer::User(user), user: name })
         }
         Bearer::Backend => {
             chat.attempts.second(now, "backend".to_owned(), limits.backend_per_second)?;
             let named = pairs(query)?.into_iter().find(|(name, _)| name == "as");
             let named = named.map(|(_, name)| requests::id("as", &with_plus(&name))).transpose()?;
-            Ok(Caller { user: named, bearer: Bearer::Backend })
+            Ok(ChatCaller { user: named, bearer: Bearer::Backend })
         }
     }
-}
-
-fn pairs(query: Option<&str>) -> Result<Pairs, Error> {
-    let read = serde_urlencoded::from_str(query.unwrap_or_default());
-    read.map_err(|_| Error::Malformed("the query cannot be read"))
 }
 
 /// An id of a query. It has no spaces: there was a plus that was not escaped.
 fn with_plus(id: &str) -> String {
     id.replace(' ', "+")
-}
-
-/// Parses a query with these known parameters. Others are ignored, since programs add their own,
-/// except likely typos and other APIs' pagination parameters: ignoring those would return the first
-/// page forever.
-pub(super) fn query_of(query: Option<&str>, known: &[&str]) -> Result<Pairs, Error> {
-    let mut pairs = pairs(query)?;
-    pairs.iter().try_for_each(|(name, value)| check_parameter((name, value), known, &pairs))?;
-    pairs.retain(|(name, _)| known.contains(&name.as_str()));
-    Ok(pairs)
-}
-
-fn check_parameter(
-    (name, value): (&str, &str),
-    known: &[&str],
-    given: &[(String, String)],
-) -> Result<(), Error> {
-    // Parameters that identify the caller are valid on every route.
-    if known.contains(&name) || matches!(name, "as" | "access_token") {
-        return Ok(());
-    }
-    let is_given = |other: &str| given.iter().any(|(name, _)| name == other);
-    let meant = known.iter().find(|other| !is_given(other) && normalise::is_typo(name, other));
-    let is_first = matches!((name, value), (_, "" | "0") | ("page", "1"));
-    let goes_on = PAGINATION_PARAMETERS.contains(&name) && !is_first && known.contains(&"limit");
-    let cause = match meant {
-        Some(meant) => format!("there is no such parameter; did you mean {meant}?"),
-        None if goes_on => {
-            format!("there is no such parameter beside as, {}", known.join(", "))
-        }
-        None => return Ok(()),
-    };
-    Err(Error::field(&normalise::quoted(name), cause))
-}
-
-/// The body of a request as a JSON object, and as text in which equal objects are equal. Nothing is
-/// an empty object.
-pub(super) async fn object(request: Request) -> Result<(Parts, Map<String, Value>, Bytes), Error> {
-    let (parts, body) = request.into_parts();
-    let bytes = crate::body::read(body, body::BYTES_MAX)
-        .await
-        .map_err(|crate::body::TooLarge| Error::TooLarge { limit: body::BYTES_MAX })?;
-    let bytes = body::unpacked(&parts.headers, bytes)?;
-    if bytes.is_empty() {
-        return Ok((parts, Map::new(), bytes));
-    }
-    let object = body::object(&parts.headers, &bytes)?;
-    let text = encode(&object)?;
-    Ok((parts, object, text))
 }
 
 /// The caller, and the body as the schema message `name`. Unauthorized callers learn nothing about
@@ -207,9 +125,9 @@ pub(super) async fn called<T: DeserializeOwned>(
     chat: &Chat,
     request: Request,
     name: &str,
-) -> Result<(Caller, T), Error> {
+) -> Result<(ChatCaller, T), Error> {
     let (parts, fields, bytes) = object(request).await?;
-    let caller = caller(chat, &parts.headers, parts.uri.query()).await?;
+    let caller = caller(chat, &parts).await?;
     Ok((caller, read(name, fields, &bytes)?))
 }
 
@@ -220,7 +138,7 @@ pub(super) async fn backend<T: DeserializeOwned>(
     name: &str,
 ) -> Result<T, Error> {
     let (parts, fields, bytes) = object(request).await?;
-    caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
+    caller(chat, &parts).await?.backend_only()?;
     read(name, fields, &bytes)
 }
 
@@ -250,7 +168,7 @@ pub(super) async fn rows<T: DeserializeOwned>(
     (message, list): (&str, &str),
 ) -> Result<Rows<T>, Error> {
     let (parts, mut fields, bytes) = object(request).await?;
-    caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
+    caller(chat, &parts).await?.backend_only()?;
     if bytes.is_empty() {
         return Err(Error::Malformed("the body is missing"));
     }
@@ -297,43 +215,6 @@ pub(super) async fn rows<T: DeserializeOwned>(
     Ok(rows)
 }
 
-/// The body of an unauthenticated request, as a message of the schema: `name`.
-pub(super) async fn message<T: DeserializeOwned>(
-    request: Request,
-    name: &str,
-) -> Result<(Parts, T), Error> {
-    let (parts, fields, bytes) = object(request).await?;
-    Ok((parts, read(name, fields, &bytes)?))
-}
-
-fn read<T: DeserializeOwned>(
-    name: &str,
-    fields: Map<String, Value>,
-    bytes: &[u8],
-) -> Result<T, Error> {
-    if bytes.is_empty() {
-        return Err(Error::Malformed("the body is missing"));
-    }
-    parse(name, fields)
-}
-
-/// A message of the schema.
-pub(super) fn parse<T: DeserializeOwned>(
-    name: &str,
-    fields: Map<String, Value>,
-) -> Result<T, Error> {
-    normalise::read(name, fields, Transport::Rest).map_err(Error::Field)
-}
-
-/// The idempotency key of a request, with whose it is.
-pub(super) fn idempotency_key(caller: &str, headers: &HeaderMap) -> Result<Option<Name>, Error> {
-    let Some(key) = headers.get("idempotency-key") else { return Ok(None) };
-    if key.is_empty() || key.len() > KEY_BYTES_MAX {
-        return Err(Error::Malformed("the idempotency key must have 1 to 128 bytes"));
-    }
-    Ok(Some(idempotency::name(&[caller.as_bytes(), key.as_bytes()])))
-}
-
 async fn serve(
     chat: &Chat,
     route: &Route,
@@ -342,7 +223,7 @@ async fn serve(
 ) -> Result<Bytes, Error> {
     let (parts, mut fields, bytes) = object(request).await?;
     let query = parts.uri.query();
-    let caller = caller(chat, &parts.headers, query).await?;
+    let caller = caller(chat, &parts).await?;
     if caller.user.is_none() && route.acting == Acting::User {
         return Err(Error::Malformed("a back end must name the acting user with the parameter as"));
     }
@@ -379,20 +260,20 @@ fn add_query(
     if !route.is_query() {
         return check_body(route, &pairs(query)?, fields);
     }
-    for (name, text) in query_of(query, &openapi::parameters(route))? {
-        let Some(kind) = openapi::kind(route.request, &name) else { continue };
+    for (name, text) in query_of(query, &fields::parameters(route))? {
+        let Some(kind) = fields::kind(route.request, &name) else { continue };
         let value = match kind {
-            openapi::Kind::Flag => match text.as_str() {
+            fields::Kind::Flag => match text.as_str() {
                 "true" => Value::Bool(true),
                 "false" => Value::Bool(false),
                 _ => return Err(Error::field(&name, "this is neither true nor false")),
             },
-            openapi::Kind::List => {
+            fields::Kind::List => {
                 let items = text.split(',').filter(|item| !item.is_empty());
                 items.map(|item| Value::String(with_plus(item))).collect()
             }
-            openapi::Kind::Text if matches!(&*name, "words" | "reaction") => Value::String(text),
-            openapi::Kind::Text => Value::String(with_plus(&text)),
+            fields::Kind::Text if matches!(&*name, "words" | "reaction") => Value::String(text),
+            fields::Kind::Text => Value::String(with_plus(&text)),
         };
         fields.insert(name, value);
     }
@@ -405,7 +286,7 @@ fn check_body(
     query: &[(String, String)],
     fields: &Map<String, Value>,
 ) -> Result<(), Error> {
-    let parameters = openapi::parameters(route);
+    let parameters = fields::parameters(route);
     let meant = query.iter().find(|(name, _)| parameters.contains(&name.as_str()));
     match meant.filter(|_| fields.is_empty()) {
         Some((name, _)) => Err(Error::field(name, "this belongs in the body, not in the query")),
@@ -420,7 +301,7 @@ fn frame(
 ) -> Result<pb::client_frame::Body, Error> {
     // If the request has no key of its own, the state's key is derived from the idempotency key.
     let own = if route.frame == "send" { "cmid" } else { "key" };
-    let has_key = openapi::kind(route.request, own).is_some() && route.frame != "groupAttributeSet";
+    let has_key = fields::kind(route.request, own).is_some() && route.frame != "groupAttributeSet";
     if has_key && !fields.contains_key(own) {
         let key = key.map(idempotency::key).unwrap_or_default();
         if key != ClientKey::default() {
@@ -446,7 +327,7 @@ fn frame(
 
 async fn ask(
     chat: &Chat,
-    caller: &Caller,
+    caller: &ChatCaller,
     body: pb::client_frame::Body,
     key: Option<&Name>,
 ) -> Result<Bytes, Error> {
@@ -467,16 +348,19 @@ async fn ask(
     let asked = requests::read(body, &RequestActor { user: &user, key })?;
     let ChatRequest { action, ask, about } = asked.ok_or(Error::Unsupported("this request"))?;
     let viewer = if caller.is_backend() { None } else { Some(user) };
+    let level = chat.shared.log.level();
     let response = match (action, ask) {
         (None, None) => None,
         (Some(action), None) => {
             let reply = chat.change(Command { actor: caller.actor(), action }).await?;
             Some(output::reply(reply, &about))
         }
-        (None, Some(kind)) => output::answer(&*chat.query(Query { viewer, kind }).await?, &about),
+        (None, Some(kind)) => {
+            output::answer(&*chat.query(Query { viewer, kind }).await?, &about, level)
+        }
         (Some(action), Some(kind)) => {
             let reply = chat.change(Command { actor: caller.actor(), action }).await?;
-            output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &about)
+            output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &about, level)
         }
     };
     json(response.ok_or(Error::Internal)?)
@@ -489,9 +373,4 @@ fn json(body: pb::server_frame::Body) -> Result<Bytes, Error> {
     let Value::Object(fields) = value else { return Err(Error::Internal) };
     let (_, message) = fields.into_iter().next().ok_or(Error::Internal)?;
     encode(&message)
-}
-
-/// A message as it stands.
-pub(super) fn encode(message: &impl serde::Serialize) -> Result<Bytes, Error> {
-    serde_json::to_vec(message).map(Bytes::from).map_err(|_| Error::Internal)
 }

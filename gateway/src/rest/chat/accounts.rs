@@ -22,22 +22,22 @@ use proto::{
 };
 use tokio::time::Instant;
 
-use super::{
-    handle::{
-        Rows, backend, called, caller, encode, idempotency_key, message, object, query_of, respond,
-        rows,
-    },
-    idempotency,
-    openapi::Extra,
-};
+use super::handle::{Rows, backend, called, caller, rows};
 use crate::{
+    client_address::address,
     error::Error,
+    idempotency,
     im::{Chat, requests, requests::output, wire::pb},
-    livekit::join::address,
+    rest::{
+        endpoints::Operation,
+        query::query_of,
+        request::{idempotency_key, message, object},
+        response::{encode, respond},
+    },
 };
 
-pub(super) const EXTRAS: &[Extra] = &[
-    Extra {
+pub(super) const OPERATIONS: &[Operation] = &[
+    Operation {
         method: "POST",
         path: "/v1/accounts",
         request: Some("SignUp"),
@@ -48,7 +48,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "GET",
         path: "/v1/accounts",
         request: None,
@@ -59,7 +59,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &["after", "limit"],
     },
-    Extra {
+    Operation {
         method: "POST",
         path: "/v1/accounts/import",
         request: Some("Import"),
@@ -70,7 +70,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "GET",
         path: "/v1/accounts/{user}",
         request: None,
@@ -81,7 +81,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "DELETE",
         path: "/v1/accounts/{user}",
         request: None,
@@ -92,7 +92,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "PATCH",
         path: "/v1/accounts/{user}/state",
         request: Some("StateSet"),
@@ -103,7 +103,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "PUT",
         path: "/v1/accounts/{user}/password",
         request: Some("PasswordSet"),
@@ -114,7 +114,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "GET",
         path: "/v1/presence",
         request: None,
@@ -144,10 +144,9 @@ async fn create(State(chat): State<Chat>, request: Request) -> Response {
 async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, sign_up): (_, pb::SignUp) = message(request, "SignUp").await?;
     let query = parts.uri.query();
-    let token = crate::state::token_of(&parts.headers, query);
-    let is_backend = match token {
+    let is_backend = match chat.shared.authenticator.credentials(&parts.headers, query).token() {
         None => false,
-        Some(_) => caller(chat, &parts.headers, query).await?.is_backend(),
+        Some(_) => caller(chat, &parts).await?.is_backend(),
     };
     let address = address(&parts.extensions);
     if !is_backend {
@@ -228,7 +227,7 @@ async fn list(State(chat): State<Chat>, request: Request) -> Response {
 
 async fn try_list(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, _, _) = object(request).await?;
-    caller(chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
+    caller(chat, &parts).await?.backend_only()?;
     let page = page_of(parts.uri.query(), |text| requests::id("after", text))?;
     let answer = chat.query(Query { viewer: None, kind: QueryKind::Accounts(page) }).await?;
     let Answer::Accounts(page) = *answer else { return Err(Error::Internal) };
@@ -304,7 +303,7 @@ fn imported(user: String, outcome: &ImportResult) -> pb::ImportedOne {
 async fn show(State(chat): State<Chat>, Path(user): Path<String>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
-        let caller = caller(&chat, &parts.headers, parts.uri.query()).await?;
+        let caller = caller(&chat, &parts).await?;
         let user = requests::user(&user)?;
         if caller.user.as_ref() != Some(&user) {
             caller.backend_only()?;
@@ -317,7 +316,7 @@ async fn show(State(chat): State<Chat>, Path(user): Path<String>, request: Reque
 async fn delete(State(chat): State<Chat>, Path(user): Path<String>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
-        let caller = caller(&chat, &parts.headers, parts.uri.query()).await?;
+        let caller = caller(&chat, &parts).await?;
         let user = requests::user(&user)?;
         let action = Action::Account { user, action: AccountAction::Delete };
         chat.change(Command { actor: caller.actor(), action }).await?;
@@ -372,7 +371,7 @@ async fn presence(State(chat): State<Chat>, request: Request) -> Response {
 
 async fn try_presence(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, _, _) = object(request).await?;
-    caller(chat, &parts.headers, parts.uri.query()).await?;
+    caller(chat, &parts).await?;
     let pairs = query_of(parts.uri.query(), &["users"])?;
     let lists = pairs.iter().filter(|(name, _)| name == "users").map(|(_, list)| list);
     let names = lists.flat_map(|list| list.split(',')).filter(|name| !name.is_empty());

@@ -13,10 +13,7 @@ use proto::im::{
     Answer, Command, Query, Settings, account::DevicePolicy, command::Action, query::QueryKind,
 };
 
-use super::{
-    handle::{backend, caller, encode, object, respond},
-    openapi::Extra,
-};
+use super::handle::{backend, caller};
 use crate::{
     error::Error,
     im::{
@@ -24,10 +21,15 @@ use crate::{
         requests::{self, output::millis},
         wire::pb,
     },
+    rest::{
+        endpoints::Operation,
+        request::object,
+        response::{encode, respond},
+    },
 };
 
-pub(super) const EXTRAS: &[Extra] = &[
-    Extra {
+pub(super) const OPERATIONS: &[Operation] = &[
+    Operation {
         method: "GET",
         path: "/v1/settings",
         request: None,
@@ -38,7 +40,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "PATCH",
         path: "/v1/settings",
         request: Some("Settings"),
@@ -58,7 +60,7 @@ pub(super) fn router() -> Router<Chat> {
 async fn show(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
-        caller(&chat, &parts.headers, parts.uri.query()).await?;
+        caller(&chat, &parts).await?;
         write(&settings(&chat).await?)
     };
     respond(Box::pin(answer).await)

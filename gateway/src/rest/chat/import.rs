@@ -21,9 +21,8 @@ use proto::{
 };
 
 use super::{
-    handle::{Row, Rows, encode, respond, rows},
+    handle::{Row, Rows, rows},
     history,
-    openapi::Extra,
 };
 use crate::{
     error::Error,
@@ -32,16 +31,20 @@ use crate::{
         requests::{self, output::member_failed, time},
         wire::{normalise::IgnoredKeys, pb},
     },
+    rest::{
+        endpoints::Operation,
+        response::{encode, respond},
+    },
 };
 
 /// Rows in one command: short enough that those who chat meanwhile do not wait for it.
 pub(super) const STEP: usize = 100;
 
-const fn extra(path: &'static str, request: &'static str, summary: &'static str) -> Extra {
-    Extra::new(("POST", path), Some(request), "Imported", summary)
+const fn extra(path: &'static str, request: &'static str, summary: &'static str) -> Operation {
+    Operation::new(("POST", path), Some(request), "Imported", summary)
 }
 
-pub(super) const EXTRAS: &[Extra] = &[
+pub(super) const OPERATIONS: &[Operation] = &[
     extra(
         "/v1/friends/import",
         "FriendsImport",

@@ -24,10 +24,7 @@ use proto::{
 };
 use tokio::time::Instant;
 
-use super::{
-    handle::{caller, encode, message, object, respond},
-    openapi::Extra,
-};
+use super::handle::caller;
 use crate::{
     error::Error,
     im::{
@@ -35,10 +32,15 @@ use crate::{
         token::{Access, refresh_hash},
         wire::pb,
     },
+    rest::{
+        endpoints::Operation,
+        request::{message, object},
+        response::{encode, respond},
+    },
 };
 
-pub(super) const EXTRAS: &[Extra] = &[
-    Extra {
+pub(super) const OPERATIONS: &[Operation] = &[
+    Operation {
         method: "POST",
         path: "/v1/sessions",
         request: Some("LogIn"),
@@ -49,7 +51,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "POST",
         path: "/v1/sessions/refresh",
         request: Some("Refresh"),
@@ -60,7 +62,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "DELETE",
         path: "/v1/sessions",
         request: None,
@@ -71,7 +73,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &["as"],
     },
-    Extra {
+    Operation {
         method: "DELETE",
         path: "/v1/sessions/current",
         request: None,
@@ -98,9 +100,9 @@ async fn log_in(State(chat): State<Chat>, request: Request) -> Response {
 async fn try_log_in(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let (parts, asked): (_, pb::LogIn) = message(request, "LogIn").await?;
     let query = parts.uri.query();
-    let is_backend = match crate::state::token_of(&parts.headers, query) {
+    let is_backend = match chat.shared.authenticator.credentials(&parts.headers, query).token() {
         None => false,
-        Some(_) => caller(chat, &parts.headers, query).await?.is_backend(),
+        Some(_) => caller(chat, &parts).await?.is_backend(),
     };
     let platform = requests::read_platform(asked.platform());
     let user: UserId = requests::user(&asked.user)?;
@@ -213,7 +215,7 @@ fn pair(chat: &Chat, access: Access, refresh: String, until: LogTime) -> Result<
 async fn revoke(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
-        let caller = caller(&chat, &parts.headers, parts.uri.query()).await?;
+        let caller = caller(&chat, &parts).await?;
         let user = caller.user.clone();
         let user = user.ok_or(Error::Malformed(
             "a back end must name the acting user with the parameter as",
@@ -228,7 +230,7 @@ async fn revoke(State(chat): State<Chat>, request: Request) -> Response {
 async fn log_out(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
-        let caller = caller(&chat, &parts.headers, parts.uri.query()).await?;
+        let caller = caller(&chat, &parts).await?;
         let token = caller.token().ok_or(Error::Malformed("a back end has no log-in"))?;
         let session = token.login.ok_or(Error::Malformed("the token has no log-in"))?;
         let action =

@@ -15,22 +15,19 @@ use proto::{
 };
 use tokio::time::Instant;
 
-use super::{
-    handle::{backend, caller, encode, object, respond},
-    openapi::Extra,
-};
+use super::handle::{backend, caller};
 use crate::{
     error::Error,
-    im::{
-        Chat,
-        live_chat::{ANSWER_AFTER_MAX, LiveChatError},
-        requests,
-        wire::pb,
+    im::{Chat, announce, live_chat::LiveChatError, requests, wire::pb},
+    rest::{
+        endpoints::Operation,
+        request::object,
+        response::{encode, respond},
     },
 };
 
-pub(super) const EXTRAS: &[Extra] = &[
-    Extra {
+pub(super) const OPERATIONS: &[Operation] = &[
+    Operation {
         method: "POST",
         path: "/v1/rooms/{room}/live/messages",
         request: Some("LiveSend"),
@@ -41,7 +38,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "PUT",
         path: "/v1/rooms/{room}/live/restraints",
         request: Some("LiveRestrain"),
@@ -52,7 +49,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "GET",
         path: "/v1/rooms/{room}/live",
         request: None,
@@ -63,7 +60,7 @@ pub(super) const EXTRAS: &[Extra] = &[
         created: false,
         query: &[],
     },
-    Extra {
+    Operation {
         method: "DELETE",
         path: "/v1/rooms/{room}/live",
         request: None,
@@ -101,27 +98,6 @@ async fn send_message(
     respond(Box::pin(answer).await)
 }
 
-/// Sends a system message to a live chat.
-pub(super) async fn announce(
-    chat: &Chat,
-    room: &LiveChatId,
-    priority: pb::Priority,
-    content: pb::Content,
-) -> Result<pb::LiveSent, Error> {
-    let said = pb::LiveMessage {
-        at: chat.shared.clock.now().0,
-        priority: priority.into(),
-        content: Some(content),
-        ..pb::LiveMessage::default()
-    };
-    let (back, sent) = tokio::sync::oneshot::channel();
-    chat.live(|live| live.announce(Instant::now(), room, said, back));
-    Ok(match tokio::time::timeout(ANSWER_AFTER_MAX * 2, sent).await {
-        Ok(Ok(sent)) => sent,
-        Ok(Err(_)) | Err(_) => Err(LiveChatError::Unknown),
-    }?)
-}
-
 async fn restrict(
     State(chat): State<Chat>,
     Path(name): Path<String>,
@@ -143,7 +119,7 @@ async fn restrict(
 async fn show(State(chat): State<Chat>, Path(name): Path<String>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
-        caller(&chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
+        caller(&chat, &parts).await?.backend_only()?;
         let room = room_of(&name)?;
         // Reading must not create a room, so the lease is queried first.
         let answer =
@@ -160,7 +136,7 @@ async fn show(State(chat): State<Chat>, Path(name): Path<String>, request: Reque
 async fn end(State(chat): State<Chat>, Path(name): Path<String>, request: Request) -> Response {
     let answer = async {
         let (parts, _, _) = object(request).await?;
-        caller(&chat, &parts.headers, parts.uri.query()).await?.backend_only()?;
+        caller(&chat, &parts).await?.backend_only()?;
         change(&chat, &name, LiveChatAction::End { epoch: None }).await?;
         encode(&pb::Done {})
     };

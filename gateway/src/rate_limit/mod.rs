@@ -1,5 +1,7 @@
 //! Rate limits (token buckets) and resource limits for clients.
 
+mod requests;
+
 use std::{
     collections::BTreeMap,
     net::{IpAddr, Ipv6Addr},
@@ -12,6 +14,7 @@ use tokio::{
     time::Instant,
 };
 
+pub(crate) use self::requests::RequestLimits;
 use crate::error::Error;
 
 /// Most addresses whose joins are counted at once; beyond it the fullest buckets are forgotten
@@ -36,6 +39,10 @@ pub struct Limits {
     pub sockets_max: usize,
     /// Joins from one address. Generous: whole schools sit behind one address.
     pub joins: Rate,
+    /// REST requests a second with the room tokens of one identity.
+    pub rest_user_per_second: u32,
+    /// REST requests a second of one API key's back ends, whose tokens name no identity.
+    pub rest_backend_per_second: u32,
     /// Largest HTTP body in bytes.
     pub body_bytes_max: usize,
     /// Largest signal frame in bytes.
@@ -70,6 +77,8 @@ impl Default for Limits {
             connections_max: 8_192,
             sockets_max: 16_384,
             joins: Rate { per_second: 50, burst: 200 },
+            rest_user_per_second: 20,
+            rest_backend_per_second: 2_000,
             body_bytes_max: 10 * 1024 * 1024,
             frame_bytes_max: 2 * 1024 * 1024,
             join_bytes_max: 1024 * 1024,

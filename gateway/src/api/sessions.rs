@@ -1,0 +1,62 @@
+//! The registry of signalling sessions, in which a client that resumes finds its own.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, PoisonError},
+};
+
+use axum::extract::ws::WebSocket;
+use livekit_protocol as pb;
+use proto::id::{Identity, ParticipantSid, RoomName};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+
+/// A socket for a session.
+pub(crate) struct Arrival {
+    pub(crate) socket: WebSocket,
+    /// Held as long as the socket is open.
+    pub(crate) permit: OwnedSemaphorePermit,
+    /// Requests that came with it.
+    pub(crate) opening: Vec<pb::signal_request::Message>,
+}
+
+/// Sessions by participant, for resuming.
+#[derive(Debug, Default)]
+pub(crate) struct Registry(Mutex<BTreeMap<ParticipantSid, Handle>>);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Handle {
+    pub(crate) room: RoomName,
+    pub(crate) identity: Identity,
+    pub(crate) arrivals: mpsc::Sender<Arrival>,
+}
+
+impl Registry {
+    /// The session of `sid`, if it is of this identity in this room.
+    pub(crate) fn find(
+        &self,
+        sid: &ParticipantSid,
+        room: &RoomName,
+        identity: &Identity,
+    ) -> Option<mpsc::Sender<Arrival>> {
+        let sessions = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let handle = sessions.get(sid)?;
+        (handle.room == *room && handle.identity == *identity).then(|| handle.arrivals.clone())
+    }
+
+    pub(crate) fn insert(&self, sid: ParticipantSid, handle: Handle) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(sid, handle);
+    }
+
+    /// Follows a participant to its new id, and to its new room if it has one.
+    pub(crate) fn rename(&self, old: &ParticipantSid, new: ParticipantSid, room: Option<RoomName>) {
+        let mut sessions = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(mut handle) = sessions.remove(old) {
+            handle.room = room.unwrap_or(handle.room);
+            sessions.insert(new, handle);
+        }
+    }
+
+    pub(crate) fn remove(&self, sid: &ParticipantSid) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(sid);
+    }
+}

@@ -1,0 +1,123 @@
+//! Grant checks: what a caller's token allows.
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::RoomName,
+};
+use serde_json::Value;
+use state::State;
+
+use super::Caller;
+use crate::{auth::Claims, error::Error};
+
+/// Whether a top-level claim of a token is `true`.
+pub(crate) fn has_claim(claims: &Claims, claim: &str) -> bool {
+    claims.token.other.get(claim).and_then(Value::as_bool) == Some(true)
+}
+
+impl Caller {
+    /// An operator of the cluster.
+    ///
+    /// # Errors
+    /// The token lacks `nodeAdmin`.
+    pub fn require_node_admin(&self) -> Result<(), Error> {
+        require(has_claim(self, "nodeAdmin"), "nodeAdmin")
+    }
+
+    /// A back end that manages every stream and recording.
+    ///
+    /// # Errors
+    /// The token lacks `roomRecord`, or names a room.
+    pub fn require_record_all(&self) -> Result<(), Error> {
+        require(self.grant.room_record && self.grant.room.is_none(), "roomRecord for all rooms")
+    }
+
+    /// An administrator of a room. An operator's token that names no room is for every room.
+    ///
+    /// # Errors
+    /// The token lacks `roomAdmin`, or is not for this room.
+    pub fn require_room_admin(&self, room: &RoomName) -> Result<(), Error> {
+        require(self.grant.room_admin, "roomAdmin")?;
+        match self.grant.room {
+            Some(_) => self.require_room(room),
+            None => require(has_claim(self, "nodeAdmin"), "room"),
+        }
+    }
+
+    /// An administrator of a room, or a client that may join it.
+    ///
+    /// # Errors
+    /// The token is neither's, or it is a join token that `state` has revoked.
+    pub fn require_room_access(&self, room: &RoomName, state: &State) -> Result<(), Error> {
+        if self.grant.room_admin {
+            return self.require_room_admin(room);
+        }
+        self.require_room_join()?;
+        self.require_room(room)?;
+        let identity = self.identity.as_ref().ok_or(Error::IdentityMissing)?;
+        if state.rooms.is_revoked(room, identity, &self.dates()) {
+            let message = "the participant was removed from the room, and the token revoked";
+            return Err(NodeError::new(ErrorCode::TokenExpired, message).into());
+        }
+        Ok(())
+    }
+
+    /// A token that names this room, whatever it grants there.
+    pub(crate) fn require_room(&self, room: &RoomName) -> Result<(), Error> {
+        if self.grant.room.as_ref() == Some(room) { Ok(()) } else { Err(Error::WrongRoom) }
+    }
+
+    pub(crate) fn require_room_join(&self) -> Result<(), Error> {
+        require(self.grant.room_join, "roomJoin")
+    }
+
+    pub(crate) fn require_room_create(&self) -> Result<(), Error> {
+        require(self.grant.room_create, "roomCreate")
+    }
+
+    pub(crate) fn require_room_list(&self) -> Result<(), Error> {
+        require(self.grant.room_list, "roomList")
+    }
+
+    /// May move participants into a room.
+    pub(crate) fn require_destination(&self, room: &RoomName) -> Result<(), Error> {
+        match &self.grant.destination_room {
+            Some(granted) if granted == room => Ok(()),
+            Some(_) => Err(Error::WrongRoom),
+            None => Err(Error::GrantMissing("destinationRoom")),
+        }
+    }
+
+    /// May invite viewers: `roomAdmin`, in a token that names the room.
+    pub(crate) fn require_host(&self, room: &RoomName) -> Result<(), Error> {
+        require(self.grant.room_admin, "roomAdmin")?;
+        self.grant.room.as_ref().ok_or(Error::RoomMissing)?;
+        self.require_room(room)
+    }
+
+    /// May manage the egresses of a room: `roomRecord` or `roomAdmin` for it, or `roomRecord`
+    /// without a room, as back ends have it.
+    pub(crate) fn require_egress(&self, room: &RoomName) -> Result<(), Error> {
+        require(self.grant.room_record || self.grant.room_admin, "roomRecord")?;
+        match self.grant.room {
+            Some(_) => self.require_room(room),
+            None => require(self.grant.room_record, "room"),
+        }
+    }
+
+    /// May manage the ingresses of a room, or of all rooms: `roomAdmin` or `ingressAdmin` for the
+    /// room; `ingressAdmin` or `roomRecord` without one.
+    pub(crate) fn require_ingress(&self, room: Option<&RoomName>) -> Result<(), Error> {
+        let claim = self.token.video.as_ref().and_then(|video| video.other.get("ingressAdmin"));
+        let is_ingress_admin = claim.and_then(Value::as_bool) == Some(true);
+        if self.grant.room.is_none() {
+            return require(is_ingress_admin || self.grant.room_record, "ingressAdmin");
+        }
+        require(is_ingress_admin || self.grant.room_admin, "ingressAdmin")?;
+        self.require_room(room.ok_or(Error::WrongRoom)?)
+    }
+}
+
+const fn require(is_granted: bool, grant: &'static str) -> Result<(), Error> {
+    if is_granted { Ok(()) } else { Err(Error::GrantMissing(grant)) }
+}

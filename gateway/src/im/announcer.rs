@@ -1,0 +1,64 @@
+//! System messages to live chats.
+
+use proto::{id::RoomName, im::LiveChatId};
+use serde_json::Value;
+use tokio::time::Instant;
+
+use super::{
+    chat::Chat,
+    live_chat::{ANSWER_AFTER_MAX, LiveChatError},
+    wire::pb,
+};
+use crate::error::Error;
+
+/// The live chats of rooms, as endpoints outside chat use them.
+#[derive(Clone, Debug)]
+pub(crate) struct Announcer(Option<Chat>);
+
+impl Announcer {
+    pub(crate) const fn new(chat: Option<Chat>) -> Self {
+        Self(chat)
+    }
+
+    /// Whether each room has a live chat of its name.
+    pub(crate) fn rooms_have_chat(&self) -> bool {
+        self.0.as_ref().is_some_and(|chat| chat.config.live_in_calls)
+    }
+
+    /// Sends a machine-readable message to a room's live chat.
+    pub(crate) async fn signal(
+        &self,
+        room: &RoomName,
+        kind: &str,
+        data: &Value,
+    ) -> Result<(), Error> {
+        let chat = self.0.as_ref().ok_or(Error::NotFound)?;
+        let room = LiveChatId::try_from(room.as_str());
+        let room = room.map_err(|_| Error::Malformed("room is not a name"))?;
+        let data = data.to_string().into_bytes().into();
+        let custom = pb::Custom { kind: kind.to_owned(), data, summary: String::new() };
+        let content = pb::Content { kind: Some(pb::content::Kind::Custom(custom)) };
+        announce(chat, &room, pb::Priority::High, content).await.map(drop)
+    }
+}
+
+/// Sends a system message to a live chat.
+pub(crate) async fn announce(
+    chat: &Chat,
+    room: &LiveChatId,
+    priority: pb::Priority,
+    content: pb::Content,
+) -> Result<pb::LiveSent, Error> {
+    let said = pb::LiveMessage {
+        at: chat.shared.clock.now().0,
+        priority: priority.into(),
+        content: Some(content),
+        ..pb::LiveMessage::default()
+    };
+    let (back, sent) = tokio::sync::oneshot::channel();
+    chat.live(|live| live.announce(Instant::now(), room, said, back));
+    Ok(match tokio::time::timeout(ANSWER_AFTER_MAX * 2, sent).await {
+        Ok(Ok(sent)) => sent,
+        Ok(Err(_)) | Err(_) => Err(LiveChatError::Unknown),
+    }?)
+}

@@ -1,0 +1,54 @@
+//! The fields of chat's requests that a query string can hold.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use serde_json::{Map, Value};
+
+use super::routes::Route;
+use crate::im::wire::pb::JSON_SCHEMAS;
+
+/// How a field is written in a query.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Flag,
+    List,
+    Text,
+}
+
+type Fields = BTreeMap<String, BTreeMap<String, Kind>>;
+
+/// By message and field.
+pub(crate) static FIELDS: LazyLock<Fields> = LazyLock::new(fields);
+
+/// What kind of field it is; `None`: the message has no such field, or one that no query can hold.
+pub(crate) fn kind(message: &str, field: &str) -> Option<Kind> {
+    FIELDS.get(message)?.get(field).copied()
+}
+
+/// Names of the fields of a route's request that its path does not hold: parameters of the query
+/// where the route is a query.
+pub(crate) fn parameters(route: &Route) -> Vec<&'static str> {
+    let fields = FIELDS.get(route.request);
+    let in_path = |name: &str| route.path.contains(&format!("{{{name}}}"));
+    let names = fields.into_iter().flatten().map(|(name, _)| name.as_str());
+    names.filter(|name| !in_path(name) && *name != route.fixed).collect()
+}
+
+fn fields() -> Fields {
+    let schemas: Map<String, Value> = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
+    let of_message = |schema: &Value| {
+        let properties = schema.get("properties").and_then(Value::as_object);
+        let properties = properties.into_iter().flatten();
+        properties.filter_map(|(name, schema)| Some((name.clone(), kind_of(schema)?))).collect()
+    };
+    schemas.iter().map(|(name, schema)| (name.clone(), of_message(schema))).collect()
+}
+
+fn kind_of(schema: &Value) -> Option<Kind> {
+    match schema.get("type")?.as_str()? {
+        "boolean" => Some(Kind::Flag),
+        "array" => schema.get("items")?.get("type").map(|_| Kind::List),
+        "string" | "integer" => Some(Kind::Text),
+        _ => None,
+    }
+}

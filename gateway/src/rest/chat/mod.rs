@@ -1,0 +1,46 @@
+//! The chat socket's operations over HTTP, for users, back ends and administrators.
+//!
+//! Most routes are rows of a table ([`routes`]): each maps to one socket frame. Accounts, sessions,
+//! imports, settings and lists for back ends are in [`accounts`], [`sessions`], [`import`],
+//! [`settings`] and [`groups`].
+
+mod accounts;
+pub(super) mod fields;
+mod groups;
+mod handle;
+mod history;
+mod import;
+mod live_chat;
+pub(super) mod routes;
+mod sessions;
+mod settings;
+
+use axum::Router;
+
+use super::endpoints::Operation;
+use crate::im::Chat;
+
+/// The operations that are not in the table.
+pub(super) const OPERATIONS: [&[Operation]; 6] = [
+    accounts::OPERATIONS,
+    groups::OPERATIONS,
+    import::OPERATIONS,
+    live_chat::OPERATIONS,
+    sessions::OPERATIONS,
+    settings::OPERATIONS,
+];
+
+pub(super) fn router(chat: Chat) -> Router {
+    let mut router = Router::new();
+    for route in routes::ROUTES {
+        router = router.route(route.path, handle::method(route));
+    }
+    router
+        .merge(accounts::router())
+        .merge(groups::router())
+        .merge(import::router())
+        .merge(live_chat::router())
+        .merge(sessions::router())
+        .merge(settings::router())
+        .with_state(chat)
+}
