@@ -166,7 +166,7 @@ pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
     Some(body)
 }
 
-fn answer_accounts(answer: &Answer, about: &str, level: Level) -> Option<Body> {
+fn answer_accounts(answer: &Answer, about: &str) -> Option<Body> {
     Some(match answer {
         Answer::Relation(relation) => {
             Body::Relation(accounts::write_relation(&about.parse().ok()?, relation))
