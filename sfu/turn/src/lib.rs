@@ -1,0 +1,16 @@
+//! The embedded TURN server (RFC 8656), and the TCP port that it shares with ICE-TCP and HTTP.
+//!
+//! It relays to the cluster's media ports and nowhere else. A client without valid credentials
+//! leaves no state behind.
+//!
+//! Codemap: [`protocol`] messages, credentials, quotas and allocations, without I/O or clock; `net`
+//! the listeners and one task per client; `config` the `[turn]` section.
+
+mod config;
+mod error;
+mod net;
+pub mod protocol;
+
+pub use config::Config;
+pub use error::Error;
+pub use net::{Host, Issuer, Stream, Turn, local_routes};

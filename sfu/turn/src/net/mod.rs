@@ -1,0 +1,163 @@
+//! Server startup: the listeners, and the state that their tasks share.
+
+mod client;
+mod relay_socket;
+mod shared_port;
+mod stream;
+mod tls;
+mod udp;
+
+use std::{
+    net::{IpAddr, SocketAddr, TcpStream},
+    sync::Arc,
+    time::Duration,
+};
+
+use proto::time::LogTime;
+pub use relay_socket::local_routes;
+use tokio::{
+    io::{AsyncRead, AsyncWrite},
+    net::TcpListener,
+    sync::watch,
+    task::JoinSet,
+};
+
+use crate::{
+    config::Config,
+    error::Error,
+    protocol::{Authenticator, Context, Credentials, Peers, Quotas, Refusal, Route},
+};
+
+/// A plain or decrypted connection.
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+/// Takes a connection over, or closes it and returns `false`.
+type Handoff<Connection, With> = Box<dyn Fn(Connection, With) -> bool + Send + Sync>;
+
+/// What the server needs from its node.
+pub struct Host {
+    /// The address that all sockets bind.
+    pub bind: IpAddr,
+    /// The node's addresses as clients know them.
+    pub announced: Vec<IpAddr>,
+    /// The secret behind credentials, the same on all nodes.
+    pub secret: Vec<u8>,
+    /// The cluster's time.
+    pub clock: Box<dyn Fn() -> LogTime + Send + Sync>,
+    /// This node's media ports.
+    pub local_routes: Vec<Route>,
+    /// The other nodes' media ports.
+    pub remote_routes: watch::Receiver<Vec<Route>>,
+    /// Takes an ICE-TCP connection, with its first frame.
+    pub ice_tcp: Handoff<TcpStream, Vec<u8>>,
+    /// Takes an HTTP connection, with its client's address.
+    pub http: Handoff<Box<dyn Stream>, SocketAddr>,
+}
+
+struct Shared {
+    config: Config,
+    host: Host,
+    authenticator: Authenticator,
+    quotas: Quotas,
+    peers: watch::Sender<Peers>,
+}
+
+impl Shared {
+    fn with_context<T>(&self, work: impl FnOnce(Context<'_>) -> T) -> T {
+        let Self { authenticator, quotas, peers, host, .. } = self;
+        work(Context { authenticator, quotas, peers: &peers.borrow(), now: (host.clock)() })
+    }
+}
+
+/// A running server. Dropping it closes its ports and allocations.
+pub struct Turn {
+    shared: Arc<Shared>,
+    _tasks: JoinSet<()>,
+}
+
+impl Turn {
+    /// Opens the configured ports.
+    ///
+    /// # Errors
+    /// A setting is invalid, the certificate is unusable, or a port cannot be bound.
+    pub async fn start(config: Config, host: Host) -> Result<Self, Error> {
+        config.check()?;
+        let shared = Arc::new(Shared {
+            authenticator: Authenticator::new(&host.secret),
+            quotas: Quotas::new(config.allocations_per_participant, config.allocations_max),
+            peers: watch::Sender::default(),
+            config,
+            host,
+        });
+        let Shared { config, host, .. } = &*shared;
+        let mut tasks = JoinSet::new();
+        tasks.spawn(follow_routes(Arc::clone(&shared))?);
+        if config.udp_port != 0 {
+            let address = SocketAddr::new(host.bind, config.udp_port);
+            let socket = udp::Socket::bind(address).await.map_err(|e| Error::Bind(address, e))?;
+            tasks.spawn(udp::serve(Arc::new(socket), Arc::clone(&shared)));
+        }
+        if config.tcp_port != 0 {
+            let (renewed, acceptor) = watch::channel(None);
+            if config.has_tls() {
+                renewed.send_replace(Some(tls::load(config).await?));
+                tasks.spawn(tls::reload(config.clone(), renewed));
+            }
+            let address = SocketAddr::new(host.bind, config.tcp_port);
+            let listener = TcpListener::bind(address).await.map_err(|e| Error::Bind(address, e))?;
+            tasks.spawn(shared_port::serve(listener, acceptor, Arc::clone(&shared)));
+        }
+        tracing::info!(urls = ?config.urls(&host.announced), "TURN server started");
+        Ok(Self { shared, _tasks: tasks })
+    }
+
+    /// The source of URLs and credentials for clients.
+    #[must_use]
+    pub fn issuer(&self) -> Issuer {
+        let Shared { config, host, authenticator, .. } = &*self.shared;
+        Issuer {
+            urls: config.urls(&host.announced),
+            authenticator: authenticator.clone(),
+            ttl: Duration::from_secs(config.credential_ttl_s),
+        }
+    }
+}
+
+/// The source of URLs and credentials for clients.
+#[derive(Clone, Debug)]
+pub struct Issuer {
+    /// The server's URLs.
+    pub urls: Vec<String>,
+    authenticator: Authenticator,
+    ttl: Duration,
+}
+
+impl Issuer {
+    /// Fresh credentials. All those of one `participant` share a quota.
+    #[must_use]
+    pub fn issue(&self, participant: &str, now: LogTime) -> Credentials {
+        self.authenticator.issue(participant, now + self.ttl)
+    }
+}
+
+/// Sets the allowed peers, and returns the task that keeps them current.
+fn follow_routes(shared: Arc<Shared>) -> Result<impl Future<Output = ()>, Error> {
+    let denied = shared.config.denied()?;
+    let mut remote = shared.host.remote_routes.clone();
+    let update = move |remote: &[Route]| {
+        let routes = remote.iter().chain(&shared.host.local_routes).copied();
+        shared.peers.send_replace(Peers::new(routes, &denied));
+    };
+    update(&remote.borrow_and_update());
+    Ok(async move {
+        while remote.changed().await.is_ok() {
+            update(&remote.borrow_and_update());
+        }
+    })
+}
+
+fn count(refusal: Refusal) {
+    metrics::counter!("stoa_turn_refused_total", "reason" => refusal.label()).increment(1);
+}

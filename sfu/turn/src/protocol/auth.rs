@@ -1,0 +1,125 @@
+//! Stateless credentials (draft-uberti-behave-turn-rest) and nonces, which any node can check.
+
+use std::net::SocketAddr;
+
+use aws_lc_rs::{constant_time::verify_slices_are_equal, hmac};
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use md5::{Digest as _, Md5};
+use proto::time::LogTime;
+
+use super::{
+    refusal::Refusal,
+    stun::{Key, Message, attribute},
+};
+
+/// The authentication realm.
+pub const REALM: &str = "stoa";
+const NONCE_LIFETIME_S: u64 = 3_600;
+
+/// A username and its password.
+#[derive(Clone)]
+pub struct Credentials {
+    /// `expiry:participant`, with the expiry in Unix seconds.
+    pub username: String,
+    /// The username's HMAC in Base64.
+    pub password: String,
+}
+
+impl Credentials {
+    /// The key for MESSAGE-INTEGRITY.
+    #[must_use]
+    pub fn key(&self, realm: &str) -> Key {
+        Md5::digest(format!("{}:{realm}:{}", self.username, self.password)).into()
+    }
+}
+
+/// The authenticated sender of a request.
+pub(super) struct User<'a> {
+    pub(super) participant: &'a str,
+    pub(super) is_expired: bool,
+    pub(super) key: Key,
+}
+
+/// Issues and checks credentials and nonces.
+#[derive(Clone, Debug)]
+pub struct Authenticator {
+    passwords: hmac::Key,
+    tags: hmac::Key,
+}
+
+impl Authenticator {
+    /// Derives its keys from a secret that all nodes share.
+    #[must_use]
+    pub fn new(secret: &[u8]) -> Self {
+        let root = hmac::Key::new(hmac::HMAC_SHA256, secret);
+        let derive = |algorithm, purpose: &str| {
+            hmac::Key::new(algorithm, hmac::sign(&root, purpose.as_bytes()).as_ref())
+        };
+        Self {
+            passwords: derive(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, "stoa turn passwords"),
+            tags: derive(hmac::HMAC_SHA256, "stoa turn tags"),
+        }
+    }
+
+    /// Credentials that count against the quota of `participant`. Usernames travel in clear text,
+    /// so they hold a pseudonym.
+    #[must_use]
+    pub fn issue(&self, participant: &str, expiry: LogTime) -> Credentials {
+        let pseudonym = self.tag(&format!("participant {participant}"));
+        self.credentials(format!("{}:{pseudonym}", expiry.as_secs()))
+    }
+
+    /// A nonce for one client address. Echoing it proves that the address is not spoofed.
+    #[must_use]
+    pub fn nonce(&self, client: SocketAddr, now: LogTime) -> String {
+        self.nonce_until(client, now.as_secs() + NONCE_LIFETIME_S)
+    }
+
+    /// Checks a signed request (RFC 8489 section 9.2.4).
+    pub(super) fn verify<'a>(
+        &self,
+        request: &Message<'a>,
+        client: SocketAddr,
+        now: LogTime,
+    ) -> Result<User<'a>, Refusal> {
+        let text = |kind| str::from_utf8(request.get(kind)?).ok();
+        let [Some(username), Some(nonce), Some(_)] =
+            [attribute::USERNAME, attribute::NONCE, attribute::REALM].map(text)
+        else {
+            return Err(Refusal::Malformed);
+        };
+        let (expiry_s, participant) = split_expiry(username).ok_or(Refusal::Username)?;
+        let key = self.credentials(username.to_owned()).key(REALM);
+        if !request.verify(&key) {
+            return Err(Refusal::Password);
+        }
+        let is_fresh = split_expiry(nonce).is_some_and(|(until_s, _)| {
+            let expected = self.nonce_until(client, until_s);
+            now.as_secs() < until_s
+                && verify_slices_are_equal(expected.as_bytes(), nonce.as_bytes()).is_ok()
+        });
+        let user = User { participant, is_expired: expiry_s <= now.as_secs(), key };
+        is_fresh.then_some(user).ok_or(Refusal::StaleNonce)
+    }
+
+    fn credentials(&self, username: String) -> Credentials {
+        let password = STANDARD.encode(hmac::sign(&self.passwords, username.as_bytes()));
+        Credentials { username, password }
+    }
+
+    fn nonce_until(&self, client: SocketAddr, until_s: u64) -> String {
+        format!("{until_s}:{}", self.tag(&format!("nonce {until_s} {client}")))
+    }
+
+    /// 96 bits of an HMAC in Base64.
+    fn tag(&self, text: &str) -> String {
+        let mut tag = STANDARD.encode(hmac::sign(&self.tags, text.as_bytes()));
+        tag.truncate(16);
+        tag
+    }
+}
+
+fn split_expiry(text: &str) -> Option<(u64, &str)> {
+    let (expiry, rest) = text.split_once(':')?;
+    Some((expiry.parse().ok()?, rest))
+}
