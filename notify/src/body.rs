@@ -1,74 +1,94 @@
-//! Webhook payloads for recording files.
+//! The JSON of webhooks: LiveKit's `WebhookEvent` with Stoa's further fields, which LiveKit's
+//! receivers ignore.
 
+use gateway_core::livekit::{convert, egress, ingress, unknown_enums};
 use livekit_protocol as pb;
 use proto::{
-    egress::File,
-    id::{EgressId, RoomName, StreamName},
-    time::LogTime,
+    id::StreamName,
+    recorded_file::{RecordedFile, RecordingSource},
 };
-use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
+use state::outbox::{Payload, Subject, Webhook, WebhookKind};
 
-use super::WebhookKind;
-use crate::livekit::egress;
-
-/// A file that was made of a live stream, or could not be.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct RecordingInfo {
-    /// The stream; `None` if unknown.
-    pub stream: Option<StreamName>,
-    /// The egress that was recorded.
-    #[serde(rename = "bypass")]
-    pub mix: Option<EgressId>,
-    /// The room that was mixed.
-    pub room: Option<RoomName>,
-    /// What the file is called; empty if there is none.
-    pub name: String,
-    /// Its length in bytes.
-    pub bytes: u64,
-    /// When it began, in milliseconds since 1970.
-    pub began_at: LogTime,
-    /// Its length in milliseconds.
-    pub lasts_ms: u32,
-    /// Where it is: a path of the node's API, or a URL in the object store.
-    pub location: String,
-    /// Why nothing can be written.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub fault: Option<String>,
+/// The body of a webhook before which `dropped` others were lost.
+pub(crate) fn encode(webhook: &Webhook, dropped: u32) -> serde_json::Result<Vec<u8>> {
+    #[expect(deprecated, reason = "receivers still read num_dropped to learn of losses")]
+    let mut json = serde_json::to_value(pb::WebhookEvent {
+        event: webhook.payload.event.clone(),
+        id: format!("EV_{:016x}", webhook.id),
+        created_at: i64::try_from(webhook.created_at.as_secs()).unwrap_or(i64::MAX),
+        num_dropped: i32::try_from(dropped).unwrap_or(i32::MAX),
+        ..describe(&webhook.payload.subject)
+    })?;
+    if let Value::Object(fields) = &mut json {
+        for (name, value) in &webhook.payload.fields {
+            let value = serde_json::from_str(value)?;
+            fields.entry(name).or_insert(value);
+        }
+    }
+    serde_json::to_vec(&json)
 }
 
-impl RecordingInfo {
-    /// The queue key, which keeps the events of one stream in order.
-    pub(super) fn queue(&self) -> RoomName {
-        let stream = || self.stream.as_ref().map(|stream| stream.as_str().into());
-        self.room.clone().or_else(stream).unwrap_or_else(|| "".into())
+fn describe(subject: &Subject) -> pb::WebhookEvent {
+    let mut event = pb::WebhookEvent::default();
+    match subject {
+        Subject::None => {}
+        Subject::Room { room, participant, reason, track } => {
+            let participant = participant.as_deref().map(|participant| match reason {
+                Some(reason) => convert::left_info(participant, *reason),
+                None => convert::participant_info(participant),
+            });
+            event.room = Some(convert::room(room));
+            event.participant = participant.map(unknown_enums::participant);
+            event.track = track.as_deref().map(convert::track_info).map(unknown_enums::track);
+        }
+        Subject::RoomName(name) => {
+            event.room = Some(pb::Room { name: name.to_string(), ..pb::Room::default() });
+        }
+        Subject::Egress(subject) => event.egress_info = Some(egress::info(subject)),
+        Subject::Ingress(subject) => event.ingress_info = Some(ingress::info(subject)),
     }
+    event
+}
 
-    /// The event, with LiveKit's egress info if it belongs to an egress.
-    pub(super) fn event(&self, kind: WebhookKind) -> pb::WebhookEvent {
-        let file = || {
-            egress::file_info(&File {
-                name: self.name.clone(),
-                bytes: self.bytes,
-                began_at: self.began_at,
-                duration_ms: self.lasts_ms,
-                location: self.location.clone(),
-                is_uploading: false,
-            })
-        };
-        let egress = |mix: &EgressId| pb::EgressInfo {
-            egress_id: mix.to_string(),
-            room_name: self.room.as_ref().map(ToString::to_string).unwrap_or_default(),
-            status: pb::EgressStatus::EgressActive.into(),
-            file_results: (!self.name.is_empty()).then(file).into_iter().collect(),
-            error: self.fault.clone().unwrap_or_default(),
-            ..pb::EgressInfo::default()
-        };
-        pb::WebhookEvent { egress_info: self.mix.as_ref().map(egress), ..kind.new_event() }
+/// The payload about a file, with LiveKit's egress info if it belongs to an egress.
+pub(crate) fn recording(kind: WebhookKind, file: &RecordedFile) -> Payload {
+    let RecordingSource { stream, egress, room } = &file.source;
+    let mut recording = json!({
+        "stream": stream,
+        "bypass": egress,
+        "room": room,
+        "name": file.name,
+        "bytes": file.bytes,
+        "beganAt": file.began_at,
+        "lastsMs": file.duration_ms,
+        "location": file.location,
+    });
+    if let (Value::Object(fields), Some(fault)) = (&mut recording, &file.fault) {
+        fields.insert("fault".to_owned(), fault.as_str().into());
     }
+    let info = egress_info(file).and_then(|info| serde_json::to_string(&info).ok());
+    let mut fields = vec![("recording".to_owned(), recording.to_string())];
+    fields.extend(info.map(|info| ("egressInfo".to_owned(), info)));
+    let stream = || stream.as_ref().map_or("", StreamName::as_str).into();
+    Payload { fields, ..Payload::new(kind, room.clone().unwrap_or_else(stream), Subject::None) }
+}
 
-    pub(super) fn extension(&self) -> Option<(&'static str, Value)> {
-        Some(("recording", serde_json::to_value(self).ok()?))
-    }
+fn egress_info(file: &RecordedFile) -> Option<pb::EgressInfo> {
+    let info = || egress::file_info(&file.to_egress_file(false));
+    Some(pb::EgressInfo {
+        egress_id: file.source.egress.as_ref()?.to_string(),
+        room_name: file.source.room.as_ref().map(ToString::to_string).unwrap_or_default(),
+        status: pb::EgressStatus::EgressActive.into(),
+        file_results: (!file.name.is_empty()).then(info).into_iter().collect(),
+        error: file.fault.clone().unwrap_or_default(),
+        ..pb::EgressInfo::default()
+    })
+}
+
+/// The payload about media that a stream loses.
+pub(crate) fn stream_fault(stream: &StreamName, stage: &str, reason: &str) -> Payload {
+    let fault = json!({ "stream": stream, "stage": stage, "reason": reason });
+    let payload = Payload::new(WebhookKind::StreamFault, stream.as_str().into(), Subject::None);
+    Payload { fields: vec![("fault".to_owned(), fault.to_string())], ..payload }
 }

@@ -1,37 +1,22 @@
-//! Webhook delivery: building, signing and sending events, with one worker per queue.
+//! This node's webhook URLs, and one signed request to one of them.
 
-use std::{
-    sync::{Arc, atomic::Ordering},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
-use axum::http::{
-    StatusCode,
+use aws_lc_rs::digest::{SHA256, digest};
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use gateway_core::auth::{Keys, Token};
+use log_client::LogClient;
+use proto::time::LogTime;
+use reqwest::{
+    StatusCode, Url,
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
-use base64::{Engine as _, engine::general_purpose::STANDARD};
-use livekit_protocol as pb;
-use proto::{
-    egress::Egress,
-    id::RoomName,
-    ingress::Ingress,
-    room::{LeaveReason, Participant, Publication, Room},
-};
-use serde_json::Value;
-use tokio::time::Instant;
+use state::outbox::{RECEIVERS_MAX, ReceiverId, Webhook};
 
-use super::{AGE_MAX, Inner, WebhookKind, queue::Item};
-use crate::{
-    auth::Token,
-    livekit::{convert, egress, ingress, twirp::unknown_enums},
-};
+use crate::body;
 
-/// First retry delay; each further one doubles.
-const RETRY_FIRST_AFTER: Duration = Duration::from_millis(250);
-/// Longest retry delay.
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(5);
-/// Longest time one attempt may take.
-const ATTEMPT_MAX: Duration = Duration::from_secs(10);
+/// Longest time one request may take.
+const REQUEST_MAX: Duration = Duration::from_secs(10);
 /// Longest time a connection may take to come up.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 /// How long a signature is valid.
@@ -41,182 +26,142 @@ const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
 /// The media type of the body.
 const WEBHOOK_JSON: &str = "application/webhook+json";
 
-/// The client for all deliveries. Redirects are not followed: the signature is for the configured
-/// address.
-pub(super) fn client() -> reqwest::Result<reqwest::Client> {
-    reqwest::Client::builder()
-        .user_agent(USER_AGENT)
-        .timeout(ATTEMPT_MAX)
-        .connect_timeout(CONNECT_MAX)
-        .redirect(reqwest::redirect::Policy::none())
-        .build()
+/// Where webhooks go.
+#[derive(Clone, Default)]
+pub struct Config {
+    /// The receivers. They may hold credentials.
+    pub urls: Vec<String>,
+    /// The API key whose secret signs them.
+    pub api_key: String,
 }
 
-/// Builds a webhook event, without its timestamp.
-pub(super) fn event(
-    kind: WebhookKind,
-    room: &Room,
-    participant: Option<&Participant>,
-    track: Option<&Publication>,
-) -> pb::WebhookEvent {
-    pb::WebhookEvent {
-        room: Some(convert::room(room)),
-        participant: participant.map(|p| unknown_enums::participant(convert::participant_info(p))),
-        track: track.map(|t| unknown_enums::track(convert::track_info(t))),
-        ..kind.new_event()
-    }
+/// Why webhooks could not be set up.
+#[derive(Debug, thiserror::Error)]
+pub enum WebhookError {
+    /// The signing key is not among the node's keys.
+    #[error("the webhook's api_key names no configured API key")]
+    UnknownKey,
+    /// An address is not one.
+    #[error("webhook address {index} is not an http or https address")]
+    Address {
+        /// Which of the configured addresses, from 0. The address itself may hold credentials.
+        index: usize,
+    },
+    /// The outbox cannot have so many receivers.
+    #[error("there are more than {RECEIVERS_MAX} webhook addresses")]
+    TooMany,
+    /// The HTTP client could not be made.
+    #[error("the HTTP client could not be created")]
+    Client(#[source] reqwest::Error),
 }
 
-/// Builds the event for a participant that left, with the reason.
-pub(super) fn left_event(room: &Room, gone: &Participant, reason: LeaveReason) -> pb::WebhookEvent {
-    let participant = Some(unknown_enums::participant(convert::left_info(gone, reason)));
-    pb::WebhookEvent { participant, ..event(WebhookKind::ParticipantLeft, room, None, None) }
-}
-
-/// Describes what happened to an egress, likewise.
-pub(super) fn egress_event(kind: WebhookKind, egress: &Egress) -> pb::WebhookEvent {
-    pb::WebhookEvent { egress_info: Some(egress::info(egress)), ..kind.new_event() }
-}
-
-/// Describes what became of an ingress, likewise. Its key stays secret.
-pub(super) fn ingress_event(kind: WebhookKind, ingress: &Ingress) -> pb::WebhookEvent {
-    pb::WebhookEvent { ingress_info: Some(ingress::info(ingress)), ..kind.new_event() }
-}
-
-/// Delivers what waits for an address and a room, in order, until nothing waits.
-pub(super) async fn work(inner: Arc<Inner>, url: usize, room: RoomName) {
-    let mut dropped = 0u32;
-    while let Some(item) = inner.queues.pop(url, &room) {
-        dropped = dropped.saturating_add(item.dropped_before);
-        let end = tokio::select! {
-            biased;
-            () = inner.stop.cancelled() => {
-                let left = u64::try_from(inner.queues.discard(url, &room)).unwrap_or(u64::MAX);
-                inner.counters.dropped.fetch_add(left.saturating_add(1), Ordering::Relaxed);
-                return;
-            }
-            end = deliver(&inner, url, &item, dropped) => end,
-        };
-        match end {
-            End::Sent => {
-                inner.counters.sent.fetch_add(1, Ordering::Relaxed);
-                dropped = 0;
-            }
-            End::Refused => {
-                inner.counters.refused.fetch_add(1, Ordering::Relaxed);
-                dropped = dropped.saturating_add(1);
-            }
-            End::TooOld => {
-                inner.counters.dropped.fetch_add(1, Ordering::Relaxed);
-                dropped = dropped.saturating_add(1);
-            }
-        }
-    }
-}
-
-/// How the delivery of one event ended.
-enum End {
-    Sent,
-    Refused,
-    TooOld,
-}
-
-async fn deliver(inner: &Inner, url: usize, item: &Item, dropped: u32) -> End {
-    #[expect(
-        deprecated,
-        reason = "receivers still read it; it tells them that something is missing"
-    )]
-    let event = pb::WebhookEvent {
-        num_dropped: i32::try_from(dropped).unwrap_or(i32::MAX),
-        ..item.event.0.clone()
-    };
-    let body = match body(&event, item.event.1.as_ref()) {
-        Ok(body) => body,
-        Err(error) => {
-            tracing::error!(%error, event = event.event, "could not encode a webhook event");
-            return End::Refused;
-        }
-    };
-    let too_old_at = item.since + AGE_MAX;
-    let mut wait = RETRY_FIRST_AFTER;
-    loop {
-        if Instant::now() >= too_old_at {
-            tracing::warn!(
-                url,
-                event = event.event,
-                "webhook dropped: not delivered within its maximum age"
-            );
-            return End::TooOld;
-        }
-        match attempt(inner, url, &body).await {
-            Attempt::Accepted => return End::Sent,
-            Attempt::Refused(status) => {
-                tracing::warn!(url, event = event.event, %status, "a webhook event was refused");
-                return End::Refused;
-            }
-            Attempt::Failed => {
-                tokio::time::sleep_until((Instant::now() + wait).min(too_old_at)).await;
-                wait = (wait * 2).min(RETRY_AFTER_MAX);
-            }
-        }
-    }
-}
-
-/// The event in proto3 JSON with our extension fields; receivers ignore unknown fields.
-fn body(
-    event: &pb::WebhookEvent,
-    extension: Option<&(&str, Value)>,
-) -> serde_json::Result<Vec<u8>> {
-    let mut json = serde_json::to_value(event)?;
-    if let (Some(fields), Some((name, value))) = (json.as_object_mut(), extension) {
-        fields.insert((*name).to_owned(), value.clone());
-    }
-    serde_json::to_vec(&json)
-}
-
-/// What one attempt came to.
-enum Attempt {
+/// What one request came to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Answer {
     Accepted,
-    Refused(StatusCode),
+    /// Sending it again would not help.
+    Refused,
     Failed,
 }
 
-async fn attempt(inner: &Inner, url: usize, body: &[u8]) -> Attempt {
-    let (Ok(_permit), Some(address)) = (inner.permits.acquire().await, inner.urls.get(url)) else {
-        return Attempt::Failed;
-    };
-    let Some(token) = sign(inner, body) else { return Attempt::Failed };
-    let request = inner
-        .client
-        .post(address.clone())
-        .header(CONTENT_TYPE, WEBHOOK_JSON)
-        .header(AUTHORIZATION, token)
-        .body(body.to_vec());
-    match request.send().await {
-        Ok(response) if response.status().is_success() => Attempt::Accepted,
-        Ok(response) => {
-            let status = response.status();
-            let passing = status.is_server_error()
-                || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT);
-            if passing { Attempt::Failed } else { Attempt::Refused(status) }
+/// The receivers that this node can deliver to.
+pub(crate) struct Endpoints {
+    /// Each with its place in the configuration, which names it in logs.
+    urls: BTreeMap<ReceiverId, (usize, Url)>,
+    keys: Keys,
+    api_key: String,
+    client: reqwest::Client,
+}
+
+impl Endpoints {
+    pub(crate) fn new(Config { urls, api_key }: Config, keys: Keys) -> Result<Self, WebhookError> {
+        if !urls.is_empty() && !keys.contains(&api_key) {
+            return Err(WebhookError::UnknownKey);
         }
-        Err(error) => {
-            tracing::debug!(url, error = %error.without_url(), "a webhook attempt failed");
-            Attempt::Failed
+        if urls.len() > RECEIVERS_MAX {
+            return Err(WebhookError::TooMany);
         }
+        let address = |(index, url): (usize, &String)| {
+            Url::parse(url)
+                .ok()
+                .filter(|url| matches!(url.scheme(), "http" | "https") && url.has_host())
+                .map(|url| (receiver_id(&url), (index, url)))
+                .ok_or(WebhookError::Address { index })
+        };
+        let urls = urls.iter().enumerate().map(address).collect::<Result<_, _>>()?;
+        // Redirects are not followed: the signature is for the configured address.
+        let client = reqwest::Client::builder()
+            .user_agent(USER_AGENT)
+            .timeout(REQUEST_MAX)
+            .connect_timeout(CONNECT_MAX)
+            .redirect(reqwest::redirect::Policy::none());
+        Ok(Self { urls, keys, api_key, client: client.build().map_err(WebhookError::Client)? })
+    }
+
+    pub(crate) fn ids(&self) -> impl Iterator<Item = ReceiverId> {
+        self.urls.keys().copied()
+    }
+
+    pub(crate) fn are_registered(&self, log: &LogClient) -> bool {
+        let state = log.state();
+        self.ids().all(|receiver| state.jobs.get(&receiver.job()).is_some())
+    }
+
+    /// Sends a webhook before which `dropped` others were lost.
+    pub(crate) async fn send(
+        &self,
+        receiver: ReceiverId,
+        webhook: &Webhook,
+        dropped: u32,
+        now: LogTime,
+    ) -> Answer {
+        let event = &webhook.payload.event;
+        let body = match body::encode(webhook, dropped) {
+            Ok(body) => body,
+            Err(error) => {
+                tracing::error!(%error, event, "could not encode a webhook event");
+                return Answer::Refused;
+            }
+        };
+        let Some(((url, address), token)) = self.urls.get(&receiver).zip(self.sign(&body, now))
+        else {
+            return Answer::Failed;
+        };
+        let request = self.client.post(address.clone()).body(body);
+        let request = request.header(CONTENT_TYPE, WEBHOOK_JSON).header(AUTHORIZATION, token);
+        let error = match request.send().await.map(|response| response.status()) {
+            Ok(status) if status.is_success() => return Answer::Accepted,
+            Ok(status) if is_transient(status) => status.to_string(),
+            Ok(status) => {
+                tracing::warn!(url, event, %status, "a webhook event was refused");
+                return Answer::Refused;
+            }
+            Err(error) => error.without_url().to_string(),
+        };
+        tracing::debug!(url, error, "a webhook attempt failed");
+        Answer::Failed
+    }
+
+    /// A token over the body's hash, as receivers check it. Sent without `Bearer`.
+    fn sign(&self, body: &[u8], now: LogTime) -> Option<String> {
+        let token = Token {
+            nbf: Some(now.as_secs()),
+            exp: Some(now.as_secs().saturating_add(SIGNATURE_SECS)),
+            sha256: Some(STANDARD.encode(digest(&SHA256, body))),
+            ..Token::default()
+        };
+        let signed = self.keys.sign(Some(&self.api_key), &token);
+        signed.inspect_err(|error| tracing::error!(%error, "a webhook cannot be signed")).ok()
     }
 }
 
-/// A token over the body's hash, as receivers check it. Sent without `Bearer`.
-fn sign(inner: &Inner, body: &[u8]) -> Option<String> {
-    let hash = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, body);
-    let now = inner.signer.clock.now().as_secs();
-    let token = Token {
-        nbf: Some(now),
-        exp: Some(now.saturating_add(SIGNATURE_SECS)),
-        sha256: Some(STANDARD.encode(hash)),
-        ..Token::default()
-    };
-    let signed = inner.signer.keys.sign(Some(&inner.signer.api_key), &token);
-    signed.inspect_err(|error| tracing::error!(%error, "a webhook cannot be signed")).ok()
+/// The first eight bytes of the URL's SHA-256.
+fn receiver_id(url: &Url) -> ReceiverId {
+    let hash = digest(&SHA256, url.as_str().as_bytes());
+    ReceiverId(u64::from_be_bytes(hash.as_ref().first_chunk().copied().unwrap_or_default()))
+}
+
+fn is_transient(status: StatusCode) -> bool {
+    status.is_server_error()
+        || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT)
 }

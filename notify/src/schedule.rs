@@ -1,105 +1,158 @@
-//! Bounded webhook queues, one per pair of URL and room.
+//! The order in which the rooms of one receiver are served: round robin, with back-off for those
+//! that fail. It holds only rooms with entries, which the outbox bounds.
 
 use std::{
-    collections::{BTreeMap, VecDeque},
-    sync::{Arc, Mutex, PoisonError},
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    time::Duration,
 };
 
-use livekit_protocol as pb;
 use proto::id::RoomName;
 use tokio::time::Instant;
 
-use super::{QUEUE_MAX, QUEUED_TOTAL_MAX};
+/// Most requests under way to one receiver.
+const TURNS_MAX: usize = 64;
+/// Most of them that are retries, so that rooms that hang leave space for others.
+const RETRIES_MAX: usize = TURNS_MAX / 2;
+/// First retry delay; each further one doubles.
+const RETRY_FIRST_AFTER: Duration = Duration::from_millis(250);
+/// Longest retry delay.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(5);
+/// A receiver that is down gets one retry in this time, however many rooms wait.
+const FAILED_RETRY_EVERY: Duration = Duration::from_millis(10);
 
-/// An event and the name and value of our extension field.
-pub(super) type WebhookPayload = (pb::WebhookEvent, Option<(&'static str, serde_json::Value)>);
-
-/// An event that waits.
-pub(super) struct Item {
-    /// What to send; `num_dropped` is filled in when it is sent.
-    pub(super) event: Arc<WebhookPayload>,
-    /// Since when it waits.
-    pub(super) since: Instant,
-    /// How many events were dropped right before it.
-    pub(super) dropped_before: u32,
+/// The right to send the first entries of a room's queue.
+#[derive(Debug)]
+pub(crate) struct Turn {
+    pub(crate) room: RoomName,
+    /// How many turns in a row failed before it.
+    pub(crate) failures: u32,
 }
 
-impl Item {
-    pub(super) fn new(event: Arc<WebhookPayload>) -> Self {
-        Self { event, since: Instant::now(), dropped_before: 0 }
+/// How a turn ended.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum TurnEnd {
+    /// The queue had no entry.
+    Empty,
+    /// Entries were answered, and there may be more.
+    Answered,
+    Failed,
+}
+
+pub(crate) struct Schedule {
+    /// Every room that waits or has its turn, and whether it was woken since its last turn began.
+    rooms: BTreeMap<RoomName, bool>,
+    ready: VecDeque<RoomName>,
+    /// The end of the back-off, the room, and its failures.
+    backing_off: BTreeSet<(Instant, RoomName, u32)>,
+    no_retry_before: Instant,
+    turns: usize,
+    retries: usize,
+}
+
+impl Schedule {
+    pub(crate) const fn new(now: Instant) -> Self {
+        Self {
+            rooms: BTreeMap::new(),
+            ready: VecDeque::new(),
+            backing_off: BTreeSet::new(),
+            no_retry_before: now,
+            turns: 0,
+            retries: 0,
+        }
     }
-}
 
-/// What became of an event.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Push {
-    /// Queued, and the queue has no worker: the caller must start one.
-    First,
-    /// It waits behind others.
-    Waiting,
-    /// It was dropped.
-    Full,
-}
+    /// Notes that a room has entries.
+    pub(crate) fn wake(&mut self, room: RoomName) {
+        if self.rooms.insert(room.clone(), true).is_none() {
+            self.ready.push_back(room);
+        }
+    }
 
-#[derive(Default)]
-struct Queue {
-    items: VecDeque<Item>,
-    dropped: u32,
-}
+    /// When the next retry may begin, unless it waits for the end of a turn.
+    pub(crate) fn retry_at(&self) -> Option<Instant> {
+        let has_space = self.turns < TURNS_MAX && self.retries < RETRIES_MAX;
+        self.backing_off.first().filter(|_| has_space).map(|(at, ..)| self.no_retry_before.max(*at))
+    }
 
-#[derive(Default)]
-struct Table {
-    queues: BTreeMap<(usize, RoomName), Queue>,
-    total: usize,
-}
-
-/// All queues. A queue exists exactly while it has a worker.
-#[derive(Default)]
-pub(super) struct Queues {
-    table: Mutex<Table>,
-}
-
-impl Queues {
-    pub(super) fn push(&self, url: usize, room: &RoomName, mut item: Item) -> Push {
-        let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
-        let full = table.total >= QUEUED_TOTAL_MAX || table.queues.len() > QUEUED_TOTAL_MAX;
-        let key = (url, room.clone());
-        let Some(queue) = table.queues.get_mut(&key) else {
-            if full {
-                return Push::Full;
-            }
-            let queue = Queue { items: VecDeque::from([item]), dropped: 0 };
-            table.queues.insert(key, queue);
-            table.total += 1;
-            return Push::First;
+    /// A turn that may begin now.
+    pub(crate) fn begin(&mut self, now: Instant) -> Option<Turn> {
+        let turn = if self.retry_at().is_some_and(|at| at <= now) {
+            let (_, room, failures) = self.backing_off.pop_first()?;
+            self.retries += 1;
+            Turn { room, failures }
+        } else if self.turns < TURNS_MAX {
+            Turn { room: self.ready.pop_front()?, failures: 0 }
+        } else {
+            return None;
         };
-        if full || queue.items.len() >= QUEUE_MAX {
-            queue.dropped = queue.dropped.saturating_add(1);
-            return Push::Full;
-        }
-        item.dropped_before = std::mem::take(&mut queue.dropped);
-        queue.items.push_back(item);
-        table.total += 1;
-        Push::Waiting
+        self.turns += 1;
+        self.rooms.insert(turn.room.clone(), false);
+        Some(turn)
     }
 
-    /// Takes the next event; `None` ends the queue, and its worker must stop.
-    pub(super) fn pop(&self, url: usize, room: &RoomName) -> Option<Item> {
-        let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
-        let key = (url, room.clone());
-        let item = table.queues.get_mut(&key).and_then(|queue| queue.items.pop_front());
-        match item {
-            Some(_) => table.total = table.total.saturating_sub(1),
-            None => drop(table.queues.remove(&key)),
+    pub(crate) fn end(&mut self, Turn { room, failures }: Turn, end: TurnEnd, now: Instant) {
+        self.turns -= 1;
+        self.retries -= usize::from(failures > 0);
+        match end {
+            TurnEnd::Empty if self.rooms.get(&room) == Some(&false) => _ = self.rooms.remove(&room),
+            TurnEnd::Empty | TurnEnd::Answered => self.ready.push_back(room),
+            TurnEnd::Failed => {
+                if failures > 0 {
+                    self.no_retry_before = self.no_retry_before.max(now) + FAILED_RETRY_EVERY;
+                }
+                let pause = RETRY_FIRST_AFTER.saturating_mul(2_u32.saturating_pow(failures));
+                let at = now + pause.min(RETRY_AFTER_MAX);
+                self.backing_off.insert((at, room, failures.saturating_add(1)));
+            }
         }
-        item
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_room_that_is_woken_in_its_turn_gets_another_after_it() {
+        let now = Instant::now();
+        let mut schedule = Schedule::new(now);
+        schedule.wake("a".into());
+        let turn = schedule.begin(now).unwrap();
+        schedule.wake("a".into());
+        assert!(schedule.begin(now).is_none());
+        schedule.end(turn, TurnEnd::Empty, now);
+        let turn = schedule.begin(now).unwrap();
+        schedule.end(turn, TurnEnd::Empty, now);
+        assert!(schedule.rooms.is_empty() && schedule.begin(now).is_none());
     }
 
-    /// Drops a queue and returns how many events were in it.
-    pub(super) fn discard(&self, url: usize, room: &RoomName) -> usize {
-        let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
-        let count = table.queues.remove(&(url, room.clone())).map_or(0, |q| q.items.len());
-        table.total = table.total.saturating_sub(count);
-        count
+    #[test]
+    fn the_pause_doubles_up_to_its_limit() {
+        let mut now = Instant::now();
+        let mut schedule = Schedule::new(now);
+        schedule.wake("a".into());
+        for pause_ms in [250, 500, 1_000, 2_000, 4_000, 5_000, 5_000] {
+            let turn = schedule.begin(now).unwrap();
+            schedule.end(turn, TurnEnd::Failed, now);
+            now += Duration::from_millis(pause_ms);
+            assert_eq!(schedule.retry_at(), Some(now));
+        }
+    }
+
+    #[test]
+    fn retries_are_paced_and_leave_space_for_other_rooms() {
+        let mut now = Instant::now();
+        let mut schedule = Schedule::new(now);
+        (0..1_000).for_each(|room| schedule.wake(format!("{room}").into()));
+        while let Some(turn) = schedule.begin(now) {
+            schedule.end(turn, TurnEnd::Failed, now);
+        }
+        now += RETRY_FIRST_AFTER;
+        (0..1_000).for_each(|room| schedule.wake(format!("healthy {room}").into()));
+        let (retries, others): (Vec<_>, Vec<_>) =
+            std::iter::from_fn(|| schedule.begin(now)).partition(|turn| turn.failures > 0);
+        assert_eq!((retries.len(), others.len()), (32, 32));
+        retries.into_iter().for_each(|turn| schedule.end(turn, TurnEnd::Failed, now));
+        assert_eq!(schedule.retry_at(), Some(now + FAILED_RETRY_EVERY * 32));
     }
 }

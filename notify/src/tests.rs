@@ -1,8 +1,8 @@
 //! Tests of webhook delivery.
 
-use std::{
-    sync::{Arc, Mutex},
-    time::Duration,
+use std::sync::{
+    Mutex,
+    atomic::{AtomicU64, Ordering},
 };
 
 use axum::{
@@ -13,24 +13,23 @@ use axum::{
     routing::post,
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use gateway_core::fixtures::{self, KEY, NOW_S};
 use livekit_protocol as pb;
-use proto::{id::RoomName, media::Source};
-use tokio::{
-    net::TcpListener,
-    sync::{Semaphore, mpsc},
-    time::Instant,
+use log_client::MemoryLog;
+use proto::{
+    id::NodeId,
+    media::Source,
+    recorded_file::RecordingSource,
+    room::{self, RoomSettings, command::Action},
+    time::LogTime,
 };
+use serde_json::{Value, json};
+use state::rooms::Rooms;
+use tokio::{net::TcpListener, sync::Semaphore};
 
-use super::{
-    QUEUE_MAX, WebhookCounts, WebhookError, WebhookKind, Webhooks,
-    queue::{Item, Push, Queues},
-};
-use crate::{
-    config::Webhook,
-    testing::{self, KEY, NOW_S},
-};
+use super::*;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const PATIENCE: Duration = Duration::from_secs(60);
 
 type Received = (HeaderMap, Bytes);
 
@@ -67,11 +66,27 @@ impl BackEnd {
         self.gate.forget_permits(permits);
     }
 
+    fn release(&self) {
+        self.gate.add_permits(1_000_000);
+    }
+
     async fn next(&mut self) -> (HeaderMap, Bytes, pb::WebhookEvent) {
-        let received = tokio::time::timeout(PATIENCE, self.received.recv());
+        let received = timeout(PATIENCE, self.received.recv());
         let (headers, body) = received.await.expect("an event in time").unwrap();
         let event = serde_json::from_slice(&body).unwrap();
         (headers, body, event)
+    }
+
+    async fn names(&mut self, count: usize) -> Vec<String> {
+        let mut names = Vec::new();
+        for _ in 0..count {
+            names.push(self.next().await.2.event);
+        }
+        names
+    }
+
+    async fn json(&mut self) -> Value {
+        serde_json::from_slice(&self.next().await.1).unwrap()
     }
 }
 
@@ -81,27 +96,54 @@ async fn receive(State(state): State<Receiver>, headers: HeaderMap, body: Bytes)
     state.answers.lock().unwrap().pop().unwrap_or(StatusCode::OK)
 }
 
-fn webhooks(urls: &[&str]) -> Webhooks {
+fn log_at(level: Level) -> (Arc<MemoryLog>, LogClient) {
+    let (memory, log) = MemoryLog::start(NodeId(1), || LogTime(NOW_S * 1_000));
+    memory.set_level(level);
+    (memory, log)
+}
+
+fn start(urls: &[&str], log: &LogClient) -> Webhooks {
     let urls = urls.iter().map(|url| (*url).to_owned()).collect();
-    let config = Webhook { urls, api_key: KEY.to_owned() };
-    Webhooks::new(config, testing::keys(), testing::clock()).unwrap()
+    Webhooks::start(Config { urls, api_key: KEY.to_owned() }, fixtures::keys(), log).unwrap()
+}
+
+fn webhooks(urls: &[&str]) -> Webhooks {
+    start(urls, &log_at(Level::JOBS).1)
+}
+
+async fn hall(log: &LogClient, action: Action) {
+    log.submit::<Rooms>(&room::Command { room: "hall".into(), action }).await.unwrap();
+}
+
+fn create() -> Action {
+    Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() }
+}
+
+async fn until(condition: impl Fn() -> bool) {
+    let mut polls = tokio::time::interval(POLL);
+    let met = async {
+        while !condition() {
+            polls.tick().await;
+        }
+    };
+    timeout(PATIENCE, met).await.expect("the condition in time");
 }
 
 #[tokio::test]
 async fn an_event_is_signed_over_its_body_as_receivers_check_it() {
     let mut back_end = BackEnd::new(&[]).await;
     let webhooks = webhooks(&[&back_end.url]);
-    let mut ada = testing::participant("ada", &[("TR_VC1", Source::Camera)]);
+    let mut ada = fixtures::participant("ada", &[("TR_VC1", Source::Camera)]);
     ada.client.capabilities = vec![4711];
-    let camera = testing::publication("TR_VC1", Source::Camera);
-    let room = testing::room("a");
+    let camera = fixtures::publication("TR_VC1", Source::Camera);
+    let room = fixtures::room("a");
     webhooks.notify(WebhookKind::TrackPublished, &room, Some(&ada), Some(&camera));
     let (headers, body, event) = back_end.next().await;
 
     assert_eq!(headers["content-type"], "application/webhook+json");
     assert!(headers["user-agent"].to_str().unwrap().starts_with("stoa/"));
     let token = headers["authorization"].to_str().unwrap();
-    let claims = testing::keys().verify(token, NOW_S).unwrap();
+    let claims = fixtures::keys().verify(token, NOW_S).unwrap();
     assert_eq!((claims.key.as_str(), claims.expires_at_s), (KEY, NOW_S + 300));
     let hash = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &body);
     assert_eq!(claims.sha256, Some(STANDARD.encode(hash)));
@@ -119,7 +161,7 @@ async fn an_event_is_sent_again_until_the_receiver_recovers_and_order_is_kept() 
     let broken = StatusCode::SERVICE_UNAVAILABLE;
     let mut back_end = BackEnd::new(&[broken, broken]).await;
     let webhooks = webhooks(&[&back_end.url]);
-    let room = testing::room("a");
+    let room = fixtures::room("a");
     let order = [
         WebhookKind::RoomStarted,
         WebhookKind::ParticipantJoined,
@@ -146,8 +188,8 @@ async fn an_event_is_sent_again_until_the_receiver_recovers_and_order_is_kept() 
 async fn what_the_receiver_refuses_is_not_sent_again_and_told_in_the_next() {
     let mut back_end = BackEnd::new(&[StatusCode::FORBIDDEN]).await;
     let webhooks = webhooks(&[&back_end.url]);
-    webhooks.notify(WebhookKind::RoomStarted, &testing::room("a"), None, None);
-    webhooks.notify(WebhookKind::RoomFinished, &testing::room("a"), None, None);
+    webhooks.notify(WebhookKind::RoomStarted, &fixtures::room("a"), None, None);
+    webhooks.notify(WebhookKind::RoomFinished, &fixtures::room("a"), None, None);
     assert_eq!(back_end.next().await.2.event, "room_started");
     let (_, _, second) = back_end.next().await;
     assert_eq!(second.event, "room_finished");
@@ -163,10 +205,10 @@ async fn a_receiver_that_hangs_delays_neither_other_receivers_nor_other_rooms() 
     let mut slow = BackEnd::new(&[]).await;
     let mut good = BackEnd::new(&[]).await;
     slow.hold();
-    let webhooks = webhooks(&[&slow.url, &good.url]);
+    let webhooks = start(&[&slow.url, &good.url], &log_at(Level::BASE).1);
     for room in ["a", "b"] {
-        webhooks.notify(WebhookKind::RoomStarted, &testing::room(room), None, None);
-        webhooks.notify(WebhookKind::RoomFinished, &testing::room(room), None, None);
+        webhooks.notify(WebhookKind::RoomStarted, &fixtures::room(room), None, None);
+        webhooks.notify(WebhookKind::RoomFinished, &fixtures::room(room), None, None);
     }
     for _ in 0..4 {
         good.next().await;
@@ -174,52 +216,174 @@ async fn a_receiver_that_hangs_delays_neither_other_receivers_nor_other_rooms() 
     let mut rooms = [slow.next().await.2, slow.next().await.2].map(|e| e.room.unwrap().name);
     rooms.sort();
     assert_eq!(rooms, ["a", "b"]);
+    until(|| webhooks.counts().sent == 4).await;
     webhooks.drain(Duration::ZERO).await;
     let counts = webhooks.counts();
-    assert_eq!((counts.sent, counts.dropped), (4, 4), "the slow one's are given up at the end");
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_event_that_cannot_be_delivered_grows_too_old() {
-    // Nothing listens there: the port was given back.
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("http://{}/", listener.local_addr().unwrap());
-    drop(listener);
-    let webhooks = webhooks(&[&url]);
-    let began = Instant::now();
-    webhooks.notify(WebhookKind::RoomStarted, &testing::room("a"), None, None);
-    webhooks.drain(Duration::from_secs(3600)).await;
-    assert_eq!(webhooks.counts(), WebhookCounts { sent: 0, refused: 0, dropped: 1 });
-    assert!(began.elapsed() >= super::AGE_MAX, "{:?}", began.elapsed());
+    assert_eq!((counts.sent, counts.dropped), (4, 4), "what is only in memory is given up");
 }
 
 #[tokio::test]
-async fn a_full_queue_drops_and_counts() {
-    let queues = Queues::default();
-    let room = RoomName::from("a");
-    let item = || Item::new(Arc::new((pb::WebhookEvent::default(), None)));
-    assert_eq!(queues.push(0, &room, item()), Push::First);
-    assert!((1..QUEUE_MAX).all(|_| queues.push(0, &room, item()) == Push::Waiting));
-    assert_eq!(queues.push(0, &room, item()), Push::Full);
-    assert_eq!(queues.push(0, &room, item()), Push::Full);
-    assert_eq!(queues.push(1, &room, item()), Push::First, "addresses are apart");
-    assert!(queues.pop(0, &room).is_some());
-    assert_eq!(queues.push(0, &room, item()), Push::Waiting);
-    let last = std::iter::from_fn(|| queues.pop(0, &room)).last().unwrap();
-    assert_eq!(last.dropped_before, 2);
-    assert_eq!(queues.push(0, &room, item()), Push::First, "an empty queue is gone");
+async fn an_event_that_cannot_be_delivered_grows_too_old() {
+    for level in [Level::BASE, Level::JOBS] {
+        let mut back_end = BackEnd::new(&[StatusCode::TOO_MANY_REQUESTS; 100]).await;
+        let now = Arc::new(AtomicU64::new(0));
+        let clock = Arc::clone(&now);
+        let (memory, log) =
+            MemoryLog::start(NodeId(1), move || LogTime(clock.load(Ordering::Relaxed)));
+        memory.set_level(level);
+        let webhooks = start(&[&back_end.url], &log);
+        webhooks.notify(WebhookKind::RoomStarted, &fixtures::room("a"), None, None);
+        back_end.next().await;
+        now.store((LogTime(0) + outbox::AGE_MAX).0, Ordering::Relaxed);
+        webhooks.drain(PATIENCE).await;
+        assert_eq!(webhooks.counts(), WebhookCounts { sent: 0, refused: 0, dropped: 1 });
+    }
+}
+
+#[tokio::test]
+async fn a_successor_repeats_the_unanswered_event_and_sends_what_happened_meanwhile() {
+    let mut back_end = BackEnd::new(&[]).await;
+    back_end.hold();
+    let (_, log) = log_at(Level::JOBS);
+    let first = start(&[&back_end.url], &log);
+    first.registered().await;
+    hall(&log, create()).await;
+    let unanswered = back_end.json().await;
+    first.drain(Duration::ZERO).await;
+    assert_eq!(first.counts(), WebhookCounts::default());
+    assert!(log.state().jobs.all().all(|job| job.lease().is_none()), "it has handed over");
+
+    let without_urls = start(&[], &log);
+    without_urls.notify(WebhookKind::TrackResumed, &fixtures::room("hall"), None, None);
+    without_urls.drain(PATIENCE).await;
+    hall(&log, Action::Close).await;
+    back_end.release();
+    let _second = start(&[&back_end.url], &log);
+    assert_eq!(back_end.json().await, unanswered);
+    assert_eq!(back_end.names(2).await, ["track_resumed", "room_finished"]);
+}
+
+#[tokio::test]
+async fn nothing_is_lost_or_reordered_when_the_level_rises() {
+    let mut back_end = BackEnd::new(&[]).await;
+    back_end.hold();
+    let (memory, log) = log_at(Level::BASE);
+    let webhooks = start(&[&back_end.url], &log);
+    hall(&log, create()).await;
+    for _ in 0..300 {
+        webhooks.notify(WebhookKind::TrackResumed, &fixtures::room("hall"), None, None);
+    }
+    webhooks.flush().await;
+    let unanswered = back_end.json().await;
+    assert_eq!(log.state().jobs.all().count(), 0);
+
+    memory.set_level(Level::JOBS);
+    hall(&log, Action::Close).await;
+    until(|| webhooks.endpoints.are_registered(&log)).await;
+    hall(&log, create()).await;
+    assert_eq!(back_end.json().await, unanswered);
+    back_end.release();
+    assert_eq!(back_end.names(300).await, ["track_resumed"; 300]);
+    assert_eq!(back_end.names(2).await, ["room_finished", "room_started"]);
+    webhooks.drain(PATIENCE).await;
+    assert_eq!(webhooks.counts(), WebhookCounts { sent: 303, refused: 0, dropped: 0 });
+}
+
+#[tokio::test]
+async fn an_event_before_the_registration_reaches_old_and_new_receivers_once() {
+    let (mut old, mut new) = (BackEnd::new(&[]).await, BackEnd::new(&[]).await);
+    let (_, log) = log_at(Level::JOBS);
+    start(&[&old.url], &log).drain(PATIENCE).await;
+    let webhooks = start(&[&old.url, &new.url], &log);
+    hall(&log, create()).await;
+    assert!(!webhooks.endpoints.are_registered(&log));
+    webhooks.drain(PATIENCE).await;
+    assert_eq!([old.names(1).await, new.names(1).await], [["room_started"]; 2]);
+    assert_eq!(webhooks.counts().sent, 2);
+}
+
+#[tokio::test]
+async fn without_a_leader_a_node_starts_and_its_events_wait_in_a_bounded_queue() {
+    let mut back_end = BackEnd::new(&[]).await;
+    let (memory, log) = log_at(Level::JOBS);
+    memory.set_has_leader(false);
+    let webhooks = start(&[&back_end.url], &log);
+    for number in 0..UNSUBMITTED_MAX + 2 {
+        webhooks.notify_stream_fault(&"cam".into(), "hls", &number.to_string());
+    }
+    webhooks.registered().await;
+    memory.set_has_leader(true);
+    for number in 0..300 {
+        let fault = json!({ "stream": "cam", "stage": "hls", "reason": number.to_string() });
+        assert_eq!(back_end.json().await["fault"], fault);
+    }
+    assert_eq!(webhooks.counts().dropped, 2);
+}
+
+#[tokio::test]
+async fn a_room_of_a_thousand_closes_without_a_loss() {
+    for level in [Level::BASE, Level::JOBS] {
+        let mut back_end = BackEnd::new(&[]).await;
+        let (_, log) = log_at(level);
+        hall(&log, create()).await;
+        for number in 0..1_000 {
+            let (sid, identity) = (format!("PA_{number}"), format!("{number}"));
+            let participant = Box::new(Participant::new(sid.into(), identity.into()));
+            hall(&log, Action::Join { room_sid: "RM_1".into(), create: None, participant }).await;
+        }
+        let webhooks = start(&[&back_end.url], &log);
+        webhooks.registered().await;
+        hall(&log, Action::Close).await;
+        for remaining in (0..1_000).rev() {
+            let event = back_end.next().await.2;
+            assert_eq!(event.room.unwrap().num_participants, remaining);
+            let reason = event.participant.unwrap().disconnect_reason();
+            assert_eq!(reason, pb::DisconnectReason::RoomDeleted);
+        }
+        assert_eq!(back_end.names(1).await, ["room_finished"]);
+    }
+}
+
+#[tokio::test]
+async fn a_recording_has_its_released_fields() {
+    let mut back_end = BackEnd::new(&[]).await;
+    let webhooks = webhooks(&[&back_end.url]);
+    let (stream, egress, room) = (Some("cam".into()), Some("MX_1".into()), Some("hall".into()));
+    let source = RecordingSource { stream, egress, room };
+    let file = RecordedFile {
+        source,
+        location: "/a".into(),
+        ..RecordedFile::new("a.mp4".into(), 9, 2, 3)
+    };
+    webhooks.notify_recording(WebhookKind::RecordingFinished, &file);
+    let body = back_end.json().await;
+    let expected = json!({
+        "stream": "cam", "bypass": "MX_1", "room": "hall", "name": "a.mp4", "bytes": 9,
+        "beganAt": 2_000, "lastsMs": 3, "location": "/a",
+    });
+    assert_eq!(body["recording"], expected);
+    assert_eq!(body["egressInfo"]["fileResults"][0]["filename"], "a.mp4");
+
+    let failed = RecordedFile::failed(RecordingSource::default(), LogTime(1), "full".into());
+    webhooks.notify_recording(WebhookKind::RecordingFailed, &failed);
+    let body = back_end.json().await;
+    assert_eq!((&body["recording"]["fault"], body.get("egressInfo")), (&json!("full"), None));
 }
 
 #[tokio::test]
 async fn a_configuration_that_cannot_work_is_refused() {
+    let (_, log) = log_at(Level::JOBS);
     let new = |url: &str, api_key: &str| {
-        let config = Webhook { urls: vec![url.to_owned()], api_key: api_key.to_owned() };
-        Webhooks::new(config, testing::keys(), testing::clock()).map(drop)
+        let config = Config { urls: vec![url.to_owned()], api_key: api_key.to_owned() };
+        Webhooks::start(config, fixtures::keys(), &log).map(drop)
     };
     assert!(matches!(new("http://a/", "stranger"), Err(WebhookError::UnknownKey)));
     for url in ["", "a", "ftp://a/", "file:///etc/passwd", "https://"] {
         assert!(matches!(new(url, KEY), Err(WebhookError::Address { index: 0 })), "{url}");
     }
     assert!(new("https://a.example/hook", KEY).is_ok());
-    assert!(Webhooks::new(Webhook::default(), testing::keys(), testing::clock()).is_ok());
+    assert!(Webhooks::start(Config::default(), fixtures::keys(), &log).is_ok());
+    let urls = vec!["http://a/".to_owned(); outbox::RECEIVERS_MAX + 1];
+    let many = Webhooks::start(Config { urls, api_key: KEY.to_owned() }, fixtures::keys(), &log);
+    assert!(matches!(many, Err(WebhookError::TooMany)));
 }

@@ -1,28 +1,211 @@
-//! The webhook outbox.
+//! The transactional outbox of webhooks.
+//!
+//! A webhook is stored for every registered receiver in the transaction of its cause, and stays
+//! until the receiver has answered. Each receiver has a [`Delivery`] job, which the crate `notify`
+//! runs. Registration needs [`Level::JOBS`], so no row is written below it.
+//!
+//! Codemap: `model` types; `kind` event names; `payloads` which event gives which webhook; `queues`
+//! rows and their limits.
 
-use proto::{egress, error::NodeError, id::RoomName, ingress, level::Level};
+mod kind;
+mod model;
+mod payloads;
+mod queues;
+#[cfg(test)]
+mod tests;
 
-use crate::{Domain, Transaction};
+use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
+use core::time::Duration;
+
+use proto::{egress, error::NodeError, id::RoomName, ingress, level::Level, room, time::LogTime};
+
+use self::queues::{Head, Receiver};
+pub use self::{
+    kind::WebhookKind,
+    model::{Ack, Cause, Command, Delivery, Entry, Event, Payload, ReceiverId, Subject, Webhook},
+    queues::{BACKLOG_MAX, Backlog, QUEUE_MAX, backlog, front, oldest, queues},
+};
+use crate::{
+    Domain, State, Tick, Transaction,
+    jobs::{self, Jobs, Policy, Status},
+};
+
+/// Most receivers of a cluster.
+pub const RECEIVERS_MAX: usize = 64;
+/// An entry is dropped after this long, and a receiver that no node has served is forgotten.
+pub const AGE_MAX: Duration = Duration::from_hours(24);
+/// Entries that one command expires at most, so that it does not hold up calls.
+const EXPIRIES_MAX: usize = 2_048;
+/// The sequence numbers below it are those of imported entries.
+const APPENDED_FROM: u64 = 1 << 55;
 
 /// Events that back ends are owed.
 pub struct Outbox;
 
 impl Domain for Outbox {
     const TAG: u8 = 5;
-    type Command = ();
+    type Command = Command;
     type Output = ();
     type Reject = NodeError;
-    type Event = ();
+    type Event = Event;
 
-    fn level((): &()) -> Level {
+    fn level(_: &Command) -> Level {
         Level::JOBS
     }
 
-    fn apply(_: &mut Transaction<'_>, (): ()) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+        let mut head = Head::read(tx);
+        match command {
+            Command::Register { receivers, seed } => {
+                head.seed = seed;
+                receivers.into_iter().for_each(|id| register(tx, &mut head, id));
+            }
+            Command::Append { webhooks, except } => {
+                webhooks.iter().for_each(|webhook| append(tx, &mut head, webhook, &except));
+            }
+            Command::Import { receiver, entries } => import(tx, &mut head, receiver, &entries),
+            Command::Acknowledge { receiver, acks } => {
+                if let Some(receiver) = head.receiver(receiver) {
+                    acks.into_iter().for_each(|ack| receiver.remove(tx, ack));
+                }
+            }
+            Command::Expire(receiver) => expire(tx, &mut head, receiver),
+        }
+        head.write(tx);
         Ok(())
+    }
+
+    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+        record(tx, Cause::of_room(events));
+    }
+
+    fn due(tick: &Tick<'_>) -> Vec<Command> {
+        let has_expired = |receiver: &Receiver| {
+            let oldest = || queues::index(tick.rows, receiver.id, 1).pop();
+            receiver.backlog.entries > 0
+                && oldest().is_some_and(|oldest| oldest.stored_at + AGE_MAX <= tick.now)
+        };
+        let is_due = |it: &Receiver| is_abandoned(tick.state, it, tick.now) || has_expired(it);
+        let due = Head::read(tick.rows).receivers.into_iter().filter(is_due);
+        due.map(|receiver| Command::Expire(receiver.id)).collect()
     }
 }
 
-pub(crate) fn on_egress(_: &mut Transaction<'_>, _: &egress::Event) {}
-pub(crate) fn on_ingress(_: &mut Transaction<'_>, _: &ingress::Event) {}
-pub(crate) fn on_announcement(_: &mut Transaction<'_>, _: &RoomName, _event: &str, _field: &str, _json: &str) {}
+pub(crate) fn on_egress(tx: &mut Transaction<'_>, event: &egress::Event) {
+    record(tx, Cause::of_egress(event));
+}
+
+pub(crate) fn on_ingress(tx: &mut Transaction<'_>, event: &ingress::Event) {
+    record(tx, Cause::of_ingress(event));
+}
+
+/// Records the webhook `event` of a room, open or not, with `json` under `field`.
+pub(crate) fn on_announcement(
+    tx: &mut Transaction<'_>,
+    room: &RoomName,
+    event: &str,
+    field: &str,
+    json: &str,
+) {
+    let subject = match tx.state().rooms.room(room) {
+        Some(room) => Subject::room(&room, None, None, None),
+        None => Subject::RoomName(room.clone()),
+    };
+    let fields = vec![(field.into(), json.into())];
+    let payload = Payload { event: event.into(), queue: room.clone(), subject, fields };
+    record(tx, Some(Cause::Other(Box::new(payload))));
+}
+
+fn record(tx: &mut Transaction<'_>, cause: Option<Cause>) {
+    let Some(cause) = cause else { return };
+    let mut head = if tx.level < Level::JOBS { Head::default() } else { Head::read(tx) };
+    let at = tx.at;
+    if !head.receivers.is_empty() {
+        cause.for_each_payload(&tx.state().clone(), |payload| {
+            // The time keeps apart two clusters that were restored from one backup.
+            let id = mix(mix(head.seed ^ at.0).wrapping_add(head.count));
+            append(tx, &mut head, &Webhook { id, created_at: at, payload }, &[]);
+        });
+        head.write(tx);
+    }
+    let registered = head.receivers.iter().map(|receiver| receiver.id).collect();
+    tx.emit::<Outbox>(vec![Event::Caused { at, cause: Arc::new(cause), registered }]);
+}
+
+/// The finaliser of SplitMix64, a bijection.
+const fn mix(value: u64) -> u64 {
+    let value = (value ^ (value >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    let value = (value ^ (value >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    value ^ (value >> 31)
+}
+
+fn register(tx: &mut Transaction<'_>, head: &mut Head, id: ReceiverId) {
+    if let Some(known) = head.receiver(id) {
+        known.registered_at = tx.at;
+    } else if head.receivers.len() < RECEIVERS_MAX {
+        head.receivers.push(Receiver { id, registered_at: tx.at, backlog: Backlog::default() });
+    } else {
+        return;
+    }
+    create_job(tx, id);
+}
+
+fn append(tx: &mut Transaction<'_>, head: &mut Head, webhook: &Webhook, except: &[ReceiverId]) {
+    head.count += 1;
+    for receiver in head.receivers.iter_mut().filter(|receiver| !except.contains(&receiver.id)) {
+        receiver.push(tx, APPENDED_FROM + head.count, 0, webhook);
+    }
+}
+
+fn import(tx: &mut Transaction<'_>, head: &mut Head, id: ReceiverId, entries: &[Entry]) {
+    let first = head.count + 1;
+    head.count += entries.len() as u64;
+    let Some(receiver) = head.receiver(id) else {
+        return tx.emit::<Outbox>(vec![Event::Dropped(entries.len() as u64)]);
+    };
+    for (sequence, entry) in (first..).zip(entries) {
+        receiver.push(tx, sequence, entry.dropped_before, &entry.webhook);
+    }
+    // Followers leave a new job to the leader, so it stays new while a long import goes on.
+    if tx.state().jobs.get(&id.job()).is_some_and(|job| job.attempts == 0) {
+        remove_job(tx, id);
+        create_job(tx, id);
+    }
+}
+
+fn expire(tx: &mut Transaction<'_>, head: &mut Head, id: ReceiverId) {
+    let Some(receiver) = head.receiver(id) else { return };
+    let is_abandoned = is_abandoned(tx.state(), receiver, tx.at);
+    let mut expired = queues::index(tx, id, EXPIRIES_MAX);
+    expired.retain(|entry| is_abandoned || entry.stored_at + AGE_MAX <= tx.at);
+    for entry in &expired {
+        receiver.remove(tx, Ack { sequence: entry.sequence, is_accepted: false });
+    }
+    if !expired.is_empty() {
+        tx.emit::<Outbox>(vec![Event::Dropped(expired.len() as u64)]);
+    }
+    if is_abandoned && receiver.backlog.entries == 0 {
+        head.receivers.retain(|receiver| receiver.id != id);
+        remove_job(tx, id);
+    }
+}
+
+fn is_abandoned(state: &State, receiver: &Receiver, now: LogTime) -> bool {
+    let served_until = match state.jobs.get(&receiver.id.job()).map(|job| &job.status) {
+        Some(Status::Running(_)) => return false,
+        Some(Status::Queued { not_before }) => receiver.registered_at.max(*not_before),
+        Some(Status::Finished { .. }) | None => receiver.registered_at,
+    };
+    served_until + AGE_MAX <= now
+}
+
+fn create_job(tx: &mut Transaction<'_>, id: ReceiverId) {
+    // Never rejected: the spec is small, and there is room for every receiver's job.
+    const { assert!(RECEIVERS_MAX <= jobs::JOBS_OF_KIND_MAX) };
+    let _ = Jobs::apply(tx, jobs::create::<Delivery>(&id.job().name, &id, Policy::default()));
+}
+
+fn remove_job(tx: &mut Transaction<'_>, id: ReceiverId) {
+    // A removal is never rejected.
+    let _ = Jobs::apply(tx, jobs::remove::<Delivery>(&id.job().name));
+}

@@ -1,0 +1,229 @@
+//! The registration of this node's receivers, and the way of its events into an outbox.
+//!
+//! A node with receivers begins with an outbox in its memory. The log says of each
+//! cause for which receivers it was stored, and the leader takes it for the others, so every event
+//! is in exactly one outbox. After the registration, what is left in memory is imported ahead of
+//! what the cluster has stored meanwhile.
+
+use std::{collections::VecDeque, sync::Arc, time::Duration};
+
+use log_client::{LogClient, Subscription, Update, jobs::Runner};
+use proto::level::Level;
+use state::outbox::{self, Ack, Command, Entry, Event, Outbox, ReceiverId, Webhook};
+use tokio::sync::{mpsc, oneshot};
+use tokio_util::sync::CancellationToken;
+
+use crate::{counters::Counters, endpoint::Endpoints, mint, worker::DeliveryWorker};
+
+/// Most webhooks in one command.
+const BATCH_MAX: usize = 256;
+/// The most bytes of a command with several webhooks, well below what the log takes.
+const BATCH_BYTES_MAX: usize = 256 << 10;
+/// How often a node checks that its receivers were not forgotten while it was cut off.
+const CHECK_EVERY: Duration = Duration::from_secs(5);
+
+/// What the node hands to its [`Intake`].
+pub(crate) enum Message {
+    Webhook(Box<Webhook>),
+    /// Asks for the log of the outbox in use, once all earlier events are in it.
+    Flush(oneshot::Sender<LogClient>),
+}
+
+pub(crate) struct Intake {
+    /// The worker over the cluster's log.
+    worker: DeliveryWorker,
+    updates: Subscription<Outbox>,
+    messages: mpsc::Receiver<Message>,
+    /// Taken from `messages`, and in no outbox yet.
+    unsubmitted: VecDeque<Webhook>,
+    /// The log in memory, until it is imported.
+    local: Option<LogClient>,
+    /// Runs the jobs of the outbox in use.
+    runner: Runner,
+}
+
+impl Intake {
+    pub(crate) fn new(
+        log: &LogClient,
+        endpoints: &Arc<Endpoints>,
+        counters: &Arc<Counters>,
+        messages: mpsc::Receiver<Message>,
+    ) -> Self {
+        let updates = log.subscribe();
+        let local = endpoints.ids().next().map(|_| log.node_local());
+        let (endpoints, counters) = (Arc::clone(endpoints), Arc::clone(counters));
+        let worker = DeliveryWorker { log: log.clone(), endpoints, counters };
+        let runner = match local.clone() {
+            Some(log) => {
+                drop(log.submit::<Outbox>(&mint::registration(worker.endpoints.ids())));
+                DeliveryWorker { log, ..worker.clone() }.start()
+            }
+            None => worker.start(),
+        };
+        Self { worker, updates, messages, unsubmitted: VecDeque::new(), local, runner }
+    }
+
+    pub(crate) async fn run(mut self, stop: CancellationToken) {
+        stop.run_until_cancelled(async {
+            if let Some(local) = self.local.clone() {
+                self.serve_from_memory(&local).await;
+                self.runner.stop().await;
+                for receiver in self.worker.endpoints.ids() {
+                    self.import(&local, receiver).await;
+                }
+                (self.local, self.runner) = (None, self.worker.start());
+            }
+            self.serve().await;
+        })
+        .await;
+        self.runner.stop().await;
+        self.count_abandoned().await;
+    }
+
+    /// Ends when the receivers are registered, and `local` has all that happened before.
+    async fn serve_from_memory(&mut self, local: &LogClient) {
+        let log = self.worker.log.clone();
+        let registration = mint::registration(self.worker.endpoints.ids());
+        let mut registered = std::pin::pin!(async {
+            log.until_level(Level::JOBS).await;
+            // `serve` tries again.
+            let _ = log.submit_until_applied::<Outbox>(&registration).await;
+        });
+        let mut local_updates = local.subscribe::<Outbox>();
+        loop {
+            tokio::select! {
+                biased;
+                () = &mut registered => break,
+                update = local_updates.next() => self.count_dropped(&update),
+                update = self.updates.next() => self.on_update(update),
+                // From level 1 on they wait for the cluster, whose other receivers get them too.
+                Some(message) = self.messages.recv(), if log.level() < Level::JOBS => {
+                    self.on_messages(local, message).await;
+                }
+            }
+        }
+        while let Some(update) = self.updates.try_next() {
+            self.on_update(update);
+        }
+        while let Some(update) = local_updates.try_next() {
+            self.count_dropped(&update);
+        }
+    }
+
+    async fn serve(&mut self) {
+        let log = self.worker.log.clone();
+        let mut checks = tokio::time::interval(CHECK_EVERY);
+        loop {
+            tokio::select! {
+                biased;
+                _ = checks.tick() => self.check_registration(),
+                update = self.updates.next() => self.on_update(update),
+                Some(message) = self.messages.recv() => self.on_messages(&log, message).await,
+            }
+        }
+    }
+
+    fn check_registration(&self) {
+        let DeliveryWorker { log, endpoints, .. } = &self.worker;
+        if !endpoints.are_registered(log) {
+            let limit = outbox::RECEIVERS_MAX;
+            tracing::warn!(limit, "a webhook receiver is not registered; trying again");
+            drop(log.submit::<Outbox>(&mint::registration(endpoints.ids())));
+        }
+    }
+
+    /// Every node sees the cluster's events; the leader acts, so that it is done once.
+    fn on_update(&self, update: Update<Outbox>) {
+        if !self.worker.log.is_leader() {
+            return;
+        }
+        self.count_dropped(&update);
+        let (Some(local), Update::Events { events, .. }) = (&self.local, update) else { return };
+        for event in events {
+            let Event::Caused { at, cause, registered } = event else { continue };
+            cause.for_each_payload(self.updates.state(), |payload| {
+                let (webhooks, except) = (vec![mint::webhook(at, payload)], registered.clone());
+                // A log in memory applies it at once.
+                drop(local.submit::<Outbox>(&Command::Append { webhooks, except }));
+            });
+        }
+    }
+
+    fn count_dropped(&self, update: &Update<Outbox>) {
+        let Update::Events { events, .. } = update else { return };
+        let count = |event: &Event| if let Event::Dropped(count) = event { *count } else { 0 };
+        self.dropped(events.iter().map(count).sum(), "too old, or their queue is full");
+    }
+
+    /// Appends the webhooks that wait, one command at a time, so that retries keep their order.
+    async fn on_messages(&mut self, log: &LogClient, first: Message) {
+        let waiting = std::iter::from_fn(|| self.messages.try_recv().ok());
+        let mut flushes = Vec::new();
+        for message in std::iter::once(first).chain(waiting).take(BATCH_MAX) {
+            match message {
+                Message::Webhook(webhook) => self.unsubmitted.push_back(*webhook),
+                Message::Flush(reply) => flushes.push(reply),
+            }
+        }
+        while !self.unsubmitted.is_empty() {
+            let count = batch_len(self.unsubmitted.iter());
+            let webhooks = self.unsubmitted.iter().take(count).cloned().collect();
+            self.submit(log, &Command::Append { webhooks, except: Vec::new() }, count).await;
+            self.unsubmitted.drain(..count);
+        }
+        flushes.into_iter().for_each(|reply| _ = reply.send(log.clone()));
+    }
+
+    /// Moves a receiver's entries from memory to the cluster.
+    async fn import(&self, local: &LogClient, receiver: ReceiverId) {
+        while let Ok(mut entries) =
+            local.read(move |rows| outbox::oldest(rows, receiver, BATCH_MAX)).await
+            && !entries.is_empty()
+        {
+            let count = batch_len(entries.iter().map(|entry| &entry.webhook));
+            entries.truncate(count);
+            let moved = |entry: &Entry| Ack { sequence: entry.sequence, is_accepted: true };
+            let acks = entries.iter().map(moved).collect();
+            self.submit(&self.worker.log, &Command::Import { receiver, entries }, count).await;
+            drop(local.submit::<Outbox>(&Command::Acknowledge { receiver, acks }));
+        }
+    }
+
+    /// Submits a command that carries `count` webhooks.
+    async fn submit(&self, log: &LogClient, command: &Command, count: usize) {
+        if let Err(error) = log.submit_until_applied::<Outbox>(command).await {
+            self.dropped(count as u64, &error.to_string());
+        }
+    }
+
+    /// Counts what ends with this process.
+    async fn count_abandoned(mut self) {
+        let waiting = std::iter::from_fn(|| self.messages.try_recv().ok());
+        let waiting = waiting.filter(|message| matches!(message, Message::Webhook(_))).count();
+        let mut count = (waiting + self.unsubmitted.len()) as u64;
+        if let Some(local) = &self.local {
+            for receiver in self.worker.endpoints.ids() {
+                let backlog = local.read(move |rows| outbox::backlog(rows, receiver)).await;
+                count += backlog.unwrap_or_default().entries;
+            }
+        }
+        self.dropped(count, "the node stops");
+    }
+
+    fn dropped(&self, count: u64, reason: &str) {
+        if count > 0 {
+            self.worker.counters.add_dropped(count);
+            tracing::warn!(count, reason, "webhooks dropped");
+        }
+    }
+}
+
+/// How many of the first webhooks go into one command: at least one.
+fn batch_len<'a>(webhooks: impl Iterator<Item = &'a Webhook>) -> usize {
+    let mut bytes = 0;
+    let fitting = webhooks.take_while(|webhook| {
+        bytes += webhook.bytes();
+        bytes <= BATCH_BYTES_MAX
+    });
+    fitting.count().max(1)
+}

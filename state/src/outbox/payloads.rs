@@ -1,0 +1,168 @@
+//! The mapping from events of rooms, egress and ingress to webhooks.
+
+use alloc::{boxed::Box, vec::Vec};
+
+use proto::{
+    egress,
+    id::{Identity, RoomName},
+    ingress::{self, Input},
+    room::{Event, LeaveReason, Participant, Publication, Room, event::EventKind, model::Audience},
+};
+
+use super::{Cause, Payload, Subject, WebhookKind};
+use crate::State;
+
+impl Payload {
+    /// A payload without further fields.
+    #[must_use]
+    pub fn new(kind: WebhookKind, queue: RoomName, subject: Subject) -> Self {
+        Self { event: kind.event().into(), queue, subject, fields: Vec::new() }
+    }
+}
+
+impl Subject {
+    /// A room, or something in it.
+    #[must_use]
+    pub fn room(
+        room: &Room,
+        participant: Option<&Participant>,
+        reason: Option<LeaveReason>,
+        track: Option<&Publication>,
+    ) -> Self {
+        // No webhook shows the audience, which may name the whole room.
+        let participant =
+            participant.map(|who| Box::new(Participant { audience: Audience::All, ..who.clone() }));
+        Self::Room { room: room.clone(), participant, reason, track: track.cloned().map(Box::new) }
+    }
+}
+
+impl Cause {
+    /// Visits its webhooks in order, one at a time, because each has a copy of the room's metadata.
+    /// `state` is the one after its command.
+    pub fn for_each_payload(&self, state: &State, mut visit: impl FnMut(Payload)) {
+        match self {
+            Self::Room(events) => room_payloads(state, events, visit),
+            Self::Other(payload) => visit(Payload::clone(payload)),
+        }
+    }
+
+    pub(super) fn of_room(events: &[Event]) -> Option<Self> {
+        let has_webhook = |event: &Event| kind_of(&event.kind).is_some();
+        let is_needed = |event: &&Event| {
+            has_webhook(event) || matches!(event.kind, EventKind::ParticipantJoined(_))
+        };
+        let needed = || Self::Room(events.iter().filter(is_needed).cloned().collect());
+        events.iter().any(has_webhook).then(needed)
+    }
+
+    pub(super) fn of_egress(event: &egress::Event) -> Option<Self> {
+        use egress::event::EventKind;
+        let kind = match event.kind {
+            EventKind::Started => WebhookKind::EgressStarted,
+            EventKind::Changed => WebhookKind::EgressUpdated,
+            // The notification of the end includes the files.
+            EventKind::Ended if event.egress.outputs.waits.is_some() => WebhookKind::EgressUpdated,
+            EventKind::Ended | EventKind::Finalized => WebhookKind::EgressEnded,
+            EventKind::Forgotten => return None,
+        };
+        let mut egress = Box::new(event.egress.clone());
+        for target in &mut egress.spec.targets {
+            target.url = target.masked();
+        }
+        let room = egress.room.clone();
+        Some(Self::Other(Box::new(Payload::new(kind, room, Subject::Egress(egress)))))
+    }
+
+    pub(super) fn of_ingress(event: &ingress::Event) -> Option<Self> {
+        use ingress::EventKind;
+        let kind = match event.kind {
+            EventKind::Started => WebhookKind::IngressStarted,
+            EventKind::Ended => WebhookKind::IngressEnded,
+            EventKind::Changed | EventKind::Deleted if event.dismissed.is_some() => {
+                WebhookKind::IngressEnded
+            }
+            EventKind::Created | EventKind::Changed | EventKind::Deleted => return None,
+        };
+        let mut ingress = Box::new(event.ingress.clone());
+        if let Input::Encoder { key } | Input::Whip { key } = &mut ingress.input {
+            key.0.clear();
+        }
+        let room = ingress.guest.room.clone();
+        Some(Self::Other(Box::new(Payload::new(kind, room, Subject::Ingress(ingress)))))
+    }
+}
+
+const fn kind_of(event: &EventKind) -> Option<WebhookKind> {
+    Some(match event {
+        EventKind::RoomOpened(_) => WebhookKind::RoomStarted,
+        EventKind::RoomClosed(..) => WebhookKind::RoomFinished,
+        EventKind::ParticipantActivated(_) => WebhookKind::ParticipantJoined,
+        EventKind::ParticipantLeft(..) => WebhookKind::ParticipantLeft,
+        EventKind::TrackPublished(..) => WebhookKind::TrackPublished,
+        EventKind::TrackUnpublished(..) => WebhookKind::TrackUnpublished,
+        _ => return None,
+    })
+}
+
+fn room_payloads(state: &State, events: &[Event], mut visit: impl FnMut(Payload)) {
+    let Some(Event { room: name, .. }) = events.first() else { return };
+    let closed = events.iter().find_map(|event| match &event.kind {
+        EventKind::RoomClosed(last, _) => {
+            Some(Room { participants: 0, publishers: 0, recording: false, ..last.clone() })
+        }
+        _ => None,
+    });
+    let Some(mut room) = closed.or_else(|| state.rooms.room(name)) else { return };
+    let present = |identity: &Identity| state.rooms.participant(name, identity);
+    for (at, (event, counts)) in events.iter().zip(counts_after_each(&room, events)).enumerate() {
+        let Some(kind) = kind_of(&event.kind) else { continue };
+        (room.participants, room.publishers) = counts;
+        let subject = match &event.kind {
+            EventKind::RoomOpened(opened) => Subject::room(opened, None, None, None),
+            EventKind::ParticipantActivated(who) => Subject::room(&room, present(who), None, None),
+            EventKind::ParticipantLeft(gone, reason) => {
+                Subject::room(&room, Some(gone), Some(*reason), None)
+            }
+            EventKind::TrackPublished(who, track) => {
+                Subject::room(&room, present(who), None, Some(track))
+            }
+            EventKind::TrackUnpublished(who, track) => {
+                let later = events.get(at..).unwrap_or_default();
+                let owner = leaving(later, who).or_else(|| present(who));
+                Subject::room(&room, owner, None, Some(track))
+            }
+            _ => Subject::room(&room, None, None, None),
+        };
+        visit(Payload::new(kind, name.clone(), subject));
+    }
+}
+
+/// The participant who ends a track by leaving: the same identity may be back already, with another
+/// session.
+fn leaving<'a>(later: &'a [Event], identity: &Identity) -> Option<&'a Participant> {
+    later.iter().find_map(|event| match &event.kind {
+        EventKind::ParticipantLeft(gone, _) if gone.identity == *identity => Some(gone),
+        _ => None,
+    })
+}
+
+/// The numbers of participants and publishers after each event, from the room after the last.
+fn counts_after_each(last: &Room, events: &[Event]) -> Vec<(u32, u32)> {
+    let (mut participants, mut publishers) = (last.participants, last.publishers);
+    let mut counts = Vec::with_capacity(events.len());
+    for event in events.iter().rev() {
+        counts.push((participants, publishers));
+        match &event.kind {
+            EventKind::ParticipantLeft(gone, _) => {
+                participants += u32::from(gone.counts());
+                publishers += u32::from(!gone.publications.is_empty());
+            }
+            EventKind::ParticipantJoined(newcomer) => {
+                participants = participants.saturating_sub(u32::from(newcomer.counts()));
+            }
+            _ => {}
+        }
+    }
+    counts.reverse();
+    counts
+}
