@@ -15,11 +15,12 @@ use proto::{
         group::GroupInfo,
         query::{ConversationView, SyncAnswer, SyncFrom},
     },
+    level::Level,
     store::{Batch, Direction, Memory},
     time::LogTime,
 };
 
-use crate::{apply, check_invariants, query};
+use crate::{apply_at_level, check_invariants, query};
 
 pub(super) const START: LogTime = LogTime(1_700_000_000_000);
 
@@ -82,13 +83,14 @@ pub(super) fn new_group(kind: GroupKind, members: BTreeSet<UserId>) -> GroupActi
 pub(super) struct World {
     pub(super) rows: Memory,
     pub(super) at: LogTime,
+    pub(super) level: Level,
     pub(super) events: Vec<Event>,
     keys: u64,
 }
 
 impl World {
     pub(super) fn new() -> Self {
-        Self { rows: Memory::default(), at: START, events: Vec::new(), keys: 0 }
+        Self { rows: Memory::default(), at: START, level: Level::MAX, events: Vec::new(), keys: 0 }
     }
 
     /// A world with accounts.
@@ -104,7 +106,7 @@ impl World {
     /// Applies a command. A refusal must have written nothing.
     pub(super) fn run(&mut self, command: &Command) -> Result<CommandOutput, Reject> {
         let mut batch = Batch::new();
-        let result = apply(&self.rows, self.at, command, &mut batch);
+        let result = apply_at_level(&self.rows, self.at, self.level, command, &mut batch);
         if result.is_err() {
             assert!(batch.is_empty(), "a refusal wrote rows");
         }

@@ -6,6 +6,7 @@ mod groups;
 mod housekeeping;
 mod imports;
 mod invariants;
+mod levels;
 mod live_chat_lease;
 mod make;
 mod messages;

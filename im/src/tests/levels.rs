@@ -1,0 +1,101 @@
+//! Answers at level 0, and rows of that level after a raise.
+
+use alloc::vec;
+
+use proto::{
+    im::{
+        Action, Credential, GroupKind, MessageOptions, Reject, Reply,
+        account::{ContactRules, NewAccount, Profile},
+        command::{AccountAction, GroupAction, ImportedMessage, MessageAction, OldGroup},
+        event::ImportResult,
+        message::RemovalReason,
+    },
+    level::Level,
+    time::LogTime,
+};
+
+use super::make::{BACKEND, START, World, group, key, new_group, of_group, text, user, users};
+
+/// Ada's group with Bob, at level 0.
+fn club() -> World {
+    let mut world = World::of(["ada", "bob", "cyd"]);
+    world.level = Level::BASE;
+    world.on_group("ada", "club", new_group(GroupKind::Private, users(["bob"]))).unwrap();
+    world
+}
+
+#[test]
+fn only_a_recall_after_the_raise_lowers_the_unread_count() {
+    let (mut world, club) = (club(), of_group("club"));
+    let [first, second] = ["one", "two"].map(|words| world.say("ada", &club, words).unwrap());
+    for (level, seq, unread) in [(Level::BASE, first, 2), (Level::JOBS, second, 1)] {
+        world.level = level;
+        let recall = MessageAction::Withdraw { how: RemovalReason::Recalled };
+        world.on_message("ada", &club, seq.0, recall).unwrap();
+        assert_eq!(world.unread("bob", &club), unread);
+    }
+    world.read("bob", &club, first.0);
+    assert_eq!(world.unread("bob", &club), 0);
+}
+
+#[test]
+fn a_mute_of_level_0_outlasts_only_a_leave_after_the_raise() {
+    let until = LogTime(u64::MAX);
+    for (level, refusal) in [(Level::BASE, None), (Level::JOBS, Some(Reject::Muted { until }))] {
+        let mut world = club();
+        world.on_group("ada", "club", GroupAction::Mute { user: user("bob"), until }).unwrap();
+        world.level = level;
+        world.on_group("bob", "club", GroupAction::Leave).unwrap();
+        world.on_group("ada", "club", GroupAction::Invite { users: users(["bob"]) }).unwrap();
+        assert_eq!(world.say("bob", &of_group("club"), "back").err(), refusal);
+    }
+}
+
+#[test]
+fn imports_of_used_ids_are_refused_only_after_the_raise() {
+    let mut world = club();
+    world.account("cyd", AccountAction::Delete).unwrap();
+    let create = new_group(GroupKind::Public, users([]));
+    world.on_group("ada", "past", create.clone()).unwrap();
+    world.on_group("ada", "past", GroupAction::Dismiss).unwrap();
+    let count = GroupAction::Count { name: "likes".into(), add: 1, key: key(7) };
+    world.on_group("ada", "club", count).unwrap();
+
+    let GroupAction::Create(new) = create else { panic!("{create:?}") };
+    let past = OldGroup { group: group("past"), owner: user("ada"), new: *new, created_at: START };
+    let account = NewAccount {
+        user: user("cyd"),
+        credential: Credential::External,
+        profile: Profile::default(),
+        rules: ContactRules::default(),
+    };
+    let message = ImportedMessage {
+        sender: user("ada"),
+        key: key(7),
+        at: START,
+        content: text("old"),
+        options: MessageOptions::default(),
+    };
+    for (action, reject) in [
+        (
+            Action::ImportAccounts { accounts: vec![account] },
+            Reject::AccountExists { user: user("cyd") },
+        ),
+        (Action::ImportGroups { groups: vec![past] }, Reject::GroupExists { group: group("past") }),
+        (
+            Action::ImportMessages { conversation: of_group("club"), messages: vec![message] },
+            Reject::KeyUsed,
+        ),
+    ] {
+        let mut world = world.clone();
+        assert_eq!(
+            world.act(BACKEND, action.clone()),
+            Ok(Reply::Imported(vec![ImportResult::Exists]))
+        );
+        world.level = Level::JOBS;
+        assert_eq!(
+            world.act(BACKEND, action),
+            Ok(Reply::Imported(vec![ImportResult::Refused(reject)]))
+        );
+    }
+}
