@@ -1,24 +1,16 @@
-//! Expiry schedule and housekeeping. Potentially long work is a task here, which `Action::Expire`
-//! runs a bounded number of rows at a time; an unfinished task stays due.
-
-use alloc::vec::Vec;
+//! Expiry schedule. Potentially long work is a task here, which `housekeeping` runs when it is due.
 
 use proto::{
-    im::{
-        Body, ConversationId, Event, GroupId, Head, LiveChatId, Message, Reject, Reply, Sequence,
-        UserId, limit::EXPIRE_ROWS_MAX, message::RemovalReason,
-    },
-    store::{Direction, ScanControl, View, after_prefix},
+    im::{ConversationId, GroupId, Head, LiveChatId, Message, Sequence, UserId},
+    store::{Direction, ScanControl, View},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    actor::VerifiedActor,
-    group, idempotency,
+    idempotency,
     key::{self, Key, Rest, table},
-    live_chat_lease, message_edit, relation,
-    tx::{self, Tx},
+    tx::Tx,
 };
 
 /// Something to be done. Variants are append-only.
@@ -71,99 +63,6 @@ pub(crate) fn next_due(view: &dyn View) -> Option<LogTime> {
     first.into_iter().chain(oldest).min()
 }
 
-/// Does what is due, about `rows` rows of it.
-pub(crate) fn expire(tx: &mut Tx<'_>, asker: &VerifiedActor, rows: u32) -> Result<Reply, Reject> {
-    asker.backend_only()?;
-    let budget = usize::try_from(rows).unwrap_or(EXPIRE_ROWS_MAX).clamp(1, EXPIRE_ROWS_MAX);
-    let mut left = budget;
-    for (due, task) in due_tasks(tx, budget) {
-        if left == 0 {
-            break;
-        }
-        let (used, finished) = work(tx, &task, left);
-        if finished {
-            unschedule(tx, due, &task);
-        }
-        left = left.saturating_sub(used.max(1));
-    }
-    left = left.saturating_sub(idempotency::forget(tx, left));
-    Ok(Reply::Expired { rows: u32::try_from(budget - left).unwrap_or(u32::MAX) })
-}
-
-fn due_tasks(tx: &Tx<'_>, limit: usize) -> Vec<(LogTime, ExpiryTask)> {
-    let prefix = Key::of(table::WHEEL).bytes();
-    let end = Key::of(table::WHEEL).number(tx.at.0.saturating_add(1)).bytes();
-    let mut tasks = Vec::new();
-    tx.scan(&prefix, &end, Direction::Up, &mut |key, _| {
-        let mut rest = Rest::of(key, &prefix);
-        if let Some(due) = rest.number() {
-            tasks.push((LogTime(due), tx::decode(rest.raw())));
-        }
-        if tasks.len() < limit { ScanControl::Continue } else { ScanControl::Stop }
-    });
-    tasks
-}
-
-/// Works on a task; returns how many rows that took, and whether it is finished.
-fn work(tx: &mut Tx<'_>, task: &ExpiryTask, budget: usize) -> (usize, bool) {
-    match task {
-        ExpiryTask::FriendRequest { asker, asked } => {
-            relation::drop_request(tx, asker, asked);
-            (4, true)
-        }
-        ExpiryTask::JoinRequest { group, user } => {
-            group::drop_request(tx, group, user);
-            (4, true)
-        }
-        ExpiryTask::Message { conversation, seq } => {
-            end_message(tx, conversation, *seq);
-            (4, true)
-        }
-        ExpiryTask::Trim { conversation } => trim(tx, conversation, budget),
-        ExpiryTask::Reactions { conversation, seq } => {
-            let used = remove_reactions(tx, conversation, *seq, budget);
-            (used, used < budget)
-        }
-        ExpiryTask::ForgetAccount(user) => group::purge::account(tx, user, budget),
-        ExpiryTask::ForgetGroup(group) => group::purge::group(tx, group, budget),
-        ExpiryTask::Retention { after } => change_retention(tx, after.as_ref(), budget),
-        ExpiryTask::LiveLease(room) => {
-            live_chat_lease::expire(tx, room);
-            (3, true)
-        }
-    }
-}
-
-/// A message's time is over.
-fn end_message(tx: &mut Tx<'_>, conversation: &ConversationId, seq: Sequence) {
-    let head: Option<Head> = tx.read(&key::head(conversation));
-    let message: Option<Message> = tx.read(&key::message(conversation, seq));
-    let Some((mut head, mut message)) = head.zip(message) else {
-        return;
-    };
-    if matches!(message.body, Body::Content(_)) {
-        message_edit::empty(
-            tx,
-            conversation,
-            &mut head,
-            &mut message,
-            (RemovalReason::Expired, None),
-        );
-        message_edit::revise(tx, conversation, &mut head, message);
-        tx.put(key::head(conversation), &head);
-    }
-}
-
-fn remove_reactions(
-    tx: &mut Tx<'_>,
-    conversation: &ConversationId,
-    seq: Sequence,
-    budget: usize,
-) -> usize {
-    let prefix = Key::of(table::REACTION).conversation(conversation).number(seq.0).bytes();
-    tx.remove_prefix(&prefix, budget)
-}
-
 /// Schedules the next trim of a conversation with limited retention, unless one is scheduled. The
 /// caller writes the head.
 pub(crate) fn begin_trim(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head) {
@@ -188,110 +87,7 @@ pub(crate) fn reschedule_trim(tx: &mut Tx<'_>, conversation: &ConversationId, he
     }
 }
 
-/// Removes messages that are too old, and looks again when the next one is.
-fn trim(tx: &mut Tx<'_>, conversation: &ConversationId, budget: usize) -> (usize, bool) {
-    let Some(mut head) = tx.read(&key::head(conversation)) else {
-        return (1, true);
-    };
-    let first = head.first;
-    let mut used = 0;
-    let mut out_of_budget = false;
-    while let (Some(keep), Some(message)) =
-        (head.retention.keep, tx.read(&key::message(conversation, head.first)))
-    {
-        if message.at + keep > tx.at {
-            break;
-        }
-        used += remove_message(tx, conversation, &mut head, &message, budget.saturating_sub(used));
-        if used >= budget {
-            out_of_budget = true;
-            break;
-        }
-    }
-    if head.first > first {
-        // What was unread may be gone: devices are to look at the head.
-        head.at = tx.at;
-        let (conversation, first) = (conversation.clone(), head.first);
-        tx.emit(Event::Trimmed { conversation, first });
-    }
-    if !out_of_budget {
-        reschedule_trim(tx, conversation, &mut head);
-    }
-    tx.put(key::head(conversation), &head);
-    (used, !out_of_budget)
-}
-
-/// Removes a message and what belongs to it; moves `head.first` only if nothing is left of it.
-fn remove_message(
-    tx: &mut Tx<'_>,
-    conversation: &ConversationId,
-    head: &mut Head,
-    message: &Message,
-    budget: usize,
-) -> usize {
-    let mut used = 1;
-    if !message.reactions.is_empty() {
-        used += remove_reactions(tx, conversation, message.seq, budget);
-        if used > budget {
-            return used;
-        }
-    }
-    for number in 0..message.edits {
-        tx.remove(key::edit(conversation, message.seq, number));
-    }
-    if message.revision > 0 {
-        tx.remove(key::revision(conversation, message.revision));
-    }
-    if message.pinned {
-        tx.remove(key::pin(conversation, message.seq));
-    }
-    if message.options.mentions.all {
-        tx.remove(key::mention(conversation, None, message.seq));
-    }
-    for user in &message.options.mentions.users {
-        tx.remove(key::mention(conversation, Some(user), message.seq));
-    }
-    if matches!(message.body, Body::Gone { .. }) {
-        tx.remove(key::gone(conversation, message.seq));
-    }
-    tx.remove(key::message(conversation, message.seq));
-    head.first = message.seq.next();
-    head.counted_before = message.counted;
-    used + usize::from(message.edits) + message.options.mentions.users.len()
-}
-
 /// Starts applying a new retention to all conversations.
 pub(crate) fn begin_retention_change(tx: &mut Tx<'_>) {
     schedule(tx, tx.at, &ExpiryTask::Retention { after: None });
-}
-
-/// Applies the installation's retention to some conversations, and schedules the rest.
-fn change_retention(
-    tx: &mut Tx<'_>,
-    after: Option<&ConversationId>,
-    budget: usize,
-) -> (usize, bool) {
-    let keep = tx::settings(tx).retention;
-    let prefix = Key::of(table::HEAD).bytes();
-    let from = after.map_or_else(|| prefix.clone(), |after| after_prefix(key::head(after).bytes()));
-    let mut heads: Vec<(ConversationId, Head)> = Vec::new();
-    tx.scan(&from, &after_prefix(&prefix), Direction::Up, &mut |key, value| {
-        if let Some(conversation) = Rest::of(key, &prefix).conversation() {
-            heads.push((conversation, tx::decode(value)));
-        }
-        if heads.len() < budget { ScanControl::Continue } else { ScanControl::Stop }
-    });
-    let used = heads.len();
-    let last = heads.last().map(|(conversation, _)| conversation.clone());
-    for (conversation, mut head) in heads {
-        if !head.retention.own && head.retention.keep != keep {
-            head.retention.keep = keep;
-            reschedule_trim(tx, &conversation, &mut head);
-            tx.put(key::head(&conversation), &head);
-        }
-    }
-    if used >= budget && last.is_some() {
-        schedule(tx, tx.at, &ExpiryTask::Retention { after: last });
-    }
-    (used, true)
 }

@@ -2,7 +2,7 @@
 //! has) and big-endian numbers. Rows belong to one owner, an account or a conversation, whose id
 //! comes first.
 
-use alloc::{borrow::ToOwned, vec::Vec};
+use alloc::{borrow::ToOwned, collections::BTreeMap, string::String, vec::Vec};
 use core::marker::PhantomData;
 
 use proto::{
@@ -12,7 +12,7 @@ use proto::{
         Settings, UserConversation, UserId, UserSeq,
         account::AccountCounts,
         conversation::{ChangeHead, Entity},
-        group::{Ban, JoinRequest, Pin},
+        group::{Attribute, Ban, JoinRequest, Pin},
         id::{ClientKey, ConversationId},
         message::Edit,
         relation::FriendGroups,
@@ -21,12 +21,12 @@ use proto::{
     time::LogTime,
 };
 
-use crate::{
-    expiry::ExpiryTask,
-    group::{Attributes, Counters},
-    idempotency::CompletedRequest,
-    live_chat_lease::LeaseCount,
-};
+use crate::{expiry::ExpiryTask, idempotency::CompletedRequest, live_chat_lease::LeaseCount};
+
+/// All attributes of a group: there are few.
+pub(crate) type Attributes = BTreeMap<String, Attribute>;
+/// All counters of a group.
+pub(crate) type Counters = BTreeMap<String, i64>;
 
 /// The tables. A letter is never used for another table.
 pub(crate) mod table {

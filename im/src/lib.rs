@@ -72,10 +72,10 @@
 //! also the other's account and block), and writes message, head, member and key.
 //!
 //! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
-//! `group` and its modules; `message` sending and import; `content` content validation;
+//! `group` and its modules; `message` sending; `import` history; `content` content validation;
 //! `message_edit` edits, recalls, reactions and pins; `conversation` cursors and settings;
-//! `idempotency` client keys; `expiry` scheduled tasks and housekeeping; `query` reading; `actor`
-//! caller verification; `key`, `tx` rows; `invariant` consistency checks.
+//! `idempotency` client keys; `expiry` scheduled tasks; `housekeeping` their runner; `query`
+//! reading; `actor` caller verification; `key`, `tx` rows; `invariant` consistency checks.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
@@ -88,7 +88,9 @@ mod content;
 mod conversation;
 mod expiry;
 mod group;
+mod housekeeping;
 mod idempotency;
+mod import;
 mod invariant;
 mod key;
 mod live_chat_lease;
@@ -173,11 +175,11 @@ fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
         }
         Action::Configure(settings) => configure(tx, &asker, settings),
         Action::Live { room, action } => live_chat_lease::act(tx, &asker, room, action),
-        Action::Expire { rows } => expiry::expire(tx, &asker, *rows),
-        Action::ImportFriends { friends } => message::import::friends(tx, &asker, friends),
-        Action::ImportGroups { groups } => message::import::groups(tx, &asker, groups),
+        Action::Expire { rows } => housekeeping::expire(tx, &asker, *rows),
+        Action::ImportFriends { friends } => import::friends(tx, &asker, friends),
+        Action::ImportGroups { groups } => import::groups(tx, &asker, groups),
         Action::ImportMessages { conversation, messages } => {
-            message::import::messages(tx, &asker, conversation, messages)
+            import::messages(tx, &asker, conversation, messages)
         }
     }
 }

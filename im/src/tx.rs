@@ -120,6 +120,11 @@ impl<'a> Tx<'a> {
         (self.own, self.events)
     }
 
+    /// An imported timestamp: capped at log time, and the current time if unknown.
+    pub(crate) fn past(&self, at: LogTime) -> LogTime {
+        if at == LogTime(0) { self.at } else { at.min(self.at) }
+    }
+
     /// The row's value.
     pub(crate) fn read<T: DeserializeOwned>(&self, row: &Row<T>) -> Option<T> {
         let bytes = match self.own.change(row.bytes()).or_else(|| self.earlier.change(row.bytes()))

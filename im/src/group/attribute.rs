@@ -12,11 +12,11 @@ use proto::im::{
     reject::{LimitKind, Part},
 };
 
-use super::{Attributes, Counters, GroupContext};
+use super::GroupContext;
 use crate::{
     check,
     idempotency::{self, CompletedRequest},
-    key,
+    key::{self, Attributes, Counters},
     tx::Tx,
 };
 

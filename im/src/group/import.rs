@@ -14,7 +14,7 @@ use proto::{
 };
 
 use super::{GroupContext, create, join};
-use crate::{actor::VerifiedActor, check, key, message::import::past, tx::Tx};
+use crate::{actor::VerifiedActor, check, key, tx::Tx};
 
 /// Makes a group as it was, unless there is one of that id.
 pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
@@ -24,7 +24,7 @@ pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResu
         return if exists { Ok(ImportResult::Exists) } else { Err(taken()) };
     }
     let asker = VerifiedActor::backend_for(tx, &old.owner)?;
-    let created_at = past(tx, old.created_at);
+    let created_at = tx.past(old.created_at);
     // The time of the owner's membership and of the announcement.
     let owned_since = if tx.level >= Level::JOBS { created_at } else { tx.at };
     let mut open = create::create_with_owner(tx, &asker, &old.group, &old.new, owned_since)?;
@@ -92,7 +92,7 @@ fn admit_one(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, new: &NewMember) -> R
     let opens = open.group.rules.open_history;
     let member = Member {
         role: new.role,
-        joined_at: past(tx, new.joined_at),
+        joined_at: tx.past(new.joined_at),
         visible_from: if opens { Sequence(1) } else { open.head.head.next() },
         read: open.head.head,
         read_counted: open.head.counted,

@@ -9,21 +9,16 @@ mod member;
 pub(crate) mod policy;
 pub(crate) mod purge;
 
-use alloc::{collections::BTreeMap, string::String};
+use alloc::string::String;
 
 use proto::im::{
     ConversationId, Event, Group, GroupId, Head, Member, Reject, Reply, Role, UserId,
-    command::GroupAction, event::GroupPart, group::Attribute,
+    command::GroupAction, event::GroupPart,
 };
 
 use self::policy::Policy;
 pub(crate) use self::{import::import_group, join::drop_request, member::is_banned};
 use crate::{actor::VerifiedActor, key, tx::Tx};
-
-/// All attributes of a group: there are few.
-pub(crate) type Attributes = BTreeMap<String, Attribute>;
-/// All counters of a group.
-pub(crate) type Counters = BTreeMap<String, i64>;
 
 /// A group that was not dismissed, and the caller acting on it.
 pub(crate) struct GroupContext<'a> {

@@ -16,19 +16,15 @@ use proto::{
     time::LogTime,
 };
 
-use super::{append_imported, open_private, private_head};
 use crate::{
     actor::{VerifiedActor, existing},
     check, content, expiry, group,
     idempotency::{self, CompletedRequest},
-    key, relation,
+    key,
+    message::{append_imported, open_private, private_head},
+    relation,
     tx::Tx,
 };
-
-/// An imported timestamp: capped at log time, and the current time if unknown.
-pub(crate) fn past(tx: &Tx<'_>, at: LogTime) -> LogTime {
-    if at == LogTime(0) { tx.at } else { at.min(tx.at) }
-}
 
 fn outcome(done: Result<ImportResult, Reject>) -> ImportResult {
     done.unwrap_or_else(ImportResult::Refused)
@@ -55,7 +51,7 @@ fn friend(tx: &mut Tx<'_>, new: &NewFriendship) -> Result<ImportResult, Reject> 
     for words in [&new.remark, &new.peer_remark, &new.source] {
         check::within(Part::Name, words.len(), LABEL_BYTES_MAX)?;
     }
-    let since = past(tx, new.since);
+    let since = tx.past(new.since);
     let (one, other) = ((&new.user, &*new.remark), (&new.peer, &*new.peer_remark));
     let made = relation::import_friendship(tx, one, other, &new.source, since)?;
     Ok(if made { ImportResult::Created } else { ImportResult::Exists })
@@ -171,7 +167,7 @@ fn message(
     }
     content::check(&old.content)?;
     content::check_options(&old.options)?;
-    let at = past(tx, old.at);
+    let at = tx.past(old.at);
     if at < target.last_at {
         return Err(Reject::OutOfOrder);
     }

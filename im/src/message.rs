@@ -1,7 +1,5 @@
 //! Message sending: permission checks and sequence assignment.
 
-pub(crate) mod import;
-
 use alloc::{boxed::Box, collections::BTreeMap};
 
 use proto::{
@@ -117,7 +115,7 @@ fn check_peer(
 }
 
 /// Puts a private conversation into both lists; returns the part in it that each has.
-fn open_private(
+pub(crate) fn open_private(
     tx: &mut Tx<'_>,
     pair: &Pair,
     conversation: &ConversationId,
@@ -144,7 +142,7 @@ fn open_private(
 }
 
 /// The head of a private conversation without messages.
-fn private_head(tx: &Tx<'_>) -> Head {
+pub(crate) fn private_head(tx: &Tx<'_>) -> Head {
     Head { members: 2, counts: true, ..new_head(tx) }
 }
 
