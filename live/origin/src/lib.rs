@@ -7,7 +7,7 @@
 //! Codemap: [`registry`] streams, their publishers and viewers; [`http`] playback endpoints; `flv`
 //! HTTP-FLV and WebSocket-FLV; [`hls`] playlists and segments; [`record`] recordings on disk;
 //! [`rtmp`] publishers, players and pushes; [`rtsp`] camera pulls; `connect` outbound connections;
-//! [`error`] HTTP errors.
+//! [`supervisor`] retries and child processes; `request` a viewer's request; [`error`] HTTP errors.
 
 pub mod clock;
 mod connect;
@@ -17,8 +17,10 @@ pub mod hls;
 pub mod http;
 pub mod record;
 pub mod registry;
+mod request;
 pub mod rtmp;
 pub mod rtsp;
+pub mod supervisor;
 
 pub use connect::Dialer;
 pub use error::Error;

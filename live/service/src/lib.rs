@@ -1,1 +1,34 @@
-//! Egress, ingress, pulls, recordings and WHEP of live streams.
+//! The live streaming service of a node: egress, ingress, pulls, recordings, WHIP and WHEP.
+//!
+//! It connects the stream servers of `live-origin` to the replicated log, other nodes and the media
+//! threads. A node uses it through [`LiveService`].
+//!
+//! Codemap: `service` start and stop; `settings`; `egress` rooms sent out as streams; `ingress`
+//! streams published into rooms; `pull` streams of other servers; `recording` recordings on request
+//! and joins; `remote_streams` streams of other nodes; `whep` WebRTC viewers and publishers;
+//! `streams` the gateway's view; `faults` webhooks for lost media. Below them: `live_to_rtp`;
+//! `reporter` ordered reports to the log; `saved_jobs` jobs that a file holds at level 0;
+//! `request` checks of HTTP requests; `mint` randomness.
+
+mod egress;
+mod faults;
+mod ingress;
+mod live_to_rtp;
+mod mint;
+mod pull;
+mod recording;
+mod remote_streams;
+mod reporter;
+mod request;
+mod saved_jobs;
+mod service;
+mod settings;
+mod streams;
+#[cfg(test)]
+mod testing;
+mod whep;
+
+pub use self::{
+    service::{LiveService, Parts, StartError},
+    settings::Settings,
+};

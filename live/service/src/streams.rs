@@ -11,10 +11,7 @@ use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
 use tokio::sync::mpsc;
 
-use crate::{
-    live::{self, pull::Pulls},
-    whep::Whep,
-};
+use crate::{pull::Pulls, whep::Whep};
 
 /// Playback URLs returned for an egress are valid for a day; the caller can request new ones.
 const WATCHED_FOR_S: u64 = 86_400;
@@ -30,8 +27,7 @@ pub(crate) struct Streams {
 }
 
 impl Streams {
-    pub(crate) fn new(origin: &live::Origin, whep: Whep, node: NodeId) -> Self {
-        let (registry, pulls) = (origin.registry.clone(), origin.pulls.clone());
+    pub(crate) fn new(registry: StreamRegistry, whep: Whep, pulls: Pulls, node: NodeId) -> Self {
         Self { registry, whep, pulls, node }
     }
 
@@ -70,8 +66,9 @@ impl Origin for Streams {
                 }
             }
         }
-        for (name, pull) in self.pulls.list() {
+        for (name, holder, pull) in self.pulls.list() {
             let stream = streams.entry(name.clone()).or_insert_with(|| self.idle(&name));
+            stream.node = holder.filter(|_| !stream.live).unwrap_or(stream.node);
             stream.pull = Some(pull);
         }
         streams.into_values().collect()

@@ -20,7 +20,7 @@ use live_core::{
 };
 use tokio::time::timeout;
 
-use crate::{Error, StreamRegistry, http::StreamRequest, registry::Viewer};
+use crate::{Error, StreamRegistry, registry::Viewer, request::StreamRequest};
 
 /// Bytes that may wait for one WebSocket viewer: two key frames. More is left out by the registry.
 const WAITING_BYTES_MAX: usize = 1024 * 1024;

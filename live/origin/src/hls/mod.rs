@@ -26,8 +26,8 @@ use self::stream_segmenter::StreamSegmenter;
 use crate::{
     StreamRegistry,
     clock::Clock,
-    http::StreamRequest,
     registry::{FaultStage, StreamError},
+    request::StreamRequest,
 };
 
 /// Paths of all streams begin so.

@@ -15,8 +15,8 @@ use tokio::time::timeout;
 use super::{Hls, HlsResponse, StreamSegmenter};
 use crate::{
     Error,
-    http::{StreamRequest, caching},
     registry::StreamError,
+    request::{StreamRequest, caching},
 };
 
 /// Timeout of a blocking request, after which the client must retry: three segments, as the

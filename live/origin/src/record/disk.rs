@@ -10,7 +10,7 @@ use std::{
 
 use live_core::record::{Finalization, PARTIAL_SUFFIX, Step};
 
-use super::{Event, RecordingFile, RecordingSource, RecordingsInner};
+use super::{Event, RecordedFile, RecordingSource, RecordingsInner};
 
 /// Suffix of the sidecar file that names a recording's source.
 pub(super) const SIDECAR_SUFFIX: &str = ".of";
@@ -117,7 +117,7 @@ pub(super) fn finish(
     path: &Path,
     bytes: u64,
     ending: &Finalization,
-) -> io::Result<RecordingFile> {
+) -> io::Result<RecordedFile> {
     let mut len = bytes + ending.index.len() as u64;
     file.write_all_at(&ending.lasts_ms.to_be_bytes(), ending.lasts_at)?;
     if file.write_all_at(&ending.index, bytes).is_err() {
@@ -130,7 +130,7 @@ pub(super) fn finish(
     let _ = fs::remove_file(sidecar_path(path));
     // The rename is durable once the directory is synced.
     File::open(&shared.config.folder)?.sync_all()?;
-    Ok(RecordingFile { name, bytes: len, began_s: ending.began_s, lasts_ms: ending.lasts_ms })
+    Ok(RecordedFile::new(name, len, ending.began_s, ending.lasts_ms))
 }
 
 /// The sidecar path of the unfinished file at `path`.
@@ -150,11 +150,12 @@ pub(super) fn read_sidecar(path: &Path) -> RecordingSource {
 pub(super) fn notify_closed(
     shared: &RecordingsInner,
     subject: &RecordingSource,
-    file: RecordingFile,
+    file: RecordedFile,
 ) {
-    let RecordingFile { name, bytes, lasts_ms, .. } = &file;
+    let RecordedFile { name, bytes, duration_ms: lasts_ms, .. } = &file;
     tracing::info!(?subject, name, bytes, lasts_ms, "a recording is finished");
-    shared.remember(subject, &file);
-    shared.emit(Event::FileClosed { subject: subject.clone(), file });
+    let file = RecordedFile { source: subject.clone(), ..file };
+    shared.remember(&file);
+    shared.emit(Event::FileClosed(file));
     shared.finished.notify_one();
 }

@@ -2,11 +2,8 @@
 
 use proto::{
     egress::Thumbnails,
-    id::{EgressId, RoomName, StreamName},
+    recorded_file::{RecordedFile, RecordingSource},
 };
-use serde::{Deserialize, Serialize};
-
-use super::RecordingFile;
 
 /// What happens to recordings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,29 +14,16 @@ pub enum Event {
         subject: RecordingSource,
     },
     /// A file is finished and can be had.
-    FileClosed {
-        /// The recording's source.
-        subject: RecordingSource,
-        /// The file.
-        file: RecordingFile,
-    },
-    /// A screenshot was saved.
-    Screenshot {
-        /// The screenshot's source.
-        subject: RecordingSource,
-        /// The file, a JPEG.
-        file: RecordingFile,
-    },
+    FileClosed(RecordedFile),
+    /// A screenshot was saved, as a JPEG.
+    Screenshot(RecordedFile),
     /// A finished file is in the store.
     Stored {
-        /// The source, if this process recorded it.
-        subject: RecordingSource,
         /// What it was called when it was finished: where that name was taken it got another.
         was: String,
-        /// The file; without length and times if this process did not record it.
-        file: RecordingFile,
-        /// Where, such as `s3://bucket/folder/name`.
-        location: String,
+        /// The file, at a location such as `s3://bucket/folder/name`; without source, length and
+        /// times if this process did not record it.
+        file: RecordedFile,
     },
     /// Nothing can be written; emitted once, until a file begins again. What is written stays.
     Failed {
@@ -57,15 +41,4 @@ pub enum Event {
         /// The screenshots that were taken.
         thumbnails: Thumbnails,
     },
-}
-
-/// The source of a recording.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RecordingSource {
-    /// The stream; `None`: unknown.
-    pub stream: Option<StreamName>,
-    /// The egress, if any.
-    pub mix: Option<EgressId>,
-    /// The room of the egress.
-    pub room: Option<RoomName>,
 }

@@ -13,10 +13,9 @@ use live_core::{
     record::{Mp4Repair, PARTIAL_SUFFIX, is_name},
     utc::Utc,
 };
-use serde::Serialize;
 
 use super::{
-    Event, RecordingSource, RecordingsInner,
+    Event, RecordedFile, RecordingSource, RecordingsInner,
     disk::{SIDECAR_SUFFIX, finish, notify_closed, read_sidecar},
 };
 use crate::clock::unix_ms;
@@ -24,26 +23,13 @@ use crate::clock::unix_ms;
 /// What the result of joining is called until it is whole. It is thrown away if it never is.
 pub(super) const JOINING: &str = ".joining";
 
-/// A finished recording.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct RecordingFile {
-    /// Its name.
-    pub name: String,
-    /// Its length in bytes.
-    pub bytes: u64,
-    /// When it began, in seconds since 1970.
-    pub began_s: u64,
-    /// Its length in milliseconds.
-    pub lasts_ms: u32,
-}
-
 /// Some of the recordings, in order of their names.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Page {
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Page {
     /// The recordings.
-    pub recordings: Vec<RecordingFile>,
+    pub(super) recordings: Vec<RecordedFile>,
     /// After which name the next page begins, if there is one.
-    pub next: Option<String>,
+    pub(super) next: Option<String>,
 }
 
 impl RecordingsInner {
@@ -73,7 +59,7 @@ impl RecordingsInner {
     }
 
     /// Finishes a growing file behind its last whole fragment. `None`: there was nothing in it.
-    pub(super) fn repair(&self, path: &Path) -> io::Result<Option<RecordingFile>> {
+    pub(super) fn repair(&self, path: &Path) -> io::Result<Option<RecordedFile>> {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
         let (mut mender, mut has_media) = (None, false);
         let whole = walk(&file, |piece| {
@@ -107,10 +93,10 @@ impl RecordingsInner {
         let growing = self.config.folder.join(format!("{name}{JOINING}"));
         fs::write(&growing, jpeg)?;
         let name = self.rename_finished(&growing, &name)?;
-        let file =
-            RecordingFile { name, bytes: jpeg.len() as u64, began_s: now_ms / 1_000, lasts_ms: 0 };
-        self.remember(subject, &file);
-        self.emit(Event::Screenshot { subject: subject.clone(), file });
+        let file = RecordedFile::new(name, jpeg.len() as u64, now_ms / 1_000, 0);
+        let file = RecordedFile { source: subject.clone(), ..file };
+        self.remember(&file);
+        self.emit(Event::Screenshot(file));
         self.finished.notify_one();
         Ok(())
     }
@@ -137,20 +123,20 @@ impl RecordingsInner {
     }
 
     /// What a file says of itself.
-    pub(super) fn look(&self, name: String) -> io::Result<RecordingFile> {
+    pub(super) fn look(&self, name: String) -> io::Result<RecordedFile> {
         let file = File::open(self.config.folder.join(&name))?;
         let about = file.metadata()?;
         let bytes = about.len();
         let (mut began_s, mut lasts_ms) = (0, 0);
         if name.ends_with(".jpg") {
             let made = about.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
-            return Ok(RecordingFile { name, bytes, began_s: made.as_secs(), lasts_ms });
+            return Ok(RecordedFile::new(name, bytes, made.as_secs(), lasts_ms));
         }
         let mut first = walk_once(&file)?;
         if let Some(FileSection::Head(head)) = first.take() {
             (began_s, lasts_ms) = (head.made_s, head.lasts_ms);
         }
-        Ok(RecordingFile { name, bytes, began_s, lasts_ms })
+        Ok(RecordedFile::new(name, bytes, began_s, lasts_ms))
     }
 }
 

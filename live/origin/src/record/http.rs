@@ -7,20 +7,17 @@ use axum::{
     extract::{Path, Query, State},
     http::{HeaderMap, StatusCode},
     response::Response,
-    routing::{get, post},
+    routing::get,
 };
-use bytes::Bytes;
 use live_core::record::is_name;
 use proto::error::ErrorCode;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct as _};
 
-use super::{Page, RecordingFile, Recordings, download, join::Missing};
+use super::{RecordedFile, Recordings, download, files::Page};
 use crate::Error;
 
 /// Most recordings on a page.
 const PAGE_MAX: usize = 100;
-/// Most recordings that are joined into one.
-const JOINED_MAX: usize = 100;
 
 #[derive(Debug, Deserialize)]
 struct ListQuery {
@@ -33,22 +30,32 @@ struct ListQuery {
     limit: Option<usize>,
 }
 
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Join {
-    /// In the order in which they follow each other.
-    recordings: Vec<String>,
-    /// What the result is called.
-    name: String,
+/// A file as the endpoints for recordings show it.
+#[derive(Debug)]
+pub struct FileJson(pub RecordedFile);
+
+impl Serialize for FileJson {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut json = serializer.serialize_struct("File", 4)?;
+        json.serialize_field("name", &self.0.name)?;
+        json.serialize_field("bytes", &self.0.bytes)?;
+        json.serialize_field("began_s", &self.0.began_at.as_secs())?;
+        json.serialize_field("lasts_ms", &self.0.duration_ms)?;
+        json.end()
+    }
+}
+
+#[derive(Debug, Serialize)]
+struct PageJson {
+    recordings: Vec<FileJson>,
+    next: Option<String>,
 }
 
 impl Recordings {
-    /// `GET /v1/recordings?prefix=&after=&limit=`, `GET` and `DELETE /v1/recordings/{name}`, `POST
-    /// /v1/recordings/join` with `{"recordings": [..], "name": ".."}`.
+    /// `GET /v1/recordings?prefix=&after=&limit=`, `GET` and `DELETE /v1/recordings/{name}`.
     pub fn router(&self) -> Router {
         Router::new()
             .route("/v1/recordings", get(list))
-            .route("/v1/recordings/join", post(join))
             .route("/v1/recordings/{name}", get(download).delete(delete))
             .with_state(self.clone())
     }
@@ -57,8 +64,10 @@ impl Recordings {
 async fn list(
     State(recordings): State<Recordings>,
     Query(which): Query<ListQuery>,
-) -> Result<Json<Page>, Error> {
-    Ok(Json(listed(&recordings, which).await.map_err(|error| failed(&error))?))
+) -> Result<Json<PageJson>, Error> {
+    let page = listed(&recordings, which).await.map_err(|error| failed(&error))?;
+    let recordings = page.recordings.into_iter().map(FileJson).collect();
+    Ok(Json(PageJson { recordings, next: page.next }))
 }
 
 /// What is on the disk and in the store.
@@ -72,8 +81,8 @@ async fn listed(recordings: &Recordings, which: ListQuery) -> io::Result<Page> {
     };
     let here = recordings.blocking(move |shared| shared.list(&prefix, &after, limit));
     let mut page = here.await?;
-    let is_new = |file: &RecordingFile| page.recordings.iter().all(|known| known.name != file.name);
-    let stored: Vec<RecordingFile> = stored.into_iter().filter(is_new).collect();
+    let is_new = |file: &RecordedFile| page.recordings.iter().all(|known| known.name != file.name);
+    let stored: Vec<RecordedFile> = stored.into_iter().filter(is_new).collect();
     page.recordings.extend(stored);
     page.recordings.sort_by(|one, other| one.name.cmp(&other.name));
     if page.recordings.len() > limit {
@@ -111,21 +120,6 @@ fn missing(error: io::Error) -> io::Result<()> {
     if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) }
 }
 
-async fn join(
-    State(recordings): State<Recordings>,
-    body: Bytes,
-) -> Result<(StatusCode, Json<RecordingFile>), Error> {
-    // Whatever type it says it has: `curl -d` says that it is a form.
-    let Join { recordings: names, name } =
-        serde_json::from_slice(&body).map_err(|error| malformed(error.to_string()))?;
-    names.iter().try_for_each(|name| known(name))?;
-    if !is_name(&name) || !(1..=JOINED_MAX).contains(&names.len()) {
-        return Err(malformed("1 to 100 recordings are joined, into a name like show.mp4"));
-    }
-    let joined = recordings.join(names, name).await;
-    Ok((StatusCode::CREATED, Json(joined.map_err(|error| failed(&error))?)))
-}
-
 async fn download(
     State(recordings): State<Recordings>,
     Path(name): Path<String>,
@@ -140,18 +134,9 @@ fn known(name: &str) -> Result<(), Error> {
     if is_name(name) { Ok(()) } else { Err(Error::not_found()) }
 }
 
-fn malformed(what: impl Into<String>) -> Error {
-    Error::new(StatusCode::BAD_REQUEST, ErrorCode::MalformedRequest, what)
-}
-
 pub(super) fn failed(error: &io::Error) -> Error {
     match error.kind() {
-        io::ErrorKind::NotFound => match error.get_ref().and_then(|cause| cause.downcast_ref()) {
-            Some(missing @ Missing(_)) => {
-                Error::new(StatusCode::NOT_FOUND, ErrorCode::NotFound, missing.to_string())
-            }
-            None => Error::not_found(),
-        },
+        io::ErrorKind::NotFound => Error::not_found(),
         io::ErrorKind::InvalidInput | io::ErrorKind::InvalidData | io::ErrorKind::AlreadyExists => {
             Error::new(StatusCode::CONFLICT, ErrorCode::UnsupportedRequest, error.to_string())
         }

@@ -9,41 +9,69 @@ use std::{
 };
 
 use futures_util::TryStreamExt as _;
-use live_core::{mp4::read::FileSection, record::Mp4Concat};
-use tokio::io::AsyncWriteExt as _;
+use live_core::{
+    mp4::read::FileSection,
+    record::{Mp4Concat, is_name},
+};
+use tokio::{io::AsyncWriteExt as _, sync::OwnedSemaphorePermit};
 
 use super::{
-    RecordingFile, RecordingSource, Recordings, RecordingsInner,
+    RecordedFile, Recordings, RecordingsInner,
     disk::finish,
     files::{JOINING, walk},
     store::Store,
 };
 
-/// A recording that is to be joined is not there.
-#[derive(Debug, thiserror::Error)]
-#[error("there is no recording {0}")]
-pub(super) struct Missing(pub(super) String);
+/// Where a node finds a recording.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FilePlace {
+    /// On its disk.
+    Disk,
+    /// Only in the object store.
+    Store,
+}
 
 impl Recordings {
-    /// Joins recordings, in this order, into a new one that is called like `name`. It completes
-    /// even if the caller is cancelled.
-    pub(super) async fn join(&self, names: Vec<String>, name: String) -> io::Result<RecordingFile> {
-        let turn = Arc::clone(&self.shared.joins).acquire_owned().await;
-        let turn = turn.map_err(io::Error::other)?;
-        let recordings = self.clone();
-        let work = async move {
-            let joined = recordings.join_now(names, name).await;
-            drop(turn);
-            joined
-        };
-        tokio::spawn(work).await.map_err(io::Error::other)?
+    /// Whether a finished recording is on this node's disk.
+    #[must_use]
+    pub fn is_on_disk(&self, name: &str) -> bool {
+        is_name(name) && self.shared.config.folder.join(name).is_file()
     }
 
-    async fn join_now(&self, names: Vec<String>, name: String) -> io::Result<RecordingFile> {
-        let mut joining = self.blocking(move |shared| ConcatFile::begin(shared, name)).await?;
+    /// Where a finished recording is, if this node can read it.
+    ///
+    /// # Errors
+    /// The object store does not answer.
+    pub async fn locate(&self, name: &str) -> io::Result<Option<FilePlace>> {
+        if self.is_on_disk(name) {
+            return Ok(Some(FilePlace::Disk));
+        }
+        let Some(store) = &self.shared.store else { return Ok(None) };
+        match store.len(name).await {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            found => found.map(|_| Some(FilePlace::Store)),
+        }
+    }
+
+    /// Joins recordings, in this order, into a new one that is called like `name`. Dropping the
+    /// future discards what is half joined.
+    ///
+    /// # Errors
+    /// `NotFound`: one is missing; `InvalidInput` or `InvalidData`: they do not fit together;
+    /// otherwise the disk or the store failed.
+    pub async fn join(&self, names: Vec<String>, name: String) -> io::Result<RecordedFile> {
+        if !names.iter().chain([&name]).all(|name| is_name(name)) {
+            return Err(io::ErrorKind::InvalidInput.into());
+        }
+        let turn = Arc::clone(&self.shared.joins).acquire_owned().await;
+        let turn = turn.map_err(io::Error::other)?;
+        let mut joining =
+            self.blocking(move |shared| ConcatFile::begin(shared, name, turn)).await?;
         for name in names {
             let file = self.open_any(&name).await.map_err(|error| match error.kind() {
-                io::ErrorKind::NotFound => io::Error::new(error.kind(), Missing(name)),
+                io::ErrorKind::NotFound => {
+                    io::Error::new(error.kind(), format!("there is no recording {name}"))
+                }
                 _ => error,
             })?;
             joining = self.blocking(move |_| joining.add(&file)).await?;
@@ -86,13 +114,19 @@ struct ConcatFile {
     path: PathBuf,
     out: File,
     joiner: Option<Mp4Concat>,
+    /// The next join, which may have the same name, waits until this file is gone.
+    _turn: OwnedSemaphorePermit,
 }
 
 impl ConcatFile {
-    fn begin(shared: &RecordingsInner, name: String) -> io::Result<Self> {
+    fn begin(
+        shared: &RecordingsInner,
+        name: String,
+        turn: OwnedSemaphorePermit,
+    ) -> io::Result<Self> {
         let path = shared.config.folder.join(format!("{name}{JOINING}"));
         let out = OpenOptions::new().read(true).write(true).create_new(true).open(&path)?;
-        Ok(Self { name, path, out, joiner: None })
+        Ok(Self { name, path, out, joiner: None, _turn: turn })
     }
 
     fn add(mut self, file: &File) -> io::Result<Self> {
@@ -118,11 +152,11 @@ impl ConcatFile {
         Ok(self)
     }
 
-    fn end(mut self, shared: &RecordingsInner) -> io::Result<RecordingFile> {
+    fn end(mut self, shared: &RecordingsInner) -> io::Result<RecordedFile> {
         let joiner = self.joiner.take().ok_or(io::ErrorKind::InvalidInput)?;
         let bytes = self.out.metadata()?.len();
         let file = finish(shared, &self.out, &self.path, bytes, &joiner.end(self.name.clone()))?;
-        shared.remember(&RecordingSource::default(), &file);
+        shared.remember(&file);
         shared.finished.notify_one();
         Ok(file)
     }

@@ -31,6 +31,7 @@ use live_core::record::{Naming, Recorder, Rules, Template, VodSegmentIndex};
 use proto::{
     egress::Thumbnails,
     id::{EgressId, RoomName, StreamName},
+    recorded_file::{RecordedFile, RecordingSource},
 };
 use tokio::{
     sync::{Notify, Semaphore, mpsc},
@@ -41,12 +42,7 @@ use tokio_util::{
     task::TaskTracker,
 };
 
-pub use self::{
-    events::{Event, RecordingSource},
-    expire::FileRetention,
-    files::{Page, RecordingFile},
-    store::S3,
-};
+pub use self::{events::Event, expire::FileRetention, http::FileJson, join::FilePlace, store::S3};
 use self::{store::Store, store_listing::StoreListingCache};
 use crate::StreamRegistry;
 
@@ -103,7 +99,7 @@ struct RecordingsInner {
     store: Option<Store>,
     store_listing: StoreListingCache,
     /// Files that are finished and not stored yet, as far as this process made them.
-    subjects: Mutex<BTreeMap<String, (RecordingSource, RecordingFile)>>,
+    unstored: Mutex<BTreeMap<String, RecordedFile>>,
     /// Signals a newly finished file.
     finished: Notify,
     /// Segment indexes of recently played files.
@@ -146,7 +142,7 @@ impl Recordings {
         let (naming, joins) = (Mutex::default(), Arc::new(Semaphore::new(JOINS_MAX)));
         let (running, closing) = (TaskTracker::new(), CancellationToken::new());
         let store = config.store.as_ref().map(Store::open).transpose()?;
-        let (subjects, finished) = (Mutex::default(), Notify::new());
+        let (unstored, finished) = (Mutex::default(), Notify::new());
         let shared = Arc::new(RecordingsInner {
             registry,
             config,
@@ -157,7 +153,7 @@ impl Recordings {
             closing,
             store,
             store_listing: StoreListingCache::default(),
-            subjects,
+            unstored,
             finished,
             chapters: Mutex::default(),
         });
@@ -183,13 +179,13 @@ impl Recordings {
             task: wanted
                 .egress
                 .as_ref()
-                .map_or(stream.as_str(), |(mix, _)| mix.as_str())
+                .map_or(stream.as_str(), |(egress, _)| egress.as_str())
                 .to_owned(),
             rand: wanted.rand,
         };
         let recorder = Recorder::new(wanted.rules.unwrap_or(config.rules), naming);
-        let (mix, room) = wanted.egress.unzip();
-        let subject = RecordingSource { stream: Some(stream.clone()), mix, room };
+        let (egress, room) = wanted.egress.unzip();
+        let subject = RecordingSource { stream: Some(stream.clone()), egress, room };
         let stop = self.shared.closing.child_token();
         let follower =
             task::RecordingTask::new(Arc::clone(&self.shared), stream.clone(), subject, recorder);
@@ -254,14 +250,14 @@ impl RecordingsInner {
     }
 
     /// Takes note of what a file is of, until it is stored.
-    fn remember(&self, subject: &RecordingSource, file: &RecordingFile) {
+    fn remember(&self, file: &RecordedFile) {
         if self.store.is_some() {
-            self.subjects().insert(file.name.clone(), (subject.clone(), file.clone()));
+            self.unstored().insert(file.name.clone(), file.clone());
         }
     }
 
-    fn subjects(&self) -> MutexGuard<'_, BTreeMap<String, (RecordingSource, RecordingFile)>> {
-        self.subjects.lock().unwrap_or_else(PoisonError::into_inner)
+    fn unstored(&self) -> MutexGuard<'_, BTreeMap<String, RecordedFile>> {
+        self.unstored.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Gives a growing file its last name, or one like it if there is such a file.

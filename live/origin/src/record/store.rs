@@ -19,7 +19,7 @@ use object_store::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::RecordingFile;
+use super::RecordedFile;
 
 /// Bytes sent at once, at least.
 const PART_BYTES: usize = 8 * 1024 * 1024;
@@ -189,7 +189,7 @@ impl Store {
         prefix: &str,
         after: &str,
         limit: usize,
-    ) -> io::Result<Vec<RecordingFile>> {
+    ) -> io::Result<Vec<RecordedFile>> {
         let found = self.names(prefix, after, limit).await?;
         let looks = found.into_iter().map(|(name, bytes)| self.look(name, bytes));
         Ok(stream::iter(looks).buffered(HEADS_MAX).collect().await)
@@ -229,7 +229,7 @@ impl Store {
     }
 
     /// A recording's metadata, if its header can be read.
-    async fn look(&self, name: String, bytes: u64) -> RecordingFile {
+    async fn look(&self, name: String, bytes: u64) -> RecordedFile {
         let (mut began_s, mut lasts_ms) = (0, 0);
         let range = 0..bytes.min(HEAD_BYTES);
         if let Ok(front) = self.objects.get_range(&self.key(&name), range).await
@@ -237,7 +237,7 @@ impl Store {
         {
             (began_s, lasts_ms) = (head.made_s, head.lasts_ms);
         }
-        RecordingFile { name, bytes, began_s, lasts_ms }
+        RecordedFile::new(name, bytes, began_s, lasts_ms)
     }
 }
 

@@ -28,8 +28,8 @@ use super::{Recordings, RecordingsInner, download, files, store::Store};
 use crate::{
     Error,
     hls::CACHE_LATEST,
-    http::{StreamRequest, caching},
     registry::StreamError,
+    request::{StreamRequest, caching},
 };
 
 /// Files whose contents are known without looking again; and most files in one playlist.

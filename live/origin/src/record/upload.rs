@@ -12,7 +12,7 @@ use std::{
 use live_core::{record::is_name, utc::Utc};
 use tokio::time::timeout;
 
-use super::{Event, RecordingsInner, store::Store};
+use super::{Event, RecordedFile, RecordingsInner, store::Store};
 use crate::clock::unix_ms;
 
 /// Suffix of the empty marker file of an uploaded recording.
@@ -45,7 +45,7 @@ async fn upload(shared: &RecordingsInner, store: &Store, name: String) -> io::Re
     store.put(&name, tokio::fs::File::open(&path).await?).await?;
     if !tokio::fs::try_exists(&path).await? {
         // It was deleted meanwhile, and the deletion was acknowledged.
-        shared.subjects().remove(&name);
+        shared.unstored().remove(&name);
         store.delete(&name).await?;
         return Err(io::ErrorKind::NotFound.into());
     }
@@ -74,9 +74,9 @@ async fn own_name(shared: &RecordingsInner, store: &Store, name: String) -> io::
     let (stem, ending) = name.rsplit_once('.').unwrap_or((name.as_str(), "mp4"));
     let other = format!("{stem}_{}.{ending}", Utc::from_unix_ms(unix_ms()).compact());
     let other = shared.rename_finished(&path, &other)?;
-    let reported = shared.subjects().remove(&name);
-    if let Some((subject, file)) = reported {
-        shared.remember(&subject, &super::RecordingFile { name: other.clone(), ..file });
+    let reported = shared.unstored().remove(&name);
+    if let Some(file) = reported {
+        shared.remember(&RecordedFile { name: other.clone(), ..file });
     }
     Ok(other)
 }
@@ -84,10 +84,9 @@ async fn own_name(shared: &RecordingsInner, store: &Store, name: String) -> io::
 fn on_stored(shared: &RecordingsInner, store: &Store, was: String, name: String) {
     let location = store.location(&name);
     tracing::info!(name, location, "recording uploaded to S3");
-    let reported = shared.subjects().remove(&name);
-    let (subject, file) = reported.unwrap_or_default();
-    let file = super::RecordingFile { name, ..file };
-    shared.emit(Event::Stored { subject, was, file, location });
+    let reported = shared.unstored().remove(&name);
+    let file = RecordedFile { name, location, ..reported.unwrap_or_default() };
+    shared.emit(Event::Stored { was, file });
 }
 
 /// Names of the recordings that are to be copied, the first first. Marks without a recording are

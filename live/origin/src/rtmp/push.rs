@@ -13,9 +13,9 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::{
     StreamRegistry,
-    clock::Clock,
     connect::{Dialer, TcpOrTls},
     registry::Viewer,
+    supervisor::{Backoff, Supervisor},
 };
 
 /// The peer must have accepted the stream within this time after connecting.
@@ -24,13 +24,8 @@ const ACCEPTS_WITHIN: Duration = Duration::from_secs(10);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often it is looked whether the stream is there, while it is not.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Between the first tries; each time twice as long, up to the second.
-const AGAIN_AFTER_MIN: Duration = Duration::from_secs(1);
-const AGAIN_AFTER_MAX: Duration = Duration::from_secs(30);
 /// After so many failures in a row, a minute, a push says that it failed. It tries on.
 const FAILURES_MAX: u32 = 6;
-/// A push that was live for this long has recovered: the next failure is a first one.
-const STEADY_AFTER: Duration = Duration::from_secs(30);
 
 /// The state of a push. Messages are human-readable and omit the stream's key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,15 +76,14 @@ impl Pusher {
         let target: Target = url.parse()?;
         let (state, watched) = watch::channel(PushState::Idle);
         let stop = CancellationToken::new();
-        let supervisor = Supervisor {
+        let task = PushTask {
             pusher: self.clone(),
             stream: stream.clone(),
             target,
             state,
             stop: stop.clone(),
-            clock: Clock::start(),
         };
-        tokio::spawn(supervisor.run());
+        tokio::spawn(task.run());
         Ok(Push { state: watched, _stop: stop.drop_guard() })
     }
 }
@@ -143,46 +137,34 @@ enum Done {
     Stopped,
 }
 
-struct Supervisor {
+struct PushTask {
     pusher: Pusher,
     stream: StreamName,
     target: Target,
     state: watch::Sender<PushState>,
     stop: CancellationToken,
-    clock: Clock,
 }
 
-/// How long to wait after so many failures in a row, before another server is tried again: 1 s,
-/// then twice as long each time, up to 30 s.
-#[must_use]
-pub fn retry_backoff(failures: u32) -> Duration {
-    let doubled = 1_u32.checked_shl(failures.saturating_sub(1)).unwrap_or(u32::MAX);
-    AGAIN_AFTER_MIN.saturating_mul(doubled).min(AGAIN_AFTER_MAX)
-}
-
-impl Supervisor {
+impl PushTask {
     async fn run(self) {
-        let mut failures = 0;
-        while let Some(viewer) = self.viewer().await {
+        let counter = metrics::counter!("stoa_live_push_failures_total");
+        let mut supervisor = Supervisor::new(Backoff::NETWORK, counter);
+        while supervisor.start(self.stop.cancelled()).await
+            && let Some(viewer) = self.viewer().await
+        {
             if *self.state.borrow() == PushState::Idle {
                 self.set_state(PushState::Connecting);
             }
-            let began = self.clock.now();
             let fault = match self.attempt(viewer).await {
                 Ok(Done::Stopped) => return,
                 Ok(Done::StreamEnded) => {
-                    failures = 0;
+                    supervisor.succeeded();
                     self.set_state(PushState::Idle);
                     continue;
                 }
                 Err(fault) => fault,
             };
-            let was_live = *self.state.borrow() == PushState::Live;
-            if was_live && self.clock.now().since(began) >= STEADY_AFTER {
-                failures = 0;
-            }
-            failures += 1;
-            metrics::counter!("stoa_live_push_failures_total").increment(1);
+            let failures = supervisor.failed(*self.state.borrow() == PushState::Live);
             tracing::warn!(stream = %self.stream, target = %self.target, %fault, "a push failed");
             let reason = fault.to_string().into();
             self.set_state(if failures > FAILURES_MAX {
@@ -190,10 +172,6 @@ impl Supervisor {
             } else {
                 PushState::Recovering { reason }
             });
-            tokio::select! {
-                () = sleep(retry_backoff(failures)) => {}
-                () = self.stop.cancelled() => return,
-            }
         }
     }
 
@@ -314,16 +292,4 @@ async fn flush(client: &mut Client, pipe: &mut Box<dyn TcpOrTls>) -> Result<(), 
         timeout(WRITE_TIMEOUT, sent).await.map_err(|_| Fault::Stalled)??;
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::retry_backoff;
-
-    #[test]
-    fn each_try_waits_twice_as_long_up_to_half_a_minute() {
-        let waits: Vec<_> = (1..=8).map(|failures| retry_backoff(failures).as_secs()).collect();
-        assert_eq!(waits, [1, 2, 4, 8, 16, 30, 30, 30]);
-        assert_eq!(retry_backoff(u32::MAX).as_secs(), 30);
-    }
 }

@@ -53,7 +53,7 @@ async fn next(events: &mut mpsc::Receiver<Event>) -> Event {
 async fn closed(events: &mut mpsc::Receiver<Event>) -> String {
     loop {
         match next(events).await {
-            Event::FileClosed { file, .. } => return file.name,
+            Event::FileClosed(file) => return file.name,
             Event::Failed { reason, .. } => panic!("{reason}"),
             _ => {}
         }
@@ -84,15 +84,11 @@ async fn a_recording_is_whole_in_several_files_and_joined_in_one() {
     }
     assert_eq!(frames, 300);
 
+    let joined = recordings.join(names.into(), "all.mp4".into()).await.unwrap();
+    assert!(joined.duration_ms.abs_diff(10_000) < 100, "{joined:?}");
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/v1/recordings", listener.local_addr().unwrap());
     tokio::spawn(async move { axum::serve(listener, recordings.router()).await });
-    let asked = serde_json::json!({ "recordings": names, "name": "all.mp4" }).to_string();
-    let kind = "content-type: application/json";
-    let joined =
-        parts::run("curl", &["-s", "-H", kind, "-d", &asked, &format!("{url}/join")]).await;
-    let joined: serde_json::Value = serde_json::from_slice(&joined.stdout).unwrap();
-    assert!(joined["lasts_ms"].as_u64().unwrap().abs_diff(10_000) < 100, "{joined}");
     let [video, audio] = probe(&format!("{url}/all.mp4")).await;
     assert_eq!(video.len(), 300);
     check_times(&video, 0.002);

@@ -1,21 +1,20 @@
 //! Egress service: one supervised worker for each egress assigned to this node.
 //!
-//! `control` decides the assignment and receives health reports. A crashed worker is restarted at
-//! once; its stream keeps its name, viewers and timeline.
+//! The log holds the assignment and takes health reports. A crashed worker is restarted at once;
+//! its stream keeps its name, viewers and timeline.
 //!
-//! Codemap: `supervisor` one egress from start to end; `worker_link` messages to a `worker` process
-//! or a `passthrough`, which forwards tracks unchanged; `images` logos and backgrounds; `pushes`
-//! push targets; `recording`; `streams` the gateway's view of live streams.
+//! Codemap: `assignment` which egresses run here; `task` one egress from start to end;
+//! `worker_link` messages to a mixer process or a `passthrough`, which forwards tracks unchanged;
+//! `images` logos and backgrounds; `pushes` push targets; `recording`.
 
+mod assignment;
 mod images;
 mod passthrough;
 mod pushes;
 mod recording;
-mod streams;
-mod supervisor;
+mod task;
 #[cfg(test)]
 mod tests;
-mod worker;
 mod worker_link;
 
 use std::{
@@ -28,23 +27,25 @@ use std::{
 };
 
 use live_origin::{Dialer, StreamRegistry, record::Recordings, rtmp::Pusher};
+use log_client::LogClient;
 use proto::{egress::Egress, id::EgressId};
+use sfu_control::TapRequest;
 use sfu_shard::api::TapId;
+use state::egress::Egresses;
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,
 };
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use self::supervisor::EgressSupervisor;
-pub(crate) use self::{streams::Streams, worker_link::packet_of};
-use crate::control::{AssignedEgresses, EgressQueues, WorkerRequest};
+pub(crate) use self::worker_link::packet_of;
+use self::{assignment::AssignedEgresses, task::EgressTask};
+use crate::reporter::Reporter;
 
-/// Capacity of the workers' request queue to the control loop.
-const REQUESTS_MAX: usize = 1_024;
 /// The worker's name beside this program.
 const WORKER: &str = "stoa-mixer";
 
-/// What every supervisor needs.
+/// What every task needs.
 pub(super) struct EgressContext {
     /// The program that mixes, if there is one.
     worker: Option<PathBuf>,
@@ -56,11 +57,35 @@ pub(super) struct EgressContext {
     recordings: Recordings,
     /// Sends them on; `None`: the system's certificates cannot be read.
     pusher: Option<Pusher>,
-    asks: mpsc::Sender<WorkerRequest>,
+    requests: mpsc::Sender<TapRequest>,
+    reports: Reporter<Egresses>,
     taps: AtomicU64,
 }
 
 impl EgressContext {
+    pub(crate) fn new(
+        worker: Option<PathBuf>,
+        images: PathBuf,
+        registry: &StreamRegistry,
+        recordings: &Recordings,
+        requests: mpsc::Sender<TapRequest>,
+        reports: &Reporter<Egresses>,
+    ) -> Self {
+        let dialer = Dialer::new().inspect_err(|error| {
+            tracing::error!(%error, "egress pushes are unavailable");
+        });
+        Self {
+            worker,
+            images,
+            registry: registry.clone(),
+            recordings: recordings.clone(),
+            pusher: dialer.ok().map(|dialer| Pusher::new(registry.clone(), dialer)),
+            requests,
+            reports: reports.clone(),
+            taps: AtomicU64::new(0),
+        }
+    }
+
     /// An id that no tap had.
     fn tap(&self) -> TapId {
         TapId(self.taps.fetch_add(1, Ordering::Relaxed))
@@ -76,45 +101,48 @@ pub(crate) fn worker(configured: &Path) -> Option<PathBuf> {
     beside.is_file().then_some(beside)
 }
 
-/// Starts the egress service. Returns the control loop's ends of the queues and a sender for other
-/// egress reports.
-pub(crate) fn start(
-    worker: Option<PathBuf>,
-    images: PathBuf,
-    registry: StreamRegistry,
-    recordings: Recordings,
-) -> (EgressQueues, mpsc::Sender<WorkerRequest>) {
-    let (held_out, held) = watch::channel(AssignedEgresses::new());
-    let (asks_out, requests) = mpsc::channel(REQUESTS_MAX);
-    let others = asks_out.clone();
-    let has_worker = worker.is_some();
-    let dialer = Dialer::new().inspect_err(|error| {
-        tracing::error!(%error, "egress pushes are unavailable");
-    });
-    let pusher = dialer.ok().map(|dialer| Pusher::new(registry.clone(), dialer));
-    let taps = AtomicU64::new(0);
-    let shared =
-        EgressContext { worker, images, registry, recordings, pusher, asks: asks_out, taps };
-    tokio::spawn(run(Arc::new(shared), held));
-    (EgressQueues { has_worker, assigned: held_out, requests }, others)
+/// The egresses that run on this node.
+pub(crate) struct EgressService {
+    stop: CancellationToken,
+    tasks: TaskTracker,
 }
 
-/// Gives every held egress a supervisor. They end by themselves.
-async fn run(shared: Arc<EgressContext>, mut held: watch::Receiver<AssignedEgresses>) {
-    let mut supervisors: BTreeMap<(EgressId, u64), JoinHandle<()>> = BTreeMap::new();
+impl EgressService {
+    pub(crate) fn start(log: &LogClient, context: EgressContext) -> Self {
+        let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
+        let (assigned, held) = watch::channel(AssignedEgresses::new());
+        tasks.spawn(assignment::follow(log.clone(), assigned, stop.clone()));
+        tasks.spawn(run(Arc::new(context), held, tasks.clone()));
+        tasks.close();
+        Self { stop, tasks }
+    }
+
+    /// Releases the egresses to other nodes, and waits for their workers and files.
+    pub(crate) async fn stop(&self) {
+        self.stop.cancel();
+        self.tasks.wait().await;
+    }
+}
+
+/// Gives every held egress a task. They end by themselves.
+async fn run(
+    shared: Arc<EgressContext>,
+    mut held: watch::Receiver<AssignedEgresses>,
+    tracker: TaskTracker,
+) {
+    let mut tasks: BTreeMap<(EgressId, u64), JoinHandle<()>> = BTreeMap::new();
     loop {
-        supervisors.retain(|_, supervisor| !supervisor.is_finished());
+        tasks.retain(|_, task| !task.is_finished());
         let egresses = held.borrow_and_update().clone();
         let can = |egress: &&Egress| shared.worker.is_some() || egress.spec.passthrough.is_some();
         for egress in egresses.values().filter(|egress| egress.runs()).filter(can) {
             let Some(holder) = egress.holder else { continue };
-            let supervisor =
-                || EgressSupervisor::new(Arc::clone(&shared), held.clone(), egress, holder);
+            let task = || EgressTask::new(Arc::clone(&shared), held.clone(), egress, holder);
             let name = (egress.id.clone(), holder.epoch);
-            supervisors.entry(name).or_insert_with(|| tokio::spawn(supervisor().run()));
+            tasks.entry(name).or_insert_with(|| tracker.spawn(task().run()));
         }
         metrics::gauge!("stoa_egress_active")
-            .set(f64::from(u32::try_from(supervisors.len()).unwrap_or(0)));
+            .set(f64::from(u32::try_from(tasks.len()).unwrap_or(0)));
         if held.changed().await.is_err() {
             return;
         }

@@ -6,9 +6,7 @@ use live_core::{
     passthrough::PassthroughEgress,
     worker_protocol::{FromMixer, ToMixer},
 };
-use live_origin::clock::Clock;
-
-use super::worker_link::LinkEvent;
+use live_origin::{clock::Clock, supervisor::PipeEvent};
 
 /// Longest and shortest interval between checks for timed-out packets.
 const LOOKS_EVERY: Duration = Duration::from_secs(1);
@@ -39,9 +37,9 @@ impl PassthroughWorker {
     }
 
     /// Waits until there may be output. Cancel safe.
-    pub(super) async fn next_event(&mut self) -> LinkEvent {
+    pub(super) async fn next_event(&mut self) -> PipeEvent {
         if self.is_over {
-            return LinkEvent::Closed;
+            return PipeEvent::Closed;
         }
         let now = self.clock.now();
         self.next = self.next.take().or_else(|| self.relay.poll(now));
@@ -49,7 +47,7 @@ impl PassthroughWorker {
             let wait = self.relay.next_at().map_or(LOOKS_EVERY, |at| at.since(now));
             tokio::time::sleep(wait.clamp(LOOKS_EVERY_MIN, LOOKS_EVERY)).await;
         }
-        LinkEvent::In
+        PipeEvent::In
     }
 
     pub(super) fn receive(&mut self) -> Option<FromMixer> {

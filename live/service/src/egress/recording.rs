@@ -3,10 +3,17 @@
 
 use bytes::Bytes;
 use live_core::record::{Rules, Template};
-use live_origin::record::{Recording, RecordingOptions, RecordingSource, Recordings};
-use proto::egress::{Egress, Recording as RecordingSpec, Thumbnails};
+use live_origin::{
+    clock::unix_ms,
+    record::{Recording, RecordingOptions, Recordings},
+};
+use proto::{
+    egress::{Egress, Recording as RecordingSpec, Thumbnails},
+    recorded_file::RecordingSource,
+    time::LogTime,
+};
 
-use crate::{clock::log_time, live::recording_jobs::random_suffix};
+use crate::mint::random_suffix;
 
 /// The recording of an egress.
 pub(super) struct EgressRecording {
@@ -20,7 +27,7 @@ pub(super) struct EgressRecording {
 impl EgressRecording {
     pub(super) fn new(recordings: Recordings, egress: &Egress) -> Self {
         let (id, room, stream) = (egress.id.clone(), egress.room.clone(), egress.stream.clone());
-        let subject = RecordingSource { stream: Some(stream), mix: Some(id), room: Some(room) };
+        let subject = RecordingSource { stream: Some(stream), egress: Some(id), room: Some(room) };
         Self { recordings, subject, running: None, thumbnails: Thumbnails::default() }
     }
 
@@ -38,7 +45,7 @@ impl EgressRecording {
 
     /// Stores a thumbnail.
     pub(super) fn save_thumbnail(&mut self, jpeg: Bytes) {
-        let now = log_time();
+        let now = LogTime(unix_ms());
         self.thumbnails = self.thumbnails.and(Thumbnails { count: 1, first_at: now, last_at: now });
         self.recordings.save_screenshot(self.subject.clone(), jpeg);
     }

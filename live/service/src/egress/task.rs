@@ -1,35 +1,40 @@
-//! Egress supervisor: runs and restarts the worker of one egress while it is assigned to this node.
+//! Egress task: runs and restarts the worker of one egress while it is assigned to this node.
 
 use std::{sync::Arc, time::Duration};
 
 use live_core::worker_protocol::FromMixer;
-use live_origin::registry::{Publisher, StreamError};
-use proto::{
-    egress::{Egress, EgressLease, EgressSpec, command::EgressHealth},
-    id::EgressId,
+use live_origin::{
+    registry::{Publisher, StreamError},
+    supervisor::{Backoff, PipeEvent, Supervisor},
 };
+use proto::{
+    egress::{
+        Command, Egress, EgressSpec,
+        command::{Action, EgressHealth},
+    },
+    id::EgressId,
+    lease::Lease,
+};
+use sfu_control::{Scene, TapRequest};
 use sfu_shard::api::{TapBurst, TapId};
 use tokio::{
     sync::{mpsc, watch},
-    time::{Instant, sleep_until, timeout_at},
+    time::{Instant, sleep_until, timeout},
 };
 
 use super::{
-    EgressContext,
-    images::Images,
-    pushes::Pushes,
-    recording::EgressRecording,
-    worker_link::{LinkEvent, WorkerLink},
+    EgressContext, assignment::AssignedEgresses, images::Images, pushes::Pushes,
+    recording::EgressRecording, worker_link::WorkerLink,
 };
-use crate::control::{AssignedEgresses, Scene, WorkerRequest};
 
-/// Bursts of packets that may wait for a supervisor.
+/// Bursts of packets that may wait for a task.
 const BURSTS_MAX: usize = 1_024;
-/// The first wait before a worker that died is started again; each further one is twice as long.
-const BACKOFF_MIN: Duration = Duration::from_millis(50);
-/// The longest such wait: viewers see a second of nothing at most, besides what a worker needs to
-/// start.
-const BACKOFF_MAX: Duration = Duration::from_millis(800);
+/// Viewers see a second of nothing at most, besides what a worker needs to start.
+const RESTARTS: Backoff = Backoff {
+    first: Duration::from_millis(50),
+    max: Duration::from_millis(800),
+    steady_after: Duration::ZERO,
+};
 /// An egress whose workers died so many times in a row, with nothing come out of any, has failed.
 const CRASHES_MAX: u32 = 10;
 /// A worker says something every second. One that is silent for this long hangs; a busy machine
@@ -41,7 +46,7 @@ const STOP_WITHIN: Duration = Duration::from_secs(2);
 const NAME_EVERY: Duration = Duration::from_millis(200);
 
 /// Watches over one egress.
-pub(super) struct EgressSupervisor {
+pub(super) struct EgressTask {
     shared: Arc<EgressContext>,
     held: watch::Receiver<AssignedEgresses>,
     id: EgressId,
@@ -61,12 +66,12 @@ enum WorkerExit {
     Died { was_live: bool },
 }
 
-impl EgressSupervisor {
+impl EgressTask {
     pub(super) fn new(
         shared: Arc<EgressContext>,
         held: watch::Receiver<AssignedEgresses>,
         egress: &Egress,
-        holder: EgressLease,
+        holder: Lease,
     ) -> Self {
         let pushes = Pushes::new(shared.pusher.clone());
         let kept = EgressRecording::new(shared.recordings.clone(), egress);
@@ -83,12 +88,15 @@ impl EgressSupervisor {
 
     /// Runs workers.
     async fn run_workers(&mut self) {
-        let mut deaths = 0_u32;
-        while let Some(egress) = self.egress() {
+        let exits = metrics::counter!("stoa_egress_worker_exits_total");
+        let mut supervisor = Supervisor::new(RESTARTS, exits);
+        while supervisor.start(self.released()).await
+            && let Some(egress) = self.egress()
+        {
             let Some(publisher) = self.publish(&egress).await else { return };
             self.pushes.follow(&egress);
             self.kept.follow(&egress);
-            match self.run_worker(&egress, &publisher).await {
+            let deaths = match self.run_worker(&egress, &publisher).await {
                 WorkerExit::Requested => {
                     // An ended egress ends its stream; one that moves to another node only
                     // disconnects.
@@ -97,17 +105,14 @@ impl EgressSupervisor {
                     }
                     return;
                 }
-                WorkerExit::Died { was_live } => deaths = if was_live { 1 } else { deaths + 1 },
-            }
-            metrics::counter!("stoa_egress_worker_exits_total").increment(1);
+                WorkerExit::Died { was_live } => supervisor.failed(was_live),
+            };
             tracing::warn!(egress = %self.id, deaths, "egress worker exited");
             if deaths >= CRASHES_MAX {
-                self.report(EgressHealth::Failed).await;
+                self.report(EgressHealth::Failed);
                 return;
             }
-            self.report(EgressHealth::Interrupted).await;
-            let wait = BACKOFF_MIN * 2_u32.saturating_pow(deaths - 1);
-            self.pause(wait.min(BACKOFF_MAX)).await;
+            self.report(EgressHealth::Interrupted);
         }
     }
 
@@ -131,15 +136,14 @@ impl EgressSupervisor {
                     tracing::warn!(egress = %self.id, %refused, "egress could not publish its stream");
                 }
             }
-            self.pause(NAME_EVERY).await;
+            let _ = timeout(NAME_EVERY, self.released()).await;
             self.egress()?;
         }
     }
 
-    /// Waits, but not for an egress that is given up meanwhile.
-    async fn pause(&mut self, time: Duration) {
-        let until = Instant::now() + time;
-        while self.egress().is_some() && timeout_at(until, self.held.changed()).await.is_ok() {}
+    /// Ends when the egress is no longer held here.
+    async fn released(&mut self) {
+        while self.egress().is_some() && self.held.changed().await.is_ok() {}
     }
 
     /// Runs one worker until it exits.
@@ -156,7 +160,7 @@ impl EgressSupervisor {
         let (scene_out, scene) = watch::channel(Scene::default());
         let (packets_out, packets) = mpsc::channel(BURSTS_MAX);
         let room = egress.room.clone();
-        self.request(WorkerRequest::Attach { tap, room, scene: scene_out, packets: packets_out })
+        self.request(TapRequest::Attach { tap, room, scene: scene_out, packets: packets_out })
             .await;
         let end = self.serve(&mut line, publisher, (tap, scene, packets)).await;
         line.close().await;
@@ -176,9 +180,9 @@ impl EgressSupervisor {
         loop {
             tokio::select! {
                 moved = line.next_event() => match moved {
-                    LinkEvent::Out => {}
-                    LinkEvent::Closed => break,
-                    LinkEvent::In => {
+                    PipeEvent::Out => {}
+                    PipeEvent::Closed => break,
+                    PipeEvent::In => {
                         if !is_asked {
                             until = Instant::now() + SILENT_MAX;
                         }
@@ -199,7 +203,7 @@ impl EgressSupervisor {
                         self.specify(line, &egress).await;
                         self.kept.follow(&egress);
                         if self.pushes.follow(&egress) {
-                            self.report_again().await;
+                            self.report_again();
                         }
                     }
                     None => {
@@ -208,7 +212,7 @@ impl EgressSupervisor {
                         until = Instant::now() + STOP_WITHIN;
                     }
                 },
-                () = self.pushes.changed() => self.report_again().await,
+                () = self.pushes.changed() => self.report_again(),
                 () = sleep_until(until) => break,
             }
         }
@@ -237,14 +241,14 @@ impl EgressSupervisor {
                     }
                     is_live = true;
                     if self.reported != Some(EgressHealth::Live) {
-                        self.report(EgressHealth::Live).await;
+                        self.report(EgressHealth::Live);
                     }
                 }
                 Some(FromMixer::Keyframe { track, quality }) => {
-                    self.request(WorkerRequest::Keyframe { track, quality }).await;
+                    self.request(TapRequest::Keyframe { track, quality }).await;
                 }
                 Some(FromMixer::View { track, quality_max }) => {
-                    self.request(WorkerRequest::View { tap, track, quality_max }).await;
+                    self.request(TapRequest::View { tap, track, quality_max }).await;
                 }
                 Some(FromMixer::Stats(stats)) => {
                     metrics::counter!("stoa_egress_worker_frames_total")
@@ -259,7 +263,7 @@ impl EgressSupervisor {
                 Some(FromMixer::NoImage { name }) => {
                     self.images.miss(name);
                     let spec = self.held.borrow().get(&self.id).map(|egress| egress.spec.clone());
-                    self.report_missing(&spec.unwrap_or_default()).await;
+                    self.report_missing(&spec.unwrap_or_default());
                 }
             }
         }
@@ -269,34 +273,32 @@ impl EgressSupervisor {
     async fn specify(&mut self, line: &mut WorkerLink, egress: &Egress) {
         self.images.load(&self.shared.images, line, &egress.spec).await;
         line.send_spec(&egress.spec);
-        self.report_missing(&egress.spec).await;
+        self.report_missing(&egress.spec);
     }
 
-    async fn report_missing(&mut self, spec: &EgressSpec) {
+    fn report_missing(&mut self, spec: &EgressSpec) {
         if let Some(images) = self.images.missing_update(spec) {
-            self.request(WorkerRequest::MissingImages {
-                egress: self.id.clone(),
-                epoch: self.epoch,
-                images,
-            })
-            .await;
+            self.submit(Action::MissingImages { epoch: self.epoch, images });
         }
     }
 
-    async fn report(&mut self, health: EgressHealth) {
+    fn report(&mut self, health: EgressHealth) {
         self.reported = Some(health);
         let (version, pushes) = self.pushes.states();
-        let (egress, epoch) = (self.id.clone(), self.epoch);
-        self.request(WorkerRequest::Report { egress, epoch, health, version, pushes }).await;
+        self.submit(Action::Report { epoch: self.epoch, health, version, pushes });
+    }
+
+    fn submit(&self, action: Action) {
+        self.shared.reports.send(Command { egress: self.id.clone(), action });
     }
 
     /// Reports the push states, unless there has been no output yet.
-    async fn report_again(&mut self) {
-        self.report(self.reported.unwrap_or(EgressHealth::Interrupted)).await;
+    fn report_again(&mut self) {
+        self.report(self.reported.unwrap_or(EgressHealth::Interrupted));
     }
 
     /// Sends a request to the control loop; it is lost only at shutdown.
-    async fn request(&self, ask: WorkerRequest) {
-        let _ = self.shared.asks.send(ask).await;
+    async fn request(&self, ask: TapRequest) {
+        let _ = self.shared.requests.send(ask).await;
     }
 }

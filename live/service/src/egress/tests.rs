@@ -1,6 +1,6 @@
-//! Supervisor tests with real processes: shell scripts that imitate a mixer.
+//! Egress tests with real processes: shell scripts that imitate a mixer.
 
-use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, sync::Arc, time::Duration};
+use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, sync::Arc};
 
 use bytes::{Bytes, BytesMut};
 use live_core::{
@@ -12,24 +12,31 @@ use live_origin::{
     record::{self, Recordings},
     registry,
 };
+use log_client::{LogClient, MemoryLog, Subscription};
 use proto::{
     egress::{
-        Egress, EgressLease, EgressOutputs, EgressSpec, EgressState, EndReason, Recording,
-        command::EgressHealth,
+        Command, Egress, EgressSpec, EgressState, EndReason, Recording,
+        command::{Action, EgressHealth, Quota, Start, StreamNaming},
     },
-    id::{NodeId, TrackKey},
+    id::TrackKey,
     media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source},
-    time::{Instant, LogTime},
+    room,
+    time::Instant,
 };
+use sfu_control::{Scene, TapRequest};
 use sfu_shard::api::{TapBurst, TapPacket};
+use state::{egress::Egresses, rooms::Rooms};
 use tempfile::TempDir;
 use tokio::{sync::mpsc, time::timeout};
 
-use super::start;
-use crate::control::{AssignedEgresses, EgressQueues, Scene, WorkerRequest};
+use super::{EgressContext, EgressService};
+use crate::{
+    reporter::Reporter,
+    testing::{WITHIN, memory_log, until, within},
+};
 
-/// Everything expected happens within this; it is long because machines that run tests are busy.
-const WITHIN: Duration = Duration::from_secs(20);
+/// A mixer that keeps running.
+const STEADY: &str = "cat sound\nexec cat > /dev/null";
 
 /// What a mixer says about half a second of audio.
 fn audio() -> Vec<u8> {
@@ -50,7 +57,11 @@ fn audio() -> Vec<u8> {
 struct House {
     folder: TempDir,
     registry: StreamRegistry,
-    mixing: EgressQueues,
+    memory: Arc<MemoryLog>,
+    log: LogClient,
+    updates: Subscription<Egresses>,
+    service: EgressService,
+    requests: mpsc::Receiver<TapRequest>,
     recorded: mpsc::Receiver<record::Event>,
 }
 
@@ -70,58 +81,58 @@ impl House {
         let config = record::Config::new(folder.path().join("recordings"));
         let recordings = Recordings::open(registry.clone(), config, events).await.unwrap();
         let images = folder.path().join("images");
-        let (mixing, _) = start(Some(worker), images, registry.clone(), recordings);
-        Self { folder, registry, mixing, recorded }
+        let ((memory, log), (taps, requests)) = (memory_log(), mpsc::channel(64));
+        let (reports, updates) = (Reporter::start(&log), log.subscribe());
+        let context =
+            EgressContext::new(Some(worker), images, &registry, &recordings, taps, &reports);
+        let service = EgressService::start(&log, context);
+        Self { folder, registry, memory, log, updates, service, requests, recorded }
     }
 
-    fn hold(&self, egress: &Egress) {
-        self.mixing
-            .assigned
-            .send_replace(AssignedEgresses::from([(egress.id.clone(), egress.clone())]));
+    async fn start(&self, spec: EgressSpec) {
+        let settings = room::RoomSettings::default();
+        let action = room::command::Action::Create { sid: "RM_1".into(), settings };
+        self.log.submit::<Rooms>(&room::Command { room: "hall".into(), action }).await.unwrap();
+        let start = Start {
+            room: "hall".into(),
+            stream: StreamNaming::Again { or: "show".into() },
+            account: "shop".to_owned(),
+            spec,
+            quota: Quota { egresses: 1, minutes: 0 },
+        };
+        self.submit(Action::Start(Box::new(start))).await;
     }
 
-    async fn ask(&mut self) -> WorkerRequest {
-        timeout(WITHIN, self.mixing.requests.recv()).await.expect("a mixer asks").unwrap()
+    async fn submit(&self, action: Action) {
+        self.log.submit::<Egresses>(&Command { egress: "MX_1".into(), action }).await.unwrap();
     }
 
-    /// What the supervisor reports next.
-    async fn health(&mut self) -> EgressHealth {
+    /// Follows the log until the egress is as wanted.
+    async fn sees(&mut self, is: impl Fn(&Egress) -> bool) -> Egress {
         loop {
-            if let WorkerRequest::Report { health, epoch: 7, .. } = self.ask().await {
-                return health;
+            within("a change of the egress", self.updates.next()).await;
+            if let Some(egress) = self.updates.state().egresses.egresses().find(|one| is(one)) {
+                return egress.clone();
             }
         }
     }
-}
 
-fn mix() -> Egress {
-    Egress {
-        id: "MX_1".into(),
-        room: "hall".into(),
-        stream: "show".into(),
-        account: "shop".to_owned(),
-        spec: EgressSpec::default(),
-        version: 1,
-        state: EgressState::Starting,
-        since: LogTime(0),
-        created_at: LogTime(0),
-        holder: Some(EgressLease { node: NodeId(1), epoch: 7, since: LogTime(0) }),
-        room_closed_at: None,
-        pushes: Vec::new(),
-        outputs: EgressOutputs::default(),
-        missing: Vec::new(),
+    async fn becomes(&mut self, state: EgressState) -> Egress {
+        self.sees(|egress| egress.state == state).await
     }
 }
 
 #[tokio::test]
 async fn a_mixer_hears_of_its_room_and_its_frames_are_watched() {
     let mut house = House::new("cat sound\nexec cat > heard").await;
-    house.hold(&mix());
-    let WorkerRequest::Attach { room, scene, packets, .. } = house.ask().await else {
+    house.start(EgressSpec::default()).await;
+    let TapRequest::Attach { room, scene, packets, .. } =
+        within("a tap", house.requests.recv()).await.unwrap()
+    else {
         panic!("it enters")
     };
     assert_eq!(room, "hall".into());
-    assert_eq!(house.health().await, EgressHealth::Live);
+    house.becomes(EgressState::Live).await;
     let mut viewer = house.registry.watch_as(&"show".into()).unwrap();
     assert!(timeout(WITHIN, viewer.next()).await.unwrap().is_some());
 
@@ -170,11 +181,11 @@ async fn a_mixer_hears_of_its_room_and_its_frames_are_watched() {
 async fn a_mixer_that_dies_is_started_again_and_its_viewers_stay() {
     let again = "cat sound\nif [ -e once ]; then exec cat > /dev/null; fi\ntouch once";
     let mut house = House::new(again).await;
-    house.hold(&mix());
-    assert_eq!(house.health().await, EgressHealth::Live);
+    house.start(EgressSpec::default()).await;
+    house.becomes(EgressState::Live).await;
     let mut viewer = house.registry.watch_as(&"show".into()).unwrap();
-    assert_eq!(house.health().await, EgressHealth::Interrupted);
-    assert_eq!(house.health().await, EgressHealth::Live);
+    house.becomes(EgressState::Interrupted).await;
+    house.becomes(EgressState::Live).await;
     let mut until = Time(0);
     while until < Time::from_ms(600) {
         let chunk = timeout(WITHIN, viewer.next()).await.unwrap().expect("the live goes on");
@@ -191,35 +202,34 @@ async fn a_recorded_egress_is_in_one_file_though_its_mixer_died() {
     let again = "cat sound\nif [ -e once ]; then exec cat > /dev/null; fi\ntouch once";
     let mut house = House::new(again).await;
     let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
-    house.hold(&Egress { spec, ..mix() });
-    for health in [EgressHealth::Live, EgressHealth::Interrupted, EgressHealth::Live] {
-        assert_eq!(house.health().await, health);
+    house.start(spec).await;
+    for health in [EgressState::Live, EgressState::Interrupted, EgressState::Live] {
+        house.becomes(health).await;
     }
-    let state = EgressState::Ended(EndReason::Stopped);
-    house.hold(&Egress { state, holder: None, ..mix() });
+    house.submit(Action::Stop).await;
     let finished = async {
         loop {
             match house.recorded.recv().await.unwrap() {
-                record::Event::FileClosed { subject, file } => return (subject, file),
+                record::Event::FileClosed(file) => return file,
                 record::Event::Failed { reason, .. } => panic!("{reason}"),
                 _ => {}
             }
         }
     };
-    let (subject, file) = timeout(WITHIN, finished).await.expect("a finished file");
-    assert_eq!((subject.mix, subject.room), (Some("MX_1".into()), Some("hall".into())));
+    let file = timeout(WITHIN, finished).await.expect("a finished file");
+    let source = file.source.clone();
+    assert_eq!((source.egress, source.room), (Some("MX_1".into()), Some("hall".into())));
     // Each mixer makes half a second at once; of the first the recorder gets the end.
-    assert!(file.lasts_ms > 580, "{file:?}");
+    assert!(file.duration_ms > 580, "{file:?}");
 }
 
 #[tokio::test]
 async fn an_ended_egress_ends_its_stream() {
     let mut house = House::new("cat sound\nhead -c 5 > /dev/null\nexec cat > /dev/null").await;
-    house.hold(&mix());
-    assert_eq!(house.health().await, EgressHealth::Live);
+    house.start(EgressSpec::default()).await;
+    house.becomes(EgressState::Live).await;
     let mut viewer = house.registry.watch_as(&"show".into()).unwrap();
-    let state = EgressState::Ended(EndReason::Stopped);
-    house.hold(&Egress { state, holder: None, ..mix() });
+    house.submit(Action::Stop).await;
     let end = async { while viewer.next().await.is_some() {} };
     timeout(WITHIN, end).await.expect("viewers are told the end");
     assert!(!house.registry.info(&"show".into()).unwrap().live);
@@ -228,20 +238,44 @@ async fn an_ended_egress_ends_its_stream() {
 #[tokio::test]
 async fn a_mixer_that_never_runs_is_given_up() {
     let mut house = House::new("exit 1").await;
-    house.hold(&mix());
-    let mut interruptions = 0;
-    while house.health().await == EgressHealth::Interrupted {
-        interruptions += 1;
-    }
-    assert_eq!(interruptions, 9);
+    house.start(EgressSpec::default()).await;
+    house.becomes(EgressState::Ended(EndReason::Failed)).await;
+    assert_eq!(house.requests.len(), 10, "each of ten workers asked for a tap");
 }
 
 #[tokio::test]
-async fn without_a_program_that_egresses_nothing_is_possible() {
-    let (events, _recorded) = mpsc::channel(1);
-    let (registry, folder) =
-        (StreamRegistry::new(registry::Config::default()), tempfile::tempdir().unwrap());
-    let config = record::Config::new(folder.path().to_owned());
-    let recordings = Recordings::open(registry.clone(), config, events).await.unwrap();
-    assert!(!start(None, PathBuf::new(), registry, recordings).0.has_worker);
+async fn a_stopping_node_gives_its_egresses_up() {
+    let mut house = House::new(STEADY).await;
+    house.start(EgressSpec::default()).await;
+    house.becomes(EgressState::Live).await;
+    within("the stop", house.service.stop()).await;
+    assert!(house.registry.published().is_empty());
+    house.sees(|egress| egress.runs() && egress.holder.is_none()).await;
+}
+
+#[tokio::test]
+async fn a_node_that_knows_no_leader_makes_nothing_until_the_log_gives_it_back() {
+    let mut house = House::new(STEADY).await;
+    house.start(EgressSpec::default()).await;
+    let before = house.becomes(EgressState::Live).await.holder.unwrap();
+    house.memory.set_has_leader(false);
+    until("it steps down", || house.registry.published().is_empty()).await;
+    house.memory.set_has_leader(true);
+    assert!(house.becomes(EgressState::Live).await.holder.unwrap().epoch > before.epoch);
+}
+
+#[tokio::test]
+async fn reports_wait_for_a_leader_and_keep_their_order() {
+    let mut house = House::new("exec cat > /dev/null").await;
+    house.start(EgressSpec::default()).await;
+    let epoch = house.sees(|egress| egress.holder.is_some()).await.holder.unwrap().epoch;
+    let reports = Reporter::<Egresses>::start(&house.log);
+    for (has_leader, health) in [(false, EgressHealth::Live), (true, EgressHealth::Failed)] {
+        house.memory.set_has_leader(has_leader);
+        let action = Action::Report { epoch, health, version: 1, pushes: Vec::new() };
+        reports.send(Command { egress: "MX_1".into(), action });
+        tokio::task::yield_now().await;
+    }
+    house.becomes(EgressState::Live).await;
+    house.becomes(EgressState::Ended(EndReason::Failed)).await;
 }

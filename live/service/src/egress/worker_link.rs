@@ -4,11 +4,20 @@ use std::{io, path::Path};
 
 use bytes::Bytes;
 use live_core::worker_protocol::{FromMixer, Packet, SenderClock, ToMixer, WireError};
-use proto::egress::{Egress, EgressSpec};
+use live_origin::supervisor::{PipeEvent, WorkerProcess};
+use proto::{
+    egress::{Egress, EgressSpec},
+    media::MediaKind,
+};
+use sfu_control::Scene;
 use sfu_shard::api::{TapBurst, TapPacket};
 
-use super::{passthrough::PassthroughWorker, worker::Worker};
-use crate::control::Scene;
+use super::passthrough::PassthroughWorker;
+
+/// Backlog in bytes above which video is dropped: about a second of four participants.
+const VIDEO_BACKLOG_MAX: usize = 512 * 1024;
+/// Bytes that may wait before audio is left out as well.
+const BACKLOG_MAX: usize = 2 * VIDEO_BACKLOG_MAX;
 
 /// The link to one egress worker.
 pub(super) struct WorkerLink {
@@ -21,19 +30,9 @@ pub(super) struct WorkerLink {
 /// The kind of worker.
 enum WorkerKind {
     /// A process that mixes.
-    Worker(Box<Worker>),
+    Worker(Box<WorkerProcess>),
     /// Tracks are forwarded without mixing.
     Passthrough(Box<PassthroughWorker>),
-}
-
-/// I/O progress on a link.
-pub(super) enum LinkEvent {
-    /// Something was written.
-    Out,
-    /// Input arrived: call [`WorkerLink::receive`].
-    In,
-    /// The worker has closed its end.
-    Closed,
 }
 
 impl WorkerLink {
@@ -44,14 +43,16 @@ impl WorkerLink {
     pub(super) fn open(worker: Option<&Path>, egress: &Egress) -> io::Result<Self> {
         let maker = match (egress.spec.passthrough, worker) {
             (Some(_), _) => WorkerKind::Passthrough(Box::new(PassthroughWorker::start())),
-            (None, Some(worker)) => WorkerKind::Worker(Box::new(Worker::open(worker, &egress.id)?)),
+            (None, Some(worker)) => {
+                WorkerKind::Worker(Box::new(WorkerProcess::start(worker, &[], Some(&egress.id))?))
+            }
             (None, None) => return Err(io::ErrorKind::NotFound.into()),
         };
         Ok(Self { maker, scene: Scene::default(), spec: None, wants_opus: false })
     }
 
     /// Waits for I/O progress. Cancel safe.
-    pub(super) async fn next_event(&mut self) -> LinkEvent {
+    pub(super) async fn next_event(&mut self) -> PipeEvent {
         match &mut self.maker {
             WorkerKind::Worker(worker) => worker.next_event().await,
             WorkerKind::Passthrough(passing) => passing.next_event().await,
@@ -125,8 +126,11 @@ impl WorkerLink {
     /// Passes packets on, as many as the worker keeps up with.
     pub(super) fn send_packets(&mut self, burst: TapBurst) {
         for packet in burst.packets {
-            let kind = packet.codec.kind();
-            if matches!(&self.maker, WorkerKind::Worker(worker) if worker.is_behind(kind)) {
+            let limit = match packet.codec.kind() {
+                MediaKind::Video => VIDEO_BACKLOG_MAX,
+                MediaKind::Audio => BACKLOG_MAX,
+            };
+            if matches!(&self.maker, WorkerKind::Worker(worker) if worker.backlog() > limit) {
                 metrics::counter!("stoa_egress_worker_packets_dropped_total").increment(1);
                 continue;
             }

@@ -1,10 +1,11 @@
 //! Ingress: while a live stream is published to this node, a participant publishes it into a room.
 //!
-//! The control loop supplies the targets. Each active stream gets a worker, which joins, sends and
+//! The log supplies the targets. Each active stream gets a worker, which joins, sends and
 //! leaves like a client.
 //!
-//! Codemap: `worker` one stream into one room; this file starts the workers.
+//! Codemap: `targets`; `worker` one stream into one room; this file starts the workers.
 
+mod targets;
 #[cfg(test)]
 mod tests;
 mod worker;
@@ -12,24 +13,24 @@ mod worker;
 use std::{collections::BTreeMap, sync::Arc};
 
 use live_origin::StreamRegistry;
+use log_client::LogClient;
 use proto::{
     id::{IngressId, StreamName},
     ingress::StreamKey,
 };
+use sfu_control::IngressRequest;
 use sfu_shard::ShardHandle;
+use state::ingress::Ingresses;
 use tokio::{
     sync::{Notify, mpsc, watch},
     task::JoinHandle,
 };
 
-use self::worker::IngressWorker;
-use crate::{
-    control::{IngressQueues, IngressRequest, IngressTarget, IngressTargets},
-    live_to_rtp::Transcoders,
+use self::{
+    targets::{IngressTarget, IngressTargets},
+    worker::IngressWorker,
 };
-
-/// Capacity of the workers' request queue to the control loop.
-const REQUESTS_MAX: usize = 1_024;
+use crate::{live_to_rtp::Transcoders, reporter::Reporter};
 
 /// State shared by all ingress workers.
 struct IngressContext {
@@ -37,6 +38,8 @@ struct IngressContext {
     transcoders: Transcoders,
     shards: Vec<ShardHandle>,
     asks: mpsc::Sender<IngressRequest>,
+    log: LogClient,
+    reports: Reporter<Ingresses>,
 }
 
 /// A worker and the publisher it follows.
@@ -47,17 +50,17 @@ struct RunningIngress {
     task: JoinHandle<()>,
 }
 
-/// Starts the ingress service and returns the control loop's ends of the queues.
+/// Starts the ingress service, whose participants send `asks` to the control loop.
 pub(crate) fn start(
+    log: &LogClient,
     registry: StreamRegistry,
     transcoders: Transcoders,
     shards: &[ShardHandle],
-) -> IngressQueues {
-    let (plans_out, plans) = watch::channel(IngressTargets::new());
-    let (asks_out, asks) = mpsc::channel(REQUESTS_MAX);
-    let shared = IngressContext { registry, transcoders, shards: shards.to_vec(), asks: asks_out };
-    tokio::spawn(run(Arc::new(shared), plans));
-    IngressQueues { plans: plans_out, asks }
+    asks: mpsc::Sender<IngressRequest>,
+) {
+    let (shards, reports) = (shards.to_vec(), Reporter::start(log));
+    let shared = IngressContext { registry, transcoders, shards, asks, log: log.clone(), reports };
+    tokio::spawn(run(Arc::new(shared), targets::follow(log.subscribe())));
 }
 
 async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTargets>) {

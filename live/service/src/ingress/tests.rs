@@ -1,6 +1,6 @@
 //! Tests of ingress workers.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use gateway::node_api::{Joined, Leave, Message, SessionEvent};
@@ -9,34 +9,44 @@ use live_origin::{
     StreamRegistry,
     registry::{self, Publisher},
 };
+use log_client::LogClient;
 use proto::{
     id::ParticipantSid,
-    ingress::{IngressFault, IngressParticipant},
+    ingress::{Action, Command, IngressFault, IngressParticipant, Input, State},
     media::{Codec, MediaKind},
     room::{LeaveReason, Participant, Publication, Room, RoomSettings},
     time::LogTime,
 };
+use sfu_control::IngressRequest;
+use state::ingress::Ingresses;
 use tokio::{sync::mpsc, time::timeout};
 
 use super::start;
 use crate::{
-    control::{IngressQueues, IngressRequest, IngressTarget, IngressTargets},
     live_to_rtp::Transcoders,
+    testing::{WITHIN, memory_log, until},
 };
-
-/// Everything expected happens within this; it is long because machines that run tests are busy.
-const WITHIN: Duration = Duration::from_secs(20);
 
 struct House {
     registry: StreamRegistry,
-    bringing: IngressQueues,
+    log: LogClient,
+    asks: mpsc::Receiver<IngressRequest>,
 }
 
 impl House {
     fn new() -> Self {
         let registry = StreamRegistry::new(registry::Config::default());
-        let bringing = start(registry.clone(), Transcoders::new(None), &[]);
-        Self { registry, bringing }
+        let ((_, log), (queue, asks)) = (memory_log(), mpsc::channel(16));
+        start(&log, registry.clone(), Transcoders::new(None), &[], queue);
+        Self { registry, log, asks }
+    }
+
+    fn submit(&self, action: Action) {
+        drop(self.log.submit::<Ingresses>(&Command { ingress: "IN_1".into(), action }));
+    }
+
+    fn state(&self) -> Option<State> {
+        self.log.state().ingresses.ingress(&"IN_1".into()).map(|ingress| ingress.state.clone())
     }
 
     fn plan(&self, identity: &str) {
@@ -48,8 +58,11 @@ impl House {
             label: String::new(),
             enabled: true,
         };
-        let plan = IngressTarget { stream: "film".into(), key: None, guest };
-        self.bringing.plans.send_replace(IngressTargets::from([("IN_1".into(), plan)]));
+        let (input, guest) = (Input::Stream { name: "film".into() }, Box::new(guest));
+        self.submit(match self.state() {
+            None => Action::Create { input, guest },
+            Some(_) => Action::Update { guest },
+        });
     }
 
     /// Publishes a frame every 40 ms; with `delay`, not in presentation order.
@@ -68,7 +81,7 @@ impl House {
     }
 
     async fn ask(&mut self) -> IngressRequest {
-        timeout(WITHIN, self.bringing.asks.recv()).await.expect("something is asked").unwrap()
+        timeout(WITHIN, self.asks.recv()).await.expect("something is asked").unwrap()
     }
 
     /// Admits the next join request.
@@ -134,7 +147,7 @@ async fn one_that_is_sent_out_stays_out_until_it_is_sent_again() {
     // A change that wakes all tasks still causes no request.
     let other = house.registry.publish_as(&"other".into()).unwrap();
     tokio::task::yield_now().await;
-    assert!(house.bringing.asks.try_recv().is_err());
+    assert!(house.asks.try_recv().is_err());
     drop((publisher, other));
     let _publisher = house.send(0);
     house.admit().await;
@@ -159,15 +172,21 @@ async fn a_changed_plan_has_it_come_in_as_somebody_else() {
 
 #[tokio::test]
 async fn what_cannot_be_brought_in_is_reported_until_it_ends() {
-    let mut house = House::new();
+    let house = House::new();
     house.plan("stage");
     let publisher = house.send(80);
-    let report = house.ask().await;
-    let is_reordered = |report| {
-        matches!(report, IngressRequest::Report { fault: Some(IngressFault::Reordered), .. })
-    };
-    assert!(is_reordered(report));
+    until("the fault", || house.state() == Some(State::Failed(IngressFault::Reordered))).await;
     publisher.end();
-    let report = house.ask().await;
-    assert!(matches!(report, IngressRequest::Report { fault: None, .. }), "{report:?}");
+    until("its end", || house.state() == Some(State::Waiting)).await;
+}
+
+#[tokio::test]
+async fn a_deleted_ingress_leaves_its_room() {
+    let mut house = House::new();
+    house.plan("stage");
+    let _publisher = house.send(0);
+    let _room = house.admit().await;
+    house.published().await;
+    house.submit(Action::Delete);
+    house.leaves().await;
 }

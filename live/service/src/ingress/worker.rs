@@ -6,22 +6,24 @@ use gateway::node_api::{Join, Joined, Leave, Message, NodeError, PublishIntent, 
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, ParticipantSid},
-    ingress::{IngressFault, IngressParticipant},
+    ingress::{self, Action, Command, IngressFault, IngressParticipant},
     media::{Codec, Encoding, MediaKind, Quality, Source},
     room::{LeaveReason, Publication},
     unit::Bitrate,
 };
+use sfu_control::{IngressRequest, InjectedTrack, track_name};
 use sfu_shard::api::InjectedPacket;
+use state::ingress::Ingresses;
 use tokio::{
     sync::{mpsc, oneshot, watch},
-    time::Instant,
+    time::{Instant, timeout},
 };
 
-use super::IngressContext;
-use crate::{
-    control::{IngressRequest, IngressTarget, IngressTargets, InjectedTrack, track_name},
-    live_to_rtp::{self, RtpSource, State},
+use super::{
+    IngressContext,
+    targets::{IngressTarget, IngressTargets},
 };
+use crate::live_to_rtp::{self, RtpSource, State};
 
 /// Capacity of a worker's event queue, drained with each unit of the stream.
 const EVENTS_MAX: usize = 256;
@@ -29,6 +31,8 @@ const EVENTS_MAX: usize = 256;
 const FEEDS_MAX: usize = 16;
 /// Delay before rejoining a room that refused or dropped the stream.
 const RETRY_AFTER: Duration = Duration::from_secs(2);
+/// How long the report of a fault waits for the participant to leave.
+const LEAVE_WITHIN: Duration = Duration::from_secs(5);
 
 /// A stream without video for this long is audio-only.
 const AUDIO_ONLY_AFTER: Duration = Duration::from_secs(1);
@@ -106,17 +110,31 @@ impl IngressWorker {
                 // Video may be announced after audio, and may turn out to be unsupported.
                 State::Live { video: false, .. } if Instant::now() < alone_at => {}
                 State::Live { video, audio } => self.join_and_publish(video, audio).await,
-                State::Unsupported(fault) => {
-                    self.leave().await;
-                    self.report(Some(fault)).await;
-                }
+                State::Unsupported(fault) => self.fail(fault).await,
                 State::Starting | State::Ended => {}
             }
             self.feed(packets);
         }
         self.leave().await;
-        self.report(None).await;
+        self.report(None);
         tracing::info!(stream = %self.plan.stream, room = %self.plan.guest.room, "ingress stopped");
+    }
+
+    /// Leaves, then reports: the log ignores faults of an ingress that is still in its room.
+    async fn fail(&mut self, fault: IngressFault) {
+        if let Some(member) = &self.member {
+            let live = ingress::State::Live { participant: member.sid.clone() };
+            let mut updates = self.shared.log.subscribe::<Ingresses>();
+            self.leave().await;
+            let id = &self.id;
+            let left = async {
+                while updates.state().ingresses.ingress(id).is_some_and(|one| one.state == live) {
+                    updates.next().await;
+                }
+            };
+            let _ = timeout(LEAVE_WITHIN, left).await;
+        }
+        self.report(Some(fault));
     }
 
     async fn leave(&mut self) {
@@ -134,7 +152,7 @@ impl IngressWorker {
                 Some(Ok(member)) => (self.member, self.reported) = (Some(member), None),
                 Some(Err(refusal)) => {
                     tracing::warn!(ingress = %self.id, %refusal, "ingress could not join the room");
-                    self.report(Some(IngressFault::Room)).await;
+                    self.report(Some(IngressFault::Room));
                 }
                 // The node stops.
                 None => {}
@@ -220,9 +238,10 @@ impl IngressWorker {
     }
 
     /// Reports a fault once.
-    async fn report(&mut self, fault: Option<IngressFault>) {
+    fn report(&mut self, fault: Option<IngressFault>) {
         if std::mem::replace(&mut self.reported, fault) != fault {
-            self.request(IngressRequest::Report { ingress: self.id.clone(), fault }).await;
+            let action = Action::Report { fault };
+            self.shared.reports.send(Command { ingress: self.id.clone(), action });
         }
     }
 

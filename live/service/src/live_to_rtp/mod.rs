@@ -21,7 +21,10 @@ use live_core::{
     rtp::{PacketizedPayload, Packetizer},
     worker_protocol::FromMixer,
 };
-use live_origin::registry::FrameReader;
+use live_origin::{
+    registry::FrameReader,
+    supervisor::{Backoff, Supervisor},
+};
 use proto::{
     id::{StreamName, TrackKey},
     ingress::IngressFault,
@@ -41,8 +44,11 @@ use self::{
 const TRANSCODERS_MAX: usize = 64;
 /// A publisher that can send Opus does so this soon after it is requested.
 const OPUS_WITHIN: Duration = Duration::from_millis(300);
-/// A worker that died is started again after this long, if it still is wanted.
+/// Pause before a worker is asked for, after the publisher's last Opus or after a refusal.
 const RESTART_AFTER: Duration = Duration::from_secs(2);
+/// Restarts of an audio worker that died. A video worker is not restarted.
+const RESTARTS: Backoff =
+    Backoff { first: Duration::from_millis(100), max: RESTART_AFTER, steady_after: RESTART_AFTER };
 /// Packets handed over at once; a large key frame is several of these.
 const PACKETS_MAX: usize = 256;
 
@@ -93,6 +99,7 @@ pub(crate) struct RtpSource {
     transcoder: Option<TranscoderProcess>,
     /// The worker is not started before.
     recode_at: Instant,
+    supervisor: Supervisor,
     painter: VideoTranscode,
     /// When the stream's time was 0, by the quickest frame so far: no frame seems to come from the
     /// future, and video and audio are played together.
@@ -122,6 +129,7 @@ impl RtpSource {
             coding: StreamCodecs::default(),
             transcoder: None,
             recode_at: Instant::now() + OPUS_WITHIN,
+            supervisor: Supervisor::new(RESTARTS, exits()),
             painter: VideoTranscode::default(),
             began_at: None,
         }
@@ -141,6 +149,7 @@ impl RtpSource {
             made = next_of(&mut self.transcoder) => {
                 if made.is_none() {
                     tracing::warn!(stream = %self.stream, "audio transcoder exited");
+                    self.supervisor.failed(true);
                     self.transcoder = None;
                 }
                 return Some(fresh_of(made));
@@ -148,6 +157,7 @@ impl RtpSource {
             made = next_of(&mut self.painter.transcoder) => {
                 if made.is_none() {
                     tracing::warn!(stream = %self.stream, "video transcoder exited");
+                    exits().increment(1);
                     self.painter = VideoTranscode { is_wanted: false, ..VideoTranscode::default() };
                 }
                 self.painter.is_live |= made.is_some();
@@ -209,14 +219,16 @@ impl RtpSource {
             };
             return fresh.units.iter().filter(is_audio).for_each(|unit| transcoder.push(unit));
         }
-        if Instant::now() < self.recode_at {
+        if Instant::now() < self.recode_at || !self.supervisor.try_start() {
             self.coding.has_opus |= self.transcoders.worker.is_some();
             return;
         }
-        self.recode_at = Instant::now() + RESTART_AFTER;
         let transcoder = self.transcoders.start(TranscodeKind::Audio);
         self.coding.has_opus = transcoder.is_some();
-        let Some(transcoder) = transcoder else { return };
+        let Some(transcoder) = transcoder else {
+            self.recode_at = Instant::now() + RESTART_AFTER;
+            return;
+        };
         transcoder.push(&Unit::Audio(config));
         self.transcoder = Some(transcoder);
     }
@@ -267,6 +279,10 @@ impl RtpSource {
         let PacketizedPayload { seq, time, marker, codec, payload, .. } = packed;
         InjectedPacket { seq, time, marker, codec, live_at: began_at + since, payload }
     }
+}
+
+fn exits() -> metrics::Counter {
+    metrics::counter!("stoa_live_transcoder_exits_total")
 }
 
 /// What a worker made next; nothing ever comes where there is none.

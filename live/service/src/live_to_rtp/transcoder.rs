@@ -1,17 +1,13 @@
 //! Transcoder process for WebRTC: AAC to Opus, any video to H.264 without B-frames.
 
-use std::{io, path::Path, process::Stdio};
+use std::{io, path::Path};
 
-use bytes::BytesMut;
 use live_core::{
     media::Unit,
-    worker_protocol::{self, FromMixer},
+    worker_protocol::{FromMixer, WireError},
 };
-use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
-    process::{Child, ChildStdin, ChildStdout, Command},
-    sync::{OwnedSemaphorePermit, mpsc},
-};
+use live_origin::supervisor::{PipeEvent, WorkerProcess};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 /// Frames that may wait for the worker, or for the feed: a second or more.
 const FRAMES_MAX: usize = 64;
@@ -39,24 +35,18 @@ impl TranscoderProcess {
         work: TranscodeKind,
         permit: OwnedSemaphorePermit,
     ) -> io::Result<Self> {
-        let mut child = Command::new(worker)
-            .arg(match work {
-                TranscodeKind::Audio => "opus",
-                TranscodeKind::Video => "pictures",
-            })
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .kill_on_drop(true)
-            .spawn()?;
-        let closed = || io::Error::other("the worker has no pipes");
-        let stdin = child.stdin.take().ok_or_else(closed)?;
-        let stdout = child.stdout.take().ok_or_else(closed)?;
+        let mode = match work {
+            TranscodeKind::Audio => "opus",
+            TranscodeKind::Video => "pictures",
+        };
+        let mut process = WorkerProcess::start(worker, &[mode], None)?;
         let (units, to_write) = mpsc::channel(FRAMES_MAX);
         let (read, made) = mpsc::channel(FRAMES_MAX);
-        tokio::spawn(write(stdin, to_write));
         tokio::spawn(async move {
-            read_output(child, stdout, read).await;
+            if let Err(error) = pump(&mut process, to_write, read).await {
+                tracing::error!(%error, "transcoder speaks another protocol version");
+            }
+            process.close().await;
             drop(permit);
         });
         Ok(Self { units, made })
@@ -75,37 +65,20 @@ impl TranscoderProcess {
     }
 }
 
-async fn write(mut stdin: ChildStdin, mut units: mpsc::Receiver<Unit>) {
-    let mut bytes = Vec::new();
-    while let Some(unit) = units.recv().await {
-        bytes.clear();
-        if worker_protocol::write(&unit, &mut bytes).is_ok()
-            && stdin.write_all(&bytes).await.is_err()
-        {
-            return;
+/// Passes frames in and out, until the process or its user is gone.
+async fn pump(
+    process: &mut WorkerProcess,
+    mut units: mpsc::Receiver<Unit>,
+    made: mpsc::Sender<FromMixer>,
+) -> Result<(), WireError> {
+    loop {
+        tokio::select! {
+            Some(unit) = units.recv(), if process.backlog() == 0 => process.send(&unit),
+            event = process.next_event() => if event == PipeEvent::Closed { return Ok(()) },
+            () = made.closed() => return Ok(()),
+        }
+        while let Some(message) = process.receive()? {
+            let _closed = made.send(message).await;
         }
     }
-}
-
-async fn read_output(mut child: Child, mut stdout: ChildStdout, made: mpsc::Sender<FromMixer>) {
-    let mut buffer = BytesMut::new();
-    while matches!(stdout.read_buf(&mut buffer).await, Ok(count) if count > 0) {
-        loop {
-            match worker_protocol::read(&mut buffer) {
-                Ok(Some(message)) => {
-                    if made.send(message).await.is_err() {
-                        return;
-                    }
-                }
-                Ok(None) => break,
-                // Nothing after it can be read; it would only pile up here.
-                Err(error) => {
-                    tracing::error!(%error, "transcoder speaks another protocol version");
-                    return;
-                }
-            }
-        }
-    }
-    let ended = child.wait().await;
-    tracing::debug!(?ended, "transcoder ended");
 }

@@ -2,19 +2,17 @@
 
 use axum::{
     Router,
-    extract::{Path, State},
+    extract::{FromRef, Path, State},
     http::StatusCode,
-    middleware,
     routing::{delete, post},
 };
 use bytes::Bytes;
-use gateway::{Error, auth::Keys, node_api::NodeError};
-use live_core::url_signing::is_name;
+use gateway::{Authenticator, Caller, Error, node_api::NodeError};
 use proto::error::{ErrorCode, Retry};
 use serde::Deserialize;
 
 use super::{PullUrl, Pulls, StartResult};
-use crate::live::recording::{check, read_body};
+use crate::request::{check_stream_name, read_body};
 
 /// A pull request body.
 #[derive(Debug, Deserialize)]
@@ -26,28 +24,41 @@ struct PullSpec {
     source: String,
 }
 
+#[derive(Clone)]
+struct Api {
+    pulls: Pulls,
+    auth: Authenticator,
+}
+
+impl FromRef<Api> for Authenticator {
+    fn from_ref(api: &Api) -> Self {
+        api.auth.clone()
+    }
+}
+
 /// `POST /v1/streams` and `DELETE /v1/streams/{stream}`; the gateway serves the listing.
-pub(in crate::live) fn router(pulls: Pulls, keys: Keys) -> Router {
+pub(crate) fn router(pulls: Pulls, auth: Authenticator) -> Router {
     Router::new()
         .route("/v1/streams", post(begin))
         .route("/v1/streams/{stream}", delete(end))
-        .with_state(pulls)
-        .route_layer(middleware::from_fn_with_state(keys, check))
+        .with_state(Api { pulls, auth })
 }
 
-async fn begin(State(pulls): State<Pulls>, body: Bytes) -> Result<StatusCode, Error> {
+async fn begin(
+    State(Api { pulls, .. }): State<Api>,
+    caller: Caller,
+    body: Bytes,
+) -> Result<StatusCode, Error> {
+    caller.require_record_all()?;
     let PullSpec { stream, source } = read_body(&body)?;
-    if !is_name(&stream) {
-        return Err(Error::Malformed("a stream's name has 1 to 128 letters, digits, _, - and ."));
-    }
+    check_stream_name(&stream)?;
     let source: PullUrl = source.parse().map_err(Error::Malformed)?;
-    if !pulls.0.inside && source.resolves_to_private().await {
+    if !pulls.worker.allows_private && source.resolves_to_private().await {
         let wrong = "source resolves to the node's machine or a private network";
         return Err(Error::Malformed(wrong));
     }
-    let begun = pulls.begin(stream.into(), source);
-    match begun {
-        StartResult::Started => remember(&pulls).await.map(|()| StatusCode::CREATED),
+    match pulls.begin(&caller.key, &stream, &source).await? {
+        StartResult::Started => Ok(StatusCode::CREATED),
         StartResult::Unchanged => Ok(StatusCode::OK),
         StartResult::Conflict => {
             let message =
@@ -55,20 +66,14 @@ async fn begin(State(pulls): State<Pulls>, body: Bytes) -> Result<StatusCode, Er
             let (code, retry) = (ErrorCode::StreamBusy, Retry::Never);
             Err(NodeError { code, message, retry }.into())
         }
-        StartResult::Full => Err(Error::Overloaded),
     }
 }
 
-async fn end(State(pulls): State<Pulls>, Path(stream): Path<String>) -> Result<StatusCode, Error> {
-    if !pulls.end(&stream) {
-        return Err(Error::NotFound);
-    }
-    remember(&pulls).await.map(|()| StatusCode::NO_CONTENT)
-}
-
-async fn remember(pulls: &Pulls) -> Result<(), Error> {
-    pulls.persist().await.map_err(|error| {
-        tracing::error!(%error, "could not save pulls.json; pulls will not survive a restart");
-        Error::Internal
-    })
+async fn end(
+    State(Api { pulls, .. }): State<Api>,
+    caller: Caller,
+    Path(stream): Path<String>,
+) -> Result<StatusCode, Error> {
+    caller.require_record_all()?;
+    if pulls.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }

@@ -1,20 +1,16 @@
 //! Tests of stream pulls.
 
-use std::{future::Future, net::SocketAddr, sync::Arc, time::Duration};
+use std::{fs, net::SocketAddr, path::Path};
 
-use bytes::Bytes;
-use live_core::{
-    media::{AudioCodec, AudioConfig, Frame, Time, Unit},
-    url_signing::{AccessRules, StreamAccess},
-};
+use gateway::egress::PullState;
+use live_core::url_signing::{AccessRules, StreamAccess};
 use live_origin::{Hls, StreamRegistry, hls, http, registry, rtmp};
-use proto::media::MediaKind;
-use tokio::{net::TcpListener, time::timeout};
+use log_client::{LogClient, jobs::Worker as _};
+use proto::level::Level;
+use tokio::net::TcpListener;
 
-use super::{PullState, Pulls, StartResult};
-
-/// Everything expected happens within this; it is long because machines that run tests are busy.
-const WITHIN: Duration = Duration::from_secs(20);
+use super::{Pulls, SealingKeys, StartResult};
+use crate::testing::{memory_log, new_registry, send, until, within};
 
 /// Another server, with RTMP and HTTP of its own.
 struct Server {
@@ -24,6 +20,10 @@ struct Server {
 }
 
 impl Server {
+    fn url(&self, stream: &str) -> String {
+        format!("rtmp://{}/live/{stream}", self.rtmp)
+    }
+
     async fn new() -> Self {
         let open = AccessRules { open: true, ..AccessRules::default() };
         let access = StreamAccess { push: open.clone(), play: open };
@@ -38,87 +38,108 @@ impl Server {
         tokio::spawn(async move { axum::serve(by_http, routes).await });
         Self { registry, rtmp, http }
     }
-
-    /// Sends audio under a name, until the task is aborted.
-    fn send(&self, name: &str) -> tokio::task::JoinHandle<()> {
-        let publisher = self.registry.publish_as(&name.into()).unwrap();
-        let record = Bytes::from_static(&[0x11, 0x90]);
-        let config = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
-        publisher.push(Unit::Audio(Arc::new(config)));
-        tokio::spawn(async move {
-            let mut ticks = tokio::time::interval(Duration::from_millis(20));
-            for at in (0..).step_by(20).map(Time::from_ms) {
-                ticks.tick().await;
-                let (kind, data) = (MediaKind::Audio, Bytes::from_static(&[1, 2, 3]));
-                publisher.push(Unit::Frame(Frame { kind, dts: at, pts: at, keyframe: true, data }));
-            }
-        })
-    }
 }
 
-async fn within<T>(what: &str, future: impl Future<Output = T>) -> T {
-    timeout(WITHIN, future).await.unwrap_or_else(|_| panic!("never: {what}"))
+fn open(log: &LogClient, data: &Path, secret: &str, private: bool) -> (Pulls, StreamRegistry) {
+    let (here, keys) = (new_registry(), [("shop".to_owned(), secret.to_owned())].into());
+    (Pulls::open(log, &here, data, &keys, private).unwrap(), here)
 }
 
-/// Waits until a pull does so.
-async fn becomes(pulls: &Pulls, name: &str, is: impl Fn(&PullState) -> bool) {
-    let mut state = pulls.running().get(name).unwrap().state.clone();
-    within("the state", state.wait_for(is)).await.unwrap();
+async fn begin(pulls: &Pulls, url: &str) -> StartResult {
+    pulls.begin("shop", "show", &url.parse().unwrap()).await.unwrap()
+}
+
+async fn is_live(pulls: &Pulls) {
+    until("the pull is live", || pulls.list()[0].2.state == PullState::Live).await;
+}
+
+async fn fails(pulls: &Pulls, words: &str) {
+    let says = |state| matches!(state, PullState::Failed { reason } if reason.contains(words));
+    until(words, || says(pulls.list().remove(0).2.state)).await;
 }
 
 #[tokio::test]
 async fn streams_are_fetched_by_rtmp_and_by_http_until_somebody_ends_that() {
     let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
-    let here = StreamRegistry::new(registry::Config::default());
-    let pulls = Pulls::open(&here, data.path(), true).unwrap();
-    let _sending = server.send("show");
-    let sources = [
-        ("one", format!("rtmp://{}/live/show", server.rtmp)),
-        ("two", format!("http://{}/live/show.flv", server.http)),
-    ];
-    for (name, url) in &sources {
-        assert_eq!(pulls.begin((*name).into(), url.parse().unwrap()), StartResult::Started);
-        becomes(&pulls, name, |state| *state == PullState::Live).await;
-        let mut viewer = here.watch_as(&(*name).into()).unwrap();
+    let (pulls, here) = open(&memory_log().1, data.path(), "secret", true);
+    let _sending = send(&server.registry, "show");
+    for url in [server.url("show"), format!("http://{}/live/show.flv", server.http)] {
+        assert_eq!(begin(&pulls, &url).await, StartResult::Started);
+        is_live(&pulls).await;
+        let mut viewer = here.watch_as(&"show".into()).unwrap();
         assert!(within("something to watch", viewer.next()).await.is_some());
-        assert!(pulls.end(name));
+        assert!(pulls.end("show").await.unwrap());
         within("the end", async { while viewer.next().await.is_some() {} }).await;
-        assert!(!pulls.end(name));
+        assert!(!pulls.end("show").await.unwrap());
     }
 }
 
 #[tokio::test]
 async fn a_source_that_breaks_off_is_told_with_its_reason_and_fetched_again() {
     let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
-    let pulls =
-        Pulls::open(&StreamRegistry::new(registry::Config::default()), data.path(), true).unwrap();
-    let source = || format!("rtmp://{}/live/show", server.rtmp).parse().unwrap();
-    assert_eq!(pulls.begin("show".into(), source()), StartResult::Started);
-    let says = |state: &PullState, word| match state {
-        PullState::Failed { reason } => reason.contains(word),
-        PullState::Connecting | PullState::Live => false,
-    };
-    becomes(&pulls, "show", |state| says(state, "no such live stream")).await;
-    let _sending = server.send("show");
-    becomes(&pulls, "show", |state| *state == PullState::Live).await;
-    assert_eq!(pulls.begin("show".into(), source()), StartResult::Unchanged);
-    let other = "rtmp://other.example/live/show".parse().unwrap();
-    assert_eq!(pulls.begin("show".into(), other), StartResult::Conflict);
+    let (pulls, _) = open(&memory_log().1, data.path(), "secret", true);
+    assert_eq!(begin(&pulls, &server.url("show")).await, StartResult::Started);
+    fails(&pulls, "no such live stream").await;
+    let _sending = send(&server.registry, "show");
+    is_live(&pulls).await;
+    assert_eq!(begin(&pulls, &server.url("show")).await, StartResult::Unchanged);
+    assert_eq!(begin(&pulls, &server.url("other")).await, StartResult::Conflict);
 }
 
 #[tokio::test]
-async fn what_is_fetched_is_remembered_and_nothing_is_fetched_from_within_the_house() {
-    let data = tempfile::tempdir().unwrap();
-    let here = StreamRegistry::new(registry::Config::default());
-    let pulls = Pulls::open(&here, data.path(), false).unwrap();
-    pulls.begin("show".into(), "rtmp://127.0.0.1/live/secret".parse().unwrap());
-    pulls.persist().await.unwrap();
-    assert!(pulls.end("show"));
-    let again = Pulls::open(&here, data.path(), false).unwrap();
-    becomes(&again, "show", |state| match state {
-        PullState::Failed { reason } => reason.contains("private network"),
-        PullState::Connecting | PullState::Live => false,
-    })
-    .await;
-    assert_eq!(again.list()["show"].source, "rtmp://127.0.0.1/live/***");
+async fn a_pull_is_in_its_file_at_level_0_and_sealed_in_the_log_after_the_raise() {
+    let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
+    let ((memory, log), file) = (memory_log(), data.path().join("pulls.json"));
+    let (_sending, url) = (send(&server.registry, "password"), server.url("password"));
+    // The first process never sees the raise.
+    let (first_memory, first_log) = memory_log();
+    [&memory, &first_memory].iter().for_each(|memory| memory.set_level(Level::BASE));
+    let (first, _) = open(&first_log, data.path(), "secret", true);
+    begin(&first, &url).await;
+    first.stop().await;
+    assert_eq!(fs::read_to_string(&file).unwrap(), format!(r#"{{"show":"{url}"}}"#));
+
+    let (pulls, _) = open(&log, data.path(), "secret", true);
+    is_live(&pulls).await;
+    assert_eq!(log.state().jobs.all().count(), 0);
+    memory.set_level(Level::JOBS);
+    until("the file is removed", || !file.exists()).await;
+    is_live(&pulls).await;
+    let row = postcard::to_stdvec(log.state().jobs.all().next().unwrap()).unwrap();
+    assert!(!String::from_utf8_lossy(&row).contains("password"));
+    assert_eq!(pulls.list()[0].2.source, server.url("***"));
+}
+
+#[tokio::test]
+async fn the_node_that_takes_a_pull_over_applies_its_own_address_guard() {
+    let (server, data, (_, log)) =
+        (Server::new().await, tempfile::tempdir().unwrap(), memory_log());
+    let (first, _) = open(&log, data.path(), "secret", true);
+    begin(&first, &server.url("show")).await;
+    first.stop().await;
+    fails(&open(&log, data.path(), "secret", false).0, "private network").await;
+}
+
+#[tokio::test]
+async fn a_pull_of_another_secret_is_not_claimed_until_it_is_started_again() {
+    let (server, data, (_, log)) =
+        (Server::new().await, tempfile::tempdir().unwrap(), memory_log());
+    let _sending = send(&server.registry, "show");
+    let (first, _) = open(&log, data.path(), "secret", true);
+    begin(&first, &server.url("show")).await;
+    first.stop().await;
+    let (pulls, _) = open(&log, data.path(), "rotated", true);
+    fails(&pulls, "API key shop").await;
+    let spec = pulls.jobs.queue.job("show").unwrap().spec::<super::PullJob>().unwrap();
+    assert!(!pulls.worker.can_run("show", &spec));
+    assert_eq!(begin(&pulls, &server.url("show")).await, StartResult::Started);
+    is_live(&pulls).await;
+}
+
+#[test]
+fn a_sealed_text_opens_only_for_its_own_stream() {
+    let keys = SealingKeys::derive(&[("shop".to_owned(), "secret".to_owned())].into());
+    let sealed = keys.seal("shop", "show", "text").unwrap();
+    assert_eq!(keys.open("show", &sealed).as_deref(), Some("text"));
+    assert_eq!(keys.open("other", &sealed), None);
 }

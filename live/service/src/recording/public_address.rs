@@ -1,17 +1,18 @@
 //! This node's public address, for file URLs that other nodes hand out.
 
-use cluster::ClusterHandle;
-
 /// This node's address for clients.
-pub(super) struct PublicAddress {
+pub(crate) struct PublicAddress {
     configured: String,
-    log: ClusterHandle,
+    member_url: Box<dyn Fn() -> String + Send + Sync>,
 }
 
 impl PublicAddress {
     /// Uses the configured address, or else the one given when the node was added to the cluster.
-    pub(super) fn new(configured: &str, log: &ClusterHandle) -> Self {
-        Self { configured: configured.to_owned(), log: log.clone() }
+    pub(crate) fn new(
+        configured: String,
+        member_url: Box<dyn Fn() -> String + Send + Sync>,
+    ) -> Self {
+        Self { configured, member_url }
     }
 
     /// The URL of a path of this node's API; just the path if no public address is known.
@@ -19,10 +20,7 @@ impl PublicAddress {
         if !self.configured.is_empty() {
             return joined(&self.configured, path);
         }
-        let nodes = self.log.status().nodes;
-        nodes
-            .get(&self.log.node())
-            .map_or_else(|| path.to_owned(), |(member, _)| joined(&member.http, path))
+        joined(&(self.member_url)(), path)
     }
 }
 

@@ -4,24 +4,19 @@
 use std::{
     io,
     path::{Path, PathBuf},
-    process::Stdio,
     sync::Arc,
     time::Duration,
 };
 
-use bytes::{Bytes, BytesMut};
-use live_core::{
-    media::Unit,
-    worker_protocol::{self, FromMixer},
-};
+use bytes::Bytes;
+use live_core::{media::Unit, worker_protocol::FromMixer};
 use live_origin::{
     StreamRegistry,
-    record::{RecordingSource, Recordings},
+    record::Recordings,
+    supervisor::{Backoff, PipeEvent, Supervisor, WorkerProcess},
 };
-use proto::{id::StreamName, media::MediaKind};
+use proto::{id::StreamName, media::MediaKind, recorded_file::RecordingSource};
 use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
-    process::Command,
     sync::Semaphore,
     task::JoinHandle,
     time::{MissedTickBehavior, interval, timeout},
@@ -34,10 +29,16 @@ const WORKERS_MAX: usize = 2;
 const KEYFRAME_WITHIN: Duration = Duration::from_secs(10);
 /// A worker that takes longer is ended.
 const RENDER_WITHIN: Duration = Duration::from_secs(10);
+/// Pauses after key frames that could not be decoded.
+const RETRIES: Backoff = Backoff {
+    first: Duration::from_millis(500),
+    max: Duration::from_secs(10),
+    steady_after: Duration::ZERO,
+};
 
 /// Takes thumbnails of streams. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(super) struct Thumbnailer {
+pub(crate) struct Thumbnailer {
     registry: StreamRegistry,
     recordings: Recordings,
     /// The program that decodes, if there is one.
@@ -56,7 +57,7 @@ impl Drop for ThumbnailJob {
 }
 
 impl Thumbnailer {
-    pub(super) fn new(
+    pub(crate) fn new(
         registry: StreamRegistry,
         recordings: Recordings,
         worker: Option<PathBuf>,
@@ -77,14 +78,22 @@ impl Thumbnailer {
             RecordingSource { stream: Some(stream.clone()), ..RecordingSource::default() };
         let mut turns = interval(every);
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let failures = metrics::counter!("stoa_live_screenshot_failures_total");
+        let mut supervisor = Supervisor::new(RETRIES, failures);
         Some(ThumbnailJob(tokio::spawn(async move {
             loop {
                 turns.tick().await;
+                if !supervisor.try_start() {
+                    continue;
+                }
                 match thumbnailer.take(&worker, &subject).await {
-                    Ok(Some(jpeg)) => thumbnailer.recordings.save_screenshot(subject.clone(), jpeg),
+                    Ok(Some(jpeg)) => {
+                        supervisor.succeeded();
+                        thumbnailer.recordings.save_screenshot(subject.clone(), jpeg);
+                    }
                     Ok(None) => {}
                     Err(error) => {
-                        metrics::counter!("stoa_live_screenshot_failures_total").increment(1);
+                        supervisor.failed(false);
                         tracing::warn!(?subject, %error, "screenshot failed");
                     }
                 }
@@ -124,31 +133,18 @@ async fn newest(registry: &StreamRegistry, stream: &StreamName) -> Option<[Unit;
 
 /// Has a worker make a JPEG of a key frame.
 async fn render_jpeg(worker: &Path, frame: &[Unit]) -> io::Result<Bytes> {
-    let mut child = Command::new(worker)
-        .arg("still")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .kill_on_drop(true)
-        .spawn()?;
-    let closed = || io::Error::other("the worker has no pipes");
-    let (mut stdin, mut stdout) =
-        (child.stdin.take().ok_or_else(closed)?, child.stdout.take().ok_or_else(closed)?);
-    let mut bytes = Vec::new();
-    for unit in frame {
-        worker_protocol::write(unit, &mut bytes).map_err(io::Error::other)?;
-    }
-    stdin.write_all(&bytes).await?;
-    // It begins when it has all.
-    drop(stdin);
-    let mut made = BytesMut::new();
-    while stdout.read_buf(&mut made).await? > 0 {
-        if made.len() > worker_protocol::MESSAGE_BYTES_MAX {
-            return Err(io::ErrorKind::FileTooLarge.into());
+    let mut process = WorkerProcess::start(worker, &["still"], None)?;
+    frame.iter().for_each(|unit| process.send(unit));
+    let mut made = None;
+    while made.is_none() && process.next_event().await != PipeEvent::Closed {
+        if process.backlog() == 0 {
+            // It begins when it has all.
+            process.close_input();
         }
+        made = process.receive().map_err(io::Error::other)?;
     }
-    child.wait().await?;
-    match worker_protocol::read(&mut made).map_err(io::Error::other)? {
+    process.close().await;
+    match made {
         Some(FromMixer::Screenshot(jpeg)) => Ok(jpeg),
         _ => Err(io::Error::other("the key frame cannot be decoded")),
     }

@@ -11,15 +11,12 @@ mod tests;
 use std::{collections::BTreeMap, time::Duration};
 
 use bytes::Bytes;
-use cluster::{
-    ClusterHandle,
-    link::{LinkError, Peers, channel::Channel, node_stream::NodeStream},
-};
 use live_core::gop_cache::NewUnits;
 use live_origin::{
     StreamRegistry,
     registry::{RemotePull, StreamError},
 };
+use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::{
@@ -28,7 +25,7 @@ use tokio::{
 };
 
 /// The nodes' channel for this.
-const LIVE: Channel = Channel(3);
+const LIVE: Channel = Channel::LiveStreams;
 /// Most streams announced: as many names as fit into a message at their longest.
 const ANNOUNCED_MAX: usize = 8_000;
 /// A message may be lost, so everything is announced again this often.
@@ -50,16 +47,20 @@ enum StreamMessage {
 }
 
 /// Serves streams of this node to others, and those of others here.
-pub(crate) fn start(log: &ClusterHandle, registry: &StreamRegistry) {
-    tokio::spawn(announce(log.clone(), registry.clone()));
-    tokio::spawn(receive_announcements(log.subscribe_channel(LIVE), log.peers(), registry.clone()));
-    tokio::spawn(serve(log.incoming_streams(LIVE), registry.clone()));
-    tokio::spawn(fetch_all(log.clone(), registry.remote_pulls()));
+pub(crate) fn start(mesh: &Mesh, registry: &StreamRegistry) {
+    tokio::spawn(announce(mesh.clone(), registry.clone()));
+    tokio::spawn(receive_announcements(
+        mesh.subscribe_channel(LIVE),
+        mesh.peers(),
+        registry.clone(),
+    ));
+    tokio::spawn(serve(mesh.incoming_streams(LIVE), registry.clone()));
+    tokio::spawn(fetch_all(mesh.clone(), registry.remote_pulls()));
 }
 
 /// Announces this node's streams to the others.
-async fn announce(log: ClusterHandle, registry: StreamRegistry) {
-    let (mut changes, mut peers) = (registry.changes(), log.peers());
+async fn announce(mesh: Mesh, registry: StreamRegistry) {
+    let (mut changes, mut peers) = (registry.changes(), mesh.peers());
     let mut again = interval(ANNOUNCE_EVERY);
     again.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut reported = (Peers::new(), Vec::new());
@@ -72,7 +73,7 @@ async fn announce(log: ClusterHandle, registry: StreamRegistry) {
         let now = (peers.borrow_and_update().clone(), announced_streams(&registry));
         if is_due || now != reported {
             reported = now;
-            send(&log, &reported.0, &reported.1);
+            send(&mesh, &reported.0, &reported.1);
         }
         sleep(ANNOUNCE_GAP_MIN).await;
     }
@@ -87,13 +88,13 @@ fn announced_streams(registry: &StreamRegistry) -> Vec<StreamName> {
     streams
 }
 
-fn send(log: &ClusterHandle, peers: &Peers, streams: &[StreamName]) {
+fn send(mesh: &Mesh, peers: &Peers, streams: &[StreamName]) {
     // Names can always be written.
     let Ok(frame) = postcard::to_stdvec(streams) else { return };
     let frame = Bytes::from(frame);
     for node in peers.keys() {
         // What is lost is announced again.
-        let _ = log.send(*node, LIVE, frame.clone());
+        let _ = mesh.send(*node, LIVE, frame.clone());
     }
 }
 
@@ -185,12 +186,12 @@ async fn send_stream(registry: &StreamRegistry, mut line: NodeStream) -> Result<
 }
 
 /// Fetches what is wanted here. The hub sees to it that there are not too many.
-async fn fetch_all(log: ClusterHandle, mut fetches: mpsc::Receiver<RemotePull>) {
+async fn fetch_all(mesh: Mesh, mut fetches: mpsc::Receiver<RemotePull>) {
     while let Some(fetch) = fetches.recv().await {
-        let log = log.clone();
+        let mesh = mesh.clone();
         tokio::spawn(async move {
             let (stream, from) = (fetch.into.name().clone(), fetch.from.0);
-            if let Err(error) = pull_stream(&log, fetch).await {
+            if let Err(error) = pull_stream(&mesh, fetch).await {
                 tracing::info!(%stream, from, %error, "stream relay from another node interrupted");
             }
         });
@@ -198,11 +199,8 @@ async fn fetch_all(log: ClusterHandle, mut fetches: mpsc::Receiver<RemotePull>) 
 }
 
 /// Fetches one stream until it ends, is sent to this node, or has had no viewers for a while.
-async fn pull_stream(
-    log: &ClusterHandle,
-    RemotePull { from, into }: RemotePull,
-) -> Result<(), LinkError> {
-    let mut line = log.open_stream(from, LIVE).await?;
+async fn pull_stream(mesh: &Mesh, RemotePull { from, into }: RemotePull) -> Result<(), LinkError> {
+    let mut line = mesh.open_stream(from, LIVE).await?;
     line.send(into.name()).await?;
     let mut watched_at = Instant::now();
     while let Some(said) = line.receive().await? {

@@ -8,18 +8,17 @@ use live_origin::{
     StreamRegistry,
     registry::{self, FrameReader, Publisher},
 };
+use mesh::{MemoryNetwork, Mesh};
 use proto::{
     id::{NodeId, StreamName},
     media::MediaKind,
 };
-use tempfile::TempDir;
 use tokio::{
     sync::{mpsc, watch},
     time::timeout,
 };
 
 use super::{LIVE, Peers, fetch_all, locations, receive_announcements, serve};
-use crate::log_client::{self, LogClient};
 
 /// Everything expected happens within this; it is long because machines that run tests are busy.
 const WITHIN: Duration = Duration::from_secs(20);
@@ -32,8 +31,6 @@ struct Pair {
     /// What `there` says that it has.
     reported: mpsc::Sender<(NodeId, Bytes)>,
     _peers: watch::Sender<Peers>,
-    _journal: LogClient,
-    _data: TempDir,
 }
 
 fn show() -> StreamName {
@@ -41,20 +38,18 @@ fn show() -> StreamName {
 }
 
 impl Pair {
-    async fn new() -> Self {
-        let data = tempfile::tempdir().unwrap();
-        let journal = log_client::start(cluster::Config::alone(NODE, data.path().into())).await;
-        let journal = journal.unwrap();
+    fn new() -> Self {
+        let mesh = Mesh::in_memory(&MemoryNetwork::default(), NODE);
         let (there, here) = (
             StreamRegistry::new(registry::Config::default()),
             StreamRegistry::new(registry::Config::default()),
         );
         let (reported, frames) = mpsc::channel(8);
         let (peers, seen) = watch::channel(Peers::from([(NODE, 1)]));
-        tokio::spawn(serve(journal.log.incoming_streams(LIVE), there.clone()));
-        tokio::spawn(fetch_all(journal.log.clone(), here.remote_pulls()));
+        tokio::spawn(serve(mesh.incoming_streams(LIVE), there.clone()));
+        tokio::spawn(fetch_all(mesh, here.remote_pulls()));
         tokio::spawn(receive_announcements(frames, seen, here.clone()));
-        Self { there, here, reported, _peers: peers, _journal: journal, _data: data }
+        Self { there, here, reported, _peers: peers }
     }
 
     /// Says what is there, and waits until that is known here.
@@ -101,7 +96,7 @@ async fn hears_both(follower: &mut FrameReader) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_is_watched_at_a_node_that_does_not_have_it_until_it_ends() {
-    let pair = Pair::new().await;
+    let pair = Pair::new();
     let publisher = pair.publish();
     pair.tell().await;
     let _seat = pair.here.watch_as(&show()).unwrap();
@@ -115,7 +110,7 @@ async fn a_stream_is_watched_at_a_node_that_does_not_have_it_until_it_ends() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn who_watches_elsewhere_goes_on_when_the_encoder_comes_back() {
-    let pair = Pair::new().await;
+    let pair = Pair::new();
     let publisher = pair.publish();
     pair.tell().await;
     let _seat = pair.here.watch_as(&show()).unwrap();

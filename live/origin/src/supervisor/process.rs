@@ -1,26 +1,34 @@
-//! Non-blocking pipes to one mixer process. On overflow media is dropped, video first.
+//! A child process that speaks the worker protocol, and non-blocking pipes to it.
 
 use std::{io, path::Path, process::Stdio};
 
 use bytes::BytesMut;
-use live_core::worker_protocol::{self, FromMixer, ToMixer, WireError};
-use proto::{id::EgressId, media::MediaKind};
+use live_core::worker_protocol::{self, FromMixer, WireError};
+use proto::id::EgressId;
+use serde::Serialize;
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     process::{Child, ChildStderr, ChildStdin, ChildStdout, Command},
 };
 
-use super::worker_link::LinkEvent;
-
-/// Backlog in bytes above which video is dropped: about a second of four participants.
-const VIDEO_BACKLOG_MAX: usize = 512 * 1024;
-/// Bytes that may wait before audio is left out as well.
-const BACKLOG_MAX: usize = 2 * VIDEO_BACKLOG_MAX;
+/// Written bytes that are kept before the rest of the buffer is moved to its front.
+const WRITTEN_BYTES_MAX: usize = 1 << 20;
 /// Longest line of a worker that is logged, in bytes.
 const LOG_LINE_BYTES_MAX: usize = 512;
 
-/// A running worker.
-pub(super) struct Worker {
+/// I/O progress on the pipes of a worker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PipeEvent {
+    /// Something was written.
+    Out,
+    /// Output arrived: call [`WorkerProcess::receive`].
+    In,
+    /// The worker has closed its end.
+    Closed,
+}
+
+/// A running worker. It is killed when this is dropped.
+pub struct WorkerProcess {
     child: Child,
     stdin: Option<ChildStdin>,
     stdout: ChildStdout,
@@ -30,21 +38,22 @@ pub(super) struct Worker {
     incoming: BytesMut,
 }
 
-impl Worker {
-    /// Starts a worker.
+impl WorkerProcess {
+    /// Starts a worker. If it works for an egress, its standard error is logged.
     ///
     /// # Errors
     /// The program cannot be started.
-    pub(super) fn open(program: &Path, egress: &EgressId) -> io::Result<Self> {
+    pub fn start(program: &Path, args: &[&str], egress: Option<&EgressId>) -> io::Result<Self> {
         let mut child = Command::new(program)
+            .args(args)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
+            .stderr(if egress.is_some() { Stdio::piped() } else { Stdio::null() })
             .kill_on_drop(true)
             .spawn()?;
         let closed = || io::Error::other("the worker has no pipes");
         let stdout = child.stdout.take().ok_or_else(closed)?;
-        if let Some(stderr) = child.stderr.take() {
+        if let Some((stderr, egress)) = child.stderr.take().zip(egress) {
             tokio::spawn(log(stderr, egress.to_string()));
         }
         Ok(Self {
@@ -58,7 +67,7 @@ impl Worker {
     }
 
     /// Waits for I/O progress. Cancel safe.
-    pub(super) async fn next_event(&mut self) -> LinkEvent {
+    pub async fn next_event(&mut self) -> PipeEvent {
         let unwritten = self.pending.get(self.written..).unwrap_or_default();
         let writes = async {
             match &mut self.stdin {
@@ -68,18 +77,18 @@ impl Worker {
         };
         tokio::select! {
             read = self.stdout.read_buf(&mut self.incoming) => match read {
-                Ok(0) | Err(_) => LinkEvent::Closed,
-                Ok(_) => LinkEvent::In,
+                Ok(0) | Err(_) => PipeEvent::Closed,
+                Ok(_) => PipeEvent::In,
             },
             written = writes => match written {
                 Ok(count) => {
                     self.written += count;
-                    LinkEvent::Out
+                    PipeEvent::Out
                 }
                 // It is going; what it still says is heard before its end is.
                 Err(_) => {
                     self.stdin = None;
-                    LinkEvent::Out
+                    PipeEvent::Out
                 }
             },
         }
@@ -89,35 +98,38 @@ impl Worker {
     ///
     /// # Errors
     /// The worker speaks another protocol version.
-    pub(super) fn receive(&mut self) -> Result<Option<FromMixer>, WireError> {
+    pub fn receive(&mut self) -> Result<Option<FromMixer>, WireError> {
         worker_protocol::read(&mut self.incoming)
     }
 
-    /// Whether so much waits that this kind is left out.
-    pub(super) const fn is_behind(&self, kind: MediaKind) -> bool {
-        let limit = match kind {
-            MediaKind::Video => VIDEO_BACKLOG_MAX,
-            MediaKind::Audio => BACKLOG_MAX,
-        };
-        self.pending.len() - self.written > limit
+    /// Bytes that wait to be written.
+    #[must_use]
+    pub const fn backlog(&self) -> usize {
+        self.pending.len() - self.written
     }
 
-    pub(super) fn send(&mut self, message: &ToMixer) {
+    /// Closes the worker's input, and drops what was not written.
+    pub fn close_input(&mut self) {
+        self.stdin = None;
+    }
+
+    /// Queues a message. The caller limits the [`Self::backlog`].
+    pub fn send(&mut self, message: &impl Serialize) {
         if self.written == self.pending.len() {
             self.pending.clear();
             self.written = 0;
-        } else if self.written > BACKLOG_MAX {
+        } else if self.written > WRITTEN_BYTES_MAX {
             self.pending.drain(..self.written);
             self.written = 0;
         }
         if let Err(error) = worker_protocol::write(message, &mut self.pending) {
-            tracing::error!(%error, "could not encode a message to the egress worker");
+            tracing::error!(%error, "could not encode a message to a worker");
         }
     }
 
     /// Ends the worker, one way or the other.
-    pub(super) async fn close(mut self) {
-        drop(self.stdin.take());
+    pub async fn close(mut self) {
+        self.close_input();
         // It is gone already, or is killed here; either way it is waited for, so that nothing of it
         // stays.
         let _ = self.child.kill().await;

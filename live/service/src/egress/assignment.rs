@@ -1,0 +1,62 @@
+//! The egresses that the log assigns to this node.
+
+use std::collections::BTreeMap;
+
+use log_client::{LogClient, Update, jobs::LeaseKeeper};
+use proto::{
+    egress::{Egress, Event},
+    id::EgressId,
+};
+use state::{State, egress::Egresses};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+/// The egresses that this node is to run, and those that ended while it did.
+pub(super) type AssignedEgresses = BTreeMap<EgressId, Egress>;
+
+/// Keeps `assigned` up to date until `stop`, and then releases this node's leases.
+pub(super) fn follow(
+    log: LogClient,
+    assigned: watch::Sender<AssignedEgresses>,
+    stop: CancellationToken,
+) -> impl Future<Output = ()> {
+    // Before the task runs: a lease that is given from now on is not in doubt.
+    let mut updates = log.subscribe::<Egresses>();
+    let mut keeper = LeaseKeeper::<Egresses>::new(log, |_| true);
+    async move {
+        loop {
+            tokio::select! {
+                update = updates.next() => if let Update::Events { events, .. } = update {
+                    events.iter().for_each(log_event);
+                },
+                () = keeper.tick() => {}
+                () = stop.cancelled() => break,
+            }
+            assigned.send_if_modified(|assigned| refresh(assigned, updates.state(), &keeper));
+        }
+        assigned.send_replace(AssignedEgresses::new());
+        keeper.release_all().await;
+    }
+}
+
+/// Returns whether anything changed.
+fn refresh(assigned: &mut AssignedEgresses, state: &State, keeper: &LeaseKeeper<Egresses>) -> bool {
+    let is_assigned = |egress: &&Egress| {
+        if egress.runs() {
+            egress.holder.is_some_and(|lease| keeper.holds(lease))
+        } else {
+            assigned.contains_key(&egress.id)
+        }
+    };
+    let current = || state.egresses.egresses().filter(is_assigned);
+    if current().eq(assigned.values()) {
+        return false;
+    }
+    *assigned = current().map(|egress| (egress.id.clone(), egress.clone())).collect();
+    true
+}
+
+fn log_event(Event { kind: what, egress }: &Event) {
+    let Egress { id, room, stream, state, .. } = egress;
+    tracing::info!(egress = %id, %room, %stream, ?what, ?state, "egress changed");
+}

@@ -1,0 +1,58 @@
+//! The ingresses of the replicated state, for whichever node has their stream.
+
+use std::collections::BTreeMap;
+
+use log_client::{Subscription, Update};
+use proto::{
+    id::{IngressId, StreamName},
+    ingress::{Event, EventKind, Ingress, IngressParticipant, StreamKey},
+};
+use state::{State, ingress::Ingresses};
+use tokio::sync::watch;
+
+/// Every enabled ingress.
+pub(super) type IngressTargets = BTreeMap<IngressId, IngressTarget>;
+
+/// A stream that is to be in a room while it is sent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct IngressTarget {
+    pub(super) stream: StreamName,
+    /// The stream key, if the ingress has a stream of its own.
+    pub(super) key: Option<StreamKey>,
+    pub(super) guest: IngressParticipant,
+}
+
+/// The targets, kept up to date.
+pub(super) fn follow(mut updates: Subscription<Ingresses>) -> watch::Receiver<IngressTargets> {
+    let (targets, watched) = watch::channel(all(updates.state()));
+    tokio::spawn(async move {
+        while !targets.is_closed() {
+            match updates.next().await {
+                Update::Events { events, .. } => {
+                    events.iter().for_each(|one| on_event(&targets, one));
+                }
+                Update::Gap => _ = targets.send_replace(all(updates.state())),
+            }
+        }
+    });
+    watched
+}
+
+fn on_event(targets: &watch::Sender<IngressTargets>, Event { kind: what, ingress, .. }: &Event) {
+    let (id, room, state) = (&ingress.id, &ingress.guest.room, &ingress.state);
+    tracing::info!(ingress = %id, %room, ?what, ?state, "ingress");
+    let target = target_of(ingress).filter(|_| *what != EventKind::Deleted);
+    targets.send_if_modified(|targets| match target {
+        Some(target) => targets.insert(id.clone(), target.clone()) != Some(target),
+        None => targets.remove(id).is_some(),
+    });
+}
+
+fn all(state: &State) -> IngressTargets {
+    state.ingresses.ingresses().filter_map(|one| Some((one.id.clone(), target_of(one)?))).collect()
+}
+
+fn target_of(ingress: &Ingress) -> Option<IngressTarget> {
+    let stream = ingress.stream().filter(|_| ingress.guest.enabled)?;
+    Some(IngressTarget { stream, key: ingress.key().cloned(), guest: ingress.guest.clone() })
+}

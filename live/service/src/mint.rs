@@ -1,0 +1,11 @@
+//! The service's only source of random names.
+
+/// What `{rand}` stands for in the names of one recording.
+pub(crate) fn random_suffix() -> String {
+    format!("{:08x}", rand::random::<u32>())
+}
+
+/// A name that no job has.
+pub(crate) fn job_name() -> String {
+    format!("{:016x}", rand::random::<u64>())
+}

@@ -1,0 +1,200 @@
+//! The pull job, and the worker that runs it on the node that holds its lease.
+
+use std::{
+    collections::BTreeSet,
+    future::pending,
+    sync::{Mutex, PoisonError},
+};
+
+use gateway::egress::{Pull, PullState};
+use live_origin::{
+    Dialer, StreamRegistry,
+    registry::Publisher,
+    supervisor::{Backoff, Supervisor},
+};
+use log_client::jobs::{Attempt, AttemptEnd, Worker};
+use serde::{Deserialize, Serialize};
+use state::jobs::{JOBS_OF_KIND_MAX, Job, JobId, JobKind};
+use tokio::sync::{Semaphore, watch};
+
+use super::{
+    seal::{Sealed, SealingKeys},
+    source::{PullError, PullUrl},
+};
+
+/// Most streams that one node pulls.
+pub(super) const PULLS_MAX: usize = 200;
+/// Faults are cut to this length: they may quote the other server.
+const FAULT_BYTES_MAX: usize = 1_024;
+
+/// A pull. It is named as its stream, and its spec is the source's URL.
+pub(super) struct PullJob;
+
+impl JobKind for PullJob {
+    const KIND: &'static str = "pull";
+    type Spec = Sealed;
+    type Checkpoint = Health;
+    type Output = ();
+}
+
+/// The holder's last report, from which every node lists the pull.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Health {
+    epoch: u64,
+    /// `None`: media arrives. Sealed, because a server's refusal may repeat the stream key.
+    fault: Option<Sealed>,
+}
+
+/// Runs this node's pulls.
+pub(super) struct PullWorker {
+    registry: StreamRegistry,
+    /// `None`: the system's certificates cannot be read.
+    dialer: Option<Dialer>,
+    /// Whether sources may be on this machine or in private networks.
+    pub(super) allows_private: bool,
+    pub(super) keys: SealingKeys,
+    slots: Semaphore,
+    /// Pulls that this node cannot decrypt, and has logged.
+    warned: Mutex<BTreeSet<String>>,
+}
+
+impl PullWorker {
+    pub(super) fn new(registry: StreamRegistry, keys: SealingKeys, allows_private: bool) -> Self {
+        let dialer = Dialer::new().inspect_err(|error| {
+            tracing::error!(%error, "RTMP and RTSP pulls are unavailable");
+        });
+        let (slots, warned) = (Semaphore::new(PULLS_MAX), Mutex::default());
+        Self { registry, dialer: dialer.ok(), allows_private, keys, slots, warned }
+    }
+
+    /// The source of a job, if this node can decrypt it.
+    pub(super) fn source_of(&self, job: &Job) -> Option<PullUrl> {
+        self.open(&job.id.name, &job.spec::<PullJob>()?)
+    }
+
+    /// A job as it is listed.
+    pub(super) fn describe(&self, job: &Job) -> Pull {
+        let (source, epoch) = (self.source_of(job), job.lease().map(|lease| lease.epoch));
+        let health = job.checkpoint::<PullJob>().filter(|health| Some(health.epoch) == epoch);
+        let failed = |sealed: Sealed| PullState::Failed {
+            reason: self.keys.open(&job.id.name, &sealed).unwrap_or_else(|| locked(&sealed)),
+        };
+        let state = match (health, job.spec::<PullJob>()) {
+            (Some(health), _) => health.fault.map_or(PullState::Live, failed),
+            (None, Some(spec)) if source.is_none() && epoch.is_none() => {
+                PullState::Failed { reason: locked(&spec) }
+            }
+            (None, _) => PullState::Connecting,
+        };
+        Pull { source: source.map_or_else(|| "***".to_owned(), |url| url.to_string()), state }
+    }
+
+    fn open(&self, stream: &str, sealed: &Sealed) -> Option<PullUrl> {
+        self.keys.open(stream, sealed)?.parse().ok()
+    }
+
+    /// Pulls again and again, until the attempt is cancelled.
+    async fn pull(
+        &self,
+        attempt: &Attempt<PullJob>,
+        source: &PullUrl,
+        state: &watch::Sender<PullState>,
+    ) {
+        let Attempt { name: stream, cancel, log, .. } = attempt;
+        let failures = metrics::counter!("stoa_live_pull_failures_total");
+        let mut supervisor = Supervisor::new(Backoff::NETWORK, failures);
+        while supervisor.start(cancel.cancelled()).await {
+            // When it is dropped, viewers wait a while for the next attempt, on any node.
+            let mut publisher = None;
+            let fetching = self.fetch(stream, source, state, &mut publisher);
+            let Some(fetched) = cancel.run_until_cancelled(fetching).await else {
+                let is_removed = log.state().jobs.get(&JobId::of::<PullJob>(stream)).is_none();
+                if let Some(publisher) = publisher.filter(|_| is_removed) {
+                    publisher.end();
+                }
+                return;
+            };
+            supervisor.failed(publisher.is_some());
+            let mut fault = fetched.err().unwrap_or(PullError::TakenOver).to_string();
+            fault.truncate(fault.floor_char_boundary(FAULT_BYTES_MAX));
+            tracing::warn!(%stream, %source, %fault, "pull failed, will retry");
+            state.send_replace(PullState::Failed { reason: fault });
+        }
+    }
+
+    /// Publishes what comes, from its first piece on, until another publisher takes the stream
+    /// over.
+    async fn fetch(
+        &self,
+        stream: &str,
+        source: &PullUrl,
+        state: &watch::Sender<PullState>,
+        publisher: &mut Option<Publisher>,
+    ) -> Result<(), PullError> {
+        let mut reader = source.open(self.dialer.as_ref(), self.allows_private).await?;
+        let mut unit = reader.next().await?;
+        let publisher = publisher.insert(self.registry.publish_as(&stream.into())?);
+        tracing::info!(%stream, %source, "pull connected");
+        state.send_replace(PullState::Live);
+        let mut left_out = None;
+        while publisher.push(unit) {
+            unit = reader.next().await?;
+            if reader.left_out() != left_out {
+                left_out = reader.left_out();
+                publisher.set_fault(left_out.clone());
+            }
+        }
+        Ok(())
+    }
+
+    /// Saves each new state, beside the pull: media does not wait for the log. Never ends.
+    async fn report(&self, attempt: &Attempt<PullJob>, mut states: watch::Receiver<PullState>) {
+        let mut saved = PullState::Connecting;
+        while states.wait_for(|state| *state != saved).await.is_ok() {
+            saved = states.borrow().clone();
+            let fault = match &saved {
+                PullState::Failed { reason } => {
+                    self.keys.seal(&attempt.spec.api_key, &attempt.name, reason)
+                }
+                PullState::Connecting | PullState::Live => None,
+            };
+            // Without its lease the attempt is cancelled.
+            let _ = attempt.save(&Health { epoch: attempt.epoch, fault }).await;
+        }
+        pending::<()>().await;
+    }
+}
+
+impl Worker for PullWorker {
+    type Kind = PullJob;
+
+    fn can_run(&self, stream: &str, spec: &Sealed) -> bool {
+        if self.open(stream, spec).is_some() {
+            return self.slots.available_permits() > 0;
+        }
+        let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
+        if warned.len() > JOBS_OF_KIND_MAX {
+            warned.clear();
+        }
+        if warned.insert(stream.to_owned()) {
+            tracing::warn!(stream, "{}", locked(spec));
+        }
+        false
+    }
+
+    async fn run(&self, attempt: Attempt<PullJob>) -> AttemptEnd<PullJob> {
+        let source = self.open(&attempt.name, &attempt.spec);
+        if let (Some(source), Ok(_slot)) = (source, self.slots.try_acquire()) {
+            let (state, states) = watch::channel(PullState::Connecting);
+            tokio::select! {
+                () = self.pull(&attempt, &source, &state) => {}
+                () = self.report(&attempt, states) => {}
+            }
+        }
+        AttemptEnd::Release
+    }
+}
+
+fn locked(Sealed { api_key, .. }: &Sealed) -> String {
+    format!("this node cannot decrypt the pull: API key {api_key} is missing or has another secret")
+}

@@ -1,0 +1,20 @@
+//! Recordings on request, joins of recordings, and reports of finished files.
+//!
+//! Codemap: `spec` how a stream is recorded; `jobs` recordings on request; `thumbnails` their
+//! screenshots; `joins`; `http` the endpoints; `reports` webhooks and egress reports;
+//! `public_address` the URLs of files.
+
+mod http;
+mod jobs;
+mod joins;
+mod public_address;
+mod reports;
+mod spec;
+#[cfg(test)]
+mod tests;
+mod thumbnails;
+
+pub(crate) use self::{
+    http::router, jobs::RecordingJobs, joins::Joins, public_address::PublicAddress,
+    reports::FileReports, thumbnails::Thumbnailer,
+};

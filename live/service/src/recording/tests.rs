@@ -1,0 +1,108 @@
+//! Tests of recordings on request and of joins.
+
+use std::{fs, sync::Arc};
+
+use live_origin::{
+    StreamRegistry,
+    record::{Config, Event, Recordings},
+};
+use log_client::LogClient;
+use proto::{level::Level, recorded_file::RecordedFile};
+use tempfile::TempDir;
+use tokio::sync::mpsc;
+
+use super::{Joins, RecordingJobs, Thumbnailer, joins::JoinFault};
+use crate::testing::{memory_log, new_registry, send, until, within};
+
+/// `recording.json` as level 0 has it.
+const SAVED: &str = concat!(
+    r#"{"show":{"audioOnly":true,"fileMinutes":5,"inputName":"","names":"","#,
+    r#""screenshots":{"everySeconds":2}}}"#
+);
+
+struct Node {
+    data: TempDir,
+    registry: StreamRegistry,
+    recordings: Recordings,
+    events: mpsc::Receiver<Event>,
+    jobs: Arc<RecordingJobs>,
+}
+
+impl Node {
+    async fn start(log: &LogClient, saved: &str) -> Self {
+        let (data, registry) = (tempfile::tempdir().unwrap(), new_registry());
+        fs::write(data.path().join("recording.json"), saved).unwrap();
+        let ((queue, events), config) = (mpsc::channel(16), Config::new(data.path().join("files")));
+        let recordings = Recordings::open(registry.clone(), config, queue).await.unwrap();
+        let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), None);
+        let jobs = RecordingJobs::open(log, &registry, &recordings, thumbnailer, data.path());
+        Self { data, registry, recordings, events, jobs: jobs.unwrap() }
+    }
+
+    /// Publishes the stream, and waits for its file to begin.
+    async fn publish(&mut self) {
+        send(&self.registry, "show");
+        let event = within("a file", self.events.recv()).await;
+        assert!(matches!(event, Some(Event::FileOpened { .. })), "{event:?}");
+    }
+
+    async fn finish(&mut self) -> RecordedFile {
+        assert!(self.jobs.end("show").await.unwrap());
+        let Ok(Event::FileClosed(file)) = self.events.try_recv() else { panic!("not finished") };
+        assert!(self.events.is_empty(), "there is one file");
+        file
+    }
+}
+
+#[tokio::test]
+async fn a_saved_recording_moves_into_the_log_without_a_cut() {
+    let (memory, log) = memory_log();
+    memory.set_level(Level::BASE);
+    let mut node = Node::start(&log, SAVED).await;
+    let file = node.data.path().join("recording.json");
+    assert!(node.jobs.begin("other", None).await.unwrap());
+    assert!(fs::read_to_string(&file).unwrap().contains("other"));
+    assert!(node.jobs.end("other").await.unwrap());
+    assert_eq!(fs::read_to_string(&file).unwrap(), SAVED);
+    node.publish().await;
+    memory.set_level(Level::JOBS);
+    until("the file is removed", || !file.exists()).await;
+    until("it is leased", || log.state().jobs.all().any(|job| job.lease().is_some())).await;
+    assert_eq!(node.finish().await.source.stream, Some("show".into()));
+}
+
+#[tokio::test]
+async fn the_node_with_the_stream_records_it_even_without_a_leader() {
+    let (memory, log) = memory_log();
+    let (asked, mut origin) = (Node::start(&log, "{}").await, Node::start(&log, "{}").await);
+    assert!(asked.jobs.begin("show", None).await.unwrap());
+    memory.set_has_leader(false);
+    origin.publish().await;
+    assert!(asked.events.is_empty());
+}
+
+#[tokio::test]
+async fn a_join_outlives_its_request_and_its_worker_unless_it_is_cancelled() {
+    let (_, log) = memory_log();
+    let mut node = Node::start(&log, "{}").await;
+    node.jobs.begin("show", None).await.unwrap();
+    node.publish().await;
+    let part = node.finish().await.name;
+    let stopped = Joins::start(&log, &node.recordings);
+    stopped.stop().await;
+    let queue = async |name: &str| {
+        tokio::select! {
+            joined = stopped.join(vec![part.clone(); 2], name.into()) => panic!("{joined:?}"),
+            () = until("it is queued", || !stopped.pending().is_empty()) => {}
+        }
+    };
+    queue("never.mp4").await;
+    assert!(stopped.cancel(&stopped.pending()[0].id).await.unwrap());
+    queue("whole.mp4").await;
+
+    let joins = Joins::start(&log, &node.recordings);
+    until("it is finished", || joins.pending().is_empty()).await;
+    assert!(node.recordings.is_on_disk("whole.mp4") && !node.recordings.is_on_disk("never.mp4"));
+    let refused = joins.join(vec!["no.mp4".into()], "all.mp4".into()).await.unwrap();
+    assert_eq!(refused, Err(JoinFault::Missing("there is no recording no.mp4".into())));
+}

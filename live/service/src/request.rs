@@ -1,0 +1,28 @@
+//! Checks that the endpoints for pulls and recordings share.
+
+use axum::{extract::Request, middleware::Next, response::Response};
+use gateway::{Caller, Error};
+use live_core::url_signing::is_name;
+use proto::error::{ErrorCode, NodeError};
+use serde::de::DeserializeOwned;
+
+/// Admits back ends: a token with `roomRecord` and no room.
+pub(crate) async fn authorize(
+    caller: Caller,
+    request: Request,
+    next: Next,
+) -> Result<Response, Error> {
+    caller.require_record_all()?;
+    Ok(next.run(request).await)
+}
+
+/// Reads a body, whatever type it says it has: `curl -d` says that it is a form.
+pub(crate) fn read_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
+    let read = serde_json::from_slice(body);
+    read.map_err(|error| NodeError::new(ErrorCode::MalformedRequest, error).into())
+}
+
+pub(crate) fn check_stream_name(stream: &str) -> Result<(), Error> {
+    let wrong = Error::Malformed("a stream's name has 1 to 128 letters, digits, _, - and .");
+    is_name(stream).then_some(()).ok_or(wrong)
+}

@@ -1,0 +1,106 @@
+//! A job queue that survives restarts at every level.
+//!
+//! At level 0 its jobs are this node's own, and a file holds them as a JSON object by name. At the
+//! raise they move into the log, and the file is removed.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, OpenOptions},
+    io::{self, Write as _},
+    os::unix::fs::OpenOptionsExt as _,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use gateway::Error;
+use log_client::jobs::JobQueue;
+use serde::{Serialize, de::DeserializeOwned};
+use state::jobs::{Command, Job};
+
+type ToEntry<T> = Box<dyn Fn(&Job) -> Option<T> + Send + Sync>;
+
+/// A queue and its file, whose entries are `T`.
+pub(crate) struct SavedJobs<T> {
+    pub(crate) queue: JobQueue,
+    /// Locked while the file changes.
+    file: Mutex<PathBuf>,
+    to_entry: ToEntry<T>,
+}
+
+impl<T: Serialize + 'static> SavedJobs<T> {
+    /// Takes a queue that was started with the jobs of [`read`].
+    pub(crate) fn new(queue: JobQueue, file: PathBuf, to_entry: ToEntry<T>) -> Arc<Self> {
+        let jobs = Arc::new(Self { queue, file: Mutex::new(file), to_entry });
+        let imported = Arc::clone(&jobs);
+        tokio::spawn(async move {
+            if imported.queue.is_replicated().wait_for(|is| *is).await.is_ok() {
+                // A failure is logged, and the next change tries again.
+                let _ = imported.save().await;
+            }
+        });
+        jobs
+    }
+
+    /// Refuses a new job if there are `per_node` for each node that could run them.
+    pub(crate) fn check_capacity(&self, name: &str, per_node: usize) -> Result<(), Error> {
+        let is_full = || self.queue.jobs().len() >= per_node * self.queue.log().reachable().len();
+        if self.queue.job(name).is_none() && is_full() { Err(Error::Overloaded) } else { Ok(()) }
+    }
+
+    /// Applies a command durably, and returns the job as it was before.
+    pub(crate) async fn submit(
+        self: &Arc<Self>,
+        command: &Command,
+    ) -> Result<Option<Box<Job>>, Error> {
+        let before = self.queue.submit(command).await?;
+        Arc::clone(self).save().await?;
+        Ok(before)
+    }
+
+    async fn save(self: Arc<Self>) -> Result<(), Error> {
+        let saved = tokio::task::spawn_blocking(move || {
+            let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+            let is_replicated = *self.queue.is_replicated().borrow();
+            let saved = if is_replicated { remove(&file) } else { self.write(&file) };
+            saved.map_err(|error| {
+                tracing::error!(file = %file.display(), %error, "could not update the saved jobs");
+                Error::Internal
+            })
+        });
+        saved.await.unwrap_or(Err(Error::Internal))
+    }
+
+    /// Writes the file atomically. Only the node's user can read it, because URLs contain keys and
+    /// passwords.
+    fn write(&self, file: &Path) -> io::Result<()> {
+        let entry = |job: Job| (self.to_entry)(&job).map(|entry| (job.id.name, entry));
+        let entries: BTreeMap<_, _> = self.queue.jobs().into_iter().filter_map(entry).collect();
+        let path = file.with_extension("new");
+        let mut options = OpenOptions::new();
+        let mut new = options.write(true).create(true).truncate(true).mode(0o600).open(&path)?;
+        new.write_all(&serde_json::to_vec(&entries)?)?;
+        new.sync_all()?;
+        fs::rename(&path, file)
+    }
+}
+
+/// The entries of a file; none if it does not exist.
+pub(crate) fn read<T: DeserializeOwned>(file: &Path) -> io::Result<BTreeMap<String, T>> {
+    match fs::read(file) {
+        Ok(text) => Ok(serde_json::from_slice(&text)?),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(BTreeMap::new()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Removes a file durably: if it came back, so would jobs that were stopped since.
+fn remove(file: &Path) -> io::Result<()> {
+    for path in [file, &file.with_extension("new")] {
+        match fs::remove_file(path) {
+            Ok(()) => fs::File::open(path.with_file_name("."))?.sync_all()?,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}

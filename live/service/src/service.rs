@@ -1,0 +1,190 @@
+//! The service as a node sees it: its start, its endpoints and its stop.
+
+use std::{io, sync::Arc, time::Duration};
+
+use axum::{Router, middleware};
+use gateway::{
+    Authenticator, Clock,
+    egress::Origin,
+    sendfile::{FileResponse, Files},
+};
+use live_origin::{Hls, StreamRegistry, hls, http, record::Recordings, rtmp};
+use log_client::LogClient;
+use mesh::Mesh;
+use notify::Webhooks;
+use sfu_control::{IngressRequest, TapRequest};
+use sfu_shard::{Events, ShardHandle};
+use state::egress::Egresses;
+use tokio::{net::TcpListener, sync::mpsc, time::timeout};
+
+use crate::{
+    Settings,
+    egress::{self, EgressContext, EgressService},
+    faults, ingress,
+    live_to_rtp::Transcoders,
+    pull::{self, Pulls},
+    recording::{self, FileReports, Joins, PublicAddress, RecordingJobs, Thumbnailer},
+    remote_streams,
+    reporter::Reporter,
+    request,
+    streams::Streams,
+    whep::Whep,
+};
+
+/// How long workers, and then recordings, get to finish when the node stops.
+const STOP_WITHIN: Duration = Duration::from_secs(3);
+
+/// The other parts of the node that the service works with.
+pub struct Parts {
+    /// The replicated log.
+    pub log: LogClient,
+    /// The links to other nodes.
+    pub mesh: Mesh,
+    /// Takes the events of recordings and streams.
+    pub webhooks: Webhooks,
+    /// The media threads.
+    pub shards: Vec<ShardHandle>,
+    /// All their events.
+    pub shard_events: Events,
+    /// Requests of egresses for the media of rooms.
+    pub taps: mpsc::Sender<TapRequest>,
+    /// Requests of ingress participants.
+    pub sessions: mpsc::Sender<IngressRequest>,
+    /// The URL with which this node was added to its cluster; empty if there is none.
+    pub member_url: Box<dyn Fn() -> String + Send + Sync>,
+}
+
+/// Why the service did not start.
+#[derive(Debug, thiserror::Error)]
+#[error("{doing}")]
+pub struct StartError {
+    doing: String,
+    source: io::Error,
+}
+
+/// The live streaming service of one node.
+pub struct LiveService {
+    origin: Arc<Streams>,
+    routes: Router,
+    hls: Hls,
+    has_worker: bool,
+    egress: EgressService,
+    pulls: Pulls,
+    jobs: Arc<RecordingJobs>,
+    joins: Joins,
+    recordings: Recordings,
+    file_reports: FileReports,
+    reports: Reporter<Egresses>,
+}
+
+impl LiveService {
+    /// Finishes recordings that were cut off, resumes jobs and listens for RTMP. Returns the events
+    /// of the media threads that are not the service's own.
+    ///
+    /// # Errors
+    /// The RTMP port is taken, or recordings or saved jobs cannot be read.
+    pub async fn start(settings: Settings, parts: Parts) -> Result<(Self, Events), StartError> {
+        let Parts { log, mesh, webhooks, shards, shard_events, taps, sessions, member_url } = parts;
+        let Settings { data, keys, images, rtmp: address, pull_private_networks, .. } = settings;
+        let listener = TcpListener::bind(address).await;
+        let listener = listener.map_err(doing(format!("listening for RTMP on {address}")))?;
+        let registry = StreamRegistry::new(settings.streams);
+        tokio::spawn(faults::report(registry.subscribe_faults(), webhooks.clone()));
+        remote_streams::start(&mesh, &registry);
+
+        let (reports, config) = (Reporter::start(&log), settings.recordings);
+        let place = PublicAddress::new(settings.public_url, member_url);
+        let (file_reports, events) =
+            FileReports::start(&log, webhooks, reports.clone(), place, config.store.is_some());
+        let opening = doing(format!("opening the recordings in {}", config.folder.display()));
+        let recordings =
+            Recordings::open(registry.clone(), config, events).await.map_err(opening)?;
+        let worker = egress::worker(&settings.worker);
+        let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker.clone());
+        let jobs = RecordingJobs::open(&log, &registry, &recordings, thumbnailer, &data);
+        let jobs = jobs.map_err(doing("reading recording.json"))?;
+        let joins = Joins::start(&log, &recordings);
+        let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks);
+        let pulls = pulls.map_err(doing("reading pulls.json"))?;
+
+        let (has_worker, transcoders) = (worker.is_some(), Transcoders::new(worker.clone()));
+        let context = EgressContext::new(worker, images, &registry, &recordings, taps, &reports);
+        let egress = EgressService::start(&log, context);
+        ingress::start(&log, registry.clone(), transcoders.clone(), &shards, sessions);
+        let (whep, rest) = Whep::start(registry.clone(), transcoders, &shards, shard_events);
+        let origin = Arc::new(Streams::new(registry.clone(), whep, pulls.clone(), log.node()));
+
+        tracing::info!(%address, "listening for RTMP");
+        tokio::spawn(rtmp::serve(listener, registry.clone(), settings.rtmp_per_address));
+        let auth = Authenticator::new(keys.into_iter().collect(), Clock::new(move || log.now()));
+        let hls = Hls::new(registry.clone(), settings.hls);
+        let routes = recording::router(&recordings, Arc::clone(&jobs), joins.clone())
+            .route_layer(middleware::from_fn_with_state(auth.clone(), request::authorize))
+            .merge(pull::router(pulls.clone(), auth))
+            .merge(http::router(registry, hls.clone()))
+            .merge(recordings.time_shift_router());
+        let service = Self {
+            origin,
+            routes,
+            hls,
+            has_worker,
+            egress,
+            pulls,
+            jobs,
+            joins,
+            recordings,
+            file_reports,
+            reports,
+        };
+        Ok((service, rest))
+    }
+
+    /// The streams, as the gateway sees them.
+    #[must_use]
+    pub fn origin(&self) -> Arc<dyn Origin> {
+        self.origin.clone()
+    }
+
+    /// Whether there is a program that mixes rooms.
+    #[must_use]
+    pub const fn has_worker(&self) -> bool {
+        self.has_worker
+    }
+
+    /// The HTTP routes of playback, pulls and recordings.
+    pub fn routes(&self) -> Router {
+        self.routes.clone()
+    }
+
+    /// Frequently requested HLS files, for the gateway's fast path.
+    #[must_use]
+    pub fn files(&self) -> Files {
+        let hls = self.hls.clone();
+        Files::new(hls::PATH_PREFIX, move |request| {
+            let hls = hls.clone();
+            async move {
+                let hls::HlsResponse { response, file } = hls.answer(request).await?;
+                Some(FileResponse { response, file })
+            }
+        })
+    }
+
+    /// Releases egresses and jobs to other nodes, then finishes and reports the recordings. The log
+    /// and the webhooks must still run.
+    pub async fn stop(&self) {
+        let released = async {
+            tokio::join!(self.egress.stop(), self.pulls.stop(), self.jobs.stop(), self.joins.stop())
+        };
+        // The leader releases what is left.
+        let _ = timeout(STOP_WITHIN, released).await;
+        if timeout(STOP_WITHIN, self.recordings.close()).await.is_err() {
+            tracing::warn!("some recordings were not finished in time; the next start does it");
+        }
+        self.file_reports.flush().await;
+        self.reports.flush().await;
+    }
+}
+
+fn doing(what: impl Into<String>) -> impl FnOnce(io::Error) -> StartError {
+    |source| StartError { doing: what.into(), source }
+}

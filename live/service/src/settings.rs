@@ -1,0 +1,31 @@
+//! The settings of the live streaming service.
+
+use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf};
+
+use live_origin::{hls, record, registry};
+
+/// What the service takes from a node's configuration. It holds secrets, and so is not `Debug`.
+pub struct Settings {
+    /// The node's data directory.
+    pub data: PathBuf,
+    /// API keys and their secrets.
+    pub keys: BTreeMap<String, String>,
+    /// Access rules and limits of streams.
+    pub streams: registry::Config,
+    /// Segments and playlists.
+    pub hls: hls::Config,
+    /// Where recordings are kept, and for how long.
+    pub recordings: record::Config,
+    /// The address of the RTMP listener.
+    pub rtmp: SocketAddr,
+    /// Most RTMP connections from one address; 0: no limit.
+    pub rtmp_per_address: usize,
+    /// Whether this node pulls from its own machine and from private networks.
+    pub pull_private_networks: bool,
+    /// The program that mixes and decodes; empty: `stoa-mixer` beside this program.
+    pub worker: PathBuf,
+    /// The folder of egress images.
+    pub images: PathBuf,
+    /// This node's URL for clients; empty: the one that the cluster knows.
+    pub public_url: String,
+}
