@@ -18,11 +18,12 @@ use std::{
 use bytes::Bytes;
 use cluster::{
     ClusterHandle, Config, Event, LinkConfig, LogEvents, Member, Role, Start, StateMachine,
-    link::pki::{Authority, Identity},
-    start,
+    Unreadable, start,
 };
+use mesh::pki::{Authority, Identity};
 use proto::{
     id::NodeId,
+    level::Level,
     store::{Batch, View},
     time::LogTime,
 };
@@ -37,9 +38,18 @@ struct Messages;
 impl StateMachine for Messages {
     type Outcome = u64;
 
-    fn restore(&mut self, _view: &dyn View) {}
+    fn restore(&mut self, _view: &dyn View) -> Result<(), Unreadable> {
+        Ok(())
+    }
 
-    fn apply(&mut self, view: &dyn View, _: LogTime, command: &[u8], batch: &mut Batch) -> u64 {
+    fn apply(
+        &mut self,
+        view: &dyn View,
+        _: LogTime,
+        _: Level,
+        command: &[u8],
+        batch: &mut Batch,
+    ) -> Result<u64, Unreadable> {
         let writer = command.first_chunk::<8>().copied().unwrap_or_default();
         let head = [b"ih", &writer[..]].concat();
         let number =
@@ -51,7 +61,7 @@ impl StateMachine for Messages {
             batch.put(head, number.to_be_bytes().to_vec());
             batch.put([b"im", &writer[..], &number.to_be_bytes()].concat(), command.to_vec());
         }
-        number
+        Ok(number)
     }
 }
 

@@ -2,7 +2,9 @@
 
 use std::{io, path::PathBuf};
 
-use crate::{link::quic::QuicError, log::LogError, raft::Types, store::StoreError};
+use mesh::QuicError;
+
+use crate::{level::Incompatible, log::LogError, store::StoreError};
 
 /// Why a command has no outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -42,6 +44,9 @@ impl ProposeError {
 /// Why a node does not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
+    /// This program cannot run this data.
+    #[error(transparent)]
+    Incompatible(#[from] Incompatible),
     /// The log does not open.
     #[error(transparent)]
     Log(#[from] LogError),
@@ -89,8 +94,8 @@ pub(crate) fn error_chain(error: &dyn std::error::Error) -> String {
     causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
 }
 
-impl From<openraft::errors::Fatal<Types>> for StartError {
-    fn from(error: openraft::errors::Fatal<Types>) -> Self {
+impl<C: openraft::RaftTypeConfig> From<openraft::errors::Fatal<C>> for StartError {
+    fn from(error: openraft::errors::Fatal<C>) -> Self {
         Self::Consensus(error.to_string())
     }
 }

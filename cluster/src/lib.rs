@@ -17,21 +17,25 @@
 //! - Rows can be deleted at any time: they are rebuilt from snapshot and log. The log cannot: a
 //!   corrupt log fails to open.
 //! - A failed write or fsync stops the node ([`ClusterHandle::failed`]) and is never retried.
+//! - An entry that cannot be read whole stops the node too ([`Incompatible`]).
 //!
 //! Codemap: `log` write-ahead log and its writer thread; `store` memtables over sled; `raft`
 //! openraft adapter, apply thread, snapshots; `proposer` and `pending_proposals` forwarding of
-//! commands to the leader; `link` QUIC with mutual TLS, in-memory transport, certificates, and
-//! channels and streams for other planes; `membership` membership changes; `watches` and `status`
+//! commands to the leader; `server` requests of other nodes; `level`, `hello` and `upgrade` the
+//! feature level and its raise; `membership` membership changes; `watches` and `status`
 //! cluster status, and `report` its logging; `owner` ownership of the data folder; `start`,
 //! `restore` and `handle` the public API.
 
 mod clock;
+mod config;
 mod error;
 mod file;
 mod handle;
-pub mod link;
+mod hello;
+mod level;
 pub mod log;
 mod log_time;
+mod maintenance;
 mod member;
 mod membership;
 mod owner;
@@ -40,33 +44,43 @@ mod proposer;
 mod raft;
 mod report;
 mod restore;
-mod rpc;
+mod server;
 mod start;
 mod status;
 pub mod store;
+mod upgrade;
 mod watches;
 
 use std::vec::IntoIter;
 
 use proto::{
+    level::Level,
     store::{Batch, View},
     time::LogTime,
 };
 use tokio::sync::mpsc;
 
 pub use self::{
+    config::{Config, LinkConfig, Start},
     error::{ProposeError, StartError},
     file::free_bytes,
     handle::{COMMAND_BYTES_MAX, ClusterHandle, LeaderChanges},
+    hello::Hello,
+    level::{Incompatible, LevelOptions, set_hold},
     member::{Member, Nodes, Role},
     membership::ChangeError,
     pending_proposals::{WRITE_BOUNDS_US, WriteLatency},
     raft::Timing,
     report::FREE_BYTES_MIN,
     restore::{restore, verify},
-    start::{Config, LinkConfig, Start, start},
+    start::start,
     status::Status,
 };
+
+/// Why a state machine cannot read a command or row.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Unreadable(pub String);
 
 /// A state machine that every node runs alike.
 pub trait StateMachine: Send + 'static {
@@ -75,17 +89,24 @@ pub trait StateMachine: Send + 'static {
 
     /// Loads what the machine keeps in memory, after a start or when a snapshot has replaced the
     /// rows.
-    fn restore(&mut self, view: &dyn View);
+    ///
+    /// # Errors
+    /// A row cannot be read whole: the node stops.
+    fn restore(&mut self, view: &dyn View) -> Result<(), Unreadable>;
 
     /// Applies one command to what `view` shows. Must give the same rows on every node: no clock,
-    /// no randomness, no IO.
+    /// no randomness, no IO. A changed rule applies only from the `level` that brought it.
+    ///
+    /// # Errors
+    /// The command cannot be read whole: the node stops. The machine must be left unchanged.
     fn apply(
         &mut self,
         view: &dyn View,
         at: LogTime,
+        level: Level,
         command: &[u8],
         batch: &mut Batch,
-    ) -> Self::Outcome;
+    ) -> Result<Self::Outcome, Unreadable>;
 }
 
 /// A command that was applied.

@@ -14,10 +14,11 @@ use std::{
 };
 
 use futures_util::future::join_all;
+use mesh::{RpcClient, Service};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{sync::Notify, time::sleep};
 
-use crate::{clock, link::wire::Service, membership, raft::Raft, rpc::RpcClient};
+use crate::{clock, member::node_id, membership, raft::Raft};
 
 /// Clocks that differ by less agree, in milliseconds.
 const AGREE_MS: u64 = 1_000;
@@ -91,7 +92,8 @@ impl ClusterClock {
     /// When another node's clock says that this one started.
     async fn ask(&self, links: &RpcClient, node: u64) -> Option<i64> {
         let before = self.running();
-        let reported: u64 = links.call(node, Service::Time, &(), ANSWER_WITHIN).await.ok()?;
+        let reported: u64 =
+            links.call(node_id(node), Service::Time, &(), ANSWER_WITHIN).await.ok()?;
         let between = before.saturating_add(self.running()) / 2;
         Some(signed(reported).saturating_sub(between))
     }

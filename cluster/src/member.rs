@@ -40,3 +40,8 @@ impl fmt::Display for Role {
 
 /// Every node of the cluster.
 pub type Nodes = BTreeMap<NodeId, (Member, Role)>;
+
+/// Converts a raft node id to a [`NodeId`].
+pub(crate) fn node_id(id: u64) -> NodeId {
+    NodeId(u16::try_from(id).unwrap_or(u16::MAX))
+}

@@ -12,13 +12,14 @@ use std::{
     time::Duration,
 };
 
+use mesh::RpcClient;
 use openraft::{
     ChangeMembers, RaftMetrics,
     async_runtime::watch::WatchReceiver,
     errors::{ClientWriteError, RaftError},
     metrics::WaitError,
 };
-use proto::id::NodeId;
+use proto::{id::NodeId, level::Level};
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Mutex, MutexGuard},
@@ -26,10 +27,10 @@ use tokio::{
 };
 
 use crate::{
-    clock,
-    member::{Member, Nodes, Role},
+    clock, hello,
+    level::LocalLevel,
+    member::{Member, Nodes, Role, node_id},
     raft::{Raft, Types, machine, types::StoredMembership},
-    rpc::node_id,
     store::Store,
 };
 
@@ -115,6 +116,8 @@ fn listed(nodes: &[u16]) -> String {
 pub(crate) struct MembershipManager {
     raft: Raft,
     store: Store,
+    links: Arc<RpcClient>,
+    level: Arc<LocalLevel>,
     /// Held by the change that is being made.
     turn: Arc<Mutex<()>>,
 }
@@ -154,7 +157,7 @@ fn check_majority(voters: &BTreeSet<u64>, reached: &BTreeSet<u64>) -> Result<(),
     })
 }
 
-fn refused(error: RaftError<Types, ClientWriteError<Types>>) -> ChangeError {
+pub(crate) fn refused(error: RaftError<Types, ClientWriteError<Types>>) -> ChangeError {
     match error {
         RaftError::APIError(
             ClientWriteError::ForwardToLeader(_) | ClientWriteError::LogEntryDiscarded(_),
@@ -164,11 +167,16 @@ fn refused(error: RaftError<Types, ClientWriteError<Types>>) -> ChangeError {
 }
 
 impl MembershipManager {
-    pub(crate) fn new(raft: Raft, store: Store) -> Self {
-        Self { raft, store, turn: Arc::default() }
+    pub(crate) fn new(
+        raft: Raft,
+        store: Store,
+        links: Arc<RpcClient>,
+        level: Arc<LocalLevel>,
+    ) -> Self {
+        Self { raft, store, links, level, turn: Arc::default() }
     }
 
-    fn membership(&self) -> StoredMembership {
+    pub(crate) fn membership(&self) -> StoredMembership {
         let metrics = self.raft.metrics();
         let membership = metrics.borrow_watched().membership_config.clone();
         (*membership).clone()
@@ -183,7 +191,7 @@ impl MembershipManager {
     }
 
     /// Waits until no other change is being made here.
-    async fn turn(&self) -> Result<MutexGuard<'_, ()>, ChangeError> {
+    pub(crate) async fn turn(&self) -> Result<MutexGuard<'_, ()>, ChangeError> {
         let turn = timeout(TURN_WITHIN, self.turn.lock()).await;
         turn.map_err(|_| ChangeError::Refused("another change is under way".to_owned()))
     }
@@ -227,6 +235,7 @@ impl MembershipManager {
                     return Err(ChangeError::IdUsed(node_id(id).0));
                 }
                 let _turn = self.turn().await?;
+                self.check_level(node_id(id), &member).await?;
                 self.raft.add_learner(id, member.clone(), false).await.map_err(refused)?;
             }
         }
@@ -240,6 +249,28 @@ impl MembershipManager {
             self.raft.change_membership(voters, true).await.map_err(refused)?;
         }
         Ok(())
+    }
+
+    /// Refuses a newcomer that does not reach the cluster's level, before its id is used up. One
+    /// that does not answer is kept out by the links if it turns out too old.
+    async fn check_level(&self, node: NodeId, member: &Member) -> Result<(), ChangeError> {
+        let level = self.level.get();
+        if level == Level::BASE {
+            return Ok(());
+        }
+        let members = || addresses(&nodes(&self.membership()));
+        let mut with_newcomer = members();
+        with_newcomer.insert(node, member.address.clone());
+        self.links.transport.set_nodes(with_newcomer);
+        let answer = hello::ask(&self.links, node).await;
+        if !answer.map_or_else(|error| error.is_too_old(), |hello| hello.highest < level) {
+            return Ok(());
+        }
+        self.links.transport.set_nodes(members());
+        Err(ChangeError::Refused(format!(
+            "the program of node {} is too old for the cluster's feature level {level}: upgrade it and add it again",
+            node.0
+        )))
     }
 
     /// Changes a node's addresses; omitted ones stay. Links verify certificates, so a wrong address

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,
@@ -11,13 +12,9 @@ use tokio::{
 
 use crate::{
     Event, ProposeError, clock,
-    link::{
-        ConnectionClass, LinkError,
-        wire::{FrameReceiver, FrameSender, Service},
-    },
+    member::node_id,
     pending_proposals::{Leadership, PendingProposals, Proposal},
     raft::CommandBatch,
-    rpc::RpcClient,
 };
 
 /// Commands in a batch, and their bytes.
@@ -265,7 +262,7 @@ async fn open(
     leadership: Leadership,
 ) -> Result<(FrameSender, FrameReceiver), LinkError> {
     let (mut sender, receiver) =
-        links.begin(leadership.node, ConnectionClass::Main, Service::Propose).await?;
+        links.begin(node_id(leadership.node), ConnectionClass::Main, Service::Propose).await?;
     sender.send_value(&leadership).await?;
     Ok((sender, receiver))
 }

@@ -8,6 +8,7 @@ use std::{
     time::Duration,
 };
 
+use mesh::RpcClient;
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
 use tokio::{
@@ -18,11 +19,10 @@ use tokio::{
 use crate::{
     clock,
     file::free_bytes,
-    member::{Nodes, Role},
+    member::{Nodes, Role, node_id},
     membership,
     pending_proposals::Leadership,
     raft::Raft,
-    rpc::{RpcClient, node_id},
     watches,
 };
 

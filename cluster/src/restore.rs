@@ -8,11 +8,12 @@ use std::{
 };
 
 use openraft::Membership;
-use proto::{id::NodeId, store::Batch};
+use proto::{id::NodeId, level::Level, store::Batch};
 use tokio::sync::oneshot;
 
 use crate::{
     error::StartError,
+    level,
     log::{self, EntryId, Log, Vote},
     member::Member,
     owner,
@@ -28,7 +29,8 @@ use crate::{
 /// ids that were never used.
 ///
 /// # Errors
-/// The folder has data, or the backup is damaged or cut; the folder is removed then.
+/// The folder has data, or the backup is damaged, cut or above this program's level; the folder is
+/// removed then.
 pub fn restore(
     backup: impl Read,
     dir: &Path,
@@ -46,14 +48,19 @@ pub fn restore(
 }
 
 fn restore_into(
-    backup: impl Read,
+    mut backup: impl Read,
     dir: &Path,
     node: NodeId,
     member: Member,
 ) -> Result<(), StartError> {
     let id = u64::from(node.0);
+    let mut magic = [0; 8];
+    backup.read_exact(&mut magic)?;
+    let needed = store::row_file::read_level(&magic[..])?;
+    level::check(needed, Level::MAX)?;
+    level::mark(dir, needed)?;
     let (store, _) = Store::open(&dir.join("store"), store::Options::default())?;
-    let header: Header = store.import(BufReader::new(backup))?;
+    let header: Header = store.import(BufReader::new(magic.chain(backup)))?;
     if store.read(|view| machine::is_used(view, id))? && !is_member(&header, id) {
         return Err(StartError::Bootstrap("the node id was used and removed before".into()));
     }

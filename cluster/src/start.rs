@@ -3,130 +3,51 @@
 use std::{
     collections::BTreeMap,
     io,
-    net::SocketAddr,
-    path::PathBuf,
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
-    time::Duration,
 };
 
 use futures_util::future::BoxFuture;
+use mesh::{Incoming, MemoryNetwork, Mesh, QuicTransport, RpcClient, Transport};
 use openraft::{async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
-use proto::id::NodeId;
+use proto::{id::NodeId, level::Level};
 use tokio::{
     sync::{Mutex, mpsc, watch},
     task::JoinSet,
-    time::{MissedTickBehavior, interval},
 };
 
 use crate::{
     LogEvents, StateMachine, clock,
+    config::{Config, LinkConfig, Start},
     error::{StartError, error_chain},
-    handle::{ClusterHandle, ClusterInner, ClusterTasks},
-    link::{
-        Connect, Incoming, Transport, channel::Channels, memory::MemoryNetwork, pki::Identity,
-        quic::QuicTransport,
-    },
-    log::{self, Log},
+    handle::{ClusterHandle, ClusterInner, ClusterTasks, close_log},
+    level::{self, LevelRow, LocalLevel},
+    log::Log,
     log_time::ClusterClock,
-    member::{Member, Role},
+    maintenance,
+    member::{Role, node_id},
     membership::{self, MembershipManager},
     owner,
     pending_proposals::{Leadership, PendingProposals, WEIGHT_MAX},
     proposer::Proposer,
     raft::{
-        self, Raft, Timing,
+        self, Raft,
         log_store::LogStore,
         machine::{self, ApplierParts, MachineHost},
         network::Network,
-        serve::Server,
         snapshot::{Header, Snapshots},
     },
     report,
-    rpc::{RpcClient, node_id},
-    store::{self, Flusher, Store},
+    server::Server,
+    store::{Flusher, Store},
+    upgrade::Upgrader,
     watches::{self, ClusterWatches},
 };
 
 /// Maximum number of queued event batches; beyond it the apply thread blocks.
 const EVENTS_MAX: usize = 256;
-/// How often the log's size is looked at.
-const KEEP_EVERY: Duration = Duration::from_secs(1);
-/// How often it is looked whether consensus still runs.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
-
-/// Where a new node comes from. A node with data goes on with what it has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Start {
-    /// It is the first of a new cluster.
-    Bootstrap,
-    /// It waits until a cluster adds it.
-    Join,
-}
-
-/// How nodes reach each other.
-#[derive(Clone)]
-pub enum LinkConfig {
-    /// Not at all: a single node.
-    Alone,
-    /// Over QUIC.
-    Quic {
-        /// Where to listen.
-        listen: SocketAddr,
-        /// The node's TLS identity.
-        identity: Box<Identity>,
-    },
-    /// In memory, for tests.
-    Memory(MemoryNetwork),
-    /// By other means, for simulations.
-    Through(Arc<dyn Connect>),
-}
-
-/// A node's configuration.
-#[derive(Clone)]
-pub struct Config {
-    /// This node's id. Never given out twice in a cluster.
-    pub node: NodeId,
-    /// Its data.
-    pub dir: PathBuf,
-    /// Where others find it; used when it is the first.
-    pub member: Member,
-    /// Where it comes from.
-    pub start: Start,
-    /// How nodes reach each other.
-    pub link: LinkConfig,
-    /// How quickly a dead leader is replaced.
-    pub timing: Timing,
-    /// A command without an outcome by then is refused or unknown.
-    pub propose_timeout: Duration,
-    /// A snapshot is taken when the log has grown by this.
-    pub snapshot_after_bytes: u64,
-    /// Sizes of the log.
-    pub log: log::Options,
-    /// Sizes of the store.
-    pub store: store::Options,
-}
-
-impl Config {
-    /// A single node with the usual sizes.
-    #[must_use]
-    pub fn alone(node: NodeId, dir: PathBuf) -> Self {
-        Self {
-            node,
-            dir,
-            member: Member::default(),
-            start: Start::Bootstrap,
-            link: LinkConfig::Alone,
-            timing: Timing::default(),
-            propose_timeout: Duration::from_secs(5),
-            snapshot_after_bytes: 1 << 30,
-            log: log::Options::default(),
-            store: store::Options::default(),
-        }
-    }
-}
 
 /// What is open on disk.
 struct OpenStores {
@@ -135,15 +56,21 @@ struct OpenStores {
     snapshots: Snapshots,
     /// The rows are rebuilt.
     is_remade: bool,
+    /// The level of the rows.
+    level: Level,
 }
 
 fn open(config: &Config) -> Result<OpenStores, StartError> {
+    // Before the log: recovery would cut off records that it does not know.
+    level::check(level::marked(&config.dir)?, config.level.highest)?;
     // The log's lock keeps a second process out of everything.
     let log = Log::open(&config.dir.join("log"), config.log)?;
     let (store, damage) = Store::open(&config.dir.join("store"), config.store)?;
     if let Some(damage) = damage {
         tracing::warn!(%damage, "row store quarantined");
     }
+    let level = store.read(LevelRow::read)?.level;
+    level::check(level, config.level.highest)?;
     let header = store.read(machine::header)?;
     owner::claim(&config.dir, config.node, only_member(&header))?;
     let snapshots = Snapshots::open(&config.dir.join("snapshot"))?;
@@ -161,7 +88,7 @@ fn open(config: &Config) -> Result<OpenStores, StartError> {
             "row store is empty; rebuilding it from snapshot and log before serving"
         );
     }
-    Ok(OpenStores { log, store, snapshots, is_remade })
+    Ok(OpenStores { log, store, snapshots, is_remade, level })
 }
 
 fn only_member(header: &Header) -> Option<NodeId> {
@@ -169,7 +96,7 @@ fn only_member(header: &Header) -> Option<NodeId> {
     members.next().filter(|_| members.next().is_none())
 }
 
-fn connect(config: &Config) -> Result<(Arc<dyn Transport>, Incoming), StartError> {
+fn connect(config: &Config, level: Level) -> Result<(Arc<dyn Transport>, Incoming), StartError> {
     Ok(match &config.link {
         LinkConfig::Alone => {
             let (transport, incoming) = MemoryNetwork::default().connect(config.node);
@@ -181,7 +108,12 @@ fn connect(config: &Config) -> Result<(Arc<dyn Transport>, Incoming), StartError
         }
         LinkConfig::Through(means) => means.connect(config.node),
         LinkConfig::Quic { listen, identity } => {
-            let (transport, incoming) = QuicTransport::listen(config.node, *listen, identity)?;
+            let (transport, incoming) = QuicTransport::listen(
+                config.node,
+                *listen,
+                identity,
+                level..=config.level.highest,
+            )?;
             (Arc::new(transport), incoming)
         }
     })
@@ -206,12 +138,12 @@ fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flush
 fn build_raft(
     config: &Config,
     links: &Arc<RpcClient>,
-    log: &Log,
+    log: LogStore,
     host: MachineHost,
 ) -> BoxFuture<'static, Result<Raft, StartError>> {
     let id = u64::from(config.node.0);
     let network = Network { links: Arc::clone(links) };
-    let (timing, log) = (config.timing, LogStore::new(log.clone()));
+    let timing = config.timing;
     Box::pin(async move { Ok(Raft::build(id, raft::config(timing)?, network, log, host).await?) })
 }
 
@@ -224,98 +156,130 @@ pub async fn start<M: StateMachine>(
     config: Config,
     machine: M,
 ) -> Result<(ClusterHandle, LogEvents<M::Outcome>), StartError> {
-    let OpenStores { log, store, snapshots, is_remade } =
-        open_off_the_reactor(config.clone()).await?;
-    let (transport, incoming) = connect(&config)?;
-    let links = Arc::new(RpcClient { transport });
-    let channels = Arc::new(Channels::new(Arc::clone(&links)));
+    let stores = open_off_the_reactor(config.clone()).await?;
+    let (transport, incoming) = connect(&config, stores.level)?;
+    let mesh = Mesh::new(config.node, Arc::clone(&transport));
+    let level = Arc::new(LocalLevel::new(config.level.clone(), config.dir.clone(), transport));
+    let explained = |error: StartError| level.incompatible().map_or(error, StartError::from);
     let pending = Arc::new(PendingProposals::new(config.node.0, clock::incarnation()));
     let (events, received) = mpsc::channel(EVENTS_MAX);
     let (applied, applied_seen) = watch::channel(None);
-    let (failed, failed_seen) = watch::channel(false);
-    let live = Arc::new(AtomicBool::new(false));
-    let surroundings = ApplierParts {
-        store: store.clone(),
-        snapshots: snapshots.clone(),
+    let parts = ApplierParts {
+        store: stores.store.clone(),
+        snapshots: stores.snapshots.clone(),
         pending: Arc::clone(&pending),
         events: events.clone(),
         applied,
-        live: Arc::clone(&live),
+        live: Arc::default(),
+        level: Arc::clone(&level),
     };
-    let started = tokio::task::spawn_blocking(move || machine::start(machine, surroundings));
+    let (raft, mut running) = match replay(&config, &stores, &mesh, machine, parts).await {
+        Ok(replayed) => replayed,
+        Err(error) => {
+            mesh.close().await;
+            let _failed = close_log(&stores.log).await;
+            return Err(explained(error));
+        }
+    };
+    let (proposals, queue) = mpsc::channel(WEIGHT_MAX);
+    let (tasks, links) = (&mut running.tasks, mesh.rpc());
+    let seen = observe(tasks, (&raft, &links), &config, (applied_seen, level.failed.subscribe()));
+    let leader = seen.leader.clone();
+    tasks.spawn(Proposer { queue, pending: Arc::clone(&pending), links, leader, events }.run());
+    let server = spawn_server(tasks, &config, &raft, &stores, &mesh, &level, incoming);
+    let shared = ClusterInner {
+        node: config.node,
+        raft,
+        log: stores.log,
+        store: stores.store,
+        links: mesh.rpc(),
+        mesh,
+        upgrader: Arc::clone(&server.upgrader),
+        pending,
+        propose_timeout: config.propose_timeout,
+        seen,
+        administrator: server.administrator.clone(),
+        snapshots: stores.snapshots,
+        stopping: AtomicBool::new(false),
+        running: Mutex::new(Some(running)),
+        clock: Arc::clone(&server.clock),
+    };
+    let handle = ClusterHandle { shared: Arc::new(shared), proposals };
+    if let Err(error) = begin(&handle, &config).await {
+        drop(received);
+        let _failed = handle.shutdown().await;
+        return Err(explained(error));
+    }
+    if let Some(running) = &mut *handle.shared.running.lock().await {
+        running.tasks.spawn(Arc::clone(&server.upgrader).run());
+    }
+    Ok((handle, LogEvents::new(received)))
+}
+
+/// Starts the threads, applies what was committed, and lets raft run.
+async fn replay<M: StateMachine>(
+    config: &Config,
+    stores: &OpenStores,
+    mesh: &Mesh,
+    machine: M,
+    parts: ApplierParts<M::Outcome>,
+) -> Result<(Raft, ClusterTasks), StartError> {
+    let (live, level) = (Arc::clone(&parts.live), Arc::clone(&parts.level));
+    let started = tokio::task::spawn_blocking(move || machine::start(machine, parts));
     let (host, applier) = started.await.map_err(io::Error::other)??;
-    let flusher = start_flusher(&store, failed.clone())?;
-    let raft = build_raft(&config, &links, &log, host).await?;
-    if is_remade {
+    let flusher = start_flusher(&stores.store, level.failed.clone())?;
+    let running = ClusterTasks { tasks: JoinSet::new(), applier, flusher };
+    let log = LogStore::new(stores.log.clone(), level);
+    let raft = match build_raft(config, &mesh.rpc(), log, host).await {
+        Ok(raft) => raft,
+        Err(error) => {
+            running.stop(stores.store.clone(), true).await;
+            return Err(error);
+        }
+    };
+    if stores.is_remade {
         tracing::info!("row store rebuilt");
     }
     live.store(true, Ordering::Release);
     raft.run();
-    let (proposals, queue) = mpsc::channel(WEIGHT_MAX);
-    let mut tasks = JoinSet::new();
-    let seen = observe(&mut tasks, (&raft, &links), &config, (applied_seen, failed_seen));
-    let leader = seen.leader.clone();
-    let (pending_here, links_here) = (Arc::clone(&pending), Arc::clone(&links));
-    let proposer = Proposer { queue, pending: pending_here, links: links_here, leader, events };
-    tasks.spawn(proposer.run());
-    let clock = Arc::new(ClusterClock::new());
-    let administrator = MembershipManager::new(raft.clone(), store.clone());
-    let server = Server {
-        raft: raft.clone(),
-        snapshots: snapshots.clone(),
-        channels: Arc::clone(&channels),
-        administrator: administrator.clone(),
-        received: Arc::default(),
-        clock: Arc::clone(&clock),
-    };
-    spawn_maintenance(&mut tasks, &raft, &log, &config, failed);
-    spawn_server(&mut tasks, server, incoming, &links, config.node);
-    let shared = ClusterInner {
-        node: config.node,
-        raft,
-        log,
-        store,
-        links,
-        channels,
-        pending,
-        propose_timeout: config.propose_timeout,
-        seen,
-        administrator,
-        snapshots,
-        stopping: AtomicBool::new(false),
-        running: Mutex::new(Some(ClusterTasks { tasks, applier, flusher })),
-        clock,
-    };
-    let handle = ClusterHandle { shared: Arc::new(shared), proposals };
-    begin(&handle, &config).await?;
-    Ok((handle, LogEvents::new(received)))
+    Ok((raft, running))
 }
 
-/// Starts log compaction, and the task that reports a failure of raft.
-fn spawn_maintenance(
-    tasks: &mut JoinSet<()>,
-    raft: &Raft,
-    log: &Log,
-    config: &Config,
-    failed: watch::Sender<bool>,
-) {
-    tasks.spawn(watch_for_failure(raft.clone(), failed));
-    tasks.spawn(run_compaction(raft.clone(), log.clone(), config.snapshot_after_bytes));
-}
-
-/// Starts the tasks that talk to other nodes: requests, channels, membership and clock.
+/// Starts maintenance, and the tasks that talk to other nodes: requests, membership and clock.
 fn spawn_server(
     tasks: &mut JoinSet<()>,
-    server: Server,
+    config: &Config,
+    raft: &Raft,
+    OpenStores { log, store, snapshots, .. }: &OpenStores,
+    mesh: &Mesh,
+    level: &Arc<LocalLevel>,
     incoming: Incoming,
-    links: &Arc<RpcClient>,
-    node: NodeId,
-) {
-    tasks.spawn(Arc::clone(&server.channels).follow(links.transport.peers()));
-    tasks.spawn(server.administrator.clone().finish_changes());
-    let (clock, raft) = (Arc::clone(&server.clock), server.raft.clone());
-    tasks.spawn(clock.run_sync(node.0.into(), raft, Arc::clone(links)));
-    tasks.spawn(server.run(incoming));
+) -> Arc<Server> {
+    let clock = Arc::new(ClusterClock::new());
+    let administrator =
+        MembershipManager::new(raft.clone(), store.clone(), mesh.rpc(), Arc::clone(level));
+    let upgrader = Arc::new(Upgrader::new(
+        Arc::clone(level),
+        raft.clone(),
+        store.clone(),
+        mesh.clone(),
+        administrator.clone(),
+        Arc::clone(&clock),
+    ));
+    tasks.spawn(maintenance::watch_for_failure(raft.clone(), level.failed.clone()));
+    tasks.spawn(maintenance::run_compaction(
+        raft.clone(),
+        log.clone(),
+        config.snapshot_after_bytes,
+    ));
+    tasks.spawn(administrator.clone().finish_changes());
+    tasks.spawn(Arc::clone(&clock).run_sync(config.node.0.into(), raft.clone(), mesh.rpc()));
+    let (raft, snapshots, received) = (raft.clone(), snapshots.clone(), AtomicU64::new(0));
+    let server = Arc::new(Server { raft, snapshots, upgrader, administrator, received, clock });
+    let serving = Arc::clone(&server);
+    let handler = move |service, sender, receiver| serving.serve(service, sender, receiver);
+    tasks.spawn(mesh.clone().serve(incoming, handler));
+    server
 }
 
 /// Starts the tasks that track and log leadership.
@@ -343,11 +307,13 @@ fn observe(
     ClusterWatches { applied, leader, confirmed, failed, leader_changes }
 }
 
-/// A first node makes its cluster; a node that is the only voter leads at once.
+/// A first node makes its cluster; a node that is the only voter leads at once. Both raise the
+/// level if they may.
 async fn begin(handle: &ClusterHandle, config: &Config) -> Result<(), StartError> {
     let raft = &handle.shared.raft;
     let id = u64::from(config.node.0);
-    if raft.is_initialized().await? {
+    let is_founder = !raft.is_initialized().await?;
+    if !is_founder {
         let voters: Vec<u64> = raft.voter_ids().collect();
         if voters != [id] {
             return Ok(());
@@ -359,8 +325,21 @@ async fn begin(handle: &ClusterHandle, config: &Config) -> Result<(), StartError
     } else {
         return Ok(());
     }
-    handle.linearizable().await.map_err(|_| StartError::NoLeader)?;
+    let mut failed = handle.failed();
+    tokio::select! {
+        led = handle.linearizable() => led.map_err(|_| StartError::NoLeader)?,
+        _ = failed.wait_for(|failed| *failed) => return Err(StartError::NoLeader),
+    }
     announce_address(handle, config).await;
+    let (upgrader, highest) = (&handle.shared.upgrader, config.level.highest);
+    if handle.level() >= highest {
+        return Ok(());
+    }
+    if is_founder && !upgrader.local.is_held() {
+        upgrader.commit(highest).await.map_err(|error| StartError::Bootstrap(error.to_string()))?;
+    } else if upgrader.raise(config.level.raise_after).await.is_err() {
+        tracing::info!(level = %handle.level(), reason = upgrader.obstacle(), "the feature level stays");
+    }
     Ok(())
 }
 
@@ -408,48 +387,6 @@ async fn follow(
         });
         if metrics.changed().await.is_err() {
             return;
-        }
-    }
-}
-
-/// Detects that raft has stopped. Polls, because raft publishes its metrics at every step and each
-/// would wake a thread.
-async fn watch_for_failure(raft: Raft, failed: watch::Sender<bool>) {
-    let metrics = raft.metrics();
-    let mut ticks = interval(LOOK_EVERY);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let error = loop {
-        ticks.tick().await;
-        if let Err(error) = &metrics.borrow_watched().running_state {
-            break error.clone();
-        }
-    };
-    if !matches!(error, openraft::errors::Fatal::Stopped) {
-        tracing::error!(%error, "consensus has failed; the node must stop");
-        failed.send_replace(true);
-    }
-}
-
-/// Takes a snapshot when the log has grown, and has a log at rest say how far it is committed.
-async fn run_compaction(raft: Raft, log: Log, after_bytes: u64) {
-    let mut ticks = interval(KEEP_EVERY);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let held = log.disk_bytes();
-    let mut until = after_bytes.saturating_sub(held);
-    let mut noted = None;
-    loop {
-        ticks.tick().await;
-        let committed = log.committed();
-        if committed != noted {
-            noted = committed;
-            log.write_committed();
-        }
-        let written = log.stats().bytes;
-        if written >= until {
-            until = written.saturating_add(after_bytes);
-            if raft.trigger().snapshot().await.is_err() {
-                return;
-            }
         }
     }
 }

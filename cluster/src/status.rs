@@ -4,8 +4,11 @@ use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
 
 use crate::{
-    ClusterHandle, log::WalStats, member::Nodes, membership, pending_proposals::WriteLatency,
-    rpc::node_id,
+    ClusterHandle,
+    log::WalStats,
+    member::{Nodes, node_id},
+    membership,
+    pending_proposals::WriteLatency,
 };
 
 /// The status of this node and its cluster.
@@ -81,7 +84,7 @@ impl ClusterHandle {
             disk_bytes: (shared.log.disk_bytes(), shared.store.disk_bytes()),
             log: shared.log.stats(),
             writes: shared.pending.times.read(),
-            messages_dropped: shared.channels.dropped(),
+            messages_dropped: shared.mesh.messages_dropped(),
         }
     }
 }

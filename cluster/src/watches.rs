@@ -8,15 +8,14 @@ use std::{
     time::Duration,
 };
 
+use mesh::{RpcClient, Service};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{
     sync::watch,
     time::{Instant, sleep},
 };
 
-use crate::{
-    clock, link::wire::Service, pending_proposals::Leadership, raft::Raft, rpc::RpcClient,
-};
+use crate::{clock, member::node_id, pending_proposals::Leadership, raft::Raft};
 
 /// A leader without the answer of a majority for this long is cut off: several elections fit into
 /// it.
@@ -87,7 +86,8 @@ pub(crate) async fn confirm(
         let known = leader.borrow_and_update().filter(|leader| leader.node != me);
         if let Some(Leadership { node, .. }) = known {
             let asked_at = clock::instant();
-            let answer = links.call::<Option<u64>>(node, Service::ReadIndex, &(), ANSWER_WITHIN);
+            let answer =
+                links.call::<Option<u64>>(node_id(node), Service::ReadIndex, &(), ANSWER_WITHIN);
             if matches!(answer.await, Ok(Some(_))) {
                 confirmed.send_replace(Some(asked_at));
             }

@@ -1,1 +1,32 @@
-//! QUIC links between nodes.
+//! Links between nodes: QUIC with mutual TLS, and the messages, streams and RPCs that cross it.
+//!
+//! A capability that talks to other nodes takes a number in [`Channel`] and uses a [`Mesh`]. Its
+//! tests connect nodes with [`Mesh::in_memory`].
+//!
+//! Codemap: `handle` the public API; `registry` channel numbers; `channel` lossy messages;
+//! `node_stream` lossless streams; `rpc` and `wire` the cluster's services and their framing;
+//! `transport` the interface of `quic` and `memory`; `pki` certificates.
+
+mod channel;
+mod clock;
+mod handle;
+mod memory;
+mod node_stream;
+pub mod pki;
+mod quic;
+mod registry;
+mod rpc;
+mod transport;
+mod wire;
+
+pub use self::{
+    channel::{ChannelError, MESSAGE_BYTES_MAX},
+    handle::Mesh,
+    memory::{MemoryNetwork, MemoryTransport},
+    node_stream::NodeStream,
+    quic::{QuicError, QuicTransport},
+    registry::Channel,
+    rpc::RpcClient,
+    transport::{Connect, ConnectionClass, Incoming, LinkError, Peers, Stream, Transport},
+    wire::{FrameReceiver, FrameSender, Service},
+};

@@ -22,7 +22,15 @@ use tokio::{
 
 use self::latency::LatencyHistogram;
 pub use self::latency::{WRITE_BOUNDS_US, WriteLatency};
-use crate::{clock, raft::BatchId};
+use crate::clock;
+
+/// A batch's proposing node, that node's incarnation, and the batch number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct BatchId {
+    pub(crate) node: u16,
+    pub(crate) incarnation: u64,
+    pub(crate) batch: u64,
+}
 
 /// What proposals without an outcome may weigh; a command weighs one and its KiB.
 pub(crate) const WEIGHT_MAX: usize = 65_536;

@@ -1,9 +1,9 @@
 //! openraft log storage on top of the write-ahead log.
 
-use std::{fmt::Debug, io, ops::RangeBounds};
+use std::{fmt::Debug, io, ops::RangeBounds, sync::Arc};
 
 use openraft::{
-    LogState, OptionalSend, RaftLogReader,
+    EntryPayload, LogState, OptionalSend, RaftLogReader,
     storage::{IOFlushed, RaftLogStorage},
 };
 use tokio::sync::oneshot;
@@ -12,7 +12,10 @@ use super::types::{
     LogId, RaftEntry, RaftVote, Types, id_of, log_id_of, raft_entry, raft_vote, stored_entry,
     stored_vote,
 };
-use crate::log::{DurableCallback, Log};
+use crate::{
+    level::{self, LocalLevel},
+    log::{DurableCallback, Log},
+};
 
 /// What one read for replication gathers.
 const READ_BYTES_MAX: usize = 2 << 20;
@@ -21,11 +24,20 @@ const READ_BYTES_MAX: usize = 2 << 20;
 #[derive(Clone)]
 pub(crate) struct LogStore {
     log: Log,
+    level: Arc<LocalLevel>,
 }
 
 impl LogStore {
-    pub(crate) const fn new(log: Log) -> Self {
-        Self { log }
+    pub(crate) const fn new(log: Log, level: Arc<LocalLevel>) -> Self {
+        Self { log, level }
+    }
+
+    /// Marks the data before a raise enters the log: after a crash, an older program would replay
+    /// past it.
+    fn mark_raise(&self, entry: &RaftEntry) -> io::Result<()> {
+        let EntryPayload::Normal(commands) = &entry.payload else { return Ok(()) };
+        let Some(to) = commands.raises_to() else { return Ok(()) };
+        level::mark(&self.level.dir, to.min(self.level.options.highest))
     }
 
     async fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<RaftEntry>> {
@@ -127,8 +139,11 @@ impl RaftLogStorage<Types> for LogStore {
         I: IntoIterator<Item = RaftEntry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let entries: Result<Vec<_>, _> = entries.into_iter().map(stored_entry).collect();
-        let entries = entries.map_err(io::Error::other)?;
+        let entries = entries.into_iter().map(|entry| {
+            self.mark_raise(&entry)?;
+            stored_entry(entry).map_err(io::Error::other)
+        });
+        let entries = entries.collect::<io::Result<_>>()?;
         self.log.append(entries, Box::new(move |outcome| callback.io_completed(outcome))).await
     }
 

@@ -17,6 +17,7 @@ use openraft::{
     vote::leader_id_adv::LeaderId,
 };
 use proto::{
+    level::Level,
     store::{Batch, View, space},
     time::LogTime,
 };
@@ -27,10 +28,12 @@ use super::{
     types::{self, CommandBatch, LogId, RaftEntry, SnapshotMeta, StoredMembership, Types},
 };
 use crate::{
-    AppliedCommand, Event, StateMachine,
+    AppliedCommand, Event, StateMachine, Unreadable,
+    error::ProposeError,
+    level::{Incompatible, LevelRow, LocalLevel},
     member::Member,
     pending_proposals::{Leadership, PendingProposals},
-    store::{Store, StoreError, WriteBatch},
+    store::{Store, StoreError, WriteBatch, row_file},
 };
 
 const APPLIED_KEY: &[u8] = &[space::CLUSTER, b'a'];
@@ -124,6 +127,7 @@ pub(crate) struct ApplierParts<O> {
     pub(crate) applied: watch::Sender<Option<u64>>,
     /// False during log replay at startup, which emits no events.
     pub(crate) live: Arc<AtomicBool>,
+    pub(crate) level: Arc<LocalLevel>,
 }
 
 struct Applier<M: StateMachine> {
@@ -169,7 +173,11 @@ impl<M: StateMachine> Applier<M> {
 
     fn restore(&mut self) -> Result<(), StoreError> {
         let Self { machine, around, position } = self;
-        around.store.read(|view| machine.restore(view))?;
+        let level = around.store.read(LevelRow::read)?.level;
+        around.level.enter(level)?;
+        let restored = around.store.read(|view| machine.restore(view))?;
+        restored.map_err(|Unreadable(reason)| around.level.stop(Incompatible::Rows(reason)))?;
+        around.level.publish(level);
         let index = position.get().last.map(|last| last.index);
         around.applied.send_replace(index);
         Ok(())
@@ -177,7 +185,11 @@ impl<M: StateMachine> Applier<M> {
 
     fn apply(&mut self, entries: Vec<RaftEntry>) -> Result<(), StoreError> {
         let Self { machine, around, position } = self;
+        if let Some(error) = around.level.incompatible() {
+            return Err(io::Error::other(error).into());
+        }
         let mut header = position.get().clone();
+        let mut level = around.level.get();
         let live = around.live.load(Ordering::Acquire);
         let events = around.store.change(|draft| {
             let mut events = Vec::new();
@@ -191,9 +203,27 @@ impl<M: StateMachine> Applier<M> {
                     }
                     EntryPayload::Normal(commands) => {
                         header.at = header.at.max(commands.at);
-                        let place = (entry.log_id.index, LogTime(header.at));
-                        let pending = live.then_some(&*around.pending);
-                        run_commands(machine, (draft, &mut events), place, &commands, pending);
+                        let index = entry.log_id.index;
+                        match commands.raises_to() {
+                            Some(to) if to > level => {
+                                around.level.enter(to)?;
+                                level = to;
+                                draft.take(LevelRow { level, index }.batch()?);
+                                tracing::info!(%level, index, "feature level raised");
+                            }
+                            Some(_) => {}
+                            None => {
+                                let place = Place { index, at: LogTime(header.at), level };
+                                run_commands(
+                                    machine,
+                                    around,
+                                    draft,
+                                    &mut events,
+                                    place,
+                                    &commands,
+                                )?;
+                            }
+                        }
                     }
                 }
             }
@@ -205,6 +235,7 @@ impl<M: StateMachine> Applier<M> {
         let index = header.last.map(|last| last.index);
         let leader = header.last.map(|last| *last.committed_leader_id());
         *position.get() = header;
+        around.level.publish(level);
         around.applied.send_replace(index);
         if let Some(LeaderId { term, node_id: node }) = leader {
             around.pending.on_leader_change(Leadership { term, node });
@@ -217,6 +248,7 @@ impl<M: StateMachine> Applier<M> {
     }
 
     fn install(&mut self, file: &SnapshotFile) -> Result<(), StoreError> {
+        self.around.level.enter(row_file::read_level(File::open(&file.path)?)?)?;
         let header: Header = self.around.store.import(BufReader::new(File::open(&file.path)?))?;
         // From here on the rows are the snapshot's; keeping it last means that a crash in between
         // asks for it again.
@@ -233,28 +265,44 @@ impl<M: StateMachine> Applier<M> {
     }
 }
 
-/// Runs one entry's commands over what earlier ones of the round have written.
+/// Where in the log an entry stands.
+#[derive(Clone, Copy)]
+struct Place {
+    index: u64,
+    at: LogTime,
+    level: Level,
+}
+
+/// Runs one entry's commands over what earlier ones of the round have written. An error drops the
+/// whole round.
 fn run_commands<M: StateMachine>(
     machine: &mut M,
-    (draft, events): (&mut WriteBatch<'_>, &mut Vec<Event<M::Outcome>>),
-    (index, at): (u64, LogTime),
+    around: &ApplierParts<M::Outcome>,
+    draft: &mut WriteBatch<'_>,
+    events: &mut Vec<Event<M::Outcome>>,
+    Place { index, at, level }: Place,
     commands: &CommandBatch,
-    pending: Option<&PendingProposals>,
-) {
+) -> io::Result<()> {
     let Some((origin, commands)) = CommandBatch::decode(&commands.batch) else {
-        // Only a program error makes such an entry, and every node skips it alike.
-        tracing::error!(index, "log entry is unreadable");
-        return;
+        return around.level.skip_or_stop(index, "its batch is truncated".to_owned());
     };
-    let tags = pending.and_then(|pending| pending.complete(origin)).unwrap_or_default();
-    let mut tags = tags.into_iter();
+    let mut tags = around.pending.complete(origin).unwrap_or_default().into_iter();
     events.reserve(commands.len());
     for command in commands {
-        let mut batch = Batch::new();
-        let outcome = machine.apply(draft, at, command, &mut batch);
-        draft.take(batch);
-        events.push(Event::Applied(AppliedCommand { index, at, tag: tags.next(), outcome }));
+        let (mut batch, tag) = (Batch::new(), tags.next());
+        match machine.apply(draft, at, level, command, &mut batch) {
+            Ok(outcome) => {
+                draft.take(batch);
+                events.push(Event::Applied(AppliedCommand { index, at, tag, outcome }));
+            }
+            Err(Unreadable(reason)) => {
+                around.level.skip_or_stop(index, reason)?;
+                events
+                    .extend(tag.map(|tag| Event::Refused { tag, refusal: ProposeError::Unknown }));
+            }
+        }
     }
+    Ok(())
 }
 
 impl MachineHost {

@@ -1,9 +1,10 @@
 //! Raft adapter: wraps openraft in this crate's types.
 
+#[cfg(test)]
+mod frozen_tests;
 pub(crate) mod log_store;
 pub(crate) mod machine;
 pub(crate) mod network;
-pub(crate) mod serve;
 pub(crate) mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -11,7 +12,7 @@ pub(crate) mod types;
 
 use std::{sync::Arc, time::Duration};
 
-pub(crate) use self::types::{BatchId, CommandBatch, Types};
+pub(crate) use self::types::{CommandBatch, Types};
 
 /// The consensus of this node.
 pub(crate) type Raft = openraft::Raft<Types, machine::MachineHost>;
@@ -49,7 +50,7 @@ pub(crate) fn config(timing: Timing) -> Result<Arc<openraft::Config>, openraft::
         // on in the same term: it would give the names of entries that followers hold to
         // others.
         enable_leader_restore: Some(false),
-        // Snapshots are triggered by log size, see `start::run_compaction`.
+        // Snapshots are triggered by log size, see `maintenance::run_compaction`.
         snapshot_policy: openraft::SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: ENTRIES_KEPT,
         // A snapshot of any size gets through; its stream has its own, shorter timeout.

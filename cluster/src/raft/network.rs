@@ -3,6 +3,7 @@
 use std::{future::Future, sync::Arc, time::Duration};
 
 use futures_util::{Stream, StreamExt, stream};
+use mesh::{ConnectionClass, LinkError, RpcClient, Service};
 use openraft::{
     OptionalSend, RaftNetworkFactory, RaftNetworkV2, Snapshot,
     base::{BoxFuture, BoxStream},
@@ -19,11 +20,7 @@ use super::{
     snapshot::SnapshotFile,
     types::{RaftVote, Types},
 };
-use crate::{
-    link::{ConnectionClass, LinkError, wire::Service},
-    member::Member,
-    rpc::RpcClient,
-};
+use crate::member::{Member, node_id};
 
 /// Snapshots are sent in pieces of this size.
 const PIECE_BYTES: usize = 1 << 20;
@@ -84,7 +81,7 @@ impl Client {
         option: &RPCOption,
     ) -> Result<A, RPCError<Types>> {
         let patience = option.hard_ttl();
-        self.links.call(self.target, service, question, patience).await.map_err(rpc_error)
+        self.links.call(node_id(self.target), service, question, patience).await.map_err(rpc_error)
     }
 
     async fn send_snapshot(
@@ -93,8 +90,10 @@ impl Client {
         file: SnapshotFile,
     ) -> Result<SnapshotResponse<Types>, LinkError> {
         let mut file = File::open(&file.path).await?;
-        let (mut sender, mut receiver) =
-            self.links.begin(self.target, ConnectionClass::Bulk, Service::Snapshot).await?;
+        let (mut sender, mut receiver) = self
+            .links
+            .begin(node_id(self.target), ConnectionClass::Bulk, Service::Snapshot)
+            .await?;
         sender.send_value(&vote).await?;
         let mut piece = vec![0; PIECE_BYTES];
         loop {
@@ -134,7 +133,8 @@ impl RaftNetworkV2<Types> for Client {
         S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
-            let begun = self.links.begin(self.target, ConnectionClass::Main, Service::Append);
+            let begun =
+                self.links.begin(node_id(self.target), ConnectionClass::Main, Service::Append);
             let begun = timeout(OPEN_TIMEOUT, begun).await.unwrap_or(Err(LinkError::Timeout));
             let (mut sender, receiver) = begun.map_err(rpc_error)?;
             let mut input = input;

@@ -18,6 +18,7 @@ use super::{
 };
 use crate::{
     file::rename_durably,
+    level::MARKER_PREFIX,
     member::Member,
     store::{Store, StoreError, row_file::FrameReader},
 };
@@ -62,7 +63,8 @@ impl Snapshots {
         fs::create_dir_all(dir)?;
         for file in fs::read_dir(dir)? {
             let file = file?;
-            if file.file_name() != CURRENT {
+            let name = file.file_name();
+            if name != CURRENT && !name.to_string_lossy().starts_with(MARKER_PREFIX) {
                 fs::remove_file(file.path())?;
             }
         }

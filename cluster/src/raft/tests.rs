@@ -3,12 +3,15 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use mesh::MemoryNetwork;
 use openraft::{
     StorageError,
+    storage::RaftLogStorageExt,
     testing::log::{StoreBuilder, Suite},
 };
 use proto::{
     id::NodeId,
+    level::Level,
     store::{Batch, View},
     time::LogTime,
 };
@@ -19,13 +22,13 @@ use super::{
     log_store::LogStore,
     machine::{self, ApplierParts, MachineHost},
     snapshot::Snapshots,
-    types::{BatchId, CommandBatch, Types},
+    types::{CommandBatch, RaftEntry, Types, log_id_of},
 };
 use crate::{
-    Config, LinkConfig, Member, Role, Start, StateMachine,
-    link::memory::MemoryNetwork,
+    Config, LinkConfig, Member, Role, Start, StateMachine, Unreadable,
+    level::{Incompatible, LevelOptions, LevelRow, LocalLevel, marked},
     log::{self, Log},
-    pending_proposals::PendingProposals,
+    pending_proposals::{BatchId, PendingProposals},
     store::{self, Store},
 };
 
@@ -34,9 +37,20 @@ struct Nothing;
 impl StateMachine for Nothing {
     type Outcome = ();
 
-    fn restore(&mut self, _view: &dyn View) {}
+    fn restore(&mut self, _view: &dyn View) -> Result<(), Unreadable> {
+        Ok(())
+    }
 
-    fn apply(&mut self, _view: &dyn View, _at: LogTime, _command: &[u8], _batch: &mut Batch) {}
+    fn apply(
+        &mut self,
+        _view: &dyn View,
+        _at: LogTime,
+        _level: Level,
+        _command: &[u8],
+        _batch: &mut Batch,
+    ) -> Result<(), Unreadable> {
+        Ok(())
+    }
 }
 
 struct RealStore;
@@ -49,6 +63,9 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
         let store = store::Options::default();
         let (store, _) = Store::open(&dir.path().join("store"), store).unwrap();
         let (events, _) = mpsc::channel(1);
+        let transport = Arc::new(MemoryNetwork::default().connect(NodeId(0)).0);
+        let level =
+            Arc::new(LocalLevel::new(LevelOptions::default(), dir.path().to_owned(), transport));
         let surroundings = ApplierParts {
             store,
             snapshots: Snapshots::open(&dir.path().join("snapshot")).unwrap(),
@@ -56,9 +73,10 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
             events,
             applied: watch::channel(None).0,
             live: Arc::default(),
+            level: Arc::clone(&level),
         };
         let (host, _) = machine::start(Nothing, surroundings).unwrap();
-        Ok((dir, LogStore::new(log), host))
+        Ok((dir, LogStore::new(log, level), host))
     }
 }
 
@@ -114,4 +132,55 @@ async fn a_change_of_voters_that_was_left_half_made_is_finished() {
     wait.metrics(half(1), "the second entry").await.unwrap();
     let status = nodes[0].status();
     assert_eq!((status.nodes.len(), status.joint), (2, None));
+}
+
+/// Commits a batch on a single node and returns why that stopped it.
+async fn stopped_by(batch: CommandBatch) -> Option<Incompatible> {
+    let dir = tempfile::tempdir().unwrap();
+    let config = Config::alone(NodeId(1), dir.path().to_owned());
+    let (node, _events) = crate::start(config, Nothing).await.unwrap();
+    let applied = node.status().applied;
+    node.shared.raft.client_write(batch).await.unwrap_err();
+    assert_eq!(node.status().applied, applied);
+    node.kill().await;
+    node.incompatible()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_truncated_batch_and_a_raise_beyond_the_program_stop_the_node() {
+    let truncated = stopped_by(CommandBatch { at: 0, batch: Bytes::from("cut") }).await;
+    assert!(matches!(truncated, Some(Incompatible::Entry { .. })), "{truncated:?}");
+    let (needed, highest) = (Level(Level::MAX.0 + 1), Level::MAX);
+    assert_eq!(
+        stopped_by(CommandBatch::raise(0, needed)).await,
+        Some(Incompatible::Level { needed, highest })
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_data_is_marked_before_a_raise_is_committed() {
+    let (dir, mut log, _host) = RealStore.build().await.unwrap();
+    let payload = openraft::EntryPayload::Normal(CommandBatch::raise(0, Level::MAX));
+    let entry = RaftEntry { log_id: log_id_of(log::EntryId::default()), payload };
+    log.blocking_append([entry]).await.unwrap();
+    assert_eq!(marked(dir.path()).unwrap(), Level::MAX);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_whose_rows_missed_the_raise_stops() {
+    let (dir, network) = (tempfile::tempdir().unwrap(), MemoryNetwork::default());
+    let run = async |id: u16, start| {
+        let alone = Config::alone(NodeId(id), dir.path().join(id.to_string()));
+        let config = Config { start, link: LinkConfig::Memory(network.clone()), ..alone };
+        crate::start(config, Nothing).await.unwrap().0
+    };
+    let (first, second) = (run(1, Start::Bootstrap).await, run(2, Start::Join).await);
+    first.add(NodeId(2), Member::default(), Role::Learner).await.unwrap();
+    second.linearizable().await.unwrap();
+    second.shared.store.commit(LevelRow::default().batch().unwrap()).unwrap();
+    second.shutdown().await.unwrap();
+    let second = run(2, Start::Join).await;
+    let (mut failed, patience) = (second.failed(), std::time::Duration::from_secs(30));
+    tokio::time::timeout(patience, failed.wait_for(|failed| *failed)).await.unwrap().unwrap();
+    assert!(matches!(second.incompatible(), Some(Incompatible::MissedRaise(_))));
 }

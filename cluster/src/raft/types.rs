@@ -4,11 +4,13 @@ use std::fmt;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use openraft::{EntryPayload, vote::leader_id_adv};
+use proto::level::{CLUSTER_TAG, Level};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     log::{Entry, EntryId, EntryKind, Vote},
     member::Member,
+    pending_proposals::BatchId,
 };
 
 openraft::declare_raft_types!(
@@ -31,14 +33,6 @@ type LeaderId = leader_id_adv::LeaderId<u64, u64>;
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct EmptyResponse;
 
-/// A batch's proposing node, that node's incarnation, and the batch number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct BatchId {
-    pub(crate) node: u16,
-    pub(crate) incarnation: u64,
-    pub(crate) batch: u64,
-}
-
 /// One entry's commands: the batch of one proposer, with the leader's time.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CommandBatch {
@@ -49,8 +43,29 @@ pub(crate) struct CommandBatch {
 }
 
 const ORIGIN_BYTES: usize = 18;
+/// The origin of the cluster's own commands. No proposer has this incarnation.
+const CLUSTER_ORIGIN: BatchId = BatchId { node: 0, incarnation: 0, batch: 0 };
+/// The byte after [`CLUSTER_TAG`] in a raise of the feature level.
+const RAISE: u8 = 0;
 
 impl CommandBatch {
+    /// The entry that raises the feature level.
+    pub(crate) fn raise(at: u64, to: Level) -> Self {
+        let [low, high] = to.0.to_le_bytes();
+        let command = Bytes::from(vec![CLUSTER_TAG, RAISE, low, high]);
+        Self { at, batch: Self::encode(CLUSTER_ORIGIN, std::iter::once(&command)) }
+    }
+
+    /// The new level, if this is a [`Self::raise`].
+    pub(crate) fn raises_to(&self) -> Option<Level> {
+        match *self.batch.strip_prefix(&[0; ORIGIN_BYTES])? {
+            [4, 0, 0, 0, CLUSTER_TAG, RAISE, low, high] => {
+                Some(Level(u16::from_le_bytes([low, high])))
+            }
+            _ => None,
+        }
+    }
+
     /// The proposer's part: where it comes from, then each command with its length.
     pub(crate) fn encode<'a>(
         origin: BatchId,

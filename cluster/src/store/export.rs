@@ -17,6 +17,7 @@ use super::{
     row_file::{FrameReader, FrameWriter},
     rows::{Change, MemoryRows, Rows, import_rows},
 };
+use crate::level::LevelRow;
 
 /// A snapshot that is written looks this often whether too much gathers behind it.
 const CHECK_ROWS: usize = 256;
@@ -60,7 +61,8 @@ impl Store {
         let rows =
             Arc::clone(&self.inner.tables.read().unwrap_or_else(PoisonError::into_inner).rows);
         let header = caught(|| header(&RowsView(&*rows)))?;
-        let mut writer = FrameWriter::begin(into, &header)?;
+        let level = caught(|| LevelRow::read(&RowsView(&*rows)))?.level;
+        let mut writer = FrameWriter::begin(into, level, &header)?;
         let mut failed = None;
         let mut until_check = CHECK_ROWS;
         rows.scan((&[], KEY_END), Direction::Up, &mut |key, value| {
@@ -102,6 +104,9 @@ impl Store {
             let changes: Vec<Change<'_>> =
                 some.iter().map(|(key, value)| (key.as_slice(), value.as_deref())).collect();
             import_rows(&*rows, &changes)?;
+        }
+        if caught(|| LevelRow::read(&RowsView(&*rows)))?.level != reader.level {
+            return Err(StoreError::Format);
         }
         import_rows(&*rows, &[(FORMAT_KEY, Some(FORMAT))])?;
         rows.sync()?;

@@ -7,6 +7,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use proto::level::Level;
+
 use super::{
     FORMAT, FORMAT_KEY, StoreError,
     memtable_rows::Memtable,
@@ -130,7 +132,7 @@ pub(super) fn write_redo(
     let temporary = path.with_extension("tmp");
     let file = File::create(&temporary)?;
     let written = file.try_clone()?;
-    let mut writer = FrameWriter::begin(BufWriter::new(file), &())?;
+    let mut writer = FrameWriter::begin(BufWriter::new(file), Level::BASE, &())?;
     for (number, (key, value)) in (1_usize..).zip(table.iter()) {
         writer.row(key, value)?;
         if number.is_multiple_of(piece_rows.saturating_mul(SYNC_PIECES)) {

@@ -2,13 +2,13 @@
 //!
 //! A file is `magic, frame*`; a frame is `length u32 | crc32 u32 | tag u8, bytes`. The first frame
 //! is the header, row frames follow, the last is the end with the number of rows: a file without it
-//! is truncated.
+//! is truncated. The magic holds the feature level plus one, so older programs refuse the file.
 
 use std::io::{self, Read, Write};
 
+use proto::level::Level;
 use serde::{Serialize, de::DeserializeOwned};
 
-const MAGIC: [u8; 8] = *b"stoa\x01\r\n\x1a";
 /// Rows are gathered until a frame has this size.
 pub(crate) const FRAME_BYTES: usize = 1 << 20;
 /// A frame holds at most one gathering and one largest row; more is damage.
@@ -23,6 +23,23 @@ fn damaged(what: &'static str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
+fn magic(level: Level) -> io::Result<[u8; 8]> {
+    let version = u8::try_from(u32::from(level.0) + 1).map_err(io::Error::other)?;
+    Ok([b's', b't', b'o', b'a', version, b'\r', b'\n', 0x1a])
+}
+
+/// Reads a file's magic, and returns the feature level of its rows.
+pub(crate) fn read_level(mut from: impl Read) -> io::Result<Level> {
+    let mut magic = [0; 8];
+    from.read_exact(&mut magic)?;
+    match magic {
+        [b's', b't', b'o', b'a', version @ 1..=255, b'\r', b'\n', 0x1a] => {
+            Ok(Level(u16::from(version) - 1))
+        }
+        _ => Err(damaged("not a file of rows")),
+    }
+}
+
 /// Writes rows.
 pub(crate) struct FrameWriter<W> {
     into: W,
@@ -32,8 +49,8 @@ pub(crate) struct FrameWriter<W> {
 
 impl<W: Write> FrameWriter<W> {
     /// Begins with a header.
-    pub(crate) fn begin(mut into: W, header: &impl Serialize) -> io::Result<Self> {
-        into.write_all(&MAGIC)?;
+    pub(crate) fn begin(mut into: W, level: Level, header: &impl Serialize) -> io::Result<Self> {
+        into.write_all(&magic(level)?)?;
         let mut writer = Self { into, frame: vec![HEADER], rows: 0 };
         let header = postcard::to_stdvec(header).map_err(io::Error::other)?;
         writer.frame.extend_from_slice(&header);
@@ -82,18 +99,16 @@ impl<W: Write> FrameWriter<W> {
 /// Reads rows.
 pub(crate) struct FrameReader<R> {
     from: R,
+    /// What the magic says. No checksum covers it: compare it with the rows.
+    pub(crate) level: Level,
     rows: u64,
 }
 
 impl<R: Read> FrameReader<R> {
     /// Reads the header.
     pub(crate) fn begin<H: DeserializeOwned>(mut from: R) -> io::Result<(Self, H)> {
-        let mut magic = [0; MAGIC.len()];
-        from.read_exact(&mut magic)?;
-        if magic != MAGIC {
-            return Err(damaged("not a file of rows"));
-        }
-        let mut reader = Self { from, rows: 0 };
+        let level = read_level(&mut from)?;
+        let mut reader = Self { from, level, rows: 0 };
         let frame = reader.frame()?;
         let Some((&HEADER, header)) = frame.split_first() else {
             return Err(damaged("a file of rows has no header"));

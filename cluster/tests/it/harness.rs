@@ -14,12 +14,12 @@ use std::{
 use bytes::Bytes;
 use cluster::{
     ClusterHandle, Config, Event, LinkConfig, LogEvents, Member, ProposeError, Role, Start,
-    StateMachine,
-    link::pki::{Authority, Identity},
-    log, start,
+    StateMachine, Unreadable, log, start,
 };
+use mesh::pki::{Authority, Identity};
 use proto::{
     id::NodeId,
+    level::Level,
     store::{Batch, Direction, ScanControl, View, space},
     time::LogTime,
 };
@@ -35,6 +35,9 @@ const PROPOSE_WITHIN: Duration = Duration::from_secs(20);
 
 /// Far above what anything here takes.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+
+/// The command that [`List`] cannot read.
+pub(crate) const POISON: &str = "poison";
 
 /// Appends each command to a list; the outcome is its place.
 #[derive(Default)]
@@ -58,15 +61,26 @@ pub(crate) fn list(view: &dyn View) -> Vec<Vec<u8>> {
 impl StateMachine for List {
     type Outcome = u64;
 
-    fn restore(&mut self, view: &dyn View) {
+    fn restore(&mut self, view: &dyn View) -> Result<(), Unreadable> {
         self.length = list(view).len() as u64;
+        Ok(())
     }
 
-    fn apply(&mut self, view: &dyn View, _: LogTime, command: &[u8], batch: &mut Batch) -> u64 {
+    fn apply(
+        &mut self,
+        view: &dyn View,
+        _: LogTime,
+        _: Level,
+        command: &[u8],
+        batch: &mut Batch,
+    ) -> Result<u64, Unreadable> {
+        if command == POISON.as_bytes() {
+            return Err(Unreadable("poison".into()));
+        }
         assert!(self.length == 0 || view.get(&row(self.length - 1)).is_some());
         batch.put(row(self.length), command.to_vec());
         self.length += 1;
-        self.length - 1
+        Ok(self.length - 1)
     }
 }
 

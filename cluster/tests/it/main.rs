@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod harness;
 #[cfg(test)]
+mod level;
+#[cfg(test)]
 mod lifecycle;
 #[cfg(test)]
 mod membership;

@@ -1,7 +1,8 @@
 //! Tests of membership changes.
 
 use bytes::Bytes;
-use cluster::{ChangeError, Config, LinkConfig, Role, Start, link::channel::Channel};
+use cluster::{ChangeError, Config, LinkConfig, Role, Start};
+use mesh::Channel;
 use proto::id::NodeId;
 use tokio::time::timeout;
 
@@ -81,10 +82,14 @@ async fn channels_carry_messages_in_order_to_a_node_and_to_itself() {
     let site = Site::new();
     let nodes = site.cluster(2).await;
     for to in [0, 1] {
-        let mut messages = nodes[to].handle.subscribe_channel(Channel(7));
+        let mut messages = nodes[to].handle.mesh().subscribe_channel(Channel::RoomData);
         for number in 0..100_u8 {
             let message = Bytes::from(vec![number]);
-            nodes[0].handle.send(nodes[to].handle.node(), Channel(7), message).unwrap();
+            nodes[0]
+                .handle
+                .mesh()
+                .send(nodes[to].handle.node(), Channel::RoomData, message)
+                .unwrap();
         }
         for number in 0..100_u8 {
             let (from, message) = timeout(PATIENCE, messages.recv()).await.unwrap().unwrap();

@@ -1,6 +1,7 @@
 //! Tests of links, channels and streams between nodes.
 
-use cluster::{Start, link::channel::Channel};
+use cluster::Start;
+use mesh::Channel;
 use proto::id::NodeId;
 use tokio::time::timeout;
 
@@ -8,7 +9,7 @@ use crate::harness::{Node, PATIENCE, Site};
 
 /// The nodes a node has a link to, when they are as many.
 async fn linked(node: &Node, count: usize) -> Vec<u64> {
-    let mut peers = node.handle.peers();
+    let mut peers = node.handle.mesh().peers();
     let seen = timeout(PATIENCE, peers.wait_for(|peers| peers.len() == count)).await;
     seen.unwrap().unwrap().values().copied().collect()
 }
@@ -36,16 +37,16 @@ async fn a_node_that_came_back_hears_what_is_sent_once_its_link_is_up() {
     let site = Site::new();
     let mut nodes = site.cluster(2).await;
     linked(&nodes[0], 1).await;
-    nodes[0].handle.send(NodeId(2), Channel(9), "to nobody".into()).unwrap();
+    nodes[0].handle.mesh().send(NodeId(2), Channel::RoomData, "to nobody".into()).unwrap();
     nodes.pop().unwrap().kill().await;
     let back = site.run(2, Start::Join).await;
-    let mut heard = back.handle.subscribe_channel(Channel(9));
-    let mut peers = nodes[0].handle.peers();
+    let mut heard = back.handle.mesh().subscribe_channel(Channel::RoomData);
+    let mut peers = nodes[0].handle.mesh().peers();
     loop {
         let up = timeout(PATIENCE, peers.wait_for(|peers| !peers.is_empty())).await;
         drop(up.unwrap().unwrap());
         // A link replaced while in use may lose it: the sender is notified of the next link.
-        nodes[0].handle.send(NodeId(2), Channel(9), "welcome".into()).unwrap();
+        nodes[0].handle.mesh().send(NodeId(2), Channel::RoomData, "welcome".into()).unwrap();
         tokio::select! {
             heard = heard.recv() => {
                 assert_eq!(heard, Some((NodeId(1), "welcome".into())));
@@ -61,7 +62,7 @@ async fn who_looks_late_is_told_of_the_links_that_are_up() {
     let site = Site::new();
     let nodes = site.cluster(2).await;
     linked(&nodes[0], 1).await;
-    let mut peers = nodes[0].handle.peers();
+    let mut peers = nodes[0].handle.mesh().peers();
     timeout(PATIENCE, peers.changed()).await.unwrap().unwrap();
     assert_eq!(peers.borrow_and_update().len(), 1);
 }
@@ -70,8 +71,8 @@ async fn who_looks_late_is_told_of_the_links_that_are_up() {
 async fn a_line_carries_all_messages_both_ways_until_an_end_is_dropped() {
     let site = Site::new();
     let nodes = site.cluster(2).await;
-    let mut lines = nodes[1].handle.incoming_streams(Channel(9));
-    let mut near = nodes[0].handle.open_stream(NodeId(2), Channel(9)).await.unwrap();
+    let mut lines = nodes[1].handle.mesh().incoming_streams(Channel::RoomData);
+    let mut near = nodes[0].handle.mesh().open_stream(NodeId(2), Channel::RoomData).await.unwrap();
     let (from, mut far) = timeout(PATIENCE, lines.recv()).await.unwrap().unwrap();
     assert_eq!(from, NodeId(1));
     // More than the network and both nodes hold: who sends has to wait.

@@ -3,8 +3,8 @@
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{
-    LinkError,
+use crate::{
+    transport::LinkError,
     wire::{FrameReceiver, FrameSender},
 };
 

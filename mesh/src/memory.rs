@@ -13,7 +13,9 @@ use tokio::{
     sync::{mpsc, watch},
 };
 
-use super::{ConnectionClass, INCOMING_MAX, Incoming, LinkError, Peers, Stream, Transport};
+use crate::transport::{
+    ConnectionClass, INCOMING_MAX, Incoming, LinkError, Peers, Stream, Transport,
+};
 
 /// What a stream in memory holds before its writer waits.
 const STREAM_BYTES: usize = 1 << 20;
@@ -89,7 +91,7 @@ pub struct MemoryTransport {
 }
 
 /// A pair of streams that are connected.
-pub(super) fn pair() -> (Stream, Stream) {
+pub(crate) fn pair() -> (Stream, Stream) {
     let (near, far) = io::duplex(STREAM_BYTES);
     let stream = |end| {
         let (reading, writing) = io::split(end);

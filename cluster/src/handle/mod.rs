@@ -1,4 +1,6 @@
-//! Cluster handle: the API for proposals, reads, membership and node messaging.
+//! Cluster handle: the API for proposals, reads and membership.
+
+mod level;
 
 use std::{
     io::{self, Write},
@@ -9,6 +11,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use mesh::{Mesh, RpcClient, Service};
 use proto::{id::NodeId, store::View, time::LogTime};
 use tokio::{
     sync::{Mutex, mpsc, oneshot, watch},
@@ -18,21 +21,16 @@ use tokio::{
 
 use crate::{
     ProposeError, clock,
-    link::{
-        LinkError, Peers,
-        channel::{Channel, ChannelError, Channels},
-        node_stream::NodeStream,
-        wire::Service,
-    },
     log::Log,
     log_time::ClusterClock,
-    member::{Member, Role},
+    member::{Member, Role, node_id},
     membership::{Change, ChangeError, MembershipManager},
     pending_proposals::{Leadership, PendingProposals, WEIGHT_MAX},
     proposer::QueuedCommand,
-    raft::{Raft, machine, serve, snapshot::Snapshots, types::LogId},
-    rpc::{RpcClient, node_id},
+    raft::{Raft, machine, snapshot::Snapshots, types::LogId},
+    server,
     store::{Flusher, Store, StoreError},
+    upgrade::Upgrader,
     watches::ClusterWatches,
 };
 
@@ -51,13 +49,32 @@ pub(crate) struct ClusterTasks {
     pub(crate) flusher: Flusher,
 }
 
+impl ClusterTasks {
+    /// Ends them and closes the store. Raft must have stopped.
+    pub(crate) async fn stop(mut self, store: Store, flush: bool) {
+        self.tasks.shutdown().await;
+        let Self { applier, flusher, .. } = self;
+        let ended = tokio::task::spawn_blocking(move || {
+            let _panicked = applier.join();
+            if flush {
+                flusher.stop();
+            } else {
+                flusher.abandon();
+            }
+            store.close();
+        });
+        let _panicked = ended.await;
+    }
+}
+
 pub(crate) struct ClusterInner {
     pub(crate) node: NodeId,
     pub(crate) raft: Raft,
     pub(crate) log: Log,
     pub(crate) store: Store,
     pub(crate) links: Arc<RpcClient>,
-    pub(crate) channels: Arc<Channels>,
+    pub(crate) mesh: Mesh,
+    pub(crate) upgrader: Arc<Upgrader>,
     pub(crate) pending: Arc<PendingProposals>,
     pub(crate) propose_timeout: Duration,
     pub(crate) seen: ClusterWatches,
@@ -146,11 +163,15 @@ impl ClusterHandle {
             let current = *leader.borrow_and_update();
             let index = match current {
                 Some(Leadership { node, .. }) if node_id(node) == self.shared.node => {
-                    serve::read_index(&self.shared.raft).await
+                    server::read_index(&self.shared.raft).await
                 }
                 Some(Leadership { node, .. }) => {
-                    let call =
-                        self.shared.links.call(node, Service::ReadIndex, &(), READ_INDEX_TIMEOUT);
+                    let call = self.shared.links.call(
+                        node_id(node),
+                        Service::ReadIndex,
+                        &(),
+                        READ_INDEX_TIMEOUT,
+                    );
                     call.await.ok().flatten()
                 }
                 None => None,
@@ -263,8 +284,12 @@ impl ClusterHandle {
                     self.change_here(change.clone()).await
                 }
                 Some(Leadership { node, .. }) => {
-                    let call =
-                        self.shared.links.call(node, Service::Admin, &change, CHANGE_TIMEOUT);
+                    let call = self.shared.links.call(
+                        node_id(node),
+                        Service::Admin,
+                        &change,
+                        CHANGE_TIMEOUT,
+                    );
                     call.await.unwrap_or(Err(ChangeError::NoLeader))
                 }
                 None => Err(ChangeError::NoLeader),
@@ -278,13 +303,10 @@ impl ClusterHandle {
         }
     }
 
-    /// The connected nodes. A node whose number changed may have restarted. The initial value
-    /// counts as a change, since links may be up before the caller subscribes.
+    /// The links to the other nodes.
     #[must_use]
-    pub fn peers(&self) -> watch::Receiver<Peers> {
-        let mut peers = self.shared.links.transport.peers();
-        peers.mark_changed();
-        peers
+    pub fn mesh(&self) -> Mesh {
+        self.shared.mesh.clone()
     }
 
     /// The time by which this node would stamp entries: the machine's clock, unless it jumped or
@@ -292,40 +314,6 @@ impl ClusterHandle {
     #[must_use]
     pub fn now(&self) -> LogTime {
         LogTime(self.shared.clock.now())
-    }
-
-    /// Sends a message of another plane to a node. It may be lost; what must not be belongs in the
-    /// log.
-    ///
-    /// # Errors
-    /// [`ChannelError`].
-    pub fn send(&self, node: NodeId, channel: Channel, message: Bytes) -> Result<(), ChannelError> {
-        self.shared.channels.send(node, channel, message)
-    }
-
-    /// Messages that other nodes send on a channel; a later listener replaces an earlier one.
-    #[must_use]
-    pub fn subscribe_channel(&self, channel: Channel) -> mpsc::Receiver<(NodeId, Bytes)> {
-        self.shared.channels.listen(channel)
-    }
-
-    /// Opens a stream to a node, which accepts it from [`Self::incoming_streams`] of the same
-    /// channel. For long or lossless transfers.
-    ///
-    /// # Errors
-    /// The node cannot be reached.
-    pub async fn open_stream(
-        &self,
-        node: NodeId,
-        channel: Channel,
-    ) -> Result<NodeStream, LinkError> {
-        self.shared.channels.open_stream(node, channel).await
-    }
-
-    /// Streams opened by other nodes; a later receiver replaces an earlier one.
-    #[must_use]
-    pub fn incoming_streams(&self, channel: Channel) -> mpsc::Receiver<(NodeId, NodeStream)> {
-        self.shared.channels.incoming_streams(channel)
     }
 
     /// Writes a backup: the state as this node has applied it. Blocks; call it where blocking is
@@ -369,52 +357,37 @@ impl ClusterHandle {
     /// The log's files did not close.
     pub async fn shutdown(&self) -> io::Result<()> {
         self.stop(true).await;
-        let (closed, outcome) = oneshot::channel();
-        let done = Box::new(move |outcome| {
-            let _gone = closed.send(outcome);
-        });
-        if self.shared.log.close(done).await.is_err() {
-            return Ok(());
-        }
-        outcome.await.map_err(io::Error::other)?
+        close_log(&self.shared.log).await
     }
 
     /// Stops at once and leaves on disk what a killed process would leave. For tests.
     pub async fn kill(&self) {
         self.stop(false).await;
-        let (closed, outcome) = oneshot::channel();
-        let done = Box::new(move |_| {
-            let _gone = closed.send(());
-        });
-        if self.shared.log.close(done).await.is_ok() {
-            let _closed = outcome.await;
-        }
+        let _killed = close_log(&self.shared.log).await;
     }
 
     async fn stop(&self, flush: bool) {
         self.shared.stopping.store(true, std::sync::atomic::Ordering::Release);
-        let Some(mut running) = self.shared.running.lock().await.take() else { return };
+        let Some(running) = self.shared.running.lock().await.take() else { return };
         if !flush {
             self.shared.links.transport.close().await;
         }
         // Only a failed node answers otherwise, and it is stopped all the same.
         let _failed = self.shared.raft.shutdown().await;
-        self.shared.channels.close();
-        self.shared.links.transport.close().await;
-        running.tasks.shutdown().await;
-        let ClusterTasks { applier, flusher, .. } = running;
-        let store = self.shared.store.clone();
-        let ended = tokio::task::spawn_blocking(move || {
-            let _panicked = applier.join();
-            if flush {
-                flusher.stop();
-            } else {
-                flusher.abandon();
-            }
-            store.close();
-        });
-        let _panicked = ended.await;
+        self.shared.mesh.close().await;
+        running.stop(self.shared.store.clone(), flush).await;
     }
+}
+
+pub(crate) async fn close_log(log: &Log) -> io::Result<()> {
+    let (closed, outcome) = oneshot::channel();
+    let done = Box::new(move |outcome| {
+        let _gone = closed.send(outcome);
+    });
+    if log.close(done).await.is_err() {
+        return Ok(());
+    }
+    outcome.await.map_err(io::Error::other)?
 }
 
 /// Waits a little, or until another node leads.

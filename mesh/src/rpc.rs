@@ -6,36 +6,38 @@ use proto::id::NodeId;
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
 
-use crate::link::{
-    ConnectionClass, LinkError, Transport,
+use crate::{
+    transport::{ConnectionClass, LinkError, Transport},
     wire::{self, FrameReceiver, FrameSender, Service},
 };
 
 /// The transport with our frames on it.
-pub(crate) struct RpcClient {
-    pub(crate) transport: Arc<dyn Transport>,
-}
-
-/// Converts a raft node id to a [`NodeId`].
-pub(crate) fn node_id(id: u64) -> NodeId {
-    NodeId(u16::try_from(id).unwrap_or(u16::MAX))
+pub struct RpcClient {
+    /// The links below.
+    pub transport: Arc<dyn Transport>,
 }
 
 impl RpcClient {
     /// Begins a stream for a service.
-    pub(crate) async fn begin(
+    ///
+    /// # Errors
+    /// The node cannot be reached.
+    pub async fn begin(
         &self,
-        node: u64,
+        node: NodeId,
         lane: ConnectionClass,
         service: Service,
     ) -> Result<(FrameSender, FrameReceiver), LinkError> {
-        wire::begin(self.transport.open(node_id(node), lane).await?, service).await
+        wire::begin(self.transport.open(node, lane).await?, service).await
     }
 
     /// Sends one request and awaits its response.
-    pub(crate) async fn call<A: DeserializeOwned>(
+    ///
+    /// # Errors
+    /// The node cannot be reached, closes the stream, or does not answer in time.
+    pub async fn call<A: DeserializeOwned>(
         &self,
-        node: u64,
+        node: NodeId,
         service: Service,
         question: &impl Serialize,
         patience: Duration,

@@ -1,18 +1,10 @@
 //! Node transport: ordered bidirectional byte streams, opened by either side, over QUIC or in
 //! memory.
 
-pub mod channel;
-mod failures;
-pub mod memory;
-pub mod node_stream;
-pub mod pki;
-pub mod quic;
-pub(crate) mod wire;
-
 use std::{collections::BTreeMap, io, sync::Arc};
 
 use futures_util::future::BoxFuture;
-use proto::id::NodeId;
+use proto::{id::NodeId, level::Level};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     sync::{mpsc, watch},
@@ -63,6 +55,17 @@ pub enum LinkError {
     Timeout,
 }
 
+pub(crate) const TOO_OLD: &str =
+    "one of the two programs is too old for the cluster's feature level";
+
+impl LinkError {
+    /// Whether the two nodes have no feature level in common.
+    #[must_use]
+    pub fn is_too_old(&self) -> bool {
+        matches!(self, Self::Unreachable { reason, .. } if reason == TOO_OLD)
+    }
+}
+
 /// The connected nodes. A node's number changes whenever a new connection takes over: it may have
 /// restarted in between.
 pub type Peers = BTreeMap<NodeId, u64>;
@@ -75,6 +78,10 @@ pub trait Transport: Send + Sync + 'static {
 
     /// Says where nodes are, and thereby who may connect. Empty means that this is not known yet.
     fn set_nodes(&self, nodes: BTreeMap<NodeId, String>);
+
+    /// Refuses and disconnects nodes whose program does not reach a feature level. A transport
+    /// within one process has no such nodes.
+    fn require_level(&self, _level: Level) {}
 
     /// Which nodes a link is up to.
     fn peers(&self) -> watch::Receiver<Peers>;

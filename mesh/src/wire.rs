@@ -4,7 +4,7 @@ use bytes::{Bytes, BytesMut};
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 
-use super::{LinkError, Stream};
+use crate::transport::{LinkError, Stream};
 
 /// A batch of entries for replication is below this; more is an error of the other side.
 pub(crate) const FRAME_BYTES_MAX: usize = 96 << 20;
@@ -13,22 +13,39 @@ const LENGTH_BYTES: usize = 4;
 /// Memory that is kept for the next frame.
 const FRAME_BYTES_KEPT: usize = 256 << 10;
 
-/// What a stream is for; its first byte.
+/// What a stream is for; its first byte. Numbers are never reused, and a node closes a stream
+/// whose service it does not know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
-pub(crate) enum Service {
+pub enum Service {
+    /// Replication of log entries.
     Append = 1,
+    /// A request for a vote.
     Vote = 2,
+    /// The poll before an election.
     PreVote = 3,
+    /// A handover of leadership.
     TransferLeader = 4,
+    /// A snapshot transfer.
     Snapshot = 5,
+    /// Commands on their way to the leader.
     Propose = 6,
+    /// The index that a linearizable read waits for.
     ReadIndex = 7,
+    /// A membership change.
     Admin = 8,
+    /// Messages of all channels.
     Channel = 9,
+    /// The leader's heartbeat.
     Heartbeat = 10,
+    /// A node's clock.
     Time = 11,
+    /// A stream of one channel.
     Line = 12,
+    /// A node's program and feature levels.
+    Hello = 13,
+    /// An operator's request about the feature level.
+    Level = 14,
 }
 
 impl Service {
@@ -46,20 +63,22 @@ impl Service {
             10 => Self::Heartbeat,
             11 => Self::Time,
             12 => Self::Line,
+            13 => Self::Hello,
+            14 => Self::Level,
             _ => return None,
         })
     }
 }
 
 /// The writing half.
-pub(crate) struct FrameSender {
+pub struct FrameSender {
     into: Box<dyn AsyncWrite + Send + Unpin>,
     /// Reused frame buffer: growing a new one each time would copy it a dozen times.
     frame: Vec<u8>,
 }
 
 /// The reading half.
-pub(crate) struct FrameReceiver {
+pub struct FrameReceiver {
     from: BufReader<Box<dyn AsyncRead + Send + Unpin>>,
 }
 
@@ -92,14 +111,20 @@ pub(crate) async fn accept(
 
 impl FrameSender {
     /// Sends one frame of several parts.
-    pub(crate) async fn send(&mut self, parts: &[&[u8]]) -> Result<(), LinkError> {
+    ///
+    /// # Errors
+    /// The stream broke.
+    pub async fn send(&mut self, parts: &[&[u8]]) -> Result<(), LinkError> {
         let mut frame = self.begin();
         parts.iter().for_each(|part| frame.extend_from_slice(part));
         self.end(frame).await
     }
 
     /// Sends one frame that holds a value.
-    pub(crate) async fn send_value(&mut self, value: &impl Serialize) -> Result<(), LinkError> {
+    ///
+    /// # Errors
+    /// The stream broke.
+    pub async fn send_value(&mut self, value: &impl Serialize) -> Result<(), LinkError> {
         let frame = postcard::to_extend(value, self.begin())?;
         self.end(frame).await
     }
@@ -125,14 +150,20 @@ impl FrameSender {
     }
 
     /// Ends the direction; what was sent still arrives.
-    pub(crate) async fn finish(mut self) -> Result<(), LinkError> {
+    ///
+    /// # Errors
+    /// The stream broke.
+    pub async fn finish(mut self) -> Result<(), LinkError> {
         Ok(self.into.shutdown().await?)
     }
 }
 
 impl FrameReceiver {
     /// The next frame; `None` when the other side has finished.
-    pub(crate) async fn receive(&mut self) -> Result<Option<Bytes>, LinkError> {
+    ///
+    /// # Errors
+    /// The stream broke.
+    pub async fn receive(&mut self) -> Result<Option<Bytes>, LinkError> {
         let mut length = [0; 4];
         match self.from.read(&mut length[..1]).await? {
             0 => return Ok(None),
@@ -147,9 +178,11 @@ impl FrameReceiver {
         Ok(Some(frame.freeze()))
     }
 
-    pub(crate) async fn receive_value<T: DeserializeOwned>(
-        &mut self,
-    ) -> Result<Option<T>, LinkError> {
+    /// The value in the next frame; `None` when the other side has finished.
+    ///
+    /// # Errors
+    /// The stream broke, or the frame holds no such value.
+    pub async fn receive_value<T: DeserializeOwned>(&mut self) -> Result<Option<T>, LinkError> {
         let Some(frame) = self.receive().await? else { return Ok(None) };
         Ok(Some(postcard::from_bytes(&frame)?))
     }

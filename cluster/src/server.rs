@@ -12,6 +12,7 @@ use std::{
 
 use bytes::Bytes;
 use futures_util::{StreamExt, stream, stream::FuturesOrdered};
+use mesh::{FrameReceiver, FrameSender, LinkError, Service};
 use openraft::{
     ReadPolicy, Snapshot,
     errors::ClientWriteError,
@@ -19,84 +20,60 @@ use openraft::{
     raft::{AppendEntriesRequest, ClientWriteResult},
     vote::leader_id_adv::LeaderId,
 };
-use proto::id::NodeId;
 use tokio::{
     io::AsyncWriteExt,
     sync::{mpsc, oneshot},
-    task::JoinSet,
 };
 
-use super::{
-    Raft,
-    snapshot::{Header, SnapshotFile, Snapshots},
-    types::{CommandBatch, RaftVote, Types},
-};
 use crate::{
     clock,
-    link::{
-        Incoming, LinkError, Stream,
-        channel::Channels,
-        node_stream::NodeStream,
-        wire::{self, FrameReceiver, FrameSender, Service},
-    },
     log_time::ClusterClock,
     membership::{self, MembershipManager},
     pending_proposals::Leadership,
+    raft::{
+        Raft,
+        snapshot::{Header, SnapshotFile, Snapshots},
+        types::{CommandBatch, RaftVote, Types},
+    },
     store::row_file::FrameReader,
+    upgrade::Upgrader,
 };
 
 /// Frames read ahead of what consensus has taken.
 const READ_AHEAD: usize = 64;
-/// Streams served at once.
-const STREAMS_MAX: usize = 4096;
 
 /// Answers other nodes.
-#[derive(Clone)]
 pub(crate) struct Server {
     pub(crate) raft: Raft,
     pub(crate) snapshots: Snapshots,
-    pub(crate) channels: Arc<Channels>,
+    pub(crate) upgrader: Arc<Upgrader>,
     pub(crate) administrator: MembershipManager,
-    pub(crate) received: Arc<AtomicU64>,
+    pub(crate) received: AtomicU64,
     pub(crate) clock: Arc<ClusterClock>,
 }
 
 impl Server {
-    /// Serves streams until the transport ends. Dropping it drops them.
-    pub(crate) async fn run(self, mut incoming: Incoming) {
-        let mut streams = JoinSet::new();
-        loop {
-            tokio::select! {
-                opened = incoming.recv() => match opened {
-                    Some((from, stream)) if streams.len() < STREAMS_MAX => {
-                        let server = self.clone();
-                        streams.spawn(async move {
-                            if let Err(error) = server.serve(from, stream).await {
-                                tracing::debug!(node = from.0, %error, "a stream ended early");
-                            }
-                        });
-                    }
-                    Some((from, _)) => tracing::warn!(node = from.0, "too many streams"),
-                    None => return,
-                },
-                Some(_) = streams.join_next() => {}
-            }
-        }
-    }
-
-    async fn serve(&self, from: NodeId, stream: Stream) -> Result<(), LinkError> {
-        let (service, sender, mut receiver) = wire::accept(stream).await?;
+    /// Serves one stream.
+    pub(crate) async fn serve(
+        self: Arc<Self>,
+        service: Service,
+        sender: FrameSender,
+        mut receiver: FrameReceiver,
+    ) -> Result<(), LinkError> {
         let raft = &self.raft;
         match service {
-            Service::Append => return self.append(sender, receiver).await,
-            Service::Propose => return self.propose(sender, receiver).await,
-            Service::Snapshot => return self.snapshot(sender, receiver).await,
-            Service::Channel => return self.channels.serve(from, receiver).await,
-            Service::Line => {
-                return self
-                    .channels
-                    .dispatch_stream(from, NodeStream::new((sender, receiver)))
-                    .await;
+            Service::Append => self.append(sender, receiver).await,
+            Service::Propose => self.propose(sender, receiver).await,
+            Service::Snapshot => self.snapshot(sender, receiver).await,
+            // The mesh serves these itself.
+            Service::Channel | Service::Line => Ok(()),
+            Service::Hello => {
+                let Some(()) = receiver.receive_value().await? else { return Ok(()) };
+                answer(sender, self.upgrader.hello()).await
+            }
+            Service::Level => {
+                let Some(asked) = receiver.receive_value().await? else { return Ok(()) };
+                answer(sender, Ok::<_, LinkError>(self.upgrader.request(asked).await)).await
             }
             Service::Vote => {
                 let Some(asked) = receiver.receive_value().await? else { return Ok(()) };

@@ -13,12 +13,13 @@ use bytes::Bytes;
 use proto::id::NodeId;
 use tokio::sync::{mpsc, watch};
 
-use super::{
-    ConnectionClass, LinkError, Peers,
+use crate::{
     node_stream::NodeStream,
+    registry::Channel,
+    rpc::RpcClient,
+    transport::{ConnectionClass, LinkError, Peers},
     wire::{FrameReceiver, Service},
 };
-use crate::rpc::RpcClient;
 
 /// Messages that wait for one node, or for one listener here.
 const WAITING_MAX: usize = 4096;
@@ -26,10 +27,6 @@ const WAITING_MAX: usize = 4096;
 const INCOMING_STREAMS_MAX: usize = 64;
 /// The largest message.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
-
-/// Which plane a message belongs to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Channel(pub u8);
 
 /// Why a message was not sent. None is certain to arrive: what must not be lost belongs in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -45,8 +42,8 @@ pub enum ChannelError {
 #[derive(Default)]
 struct ChannelQueues {
     outgoing: BTreeMap<NodeId, mpsc::Sender<(Channel, Bytes)>>,
-    listeners: BTreeMap<Channel, mpsc::Sender<(NodeId, Bytes)>>,
-    takers: BTreeMap<Channel, mpsc::Sender<(NodeId, NodeStream)>>,
+    listeners: BTreeMap<u8, mpsc::Sender<(NodeId, Bytes)>>,
+    takers: BTreeMap<u8, mpsc::Sender<(NodeId, NodeStream)>>,
 }
 
 /// The channels of this node.
@@ -72,7 +69,7 @@ impl Channels {
 
     pub(crate) fn listen(&self, channel: Channel) -> mpsc::Receiver<(NodeId, Bytes)> {
         let (sender, receiver) = mpsc::channel(WAITING_MAX);
-        self.ends().listeners.insert(channel, sender);
+        self.ends().listeners.insert(channel.number(), sender);
         receiver
     }
 
@@ -105,8 +102,7 @@ impl Channels {
 
     /// Sends one node's queue over one stream. Ends with the stream; the next message restarts it.
     async fn deliver(self: Arc<Self>, node: NodeId, mut waiting: mpsc::Receiver<(Channel, Bytes)>) {
-        let begun =
-            self.links.begin(u64::from(node.0), ConnectionClass::Main, Service::Channel).await;
+        let begun = self.links.begin(node, ConnectionClass::Main, Service::Channel).await;
         let Ok((mut sender, _receiver)) = begun else {
             waiting.close();
             while waiting.recv().await.is_some() {
@@ -115,7 +111,7 @@ impl Channels {
             return;
         };
         while let Some((channel, message)) = waiting.recv().await {
-            if sender.send(&[&[channel.0], &message]).await.is_err() {
+            if sender.send(&[&[channel.number()], &message]).await.is_err() {
                 self.dropped.fetch_add(1, Ordering::Relaxed);
                 return;
             }
@@ -148,7 +144,7 @@ impl Channels {
             if frame.is_empty() {
                 continue;
             }
-            let channel = frame.split_to(1).first().copied().map(Channel);
+            let channel = frame.split_to(1).first().copied();
             let listener = channel.and_then(|channel| self.ends().listeners.get(&channel).cloned());
             let delivered =
                 listener.is_some_and(|listener| listener.try_send((from, frame)).is_ok());
@@ -165,7 +161,7 @@ impl Channels {
         channel: Channel,
     ) -> mpsc::Receiver<(NodeId, NodeStream)> {
         let (sender, receiver) = mpsc::channel(INCOMING_STREAMS_MAX);
-        self.ends().takers.insert(channel, sender);
+        self.ends().takers.insert(channel.number(), sender);
         receiver
     }
 
@@ -175,10 +171,9 @@ impl Channels {
         node: NodeId,
         channel: Channel,
     ) -> Result<NodeStream, LinkError> {
-        let begun =
-            self.links.begin(u64::from(node.0), ConnectionClass::Bulk, Service::Line).await?;
+        let begun = self.links.begin(node, ConnectionClass::Bulk, Service::Line).await?;
         let mut line = NodeStream::new(begun);
-        line.send(&channel.0).await?;
+        line.send(&channel.number()).await?;
         Ok(line)
     }
 
@@ -188,7 +183,7 @@ impl Channels {
         from: NodeId,
         mut line: NodeStream,
     ) -> Result<(), LinkError> {
-        let Some(channel) = line.receive().await?.map(Channel) else { return Ok(()) };
+        let Some(channel) = line.receive::<u8>().await? else { return Ok(()) };
         let taker = self.ends().takers.get(&channel).cloned();
         if taker.is_none_or(|taker| taker.try_send((from, line)).is_err()) {
             self.dropped.fetch_add(1, Ordering::Relaxed);

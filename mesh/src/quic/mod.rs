@@ -4,78 +4,44 @@
 //! Both sides authenticate their node id by certificate, and the node table decides membership.
 //! Congestion control is BBR: at 2 % packet loss the default delivers a tenth of what is sent.
 
+mod config;
+mod failures;
+
 use std::{
     collections::BTreeMap,
     io,
     net::SocketAddr,
+    ops::RangeInclusive,
     sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
     time::Duration,
 };
 
 use futures_util::future::BoxFuture;
-use proto::id::NodeId;
-use quinn::{
-    ClientConfig, Connection, ConnectionError, Endpoint, IdleTimeout, ServerConfig,
-    TransportConfig, VarInt,
-    congestion::BbrConfig,
-    crypto::rustls::{QuicClientConfig, QuicServerConfig},
-};
-use rustls::{
-    RootCertStore,
-    client::verify_server_name,
-    pki_types::{CertificateDer, ServerName},
-    server::{ParsedCertificate, WebPkiClientVerifier},
-};
+use proto::{id::NodeId, level::Level};
+use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, VarInt};
 use tokio::{
     sync::{mpsc, watch},
     time::{sleep, timeout},
 };
 
-use super::{
-    ConnectionClass, INCOMING_MAX, Incoming, LinkError, Peers, Stream, Transport,
+pub use self::config::QuicError;
+use self::{
+    config::{configs, is_certified, negotiated_level},
     failures::{DialFailures, Refusals, reason},
-    memory, pki,
 };
-use crate::clock;
+use crate::{
+    clock, memory, pki,
+    transport::{ConnectionClass, INCOMING_MAX, Incoming, LinkError, Peers, Stream, Transport},
+};
 
-const ALPN: &[u8] = b"stoa/1";
-/// Idle timeout. A shorter one mistakes a busy node for a dead one; a longer one keeps a dead
-/// node's users online.
-const IDLE_MAX: Duration = Duration::from_millis(2_500);
-const KEEP_ALIVE: Duration = Duration::from_millis(500);
 /// Nodes without a link are dialled this often.
 const MESH_EVERY: Duration = Duration::from_millis(500);
 /// Dialling, and waiting for a dialler to say who it is.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(2);
-/// Bytes of one stream, and of one connection, that the other side may send ahead.
-const STREAM_WINDOW: u32 = 8 << 20;
-const CONNECTION_WINDOW: u32 = 32 << 20;
-const STREAMS_MAX: u32 = 1024;
 /// A node that was removed is disconnected after this long.
 const REMOVED_STAYS: Duration = Duration::from_secs(1);
 /// A connection that the peer closes within this time counts as refused.
 const REFUSED_WITHIN: Duration = Duration::from_secs(1);
-
-/// Why links cannot be set up.
-#[derive(Debug, thiserror::Error)]
-pub enum QuicError {
-    /// The port cannot be had.
-    #[error("node links on {address}")]
-    Bind {
-        /// The address.
-        address: SocketAddr,
-        /// The underlying error.
-        #[source]
-        source: io::Error,
-    },
-    /// The certificates do not fit together.
-    #[error("certificates of node links")]
-    Certificates(#[source] Box<dyn std::error::Error + Send + Sync>),
-}
-
-fn certificates<E: std::error::Error + Send + Sync + 'static>(error: E) -> QuicError {
-    QuicError::Certificates(Box::new(error))
-}
 
 /// Held while dialling.
 type DialPermit = Arc<tokio::sync::Mutex<()>>;
@@ -84,7 +50,10 @@ struct Links {
     me: NodeId,
     /// `None` when it was closed: the port is free then.
     endpoint: Mutex<Option<Endpoint>>,
-    client: ClientConfig,
+    client: Mutex<ClientConfig>,
+    identity: pki::Identity,
+    /// From the cluster's feature level to this program's highest.
+    levels: watch::Sender<RangeInclusive<Level>>,
     incoming: mpsc::Sender<(NodeId, Stream)>,
     nodes: Mutex<BTreeMap<NodeId, String>>,
     connections: Mutex<BTreeMap<(NodeId, ConnectionClass), Connection>>,
@@ -116,7 +85,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl QuicTransport {
-    /// Listens on an address and accepts members of the cluster.
+    /// Listens on an address and accepts members of the cluster that know one of `levels`.
     ///
     /// # Errors
     /// [`QuicError`].
@@ -124,8 +93,9 @@ impl QuicTransport {
         me: NodeId,
         address: SocketAddr,
         identity: &pki::Identity,
+        levels: RangeInclusive<Level>,
     ) -> Result<(Self, Incoming), QuicError> {
-        let (server, client) = configs(identity)?;
+        let (server, client) = configs(identity, &levels)?;
         let bind = |source| QuicError::Bind { address, source };
         let endpoint = Endpoint::server(server, address).map_err(bind)?;
         let address = endpoint.local_addr().map_err(bind)?;
@@ -133,7 +103,9 @@ impl QuicTransport {
         let links = Arc::new(Links {
             me,
             endpoint: Mutex::new(Some(endpoint.clone())),
-            client,
+            client: Mutex::new(client),
+            identity: identity.clone(),
+            levels: watch::Sender::new(levels),
             incoming: sender,
             nodes: Mutex::default(),
             connections: Mutex::default(),
@@ -153,54 +125,6 @@ impl QuicTransport {
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
-}
-
-fn configs(identity: &pki::Identity) -> Result<(ServerConfig, ClientConfig), QuicError> {
-    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-    let mut roots = RootCertStore::empty();
-    roots.add(identity.authority.clone()).map_err(certificates)?;
-    let roots = Arc::new(roots);
-    let chain = vec![identity.certificate.clone()];
-    let verifier =
-        WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider))
-            .build()
-            .map_err(certificates)?;
-    let mut server = rustls::ServerConfig::builder_with_provider(Arc::clone(&provider))
-        .with_protocol_versions(&[&rustls::version::TLS13])
-        .map_err(certificates)?
-        .with_client_cert_verifier(verifier)
-        .with_single_cert(chain.clone(), identity.key.clone_key())
-        .map_err(certificates)?;
-    server.alpn_protocols = vec![ALPN.to_vec()];
-    let mut client = rustls::ClientConfig::builder_with_provider(provider)
-        .with_protocol_versions(&[&rustls::version::TLS13])
-        .map_err(certificates)?
-        .with_root_certificates(roots)
-        .with_client_auth_cert(chain, identity.key.clone_key())
-        .map_err(certificates)?;
-    client.alpn_protocols = vec![ALPN.to_vec()];
-    let transport = Arc::new(transport_config());
-    let server = QuicServerConfig::try_from(server).map_err(certificates)?;
-    let mut server = ServerConfig::with_crypto(Arc::new(server));
-    server.transport_config(Arc::clone(&transport));
-    let client = QuicClientConfig::try_from(client).map_err(certificates)?;
-    let mut client = ClientConfig::new(Arc::new(client));
-    client.transport_config(transport);
-    Ok((server, client))
-}
-
-fn transport_config() -> TransportConfig {
-    let mut config = TransportConfig::default();
-    config
-        .max_idle_timeout(IdleTimeout::try_from(IDLE_MAX).ok())
-        .keep_alive_interval(Some(KEEP_ALIVE))
-        .stream_receive_window(VarInt::from_u32(STREAM_WINDOW))
-        .receive_window(VarInt::from_u32(CONNECTION_WINDOW))
-        .send_window(u64::from(CONNECTION_WINDOW))
-        .max_concurrent_bidi_streams(VarInt::from_u32(STREAMS_MAX))
-        .max_concurrent_uni_streams(VarInt::from_u32(4))
-        .congestion_controller_factory(Arc::new(BbrConfig::default()));
-    config
 }
 
 /// Links nodes that have nothing to say to each other as well: each must notice when another is
@@ -298,14 +222,25 @@ impl Links {
         if lane == ConnectionClass::Main {
             self.count(node, true);
         }
+        let (level, mut levels) = (negotiated_level(&connection), self.levels.subscribe());
+        tokio::select! {
+            biased;
+            _ = levels.wait_for(|levels| level < Some(*levels.start())) => {
+                connection.close(VarInt::from_u32(3), b"the cluster's feature level has risen");
+            }
+            () = self.accept_streams(node, &connection) => {}
+        }
+        if lane == ConnectionClass::Main {
+            self.count(node, false);
+        }
+    }
+
+    async fn accept_streams(&self, node: NodeId, connection: &Connection) {
         while let Ok((writing, reading)) = connection.accept_bi().await {
             let stream = Stream { writing: Box::new(writing), reading: Box::new(reading) };
             if self.incoming.send((node, stream)).await.is_err() {
                 break;
             }
-        }
-        if lane == ConnectionClass::Main {
-            self.count(node, false);
         }
     }
 
@@ -415,7 +350,7 @@ impl Links {
     ) -> Result<Connection, String> {
         let name = pki::node_name(node);
         let endpoint = lock(&self.endpoint).clone().ok_or("this node is stopping")?;
-        let dialled = endpoint.connect_with(self.client.clone(), address, &name);
+        let dialled = endpoint.connect_with(lock(&self.client).clone(), address, &name);
         let dialled = dialled.map_err(|error| error.to_string())?;
         let connection = dialled.await.map_err(|error| reason(&error))?;
         let greeted = greet(&connection, hello(self.me, lane)).await;
@@ -434,15 +369,6 @@ async fn greet(connection: &Connection, hello: [u8; 3]) -> io::Result<()> {
     stream.finish()?;
     stream.stopped().await?;
     Ok(())
-}
-
-fn is_certified(connection: &Connection, node: NodeId) -> bool {
-    let identity = connection.peer_identity();
-    let chain = identity.and_then(|identity| identity.downcast::<Vec<CertificateDer<'_>>>().ok());
-    let Some(certificate) = chain.as_ref().and_then(|chain| chain.first()) else { return false };
-    let Ok(certificate) = ParsedCertificate::try_from(certificate) else { return false };
-    let Ok(name) = ServerName::try_from(pki::node_name(node)) else { return false };
-    verify_server_name(&certificate, &name).is_ok()
 }
 
 impl Transport for QuicTransport {
@@ -480,6 +406,24 @@ impl Transport for QuicTransport {
             stays
         });
         *lock(&self.links.nodes) = nodes;
+    }
+
+    fn require_level(&self, level: Level) {
+        let links = &self.links;
+        links.levels.send_if_modified(|levels| {
+            if level <= *levels.start() || level > *levels.end() {
+                return false;
+            }
+            *levels = level..=*levels.end();
+            // This identity was accepted when the endpoint was made.
+            if let Ok((server, client)) = configs(&links.identity, levels) {
+                *lock(&links.client) = client;
+                if let Some(endpoint) = &*lock(&links.endpoint) {
+                    endpoint.set_server_config(Some(server));
+                }
+            }
+            true
+        });
     }
 
     fn peers(&self) -> watch::Receiver<Peers> {

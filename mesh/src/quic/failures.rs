@@ -7,6 +7,8 @@ use proto::id::NodeId;
 use quinn::ConnectionError;
 use tokio::time::Instant;
 
+use crate::transport::TOO_OLD;
+
 /// The same refusal has a line this often.
 const LOG_EVERY: Duration = Duration::from_secs(60);
 /// Maximum number of distinct addresses and reasons counted.
@@ -17,6 +19,8 @@ const AGAIN_AFTER: Duration = Duration::from_millis(250);
 const REFUSED_AGAIN_AFTER: Duration = Duration::from_secs(2);
 /// Codes of QUIC that stand for an alert of TLS (RFC 9001, 4.8).
 const ALERTS: std::ops::Range<u64> = 0x100..0x200;
+/// The alert `no_application_protocol` (RFC 7301, 3.2).
+const NO_COMMON_PROTOCOL: u64 = 0x178;
 
 /// Why a connection failed, as an operator needs it.
 pub(super) fn reason(error: &ConnectionError) -> String {
@@ -28,6 +32,9 @@ pub(super) fn reason(error: &ConnectionError) -> String {
         }
         _ => None,
     };
+    if code == Some(NO_COMMON_PROTOCOL) {
+        return TOO_OLD.to_owned();
+    }
     if code.is_some_and(|code| ALERTS.contains(&code)) {
         return format!("the certificates are not of one authority, or another node's ({error})");
     }

@@ -1,0 +1,4 @@
+//! Integration tests over QUIC on loopback.
+
+#[cfg(test)]
+mod levels;
