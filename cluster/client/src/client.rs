@@ -76,8 +76,8 @@ impl LogClient {
         MemoryLog::start(node, clock).1
     }
 
-    /// A client of a new log in this node's memory, with the cluster's clock. It holds the work that
-    /// a cluster below the work's level cannot replicate.
+    /// A client of a new log in this node's memory, with the cluster's clock. It holds the work
+    /// that a cluster below the work's level cannot replicate.
     #[must_use]
     pub fn node_local(&self) -> Self {
         let cluster = self.clone();

@@ -118,7 +118,9 @@ impl Dispatcher {
     /// Ends the commands that have no outcome, because the log has stopped.
     pub fn close(&self) {
         let waiters = std::mem::take(&mut lock(&self.pending).waiters);
-        waiters.into_values().for_each(|waiter| waiter(Err(ErrorCode::OutcomeUnknown.into()), None));
+        waiters
+            .into_values()
+            .for_each(|waiter| waiter(Err(ErrorCode::OutcomeUnknown.into()), None));
     }
 
     pub(crate) fn state(&self) -> Arc<State> {

@@ -1,5 +1,5 @@
-//! The leader's timer: submits the commands that domains declare due. They follow from the state, so
-//! the next leader finds the same ones.
+//! The leader's timer: submits the commands that domains declare due. They follow from the state,
+//! so the next leader finds the same ones.
 
 use std::{
     sync::{Arc, Weak},

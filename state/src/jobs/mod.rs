@@ -149,7 +149,12 @@ impl Leased for Jobs {
     }
 }
 
-fn queue(tx: &Transaction<'_>, id: &JobId, spec: Vec<u8>, policy: Policy) -> Result<Job, NodeError> {
+fn queue(
+    tx: &Transaction<'_>,
+    id: &JobId,
+    spec: Vec<u8>,
+    policy: Policy,
+) -> Result<Job, NodeError> {
     check_size(&spec)?;
     let jobs = &tx.state().jobs;
     if jobs.get(id).is_none() && jobs.of_kind(&id.kind).count() >= JOBS_OF_KIND_MAX {
@@ -211,7 +216,8 @@ fn on_report(at: LogTime, mut job: Job, epoch: u64, report: Report) -> Result<Jo
                 Ok(()) => Ok(output),
                 Err(error) => Err(error.message),
             };
-            job.status = Status::Finished { at, result: result.map_err(shortened).and_then(checked) };
+            job.status =
+                Status::Finished { at, result: result.map_err(shortened).and_then(checked) };
         }
     }
     Ok(job)

@@ -1,1 +1,159 @@
-//! Tests.
+//! Tests of the job domain.
+
+use alloc::{string::ToString as _, vec::Vec};
+use core::time::Duration;
+
+use proptest::{prelude::*, test_runner::RngSeed};
+use proto::{error::ErrorCode, id::NodeId, time::LogTime};
+
+use super::{
+    Action, Command, Job, JobId, JobKind, Jobs, Leased as _, Policy, Report, Status,
+    VALUE_BYTES_MAX, create, put, remove,
+};
+use crate::{Machine, tests::Replica};
+
+struct Count;
+
+impl JobKind for Count {
+    const KIND: &'static str = "count";
+    type Spec = u32;
+    type Checkpoint = u32;
+    type Output = u32;
+}
+
+fn id() -> JobId {
+    JobId::of::<Count>("sheep")
+}
+
+impl Replica {
+    fn with_job(policy: Policy) -> Self {
+        let mut replica = Self::default();
+        replica.apply::<Jobs>(&put::<Count>("sheep", &7, policy)).unwrap();
+        replica
+    }
+
+    fn job(&self) -> Option<&Job> {
+        self.machine.state().jobs.get(&id())
+    }
+
+    /// Returns the epoch, if the node holds the lease afterwards.
+    fn claim(&mut self, node: u16) -> Option<u64> {
+        self.apply::<Jobs>(&Jobs::claim(id(), NodeId(node), None)).unwrap();
+        self.job()?.lease().filter(|lease| lease.node == NodeId(node)).map(|lease| lease.epoch)
+    }
+
+    fn report(&mut self, epoch: u64, report: Report) {
+        self.apply::<Jobs>(&Command { job: id(), action: Action::Report { epoch, report } })
+            .unwrap();
+    }
+}
+
+#[test]
+fn a_lost_nodes_job_goes_on_from_its_checkpoint_and_that_node_is_fenced_off() {
+    let mut replica = Replica::with_job(Policy { failures_max: 1, ..Policy::default() });
+    let first = replica.claim(1).unwrap();
+    assert_eq!(replica.claim(2), None);
+    replica.report(first, Report::checkpoint::<Count>(&3));
+    assert_eq!((replica.tick(&[2, 1]), replica.tick(&[2])), (0, 1));
+    let second = replica.claim(2).unwrap();
+    replica.report(first, Report::checkpoint::<Count>(&4));
+    replica.report(first, Report::done::<Count>(&0));
+    assert_eq!(replica.job().unwrap().checkpoint::<Count>(), Some(3));
+    replica.report(second, Report::done::<Count>(&7));
+    let job = replica.job().unwrap();
+    assert_eq!((job.output::<Count>(), job.attempts, job.failures), (Some(7), 2, 0));
+}
+
+#[test]
+fn the_backoff_doubles_up_to_its_limit_and_the_last_failure_is_the_result() {
+    let backoff_max = Duration::from_secs(5);
+    let mut replica =
+        Replica::with_job(Policy { failures_max: 5, backoff_max, ..Policy::default() });
+    let mut pauses = Vec::new();
+    while let Some(epoch) = replica.claim(1) {
+        replica.report(epoch, Report::Failed(epoch.to_string()));
+        assert_eq!(replica.claim(1), None);
+        if let Status::Queued { not_before } = replica.job().unwrap().status {
+            pauses.push(not_before.since(replica.at).as_secs());
+            replica.at = not_before;
+        }
+    }
+    assert_eq!(pauses, [1, 2, 4, 5]);
+    assert_eq!(
+        replica.job().unwrap().status,
+        Status::Finished { at: replica.at, result: Err("5".into()) }
+    );
+}
+
+#[test]
+fn a_deadline_fails_a_running_job_and_its_result_is_forgotten_later() {
+    let policy = Policy { deadline: Some(LogTime(100)), ..Policy::default() };
+    let mut replica = Replica::with_job(policy);
+    replica.claim(1).unwrap();
+    replica.at = LogTime(100);
+    assert_eq!((replica.tick(&[1]), replica.tick(&[1])), (1, 0));
+    assert!(matches!(replica.job().unwrap().status, Status::Finished { result: Err(_), .. }));
+    replica.at = replica.at + policy.keep_for;
+    replica.tick(&[1]);
+    assert_eq!(replica.job(), None);
+}
+
+#[test]
+fn only_a_put_of_another_spec_restarts_a_job() {
+    let (mut replica, policy) = (Replica::with_job(Policy::default()), Policy::default());
+    replica.claim(1).unwrap();
+    for (command, spec) in [
+        (put::<Count>("sheep", &7, policy), 7),
+        (create::<Count>("sheep", &8, policy), 7),
+        (put::<Count>("sheep", &8, policy), 8),
+    ] {
+        replica.apply::<Jobs>(&command).unwrap();
+        let job = replica.job().unwrap();
+        assert_eq!((job.spec::<Count>(), job.lease().is_some()), (Some(spec), spec == 7));
+    }
+}
+
+#[test]
+fn an_oversized_checkpoint_is_refused_and_an_oversized_output_fails_the_job() {
+    let (mut replica, large) =
+        (Replica::with_job(Policy::default()), [0].repeat(VALUE_BYTES_MAX + 1));
+    let epoch = replica.claim(1).unwrap();
+    let action = Action::Report { epoch, report: Report::Checkpoint(large.clone()) };
+    let refused = replica.apply::<Jobs>(&Command { job: id(), action });
+    assert_eq!(refused.unwrap_err().code, ErrorCode::RequestTooLarge);
+    replica.report(epoch, Report::Finished(Ok(large)));
+    assert!(matches!(replica.job().unwrap().status, Status::Finished { result: Err(_), .. }));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 64, rng_seed: RngSeed::Fixed(18), ..ProptestConfig::default() })]
+
+    #[test]
+    fn epochs_only_grow_and_commands_are_idempotent(steps in prop::collection::vec((0..8_u8, 0..3_u16), 1..80)) {
+        let (mut replica, mut last) = (Replica::default(), 0_u64);
+        for (kind, small) in steps {
+            let epoch = last.saturating_sub(u64::from(small / 2));
+            let report = |report| Command { job: id(), action: Action::Report { epoch, report } };
+            let command = match kind {
+                0 => put::<Count>("sheep", &small.into(), Policy::default()),
+                1 => remove::<Count>("sheep"),
+                2 | 3 => Jobs::claim(id(), NodeId(small), None),
+                4 => Jobs::claim(id(), NodeId(small), Some(epoch)),
+                5 => report(Report::Released),
+                6 => report(Report::Failed("broken".into())),
+                _ => report(Report::done::<Count>(&1)),
+            };
+            replica.at = replica.at + Duration::from_millis(600);
+            let before = replica.apply::<Jobs>(&command).unwrap().and_then(|job| job.lease());
+            if let Some(lease) = replica.job().and_then(Job::lease).filter(|lease| Some(*lease) != before) {
+                prop_assert!(lease.epoch > last);
+                last = lease.epoch;
+            }
+            let once = replica.rows.clone();
+            replica.apply::<Jobs>(&command).unwrap();
+            prop_assert_eq!(&replica.rows, &once);
+            let restored = Machine::restore(&once).unwrap();
+            prop_assert_eq!(&restored.state().jobs, &replica.machine.state().jobs);
+        }
+    }
+}

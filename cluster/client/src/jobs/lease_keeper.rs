@@ -81,7 +81,8 @@ impl<L: Leased> LeaseKeeper<L> {
             return;
         }
         if !was_active {
-            self.fenced_epoch = own.iter().map(|(_, epoch)| *epoch).fold(self.fenced_epoch, u64::max);
+            self.fenced_epoch =
+                own.iter().map(|(_, epoch)| *epoch).fold(self.fenced_epoch, u64::max);
         }
         // Repeated until it is applied; without effect if another node has taken over.
         for (id, epoch) in own.into_iter().filter(|(_, epoch)| *epoch <= self.fenced_epoch) {

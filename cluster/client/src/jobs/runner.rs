@@ -152,7 +152,8 @@ impl<W: Worker> Attempts<W> {
         self.keeper.release_all().await;
     }
 
-    /// Whether a job of this kind changed. A claim without effect is repeated only at the next tick.
+    /// Whether a job of this kind changed. A claim without effect is repeated only at the next
+    /// tick.
     fn take_updates(&mut self, first: Update<Jobs, JobId>) -> bool {
         let (mut next, mut is_news) = (Some(first), false);
         while let Some(update) = next {
