@@ -1,1 +1,339 @@
-//! The control loop: makes sessions and media threads follow the replicated rooms.
+//! The control loop: one task that turns gateway requests into log commands, applied events into
+//! shard commands and session notifications, and shard events into both.
+//!
+//! Room logic is in `rooms`, packet logic in `sfu-core`. The loop holds only state that can be
+//! rebuilt: each session's peer, each track's key, and the notifications sent.
+//!
+//! Codemap: `session` local participants; `requests` gateway requests; `applied` log events;
+//! `shards` media thread events; `media` media thread commands; `calls` the server API;
+//! `notifications` fan-out to sessions; `other_nodes` failure detection and data messages;
+//! `move_participant`; `tick` deadlines; `track_timeout` stalled publishers; `taps` the egress
+//! workers' view of rooms; `ingress` sessions without a peer; `mint` new ids.
+
+mod applied;
+mod calls;
+mod ingress;
+mod media;
+mod mint;
+mod move_participant;
+mod notifications;
+mod other_nodes;
+mod requests;
+mod session;
+mod shards;
+mod taps;
+mod tick;
+mod track_timeout;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gateway_core::{
+    im::open_rooms::OpenRooms,
+    node_api::{Answer, Join, Joined, Leave, Reply, Request, SessionEvent},
+};
+use log_client::{LogClient, Subscription};
+use notify::Webhooks;
+use proto::{
+    id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
+    media::{Codec, Mid},
+    room::{
+        Command, LeaveReason, RoomSettings,
+        command::{Action, ParticipantAction},
+    },
+    time::LogTime,
+};
+use sfu_shard::ShardHandle;
+use state::rooms::{RoomTransactions, Rooms};
+use tokio::{
+    sync::{mpsc, watch},
+    task::JoinHandle,
+};
+
+pub use self::{
+    ingress::{IngressRequest, InjectedTrack, track_name},
+    other_nodes::{NodeChannels, data_streams::connect},
+    taps::{Scene, TapRequest},
+};
+use self::{other_nodes::OtherNodes, session::LocalParticipant, taps::Taps};
+
+/// Starts the loop, which runs until the gateway stops.
+#[must_use]
+pub fn start(parts: Parts) -> JoinHandle<()> {
+    tokio::spawn(Control::run(parts))
+}
+
+/// What the loop is started with.
+pub struct Parts {
+    /// The replicated state.
+    pub log: LogClient,
+    /// The media threads.
+    pub shards: Vec<ShardHandle>,
+    /// Events from the media threads.
+    pub shard_events: sfu_shard::Events,
+    /// Requests from the gateway.
+    pub requests: mpsc::Receiver<Request>,
+    /// The webhook sender.
+    pub webhooks: Webhooks,
+    /// The open rooms, shared with chat.
+    pub calls: OpenRooms,
+    /// Settings of rooms that do not say otherwise.
+    pub room_settings: RoomSettings,
+    /// Whether a join opens a room.
+    pub auto_create: bool,
+    /// Seconds after which the participants of an unreachable node are removed.
+    pub node_lost_s: u32,
+    /// Gauges for metrics.
+    pub gauges: watch::Sender<NodeGauges>,
+    /// The other nodes.
+    pub node_channels: NodeChannels,
+    /// Requests from egress workers.
+    pub tap_requests: mpsc::Receiver<TapRequest>,
+    /// Requests from ingress workers.
+    pub ingress_requests: mpsc::Receiver<IngressRequest>,
+    /// Turns true when every session is to be sent out because the node stops.
+    pub stop: watch::Receiver<bool>,
+}
+
+/// Current counts, for metrics and draining.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct NodeGauges {
+    /// Open rooms.
+    pub rooms: usize,
+    /// Participants on this node.
+    pub participants: usize,
+    /// Tracks published on this node.
+    pub tracks: usize,
+    /// Subscriptions served by this node.
+    pub subscriptions: usize,
+}
+
+/// What to do when a command was applied.
+#[derive(Debug)]
+enum Continuation {
+    /// Nothing beyond the events.
+    None,
+    /// Open the session and answer the gateway.
+    Join { join: Box<Join>, sid: ParticipantSid, reply: Reply<Joined>, feeds: InjectedTrackSender },
+    /// Send the session the result of its update.
+    Update { session: ParticipantSid, request: u32 },
+    /// Notify the session if its track was refused.
+    Publish { session: ParticipantSid, mid: Mid, cid: String },
+    /// Answer the server API by what the state holds then.
+    Call { then: calls::PendingAnswer, reply: Reply<Answer> },
+    /// Second half of a move at level 0: the participant has left, bring it into the other room.
+    Move { moving: Box<move_participant::MoveState>, reply: Reply<Answer> },
+    /// Last part of a move at level 0: the participant is there.
+    Moved { moving: Box<move_participant::MoveState>, reply: Reply<Answer> },
+}
+
+/// Delivers injected tracks to a session without a peer.
+type InjectedTrackSender = Option<mpsc::Sender<InjectedTrack>>;
+
+/// A publication in this node's media plane.
+#[derive(Clone, Debug)]
+struct Track {
+    sid: TrackSid,
+    room: RoomName,
+    publisher: ParticipantSid,
+    home: ShardId,
+    /// The codec, once media has arrived.
+    codec: Option<Codec>,
+    /// Audio level, for subscribers that arrive mid-speech; `None` while silent.
+    speaking: Option<f32>,
+}
+
+/// The control loop's state.
+struct Control {
+    log: LogClient,
+    updates: Subscription<Rooms, Continuation>,
+    shards: Vec<ShardHandle>,
+    webhooks: Webhooks,
+    calls: OpenRooms,
+    room_settings: RoomSettings,
+    auto_create: bool,
+    sessions: BTreeMap<ParticipantSid, LocalParticipant>,
+    index: Index,
+    ids: IdCounters,
+    notifications: notifications::Notifications,
+    gauges: watch::Sender<NodeGauges>,
+    other_nodes: OtherNodes,
+    taps: Taps,
+    /// Participants that the state places on this node, and that had no session at the last check.
+    orphans: BTreeSet<ParticipantSid>,
+}
+
+/// Lookup tables for sessions and tracks.
+#[derive(Debug, Default)]
+struct Index {
+    peers: BTreeMap<PeerId, ParticipantSid>,
+    rooms: BTreeMap<RoomName, BTreeMap<Identity, ParticipantSid>>,
+    tracks: BTreeMap<TrackKey, Track>,
+    keys: BTreeMap<TrackSid, TrackKey>,
+}
+
+/// Counters that ids are taken from.
+#[derive(Debug, Default)]
+struct IdCounters {
+    peer: u64,
+    track: u64,
+}
+
+/// Wakes for deadlines this often.
+const TICK_EVERY: std::time::Duration = std::time::Duration::from_millis(250);
+
+impl Control {
+    async fn run(parts: Parts) {
+        let Parts { mut requests, mut shard_events, mut stop, .. } = parts;
+        let Parts { mut tap_requests, mut ingress_requests, .. } = parts;
+        let NodeChannels { peers, out, mut incoming } = parts.node_channels;
+        let mut control = Self {
+            updates: Subscription::new(&parts.log),
+            log: parts.log,
+            shards: parts.shards,
+            webhooks: parts.webhooks,
+            calls: parts.calls,
+            room_settings: parts.room_settings,
+            auto_create: parts.auto_create,
+            sessions: BTreeMap::new(),
+            index: Index::default(),
+            ids: IdCounters::default(),
+            notifications: notifications::Notifications::default(),
+            gauges: parts.gauges,
+            other_nodes: OtherNodes::new(peers, out, parts.node_lost_s),
+            taps: Taps::default(),
+            orphans: BTreeSet::new(),
+        };
+        control.publish_open_rooms();
+        // Participants of this node's previous incarnation are gone.
+        control.remove_lost_participants(control.log.node());
+        control.check_leader();
+        let mut tick = tokio::time::interval(TICK_EVERY);
+        tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                request = requests.recv() => match request {
+                    Some(request) => control.on_request(request),
+                    None => return,
+                },
+                event = shard_events.recv() => match event {
+                    Some((_, event)) => control.on_shard_event(event),
+                    None => return,
+                },
+                Some((_, frame)) = incoming.recv() => control.on_frame(&frame),
+                Some(request) = tap_requests.recv() => control.on_tap_request(request),
+                Some(request) = ingress_requests.recv() => control.on_ingress_request(request),
+                update = control.updates.next() => control.on_update(update),
+                _ = tick.tick() => control.on_tick(),
+                Ok(()) = stop.changed() => control.on_stop(),
+            }
+            control.drain_log();
+        }
+    }
+
+    /// Handles all applied commands, then notifies the sessions.
+    fn drain_log(&mut self) {
+        while let Some(update) = self.updates.try_next() {
+            self.on_update(update);
+        }
+        self.flush_notifications();
+        self.update_scenes();
+        let gauges = NodeGauges {
+            rooms: self.rooms().count(),
+            participants: self.sessions.len(),
+            tracks: self.index.tracks.len(),
+            subscriptions: self.notifications.subscriptions,
+        };
+        self.gauges.send_if_modified(|old| std::mem::replace(old, gauges) != gauges);
+    }
+
+    /// Publishes the set of open rooms to chat.
+    fn publish_open_rooms(&self) {
+        self.calls.replace_all(self.rooms().rooms().map(|room| room.name));
+    }
+
+    /// The rooms, never ahead of the events that were handled.
+    fn rooms(&self) -> &rooms::Rooms {
+        &self.updates.state().rooms
+    }
+
+    fn submit(&self, command: &Command, then: Continuation) {
+        self.updates.submitter().submit::<Rooms>(command, then);
+    }
+
+    /// Submits two commands that take effect together or not at all.
+    fn submit_both(&self, commands: [Command; 2], then: Continuation) {
+        self.updates.submitter().submit::<RoomTransactions>(&commands.into(), then);
+    }
+
+    /// Asks something of the participant of a local session.
+    fn submit_for(&self, sid: &ParticipantSid, action: ParticipantAction, then: Continuation) {
+        let Some(session) = self.sessions.get(sid) else {
+            return;
+        };
+        let command = Command {
+            room: session.room.clone(),
+            action: Action::Participant {
+                identity: session.identity.clone(),
+                sid: Some(sid.clone()),
+                action,
+            },
+        };
+        self.submit(&command, then);
+    }
+
+    fn now(&self) -> LogTime {
+        self.log.now()
+    }
+
+    /// Disconnects every session; clients reconnect when a node answers again.
+    fn on_stop(&mut self) {
+        let sessions: Vec<ParticipantSid> = self.sessions.keys().cloned().collect();
+        for sid in sessions {
+            self.end_session(&sid, LeaveReason::ServerShutdown, true);
+        }
+    }
+
+    /// Queues an event for a session. One that does not keep up is ended: it would miss state for
+    /// ever.
+    fn notify(&mut self, sid: &ParticipantSid, event: SessionEvent) {
+        let Some(session) = self.sessions.get(sid) else {
+            return;
+        };
+        // A closed queue belongs to a client that left, whose reason is still on its way here.
+        if let Err(mpsc::error::TrySendError::Full(_)) = session.events.try_send(event) {
+            metrics::counter!("stoa_sessions_too_slow_total").increment(1);
+            self.notifications.stuck.insert(sid.clone());
+        }
+    }
+
+    /// Ends a session's local half and has the log forget its participant.
+    fn end_session(&mut self, sid: &ParticipantSid, reason: LeaveReason, rejoin: bool) {
+        self.submit_for(sid, ParticipantAction::Leave { reason }, Continuation::None);
+        self.drop_session(sid, Some(Leave { reason, rejoin }));
+    }
+
+    /// Forgets a session's local half: its peer is closed and its socket is notified.
+    fn drop_session(&mut self, sid: &ParticipantSid, leave: Option<Leave>) {
+        if let Some(leave) = leave {
+            self.notify(sid, SessionEvent::Leave(leave));
+        }
+        let Some(session) = self.sessions.remove(sid) else {
+            return;
+        };
+        self.index.peers.remove(&session.peer);
+        if let Some(room) = self.index.rooms.get_mut(&session.room) {
+            if room.get(&session.identity) == Some(sid) {
+                room.remove(&session.identity);
+            }
+            if room.is_empty() {
+                self.index.rooms.remove(&session.room);
+            }
+        }
+        self.notifications.subscriptions -= session.downlink.tracks.len();
+        self.close_peer(session.shard, session.peer);
+        tracing::info!(room = %session.room, participant = %sid, "session ended");
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -2,24 +2,26 @@
 
 mod egress;
 mod ingress;
+mod moves;
 
-use std::{collections::BTreeMap, sync::atomic::Ordering, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use cluster::link::Peers;
-use gateway::{
-    Clock,
+use gateway_core::{
     auth::Keys,
-    im::OpenRooms,
+    im::open_rooms::OpenRooms,
     node_api::{
         Answer, Call, Join, Joined, Leave, Message, NodeError, PublishIntent, Request, SessionEvent,
     },
-    webhook::Webhooks,
 };
+use log_client::{LogClient, MemoryLog};
+use mesh::Peers;
+use notify::Webhooks;
 use proto::{
     error::ErrorCode,
     grant::{Grant, Permission},
     id::{NodeId, ParticipantSid, RoomName, ShardId},
+    level::Level,
     media::{Codec, Delivery, MediaKind, Source},
     room::{
         Command, LeaveReason, Participant, Publication, RoomSettings,
@@ -28,18 +30,22 @@ use proto::{
     time::LogTime,
 };
 use sfu_shard::api::{Event, ShardConfig, Timeouts};
+use state::rooms::Rooms;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
-    AssignedEgresses, Control, EgressQueues, IngressQueues, IngressRequest, IngressTargets,
-    NodeChannels, NodeGauges, Parts, WorkerRequest, other_nodes::DataMessage,
+    IngressRequest, NodeChannels, NodeGauges, Parts, TapRequest, other_nodes::DataMessage,
 };
-use crate::room_log::{CommandId, LocalReplica, Replica as _};
 
 /// A test that waits longer than this has failed; nothing here takes a tenth of it.
 const WITHIN: Duration = Duration::from_secs(20);
 
+const NOW: LogTime = LogTime(1_800_000_000_000);
+const HERE: NodeId = NodeId(0);
+
 struct House {
+    log: LogClient,
+    memory: Arc<MemoryLog>,
     requests: mpsc::Sender<Request>,
     /// The linked nodes.
     peers: watch::Sender<Peers>,
@@ -47,11 +53,7 @@ struct House {
     frames: mpsc::Sender<(NodeId, Bytes)>,
     relayed: mpsc::Receiver<(NodeId, Bytes)>,
     stop: watch::Sender<bool>,
-    /// Assigned egresses and their workers' requests.
-    held: watch::Receiver<AssignedEgresses>,
-    asks: mpsc::Sender<WorkerRequest>,
-    /// Ingress targets and their workers' requests.
-    plans: watch::Receiver<IngressTargets>,
+    asks: mpsc::Sender<TapRequest>,
     brings: mpsc::Sender<IngressRequest>,
     /// Lets tests inject media thread events.
     media: mpsc::Sender<(ShardId, Event)>,
@@ -78,16 +80,16 @@ struct Guest {
 }
 
 fn house() -> House {
-    house_with(LocalReplica::default())
+    house_with(new_log())
 }
 
-fn house_with(replica: LocalReplica) -> House {
-    let (held_out, held) = watch::channel(AssignedEgresses::new());
-    let (asks, asked) = mpsc::channel(64);
-    let egress_queues = EgressQueues { has_worker: true, assigned: held_out, requests: asked };
-    let (plans_out, plans) = watch::channel(IngressTargets::new());
-    let (brings, brought) = mpsc::channel(64);
-    let ingress_queues = IngressQueues { plans: plans_out, asks: brought };
+fn new_log() -> (Arc<MemoryLog>, LogClient) {
+    MemoryLog::start(HERE, || NOW)
+}
+
+fn house_with((memory, log): (Arc<MemoryLog>, LogClient)) -> House {
+    let (asks, tap_requests) = mpsc::channel(64);
+    let (brings, ingress_requests) = mpsc::channel(64);
     let config = |shard: u8| ShardConfig {
         shard: ShardId(shard),
         shards: 2,
@@ -114,10 +116,9 @@ fn house_with(replica: LocalReplica) -> House {
     let (peers, seen) = watch::channel(Peers::new());
     let (out, relayed) = mpsc::channel(64);
     let (frames, incoming) = mpsc::channel(64);
-    let clock = Clock::system();
-    let webhooks = Webhooks::new(gateway::Webhook::default(), Keys::default(), clock).unwrap();
-    tokio::spawn(Control::run(Parts {
-        replica,
+    let webhooks = Webhooks::start(notify::Config::default(), Keys::default(), &log).unwrap();
+    drop(super::start(Parts {
+        log: log.clone(),
         shards: shards.handles,
         shard_events,
         requests,
@@ -128,8 +129,8 @@ fn house_with(replica: LocalReplica) -> House {
         node_lost_s: 10,
         gauges,
         node_channels: NodeChannels { peers: seen, out, incoming },
-        egress_queues,
-        ingress_queues,
+        tap_requests,
+        ingress_requests,
         stop: stopped,
     }));
     let (requests, threads) = (requests_out, Some(shards.threads));
@@ -140,9 +141,9 @@ fn house_with(replica: LocalReplica) -> House {
         frames,
         relayed,
         stop,
-        held,
+        log,
+        memory,
         asks,
-        plans,
         brings,
         media,
         shards,
@@ -325,7 +326,7 @@ fn remove(who: &str, revoke_before_s: Option<u64>) -> Call {
 #[tokio::test]
 async fn who_was_removed_comes_back_with_a_newer_token_alone() {
     let house = house();
-    let now_s = Clock::system().now().as_secs();
+    let now_s = NOW.as_secs();
     let join = async |issued_at_s: Option<u64>, expires_at_s: u64| {
         let token = Some(TokenDates { issued_at_s, expires_at_s });
         house.join_with("ada", Permission::default(), token).await
@@ -418,24 +419,30 @@ async fn changed_rights_are_told_to_the_one_they_concern() {
 }
 
 #[tokio::test]
-async fn a_moved_participant_is_in_the_other_room_under_a_new_sid() {
+async fn at_level_0_a_participant_is_removed_without_a_revocation() {
     let house = house();
+    house.memory.set_level(Level::BASE);
     let mut ada = house.join("ada").await;
-    let to: RoomName = "lounge".into();
-    let call =
-        Call::MoveParticipant { room: room(), identity: "ada".into(), destination: to.clone() };
-    house.call(call).await.unwrap();
-    let moved = ada
-        .hears(|event| match event {
-            SessionEvent::Moved(moved) => Some(moved.clone()),
-            _ => None,
-        })
-        .await;
-    assert_eq!(moved.room.name, to);
-    let found = house.call(Call::Participant { room: to, identity: "ada".into() }).await;
-    let Ok(Answer::Participant(found)) = found else { panic!("the participant is there") };
-    assert_eq!(found.sid, moved.participant.sid);
-    assert_ne!(found.sid, ada.sid);
+    house.call(remove("ada", None)).await.unwrap();
+    assert_eq!(ada.leaves().await.reason, LeaveReason::Removed);
+    assert_eq!(
+        house.call(remove("ada", Some(1))).await.unwrap_err().code,
+        ErrorCode::FeatureNotYet
+    );
+}
+
+#[tokio::test]
+async fn a_leave_that_found_no_leader_is_made_up_for() {
+    let house = house();
+    let (mut ada, mut bob) = (house.join("ada").await, house.join("bob").await);
+    house.memory.set_has_leader(false);
+    house.say(&bob, Message::Leave { reason: LeaveReason::SignalLost }).await;
+    bob.leaves().await;
+    assert_eq!(house.log.state().rooms.participants(&room()).count(), 2);
+    house.memory.set_has_leader(true);
+    tokio::time::pause();
+    ada.hears(|event| matches!(event, SessionEvent::Left(_)).then_some(())).await;
+    assert_eq!(house.log.state().rooms.participants(&room()).count(), 1);
 }
 
 #[tokio::test]
@@ -489,17 +496,17 @@ async fn a_session_whose_gateway_task_is_gone_is_ended() {
     assert_eq!(found.unwrap_err().code, ErrorCode::ParticipantNotFound);
 }
 
-/// A replica in which another node carries a participant.
-fn with_somebody_elsewhere(node: NodeId) -> LocalReplica {
+/// A log in which another node carries a participant.
+fn with_somebody_elsewhere(node: NodeId) -> (Arc<MemoryLog>, LogClient) {
     let participant = Participant { node, ..Participant::new("PA_eve".into(), "eve".into()) };
     let action = Action::Join {
         room_sid: "RM_1".into(),
         create: Some(RoomSettings::default()),
         participant: Box::new(participant),
     };
-    let mut replica = LocalReplica::default();
-    replica.submit(LogTime(1), CommandId(u64::MAX), &Command { room: room(), action });
-    replica
+    let (memory, log) = new_log();
+    drop(log.submit::<Rooms>(&Command { room: room(), action }));
+    (memory, log)
 }
 
 const ELSEWHERE: NodeId = NodeId(7);
@@ -560,8 +567,8 @@ async fn those_whom_a_lost_node_carried_leave_and_those_of_a_linked_one_stay() {
 async fn a_node_is_ready_when_somebody_leads() {
     let led = house();
     assert!(matches!(led.call(Call::Ready).await, Ok(Answer::Done)));
-    let replica = LocalReplica::default();
-    replica.leaderless.store(true, Ordering::Relaxed);
-    let leaderless = house_with(replica);
+    let (memory, log) = new_log();
+    memory.set_has_leader(false);
+    let leaderless = house_with((memory, log));
     assert_eq!(leaderless.call(Call::Ready).await.unwrap_err().code, ErrorCode::NoLeader);
 }

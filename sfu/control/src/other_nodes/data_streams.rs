@@ -13,10 +13,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use cluster::{
-    ClusterHandle,
-    link::{LinkError, Peers, channel::Channel, node_stream::NodeStream},
-};
+use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc};
@@ -46,7 +43,7 @@ struct Routes(Arc<Mutex<State>>);
 struct State {
     /// The last message's number.
     last: u64,
-    ways: BTreeMap<NodeId, Route>,
+    routes: BTreeMap<NodeId, Route>,
     /// Incoming streams per node. A node that opens streams also accepts ours.
     heard: BTreeMap<NodeId, usize>,
     arrived: BTreeMap<NodeId, Arc<PendingAcks>>,
@@ -69,15 +66,16 @@ struct PendingAcks {
 }
 
 /// Connects the control loop with those of the other nodes.
-pub(crate) fn connect(log: &ClusterHandle, channel: Channel) -> NodeChannels {
+#[must_use]
+pub fn connect(mesh: &Mesh) -> NodeChannels {
     let (out, frames) = mpsc::channel(WAITING_MAX);
     let (taken, incoming) = mpsc::channel(WAITING_MAX);
-    let ways = Routes::default();
-    tokio::spawn(receive_legacy(log.subscribe_channel(channel), taken.clone()));
-    tokio::spawn(accept(log.incoming_streams(channel), ways.clone(), taken));
-    tokio::spawn(follow(log.clone(), channel, ways.clone()));
-    tokio::spawn(send(log.clone(), channel, (ways, frames)));
-    NodeChannels { peers: log.peers(), out, incoming }
+    let routes = Routes::default();
+    tokio::spawn(receive_legacy(mesh.subscribe_channel(Channel::RoomData), taken.clone()));
+    tokio::spawn(accept(mesh.incoming_streams(Channel::RoomData), routes.clone(), taken));
+    tokio::spawn(follow(mesh.clone(), routes.clone()));
+    tokio::spawn(send(mesh.clone(), routes, frames));
+    NodeChannels { peers: mesh.peers(), out, incoming }
 }
 
 /// Receives messages from older nodes, which open no streams.
@@ -93,15 +91,11 @@ async fn receive_legacy(
 }
 
 /// Sends what the control loop has for other nodes.
-async fn send(
-    log: ClusterHandle,
-    channel: Channel,
-    (ways, mut frames): (Routes, mpsc::Receiver<(NodeId, Bytes)>),
-) {
+async fn send(mesh: Mesh, routes: Routes, mut frames: mpsc::Receiver<(NodeId, Bytes)>) {
     while let Some((node, frame)) = frames.recv().await {
-        let is_sent = match ways.send(node, &frame) {
+        let is_sent = match routes.send(node, &frame) {
             Some(is_sent) => is_sent,
-            None => log.send(node, channel, frame).is_ok(),
+            None => mesh.send(node, Channel::RoomData, frame).is_ok(),
         };
         if !is_sent {
             metrics::counter!("stoa_data_node_messages_lost_total").increment(1);
@@ -110,12 +104,12 @@ async fn send(
 }
 
 /// Keeps a stream open to every linked node.
-async fn follow(log: ClusterHandle, channel: Channel, ways: Routes) {
-    let mut peers = log.peers();
+async fn follow(mesh: Mesh, routes: Routes) {
+    let mut peers = mesh.peers();
     loop {
         let seen = peers.borrow_and_update().clone();
-        for (node, queue) in ways.renew(&seen) {
-            tokio::spawn(run_sender(log.clone(), (node, channel), ways.clone(), queue));
+        for (node, queue) in routes.renew(&seen) {
+            tokio::spawn(run_sender(mesh.clone(), node, routes.clone(), queue));
         }
         if peers.changed().await.is_err() {
             return;
@@ -125,26 +119,26 @@ async fn follow(log: ClusterHandle, channel: Channel, ways: Routes) {
 
 /// Sends to one node while its link is up.
 async fn run_sender(
-    log: ClusterHandle,
-    (node, channel): (NodeId, Channel),
-    ways: Routes,
+    mesh: Mesh,
+    node: NodeId,
+    routes: Routes,
     mut queue: mpsc::Receiver<(u64, Bytes)>,
 ) {
-    let arrived = ways.arrived(node);
+    let arrived = routes.arrived(node);
     while !queue.is_closed() {
-        if let Ok(line) = log.open_stream(node, channel).await
-            && send_messages(line, &mut queue, &arrived).await.is_ok()
+        if let Ok(stream) = mesh.open_stream(node, Channel::RoomData).await
+            && send_messages(stream, &mut queue, &arrived).await.is_ok()
         {
             return;
         }
-        ways.forget_sent(node);
+        routes.forget_sent(node);
         tokio::time::sleep(RETRY_AFTER).await;
     }
 }
 
 /// Returns when nothing more will come.
 async fn send_messages(
-    mut line: NodeStream,
+    mut stream: NodeStream,
     queue: &mut mpsc::Receiver<(u64, Bytes)>,
     arrived: &PendingAcks,
 ) -> Result<(), LinkError> {
@@ -156,31 +150,31 @@ async fn send_messages(
             },
             () = arrived.is_new.notified() => DataStreamMessage::Arrived(mem::take(&mut lock(&arrived.numbers))),
         };
-        line.send(&said).await?;
+        stream.send(&said).await?;
     }
 }
 
 /// Accepts streams from other nodes.
 async fn accept(
-    mut lines: mpsc::Receiver<(NodeId, NodeStream)>,
-    ways: Routes,
+    mut streams: mpsc::Receiver<(NodeId, NodeStream)>,
+    routes: Routes,
     taken: mpsc::Sender<(NodeId, Bytes)>,
 ) {
-    while let Some((node, line)) = lines.recv().await {
-        tokio::spawn(receive_messages(node, line, (ways.clone(), taken.clone())));
+    while let Some((node, stream)) = streams.recv().await {
+        tokio::spawn(receive_messages(node, stream, (routes.clone(), taken.clone())));
     }
 }
 
 async fn receive_messages(
     node: NodeId,
-    mut line: NodeStream,
-    (ways, taken): (Routes, mpsc::Sender<(NodeId, Bytes)>),
+    mut stream: NodeStream,
+    (routes, taken): (Routes, mpsc::Sender<(NodeId, Bytes)>),
 ) {
-    let arrived = ways.arrived(node);
-    *lock(&ways.0).heard.entry(node).or_default() += 1;
-    while let Ok(Some(said)) = line.receive::<DataStreamMessage>().await {
+    let arrived = routes.arrived(node);
+    *lock(&routes.0).heard.entry(node).or_default() += 1;
+    while let Ok(Some(said)) = stream.receive::<DataStreamMessage>().await {
         match said {
-            DataStreamMessage::Arrived(numbers) => ways.on_arrived(node, &numbers),
+            DataStreamMessage::Arrived(numbers) => routes.on_arrived(node, &numbers),
             DataStreamMessage::Message { number, frame } => {
                 let arrived = Arc::clone(&arrived);
                 let frame = Bytes::from_owner(Receipt { frame, number, arrived });
@@ -190,11 +184,11 @@ async fn receive_messages(
             }
         }
     }
-    if let Some(lines) = lock(&ways.0).heard.get_mut(&node) {
-        *lines -= 1;
+    if let Some(streams) = lock(&routes.0).heard.get_mut(&node) {
+        *streams -= 1;
     }
     // No more acknowledgements can arrive.
-    ways.forget_sent(node);
+    routes.forget_sent(node);
 }
 
 /// A message from another node, acknowledged on drop.
@@ -222,26 +216,26 @@ impl Routes {
     /// streams.
     fn send(&self, node: NodeId, frame: &Bytes) -> Option<bool> {
         let state = &mut *lock(&self.0);
-        state.heard.get(&node).filter(|lines| **lines > 0)?;
-        let way = state.ways.get_mut(&node)?;
+        state.heard.get(&node).filter(|streams| **streams > 0)?;
+        let route = state.routes.get_mut(&node)?;
         state.last += 1;
-        let is_sent = way.queue.try_send((state.last, frame.clone())).is_ok();
+        let is_sent = route.queue.try_send((state.last, frame.clone())).is_ok();
         if is_sent {
-            way.sent.insert(state.last, frame.clone());
+            route.sent.insert(state.last, frame.clone());
         }
         Some(is_sent)
     }
 
     /// Handles another node's acknowledgements.
     fn on_arrived(&self, node: NodeId, numbers: &[u64]) {
-        if let Some(way) = lock(&self.0).ways.get_mut(&node) {
-            numbers.iter().for_each(|number| drop(way.sent.remove(number)));
+        if let Some(route) = lock(&self.0).routes.get_mut(&node) {
+            numbers.iter().for_each(|number| drop(route.sent.remove(number)));
         }
     }
 
     fn forget_sent(&self, node: NodeId) {
-        if let Some(way) = lock(&self.0).ways.get_mut(&node) {
-            way.sent.clear();
+        if let Some(route) = lock(&self.0).routes.get_mut(&node) {
+            route.sent.clear();
         }
     }
 
@@ -252,15 +246,15 @@ impl Routes {
     /// Drops the routes whose link is gone or replaced, with their messages. Returns the new
     /// routes.
     fn renew(&self, seen: &Peers) -> Vec<(NodeId, mpsc::Receiver<(u64, Bytes)>)> {
-        let ways = &mut lock(&self.0).ways;
-        ways.retain(|node, way| seen.get(node) == Some(&way.link));
+        let routes = &mut lock(&self.0).routes;
+        routes.retain(|node, route| seen.get(node) == Some(&route.link));
         let mut begun = Vec::new();
         for (node, link) in seen {
-            if ways.contains_key(node) {
+            if routes.contains_key(node) {
                 continue;
             }
             let (queue, waiting) = mpsc::channel(WAITING_MAX);
-            ways.insert(*node, Route { link: *link, queue, sent: BTreeMap::new() });
+            routes.insert(*node, Route { link: *link, queue, sent: BTreeMap::new() });
             begun.push((*node, waiting));
         }
         begun

@@ -5,17 +5,20 @@ pub(crate) mod data_streams;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use cluster::link::Peers;
+use mesh::Peers;
 use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName},
     media::Delivery,
-    room::{Command, Participant},
+    room::{
+        Command, LeaveReason, Participant,
+        command::{Action, ParticipantAction},
+    },
 };
 use serde::{Deserialize, Serialize};
 use sfu_shard::Flow;
 use tokio::sync::{mpsc, watch};
 
-use super::{Continuation, Control, Replica};
+use super::{Continuation, Control};
 
 /// Ticks of 250 ms between the leader's reachability checks.
 const CHECK_EVERY: u32 = 4;
@@ -23,12 +26,8 @@ const CHECK_EVERY: u32 = 4;
 /// a leader lost its majority. Many times what an election takes.
 const LEADERLESS_MAX: u32 = 12;
 
-/// A node that knew no leader for so many ticks stops its egresses: 2 s and those 2, in which
-/// another may have taken them over.
-const CUT_OFF_AFTER: u32 = 8;
-
 /// What the control loop needs of the other nodes.
-pub(crate) struct NodeChannels {
+pub struct NodeChannels {
     /// The nodes a link is up to.
     pub(crate) peers: watch::Receiver<Peers>,
     /// Frames for their control loops. Each counts against its sender until it is dropped.
@@ -71,16 +70,6 @@ impl OtherNodes {
     /// Whether no leader has been known for longer than an election takes, or since the start.
     pub(super) const fn leaderless(&self) -> bool {
         self.leaderless >= LEADERLESS_MAX
-    }
-
-    /// Whether the others may go on without this node.
-    pub(super) const fn is_cut_off(&self) -> bool {
-        self.leaderless >= CUT_OFF_AFTER
-    }
-
-    /// The other nodes a link is up to.
-    pub(super) fn reachable(&self) -> BTreeSet<NodeId> {
-        self.peers.borrow().keys().copied().collect()
     }
 
     fn is_time(&mut self) -> bool {
@@ -129,33 +118,57 @@ impl DataMessage {
     }
 }
 
-impl<R: Replica> Control<R> {
+impl Control {
     /// Counts for how long there has been no leader.
     pub(super) fn check_leader(&mut self) {
-        let led = self.replica.has_leader();
+        let led = self.log.has_leader();
         let ticks = &mut self.other_nodes.leaderless;
         *ticks = if led { 0 } else { ticks.saturating_add(1) };
     }
 
-    /// On the leader: removes the participants of lost nodes.
+    /// Removes the participants that have no session: this node's, and on the leader those of lost
+    /// nodes.
     pub(super) fn check_lost_nodes(&mut self) {
-        if !self.replica.is_leader() {
-            self.other_nodes.silent.clear();
-            return;
-        }
         if !self.other_nodes.is_time() {
             return;
         }
-        let mut carriers = self.replica.state().hosting_nodes();
-        carriers.remove(&self.replica.node());
+        self.remove_orphans();
+        if !self.log.is_leader() {
+            self.other_nodes.silent.clear();
+            return;
+        }
+        let mut carriers = self.rooms().hosting_nodes();
+        carriers.remove(&self.log.node());
         for node in self.other_nodes.count(carriers) {
             self.remove_lost_participants(node);
         }
     }
 
+    /// A leave that found no leader, or a join that was applied after its client gave up, leaves a
+    /// participant behind. One that is just being joined has its session by the next check.
+    fn remove_orphans(&mut self) {
+        if !self.log.has_leader() {
+            return;
+        }
+        let (me, mut orphans) = (self.log.node(), BTreeSet::new());
+        for room in self.rooms().names() {
+            let own = self.rooms().participants(room).filter(|participant| participant.node == me);
+            for orphan in own.filter(|participant| !self.sessions.contains_key(&participant.sid)) {
+                orphans.insert(orphan.sid.clone());
+                if self.orphans.contains(&orphan.sid) {
+                    let action = ParticipantAction::Leave { reason: LeaveReason::SignalLost };
+                    let (identity, sid) = (orphan.identity.clone(), Some(orphan.sid.clone()));
+                    let action = Action::Participant { identity, sid, action };
+                    self.submit(&Command { room: room.clone(), action }, Continuation::None);
+                }
+            }
+        }
+        self.orphans = orphans;
+    }
+
     /// Proposes removing all participants of a node.
-    pub(super) fn remove_lost_participants(&mut self, node: NodeId) {
-        let losses: Vec<Command> = self.replica.state().node_loss_commands(node).collect();
+    pub(super) fn remove_lost_participants(&self, node: NodeId) {
+        let losses: Vec<Command> = self.rooms().node_loss_commands(node).collect();
         if losses.is_empty() {
             return;
         }
@@ -173,10 +186,9 @@ impl<R: Replica> Control<R> {
     /// Sends a data message to the nodes that host a recipient; it counts by `flow` until it has
     /// arrived there.
     pub(super) fn forward_data(&self, data: &DataMessage, flow: Option<&Flow>) {
-        let me = self.replica.node();
+        let me = self.log.node();
         let nodes: BTreeSet<NodeId> = self
-            .replica
-            .state()
+            .rooms()
             .participants(&data.room)
             .filter(|who| who.node != me && data.is_for(&who.identity, &who.sid))
             .map(|who| who.node)
@@ -199,12 +211,11 @@ impl<R: Replica> Control<R> {
     /// Warns once of a call whose participants came to be at several nodes: media stays on one, so
     /// that they neither see nor hear each other. `joined` is the participant who is new.
     pub(super) fn check_split_room(&self, room: &RoomName, joined: &Participant) {
-        let others =
-            self.replica.state().participants(room).filter(|other| other.sid != joined.sid);
+        let others = self.rooms().participants(room).filter(|other| other.sid != joined.sid);
         let nodes: BTreeSet<NodeId> = others.map(|other| other.node).collect();
         // The node that the participant joined logs the warning; a third node makes the call no
         // more split than it was.
-        if joined.node != self.replica.node() || nodes.len() != 1 || nodes.contains(&joined.node) {
+        if joined.node != self.log.node() || nodes.len() != 1 || nodes.contains(&joined.node) {
             return;
         }
         metrics::counter!("stoa_rooms_split_total").increment(1);

@@ -12,13 +12,13 @@ use sfu_shard::{
     sdp,
 };
 
-use super::{Control, Replica, Track};
+use super::{Control, Track};
 
 /// Bytes of a stream's name beside its publisher's in `a=msid`, which takes 64 (RFC 8830 section
 /// 2).
 const STREAM_NAME_MAX: usize = 32;
 
-impl<R: Replica> Control<R> {
+impl Control {
     /// Hands a command to a shard. A full queue is counted and logged: the shard is overloaded or
     /// gone.
     pub(super) fn shard(&self, shard: ShardId, command: Command) {
@@ -114,7 +114,7 @@ impl<R: Replica> Control<R> {
         let Some(session) = self.sessions.get(subscriber) else {
             return;
         };
-        let state = self.replica.state();
+        let state = self.rooms();
         let wanted = state.is_subscribed(&session.room, &session.identity, track);
         let has = session.downlink.tracks.contains(track);
         let (Some(key), true) = (self.index.keys.get(track).copied(), wanted != has) else {
@@ -180,7 +180,7 @@ impl<R: Replica> Control<R> {
         let Some(session) = self.sessions.get(subscriber) else {
             return;
         };
-        let wanted = self.replica.state().subscriptions(&session.room, &session.identity);
+        let wanted = self.rooms().subscriptions(&session.room, &session.identity);
         let wanted = wanted.into_iter().map(|(_, publication)| publication.sid);
         let mut tracks: Vec<TrackSid> = wanted.collect();
         tracks.extend(session.downlink.tracks.iter().cloned());
@@ -203,7 +203,7 @@ impl<R: Replica> Control<R> {
 }
 
 /// How a session's peer is to be opened.
-pub(super) fn peer_config(join: &gateway::node_api::Join) -> PeerConfig {
+pub(super) fn peer_config(join: &gateway_core::node_api::Join) -> PeerConfig {
     PeerConfig {
         mode: if join.single_pc { PeerMode::Single } else { PeerMode::Dual },
         codecs: join.codecs.clone(),

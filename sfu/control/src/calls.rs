@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use gateway::{
+use gateway_core::{
     auth::LEEWAY_S,
     node_api::{Answer, Call, NodeError, Reply, SessionEvent},
 };
 use proto::{
     error::{ErrorCode, Retry},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
+    level::Level,
     room::{
         Command, LeaveReason, Reject,
         command::{Action, ParticipantAction, RevokedTokens, TokenDates},
@@ -16,7 +17,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Continuation, Control, Replica, other_nodes::DataMessage, refusal, refusal_of};
+use super::{Continuation, Control, other_nodes::DataMessage};
 use crate::mint;
 
 /// Retry delay after a failed readiness check.
@@ -37,8 +38,8 @@ pub(super) enum PendingAnswer {
     Twice(Box<Command>, RoomName, Identity),
 }
 
-impl<R: Replica> Control<R> {
-    pub(super) fn on_call(&mut self, call: Call, reply: Reply<Answer>) {
+impl Control {
+    pub(super) fn on_call(&self, call: Call, reply: Reply<Answer>) {
         match call {
             Call::Ready => {
                 let _ = reply.send(self.readiness());
@@ -48,7 +49,7 @@ impl<R: Replica> Control<R> {
                 let _ = reply.send(checked.map(|()| Answer::Done));
             }
             Call::ListRooms { names } => {
-                let rooms = self.replica.state().rooms();
+                let rooms = self.rooms().rooms();
                 let listed = rooms.filter(|room| names.is_empty() || names.contains(&room.name));
                 let _ = reply.send(Ok(Answer::Rooms(listed.collect())));
             }
@@ -68,16 +69,7 @@ impl<R: Replica> Control<R> {
                 }));
             }
             Call::MoveParticipant { room, identity, destination } => {
-                self.leave_for(&room, &identity, destination, reply);
-            }
-            Call::Egress(command) => self.on_egress_call(&command, reply),
-            Call::Egresses { room } => {
-                let _ = reply.send(Ok(Answer::Egresses(self.egresses_of(room.as_ref()))));
-            }
-            Call::Ingress(command) => self.on_ingress_call(&command, reply),
-            Call::Ingresses => {
-                let all = self.replica.ingresses().ingresses().cloned().collect();
-                let _ = reply.send(Ok(Answer::Ingresses(all)));
+                self.move_participant(&room, &identity, destination, reply);
             }
             Call::RemoveParticipant { room, identity, revoke_before_s } => {
                 self.remove(room, identity, revoke_before_s, reply);
@@ -86,15 +78,16 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    /// Revokes tokens first, so that the removed participant cannot rejoin.
+    /// Revokes tokens first, so that the removed participant cannot rejoin. At level 0 the log
+    /// refuses the revocation, and the participant is only removed.
     fn remove(
-        &mut self,
+        &self,
         room: RoomName,
         identity: Identity,
         revoke_before_s: Option<u64>,
         reply: Reply<Answer>,
     ) {
-        let found = self.replica.state().participant(&room, &identity);
+        let found = self.rooms().participant(&room, &identity);
         let joined_at = found.map(|participant| participant.joined_at);
         let tokens = match (revoke_before_s, joined_at) {
             (Some(issued_before_s), _) => {
@@ -116,12 +109,15 @@ impl<R: Replica> Control<R> {
         self.submit(&of_participant(room, identity, action), call_then(PendingAnswer::Done, reply));
     }
 
-    fn on_changing_call(&mut self, call: Call, reply: Reply<Answer>) {
+    fn on_changing_call(&self, call: Call, reply: Reply<Answer>) {
         let Some((command, then)) = room_call(call) else { return };
         if let PendingAnswer::Twice(second, room, identity) = then {
-            // Both halves enter the log in a row; the answer waits for the second.
+            let then = call_then(PendingAnswer::Participant(room, identity), reply);
+            if self.log.level() >= Level::JOBS {
+                return self.submit_both([command, *second], then);
+            }
             self.submit(&command, Continuation::None);
-            self.submit(&second, call_then(PendingAnswer::Participant(room, identity), reply));
+            self.submit(&second, then);
             return;
         }
         self.submit(&command, call_then(then, reply));
@@ -129,7 +125,7 @@ impl<R: Replica> Control<R> {
 
     /// Revokes a removed participant's token, and similar ones, if it has no issue time. Only the
     /// hosting node knows the token.
-    pub(super) fn revoke_undated(&mut self, sid: &ParticipantSid) {
+    pub(super) fn revoke_undated(&self, sid: &ParticipantSid) {
         let Some(session) = self.sessions.get(sid) else { return };
         let Some(TokenDates { issued_at_s: None, expires_at_s }) = session.token else { return };
         let tokens = RevokedTokens { issued_before_s: 0, undated_until_s: expires_at_s };
@@ -143,18 +139,17 @@ impl<R: Replica> Control<R> {
         match then {
             PendingAnswer::Done => Ok(Answer::Done),
             PendingAnswer::Room(room) => self
-                .replica
-                .state()
+                .rooms()
                 .room(&room)
                 .map(Answer::Room)
-                .ok_or_else(|| refusal_of(&Reject::RoomNotFound { room })),
+                .ok_or_else(|| NodeError::from(Reject::RoomNotFound { room })),
             PendingAnswer::Participant(room, identity)
             | PendingAnswer::Twice(_, room, identity) => self.participant_of(&room, &identity),
             PendingAnswer::Muted { room, track, muted } => {
-                let found = self.replica.state().track(&room, &track);
+                let found = self.rooms().track(&room, &track);
                 let Some((owner, publication)) = found.map(|(o, p)| (o.sid.clone(), p.clone()))
                 else {
-                    return Err(refusal_of(&Reject::TrackNotFound { track }));
+                    return Err(NodeError::from(Reject::TrackNotFound { track }));
                 };
                 self.notify(&owner, SessionEvent::Muted { track, muted });
                 Ok(Answer::Track(Box::new(publication)))
@@ -164,28 +159,28 @@ impl<R: Replica> Control<R> {
 
     /// A room that is not open has no participants.
     fn participants_of(&self, room: &RoomName) -> Answer {
-        Answer::Participants(self.replica.state().participants(room).cloned().collect())
+        Answer::Participants(self.rooms().participants(room).cloned().collect())
     }
 
     fn participant_of(&self, room: &RoomName, identity: &Identity) -> Result<Answer, NodeError> {
-        let found = self.replica.state().participant(room, identity).cloned();
-        found
-            .map(|p| Answer::Participant(Box::new(p)))
-            .ok_or_else(|| refusal_of(&Reject::ParticipantNotFound { identity: identity.clone() }))
+        let found = self.rooms().participant(room, identity).cloned();
+        found.map(|p| Answer::Participant(Box::new(p))).ok_or_else(|| {
+            NodeError::from(Reject::ParticipantNotFound { identity: identity.clone() })
+        })
     }
 
     /// Without a leader joins fail, but an election is no reason to send clients elsewhere.
     fn readiness(&self) -> Result<Answer, NodeError> {
         if self.other_nodes.leaderless() {
             let retry = Retry::After(READY_RETRY_AFTER);
-            return Err(NodeError { retry, ..refusal(ErrorCode::NoLeader) });
+            return Err(NodeError { retry, ..NodeError::from(ErrorCode::NoLeader) });
         }
         Ok(Answer::Done)
     }
 
     fn send_from_outside(&self, data: DataMessage) -> Result<Answer, NodeError> {
-        if self.replica.state().room(&data.room).is_none() {
-            return Err(refusal_of(&Reject::RoomNotFound { room: data.room }));
+        if self.rooms().room(&data.room).is_none() {
+            return Err(NodeError::from(Reject::RoomNotFound { room: data.room }));
         }
         self.send_here(&data, None);
         self.send_to_nodes(&data);
@@ -252,11 +247,7 @@ fn participant_call(call: Call) -> Option<(Command, PendingAnswer)> {
         | Call::Participant { .. }
         | Call::RemoveParticipant { .. }
         | Call::SendData { .. }
-        | Call::MoveParticipant { .. }
-        | Call::Egress(_)
-        | Call::Egresses { .. }
-        | Call::Ingress(_)
-        | Call::Ingresses => None,
+        | Call::MoveParticipant { .. } => None,
     }
 }
 

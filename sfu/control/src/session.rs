@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gateway::node_api::SessionEvent;
+use gateway_core::node_api::SessionEvent;
 use proto::{
     id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackSid},
     media::{MediaKind, Mid, ViewSettings},

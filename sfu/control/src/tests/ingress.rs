@@ -1,20 +1,21 @@
 //! Tests of ingress in the control loop.
 
-use gateway::node_api::{Answer, Call, Join, Joined, Message, PublishIntent, SessionEvent};
+use gateway_core::node_api::{Join, Joined, Message, PublishIntent, SessionEvent};
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::ParticipantSid,
-    ingress::{self, Action, Ingress, IngressFault, IngressParticipant, Input, State},
+    ingress::{self, Action, Ingress, IngressParticipant, Input, State},
     media::{Codec, MediaKind, Source},
     room::{ParticipantState, Publication},
 };
+use state::ingress::Ingresses;
 use tokio::{
     sync::{mpsc, oneshot},
     time::timeout,
 };
 
 use super::{House, WITHIN, house, room};
-use crate::control::{IngressRequest, IngressTarget, InjectedTrack, track_name};
+use crate::{IngressRequest, InjectedTrack, track_name};
 
 fn guest(identity: &str) -> IngressParticipant {
     IngressParticipant {
@@ -36,21 +37,7 @@ struct Carrier {
 impl House {
     async fn ingress(&self, action: Action) -> Option<Ingress> {
         let command = ingress::Command { ingress: "IN_1".into(), action };
-        match self.call(Call::Ingress(Box::new(command))).await.unwrap() {
-            Answer::Ingress(ingress) => Some(*ingress),
-            Answer::Done => None,
-            answer => panic!("{answer:?} is no ingress"),
-        }
-    }
-
-    async fn state(&self) -> State {
-        let Ok(Answer::Ingresses(all)) = self.call(Call::Ingresses).await else { panic!("a list") };
-        all[0].state.clone()
-    }
-
-    async fn plan(&mut self) -> Option<IngressTarget> {
-        timeout(WITHIN, self.plans.changed()).await.expect("another plan").unwrap();
-        self.plans.borrow_and_update().get("IN_1").cloned()
+        self.log.submit::<Ingresses>(&command).await.unwrap().map(|ingress| *ingress)
     }
 
     async fn enter(&self, identity: &str) -> Carrier {
@@ -92,14 +79,16 @@ impl House {
 
 #[tokio::test]
 async fn a_stream_that_comes_in_publishes_what_it_is_fed_with() {
-    let mut house = house();
+    let house = house();
     let mut ada = house.join("ada").await;
     let input = Input::Stream { name: "film".into() };
     house.ingress(Action::Create { input, guest: Box::new(guest("stage")) }).await.unwrap();
-    assert_eq!(house.plan().await.unwrap().stream, "film".into());
     let mut carrier = house.enter("stage").await;
     let session = carrier.joined.participant.sid.clone();
-    assert_eq!(house.state().await, State::Live { participant: session.clone() });
+    assert_eq!(
+        house.log.state().ingresses.ingresses().next().unwrap().state,
+        State::Live { participant: session.clone() }
+    );
     house.publish(&session, MediaKind::Video, Source::Camera).await;
     house.publish(&session, MediaKind::Audio, Source::Microphone).await;
     let (first, second) = (carrier.feeds.recv().await, carrier.feeds.recv().await);
@@ -122,18 +111,5 @@ async fn a_stream_that_comes_in_publishes_what_it_is_fed_with() {
         while !matches!(carrier.events.recv().await.expect("it is told"), SessionEvent::Leave(_)) {}
     };
     timeout(WITHIN, left).await.expect("it leaves");
-    assert_eq!(house.plan().await.unwrap().guest, guest("hall"));
     assert_eq!(house.ingress(Action::Delete).await, None);
-    assert_eq!(house.plan().await, None);
-}
-
-#[tokio::test]
-async fn a_stream_that_cannot_come_in_is_said_to_be_so() {
-    let house = house();
-    let input = Input::Stream { name: "film".into() };
-    house.ingress(Action::Create { input, guest: Box::new(guest("stage")) }).await.unwrap();
-    let fault = Some(IngressFault::Reordered);
-    house.brings.send(IngressRequest::Report { ingress: "IN_1".into(), fault }).await.unwrap();
-    let said = async { while house.state().await != State::Failed(IngressFault::Reordered) {} };
-    timeout(WITHIN, said).await.expect("it is said");
 }

@@ -1,9 +1,13 @@
 //! Handlers for applied log commands and their events.
 
-use gateway::node_api::{Joined, Leave, NodeError, Reply, SessionEvent};
+use gateway_core::{
+    livekit::data,
+    node_api::{Answer, Joined, Leave, NodeError, Reply, SessionEvent},
+};
+use log_client::Update;
 use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    media::Mid,
+    media::{Delivery, Mid},
     room::{
         Command, Event, LeaveReason, Participant, ParticipantState, Publication,
         command::{Action, ParticipantAction},
@@ -12,76 +16,72 @@ use proto::{
     time::LogTime,
 };
 use sfu_shard::api::Command as ShardCommand;
+use state::rooms::{RoomEvent, Rooms};
 
 use super::{
-    Continuation, Control, InjectedTrackSender, Replica, ingress, media, refusal_of,
+    Continuation, Control, InjectedTrackSender, ingress, media,
+    other_nodes::DataMessage,
     session::{Activation, Downlink, LocalParticipant, Uplink},
     track_timeout::as_seen,
 };
-use crate::room_log::{AppliedRoomCommand, RoomLogEvent};
 
 /// Media must be up this long after the join. Shorter cuts off slow networks, longer keeps ghosts.
 const ACTIVATE_AFTER_MAX: std::time::Duration = std::time::Duration::from_secs(60);
 
-/// Most egress commands queued for a retry.
-const RETRIES_MAX: usize = 1_024;
-
-impl<R: Replica> Control<R> {
-    pub(super) fn on_log_event(&mut self, happened: RoomLogEvent) {
-        match happened {
-            RoomLogEvent::Applied(applied) => self.on_applied(applied),
-            RoomLogEvent::Egress { command_id, result } => {
-                self.on_egress_applied(command_id, result);
-            }
-            RoomLogEvent::Ingress { command_id, result } => {
-                self.on_ingress_applied(command_id, result);
-            }
-            RoomLogEvent::Refused { command_id, refusal } => {
-                if let Some(then) = self.waiting.remove(&command_id) {
-                    self.refuse(then, refusal);
+impl Control {
+    pub(super) fn on_update(&mut self, update: Update<Rooms, Continuation>) {
+        match update {
+            Update::Events { events, is_local } => {
+                let moving = self.local_move(&events);
+                for event in events {
+                    self.on_room_event(event, is_local);
+                }
+                if let Some(moving) = moving {
+                    self.arrive(moving);
                 }
             }
-            RoomLogEvent::Restored => self.on_restored(),
+            Update::Done(then, Ok(())) => self.run_continuation(then),
+            Update::Done(then, Err(error)) => self.refuse(then, error.into()),
+            Update::Gap => self.on_gap(),
         }
     }
 
     /// Handles a log gap: the skipped events cannot be delivered, so sessions rejoin for a fresh
     /// view.
-    fn on_restored(&mut self) {
-        tracing::warn!("log gap after snapshot; restarting all sessions");
+    fn on_gap(&mut self) {
+        tracing::warn!("gap in the log events; restarting all sessions");
         let sessions: Vec<ParticipantSid> = self.sessions.keys().cloned().collect();
         for sid in sessions {
             self.end_session(&sid, LeaveReason::SignalLost, true);
         }
         self.publish_open_rooms();
-        self.load_assigned_egresses();
-        self.update_ingress_targets();
     }
 
-    fn on_applied(&mut self, applied: AppliedRoomCommand) {
-        let foreign = applied.command_id.is_none();
-        let then = applied.command_id.and_then(|ticket| self.waiting.remove(&ticket));
-        let result = applied.result.map(|events| {
-            self.send_webhooks(&events);
-            for event in events {
-                self.on_event(event, foreign);
+    fn on_room_event(&mut self, event: RoomEvent, is_local: bool) {
+        match event {
+            RoomEvent::Changed(events) => {
+                events.into_iter().for_each(|event| self.on_event(event, !is_local));
             }
-        });
-        self.on_egress_events(applied.egresses);
-        self.on_ingress_events(applied.ingresses);
-        let then = then.unwrap_or(Continuation::None);
-        match result {
-            Ok(()) => self.run_continuation(applied.at, then),
-            Err(reject) => self.refuse(then, refusal_of(&reject)),
+            RoomEvent::EgressChanged(room) => {
+                if let Some(room) = self.rooms().room(&room) {
+                    self.notifications.room(room);
+                }
+            }
+            RoomEvent::Dismissed(sid) => self.end_session(&sid, LeaveReason::Removed, false),
+            RoomEvent::Announced { room, event, json } => {
+                let payload = data::from_server(&format!("stoa.{event}"), json.as_bytes());
+                let (delivery, to, to_sids) = (Delivery::Reliable, Vec::new(), Vec::new());
+                self.send_here(&DataMessage { room, delivery, to, to_sids, payload }, None);
+            }
         }
     }
 
     /// The command of a continuation was applied.
-    pub(super) fn run_continuation(&mut self, at: LogTime, then: Continuation) {
+    fn run_continuation(&mut self, then: Continuation) {
         match then {
-            Continuation::None | Continuation::Publish { .. } | Continuation::Retry { .. } => {}
+            Continuation::None | Continuation::Publish { .. } => {}
             Continuation::Join { join, sid, reply, feeds } => {
-                self.open_session(at, *join, (sid, reply), feeds);
+                self.open_session(self.now(), *join, (sid, reply), feeds);
             }
             Continuation::Update { session, request } => {
                 self.notify(&session, SessionEvent::Updated { request, result: Ok(()) });
@@ -91,12 +91,9 @@ impl<R: Replica> Control<R> {
                 let _ = reply.send(answer);
             }
             Continuation::Move { moving, reply } => self.enter(*moving, reply),
-            Continuation::Moved { moving, reply } => self.arrive(*moving, reply),
-            Continuation::Egress { egress, reply } => {
-                let _ = reply.send(self.egress_of(&egress));
-            }
-            Continuation::Ingress { ingress, reply } => {
-                let _ = reply.send(Ok(self.ingress_of(&ingress)));
+            Continuation::Moved { moving, reply } => {
+                self.arrive(*moving);
+                let _ = reply.send(Ok(Answer::Done));
             }
         }
     }
@@ -105,11 +102,6 @@ impl<R: Replica> Control<R> {
     pub(super) fn refuse(&mut self, then: Continuation, refusal: NodeError) {
         match then {
             Continuation::None => {}
-            Continuation::Retry { command } => {
-                if self.egress_rooms.retries.len() < RETRIES_MAX {
-                    self.egress_rooms.retries.push(*command);
-                }
-            }
             Continuation::Join { reply, .. } => {
                 let _ = reply.send(Err(refusal));
             }
@@ -120,10 +112,7 @@ impl<R: Replica> Control<R> {
                 self.unbind(&session, mid);
                 self.notify(&session, SessionEvent::PublishRefused { cid, refusal });
             }
-            Continuation::Call { reply, .. }
-            | Continuation::Move { reply, .. }
-            | Continuation::Egress { reply, .. }
-            | Continuation::Ingress { reply, .. } => {
+            Continuation::Call { reply, .. } | Continuation::Move { reply, .. } => {
                 let _ = reply.send(Err(refusal));
             }
             Continuation::Moved { moving, reply } => self.fail_move(&moving, reply, refusal),
@@ -140,11 +129,11 @@ impl<R: Replica> Control<R> {
     fn open_session(
         &mut self,
         at: LogTime,
-        join: gateway::node_api::Join,
+        join: gateway_core::node_api::Join,
         (sid, reply): (ParticipantSid, Reply<Joined>),
         feeds: InjectedTrackSender,
     ) {
-        let state = self.replica.state();
+        let state = self.rooms();
         let found = state.participant(&join.room, &join.identity).filter(|p| p.sid == sid);
         let (Some(participant), Some(room)) = (found.cloned(), state.room(&join.room)) else {
             // Replaced or removed before it was opened; the gateway sees the reply dropped.
@@ -199,7 +188,7 @@ impl<R: Replica> Control<R> {
         room: &RoomName,
         except: &ParticipantSid,
     ) -> Vec<Participant> {
-        let all = self.replica.state().participants(room);
+        let all = self.rooms().participants(room);
         let visible = all.filter(|p| p.sid != *except && !p.permission.hidden);
         visible.map(|p| as_seen(p, except, &self.notifications.silent)).collect()
     }
@@ -207,7 +196,7 @@ impl<R: Replica> Control<R> {
     /// Acts on what a command of this node or, if `foreign`, of another one did.
     fn on_event(&mut self, event: Event, foreign: bool) {
         let room = event.room;
-        self.egress_rooms.touch(&room);
+        self.taps.touch(&room);
         match event.kind {
             EventKind::RoomOpened(opened) => {
                 tracing::info!(%room, sid = %opened.sid, "room opened");
@@ -332,7 +321,7 @@ impl<R: Replica> Control<R> {
     }
 
     fn on_track_published(&mut self, room: &RoomName, publication: &Publication) {
-        let owner = self.replica.state().track(room, &publication.sid).map(|(p, _)| p.sid.clone());
+        let owner = self.rooms().track(room, &publication.sid).map(|(p, _)| p.sid.clone());
         let Some(owner) = owner else { return };
         let mid = self.sessions.get(&owner).and_then(|s| s.uplink.mid_of(&publication.sid));
         if let Some(mid) = mid {

@@ -1,18 +1,27 @@
 //! Moving a participant to another room: it leaves one and enters the other, keeps its connections,
 //! and publishes the same tracks again under the same sids.
+//!
+//! Both halves are one transaction, which any node may submit and the hosting node follows. At
+//! level 0 the hosting node submits one after the other.
 
-use gateway::node_api::{Answer, Moved, NodeError, Reply, SessionEvent};
+use std::collections::BTreeMap;
+
+use gateway_core::node_api::{Answer, Moved, NodeError, Reply, SessionEvent};
 use proto::{
     id::{Identity, ParticipantSid, RoomName},
+    level::Level,
     media::Mid,
     room::{
         Command, LeaveReason, Participant, Publication, Reject,
         command::{Action, ParticipantAction},
+        event::EventKind,
     },
 };
+use state::rooms::RoomEvent;
 
 use super::{
-    Continuation, Control, Replica, refusal_of,
+    Continuation, Control,
+    calls::PendingAnswer,
     session::{LocalParticipant, PublishedSection},
 };
 use crate::mint;
@@ -26,68 +35,104 @@ pub(super) struct MoveState {
     publications: Vec<(Mid, String, Publication)>,
 }
 
-impl<R: Replica> Control<R> {
-    /// First part: takes note of what it publishes and has it leave.
-    pub(super) fn leave_for(
-        &mut self,
+impl Control {
+    pub(super) fn move_participant(
+        &self,
         room: &RoomName,
         identity: &Identity,
         to: RoomName,
         reply: Reply<Answer>,
     ) {
-        let Some(participant) = self.replica.state().participant(room, identity).cloned() else {
+        let Some(leaving) = self.rooms().participant(room, identity) else {
             let missing = Reject::ParticipantNotFound { identity: identity.clone() };
-            let _ = reply.send(Err(refusal_of(&missing)));
+            let _ = reply.send(Err(missing.into()));
             return;
         };
         if *room == to {
             let _ = reply.send(Ok(Answer::Done));
             return;
         }
-        let from = participant.sid.clone();
-        let bound = self.sessions.get(&from).map(|session| session.uplink.bound.clone());
-        let publications = bound
-            .into_iter()
-            .flatten()
-            .filter_map(|(mid, bound)| {
-                let publication = participant.publications.get(&bound.track)?.clone();
-                Some((mid, bound.cid, publication))
-            })
-            .collect();
-        let moving = Box::new(MoveState { from: from.clone(), to, participant, publications });
         let action = ParticipantAction::Leave { reason: LeaveReason::Moved };
-        self.submit_for(&from, action, Continuation::Move { moving, reply });
+        let (identity, sid) = (identity.clone(), Some(leaving.sid.clone()));
+        let leave =
+            Command { room: room.clone(), action: Action::Participant { identity, sid, action } };
+        let (sid, publications) = (mint::participant_sid(), BTreeMap::new());
+        let arriving = Participant { sid, publications, ..leaving.clone() };
+        if self.log.level() < Level::JOBS
+            && let Some(moving) = self.move_state(leaving, &to, &arriving)
+        {
+            return self.submit(&leave, Continuation::Move { moving: Box::new(moving), reply });
+        }
+        let then = Continuation::Call { then: PendingAnswer::Done, reply };
+        self.submit_both([leave, self.join_command(to, arriving)], then);
     }
 
-    /// Second part: it has left; brings it into the other room.
-    pub(super) fn enter(&mut self, mut moving: MoveState, reply: Reply<Answer>) {
-        moving.participant.sid = mint::participant_sid();
-        moving.participant.publications.clear();
-        let command = Command {
-            room: moving.to.clone(),
-            action: Action::Join {
-                room_sid: mint::room_sid(),
-                create: Some(self.room_settings.clone()),
-                participant: Box::new(moving.participant.clone()),
-            },
-        };
+    /// The move of a local session, if the events of a transaction are one.
+    pub(super) fn local_move(&self, events: &[RoomEvent]) -> Option<MoveState> {
+        let changes = events.iter().filter_map(|event| match event {
+            RoomEvent::Changed(events) => Some(events),
+            _ => None,
+        });
+        let mut changes = changes.flatten();
+        let leaving = changes.find_map(|event| match &event.kind {
+            EventKind::ParticipantLeft(leaving, LeaveReason::Moved) => Some(leaving),
+            _ => None,
+        })?;
+        changes.find_map(|event| match &event.kind {
+            EventKind::ParticipantJoined(arriving) => {
+                self.move_state(leaving, &event.room, arriving)
+            }
+            _ => None,
+        })
+    }
+
+    /// Notes what a local session publishes, before leaving ends it.
+    fn move_state(
+        &self,
+        leaving: &Participant,
+        to: &RoomName,
+        arriving: &Participant,
+    ) -> Option<MoveState> {
+        let bound = self.sessions.get(&leaving.sid)?.uplink.bound.iter();
+        let publications = bound.filter_map(|(mid, bound)| {
+            Some((*mid, bound.cid.clone(), leaving.publications.get(&bound.track)?.clone()))
+        });
+        Some(MoveState {
+            from: leaving.sid.clone(),
+            to: to.clone(),
+            participant: arriving.clone(),
+            publications: publications.collect(),
+        })
+    }
+
+    fn join_command(&self, room: RoomName, participant: Participant) -> Command {
+        let (room_sid, create) = (mint::room_sid(), Some(self.room_settings.clone()));
+        Command {
+            room,
+            action: Action::Join { room_sid, create, participant: Box::new(participant) },
+        }
+    }
+
+    /// At level 0: it has left; brings it into the other room.
+    pub(super) fn enter(&self, moving: MoveState, reply: Reply<Answer>) {
+        let command = self.join_command(moving.to.clone(), moving.participant.clone());
         self.submit(&command, Continuation::Moved { moving: Box::new(moving), reply });
     }
 
-    /// The other room refused: the participant has left the first and is in none.
+    /// At level 0: the other room refused; the participant has left the first and is in none.
     pub(super) fn fail_move(
         &mut self,
         moving: &MoveState,
         reply: Reply<Answer>,
         refusal: NodeError,
     ) {
-        let leave = gateway::node_api::Leave { reason: LeaveReason::Removed, rejoin: false };
+        let leave = gateway_core::node_api::Leave { reason: LeaveReason::Removed, rejoin: false };
         self.drop_session(&moving.from, Some(leave));
         let _ = reply.send(Err(refusal));
     }
 
-    /// Third part: it is there, or was refused and has to be notified that it is in no room.
-    pub(super) fn arrive(&mut self, moving: MoveState, reply: Reply<Answer>) {
+    /// The participant is in the other room: its session follows, and publishes again.
+    pub(super) fn arrive(&mut self, moving: MoveState) {
         let sid = moving.participant.sid.clone();
         if let Some(session) = self.sessions.remove(&moving.from) {
             self.adopt(session, &moving, &sid);
@@ -108,7 +153,6 @@ impl<R: Replica> Control<R> {
             }
             self.reconcile_all_subscriptions(&sid);
         }
-        let _ = reply.send(Ok(Answer::Done));
     }
 
     /// Gives the local session its new room and sid.
@@ -135,7 +179,7 @@ impl<R: Replica> Control<R> {
         let room_index = self.index.rooms.entry(moving.to.clone()).or_default();
         room_index.insert(session.identity.clone(), sid.clone());
         self.sessions.insert(sid.clone(), session);
-        let state = self.replica.state();
+        let state = self.rooms();
         let found = state.participant(&moving.to, &moving.participant.identity).cloned();
         if let (Some(participant), Some(room)) = (found, state.room(&moving.to)) {
             let others = self.visible_others(&moving.to, sid);

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gateway::node_api::{SessionEvent, Speaker};
+use gateway_core::node_api::{SessionEvent, Speaker};
 use proto::{
     egress::{Egress, EgressState},
     grant::Permission,
@@ -12,7 +12,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{Control, Replica, track_timeout::as_seen};
+use super::{Control, track_timeout::as_seen};
 
 /// Rooms with more local sessions than this are notified once a tick instead of at once: n joins
 /// cost n, not n squared.
@@ -65,7 +65,7 @@ impl Notifications {
     }
 }
 
-impl<R: Replica> Control<R> {
+impl Control {
     /// Notifies the sessions of small rooms; large rooms wait for the tick.
     pub(super) fn flush_notifications(&mut self) {
         self.flush_notifications_of(|sessions| sessions <= PROMPT_SESSIONS_MAX);
@@ -136,8 +136,7 @@ impl<R: Replica> Control<R> {
             return;
         };
         let name = session.room.clone();
-        let everybody: Vec<Participant> =
-            self.replica.state().participants(&name).cloned().collect();
+        let everybody: Vec<Participant> = self.rooms().participants(&name).cloned().collect();
         // One entry per participant: a silent camera must not hide that its owner speaks.
         let mut levels: BTreeMap<&ParticipantSid, Option<f32>> = BTreeMap::new();
         for track in self.index.tracks.values() {
@@ -154,7 +153,7 @@ impl<R: Replica> Control<R> {
         let speakers: Vec<Speaker> = levels.into_iter().map(reported).collect();
         let reported = visible_to(&everybody, sid, &self.notifications.silent);
         self.notify(sid, SessionEvent::Participants(reported));
-        if let Some(room) = self.replica.state().room(&name) {
+        if let Some(room) = self.rooms().room(&name) {
             self.notify(sid, SessionEvent::Room(self.room_for_clients(room)));
         }
         if !speakers.is_empty() {
@@ -166,7 +165,7 @@ impl<R: Replica> Control<R> {
     pub(super) fn room_for_clients(&self, room: Room) -> Room {
         let is_out =
             |egress: &Egress| matches!(egress.state, EgressState::Live | EgressState::Interrupted);
-        let is_watched = self.replica.egresses().of_room(&room.name).any(is_out);
+        let is_watched = self.updates.state().egresses.of_room(&room.name).any(is_out);
         Room { recording: room.recording || is_watched, ..room }
     }
 
@@ -188,7 +187,7 @@ impl<R: Replica> Control<R> {
 
     fn notify_simulated(&mut self, room: &RoomName, active: bool) {
         let level = if active { 0.9 } else { 0.0 };
-        let everybody = self.replica.state().participants(room).filter(|p| !p.permission.hidden);
+        let everybody = self.rooms().participants(room).filter(|p| !p.permission.hidden);
         let speakers: Vec<Speaker> =
             everybody.map(|p| Speaker { sid: p.sid.clone(), level, active }).collect();
         for sid in self.local(room) {

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use gateway::node_api::{Section, SessionEvent, Speaker};
+use gateway_core::node_api::{Section, SessionEvent, Speaker};
 use proto::{
-    error::ErrorCode,
+    error::{ErrorCode, NodeError},
     id::{Identity, ParticipantSid, PeerId, ShardId, TrackKey},
     media::{Codec, Delivery},
     room::{LeaveReason, command::ParticipantAction},
@@ -15,11 +15,9 @@ use sfu_shard::{
     api::{Command as ShardCommand, Event, SpeakerChange},
 };
 
-use super::{
-    Continuation, Control, Replica, other_nodes::DataMessage, refusal, session::Activation,
-};
+use super::{Continuation, Control, other_nodes::DataMessage, session::Activation};
 
-impl<R: Replica> Control<R> {
+impl Control {
     pub(super) fn on_shard_event(&mut self, event: Event) {
         match event {
             Event::Answer { peer, request, sdp, sections } => {
@@ -115,7 +113,7 @@ impl<R: Replica> Control<R> {
             .collect()
     }
 
-    fn on_connected(&mut self, peer: PeerId, pc: sfu_shard::api::Pc) {
+    fn on_connected(&self, peer: PeerId, pc: sfu_shard::api::Pc) {
         let Some(sid) = self.index.peers.get(&peer).cloned() else {
             return;
         };
@@ -126,11 +124,11 @@ impl<R: Replica> Control<R> {
         }
     }
 
-    fn on_media_started(&mut self, track: TrackKey, codec: Codec) {
+    fn on_media_started(&self, track: TrackKey, codec: Codec) {
         let Some(track) = self.index.tracks.get(&track).cloned() else {
             return;
         };
-        let known = self.replica.state().track(&track.room, &track.sid);
+        let known = self.rooms().track(&track.room, &track.sid);
         if known.is_some_and(|(_, publication)| publication.codec != Some(codec)) {
             let action = ParticipantAction::UpdateTrack {
                 track: track.sid,
@@ -147,7 +145,7 @@ impl<R: Replica> Control<R> {
             return;
         };
         tracing::info!(%peer, %track, ?codec, "client has not offered the codec of a track");
-        let refusal = refusal(ErrorCode::SdpUnacceptable);
+        let refusal = NodeError::from(ErrorCode::SdpUnacceptable);
         self.notify_peer(peer, SessionEvent::SubscriptionRefused { track, refusal });
     }
 
@@ -203,7 +201,7 @@ impl<R: Replica> Control<R> {
         let Some(track) = self.index.tracks.get(&track).cloned() else {
             return;
         };
-        let publication = self.replica.state().track(&track.room, &track.sid);
+        let publication = self.rooms().track(&track.room, &track.sid);
         let codec = publication.and_then(|(_, publication)| publication.codec);
         let event = SessionEvent::SubscribedQuality { track: track.sid, codec, quality_max };
         self.notify(&track.publisher, event);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use gateway::node_api::{
+use gateway_core::node_api::{
     Join, Joined, Message, NodeError, Pc, PublishIntent, Reply, Request, SessionEvent, Simulation,
 };
 use proto::{
@@ -20,7 +20,7 @@ use proto::{
 use sfu_shard::api::Command as ShardCommand;
 
 use super::{
-    Continuation, Control, InjectedTrackSender, Replica, refusal, refusal_of,
+    Continuation, Control, InjectedTrackSender,
     session::{PENDING_MAX, PublishedSection, VIEWS_MAX},
 };
 use crate::mint;
@@ -28,7 +28,7 @@ use crate::mint;
 /// Longest reason of the connection library that is repeated to a client.
 const REASON_BYTES_MAX: usize = 200;
 
-impl<R: Replica> Control<R> {
+impl Control {
     pub(super) fn on_request(&mut self, request: Request) {
         match request {
             Request::Join { join, reply } => self.on_join(join, reply, None),
@@ -49,11 +49,11 @@ impl<R: Replica> Control<R> {
         identity: &Identity,
         token: Option<&TokenDates>,
     ) -> Result<(), NodeError> {
-        if !token.is_some_and(|token| self.replica.state().is_revoked(room, identity, token)) {
+        if !token.is_some_and(|token| self.rooms().is_revoked(room, identity, token)) {
             return Ok(());
         }
         let message = "the participant was removed from the room, and the token revoked";
-        Err(NodeError { message: message.to_owned(), ..refusal(ErrorCode::TokenExpired) })
+        Err(NodeError { message: message.to_owned(), ..NodeError::from(ErrorCode::TokenExpired) })
     }
 
     /// Whether a participant could join now.
@@ -65,12 +65,12 @@ impl<R: Replica> Control<R> {
     ) -> Result<(), NodeError> {
         let may_create = self.auto_create || grant.room_create;
         let newcomer = described(mint::participant_sid(), identity, grant);
-        let state = self.replica.state();
-        state.may_join(room, &newcomer, may_create).map_err(|reject| refusal_of(&reject))
+        let state = self.rooms();
+        state.may_join(room, &newcomer, may_create).map_err(NodeError::from)
     }
 
     pub(super) fn on_join(
-        &mut self,
+        &self,
         join: Box<Join>,
         reply: Reply<Joined>,
         feeds: InjectedTrackSender,
@@ -82,7 +82,7 @@ impl<R: Replica> Control<R> {
         let sid = mint::participant_sid();
         let participant = Participant {
             joined_at: self.now(),
-            node: self.replica.node(),
+            node: self.log.node(),
             auto_subscribe: join.auto_subscribe,
             client: proto::room::model::ClientTraits {
                 protocol: join.client_protocol,
@@ -167,7 +167,7 @@ impl<R: Replica> Control<R> {
         let Some(session) = self.sessions.get(sid) else {
             return;
         };
-        let state = self.replica.state();
+        let state = self.rooms();
         if let Some(track) = backup_of {
             // A second codec of a track joins that track; its media is not forwarded in this
             // version.
@@ -179,9 +179,9 @@ impl<R: Replica> Control<R> {
         }
         let allowed = state.may_publish(&session.room, &session.identity, publication.source);
         let refused = match allowed {
-            Err(reject) => Some(refusal_of(&reject)),
+            Err(reject) => Some(NodeError::from(reject)),
             Ok(()) if session.uplink.pending.len() >= PENDING_MAX => {
-                Some(refusal(ErrorCode::TooManyTracks))
+                Some(NodeError::from(ErrorCode::TooManyTracks))
             }
             Ok(()) => None,
         };
@@ -241,7 +241,7 @@ impl<R: Replica> Control<R> {
     }
 
     fn on_audience(
-        &mut self,
+        &self,
         sid: &ParticipantSid,
         mut audience: Audience,
         by_session: BTreeMap<ParticipantSid, TrackAccess>,
@@ -250,7 +250,7 @@ impl<R: Replica> Control<R> {
             return;
         };
         if let Audience::Only(named) = &mut audience {
-            let state = self.replica.state();
+            let state = self.rooms();
             let whose = |sid: &ParticipantSid| state.identity_of(&session.room, sid);
             let of = |(sid, access)| Some((whose(&sid)?, access));
             named.extend(by_session.into_iter().filter_map(of));

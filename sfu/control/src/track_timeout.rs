@@ -4,22 +4,22 @@
 
 use std::collections::BTreeSet;
 
-use gateway::webhook::WebhookKind;
+use notify::WebhookKind;
 use proto::{
     id::{ParticipantSid, TrackKey, TrackSid},
     room::Participant,
 };
 
-use super::{Control, Replica};
+use super::Control;
 
-impl<R: Replica> Control<R> {
+impl Control {
     /// A local publisher's track timed out or resumed.
     pub(super) fn on_track_timeout(&mut self, key: TrackKey, is_silent: bool) {
         let Some(track) = self.index.tracks.get(&key) else { return };
         let silent = &mut self.notifications.silent;
         let is_news =
             if is_silent { silent.insert(track.sid.clone()) } else { silent.remove(&track.sid) };
-        let state = self.replica.state();
+        let state = &self.updates.state().rooms;
         let (Some(room), Some((owner, publication)), true) =
             (state.room(&track.room), state.track(&track.room, &track.sid), is_news)
         else {
@@ -31,7 +31,7 @@ impl<R: Replica> Control<R> {
         // This is not replicated, so the leader cannot send the webhook.
         self.webhooks.notify(kind, &room, Some(owner), Some(publication));
         let owner = owner.clone();
-        self.egress_rooms.touch(&track.room);
+        self.taps.touch(&track.room);
         self.notifications.participant(&track.room, owner);
     }
 }

@@ -1,0 +1,97 @@
+//! Chat's connection to the cluster: commands and queries go to the log, soft state to the mesh.
+
+mod room_closure;
+mod soft_state;
+
+use log_client::{LogClient, SubmitError, Submitter, Subscription, Update};
+use mesh::Mesh;
+use proto::{error::ErrorCode, id::NodeId, im::Reject};
+use state::chat::Chat;
+use tokio::sync::mpsc;
+
+pub use self::room_closure::end_live_chats_with_rooms;
+use super::node_api::{
+    CommandReply, CompletedCommand, NodeEvent, NodeEvents, Request, RequestError, Requests,
+};
+
+/// Requests that may wait for the log.
+const REQUESTS_MAX: usize = 16_384;
+/// Events that may wait for the hub; beyond them the subscription's backlog grows.
+const EVENTS_MAX: usize = 4_096;
+/// Updates handed to the hub at once.
+const BATCH_MAX: usize = 4_096;
+
+/// Starts the tasks behind chat's two queues. `voters` lists the nodes that vote.
+pub fn connect(
+    log: &LogClient,
+    mesh: &Mesh,
+    voters: impl Fn() -> Vec<NodeId> + Send + 'static,
+) -> (Requests, NodeEvents) {
+    let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
+    let (events_out, events) = mpsc::channel(EVENTS_MAX);
+    let updates = Subscription::new(log);
+    tokio::spawn(serve(log.clone(), mesh.clone(), updates.submitter().clone(), requests));
+    tokio::spawn(deliver(updates, events_out.clone()));
+    tokio::spawn(soft_state::receive(mesh.clone(), voters, events_out));
+    (requests_out, events)
+}
+
+async fn serve(
+    log: LogClient,
+    mesh: Mesh,
+    submitter: Submitter<Chat, CommandReply>,
+    mut requests: mpsc::Receiver<Request>,
+) {
+    while let Some(request) = requests.recv().await {
+        match request {
+            Request::Propose { command, back } => submitter.submit::<Chat>(&command, back),
+            Request::Query { query, back } => {
+                let (log, now) = (log.clone(), log.now());
+                tokio::spawn(async move {
+                    let read = log.read(move |rows| im::query(rows, now, &query)).await;
+                    let answer =
+                        read.map_err(RequestError::from).and_then(|read| Ok(Box::new(read?)));
+                    // The caller may be gone.
+                    let _ = back.send(answer);
+                });
+            }
+            Request::SendToPeer(message) => soft_state::send(&mesh, &message),
+        }
+    }
+}
+
+/// Hands over what was applied in batches: every hand-over may wake a thread.
+async fn deliver(mut updates: Subscription<Chat, CommandReply>, out: mpsc::Sender<NodeEvent>) {
+    loop {
+        let (mut applied, mut answers, mut has_gap) = (Vec::new(), Vec::new(), false);
+        let first = std::iter::once(updates.next().await);
+        for update in first.chain(std::iter::from_fn(|| updates.try_next())).take(BATCH_MAX) {
+            match update {
+                Update::Events { mut events, .. } => applied.append(&mut events),
+                Update::Done(back, reply) => {
+                    answers.push(CompletedCommand { back, reply: reply.map_err(request_error) });
+                }
+                Update::Gap => {
+                    has_gap = true;
+                    break;
+                }
+            }
+        }
+        let gap = has_gap.then_some(NodeEvent::Skipped);
+        for event in [NodeEvent::Applied(applied, answers)].into_iter().chain(gap) {
+            if out.send(event).await.is_err() {
+                return;
+            }
+        }
+    }
+}
+
+fn request_error(error: SubmitError<Reject>) -> RequestError {
+    match error {
+        SubmitError::Rejected(reject) => RequestError::Rejected(reject),
+        SubmitError::Refused(refusal) if refusal.code == ErrorCode::OutcomeUnknown => {
+            RequestError::Unknown
+        }
+        SubmitError::Refused(refusal) => RequestError::Refusal(refusal),
+    }
+}

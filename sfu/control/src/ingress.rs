@@ -1,0 +1,87 @@
+//! Ingress sessions: the participants of streams that are published into rooms.
+//!
+//! An ingress participant is a session without a peer. Its ingress worker injects packets into a
+//! media thread; otherwise it is an ordinary session.
+
+use gateway_core::node_api::{Join, Joined, Message, Reply};
+use proto::{
+    id::{ParticipantSid, ShardId, TrackKey},
+    media::{MediaKind, Mid},
+    room::Publication,
+};
+use sfu_shard::api::Command as ShardCommand;
+use tokio::sync::mpsc;
+
+use super::{Control, Track, media::spec_of, session::Uplink};
+
+/// A request from an ingress worker.
+#[derive(Debug)]
+pub enum IngressRequest {
+    /// Lets a stream into a room.
+    Join {
+        /// The join request.
+        join: Box<Join>,
+        /// Receives the tracks to inject packets into.
+        feeds: mpsc::Sender<InjectedTrack>,
+        /// Answered when it is in.
+        reply: Reply<Joined>,
+    },
+    /// A message of such a session, as clients have them.
+    Message {
+        /// The sending session.
+        session: ParticipantSid,
+        /// The message.
+        message: Message,
+    },
+}
+
+/// A published track that wants packets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct InjectedTrack {
+    /// Audio or video.
+    pub kind: MediaKind,
+    /// Its key in the media plane.
+    pub track: TrackKey,
+    /// The shard that takes its packets.
+    pub home: ShardId,
+}
+
+/// The client's id of the one track of each kind.
+pub const fn track_name(kind: MediaKind) -> &'static str {
+    match kind {
+        MediaKind::Video => "pictures",
+        MediaKind::Audio => "sound",
+    }
+}
+
+/// What a session without a peer may publish, as if it had offered it.
+pub(super) fn uplink() -> Uplink {
+    let section = |(mid, kind)| Some((Mid::new(mid)?, (track_name(kind).to_owned(), kind)));
+    let sections = [("0", MediaKind::Video), ("1", MediaKind::Audio)];
+    Uplink { offered: sections.into_iter().filter_map(section).collect(), ..Uplink::default() }
+}
+
+impl Control {
+    pub(super) fn on_ingress_request(&mut self, request: IngressRequest) {
+        match request {
+            IngressRequest::Join { join, feeds, reply } => self.on_join(join, reply, Some(feeds)),
+            IngressRequest::Message { session, message } => self.on_message(&session, message),
+        }
+    }
+
+    /// Starts an injected track and notifies its ingress worker.
+    pub(super) fn start_injected_track(
+        &self,
+        track: TrackKey,
+        of: &Track,
+        publication: &Publication,
+    ) {
+        let spec = spec_of(publication);
+        self.shard(of.home, ShardCommand::InjectTrack { track, spec });
+        let feeds = self.sessions.get(&of.publisher).and_then(|session| session.feeds.as_ref());
+        let feed = InjectedTrack { kind: publication.kind, track, home: of.home };
+        if feeds.is_some_and(|feeds| feeds.try_send(feed).is_err()) {
+            tracing::debug!(publisher = %of.publisher, "ingress worker has gone");
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! Tests of moving participants between rooms.
+
+use gateway_core::node_api::{Call, SessionEvent};
+use proto::{error::ErrorCode, level::Level, room::RoomSettings};
+
+use super::{ELSEWHERE, house, house_with, room, with_somebody_elsewhere};
+
+fn to_lounge(identity: &str) -> Call {
+    Call::MoveParticipant { room: room(), identity: identity.into(), destination: "lounge".into() }
+}
+
+#[tokio::test]
+async fn a_moved_participant_is_in_the_other_room_under_a_new_sid() {
+    for level in [Level::BASE, Level::MAX] {
+        let house = house();
+        house.memory.set_level(level);
+        let mut ada = house.join("ada").await;
+        house.call(to_lounge("ada")).await.unwrap();
+        let moved = |event: &SessionEvent| match event {
+            SessionEvent::Moved(moved) => Some(moved.clone()),
+            _ => None,
+        };
+        let (moved, state) = (ada.hears(moved).await, house.log.state());
+        assert_eq!(moved.room.name, "lounge".into());
+        let found = state.rooms.participant(&moved.room.name, &"ada".into()).unwrap();
+        assert_eq!(found.sid, moved.participant.sid);
+        assert_ne!(found.sid, ada.sid);
+    }
+}
+
+#[tokio::test]
+async fn any_node_moves_a_participant_and_a_full_room_leaves_it_where_it_was() {
+    let house = house_with(with_somebody_elsewhere(ELSEWHERE));
+    let settings = RoomSettings { participants_max: 1, ..RoomSettings::default() };
+    house.call(Call::CreateRoom { room: "lounge".into(), settings }).await.unwrap();
+    let ada = house.join("ada").await;
+    house.call(to_lounge("eve")).await.unwrap();
+    assert_eq!(house.call(to_lounge("ada")).await.unwrap_err().code, ErrorCode::RoomFull);
+    let state = house.log.state();
+    assert_eq!(state.rooms.participant(&"lounge".into(), &"eve".into()).unwrap().node, ELSEWHERE);
+    assert_eq!(state.rooms.participant(&room(), &"ada".into()).unwrap().sid, ada.sid);
+}
