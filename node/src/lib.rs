@@ -1,41 +1,31 @@
 //! The program `stoa` as a library: rooms, chat and live streams in one process.
 //!
-//! This crate composes: it reads the configuration, starts the media threads and the HTTP
-//! endpoints, and runs the control loop that makes local action follow replicated state. It decides
-//! nothing that a pure crate could decide. It drives its own runtime, so that the binary above it
-//! is linked and not compiled again.
+//! This crate composes: it reads the configuration, and starts and stops the services of other
+//! crates. It drives its own runtime, so that the binary above it is linked and not compiled again.
 //!
-//! Codemap: `config`; `wiring` start and stop; `control` the loop; `room_log` the rooms as the loop
-//! sees them; `log_client` and `domains` the replicated log and its state machine; `chat`; `egress`
-//! rooms sent out as streams; `live` streams, their endpoints and recordings; `ingress` streams
-//! published into rooms; `whep` WHEP and WHIP for streams; `live_to_rtp` packetization for both;
-//! `admin` and `cli` the operator's API and commands; `telemetry` logs and metrics; `token` access
-//! tokens on the command line; `mint` new ids; `clock`.
+//! Codemap: `config` and `limits` settings; `wiring` start and stop; `log` the replicated log below
+//! its typed client; `live` the setup of live streams; `cli` the operator's commands; `telemetry`
+//! logs and metrics; `token` access tokens on the command line; `clock`.
 
-mod admin;
-mod chat;
 mod cli;
 mod clock;
 mod config;
-mod control;
-mod domains;
-mod egress;
-mod ingress;
 mod limits;
 mod live;
-mod live_to_rtp;
-mod log_client;
-mod mint;
-mod room_log;
+mod log;
 mod telemetry;
 mod token;
-mod whep;
 mod wiring;
 
 use std::{io::Write as _, net::IpAddr, path::PathBuf, process::ExitCode};
 
 use clap::{Parser, Subcommand};
+use cluster::{Incompatible, StartError};
 use config::{Config, Flags};
+
+/// The exit status when program and data do not fit, so that a restart cannot help: `EX_CONFIG` of
+/// sysexits.h.
+const INCOMPATIBLE: u8 = 78;
 
 /// WebRTC rooms, instant messaging and live broadcasting in one program.
 #[derive(Debug, Parser)]
@@ -64,6 +54,10 @@ enum Command {
         /// Address to listen on [default: 0.0.0.0; 127.0.0.1 with --dev].
         #[arg(long)]
         bind: Option<IpAddr>,
+        /// Skip the unreadable commands of this log entry. Only if no node can read it, and then
+        /// on every node.
+        #[arg(long, value_name = "INDEX")]
+        skip_entry: Vec<u64>,
     },
     /// Make an access token.
     Token(token::Args),
@@ -73,7 +67,7 @@ enum Command {
     Backup(cli::Backup),
     /// Make a new node's data from a backup.
     Restore(cli::Restore),
-    /// Make certificates, show nodes, add and remove them.
+    /// Make certificates, show nodes and jobs, add and remove nodes, hold or raise the level.
     #[command(subcommand)]
     Cluster(cli::Cluster),
 }
@@ -86,16 +80,25 @@ pub fn run_program() -> ExitCode {
         Err(error) => {
             // Logging may not have started yet. A closed standard error is ignored.
             let _ = writeln!(std::io::stderr(), "stoa: {error:#}");
-            ExitCode::FAILURE
+            let is_incompatible = error.chain().any(|cause| {
+                cause.is::<Incompatible>()
+                    || matches!(cause.downcast_ref(), Some(StartError::Incompatible(_)))
+            });
+            if is_incompatible { ExitCode::from(INCOMPATIBLE) } else { ExitCode::FAILURE }
         }
     }
 }
 
 fn run(command: Command) -> anyhow::Result<()> {
     match command {
-        Command::Serve { dev, config, data, port_base, bind } => {
+        Command::Serve { dev, config, data, port_base, bind, skip_entry } => {
             let flags = Flags { dev, data, port_base, bind };
             let config = Config::load(config.as_deref(), flags)?;
+            let config = Config {
+                program: telemetry::version().to_owned(),
+                skip_entries: skip_entry,
+                ..config
+            };
             telemetry::start_log(&config.log)?;
             use_small_pages();
             raise_file_limit();

@@ -2,20 +2,21 @@
 
 use std::{
     net::{IpAddr, SocketAddr, UdpSocket},
-    sync::Arc,
     time::Duration,
 };
 
 use anyhow::Context;
-use cluster::link::channel::Channel;
+use cluster::{ClusterHandle, Role};
 use gateway::{
     Clock, Gateway,
     auth::Keys,
     im::{self, Chat, Mint, Secret, resume_buffer::Close},
-    webhook::Webhooks,
 };
-use live_origin::record::Recordings;
+use live_service::LiveService;
+use log_client::LogClient;
+use notify::Webhooks;
 use proto::{egress::command::Quota, id::ShardId, media::Codec, unit::Bitrate};
+use sfu_control::NodeGauges;
 use sfu_shard::api::{Command, ShardConfig};
 use tokio::{
     net::TcpListener,
@@ -24,26 +25,12 @@ use tokio::{
     task::JoinHandle,
 };
 
-use crate::{
-    admin, chat,
-    config::Config,
-    control::{Control, NodeGauges, Parts, WorkerRequest, data_streams},
-    egress::{self, Streams},
-    ingress,
-    live::{Origin, RecordingListeners},
-    live_to_rtp::Transcoders,
-    log_client::{self, ChatCommit},
-    room_log::LogReplica,
-    telemetry::Metrics,
-    whep::Whep,
-};
+use crate::{config::Config, telemetry::Metrics};
 
 /// Requests of the gateway that may wait for the control loop.
 const REQUESTS_MAX: usize = 16_384;
-/// Capacity of chat's event queue to the gateway; commits wait when it is full.
-const NOTICES_MAX: usize = 4_096;
-/// The nodes' channel for data messages of calls.
-const DATA: Channel = Channel(2);
+/// Requests of egress or ingress workers that may wait for it.
+const WORKER_REQUESTS_MAX: usize = 1_024;
 /// Where bandwidth estimation starts: enough for 360p video at once, little enough for a phone.
 const BWE_START: Bitrate = Bitrate::from_kbps(1_000);
 /// Webhooks still under way when the node stops get this long.
@@ -59,30 +46,33 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     std::fs::create_dir_all(&config.data)
         .with_context(|| format!("creating the data directory {}", config.data.display()))?;
     let addresses = node_addresses(&config);
-    let log_client::LogClient { log, rooms, chat } =
-        log_client::start(log_client::config(&config)?).await.context("starting the log")?;
-    let shards = start_shards(&config, &addresses)?;
-    let (handles, threads) = (shards.handles.clone(), shards.threads);
+    let (cluster, log) =
+        crate::log::start(crate::log::config(&config)?).await.context("starting the log")?;
+    let sfu_shard::Shards { handles: shards, events, threads, .. } =
+        start_shards(&config, &addresses)?;
     let (gauges_out, gauges) = watch::channel(NodeGauges::default());
     let metrics =
-        Metrics::start(shards.handles.clone(), gauges.clone(), log.clone(), config.data.clone())?;
-    let clock = clock(log.clone());
-    let origin = Origin::start(&config, &log).await?;
-    let (registry, recordings) = (origin.registry.clone(), origin.recordings.clone());
-    let worker = egress::worker(&config.egress.worker);
-    let transcoders = Transcoders::new(worker.clone());
-    let (whep, shard_events) =
-        Whep::start(registry.clone(), transcoders.clone(), &shards.handles, shards.events);
-    let api_config = gateway_config(&config, Streams::new(&origin, whep, log.node()));
-    let webhooks = webhooks(&api_config, &clock)?;
-    let (stop_sessions, sessions_stopped) = watch::channel(false);
+        Metrics::start(shards.clone(), gauges.clone(), cluster.clone(), config.data.clone())?;
+    let webhooks = start_webhooks(&config, &log).await?;
+    let (taps, tap_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
+    let (sessions, ingress_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
+    let parts = live_service::Parts {
+        log: log.clone(),
+        mesh: cluster.mesh(),
+        webhooks: webhooks.clone(),
+        shards: shards.clone(),
+        shard_events: events,
+        taps,
+        sessions,
+        member_url: member_url(cluster.clone()),
+    };
+    let (live, shard_events) = LiveService::start(crate::live::settings(&config)?, parts).await?;
+    let (stop_sessions, stop) = watch::channel(false);
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
     let calls = im::OpenRooms::default();
-    let (egress_queues, worker_requests) =
-        egress::start(worker, config.images(), registry.clone(), recordings.clone());
-    let control = tokio::spawn(Control::run(Parts {
-        replica: LogReplica::follow(log.clone(), rooms)?,
-        shards: shards.handles,
+    let control = sfu_control::start(sfu_control::Parts {
+        log: log.clone(),
+        shards: shards.clone(),
         shard_events,
         requests,
         webhooks: webhooks.clone(),
@@ -91,31 +81,30 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         auto_create: config.room.auto_create,
         node_lost_s: config.timeouts.node_lost_s,
         gauges: gauges_out,
-        node_channels: data_streams::connect(&log, DATA),
-        egress_queues,
-        ingress_queues: ingress::start(registry, transcoders, &handles),
-        stop: sessions_stopped,
-    }));
-    let gateway = Gateway::new(api_config, requests_out, clock);
-    let chat_config = im::Config { calls, ..chat_config(&config, &log) };
-    let chat = start_chat(chat_config, &gateway, (&log, chat), &webhooks);
-    let (routes, files) = routes(&config, &log, origin, (&webhooks, worker_requests)).await?;
+        node_channels: sfu_control::connect(&cluster.mesh()),
+        tap_requests,
+        ingress_requests,
+        stop,
+    });
+    let gateway =
+        Gateway::new(gateway_config(&config, &live), requests_out, log.clone(), clock(&log));
+    let chat = start_chat(chat_config(&config, &log, calls), &gateway, &cluster, &log);
+    let gateway = gateway.with_chat(chat.clone()).with_files(live.files());
     let listener = listen(config.http()).await?;
     announce(&config, &addresses, &metrics);
-    let routes = metrics.router(webhooks.clone()).merge(chat.router()).merge(routes);
-    let server = HttpServer::spawn(gateway.clone().with_files(files), listener, routes);
-    until_stopped(&config, &gateway, gauges.clone(), &log).await?;
-    transfer_leadership(&log).await;
+    let routes = metrics.router(webhooks.clone()).merge(admin_routes(&config, &cluster, log));
+    let server = HttpServer::spawn(gateway.clone(), listener, routes.merge(live.routes()));
+
+    until_stopped(&config, &gateway, gauges.clone(), &cluster).await?;
+    transfer_leadership(&cluster).await;
     chat.close_all(Close::Draining);
     stop_sessions.send_replace(true);
-    let _ =
-        tokio::time::timeout(CLOSE_WITHIN, gauges.clone().wait_for(|c| c.participants == 0)).await;
     drop(gateway);
-    server.stop().await;
-    finish(&recordings, &webhooks).await;
+    tokio::join!(live.stop(), server.stop_when_empty(gauges));
+    webhooks.drain(WEBHOOKS_WITHIN).await;
     control.abort();
-    shut(&log).await;
-    stop_shards(&handles);
+    shut(&cluster).await;
+    stop_shards(&shards);
     tokio::task::spawn_blocking(move || threads.join()).await?;
     tracing::info!("stopped");
     Ok(())
@@ -134,7 +123,9 @@ impl HttpServer {
         Self { task: tokio::spawn(serve), stop }
     }
 
-    async fn stop(self) {
+    async fn stop_when_empty(self, mut gauges: watch::Receiver<NodeGauges>) {
+        let empty = gauges.wait_for(|gauges| gauges.participants == 0);
+        let _ = tokio::time::timeout(CLOSE_WITHIN, empty).await;
         self.stop.send_replace(true);
         if tokio::time::timeout(CLOSE_WITHIN, self.task).await.is_err() {
             tracing::warn!("some sockets did not close in time");
@@ -143,39 +134,46 @@ impl HttpServer {
 }
 
 /// The gateway's clock: log time, so that one wrong clock expires no tokens.
-fn clock(log: cluster::ClusterHandle) -> Clock {
+fn clock(log: &LogClient) -> Clock {
+    let log = log.clone();
     Clock::new(move || log.now())
 }
 
-fn webhooks(api_config: &gateway::Config, clock: &Clock) -> anyhow::Result<Webhooks> {
-    let to = api_config.webhook.clone().unwrap_or_default();
-    Ok(Webhooks::new(to, api_config.keys.clone(), clock.clone())?)
+fn keys(config: &Config) -> Keys {
+    config.keys.clone().into_iter().collect()
 }
 
-/// Admin and stream routes, and stream files. Also starts the non-HTTP stream listeners.
-async fn routes(
-    config: &Config,
-    log: &cluster::ClusterHandle,
-    origin: Origin,
-    (webhooks, requests): (&Webhooks, mpsc::Sender<WorkerRequest>),
-) -> anyhow::Result<(axum::Router, gateway::sendfile::Files)> {
-    let keys = config.keys.clone().into_iter().collect();
-    let admin = admin::router(log.clone(), config.data.clone(), keys, config.warnings());
-    let listeners = RecordingListeners { webhooks: webhooks.clone(), requests };
-    let (live, files) = origin.open(config, listeners).await?;
-    Ok((admin.merge(live), files))
+/// Where clients are sent to reach this node, as the cluster's membership has it.
+fn member_url(cluster: ClusterHandle) -> Box<dyn Fn() -> String + Send + Sync> {
+    Box::new(move || {
+        cluster
+            .status()
+            .nodes
+            .remove(&cluster.node())
+            .map(|(member, _)| member.http)
+            .unwrap_or_default()
+    })
 }
 
-/// Finishes recordings and sends their webhooks. What takes too long is finished by the next start.
-async fn finish(recordings: &Recordings, webhooks: &Webhooks) {
-    if tokio::time::timeout(CLOSE_WITHIN, recordings.close()).await.is_err() {
-        tracing::warn!("some recordings were not finished in time; the next start does it");
-    }
-    webhooks.drain(WEBHOOKS_WITHIN).await;
+async fn start_webhooks(config: &Config, log: &LogClient) -> anyhow::Result<Webhooks> {
+    let (urls, api_key) = (config.webhook.urls.clone(), config.webhook.api_key.clone());
+    let webhooks = Webhooks::start(notify::Config { urls, api_key }, keys(config), log)?;
+    webhooks.registered().await;
+    Ok(webhooks)
 }
 
-async fn shut(log: &cluster::ClusterHandle) {
-    if let Err(error) = log.shutdown().await {
+fn admin_routes(config: &Config, cluster: &ClusterHandle, log: LogClient) -> axum::Router {
+    cluster_admin::router(cluster_admin::Admin {
+        cluster: cluster.clone(),
+        log,
+        data: config.data.clone(),
+        keys: keys(config),
+        warnings: config.warnings(),
+    })
+}
+
+async fn shut(cluster: &ClusterHandle) {
+    if let Err(error) = cluster.shutdown().await {
         tracing::error!(%error, "the log did not close cleanly; the next start repairs it");
     }
 }
@@ -184,23 +182,26 @@ async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
     TcpListener::bind(address).await.with_context(|| format!("listening on {address}"))
 }
 
-/// Chat's endpoints, and the tworker_requests between them and the log.
+/// Chat's endpoints, and the tasks between them and the cluster.
 fn start_chat(
     config: im::Config,
     gateway: &Gateway,
-    (log, news): (&cluster::ClusterHandle, mpsc::Receiver<Vec<ChatCommit>>),
-    webhooks: &Webhooks,
+    cluster: &ClusterHandle,
+    log: &LogClient,
 ) -> Chat {
-    let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
-    let (notices_out, notices) = mpsc::channel(NOTICES_MAX);
-    chat::start(log, requests, news, notices_out);
-    let chat = Chat::new(gateway, config, requests_out, Mint::system());
-    tokio::spawn(chat.clone().run(notices));
-    tokio::spawn(chat.clone().end_with_calls(webhooks.closed_rooms()));
+    let (mesh, cluster) = (cluster.mesh(), cluster.clone());
+    let voters = move || {
+        let nodes = cluster.status().nodes.into_iter();
+        nodes.filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| node).collect()
+    };
+    let (requests, events) = im::log::connect(log, &mesh, voters);
+    im::log::end_live_chats_with_rooms(log, config.live_in_calls);
+    let chat = Chat::new(gateway.state(), config, requests, Mint::system());
+    tokio::spawn(chat.clone().run(events));
     chat
 }
 
-fn chat_config(config: &Config, log: &cluster::ClusterHandle) -> im::Config {
+fn chat_config(config: &Config, log: &LogClient, calls: im::OpenRooms) -> im::Config {
     let secret = if config.chat.secret.is_empty() {
         // One configured key is one text; whatever it is, every node of the cluster has it.
         let keys: String =
@@ -214,6 +215,7 @@ fn chat_config(config: &Config, log: &cluster::ClusterHandle) -> im::Config {
         live_in_calls: !config.chat.live_in_calls_disabled,
         live_in_calls_open: config.chat.live_in_calls_open,
         node: log.node(),
+        calls,
         offline_after: config.timeouts.offline(),
         limits: config.chat.limits.over(im::Limits::default()),
         ..im::Config::new(secret)
@@ -236,10 +238,11 @@ fn start_shards(config: &Config, addresses: &[IpAddr]) -> anyhow::Result<sfu_sha
     Ok(sfu_shard::start(configs.collect(), tcp)?)
 }
 
-fn gateway_config(config: &Config, streams: Streams) -> gateway::Config {
+fn gateway_config(config: &Config, live: &LiveService) -> gateway::Config {
     let all = [Codec::Opus, Codec::Vp8, Codec::H264, Codec::Vp9, Codec::Av1];
     let chosen: Vec<Codec> =
         config.rtc.codecs.iter().filter_map(|mime| Codec::from_mime(mime)).collect();
+    let rest = config.chat.limits.over(im::Limits::default()).rest;
     let usual = gateway::rate_limit::Limits::default();
     let limits = gateway::rate_limit::Limits {
         sockets_max: config.limit.sockets_max,
@@ -248,10 +251,12 @@ fn gateway_config(config: &Config, streams: Streams) -> gateway::Config {
             per_second: config.limit.joins_per_second,
             ..usual.joins
         },
+        rest_user_per_second: rest.user_per_second,
+        rest_backend_per_second: rest.backend_per_second,
         ..usual
     };
     gateway::Config {
-        keys: config.keys.clone().into_iter().collect::<Keys>(),
+        keys: keys(config),
         dev: config.dev,
         behind_proxy: config.behind_proxy,
         ice_servers: config
@@ -265,10 +270,6 @@ fn gateway_config(config: &Config, streams: Streams) -> gateway::Config {
             })
             .collect(),
         enable_remote_unmute: config.room.enable_remote_unmute,
-        webhook: (!config.webhook.urls.is_empty()).then(|| gateway::Webhook {
-            api_key: config.webhook.api_key.clone(),
-            urls: config.webhook.urls.clone(),
-        }),
         codecs: if chosen.is_empty() { all.to_vec() } else { chosen },
         room_defaults: config.room_settings(),
         live: gateway::egress::LiveConfig {
@@ -277,9 +278,9 @@ fn gateway_config(config: &Config, streams: Streams) -> gateway::Config {
                 egresses: config.egress.active_per_key,
                 minutes: config.egress.minutes_per_key,
             },
-            origin: Some(Arc::new(streams)),
+            origin: Some(live.origin()),
             images: config.images(),
-            is_mixing_disabled: egress::worker(&config.egress.worker).is_none(),
+            is_mixing_disabled: !live.has_worker(),
         },
         limits,
         ..gateway::Config::default()
@@ -297,7 +298,7 @@ fn node_addresses(config: &Config) -> Vec<IpAddr> {
         return vec![bind];
     }
     let loopback = IpAddr::from([127, 0, 0, 1]);
-    // Connecting a UDP socket sends nothing: it only worker_requests the routing table which
+    // Connecting a UDP socket sends nothing: it only asks the routing table which
     // address would be used.
     let own = UdpSocket::bind((bind, 0))
         .and_then(|socket| socket.connect(("192.0.2.1", 9)).and_then(|()| socket.local_addr()));
@@ -357,25 +358,28 @@ async fn until_stopped(
     config: &Config,
     gateway: &Gateway,
     gauges: watch::Receiver<NodeGauges>,
-    log: &cluster::ClusterHandle,
+    cluster: &ClusterHandle,
 ) -> anyhow::Result<()> {
-    let mut failed = log.failed();
+    let mut failed = cluster.failed();
     tokio::select! {
         drained = drain(config, gateway, gauges) => drained,
         _ = failed.wait_for(|failed| *failed) => {
+            if let Some(incompatible) = cluster.incompatible() {
+                return Err(incompatible.into());
+            }
             anyhow::bail!("the log or the disk under it has failed")
         }
     }
 }
 
 /// Transfers leadership, so that stopping this node needs no election timeout.
-async fn transfer_leadership(log: &cluster::ClusterHandle) {
-    let status = log.status();
+async fn transfer_leadership(cluster: &ClusterHandle) {
+    let status = cluster.status();
     // Without a majority, and after its removal, there is nothing to hand over.
     if status.nodes.len() < 2 || status.leader.is_none() {
         return;
     }
-    match log.drain().await {
+    match cluster.drain().await {
         Ok(()) => tracing::debug!("another node leads"),
         Err(error) => tracing::warn!(%error, "leadership transfer failed"),
     }

@@ -76,6 +76,9 @@ metrics! {
     "Cluster" {
         Gauge stoa_cluster_has_leader() "1 while a known leader has a majority; at 0 writes fail."
         Gauge stoa_cluster_is_leader() "1 while this node leads."
+        Gauge stoa_feature_level() "The cluster's feature level."
+        Counter stoa_job_attempts_total(kind, outcome) "Attempts here: done, failed or released."
+        Counter stoa_log_subscription_overflows_total() "Consumers that fell behind the log."
         Gauge stoa_cluster_term() "Raft term."
         Counter stoa_cluster_leader_changes_total() "Leader changes seen."
         Gauge stoa_cluster_peers() "Other nodes."
@@ -94,7 +97,7 @@ metrics! {
         Gauge stoa_tracks() "Tracks published here."
         Gauge stoa_subscriptions() "Subscriptions served here."
         Counter stoa_rooms_split_total() "Rooms split over nodes, without media between them."
-        Counter stoa_room_close_events_dropped_total() "Room closures that live chat missed."
+        Counter stoa_room_close_events_dropped_total() "Room closures that live chat missed at level 0."
         Counter stoa_sessions_too_slow_total() "Sessions ended by a full event queue."
         Counter stoa_data_node_messages_lost_total() "Data messages lost between nodes."
     }
@@ -185,6 +188,8 @@ metrics! {
         Counter stoa_hls_waiting_refused_total() "Blocking reloads over the limit."
     }
     "Egress and recording" {
+        Counter stoa_live_transcoder_exits_total() "Unexpected transcoder exits."
+        Counter stoa_live_reports_dropped_total() "Status reports beyond 1024 waiting for the log."
         Gauge stoa_egress_active() "Egresses running here."
         Counter stoa_egress_worker_exits_total() "Unexpected worker exits."
         Counter stoa_egress_worker_frames_total() "Frames composited."

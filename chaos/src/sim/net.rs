@@ -8,8 +8,8 @@ use std::{
     time::Duration,
 };
 
-use cluster::link::{Connect, ConnectionClass, Incoming, LinkError, Peers, Stream, Transport};
 use futures_util::future::{BoxFuture, try_join};
+use mesh::{Connect, ConnectionClass, Incoming, LinkError, Peers, Stream, Transport};
 use proto::id::NodeId;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, split},

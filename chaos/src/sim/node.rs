@@ -11,8 +11,11 @@ use std::{
 };
 
 use bytes::Bytes;
-use cluster::{ClusterHandle, Config, Event, LogEvents, ProposeError, StateMachine, start};
+use cluster::{
+    ClusterHandle, Config, Event, LogEvents, ProposeError, StateMachine, Unreadable, start,
+};
 use proto::{
+    level::Level,
     store::{Batch, Direction, ScanControl, View, space},
     time::LogTime,
 };
@@ -49,14 +52,22 @@ fn list(view: &dyn View) -> Vec<String> {
 impl StateMachine for List {
     type Outcome = u64;
 
-    fn restore(&mut self, view: &dyn View) {
+    fn restore(&mut self, view: &dyn View) -> Result<(), Unreadable> {
         self.length = list(view).len() as u64;
+        Ok(())
     }
 
-    fn apply(&mut self, _: &dyn View, _: LogTime, command: &[u8], batch: &mut Batch) -> u64 {
+    fn apply(
+        &mut self,
+        _: &dyn View,
+        _: LogTime,
+        _: Level,
+        command: &[u8],
+        batch: &mut Batch,
+    ) -> Result<u64, Unreadable> {
         batch.put(row(self.length), command.to_vec());
         self.length += 1;
-        self.length - 1
+        Ok(self.length - 1)
     }
 }
 

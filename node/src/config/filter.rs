@@ -28,9 +28,10 @@ const OTHER_NAMES: [(&str, &str); 12] = [
 ];
 
 /// Modules whose bare name asks for everything that they say, and for nothing else.
-const MODULES: [&str; 25] = [
+const MODULES: [&str; 31] = [
     "axum",
     "cluster",
+    "cluster_admin",
     "figment",
     "gateway",
     "gateway_core",
@@ -40,7 +41,11 @@ const MODULES: [&str; 25] = [
     "is",
     "live_core",
     "live_origin",
+    "live_service",
+    "log_client",
+    "mesh",
     "node",
+    "notify",
     "openraft",
     "proto",
     "quinn",
@@ -48,6 +53,7 @@ const MODULES: [&str; 25] = [
     "reqwest",
     "rooms",
     "rustls",
+    "sfu_control",
     "sfu_core",
     "sfu_rtp",
     "sfu_shard",
@@ -84,7 +90,9 @@ pub(super) fn parse(text: &str) -> anyhow::Result<Filter> {
         .filter(|_| !parts().any(|part| level(part).is_some()));
     let mut directives: Vec<String> = parts().map(directive).collect::<anyhow::Result<_>>()?;
     let moved: Vec<_> = directives.iter().filter_map(|one| log_targets::current(one)).collect();
-    directives.extend(moved);
+    // Of two directives about one target the later counts.
+    let parts: Vec<_> = directives.iter().flat_map(|one| log_targets::split_off(one)).collect();
+    directives = [parts, directives, moved].concat();
     if strange.is_some() || directives.is_empty() {
         directives.insert(0, USUAL.to_owned());
     }
@@ -158,9 +166,16 @@ mod tests {
             ("sfu_shard=debug", "sfu_shard=debug"),
             (" info, gateway::im = Warning ,", "info,gateway::im=warn"),
             ("warn,gateway::im", "warn,gateway::im"),
-            ("stoa::mixes=debug", "stoa::mixes=debug,stoa::egress=debug"),
-            ("stoa::mixes::keeper", "stoa::mixes::keeper,stoa::egress::supervisor"),
-            ("stoa::mixes::worker=off", "stoa::mixes::worker=off,stoa::egress::worker=off"),
+            ("stoa::mixes=debug", "stoa::mixes=debug,live_service::egress=debug"),
+            ("stoa::mixes::keeper", "stoa::mixes::keeper,live_service::egress::task"),
+            (
+                "stoa::mixes::worker=off",
+                "stoa::mixes::worker=off,live_origin::supervisor::process=off",
+            ),
+            (
+                "cluster=debug,cluster::link=off",
+                "mesh=debug,cluster=debug,cluster::link=off,mesh=off",
+            ),
             ("warn,tower_http", "warn,tower_http"),
             ("off,[join{room=a}]=trace", "off,[join{room=a}]=trace"),
         ] {

@@ -29,7 +29,7 @@ use figment::{
 use self::aliases::CurrentKeys;
 pub(crate) use self::{
     filter::Filter,
-    settings::{Config, Live, Log},
+    settings::{AccessConfig, Config, Live, Log},
 };
 
 /// The HTTP port that every other port is counted from.
@@ -203,6 +203,19 @@ impl Config {
     #[must_use]
     pub(crate) const fn links(&self) -> SocketAddr {
         SocketAddr::new(self.bind, self.port_base + 10)
+    }
+
+    /// The node's program and its settings for upgrades.
+    #[must_use]
+    pub(crate) fn level_options(&self) -> cluster::LevelOptions {
+        let usual = cluster::LevelOptions::default();
+        let hours = self.cluster.level_after_h.map(|hours| Duration::from_hours(hours.into()));
+        cluster::LevelOptions {
+            program: self.program.clone(),
+            highest: self.level_max.min(usual.highest),
+            raise_after: hours.unwrap_or(if self.dev { Duration::ZERO } else { usual.raise_after }),
+            skip_entries: self.skip_entries.clone(),
+        }
     }
 
     /// How many media threads to run.

@@ -7,13 +7,14 @@ use std::{
     time::Duration,
 };
 
+use live_core::url_signing::Network;
 use live_origin::record::S3;
-use proto::unit::Bitrate;
+use proto::{level::Level, unit::Bitrate};
 use serde::{Deserialize, Serialize};
 use sfu_shard::api::Timeouts;
 
 use super::{PORT_BASE, timeouts::TimeoutsConfig};
-use crate::{limits::ChatLimits, live::AccessConfig};
+use crate::limits::ChatLimits;
 
 /// Everything an operator can set.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -54,6 +55,14 @@ pub(crate) struct Config {
     pub(crate) log: Log,
     /// How long a stopping node waits for its rooms to empty, in seconds.
     pub(crate) drain_s: u64,
+    /// Makes the node act as a program that knows no higher feature level. For tests.
+    pub(crate) level_max: Level,
+    /// The program's version; not a key.
+    #[serde(skip)]
+    pub(crate) program: String,
+    /// `--skip-entry`; not a key.
+    #[serde(skip)]
+    pub(crate) skip_entries: Vec<u64>,
 }
 
 /// Media settings.
@@ -186,6 +195,24 @@ pub(crate) struct Webhook {
     pub(crate) api_key: String,
 }
 
+/// Access rules for publishing or playing.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct AccessConfig {
+    /// Keys that sign URLs, the first one those of this node; a second one lets old URLs live on
+    /// while keys change. Empty: derived from the API keys, so that nothing is open and `stoa
+    /// sign` makes URLs.
+    pub(crate) keys: Vec<String>,
+    /// Whether URLs need no signature. Always in development mode.
+    pub(crate) open: bool,
+    /// Hosts whose pages may show streams, `*.example.org` for all below; empty: all.
+    pub(crate) referers: Vec<String>,
+    /// Addresses and networks that are let in, such as `192.0.2.0/24`; empty: all.
+    pub(crate) addresses: Vec<Network>,
+    /// Those that are not.
+    pub(crate) addresses_denied: Vec<Network>,
+}
+
 /// The nodes that keep the state together.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
@@ -202,6 +229,9 @@ pub(crate) struct Cluster {
     /// A new node waits until `stoa cluster add` makes it part of a cluster; otherwise it is the
     /// first of its own.
     pub(crate) join: bool,
+    /// Hours for which all nodes must have known a feature level before it is raised; none: 24, or
+    /// 0 in development mode.
+    pub(crate) level_after_h: Option<u32>,
 }
 
 /// Limits of the HTTP endpoints.
@@ -240,6 +270,9 @@ impl Default for Config {
             egress: EgressConfig::default(),
             webhook: Webhook::default(),
             cluster: Cluster::default(),
+            level_max: Level::MAX,
+            program: String::new(),
+            skip_entries: Vec::new(),
             limit: Limit::default(),
             timeouts: TimeoutsConfig::default(),
             log: Log::default(),
@@ -326,6 +359,7 @@ impl Default for Cluster {
             address: String::new(),
             http: String::new(),
             join: false,
+            level_after_h: None,
         }
     }
 }

@@ -4,9 +4,11 @@
 use std::{net::SocketAddr, path::PathBuf};
 
 use axum::{Router, routing::get};
-use cluster::{Status, WRITE_BOUNDS_US, link::Peers};
-use gateway::webhook::{WebhookCounts, Webhooks};
+use cluster::{Status, WRITE_BOUNDS_US};
+use mesh::Peers;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
+use notify::{WebhookCounts, Webhooks};
+use sfu_control::NodeGauges;
 use sfu_shard::{
     ShardHandle,
     metrics::{DropReason, LATENCY_BOUNDS_US, ShardMetrics},
@@ -18,7 +20,7 @@ use super::{
     process::ProcessStats,
     version,
 };
-use crate::{clock::log_time, control::NodeGauges};
+use crate::clock::log_time;
 
 /// The sources of the node's metrics.
 #[derive(Clone)]
@@ -62,7 +64,8 @@ impl Metrics {
         collect_webhooks(&mut scrape, webhooks);
         let status = self.log.status();
         collect_raft(&mut scrape, &status);
-        collect_links(&mut scrape, &status, &self.log.peers().borrow());
+        scrape.count("stoa_feature_level", &[], self.log.level().0.into());
+        collect_links(&mut scrape, &status, &self.log.mesh().peers().borrow());
         for shard in &self.shards {
             let number = shard.shard.0.to_string();
             collect_packets(&mut scrape, &number, &shard.counters);

@@ -1,4 +1,4 @@
-//! Cluster admin API: `/v1/nodes` and `/v1/backup`. Requires a token with the claim `nodeAdmin`.
+//! Routes of the admin API. All require a token with the claim `nodeAdmin`.
 
 use std::{
     fs::File,
@@ -8,154 +8,81 @@ use std::{
 };
 
 use axum::{
-    Json, Router,
+    Extension, Json, Router,
     body::{Body, Bytes},
-    extract::{Path, State},
-    http::{HeaderMap, StatusCode, header},
+    extract::{Path, Request, State},
+    http::{StatusCode, header},
+    middleware::{self, Next},
     response::{IntoResponse, Response},
     routing::{delete, get, post},
 };
-use cluster::{ChangeError, ClusterHandle, Member, Role, link::Peers};
-use gateway::{
-    Error,
-    auth::{AuthError, Keys},
-    node_api::NodeError,
-};
+use cluster::{ChangeError, ClusterHandle, Member, Role};
+use gateway::{Authenticator, Caller, Clock, Error, auth::Keys};
+use log_client::LogClient;
+use mesh::Peers;
 use proto::{
-    error::{ErrorCode, Retry},
+    error::{ErrorCode, NodeError, Retry},
     id::NodeId,
 };
-use serde::{Deserialize, Serialize};
 use tokio::io::AsyncReadExt as _;
 
-use crate::telemetry;
+use crate::model::{AddNodeRequest, Job, Jobs, LevelStatus, Levels, Node, Status, VoterChange};
 
 /// Bytes of one piece.
 const PIECE_BYTES: usize = 1 << 18;
 /// After this long a refused change may be tried again.
 const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
 
-struct Admin {
-    log: ClusterHandle,
+/// What the routes work with.
+pub struct Admin {
+    /// This node's cluster.
+    pub cluster: ClusterHandle,
+    /// Its replicated state.
+    pub log: LogClient,
     /// Where a backup lies while it is sent.
-    data: PathBuf,
-    keys: Keys,
+    pub data: PathBuf,
+    /// The API keys.
+    pub keys: Keys,
     /// What is wrong with the configuration.
-    warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 type Shared = State<Arc<Admin>>;
 
-/// A node that is to become part of the cluster.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct AddNodeRequest {
-    /// Its id.
-    pub(crate) node: u16,
-    /// Where other nodes reach it, `host:port`.
-    pub(crate) address: String,
-    /// Where clients are sent.
-    #[serde(default)]
-    pub(crate) http: String,
-    /// It follows the log and has no vote.
-    #[serde(default)]
-    pub(crate) learner: bool,
+/// The authorized caller's name, for the log.
+#[derive(Clone)]
+struct Operator(String);
+
+/// The routes.
+pub fn router(admin: Admin) -> Router {
+    let cluster = admin.cluster.clone();
+    let authenticator = Authenticator::new(admin.keys.clone(), Clock::new(move || cluster.now()));
+    let guard = middleware::from_fn_with_state(authenticator, authorize);
+    let routes = [
+        ("/v1/nodes", get(nodes).post(add)),
+        ("/v1/nodes/drain", post(drain)),
+        ("/v1/nodes/{node}", delete(remove)),
+        ("/v1/level/hold", post(hold)),
+        ("/v1/level/release", post(release)),
+        ("/v1/level/raise", post(raise)),
+        ("/v1/jobs", get(jobs)),
+        ("/v1/backup", get(backup)),
+    ];
+    routes
+        .into_iter()
+        .fold(Router::new(), |router, (path, methods)| {
+            router.route(path, methods.route_layer(guard.clone()))
+        })
+        .with_state(Arc::new(admin))
 }
 
-/// One node, as operators see it.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Node {
-    /// Its id.
-    pub(crate) node: u16,
-    /// Where other nodes reach it.
-    pub(crate) address: String,
-    /// Where clients are sent.
-    pub(crate) http: String,
-    /// `voter` or `learner`.
-    pub(crate) role: String,
-    /// It leads.
-    pub(crate) leads: bool,
-    /// The node that answers has a link to it, or is it.
-    #[serde(default)]
-    pub(crate) linked: bool,
-    /// Why it is not linked, if that is known.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) trouble: Option<String>,
-}
-
-/// The cluster, as one node sees it.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct Status {
-    /// The node that answers.
-    pub(crate) node: u16,
-    /// The leader, if known and backed by a majority.
-    pub(crate) leader: Option<u16>,
-    /// The term of the leader.
-    pub(crate) term: u64,
-    /// Last entry in its log.
-    pub(crate) last: Option<u64>,
-    /// Last entry it has applied.
-    pub(crate) applied: Option<u64>,
-    /// Last entry in its snapshot.
-    pub(crate) snapshot: Option<u64>,
-    /// Bytes of its log on disk.
-    pub(crate) log_bytes: u64,
-    /// Bytes of its rows on disk.
-    pub(crate) store_bytes: u64,
-    /// Every node.
-    pub(crate) nodes: Vec<Node>,
-    /// How often it saw another leader since it started.
-    #[serde(default)]
-    pub(crate) leader_changes: u64,
-    /// A change of voters that is half made.
-    #[serde(default)]
-    pub(crate) change: Option<VoterChange>,
-    /// The version of its program.
-    #[serde(default)]
-    pub(crate) version: String,
-    /// Warnings for the operator.
-    #[serde(default)]
-    pub(crate) warnings: Vec<String>,
-}
-
-/// Until a change of voters is finished, writes need a majority of both.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct VoterChange {
-    /// The old voters.
-    pub(crate) from: Vec<u16>,
-    /// The new voters.
-    pub(crate) to: Vec<u16>,
-}
-
-/// The routes. `warnings` are those of the configuration.
-pub(crate) fn router(
-    log: ClusterHandle,
-    data: PathBuf,
-    keys: Keys,
-    warnings: Vec<String>,
-) -> Router {
-    Router::new()
-        .route("/v1/nodes", get(nodes).post(add))
-        .route("/v1/nodes/drain", post(drain))
-        .route("/v1/nodes/{node}", delete(remove))
-        .route("/v1/backup", get(backup))
-        .with_state(Arc::new(Admin { log, data, keys, warnings }))
+async fn authorize(caller: Caller, mut request: Request, next: Next) -> Result<Response, Error> {
+    caller.require_node_admin()?;
+    request.extensions_mut().insert(Operator(caller.name().to_owned()));
+    Ok(next.run(request).await)
 }
 
 impl Admin {
-    /// Authorizes the request and returns the caller, for logging.
-    fn check(&self, headers: &HeaderMap) -> Result<String, Error> {
-        let bearer = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let token = bearer.and_then(|value| value.strip_prefix("Bearer "));
-        let claims =
-            self.keys.verify(token.ok_or(AuthError::Missing)?, self.log.now().as_secs())?;
-        let flag = claims.token.other.get("nodeAdmin").and_then(serde_json::Value::as_bool);
-        if flag != Some(true) {
-            return Err(Error::GrantMissing("nodeAdmin"));
-        }
-        Ok(claims.identity.map_or(claims.key, |identity| identity.to_string()))
-    }
-
     /// Warnings for the operator.
     fn warnings(&self, status: &cluster::Status, peers: &Peers) -> Vec<String> {
         let mut warnings = self.warnings.clone();
@@ -187,7 +114,7 @@ impl Admin {
     fn write_backup(&self) -> anyhow::Result<File> {
         let mut file = tempfile::tempfile_in(&self.data)?;
         let mut out = BufWriter::new(&mut file);
-        self.log.snapshot_to(&mut out)?;
+        self.cluster.snapshot_to(&mut out)?;
         out.flush()?;
         drop(out);
         file.seek(SeekFrom::Start(0))?;
@@ -195,12 +122,16 @@ impl Admin {
     }
 }
 
-async fn nodes(State(admin): Shared, headers: HeaderMap) -> Result<Json<Status>, Error> {
-    admin.check(&headers)?;
-    let status = admin.log.status();
-    let peers = admin.log.peers().borrow().clone();
+async fn nodes(State(admin): Shared) -> Json<Status> {
+    let hellos = admin.cluster.hellos().await;
+    let current = admin.cluster.level();
+    let highest = hellos.values().map(|hello| hello.highest).fold(current, Ord::max);
+    let waits_for = (highest > current).then(|| admin.cluster.level_obstacle());
+    let status = admin.cluster.status();
+    let peers = admin.cluster.mesh().peers().borrow().clone();
     let node = |(id, (member, role)): (NodeId, (Member, Role))| {
         let linked = id == status.node || peers.contains_key(&id);
+        let hello = hellos.get(&id);
         Node {
             node: id.0,
             address: member.address,
@@ -208,10 +139,14 @@ async fn nodes(State(admin): Shared, headers: HeaderMap) -> Result<Json<Status>,
             role: role.to_string(),
             leads: status.leader == Some(id),
             linked,
-            trouble: admin.log.last_link_error(id).filter(|_| !linked),
+            trouble: admin.cluster.last_link_error(id).filter(|_| !linked),
+            program: hello.map(|hello| hello.program.clone()),
+            levels: hello.map(|hello| Levels { lowest: hello.lowest, highest: hello.highest }),
+            holds: hello.map(|hello| hello.is_held),
+            applied: hello.and_then(|hello| hello.applied),
         }
     };
-    Ok(Json(Status {
+    Json(Status {
         node: status.node.0,
         leader: status.leader.map(|leader| leader.0),
         term: status.term,
@@ -225,10 +160,11 @@ async fn nodes(State(admin): Shared, headers: HeaderMap) -> Result<Json<Status>,
             from: from.iter().map(|node| node.0).collect(),
             to: to.iter().map(|node| node.0).collect(),
         }),
-        version: telemetry::version().to_owned(),
+        version: admin.cluster.program().to_owned(),
         warnings: admin.warnings(&status, &peers),
         nodes: status.nodes.into_iter().map(node).collect(),
-    }))
+        level: Some(LevelStatus { current, highest, waits_for }),
+    })
 }
 
 /// What an operator is to do while a node knows no leader.
@@ -271,38 +207,69 @@ fn listed(nodes: &[NodeId]) -> String {
     nodes.join(", ")
 }
 
-async fn add(State(admin): Shared, headers: HeaderMap, body: Bytes) -> Result<StatusCode, Error> {
-    let by = admin.check(&headers)?;
+async fn add(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+    body: Bytes,
+) -> Result<StatusCode, Error> {
     let newcomer: AddNodeRequest = serde_json::from_slice(&body)
         .map_err(|error| refused(ErrorCode::MalformedRequest, error.to_string(), Retry::Never))?;
     let member = Member { address: newcomer.address, http: newcomer.http };
     let role = if newcomer.learner { Role::Learner } else { Role::Voter };
     tracing::info!(node = newcomer.node, address = member.address, by, "adding a node");
-    admin.log.add(NodeId(newcomer.node), member, role).await.map_err(unchanged)?;
+    admin.cluster.add(NodeId(newcomer.node), member, role).await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn remove(
     State(admin): Shared,
-    headers: HeaderMap,
+    Extension(Operator(by)): Extension<Operator>,
     Path(node): Path<u16>,
 ) -> Result<StatusCode, Error> {
-    let by = admin.check(&headers)?;
     tracing::info!(node, by, "removing a node");
-    admin.log.remove(NodeId(node)).await.map_err(unchanged)?;
+    admin.cluster.remove(NodeId(node)).await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn drain(State(admin): Shared, headers: HeaderMap) -> Result<StatusCode, Error> {
-    admin.check(&headers)?;
-    admin.log.drain().await.map_err(unchanged)?;
+async fn drain(State(admin): Shared) -> Result<StatusCode, Error> {
+    admin.cluster.drain().await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+async fn hold(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+) -> Result<StatusCode, Error> {
+    tracing::info!(by, "holding the feature level");
+    admin.cluster.hold_level().await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn release(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+) -> Result<StatusCode, Error> {
+    tracing::info!(by, "releasing the feature level");
+    admin.cluster.release_level().await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn raise(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+) -> Result<StatusCode, Error> {
+    tracing::info!(by, "raising the feature level");
+    admin.cluster.raise_level().await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn jobs(State(admin): Shared) -> Json<Jobs> {
+    Json(Jobs { jobs: admin.log.state().jobs.all().map(Job::from).collect() })
 }
 
 /// A backup. It is written to disk first, as fast as the disk takes it, because nothing is flushed
 /// meanwhile: a reader that stalls must not stall the node.
-async fn backup(State(admin): Shared, headers: HeaderMap) -> Result<Response, Error> {
-    admin.check(&headers)?;
+async fn backup(State(admin): Shared) -> Result<Response, Error> {
     let written = tokio::task::spawn_blocking(move || admin.write_backup()).await;
     let file = match written {
         Ok(Ok(file)) => tokio::fs::File::from_std(file),

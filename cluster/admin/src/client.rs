@@ -1,0 +1,137 @@
+//! The HTTP client of the admin API.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow, bail};
+use gateway::{
+    Clock,
+    auth::{Keys, Token},
+};
+use reqwest::{Method, Response, StatusCode};
+
+use crate::model::Status;
+
+/// A token for one call is good for this long.
+const TOKEN_LIVES_S: u64 = 600;
+/// A node that does not take a connection by then is not there.
+const CONNECT_WITHIN: Duration = Duration::from_secs(5);
+/// Nodes answer at once how they are.
+pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+
+/// A running node, and the key to it.
+#[derive(Clone)]
+pub struct Client {
+    /// The node's HTTP address: a URL or `HOST:PORT`.
+    pub url: String,
+    /// Signs a token for each request.
+    pub keys: Keys,
+    /// The time that tokens expire by.
+    pub clock: Clock,
+}
+
+impl Client {
+    pub(crate) async fn ask(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<Vec<u8>>,
+        patience: Option<Duration>,
+    ) -> anyhow::Result<Response> {
+        let (url, answer) = self.send(method, path, body, patience).await?;
+        if answer.status().is_success() {
+            return Ok(answer);
+        }
+        let status = answer.status();
+        bail!("{url} refused: {}", refusal(status, &answer.text().await.unwrap_or_default()))
+    }
+
+    /// The address that was asked, and its answer, whatever that is.
+    pub(crate) async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<Vec<u8>>,
+        patience: Option<Duration>,
+    ) -> anyhow::Result<(String, Response)> {
+        let token = Token {
+            exp: Some(self.clock.now().as_secs() + TOKEN_LIVES_S),
+            other: [("nodeAdmin".to_owned(), true.into())].into(),
+            ..Token::default()
+        };
+        let token = self.keys.sign(None, &token).context(
+            "there is no API key to ask with: give --config with the node's file, or STOA_KEYS=\"key: secret\"",
+        )?;
+        let url = whole_url(&self.url);
+        let client = reqwest::Client::builder().connect_timeout(CONNECT_WITHIN).build()?;
+        let mut request = client
+            .request(method, format!("{}{path}", url.trim_end_matches('/')))
+            .header("authorization", format!("Bearer {token}"));
+        if let Some(body) = body {
+            request = request.header("content-type", "application/json").body(body);
+        }
+        if let Some(patience) = patience {
+            request = request.timeout(patience);
+        }
+        let answer = request.send().await.map_err(|error| unanswered(&url, &error))?;
+        Ok((url, answer))
+    }
+
+    pub(crate) async fn status(&self) -> anyhow::Result<Status> {
+        let answer = self.ask(Method::GET, "/v1/nodes", None, Some(ANSWER_WITHIN)).await?;
+        Ok(serde_json::from_slice(&answer.bytes().await?)?)
+    }
+}
+
+/// `HOST:PORT` is an address, too.
+fn whole_url(given: &str) -> String {
+    if given.contains("://") { given.to_owned() } else { format!("http://{given}") }
+}
+
+/// Why there was no answer, in words that help.
+fn unanswered(url: &str, error: &reqwest::Error) -> anyhow::Error {
+    let why = if error.is_connect() {
+        "nothing answers there: does the node run, and is this its HTTP address?"
+    } else if error.is_timeout() {
+        "it takes connections and does not answer"
+    } else {
+        return anyhow!("asking {url}: {error}");
+    };
+    anyhow!("asking {url}: {why}")
+}
+
+/// A readable error message; a problem document says what happened and what to do.
+pub(crate) fn refusal(status: StatusCode, body: &str) -> String {
+    let problem: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
+    let part = |name: &str| problem.get(name).and_then(serde_json::Value::as_str);
+    // There is nothing to add where the message says everything.
+    let action = part("action").filter(|action| !action.starts_with("The message says"));
+    match (part("detail").or_else(|| part("title")), action) {
+        (Some(what), Some(action)) => format!("{what}. {action}"),
+        (Some(what), None) => what.to_owned(),
+        (None, _) => format!("{status} {body}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use reqwest::StatusCode;
+
+    use super::{refusal, whole_url};
+
+    #[test]
+    fn a_node_is_asked_at_a_url_or_at_host_and_port() {
+        assert_eq!(whole_url("https://a.example.org"), "https://a.example.org");
+        assert_eq!(whole_url("127.0.0.1:7880"), "http://127.0.0.1:7880");
+    }
+
+    #[test]
+    fn a_refusal_is_told_in_words() {
+        let problem = r#"{"title":"RoomFull","detail":"node id 2 was used before","action":"The message says why."}"#;
+        let text = refusal(StatusCode::CONFLICT, problem);
+        assert_eq!(text, "node id 2 was used before");
+        let problem = r#"{"title":"no grant","detail":"nodeAdmin is missing","action":"Ask for a token with it."}"#;
+        let text = refusal(StatusCode::FORBIDDEN, problem);
+        assert_eq!(text, "nodeAdmin is missing. Ask for a token with it.");
+        assert_eq!(refusal(StatusCode::BAD_GATEWAY, "<html>"), "502 Bad Gateway <html>");
+    }
+}

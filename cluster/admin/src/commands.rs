@@ -1,0 +1,206 @@
+//! Operator commands, which print their outcome.
+
+use std::{convert::Infallible, fs::File, io::Write as _, path::Path, time::Duration};
+
+use anyhow::{Context as _, bail};
+use mesh::pki::Authority;
+use proto::id::NodeId;
+use reqwest::{Method, StatusCode};
+
+use crate::{
+    client::{ANSWER_WITHIN, Client, refusal},
+    model::{AddNodeRequest, Jobs},
+    output::{Progress, say, show, show_jobs, show_level},
+};
+
+/// Polling interval for a new node's progress.
+const LOOK_EVERY: Duration = Duration::from_secs(2);
+
+/// Writes the state of a running node to a new file.
+///
+/// # Errors
+/// The node does not answer or refuses, the disk fails, or the backup broke off.
+pub async fn backup(target: &Client, file: &Path) -> anyhow::Result<()> {
+    if file.exists() {
+        bail!("{} exists; a backup does not overwrite another", file.display());
+    }
+    let part = file.with_extension("part");
+    let mut out = File::create(&part).with_context(|| format!("making {}", part.display()))?;
+    let written = download(target, &mut out, &part).await;
+    if written.is_err() {
+        // Half a backup is worth nothing, and why it broke off is what there is to say.
+        let _stays = std::fs::remove_file(&part);
+    }
+    let (bytes, index) = written?;
+    std::fs::rename(&part, file)?;
+    let upto = index.map_or_else(|| "nothing".to_owned(), |index| format!("entry {index}"));
+    say(&format!("{}: {bytes} bytes, up to {upto}", file.display()))
+}
+
+/// Its size in bytes, and up to which entry it goes.
+async fn download(
+    target: &Client,
+    out: &mut File,
+    path: &Path,
+) -> anyhow::Result<(u64, Option<u64>)> {
+    let progress = Progress::default();
+    progress.update("the node is exporting its state");
+    let mut answer = target.ask(Method::GET, "/v1/backup", None, None).await?;
+    let mut bytes = 0_u64;
+    while let Some(piece) = answer.chunk().await.context("the backup was interrupted")? {
+        out.write_all(&piece).with_context(|| format!("writing {}", path.display()))?;
+        bytes += piece.len() as u64;
+        progress.update(&format!("{} MB received", bytes / 1_000_000));
+    }
+    progress.update("checking it");
+    out.sync_all()?;
+    Ok((bytes, cluster::verify(path).context("the backup is truncated")?))
+}
+
+/// Shows the nodes.
+///
+/// # Errors
+/// The node does not answer or refuses.
+pub async fn status(target: &Client) -> anyhow::Result<()> {
+    show(&target.status().await?)
+}
+
+/// Shows the jobs.
+///
+/// # Errors
+/// The node does not answer or refuses.
+pub async fn jobs(target: &Client) -> anyhow::Result<()> {
+    let answer = target.ask(Method::GET, "/v1/jobs", None, Some(ANSWER_WITHIN)).await?;
+    show_jobs(&serde_json::from_slice::<Jobs>(&answer.bytes().await?)?.jobs)
+}
+
+/// Asks to `hold`, `release` or `raise` the feature level, and shows it.
+///
+/// # Errors
+/// The node does not answer or refuses.
+pub async fn level(target: &Client, action: &str) -> anyhow::Result<()> {
+    if target.status().await?.level.is_none() {
+        bail!("this node's program has no levels: ask an upgraded node, or hold with --data");
+    }
+    target.ask(Method::POST, &format!("/v1/level/{action}"), None, None).await?;
+    show_level(&target.status().await?)
+}
+
+/// Takes a node out.
+///
+/// # Errors
+/// The node does not answer or refuses.
+pub async fn remove(target: &Client, node: u16) -> anyhow::Result<()> {
+    target.ask(Method::DELETE, &format!("/v1/nodes/{node}"), None, None).await?;
+    say(&format!("node {node} is no longer part of the cluster"))
+}
+
+/// Has the node hand leadership to another.
+///
+/// # Errors
+/// The node does not answer or refuses.
+pub async fn drain(target: &Client) -> anyhow::Result<()> {
+    target.ask(Method::POST, "/v1/nodes/drain", None, None).await?;
+    say("another node leads")
+}
+
+/// Adds a node, and returns when it has caught up.
+///
+/// # Errors
+/// The node does not answer or refuses.
+pub async fn add(target: &Client, newcomer: &AddNodeRequest) -> anyhow::Result<()> {
+    let (node, body) = (newcomer.node, serde_json::to_vec(newcomer)?);
+    tokio::select! {
+        added = add_until_caught_up(target, body) => added?,
+        never = report_join_progress(target, node) => match never {},
+    };
+    say(&format!("node {node} is part of the cluster"))?;
+    compare_keys(target, node, &newcomer.http).await;
+    Ok(())
+}
+
+/// Asks until the new node has caught up: a request ends before a large state is sent.
+async fn add_until_caught_up(target: &Client, newcomer: Vec<u8>) -> anyhow::Result<()> {
+    loop {
+        let asked = target.send(Method::POST, "/v1/nodes", Some(newcomer.clone()), None);
+        let (url, answer) = asked.await?;
+        let status = answer.status();
+        if status.is_success() {
+            return Ok(());
+        }
+        let text = answer.text().await.unwrap_or_default();
+        if !is_in_progress(&text) {
+            bail!("{url} refused: {}", refusal(status, &text));
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+}
+
+/// Warns when a new node has other API keys: it works, and refuses the back ends of the others.
+async fn compare_keys(target: &Client, node: u16, http: &str) {
+    if http.is_empty() {
+        return;
+    }
+    let there = Client { url: http.to_owned(), ..target.clone() };
+    let asked = there.send(Method::GET, "/v1/nodes", None, Some(ANSWER_WITHIN)).await;
+    // Its address for clients may be none for this machine.
+    if asked.is_ok_and(|(_, answer)| answer.status() == StatusCode::UNAUTHORIZED) {
+        let _closed = writeln!(
+            std::io::stderr(),
+            "warning: node {node} does not take the API key of this command: give every node the same keys"
+        );
+    }
+}
+
+/// Whether a refusal only says that the cluster is not there yet.
+fn is_in_progress(problem: &str) -> bool {
+    let problem: serde_json::Value = serde_json::from_str(problem).unwrap_or_default();
+    problem.get("name").is_some_and(|name| name == "ClusterUnchanged")
+        && problem.get("retry").is_some_and(|retry| !retry.is_null())
+}
+
+/// Says what a node that is being added waits for, if that takes a while.
+async fn report_join_progress(target: &Client, id: u16) -> Infallible {
+    let mut text = String::new();
+    loop {
+        tokio::time::sleep(LOOK_EVERY).await;
+        // The other request tells what is wrong with the asked node.
+        let Ok(status) = target.status().await else { continue };
+        let found = status.nodes.iter().find(|node| node.node == id);
+        let now = match found {
+            None => continue,
+            Some(node) if node.linked => format!("node {id} is reached and catches up"),
+            Some(node) => format!(
+                "node {id} is not reached at {}: does it run, with its certificate and cluster.join, and is that UDP port open? Add it again to change the address",
+                node.address
+            ),
+        };
+        if now != text {
+            let _closed = writeln!(std::io::stderr(), "{now}");
+            text = now;
+        }
+    }
+}
+
+/// Makes the cluster's authority if there is none, and a certificate for each node.
+///
+/// # Errors
+/// A node has one already, or the disk fails.
+pub fn init(out: &Path, nodes: &[u16]) -> anyhow::Result<()> {
+    let authority = if out.join("ca.key").exists() {
+        Authority::load(out)?
+    } else {
+        let authority = Authority::generate()?;
+        authority.save(out)?;
+        authority
+    };
+    for node in nodes {
+        let dir = out.join(format!("node-{node}"));
+        if dir.exists() {
+            bail!("{} exists; remove it to make a new certificate", dir.display());
+        }
+        authority.issue_into(NodeId(*node), &dir)?;
+        say(&format!("{}: for node {node}; set cluster.certificates to it", dir.display()))?;
+    }
+    say(&format!("keep {} away from the nodes: it makes new ones", out.join("ca.key").display()))
+}

@@ -1,0 +1,153 @@
+//! JSON bodies of the admin API. Fields that older nodes lack have defaults.
+
+use proto::level::Level;
+use serde::{Deserialize, Serialize};
+use state::jobs;
+
+/// A node that is to become part of the cluster.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct AddNodeRequest {
+    /// Its id.
+    pub node: u16,
+    /// Where other nodes reach it, `host:port`.
+    pub address: String,
+    /// Where clients are sent.
+    #[serde(default)]
+    pub http: String,
+    /// It follows the log and has no vote.
+    #[serde(default)]
+    pub learner: bool,
+}
+
+/// One node, as operators see it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Node {
+    /// Its id.
+    pub(crate) node: u16,
+    /// Where other nodes reach it.
+    pub(crate) address: String,
+    /// Where clients are sent.
+    pub(crate) http: String,
+    /// `voter` or `learner`.
+    pub(crate) role: String,
+    /// It leads.
+    pub(crate) leads: bool,
+    /// The node that answers has a link to it, or is it.
+    #[serde(default)]
+    pub(crate) linked: bool,
+    /// Why it is not linked, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) trouble: Option<String>,
+    /// Its version. This and what follows is missing if it is not linked, or has no levels.
+    pub(crate) program: Option<String>,
+    /// The levels that its program knows.
+    pub(crate) levels: Option<Levels>,
+    /// It holds the cluster's level.
+    pub(crate) holds: Option<bool>,
+    /// Last entry it has applied.
+    pub(crate) applied: Option<u64>,
+}
+
+/// The cluster, as one node sees it.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Status {
+    /// The node that answers.
+    pub(crate) node: u16,
+    /// The leader, if known and backed by a majority.
+    pub(crate) leader: Option<u16>,
+    /// The term of the leader.
+    pub(crate) term: u64,
+    /// Last entry in its log.
+    pub(crate) last: Option<u64>,
+    /// Last entry it has applied.
+    pub(crate) applied: Option<u64>,
+    /// Last entry in its snapshot.
+    pub(crate) snapshot: Option<u64>,
+    /// Bytes of its log on disk.
+    pub(crate) log_bytes: u64,
+    /// Bytes of its rows on disk.
+    pub(crate) store_bytes: u64,
+    /// Every node.
+    pub(crate) nodes: Vec<Node>,
+    /// How often it saw another leader since it started.
+    #[serde(default)]
+    pub(crate) leader_changes: u64,
+    /// A change of voters that is half made.
+    #[serde(default)]
+    pub(crate) change: Option<VoterChange>,
+    /// The version of its program.
+    #[serde(default)]
+    pub(crate) version: String,
+    /// Warnings for the operator.
+    #[serde(default)]
+    pub(crate) warnings: Vec<String>,
+    /// The feature level.
+    pub(crate) level: Option<LevelStatus>,
+}
+
+/// Until a change of voters is finished, writes need a majority of both.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct VoterChange {
+    /// The old voters.
+    pub(crate) from: Vec<u16>,
+    /// The new voters.
+    pub(crate) to: Vec<u16>,
+}
+
+/// The feature levels that a program can run.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Levels {
+    pub(crate) lowest: Level,
+    pub(crate) highest: Level,
+}
+
+/// The cluster's feature level.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct LevelStatus {
+    pub(crate) current: Level,
+    /// The highest that any node knows.
+    pub(crate) highest: Level,
+    /// What the next level waits for, if there is one.
+    pub(crate) waits_for: Option<String>,
+}
+
+/// Every job, by kind and name.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Jobs {
+    pub(crate) jobs: Vec<Job>,
+}
+
+/// A job without its spec, which may hold addresses with credentials.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Job {
+    pub(crate) kind: String,
+    pub(crate) name: String,
+    /// `queued`, `running`, `succeeded` or `failed`.
+    pub(crate) status: String,
+    /// The holder of its lease.
+    pub(crate) node: Option<u16>,
+    pub(crate) attempts: u32,
+    pub(crate) last_error: Option<String>,
+}
+
+impl From<&jobs::Job> for Job {
+    fn from(job: &jobs::Job) -> Self {
+        let (status, error) = match &job.status {
+            jobs::Status::Queued { .. } => ("queued", None),
+            jobs::Status::Running(_) => ("running", None),
+            jobs::Status::Finished { result: Ok(_), .. } => ("succeeded", None),
+            jobs::Status::Finished { result: Err(error), .. } => ("failed", Some(error)),
+        };
+        Self {
+            kind: job.id.kind.clone(),
+            name: job.id.name.clone(),
+            status: status.to_owned(),
+            node: job.lease().map(|lease| lease.node.0),
+            attempts: job.attempts,
+            last_error: error.or(job.last_error.as_ref()).cloned(),
+        }
+    }
+}

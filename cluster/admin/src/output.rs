@@ -1,0 +1,136 @@
+//! The output of operator commands.
+
+use std::io::{IsTerminal as _, Write as _};
+
+use crate::model::{Job, LevelStatus, Status};
+
+/// A progress line, shown only on a terminal.
+#[derive(Debug, Default)]
+pub(crate) struct Progress(std::cell::RefCell<String>);
+
+impl Progress {
+    pub(crate) fn update(&self, what: &str) {
+        let mut err = std::io::stderr();
+        if err.is_terminal() && *self.0.borrow() != what {
+            // Back to the beginning of the line, and nothing of what stood there.
+            let _closed = write!(err, "\r\x1b[K{what}");
+            what.clone_into(&mut self.0.borrow_mut());
+        }
+    }
+}
+
+impl Drop for Progress {
+    fn drop(&mut self) {
+        if !self.0.borrow().is_empty() {
+            let _closed = write!(std::io::stderr(), "\r\x1b[K");
+        }
+    }
+}
+
+pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
+    let head = [" node", "role", "state", "address", "http", "program", "levels", "applied"];
+    let rows = status.nodes.iter().map(|node| {
+        let state = match (node.leads, node.linked) {
+            (true, _) => "leads",
+            (false, true) => "follows",
+            (false, false) => "not reached",
+        };
+        let held = if node.holds == Some(true) { ",held" } else { "" };
+        let levels = node
+            .levels
+            .as_ref()
+            .map(|levels| format!("{}-{}{held}", levels.lowest, levels.highest));
+        let given = |text: &str| or_dash(Some(text).filter(|text| !text.is_empty()));
+        [
+            format!("{:>5}", node.node),
+            node.role.clone(),
+            state.to_owned(),
+            given(&node.address),
+            given(&node.http),
+            or_dash(node.program.as_ref()),
+            or_dash(levels),
+            or_dash(node.applied),
+        ]
+    });
+    table(head, rows)?;
+    show_level(status)?;
+    for node in &status.nodes {
+        if let Some(trouble) = &node.trouble {
+            say(&format!("node {} is not reached: {trouble}", node.node))?;
+        }
+    }
+    if status.leader.is_none() {
+        // The warnings say what that means.
+        say("nobody leads")?;
+    }
+    for warning in &status.warnings {
+        say(&format!("warning: {warning}"))?;
+    }
+    say(&format!(
+        "seen by node {}: term {}, applied {} of {}, snapshot {}, log {} bytes, rows {} bytes, version {}",
+        status.node,
+        status.term,
+        or_dash(status.applied),
+        or_dash(status.last),
+        or_dash(status.snapshot),
+        status.log_bytes,
+        status.store_bytes,
+        if status.version.is_empty() { "unknown" } else { &status.version }
+    ))
+}
+
+pub(crate) fn show_level(status: &Status) -> anyhow::Result<()> {
+    let Some(LevelStatus { current, highest, waits_for }) = &status.level else {
+        return say(&format!("level 0: the program of node {} has no levels", status.node));
+    };
+    let reason = waits_for.as_deref().unwrap_or("no node knows a higher level");
+    say(&format!("level {current} of {highest}: {reason}"))
+}
+
+pub(crate) fn show_jobs(jobs: &[Job]) -> anyhow::Result<()> {
+    let head = ["kind", "name", "status", "node", "attempts", "last error"];
+    table(
+        head,
+        jobs.iter().map(|job| {
+            [
+                job.kind.clone(),
+                job.name.clone(),
+                job.status.clone(),
+                or_dash(job.node),
+                job.attempts.to_string(),
+                or_dash(job.last_error.as_ref()),
+            ]
+        }),
+    )
+}
+
+fn or_dash(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
+}
+
+/// Prints aligned columns. Cells may hold text of other servers, so control characters are dropped.
+fn table<const N: usize>(
+    head: [&str; N],
+    rows: impl Iterator<Item = [String; N]>,
+) -> anyhow::Result<()> {
+    let rows: Vec<_> = std::iter::once(head.map(str::to_owned)).chain(rows).collect();
+    let mut widths = [0; N];
+    for row in &rows {
+        for (width, cell) in widths.iter_mut().zip(row) {
+            *width = cell.chars().count().max(*width);
+        }
+    }
+    rows.iter().try_for_each(|row| {
+        let cells = row.iter().zip(widths).map(|(cell, width)| format!("{cell:<width$}  "));
+        say(cells.collect::<String>().replace(char::is_control, " ").trim_end())
+    })
+}
+
+/// Prints a line.
+///
+/// # Errors
+/// Standard output is closed.
+pub fn say(line: &str) -> anyhow::Result<()> {
+    writeln!(std::io::stdout(), "{line}")?;
+    Ok(())
+}
