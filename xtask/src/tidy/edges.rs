@@ -16,31 +16,67 @@ pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
     ("sfu-rtp", &["proto"]),
     ("sfu-core", &["proto", "sfu-rtp"]),
     ("sfu-shard", &["proto", "sfu-core", "sfu-rtp"]),
-    ("cluster", &["proto"]),
+    ("state", &["proto", "rooms", "im"]),
+    ("mesh", &["proto"]),
+    ("cluster", &["proto", "mesh"]),
+    ("log-client", &["proto", "state"]),
+    ("cluster-admin", &["proto", "state", "mesh", "cluster", "log-client", "gateway"]),
+    ("notify", &["proto", "state", "log-client", "gateway-core"]),
+    (
+        "sfu-control",
+        &[
+            "proto",
+            "rooms",
+            "state",
+            "mesh",
+            "log-client",
+            "notify",
+            "sfu-shard",
+            "gateway-core",
+            "live-core",
+        ],
+    ),
     ("schema", &[]),
-    ("gateway-core", &["proto", "schema"]),
-    ("gateway", &["proto", "gateway-core"]),
+    ("gateway-core", &["proto", "schema", "log-client"]),
+    ("gateway", &["proto", "im", "state", "mesh", "log-client", "gateway-core"]),
     ("live-core", &["proto"]),
     ("live-origin", &["proto", "live-core"]),
     ("live-mixer", &["proto", "live-core"]),
     (
-        "node",
+        "live-service",
         &[
             "proto",
-            "rooms",
-            "im",
-            "sfu-rtp",
-            "sfu-core",
+            "state",
+            "mesh",
+            "log-client",
+            "notify",
             "sfu-shard",
-            "cluster",
+            "sfu-control",
             "gateway",
             "live-core",
             "live-origin",
         ],
     ),
+    (
+        "node",
+        &[
+            "proto",
+            "mesh",
+            "cluster",
+            "log-client",
+            "cluster-admin",
+            "notify",
+            "sfu-shard",
+            "sfu-control",
+            "gateway",
+            "live-core",
+            "live-origin",
+            "live-service",
+        ],
+    ),
     ("loadgen", &["proto", "rooms", "im", "sfu-rtp", "sfu-core"]),
     // The simulation of a cluster runs whole nodes of it, over links and disks that fail.
-    ("chaos", &["proto", "rooms", "im", "sfu-rtp", "sfu-core", "cluster"]),
+    ("chaos", &["proto", "rooms", "im", "sfu-rtp", "sfu-core", "mesh", "cluster"]),
     // Fuzz targets reach into every package that reads bytes from outside.
     (
         "fuzz",
@@ -62,7 +98,8 @@ pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
 ];
 
 /// Packages that decide and do nothing else.
-pub(crate) const PURE: &[&str] = &["proto", "rooms", "im", "sfu-rtp", "sfu-core", "live-core"];
+pub(crate) const PURE: &[&str] =
+    &["proto", "rooms", "im", "state", "sfu-rtp", "sfu-core", "live-core"];
 
 /// What a pure package may not reach by any path of normal dependencies: runtimes, sockets, disks,
 /// consensus, randomness.

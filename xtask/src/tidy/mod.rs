@@ -5,10 +5,12 @@
 //! - [`budget`]: sizes of files (clippy counts lines of functions and arguments)
 //! - [`text`]: trailing spaces, long lines, left-over work, sleeps in tests, addresses in lock
 //!   files
+//! - [`cycles`]: module cycles across folders
 //! - [`names`]: metrics and standard terms
 //! - [`dead`]: Rust files that no module names
 
 mod budget;
+mod cycles;
 mod dead;
 mod edges;
 mod names;
@@ -47,6 +49,8 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(edges::unlicensed(&graph, &edges::strings_of(&deny, "allow")));
     broken.extend(edges::banned(&graph, &edges::strings_of(&deny, "deny")));
     broken.extend(budget::files(&files));
+    broken.extend(budget::node(&files));
+    broken.extend(cycles::across_folders(&files));
     broken.extend(text::check(&files));
     broken.extend(dead::unreachable(&files, &graph.roots));
     broken.extend(names::missing_terms(&files, names::TERMS));

@@ -25,7 +25,17 @@ pub(crate) const TERMS: &[&str] = &[
 ];
 
 /// The sources that record metrics.
-const RECORDING: &[&str] = &["gateway/", "live/origin/", "node/", "cluster/", "sfu/shard/"];
+const RECORDING: &[&str] = &[
+    "cluster/",
+    "gateway/",
+    "live/origin/",
+    "live/service/",
+    "mesh/",
+    "node/",
+    "notify/",
+    "sfu/control/",
+    "sfu/shard/",
+];
 /// Released names, which are in no table.
 const ALIASES: &str = "node/src/telemetry/aliases.rs";
 

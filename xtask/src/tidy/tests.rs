@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    File, budget, dead,
+    File, budget, cycles, dead,
     edges::{self, Graph},
     names, stale_page, text,
 };
@@ -200,4 +200,21 @@ fn the_table_allows_no_circle() {
             }
         }
     }
+}
+
+#[test]
+fn a_cycle_through_a_folder_is_reported() {
+    let with = |config: &str| {
+        let live =
+            file("node/src/live/pull.rs", "use crate::{\n    clock::{a, b},\n    config,\n};");
+        cycles::across_folders(&[live, file("node/src/config.rs", config)])
+    };
+    assert_eq!(with("use crate::live::Access;"), ["node: cycle live -> config -> live"]);
+    assert!(with("/// See [`crate::live`].\nuse crate::{clock::{a, live}};").is_empty());
+}
+
+#[test]
+fn a_node_beyond_its_budget_is_reported() {
+    let of = |lines: usize| budget::node(&[file("node/src/lib.rs", &"\n".repeat(lines))]);
+    assert!(of(budget::NODE_LINES_MAX - 1).is_none() && of(budget::NODE_LINES_MAX).is_some());
 }
