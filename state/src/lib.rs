@@ -17,6 +17,7 @@ pub mod egress;
 pub mod ingress;
 pub mod jobs;
 mod machine;
+pub mod notes;
 pub mod outbox;
 pub mod rooms;
 mod snapshot;
@@ -46,4 +47,5 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<egress::Egresses>(),
     Registration::of::<ingress::Ingresses>(),
     Registration::of::<jobs::Jobs>(),
+    Registration::of::<notes::Notes>(),
 ];

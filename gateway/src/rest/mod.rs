@@ -10,6 +10,7 @@ mod chat;
 mod egress;
 mod endpoints;
 mod ingress;
+mod notes;
 mod openapi;
 mod query;
 mod request;
@@ -26,7 +27,7 @@ use crate::{
 };
 
 const CAPABILITIES: &[fn(Endpoints) -> Endpoints] =
-    &[egress::endpoints, ingress::endpoints, viewers::endpoints];
+    &[egress::endpoints, ingress::endpoints, notes::endpoints, viewers::endpoints];
 
 fn endpoints() -> Endpoints {
     CAPABILITIES.iter().fold(Endpoints::default(), |endpoints, add| add(endpoints))

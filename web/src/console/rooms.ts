@@ -1,4 +1,4 @@
-// Room administration: participants and tracks; mute, remove, close.
+// Room administration: participants, tracks and notes; mute, remove, unpin, close.
 
 import { h, show } from "../core/dom";
 import type { Api } from "../core/api";
@@ -34,11 +34,19 @@ interface Participant {
   tracks?: Track[];
 }
 
+interface Note {
+  id: string;
+  text: string;
+  author?: string;
+  updatedAt?: string;
+}
+
 /** The list, and one room beside it. */
 export class RoomsView {
   readonly element: HTMLElement;
   private readonly list = table("Rooms", ["Room", "Participants", "Publishers", "Since", ""]);
   private readonly roster = table("Participants", ["Identity", "Name", "State", "Since", "Tracks", ""]);
+  private readonly notes = table("Pinned notes", ["Note", "Text", "Author", "Changed", ""]);
   private readonly detail = h("div", { class: "detail" });
   private readonly title = h("h2");
   private open: string | undefined;
@@ -51,7 +59,7 @@ export class RoomsView {
     private readonly say: Say,
   ) {
     const close = sureButton("Close the room", "Really close it?", () => this.close(), say);
-    this.detail.append(h("header", { class: "detail-head" }, this.title, close), this.roster.element);
+    this.detail.append(h("header", { class: "detail-head" }, this.title, close), this.roster.element, this.notes.element);
     this.element = h("section", { attrs: { "aria-label": "Rooms" } }, this.list.element, this.detail);
     show(this.detail, false);
   }
@@ -77,13 +85,32 @@ export class RoomsView {
     const { open } = this;
     const there = open !== undefined && (rooms ?? []).some(({ name }) => name === open);
     const participants = there ? await this.participants(open) : [];
-    const drawn = JSON.stringify([rooms, open, there, participants]);
+    const notes = there ? await this.pinned(open) : [];
+    const drawn = JSON.stringify([rooms, open, there, participants, notes]);
     if (drawn === this.drawn) return;
     this.drawn = drawn;
     this.list.fill((rooms ?? []).map((room) => this.room(room)), "No room is open.");
     show(this.detail, there);
     this.title.textContent = open ?? "";
     this.roster.fill(participants.map((one) => this.participant(open ?? "", one)), "Nobody is in it.", open);
+    this.notes.fill(notes.map((note) => this.note(open ?? "", note)), "", open);
+    show(this.notes.element, notes.length > 0);
+  }
+
+  /** A node of an older program has no notes, and one without a leader cannot list them: the roster is shown anyway. */
+  private async pinned(room: string): Promise<Note[]> {
+    const listed = await this.api.get<{ notes?: Note[] }>(notesPath(room)).catch(() => undefined);
+    return listed?.notes ?? [];
+  }
+
+  private note(room: string, note: Note): HTMLElement {
+    const unpin = async (): Promise<void> => {
+      await this.api.ask("DELETE", `${notesPath(room)}/${encodeURIComponent(note.id)}`);
+      await this.refresh();
+    };
+    const remove = sureButton("Unpin", "Really unpin?", unpin, this.say);
+    remove.setAttribute("aria-description", note.id);
+    return row(note.id, [note.id, note.text, note.author ?? "", time(note.updatedAt), actions(remove)]);
   }
 
   private async participants(room: string): Promise<Participant[]> {
@@ -136,6 +163,10 @@ export class RoomsView {
   private async close(): Promise<void> {
     if (this.open !== undefined) await this.act("DeleteRoom", { room: this.open });
   }
+}
+
+function notesPath(room: string): string {
+  return `/v1/rooms/${encodeURIComponent(room)}/notes`;
 }
 
 function stateWord(state: string | number | undefined): string {

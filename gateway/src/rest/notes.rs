@@ -1,0 +1,114 @@
+//! Endpoints of pinned notes: `/v1/rooms/{room}/notes`.
+
+use axum::{Json, extract::State};
+use gateway_core::im::wire::pb;
+use proto::id::RoomName;
+use state::notes::{self, Action, Command, Note, Notes};
+
+use super::{
+    endpoints::{Endpoints, Operation},
+    request::{PathParameters, RestRequest},
+};
+use crate::{ApiState, error::Error};
+
+const ALL: &str = "/v1/rooms/{room}/notes";
+const ONE: &str = "/v1/rooms/{room}/notes/{id}";
+
+const LIST: Operation = Operation::new(
+    ("GET", ALL),
+    None,
+    "Notes",
+    "Lists the pinned notes of a room. Needs a token with roomJoin or roomAdmin for the room.",
+);
+const PIN: Operation = Operation::new(
+    ("PUT", ONE),
+    Some("NoteSpec"),
+    "Note",
+    "Pins a note to an open room, or replaces its text. Needs roomAdmin for the room.",
+);
+const UNPIN: Operation = Operation::new(
+    ("DELETE", ONE),
+    None,
+    "Note",
+    "Unpins a note and returns it. Needs roomAdmin for the room.",
+);
+
+pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
+    endpoints.route(LIST, list).route(PIN, pin).route(UNPIN, unpin)
+}
+
+async fn list(
+    State(api): State<ApiState>,
+    PathParameters(room): PathParameters<RoomName>,
+    request: RestRequest,
+) -> Result<Json<pb::Notes>, Error> {
+    // Before the grant check, which must see a revocation that another node acknowledged.
+    api.log.linearizable().await?;
+    request.caller.require_room_access(&room, &api.log.state())?;
+    let notes = api.log.read(move |rows| notes::of_room(rows, &room)).await?;
+    Ok(Json(pb::Notes { notes: notes.into_iter().map(to_wire).collect() }))
+}
+
+async fn pin(
+    State(api): State<ApiState>,
+    PathParameters((room, id)): PathParameters<(RoomName, String)>,
+    request: RestRequest,
+) -> Result<Json<pb::Note>, Error> {
+    request.caller.require_room_admin(&room)?;
+    let pb::NoteSpec { text } = request.body()?;
+    let author = request.caller.identity.as_ref().map(ToString::to_string).unwrap_or_default();
+    let command = Command { room, id, action: Action::Pin { text, author } };
+    Ok(Json(to_wire(api.submit::<Notes>(&command).await?)))
+}
+
+async fn unpin(
+    State(api): State<ApiState>,
+    PathParameters((room, id)): PathParameters<(RoomName, String)>,
+    request: RestRequest,
+) -> Result<Json<pb::Note>, Error> {
+    request.caller.require_room_admin(&room)?;
+    let command = Command { room, id, action: Action::Unpin };
+    Ok(Json(to_wire(api.submit::<Notes>(&command).await?)))
+}
+
+fn to_wire(Note { id, text, author, updated_at }: Note) -> pb::Note {
+    pb::Note { id, text, author, updated_at: updated_at.0 }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::testing::{self, NOW_S};
+
+    #[tokio::test]
+    async fn an_administrator_pins_and_unpins_what_participants_read() {
+        let url = testing::serve(testing::config()).await.url;
+        let ask = async |method: &str, path: &str, token: &str, body: &'static str| {
+            let request =
+                reqwest::Client::new().request(method.parse().unwrap(), format!("{url}/v1/{path}"));
+            let response = request.bearer_auth(token).body(body).send().await.unwrap();
+            serde_json::from_slice::<Value>(&response.bytes().await.unwrap()).unwrap()
+        };
+        let (admin, ada) = (testing::administrator("hall"), testing::joiner("ada", "hall"));
+        let (all, one) = ("rooms/hall/notes", "rooms/hall/notes/agenda");
+        let note = json!({"id": "agenda", "text": "Tea", "updatedAt": (NOW_S * 1000).to_string()});
+        assert_eq!(ask("PUT", one, &admin, r#"{"text":"Tea"}"#).await, note);
+        assert_eq!(ask("GET", all, &ada, "").await, json!({"notes": [note]}));
+        assert_eq!(ask("DELETE", one, &admin, "").await, note);
+        for (method, path, token, body, refusal) in [
+            ("GET", all, "", "", "TokenMissing"),
+            ("GET", "rooms/yard/notes", &ada, "", "WrongRoom"),
+            ("GET", "rooms/%FF/notes", &ada, "", "MalformedRequest"),
+            ("PUT", one, &ada, "", "GrantMissing"),
+            ("PUT", one, &admin, r#"{"text":[]}"#, "MalformedRequest"),
+            ("PUT", one, &admin, "", "FieldLength"),
+            ("POST", one, &admin, "", "MethodUnknown"),
+            ("DELETE", one, &ada, "", "GrantMissing"),
+            ("DELETE", one, &admin, "", "NotFound"),
+        ] {
+            assert_eq!(ask(method, path, token, body).await["name"], refusal, "{method} {path}");
+        }
+        assert!(ask("GET", "openapi.json", "", "").await["paths"][super::ONE]["put"].is_object());
+    }
+}
