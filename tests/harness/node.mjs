@@ -26,12 +26,12 @@ export class StoaNode {
    * Starts a node with its own data folder; `config` is TOML. `host` is where it is reached, `under` a command that
    * runs it.
    */
-  static async start({ config = "", env = {}, args = [], dev = true, ready = true, host = "127.0.0.1", under = [], data } = {}) {
-    if (!existsSync(STOA)) throw new Error(`${STOA} is not built: run cargo build -p node`);
+  static async start({ config = "", env = {}, args = [], dev = true, ready = true, host = "127.0.0.1", under = [], data, program = STOA } = {}) {
+    if (!existsSync(program)) throw new Error(`${program} is not built: run cargo build -p node`);
     const node = new StoaNode();
     node.data = data ?? await mkdtemp(join(tmpdir(), "stoa-e2e-"));
     node.base = await freeBase();
-    Object.assign(node, { env, host, under });
+    Object.assign(node, { env, host, under, program });
     node.args = ["serve", ...(dev ? ["--dev"] : []), "--port-base", `${node.base}`, "--data", join(node.data, "data")];
     if (config) {
       await writeFile(join(node.data, "stoa.toml"), config);
@@ -63,7 +63,7 @@ export class StoaNode {
   /** Starts the process; one that is not part of a cluster yet is not `ready` but answers. */
   async spawn(ready = true) {
     const env = { ...process.env, ...this.env };
-    const [program, ...args] = [...this.under, STOA, ...this.args];
+    const [program, ...args] = [...this.under, this.program, ...this.args];
     this.child = spawn(program, args, { env, stdio: ["ignore", "pipe", "pipe"], cwd: this.data });
     running.add(this.child);
     this.child.once("exit", () => running.delete(this.child));
@@ -89,6 +89,16 @@ export class StoaNode {
       await ended;
     }
     return this.child.exitCode;
+  }
+
+  /** Starts a process that must end by itself; returns its exit code and what it printed. */
+  async failsToStart() {
+    this.log = [];
+    const started = this.spawn().then(() => true, () => false);
+    const closed = once(this.child, "close");
+    if ((await started) || this.child.exitCode === null) throw new Error(`the node did not end:\n${this.tail()}`);
+    await closed;
+    return { code: this.child.exitCode, printed: this.tail() };
   }
 
   async killAndStartAgain() {

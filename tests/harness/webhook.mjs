@@ -8,15 +8,24 @@ import { WebhookReceiver } from "livekit-server-sdk";
 import { KEY, SECRET } from "./node.mjs";
 
 export class Webhooks {
+  /** An event for which `fails` is true gets a 503, and its body goes to `failed` only. */
   static async listen() {
     const hooks = new Webhooks();
     const receiver = new WebhookReceiver(KEY, SECRET);
-    Object.assign(hooks, { events: [], refused: [], raw: [] });
+    Object.assign(hooks, { events: [], refused: [], raw: [], failed: [], fails: () => false });
     hooks.server = createServer(async (request, response) => {
       const parts = [];
-      for await (const part of request) parts.push(part);
+      try {
+        for await (const part of request) parts.push(part);
+      } catch {
+        return; // The sender was killed.
+      }
       const body = Buffer.concat(parts).toString("utf8");
       const authorization = request.headers.authorization ?? "";
+      if (hooks.fails(JSON.parse(body))) {
+        hooks.failed.push(body);
+        return void response.writeHead(503).end();
+      }
       hooks.raw.push({ body, authorization, type: request.headers["content-type"] });
       try {
         hooks.events.push(await receiver.receive(body, authorization));
