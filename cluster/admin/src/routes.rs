@@ -1,0 +1,305 @@
+//! Routes of the admin API. All require a token with the claim `nodeAdmin`.
+
+use std::{
+    fs::File,
+    io::{self, BufWriter, Seek as _, SeekFrom, Write as _},
+    path::PathBuf,
+    sync::Arc,
+};
+
+use axum::{
+    Extension, Json, Router,
+    body::{Body, Bytes},
+    extract::{Path, Request, State},
+    http::{StatusCode, header},
+    middleware::{self, Next},
+    response::{IntoResponse, Response},
+    routing::{delete, get, post},
+};
+use cluster::{ChangeError, ClusterHandle, Member, Role};
+use gateway::{Authenticator, Caller, Clock, Error, auth::Keys};
+use log_client::LogClient;
+use mesh::Peers;
+use proto::{
+    error::{ErrorCode, NodeError, Retry},
+    id::NodeId,
+};
+use tokio::io::AsyncReadExt as _;
+
+use crate::model::{AddNodeRequest, Job, Jobs, LevelStatus, Levels, Node, Status, VoterChange};
+
+/// Bytes of one piece.
+const PIECE_BYTES: usize = 1 << 18;
+/// After this long a refused change may be tried again.
+const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// What the routes work with.
+pub struct Admin {
+    /// This node's cluster.
+    pub cluster: ClusterHandle,
+    /// Its replicated state.
+    pub log: LogClient,
+    /// Where a backup lies while it is sent.
+    pub data: PathBuf,
+    /// The API keys.
+    pub keys: Keys,
+    /// What is wrong with the configuration.
+    pub warnings: Vec<String>,
+}
+
+type Shared = State<Arc<Admin>>;
+
+/// The authorized caller's name, for the log.
+#[derive(Clone)]
+struct Operator(String);
+
+/// The routes.
+pub fn router(admin: Admin) -> Router {
+    let cluster = admin.cluster.clone();
+    let authenticator = Authenticator::new(admin.keys.clone(), Clock::new(move || cluster.now()));
+    let guard = middleware::from_fn_with_state(authenticator, authorize);
+    let routes = [
+        ("/v1/nodes", get(nodes).post(add)),
+        ("/v1/nodes/drain", post(drain)),
+        ("/v1/nodes/{node}", delete(remove)),
+        ("/v1/level/hold", post(hold)),
+        ("/v1/level/release", post(release)),
+        ("/v1/level/raise", post(raise)),
+        ("/v1/jobs", get(jobs)),
+        ("/v1/backup", get(backup)),
+    ];
+    routes
+        .into_iter()
+        .fold(Router::new(), |router, (path, methods)| {
+            router.route(path, methods.route_layer(guard.clone()))
+        })
+        .with_state(Arc::new(admin))
+}
+
+async fn authorize(caller: Caller, mut request: Request, next: Next) -> Result<Response, Error> {
+    caller.require_node_admin()?;
+    request.extensions_mut().insert(Operator(caller.name().to_owned()));
+    Ok(next.run(request).await)
+}
+
+impl Admin {
+    /// Warnings for the operator.
+    fn warnings(&self, status: &cluster::Status, peers: &Peers) -> Vec<String> {
+        let mut warnings = self.warnings.clone();
+        if status.leader.is_none() {
+            warnings.push(leaderless(status));
+        }
+        warnings.extend(quorum_warning(status, peers));
+        if let Some((from, to)) = &status.joint {
+            warnings.push(format!(
+                "A change of voters from {} to {} is in progress. The leader finishes it; until then writes need a majority of both.",
+                listed(from),
+                listed(to)
+            ));
+        }
+        if let Ok(free) = cluster::free_bytes(&self.data)
+            && free < cluster::FREE_BYTES_MIN
+        {
+            warnings.push(format!(
+                "The disk under {} has {} MB left; when it is full, node {} stops.",
+                self.data.display(),
+                free / 1_000_000,
+                status.node.0
+            ));
+        }
+        warnings
+    }
+
+    /// Writes a backup to a file without a name, at its beginning again.
+    fn write_backup(&self) -> anyhow::Result<File> {
+        let mut file = tempfile::tempfile_in(&self.data)?;
+        let mut out = BufWriter::new(&mut file);
+        self.cluster.snapshot_to(&mut out)?;
+        out.flush()?;
+        drop(out);
+        file.seek(SeekFrom::Start(0))?;
+        Ok(file)
+    }
+}
+
+async fn nodes(State(admin): Shared) -> Json<Status> {
+    let hellos = admin.cluster.hellos().await;
+    let current = admin.cluster.level();
+    let highest = hellos.values().map(|hello| hello.highest).fold(current, Ord::max);
+    let waits_for = (highest > current).then(|| admin.cluster.level_obstacle());
+    let status = admin.cluster.status();
+    let peers = admin.cluster.mesh().peers().borrow().clone();
+    let node = |(id, (member, role)): (NodeId, (Member, Role))| {
+        let linked = id == status.node || peers.contains_key(&id);
+        let hello = hellos.get(&id);
+        Node {
+            node: id.0,
+            address: member.address,
+            http: member.http,
+            role: role.to_string(),
+            leads: status.leader == Some(id),
+            linked,
+            trouble: admin.cluster.last_link_error(id).filter(|_| !linked),
+            program: hello.map(|hello| hello.program.clone()),
+            levels: hello.map(|hello| Levels { lowest: hello.lowest, highest: hello.highest }),
+            holds: hello.map(|hello| hello.is_held),
+            applied: hello.and_then(|hello| hello.applied),
+        }
+    };
+    Json(Status {
+        node: status.node.0,
+        leader: status.leader.map(|leader| leader.0),
+        term: status.term,
+        last: status.last,
+        applied: status.applied,
+        snapshot: status.snapshot,
+        log_bytes: status.disk_bytes.0,
+        store_bytes: status.disk_bytes.1,
+        leader_changes: status.leader_changes,
+        change: status.joint.as_ref().map(|(from, to)| VoterChange {
+            from: from.iter().map(|node| node.0).collect(),
+            to: to.iter().map(|node| node.0).collect(),
+        }),
+        version: admin.cluster.program().to_owned(),
+        warnings: admin.warnings(&status, &peers),
+        nodes: status.nodes.into_iter().map(node).collect(),
+        level: Some(LevelStatus { current, highest, waits_for }),
+    })
+}
+
+/// What an operator is to do while a node knows no leader.
+fn leaderless(status: &cluster::Status) -> String {
+    let node = status.node.0;
+    if status.nodes.is_empty() {
+        return format!(
+            "Node {node} belongs to no cluster yet: `stoa cluster add` at one of its nodes makes it part of it."
+        );
+    }
+    if !status.nodes.contains_key(&status.node) {
+        return format!(
+            "Node {node} was removed from this cluster, which goes on without it: stop it."
+        );
+    }
+    format!(
+        "Node {node} knows no leader with a majority: nothing can be written there until most voters reach each other."
+    )
+}
+
+/// Warns while one more voter that stops would take the majority with it.
+fn quorum_warning(status: &cluster::Status, peers: &Peers) -> Option<String> {
+    let voters = status.nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
+    let voters: Vec<NodeId> = voters.map(|(node, _)| *node).collect();
+    let is_reached = |node: &NodeId| *node == status.node || peers.contains_key(node);
+    let (reached, missing): (Vec<NodeId>, Vec<NodeId>) =
+        voters.iter().partition(|node| is_reached(node));
+    let is_last = status.leader.is_some() && reached.len().saturating_sub(1) * 2 <= voters.len();
+    (is_last && !missing.is_empty()).then(|| {
+        format!(
+            "Node {} does not reach {}. When one more voter stops, nothing can be written.",
+            status.node.0,
+            listed(&missing)
+        )
+    })
+}
+
+fn listed(nodes: &[NodeId]) -> String {
+    let nodes: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();
+    nodes.join(", ")
+}
+
+async fn add(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+    body: Bytes,
+) -> Result<StatusCode, Error> {
+    let newcomer: AddNodeRequest = serde_json::from_slice(&body)
+        .map_err(|error| refused(ErrorCode::MalformedRequest, error.to_string(), Retry::Never))?;
+    let member = Member { address: newcomer.address, http: newcomer.http };
+    let role = if newcomer.learner { Role::Learner } else { Role::Voter };
+    tracing::info!(node = newcomer.node, address = member.address, by, "adding a node");
+    admin.cluster.add(NodeId(newcomer.node), member, role).await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn remove(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+    Path(node): Path<u16>,
+) -> Result<StatusCode, Error> {
+    tracing::info!(node, by, "removing a node");
+    admin.cluster.remove(NodeId(node)).await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn drain(State(admin): Shared) -> Result<StatusCode, Error> {
+    admin.cluster.drain().await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn hold(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+) -> Result<StatusCode, Error> {
+    tracing::info!(by, "holding the feature level");
+    admin.cluster.hold_level().await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn release(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+) -> Result<StatusCode, Error> {
+    tracing::info!(by, "releasing the feature level");
+    admin.cluster.release_level().await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn raise(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+) -> Result<StatusCode, Error> {
+    tracing::info!(by, "raising the feature level");
+    admin.cluster.raise_level().await.map_err(unchanged)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn jobs(State(admin): Shared) -> Json<Jobs> {
+    Json(Jobs { jobs: admin.log.state().jobs.all().map(Job::from).collect() })
+}
+
+/// A backup. It is written to disk first, as fast as the disk takes it, because nothing is flushed
+/// meanwhile: a reader that stalls must not stall the node.
+async fn backup(State(admin): Shared) -> Result<Response, Error> {
+    let written = tokio::task::spawn_blocking(move || admin.write_backup()).await;
+    let file = match written {
+        Ok(Ok(file)) => tokio::fs::File::from_std(file),
+        Ok(Err(error)) => {
+            tracing::error!(%error, "the backup could not be written");
+            return Err(refused(ErrorCode::Internal, error.to_string(), Retry::Never));
+        }
+        Err(_) => return Err(Error::Internal),
+    };
+    let body = futures_util::stream::try_unfold(file, |mut file| async move {
+        let mut piece = Vec::with_capacity(PIECE_BYTES);
+        let read = (&mut file).take(PIECE_BYTES as u64).read_to_end(&mut piece).await?;
+        Ok::<_, io::Error>((read > 0).then(|| (Bytes::from(piece), file)))
+    });
+    let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
+    Ok((kind, Body::from_stream(body)).into_response())
+}
+
+fn unchanged(error: ChangeError) -> Error {
+    match error {
+        ChangeError::NoLeader => {
+            refused(ErrorCode::NoLeader, error.to_string(), Retry::After(RETRY_AFTER))
+        }
+        ChangeError::CatchesUp(_) => {
+            refused(ErrorCode::ClusterUnchanged, error.to_string(), Retry::After(RETRY_AFTER))
+        }
+        error => refused(ErrorCode::ClusterUnchanged, error.to_string(), Retry::Never),
+    }
+}
+
+fn refused(code: ErrorCode, message: String, retry: Retry) -> Error {
+    Error::Refused(NodeError { code, message, retry })
+}

@@ -1,0 +1,309 @@
+//! Message sending: permission checks and sequence assignment.
+
+use alloc::{boxed::Box, collections::BTreeMap};
+
+use proto::{
+    im::{
+        Body, ClientKey, Content, ConversationId, Event, GroupKind, Head, Member, Message,
+        MessageOptions, Reject, Reply, Role, Sequence, UserConversation, UserId,
+        account::{AccountState, Allowed},
+        command::Send,
+        conversation::Entity,
+        id::Pair,
+        limit::CONVERSATIONS_MAX,
+        message::SystemMessage,
+        reject::LimitKind,
+    },
+    time::LogTime,
+};
+
+use crate::{
+    actor::VerifiedActor,
+    check, content,
+    expiry::{self, ExpiryTask},
+    idempotency::{self, CompletedRequest},
+    key, relation,
+    tx::{self, Tx},
+};
+
+/// Appends a user's message to the conversation.
+pub(crate) fn send(tx: &mut Tx<'_>, asker: &VerifiedActor, send: &Send) -> Result<Reply, Reject> {
+    let user = asker.user()?;
+    let conversation = &send.conversation;
+    match idempotency::find(tx, conversation, user, send.key) {
+        None => {}
+        Some(CompletedRequest::Sent { seq, at }) => {
+            return Ok(Reply::Sent { seq, at, duplicate: true });
+        }
+        Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
+    }
+    content::check(&send.content)?;
+    content::check_options(&send.options)?;
+    let (mut head, mut member) = match conversation {
+        ConversationId::Private(pair) => may_send_private(tx, asker, pair, conversation)?,
+        ConversationId::Group(_) => may_send_group(tx, asker, conversation, &send.options)?,
+    };
+    if let Some(answered) = send.options.reply_to {
+        let known = answered > Sequence(0) && answered <= head.head;
+        if !known {
+            return Err(Reject::MessageNotFound { seq: answered });
+        }
+    }
+    let seq = head.head.next();
+    index_mentions(tx, conversation, seq, &send.options);
+    let letter = MessageEnvelope {
+        sender: Some(user.clone()),
+        key: send.key,
+        options: send.options.clone(),
+    };
+    append(tx, conversation, &mut head, letter, send.content.clone());
+    tx.put(key::head(conversation), &head);
+    if let Some(member) = &mut member {
+        // Sending counts as reading.
+        member.read = seq;
+        member.read_counted = head.counted;
+        member.delivered = seq;
+        tx.put(key::member(conversation, user), member);
+    }
+    let at = tx.at;
+    idempotency::remember(tx, conversation, user, send.key, &CompletedRequest::Sent { seq, at });
+    Ok(Reply::Sent { seq, at, duplicate: false })
+}
+
+/// The head, and the sender's part, of a private conversation that it may write to; opened if it
+/// was not.
+fn may_send_private(
+    tx: &mut Tx<'_>,
+    asker: &VerifiedActor,
+    pair: &Pair,
+    conversation: &ConversationId,
+) -> Result<(Head, Option<Member>), Reject> {
+    let user = asker.user()?;
+    let peer = pair.other(user).ok_or(Reject::ConversationNotFound)?;
+    check_peer(tx, asker, user, peer)?;
+    match tx.read(&key::head(conversation)) {
+        Some(head) => Ok((head, tx.read(&key::member(conversation, user)))),
+        None => {
+            let now = tx.at;
+            let member = open_private(tx, pair, conversation, now)?;
+            Ok((private_head(tx), Some(member)))
+        }
+    }
+}
+
+/// Whether the other one takes messages from the user.
+fn check_peer(
+    tx: &Tx<'_>,
+    asker: &VerifiedActor,
+    user: &UserId,
+    peer: &UserId,
+) -> Result<(), Reject> {
+    let account = tx.account(peer).filter(|account| account.state != AccountState::Deleted);
+    let account = account.ok_or_else(|| Reject::AccountNotFound { user: peer.clone() })?;
+    if asker.backend {
+        return Ok(());
+    }
+    if tx.has(&key::block(peer, user)) {
+        return Err(Reject::Blocked);
+    }
+    let takes = match account.rules.messages {
+        Allowed::Anyone => true,
+        Allowed::Friends => relation::are_friends(tx, peer, user),
+        Allowed::Nobody => false,
+    };
+    if takes { Ok(()) } else { Err(Reject::ContactRefused { user: peer.clone() }) }
+}
+
+/// Puts a private conversation into both lists; returns the part in it that each has.
+pub(crate) fn open_private(
+    tx: &mut Tx<'_>,
+    pair: &Pair,
+    conversation: &ConversationId,
+    since: LogTime,
+) -> Result<Member, Reject> {
+    for user in [pair.low(), pair.high()] {
+        check::room(
+            LimitKind::Conversations,
+            tx.account_counts(user).conversations,
+            CONVERSATIONS_MAX,
+        )?;
+    }
+    let member = Member { joined_at: since, visible_from: Sequence(1), ..Member::default() };
+    for user in [pair.low(), pair.high()] {
+        tx.put(key::member(conversation, user), &member);
+        tx.put(
+            key::own(user, conversation),
+            &UserConversation { since, ..UserConversation::default() },
+        );
+        tx.count(user, |counts| counts.conversations += 1);
+        tx.changed(user, Entity::Conversation(conversation.clone()));
+    }
+    Ok(member)
+}
+
+/// The head of a private conversation without messages.
+pub(crate) fn private_head(tx: &Tx<'_>) -> Head {
+    Head { members: 2, counts: true, ..new_head(tx) }
+}
+
+/// The head of a conversation without messages.
+pub(crate) fn new_head(tx: &Tx<'_>) -> Head {
+    let mut head = Head { first: Sequence(1), at: tx.at, said_at: tx.at, ..Head::default() };
+    head.retention.keep = tx::settings(tx).retention;
+    head
+}
+
+/// The head, and the sender's part, of a group that it may write to.
+fn may_send_group(
+    tx: &Tx<'_>,
+    asker: &VerifiedActor,
+    conversation: &ConversationId,
+    options: &MessageOptions,
+) -> Result<(Head, Option<Member>), Reject> {
+    let user = asker.user()?;
+    let (head, member) =
+        (tx.read(&key::head(conversation)), tx.read(&key::member(conversation, user)));
+    let Some(head) = head else {
+        return Err(match conversation {
+            ConversationId::Group(group) => Reject::GroupNotFound { group: group.clone() },
+            ConversationId::Private(_) => Reject::ConversationNotFound,
+        });
+    };
+    if asker.backend {
+        return Ok((head, member));
+    }
+    let member: Member = member.ok_or_else(|| Reject::NotMember { user: user.clone() })?;
+    check_not_muted(tx, &head, &member)?;
+    if options.mentions.all && member.role == Role::Member && !is_private_group(tx, conversation) {
+        return Err(Reject::NotPermitted);
+    }
+    Ok((head, Some(member)))
+}
+
+/// Refuses who is muted.
+pub(crate) fn check_not_muted(tx: &Tx<'_>, head: &Head, member: &Member) -> Result<(), Reject> {
+    if member.muted_until > tx.at {
+        return Err(Reject::Muted { until: member.muted_until });
+    }
+    if head.muted && member.role == Role::Member {
+        return Err(Reject::Muted { until: LogTime(u64::MAX) });
+    }
+    Ok(())
+}
+
+/// Whether the conversation is a private group, where every member may do what elsewhere
+/// administrators do.
+pub(crate) fn is_private_group(tx: &Tx<'_>, conversation: &ConversationId) -> bool {
+    let group = conversation.group().and_then(|group| tx.read(&key::group(group)));
+    group.is_some_and(|group| group.kind == GroupKind::Private)
+}
+
+/// Indexes mentions by user. Private conversations have none.
+fn index_mentions(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    seq: Sequence,
+    options: &MessageOptions,
+) {
+    if conversation.group().is_none() {
+        return;
+    }
+    if options.mentions.all {
+        tx.put(key::mention(conversation, None, seq), &());
+    }
+    for user in &options.mentions.users {
+        tx.put(key::mention(conversation, Some(user), seq), &());
+    }
+}
+
+/// What is on a message besides its content.
+pub(crate) struct MessageEnvelope {
+    pub(crate) sender: Option<UserId>,
+    pub(crate) key: ClientKey,
+    pub(crate) options: MessageOptions,
+}
+
+/// Assigns the next sequence number and emits the message. The caller writes the head.
+pub(crate) fn append(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    head: &mut Head,
+    letter: MessageEnvelope,
+    content: Content,
+) {
+    let at = tx.at;
+    let ttl = letter.options.ttl;
+    let message = place(tx, conversation, head, (letter, content), at);
+    if let Some(ttl) = ttl {
+        let seq = message.seq;
+        expiry::schedule(
+            tx,
+            at + ttl,
+            &ExpiryTask::Message { conversation: conversation.clone(), seq },
+        );
+    }
+    expiry::begin_trim(tx, conversation, head);
+    tx.emit(Event::Message { conversation: conversation.clone(), message: Box::new(message) });
+}
+
+/// Assigns an imported message the next sequence number, without an event. The caller writes the
+/// head and handles retention.
+pub(crate) fn append_imported(
+    tx: &mut Tx<'_>,
+    head: &mut Head,
+    sender: &UserId,
+    at: LogTime,
+    send: Send,
+) -> Sequence {
+    let letter =
+        MessageEnvelope { sender: Some(sender.clone()), key: send.key, options: send.options };
+    place(tx, &send.conversation, head, (letter, send.content), at).seq
+}
+
+fn place(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    head: &mut Head,
+    (letter, content): (MessageEnvelope, Content),
+    at: LogTime,
+) -> Message {
+    let seq = head.head.next();
+    let mut message = Message {
+        seq,
+        at,
+        sender: letter.sender,
+        key: letter.key,
+        body: Body::Content(content),
+        options: letter.options,
+        counted: head.counted,
+        revision: 0,
+        edits: 0,
+        edited_at: None,
+        reactions: BTreeMap::new(),
+        pinned: false,
+    };
+    if head.counts && message.may_count() {
+        message.counted += 1;
+    }
+    head.head = seq;
+    head.counted = message.counted;
+    head.at = tx.at;
+    head.said_at = at;
+    tx.put(key::message(conversation, seq), &message);
+    message
+}
+
+/// Posts a system message about a group event.
+pub(crate) fn append_system_message(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    head: &mut Head,
+    tip: SystemMessage,
+) {
+    let letter = MessageEnvelope {
+        sender: None,
+        key: ClientKey::default(),
+        options: MessageOptions::default(),
+    };
+    append(tx, conversation, head, letter, Content::Tip(tip));
+}

@@ -1,0 +1,447 @@
+//! QUIC transport (RFC 9000) with mutual TLS: one connection per pair of nodes, and a second for
+//! snapshots and media.
+//!
+//! Both sides authenticate their node id by certificate, and the node table decides membership.
+//! Congestion control is BBR: at 2 % packet loss the default delivers a tenth of what is sent.
+
+mod config;
+mod failures;
+
+use std::{
+    collections::BTreeMap,
+    io,
+    net::SocketAddr,
+    ops::RangeInclusive,
+    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
+    time::Duration,
+};
+
+use futures_util::future::BoxFuture;
+use proto::{id::NodeId, level::Level};
+use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, VarInt};
+use tokio::{
+    sync::{mpsc, watch},
+    time::{sleep, timeout},
+};
+
+pub use self::config::QuicError;
+use self::{
+    config::{configs, is_certified, negotiated_level},
+    failures::{DialFailures, Refusals, reason},
+};
+use crate::{
+    clock, memory, pki,
+    transport::{ConnectionClass, INCOMING_MAX, Incoming, LinkError, Peers, Stream, Transport},
+};
+
+/// Nodes without a link are dialled this often.
+const MESH_EVERY: Duration = Duration::from_millis(500);
+/// Dialling, and waiting for a dialler to say who it is.
+const HELLO_TIMEOUT: Duration = Duration::from_secs(2);
+/// A node that was removed is disconnected after this long.
+const REMOVED_STAYS: Duration = Duration::from_secs(1);
+/// A connection that the peer closes within this time counts as refused.
+const REFUSED_WITHIN: Duration = Duration::from_secs(1);
+
+/// Held while dialling.
+type DialPermit = Arc<tokio::sync::Mutex<()>>;
+
+struct Links {
+    me: NodeId,
+    /// `None` when it was closed: the port is free then.
+    endpoint: Mutex<Option<Endpoint>>,
+    client: Mutex<ClientConfig>,
+    identity: pki::Identity,
+    /// From the cluster's feature level to this program's highest.
+    levels: watch::Sender<RangeInclusive<Level>>,
+    incoming: mpsc::Sender<(NodeId, Stream)>,
+    nodes: Mutex<BTreeMap<NodeId, String>>,
+    connections: Mutex<BTreeMap<(NodeId, ConnectionClass), Connection>>,
+    /// One node is dialled once at a time; one that does not answer holds up no other.
+    dialling: Mutex<BTreeMap<(NodeId, ConnectionClass), DialPermit>>,
+    up: watch::Sender<Peers>,
+    /// Connections that live, of each node.
+    lives: Mutex<LiveConnections>,
+    /// Nodes that were not reached.
+    troubles: Mutex<DialFailures>,
+    refusals: Mutex<Refusals>,
+}
+
+/// Connections to nodes that live, so that the last one's end is noticed.
+#[derive(Default)]
+struct LiveConnections {
+    begun: u64,
+    of: BTreeMap<NodeId, usize>,
+}
+
+/// QUIC links of one node.
+pub struct QuicTransport {
+    links: Arc<Links>,
+    address: SocketAddr,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl QuicTransport {
+    /// Listens on an address and accepts members of the cluster that know one of `levels`.
+    ///
+    /// # Errors
+    /// [`QuicError`].
+    pub fn listen(
+        me: NodeId,
+        address: SocketAddr,
+        identity: &pki::Identity,
+        levels: RangeInclusive<Level>,
+    ) -> Result<(Self, Incoming), QuicError> {
+        let (server, client) = configs(identity, &levels)?;
+        let bind = |source| QuicError::Bind { address, source };
+        let endpoint = Endpoint::server(server, address).map_err(bind)?;
+        let address = endpoint.local_addr().map_err(bind)?;
+        let (sender, incoming) = mpsc::channel(INCOMING_MAX);
+        let links = Arc::new(Links {
+            me,
+            endpoint: Mutex::new(Some(endpoint.clone())),
+            client: Mutex::new(client),
+            identity: identity.clone(),
+            levels: watch::Sender::new(levels),
+            incoming: sender,
+            nodes: Mutex::default(),
+            connections: Mutex::default(),
+            dialling: Mutex::default(),
+            up: watch::Sender::default(),
+            lives: Mutex::default(),
+            troubles: Mutex::default(),
+            refusals: Mutex::default(),
+        });
+        tokio::spawn(Arc::clone(&links).accept(endpoint));
+        tokio::spawn(maintain_mesh(Arc::downgrade(&links)));
+        Ok((Self { links, address }, incoming))
+    }
+
+    /// Where it listens.
+    #[must_use]
+    pub const fn address(&self) -> SocketAddr {
+        self.address
+    }
+}
+
+/// Links nodes that have nothing to say to each other as well: each must notice when another is
+/// gone.
+async fn maintain_mesh(links: Weak<Links>) {
+    loop {
+        sleep(MESH_EVERY).await;
+        let Some(links) = links.upgrade() else { return };
+        if lock(&links.endpoint).is_none() {
+            return;
+        }
+        let missing: Vec<NodeId> = {
+            let (nodes, up) = (lock(&links.nodes), links.up.borrow());
+            // The smaller id dials; the other one helps if that does not get through.
+            nodes
+                .keys()
+                .filter(|node| **node != links.me && !up.contains_key(node))
+                .copied()
+                .collect()
+        };
+        for node in missing {
+            let links = Arc::clone(&links);
+            tokio::spawn(async move {
+                if links.me > node {
+                    sleep(MESH_EVERY).await;
+                }
+                // A node that is down: the next round dials again.
+                let _unreachable = links.connect(node, ConnectionClass::Main).await;
+            });
+        }
+    }
+}
+
+/// The first bytes of a connection: who dials, and for which lane.
+fn hello(me: NodeId, lane: ConnectionClass) -> [u8; 3] {
+    let [low, high] = me.0.to_le_bytes();
+    [low, high, u8::from(lane == ConnectionClass::Bulk)]
+}
+
+impl Links {
+    async fn accept(self: Arc<Self>, endpoint: Endpoint) {
+        while let Some(dialled) = endpoint.accept().await {
+            let links = Arc::clone(&self);
+            tokio::spawn(async move {
+                let remote = dialled.remote_address();
+                let (reason, may_pass) = match timeout(HELLO_TIMEOUT, links.greet(dialled)).await {
+                    Ok(Ok((node, lane, connection))) => {
+                        return links.serve(node, lane, connection).await;
+                    }
+                    Ok(Err(refused)) => refused,
+                    Err(_) => ("node connection timed out".to_owned(), true),
+                };
+                let now = clock::instant();
+                let tries = lock(&links.refusals).count(now, remote.ip(), &reason, may_pass);
+                if let Some(tries) = tries {
+                    tracing::warn!(%remote, reason, tries, "a node link was refused");
+                }
+            });
+        }
+    }
+
+    /// Authenticates the dialler: its hello, its certificate and the node table must agree. An
+    /// error says why it is refused, and whether a restart may be the cause.
+    async fn greet(
+        &self,
+        dialled: quinn::Incoming,
+    ) -> Result<(NodeId, ConnectionClass, Connection), (String, bool)> {
+        let connection = dialled.await.map_err(|error| (reason(&error), true))?;
+        let refuse = |reason: &'static str| {
+            connection.close(VarInt::from_u32(1), reason.as_bytes());
+            (reason.to_owned(), false)
+        };
+        let hung_up = |_| ("peer closed the connection".to_owned(), true);
+        let mut stream = connection.accept_uni().await.map_err(hung_up)?;
+        let mut said = [0; 3];
+        let is_said = stream.read_exact(&mut said).await;
+        is_said.map_err(|_| ("peer sent no node id".to_owned(), true))?;
+        let [low, high, bulk] = said;
+        let node = NodeId(u16::from_le_bytes([low, high]));
+        let lane = if bulk == 1 { ConnectionClass::Bulk } else { ConnectionClass::Main };
+        if !is_certified(&connection, node) {
+            return Err(refuse("its certificate is another node's"));
+        }
+        let is_known = {
+            let nodes = lock(&self.nodes);
+            // A joining node has no node table yet; the certificate suffices.
+            nodes.is_empty() || nodes.contains_key(&node)
+        };
+        if is_known { Ok((node, lane, connection)) } else { Err(refuse("it is not a member")) }
+    }
+
+    /// Takes streams of a connection until it ends. The newest connection is the one used.
+    async fn serve(self: Arc<Self>, node: NodeId, lane: ConnectionClass, connection: Connection) {
+        lock(&self.connections).insert((node, lane), connection.clone());
+        if lane == ConnectionClass::Main {
+            self.count(node, true);
+        }
+        let (level, mut levels) = (negotiated_level(&connection), self.levels.subscribe());
+        tokio::select! {
+            biased;
+            _ = levels.wait_for(|levels| level < Some(*levels.start())) => {
+                connection.close(VarInt::from_u32(3), b"the cluster's feature level has risen");
+            }
+            () = self.accept_streams(node, &connection) => {}
+        }
+        if lane == ConnectionClass::Main {
+            self.count(node, false);
+        }
+    }
+
+    async fn accept_streams(&self, node: NodeId, connection: &Connection) {
+        while let Ok((writing, reading)) = connection.accept_bi().await {
+            let stream = Stream { writing: Box::new(writing), reading: Box::new(reading) };
+            if self.incoming.send((node, stream)).await.is_err() {
+                break;
+            }
+        }
+    }
+
+    /// A connection began or ended.
+    fn count(&self, node: NodeId, began: bool) {
+        let mut lives = lock(&self.lives);
+        let of = lives.of.entry(node).or_default();
+        *of = if began { *of + 1 } else { of.saturating_sub(1) };
+        let is_up = *of > 0;
+        lives.begun += u64::from(began);
+        let begun = lives.begun;
+        self.up.send_modify(|up| {
+            if !is_up {
+                up.remove(&node);
+            } else if began {
+                up.insert(node, begun);
+            }
+        });
+    }
+
+    fn alive(&self, key: (NodeId, ConnectionClass)) -> Option<Connection> {
+        let mut connections = lock(&self.connections);
+        let connection = connections.get(&key)?;
+        if connection.close_reason().is_none() {
+            return Some(connection.clone());
+        }
+        connections.remove(&key);
+        None
+    }
+
+    async fn connect(
+        self: &Arc<Self>,
+        node: NodeId,
+        lane: ConnectionClass,
+    ) -> Result<Connection, LinkError> {
+        if let Some(connection) = self.alive((node, lane)) {
+            return Ok(connection);
+        }
+        let dialling = Arc::clone(lock(&self.dialling).entry((node, lane)).or_default());
+        let dialling = dialling.lock().await;
+        if let Some(connection) = self.alive((node, lane)) {
+            return Ok(connection);
+        }
+        let address = lock(&self.nodes).get(&node).cloned();
+        let address = address.ok_or(LinkError::UnknownNode(node))?;
+        let unreachable = |reason: String| LinkError::Unreachable { node, reason };
+        if let Some(reason) = lock(&self.troubles).fresh(clock::instant(), node) {
+            return Err(unreachable(reason));
+        }
+        let dialled = timeout(HELLO_TIMEOUT, self.dial(node, lane, &address)).await;
+        let dialled = dialled.unwrap_or_else(|_| Err("no answer".to_owned()));
+        let connection = dialled.map_err(|reason| {
+            lock(&self.troubles).note(clock::instant(), node, reason.clone());
+            unreachable(reason)
+        })?;
+        lock(&self.connections).insert((node, lane), connection.clone());
+        drop(dialling);
+        tokio::spawn(Arc::clone(self).serve_dialled(node, lane, connection.clone()));
+        Ok(connection)
+    }
+
+    /// As [`Self::serve`], and notices when the other node did not want the connection.
+    async fn serve_dialled(
+        self: Arc<Self>,
+        node: NodeId,
+        lane: ConnectionClass,
+        connection: Connection,
+    ) {
+        let began = clock::instant();
+        let was_refused = lock(&self.troubles).is_refused(node);
+        // It would count as a link for a moment each time it is refused again.
+        let is_refused = was_refused && timeout(REFUSED_WITHIN, connection.closed()).await.is_ok();
+        if !is_refused {
+            Arc::clone(&self).serve(node, lane, connection.clone()).await;
+        }
+        let now = clock::instant();
+        match connection.close_reason() {
+            Some(error @ ConnectionError::ApplicationClosed(_)) if now < began + REFUSED_WITHIN => {
+                lock(&self.troubles).refused(now, node, reason(&error));
+            }
+            Some(_) | None => lock(&self.troubles).clear(node),
+        }
+    }
+
+    async fn dial(
+        &self,
+        node: NodeId,
+        lane: ConnectionClass,
+        address: &str,
+    ) -> Result<Connection, String> {
+        let resolved = tokio::net::lookup_host(address).await.map_err(|error| error.to_string())?;
+        let mut reason = "the address does not resolve".to_owned();
+        for address in resolved {
+            match self.dial_address(node, lane, address).await {
+                Ok(connection) => return Ok(connection),
+                Err(error) => reason = error,
+            }
+        }
+        Err(reason)
+    }
+
+    async fn dial_address(
+        &self,
+        node: NodeId,
+        lane: ConnectionClass,
+        address: SocketAddr,
+    ) -> Result<Connection, String> {
+        let name = pki::node_name(node);
+        let endpoint = lock(&self.endpoint).clone().ok_or("this node is stopping")?;
+        let dialled = endpoint.connect_with(lock(&self.client).clone(), address, &name);
+        let dialled = dialled.map_err(|error| error.to_string())?;
+        let connection = dialled.await.map_err(|error| reason(&error))?;
+        let greeted = greet(&connection, hello(self.me, lane)).await;
+        match connection.close_reason() {
+            Some(error) => Err(reason(&error)),
+            None => greeted.map(|()| connection).map_err(|error| error.to_string()),
+        }
+    }
+}
+
+/// Sends the hello and waits for its acknowledgement: the dialler's handshake completes before the
+/// peer has verified its certificate, and the peer accepts data only after that.
+async fn greet(connection: &Connection, hello: [u8; 3]) -> io::Result<()> {
+    let mut stream = connection.open_uni().await?;
+    stream.write_all(&hello).await?;
+    stream.finish()?;
+    stream.stopped().await?;
+    Ok(())
+}
+
+impl Transport for QuicTransport {
+    fn open(
+        &self,
+        node: NodeId,
+        lane: ConnectionClass,
+    ) -> BoxFuture<'_, Result<Stream, LinkError>> {
+        Box::pin(async move {
+            let unreachable = |reason: String| LinkError::Unreachable { node, reason };
+            if node == self.links.me {
+                let (near, far) = memory::pair();
+                let sent = self.links.incoming.send((node, far)).await;
+                sent.map_err(|_| unreachable("this node is stopping".into()))?;
+                return Ok(near);
+            }
+            let connection = self.links.connect(node, lane).await?;
+            let (writing, reading) =
+                connection.open_bi().await.map_err(|error| unreachable(error.to_string()))?;
+            Ok(Stream { writing: Box::new(writing), reading: Box::new(reading) })
+        })
+    }
+
+    fn set_nodes(&self, nodes: BTreeMap<NodeId, String>) {
+        // A removed node is disconnected, but first receives the responses to its requests.
+        lock(&self.links.connections).retain(|(node, _), connection| {
+            let stays = nodes.is_empty() || nodes.contains_key(node);
+            if !stays {
+                let connection = connection.clone();
+                tokio::spawn(async move {
+                    sleep(REMOVED_STAYS).await;
+                    connection.close(VarInt::from_u32(2), b"removed");
+                });
+            }
+            stays
+        });
+        *lock(&self.links.nodes) = nodes;
+    }
+
+    fn require_level(&self, level: Level) {
+        let links = &self.links;
+        links.levels.send_if_modified(|levels| {
+            if level <= *levels.start() || level > *levels.end() {
+                return false;
+            }
+            *levels = level..=*levels.end();
+            // This identity was accepted when the endpoint was made.
+            if let Ok((server, client)) = configs(&links.identity, levels) {
+                *lock(&links.client) = client;
+                if let Some(endpoint) = &*lock(&links.endpoint) {
+                    endpoint.set_server_config(Some(server));
+                }
+            }
+            true
+        });
+    }
+
+    fn peers(&self) -> watch::Receiver<Peers> {
+        self.links.up.subscribe()
+    }
+
+    fn last_error(&self, node: NodeId) -> Option<String> {
+        lock(&self.links.troubles).last(node)
+    }
+
+    fn close(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let endpoint = lock(&self.links.endpoint).take();
+            lock(&self.links.connections).clear();
+            if let Some(endpoint) = endpoint {
+                endpoint.close(VarInt::from_u32(0), b"stopping");
+                endpoint.wait_idle().await;
+            }
+        })
+    }
+}

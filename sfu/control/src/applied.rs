@@ -1,0 +1,332 @@
+//! Handlers for applied log commands and their events.
+
+use gateway_core::{
+    livekit::data,
+    node_api::{Answer, Joined, Leave, NodeError, Reply, SessionEvent},
+};
+use log_client::Update;
+use proto::{
+    id::{Identity, ParticipantSid, RoomName, TrackSid},
+    media::{Delivery, Mid},
+    room::{
+        Command, Event, LeaveReason, Participant, ParticipantState, Publication,
+        command::{Action, ParticipantAction},
+        event::EventKind,
+    },
+    time::LogTime,
+};
+use sfu_shard::api::Command as ShardCommand;
+use state::rooms::{RoomEvent, Rooms};
+
+use super::{
+    Continuation, Control, InjectedTrackSender, ingress, media,
+    other_nodes::DataMessage,
+    session::{Activation, Downlink, LocalParticipant, Uplink},
+    track_timeout::as_seen,
+};
+
+/// Media must be up this long after the join. Shorter cuts off slow networks, longer keeps ghosts.
+const ACTIVATE_AFTER_MAX: std::time::Duration = std::time::Duration::from_secs(60);
+
+impl Control {
+    pub(super) fn on_update(&mut self, update: Update<Rooms, Continuation>) {
+        match update {
+            Update::Events { events, is_local } => {
+                let moving = self.local_move(&events);
+                for event in events {
+                    self.on_room_event(event, is_local);
+                }
+                if let Some(moving) = moving {
+                    self.arrive(moving);
+                }
+            }
+            Update::Done(then, Ok(())) => self.run_continuation(then),
+            Update::Done(then, Err(error)) => self.refuse(then, error.into()),
+            Update::Gap => self.on_gap(),
+        }
+    }
+
+    /// Handles a log gap: the skipped events cannot be delivered, so sessions rejoin for a fresh
+    /// view.
+    fn on_gap(&mut self) {
+        tracing::warn!("gap in the log events; restarting all sessions");
+        let sessions: Vec<ParticipantSid> = self.sessions.keys().cloned().collect();
+        for sid in sessions {
+            self.end_session(&sid, LeaveReason::SignalLost, true);
+        }
+        self.publish_open_rooms();
+    }
+
+    fn on_room_event(&mut self, event: RoomEvent, is_local: bool) {
+        match event {
+            RoomEvent::Changed(events) => {
+                events.into_iter().for_each(|event| self.on_event(event, !is_local));
+            }
+            RoomEvent::EgressChanged(room) => {
+                if let Some(room) = self.rooms().room(&room) {
+                    self.notifications.room(room);
+                }
+            }
+            RoomEvent::Dismissed(sid) => self.end_session(&sid, LeaveReason::Removed, false),
+            RoomEvent::Announced { room, event, json } => {
+                let payload = data::from_server(&format!("stoa.{event}"), json.as_bytes());
+                let (delivery, to, to_sids) = (Delivery::Reliable, Vec::new(), Vec::new());
+                self.send_here(&DataMessage { room, delivery, to, to_sids, payload }, None);
+            }
+        }
+    }
+
+    /// The command of a continuation was applied.
+    fn run_continuation(&mut self, then: Continuation) {
+        match then {
+            Continuation::None | Continuation::Publish { .. } => {}
+            Continuation::Join { join, sid, reply, feeds } => {
+                self.open_session(self.now(), *join, (sid, reply), feeds);
+            }
+            Continuation::Update { session, request } => {
+                self.notify(&session, SessionEvent::Updated { request, result: Ok(()) });
+            }
+            Continuation::Call { then, reply } => {
+                let answer = self.answer(then);
+                let _ = reply.send(answer);
+            }
+            Continuation::Move { moving, reply } => self.enter(*moving, reply),
+            Continuation::Moved { moving, reply } => {
+                self.arrive(*moving);
+                let _ = reply.send(Ok(Answer::Done));
+            }
+        }
+    }
+
+    /// The command of a continuation was refused, by the state machine or on its way there.
+    pub(super) fn refuse(&mut self, then: Continuation, refusal: NodeError) {
+        match then {
+            Continuation::None => {}
+            Continuation::Join { reply, .. } => {
+                let _ = reply.send(Err(refusal));
+            }
+            Continuation::Update { session, request } => {
+                self.notify(&session, SessionEvent::Updated { request, result: Err(refusal) });
+            }
+            Continuation::Publish { session, mid, cid } => {
+                self.unbind(&session, mid);
+                self.notify(&session, SessionEvent::PublishRefused { cid, refusal });
+            }
+            Continuation::Call { reply, .. } | Continuation::Move { reply, .. } => {
+                let _ = reply.send(Err(refusal));
+            }
+            Continuation::Moved { moving, reply } => self.fail_move(&moving, reply, refusal),
+        }
+    }
+
+    fn unbind(&mut self, session: &ParticipantSid, mid: Mid) {
+        if let Some(session) = self.sessions.get_mut(session) {
+            session.uplink.bound.remove(&mid);
+        }
+    }
+
+    /// The participant is in the room: gives it a peer, answers the gateway, and subscribes it.
+    fn open_session(
+        &mut self,
+        at: LogTime,
+        join: gateway_core::node_api::Join,
+        (sid, reply): (ParticipantSid, Reply<Joined>),
+        feeds: InjectedTrackSender,
+    ) {
+        let state = self.rooms();
+        let found = state.participant(&join.room, &join.identity).filter(|p| p.sid == sid);
+        let (Some(participant), Some(room)) = (found.cloned(), state.room(&join.room)) else {
+            // Replaced or removed before it was opened; the gateway sees the reply dropped.
+            return;
+        };
+        // The token may have been revoked while the join was on its way through the log.
+        if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
+            let action = ParticipantAction::Leave { reason: LeaveReason::Removed };
+            let (identity, sid) = (join.identity, Some(sid));
+            let action = Action::Participant { identity, sid, action };
+            self.submit(&Command { room: join.room, action }, Continuation::None);
+            let _ = reply.send(Err(refusal));
+            return;
+        }
+        let (room, others) = (self.room_for_clients(room), self.visible_others(&join.room, &sid));
+        let shard = self.least_loaded_shard();
+        let config = feeds.is_none().then(|| media::peer_config(&join));
+        let (peer, is_fed) = (self.open_peer(shard, config), feeds.is_some());
+        let session = LocalParticipant {
+            room: join.room.clone(),
+            identity: join.identity.clone(),
+            sid: sid.clone(),
+            peer,
+            shard,
+            dual: !join.single_pc,
+            activation: Activation::Waiting { until: at + ACTIVATE_AFTER_MAX },
+            events: join.events,
+            token: join.token,
+            uplink: if is_fed { ingress::uplink() } else { Uplink::default() },
+            downlink: Downlink::default(),
+            feeds,
+        };
+        tracing::info!(room = %session.room, identity = %session.identity, participant = %sid, %peer, shard = shard.0, "session opened");
+        self.index.peers.insert(peer, sid.clone());
+        let room_index = self.index.rooms.entry(join.room).or_default();
+        room_index.insert(join.identity, sid.clone());
+        self.sessions.insert(sid.clone(), session);
+        if reply.send(Ok(Joined { participant, room, others })).is_err() {
+            self.end_session(&sid, LeaveReason::SignalLost, false);
+            return;
+        }
+        if is_fed {
+            // It came because it has something to send.
+            self.submit_for(&sid, ParticipantAction::Activate, Continuation::None);
+        }
+        self.reconcile_all_subscriptions(&sid);
+    }
+
+    /// The participants in a room that `except` may see.
+    pub(super) fn visible_others(
+        &self,
+        room: &RoomName,
+        except: &ParticipantSid,
+    ) -> Vec<Participant> {
+        let all = self.rooms().participants(room);
+        let visible = all.filter(|p| p.sid != *except && !p.permission.hidden);
+        visible.map(|p| as_seen(p, except, &self.notifications.silent)).collect()
+    }
+
+    /// Acts on what a command of this node or, if `foreign`, of another one did.
+    fn on_event(&mut self, event: Event, foreign: bool) {
+        let room = event.room;
+        self.taps.touch(&room);
+        match event.kind {
+            EventKind::RoomOpened(opened) => {
+                tracing::info!(%room, sid = %opened.sid, "room opened");
+                self.calls.opened(&room);
+            }
+            EventKind::RoomChanged(changed) => self.notifications.room(changed),
+            EventKind::RoomClosed(closed, reason) => {
+                tracing::info!(%room, sid = %closed.sid, ?reason, "room closed");
+                self.calls.closed(&room);
+                self.notifications.forget(&room);
+            }
+            EventKind::ParticipantJoined(participant) => {
+                self.check_split_room(&room, &participant);
+                self.notifications.participant(&room, participant);
+            }
+            EventKind::ParticipantChanged(participant) => {
+                self.on_participant_changed(&room, participant);
+            }
+            EventKind::ParticipantLeft(participant, reason) => {
+                self.on_participant_left(&room, participant, reason);
+            }
+            EventKind::TrackPublished(_, publication) => {
+                self.on_track_published(&room, &publication);
+            }
+            EventKind::TrackChanged(owner, publication) => {
+                let owner = self.session_of(&room, &owner).filter(|_| foreign);
+                if let Some(owner) = owner {
+                    // A moderator called another node. Nothing else changes a participant's tracks
+                    // from there.
+                    let (track, muted) = (publication.sid.clone(), publication.muted);
+                    self.notify(&owner, SessionEvent::Muted { track, muted });
+                }
+                let key = self.index.keys.get(&publication.sid).copied();
+                if let Some(home) = key.and_then(|key| self.index.tracks.get(&key)).map(|t| t.home)
+                    && let Some(track) = key
+                {
+                    self.shard(home, ShardCommand::Mute { track, muted: publication.muted });
+                }
+            }
+            EventKind::TrackUnpublished(identity, publication) => {
+                self.on_track_unpublished(&room, &identity, publication);
+            }
+            EventKind::SubscriptionsChanged { subscriber, tracks } => {
+                self.on_subscriptions_changed(&room, &subscriber, tracks);
+            }
+            EventKind::AccessChanged { publisher, subscriber, track, allowed } => {
+                if let Some(sid) = self.session_of(&room, &subscriber) {
+                    self.notify(&sid, SessionEvent::Access { publisher, track, allowed });
+                }
+            }
+            EventKind::TokensRevoked(identity) => {
+                tracing::info!(%room, %identity, "tokens revoked");
+            }
+            EventKind::ParticipantActivated(_) | EventKind::RevocationEnded(..) => {}
+        }
+    }
+
+    /// The local session of an identity.
+    fn session_of(&self, room: &RoomName, identity: &Identity) -> Option<ParticipantSid> {
+        self.index.rooms.get(room)?.get(identity).cloned()
+    }
+
+    fn on_subscriptions_changed(
+        &mut self,
+        room: &RoomName,
+        subscriber: &Identity,
+        tracks: Vec<TrackSid>,
+    ) {
+        let Some(sid) = self.session_of(room, subscriber) else { return };
+        if tracks.is_empty() {
+            self.reconcile_all_subscriptions(&sid);
+        }
+        for track in tracks {
+            self.reconcile_subscription(&sid, &track);
+        }
+    }
+
+    fn on_track_unpublished(
+        &mut self,
+        room: &RoomName,
+        publisher: &Identity,
+        publication: Publication,
+    ) {
+        let sid = self.session_of(room, publisher);
+        let bound = sid.filter(|sid| {
+            let session = self.sessions.get(sid);
+            session.is_some_and(|s| s.uplink.mid_of(&publication.sid).is_some())
+        });
+        self.stop_track(&publication.sid);
+        if let Some(sid) = bound {
+            self.notify(&sid, SessionEvent::Unpublished { track: publication.sid });
+        }
+    }
+
+    fn on_participant_changed(&mut self, room: &RoomName, participant: Participant) {
+        if let Some(session) = self.sessions.get_mut(&participant.sid) {
+            let came_up = participant.state == ParticipantState::Active
+                && session.activation != Activation::Active;
+            if came_up {
+                session.activation = Activation::Active;
+            }
+            if self.notifications.permission_changed(&participant) {
+                self.notify(&participant.sid, SessionEvent::Permission(participant.clone()));
+            }
+        }
+        self.notifications.participant(room, participant);
+    }
+
+    fn on_participant_left(&mut self, room: &RoomName, gone: Participant, reason: LeaveReason) {
+        let sid = gone.sid.clone();
+        if reason == LeaveReason::Removed {
+            self.calls.removed(room, &gone.identity);
+            self.revoke_undated(&sid);
+        }
+        self.notifications.left(room, gone, reason);
+        if reason != LeaveReason::Moved && self.sessions.contains_key(&sid) {
+            // A participant still hosted here was removed while this node was unreachable: it must
+            // rejoin.
+            let rejoin = reason == LeaveReason::NodeLost;
+            self.drop_session(&sid, Some(Leave { reason, rejoin }));
+        }
+    }
+
+    fn on_track_published(&mut self, room: &RoomName, publication: &Publication) {
+        let owner = self.rooms().track(room, &publication.sid).map(|(p, _)| p.sid.clone());
+        let Some(owner) = owner else { return };
+        let mid = self.sessions.get(&owner).and_then(|s| s.uplink.mid_of(&publication.sid));
+        if let Some(mid) = mid {
+            self.start_track(&owner, publication, mid);
+        }
+        self.reconcile_audience(room, &publication.sid);
+    }
+}

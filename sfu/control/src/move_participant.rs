@@ -1,0 +1,190 @@
+//! Moving a participant to another room: it leaves one and enters the other, keeps its connections,
+//! and publishes the same tracks again under the same sids.
+//!
+//! Both halves are one transaction, which any node may submit and the hosting node follows. At
+//! level 0 the hosting node submits one after the other.
+
+use std::collections::BTreeMap;
+
+use gateway_core::node_api::{Answer, Moved, NodeError, Reply, SessionEvent};
+use proto::{
+    id::{Identity, ParticipantSid, RoomName},
+    level::Level,
+    media::Mid,
+    room::{
+        Command, LeaveReason, Participant, Publication, Reject,
+        command::{Action, ParticipantAction},
+        event::EventKind,
+    },
+};
+use state::rooms::RoomEvent;
+
+use super::{
+    Continuation, Control,
+    calls::PendingAnswer,
+    session::{LocalParticipant, PublishedSection},
+};
+use crate::mint;
+
+/// A participant between two rooms.
+#[derive(Debug)]
+pub(super) struct MoveState {
+    from: ParticipantSid,
+    to: RoomName,
+    participant: Participant,
+    publications: Vec<(Mid, String, Publication)>,
+}
+
+impl Control {
+    pub(super) fn move_participant(
+        &self,
+        room: &RoomName,
+        identity: &Identity,
+        to: RoomName,
+        reply: Reply<Answer>,
+    ) {
+        let Some(leaving) = self.rooms().participant(room, identity) else {
+            let missing = Reject::ParticipantNotFound { identity: identity.clone() };
+            let _ = reply.send(Err(missing.into()));
+            return;
+        };
+        if *room == to {
+            let _ = reply.send(Ok(Answer::Done));
+            return;
+        }
+        let action = ParticipantAction::Leave { reason: LeaveReason::Moved };
+        let (identity, sid) = (identity.clone(), Some(leaving.sid.clone()));
+        let leave =
+            Command { room: room.clone(), action: Action::Participant { identity, sid, action } };
+        let (sid, publications) = (mint::participant_sid(), BTreeMap::new());
+        let arriving = Participant { sid, publications, ..leaving.clone() };
+        if self.log.level() < Level::JOBS
+            && let Some(moving) = self.move_state(leaving, &to, &arriving)
+        {
+            return self.submit(&leave, Continuation::Move { moving: Box::new(moving), reply });
+        }
+        let then = Continuation::Call { then: PendingAnswer::Done, reply };
+        self.submit_both([leave, self.join_command(to, arriving)], then);
+    }
+
+    /// The move of a local session, if the events of a transaction are one.
+    pub(super) fn local_move(&self, events: &[RoomEvent]) -> Option<MoveState> {
+        let changes = events.iter().filter_map(|event| match event {
+            RoomEvent::Changed(events) => Some(events),
+            _ => None,
+        });
+        let mut changes = changes.flatten();
+        let leaving = changes.find_map(|event| match &event.kind {
+            EventKind::ParticipantLeft(leaving, LeaveReason::Moved) => Some(leaving),
+            _ => None,
+        })?;
+        changes.find_map(|event| match &event.kind {
+            EventKind::ParticipantJoined(arriving) => {
+                self.move_state(leaving, &event.room, arriving)
+            }
+            _ => None,
+        })
+    }
+
+    /// Notes what a local session publishes, before leaving ends it.
+    fn move_state(
+        &self,
+        leaving: &Participant,
+        to: &RoomName,
+        arriving: &Participant,
+    ) -> Option<MoveState> {
+        let bound = self.sessions.get(&leaving.sid)?.uplink.bound.iter();
+        let publications = bound.filter_map(|(mid, bound)| {
+            Some((*mid, bound.cid.clone(), leaving.publications.get(&bound.track)?.clone()))
+        });
+        Some(MoveState {
+            from: leaving.sid.clone(),
+            to: to.clone(),
+            participant: arriving.clone(),
+            publications: publications.collect(),
+        })
+    }
+
+    fn join_command(&self, room: RoomName, participant: Participant) -> Command {
+        let (room_sid, create) = (mint::room_sid(), Some(self.room_settings.clone()));
+        Command {
+            room,
+            action: Action::Join { room_sid, create, participant: Box::new(participant) },
+        }
+    }
+
+    /// At level 0: it has left; brings it into the other room.
+    pub(super) fn enter(&self, moving: MoveState, reply: Reply<Answer>) {
+        let command = self.join_command(moving.to.clone(), moving.participant.clone());
+        self.submit(&command, Continuation::Moved { moving: Box::new(moving), reply });
+    }
+
+    /// At level 0: the other room refused; the participant has left the first and is in none.
+    pub(super) fn fail_move(
+        &mut self,
+        moving: &MoveState,
+        reply: Reply<Answer>,
+        refusal: NodeError,
+    ) {
+        let leave = gateway_core::node_api::Leave { reason: LeaveReason::Removed, rejoin: false };
+        self.drop_session(&moving.from, Some(leave));
+        let _ = reply.send(Err(refusal));
+    }
+
+    /// The participant is in the other room: its session follows, and publishes again.
+    pub(super) fn arrive(&mut self, moving: MoveState) {
+        let sid = moving.participant.sid.clone();
+        if let Some(session) = self.sessions.remove(&moving.from) {
+            self.adopt(session, &moving, &sid);
+            let action = ParticipantAction::Activate;
+            self.submit_for(&sid, action, Continuation::None);
+            for (mid, cid, publication) in moving.publications {
+                if let Some(session) = self.sessions.get_mut(&sid) {
+                    let bound =
+                        PublishedSection { track: publication.sid.clone(), cid: cid.clone() };
+                    session.uplink.bound.insert(mid, bound);
+                }
+                let action = ParticipantAction::Publish { publication: Box::new(publication) };
+                self.submit_for(
+                    &sid,
+                    action,
+                    Continuation::Publish { session: sid.clone(), mid, cid },
+                );
+            }
+            self.reconcile_all_subscriptions(&sid);
+        }
+    }
+
+    /// Gives the local session its new room and sid.
+    fn adopt(&mut self, mut session: LocalParticipant, moving: &MoveState, sid: &ParticipantSid) {
+        self.index.peers.insert(session.peer, sid.clone());
+        if let Some(room) = self.index.rooms.get_mut(&session.room) {
+            room.remove(&session.identity);
+            if room.is_empty() {
+                self.index.rooms.remove(&session.room);
+            }
+        }
+        for track in std::mem::take(&mut session.downlink.tracks) {
+            self.notifications.subscriptions -= 1;
+            if let Some(track) = self.index.keys.get(&track).copied() {
+                let command = sfu_shard::api::Command::Unsubscribe { peer: session.peer, track };
+                self.shard(session.shard, command);
+            }
+        }
+        session.downlink.views.clear();
+        session.uplink.bound.clear();
+        session.uplink.heard.clear();
+        session.room = moving.to.clone();
+        session.sid = sid.clone();
+        let room_index = self.index.rooms.entry(moving.to.clone()).or_default();
+        room_index.insert(session.identity.clone(), sid.clone());
+        self.sessions.insert(sid.clone(), session);
+        let state = self.rooms();
+        let found = state.participant(&moving.to, &moving.participant.identity).cloned();
+        if let (Some(participant), Some(room)) = (found, state.room(&moving.to)) {
+            let others = self.visible_others(&moving.to, sid);
+            let moved = Moved { room: self.room_for_clients(room), participant, others };
+            self.notify(sid, SessionEvent::Moved(Box::new(moved)));
+        }
+    }
+}

@@ -1,0 +1,330 @@
+//! Handlers for gateway requests: joins and signalling messages.
+
+use std::collections::BTreeMap;
+
+use gateway_core::node_api::{
+    Join, Joined, Message, NodeError, Pc, PublishIntent, Reply, Request, SessionEvent, Simulation,
+};
+use proto::{
+    error::ErrorCode,
+    grant::Grant,
+    id::{Identity, ParticipantSid, RoomName, TrackSid},
+    media::{MediaKind, Mid, ViewSettings},
+    room::{
+        Command, LeaveReason, Participant,
+        command::{Action, ParticipantAction, TokenDates},
+        model::{Audience, TrackAccess},
+    },
+    unit::Bitrate,
+};
+use sfu_shard::api::Command as ShardCommand;
+
+use super::{
+    Continuation, Control, InjectedTrackSender,
+    session::{PENDING_MAX, PublishedSection, VIEWS_MAX},
+};
+use crate::mint;
+
+/// Longest reason of the connection library that is repeated to a client.
+const REASON_BYTES_MAX: usize = 200;
+
+impl Control {
+    pub(super) fn on_request(&mut self, request: Request) {
+        match request {
+            Request::Join { join, reply } => self.on_join(join, reply, None),
+            Request::Validate { room, identity, grant, token, reply } => {
+                let checked = self.check_token(&room, &identity, Some(&token));
+                // The gateway may have given up meanwhile; then the reply is dropped.
+                let _ = reply.send(checked.and_then(|()| self.check_join(&room, identity, *grant)));
+            }
+            Request::Session { session, message } => self.on_message(&session, message),
+            Request::Api { call, reply } => self.on_call(call, reply),
+        }
+    }
+
+    /// Refuses the revoked token of a removed participant.
+    pub(super) fn check_token(
+        &self,
+        room: &RoomName,
+        identity: &Identity,
+        token: Option<&TokenDates>,
+    ) -> Result<(), NodeError> {
+        if !token.is_some_and(|token| self.rooms().is_revoked(room, identity, token)) {
+            return Ok(());
+        }
+        let message = "the participant was removed from the room, and the token revoked";
+        Err(NodeError { message: message.to_owned(), ..NodeError::from(ErrorCode::TokenExpired) })
+    }
+
+    /// Whether a participant could join now.
+    fn check_join(
+        &self,
+        room: &RoomName,
+        identity: Identity,
+        grant: Grant,
+    ) -> Result<(), NodeError> {
+        let may_create = self.auto_create || grant.room_create;
+        let newcomer = described(mint::participant_sid(), identity, grant);
+        let state = self.rooms();
+        state.may_join(room, &newcomer, may_create).map_err(NodeError::from)
+    }
+
+    pub(super) fn on_join(
+        &self,
+        join: Box<Join>,
+        reply: Reply<Joined>,
+        feeds: InjectedTrackSender,
+    ) {
+        if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
+            let _ = reply.send(Err(refusal));
+            return;
+        }
+        let sid = mint::participant_sid();
+        let participant = Participant {
+            joined_at: self.now(),
+            node: self.log.node(),
+            auto_subscribe: join.auto_subscribe,
+            client: proto::room::model::ClientTraits {
+                protocol: join.client_protocol,
+                capabilities: join.capabilities.clone(),
+            },
+            ..described(sid.clone(), join.identity.clone(), join.grant.clone())
+        };
+        let create = join.create.clone().unwrap_or_else(|| self.room_settings.clone());
+        let may_create = self.auto_create || join.grant.room_create;
+        let command = Command {
+            room: join.room.clone(),
+            action: Action::Join {
+                room_sid: mint::room_sid(),
+                create: may_create.then_some(create),
+                participant: Box::new(participant),
+            },
+        };
+        self.submit(&command, Continuation::Join { join, sid, reply, feeds });
+    }
+
+    pub(super) fn on_message(&mut self, sid: &ParticipantSid, message: Message) {
+        let Some(session) = self.sessions.get(sid) else {
+            return;
+        };
+        let (peer, shard) = (session.peer, session.shard);
+        match message {
+            Message::Offer { request, sdp, sending, codecs } => {
+                self.shard(shard, ShardCommand::Offer { peer, request, sdp, codecs });
+                self.on_offered(sid, sending);
+            }
+            Message::Answer { sdp } => self.shard(shard, ShardCommand::Answer { peer, sdp }),
+            Message::Candidate { pc, candidate } => {
+                let pc = match pc {
+                    Pc::Publisher => sfu_shard::api::Pc::Publisher,
+                    Pc::Subscriber => sfu_shard::api::Pc::Subscriber,
+                };
+                self.shard(shard, ShardCommand::Candidate { peer, pc, candidate });
+            }
+            Message::Publish(intent) => self.on_publish(sid, *intent),
+            Message::Unpublish { track } => {
+                self.submit_for(sid, ParticipantAction::Unpublish { track }, Continuation::None);
+            }
+            Message::Mute { track, muted } => self.on_mute(sid, track, muted),
+            Message::Subscribe { tracks, subscribed } => {
+                let action = ParticipantAction::SetSubscribed { tracks, subscribed };
+                self.submit_for(sid, action, Continuation::None);
+            }
+            Message::View { tracks, settings } => self.on_view(sid, tracks, settings),
+            Message::DisableVideoPause => self.shard(shard, ShardCommand::NeverPauseVideo { peer }),
+            Message::SetAudience { audience, by_session } => {
+                self.on_audience(sid, audience, by_session);
+            }
+            Message::Update { request, name, metadata, attributes } => {
+                let action =
+                    ParticipantAction::Update { name, metadata, attributes, by_self: true };
+                self.submit_for(
+                    sid,
+                    action,
+                    Continuation::Update { session: sid.clone(), request },
+                );
+            }
+            Message::UpdateTrack { track, audio_features } => {
+                let action = ParticipantAction::UpdateTrack {
+                    track,
+                    codec: None,
+                    encodings: None,
+                    audio_features: Some(audio_features),
+                };
+                self.submit_for(sid, action, Continuation::None);
+            }
+            Message::Data { delivery, to, to_sids, payload } => {
+                self.send_data(sid, delivery, (to, to_sids), payload);
+            }
+            Message::Resumed => self.on_resumed(sid),
+            Message::Leave { reason } => self.end_session(sid, reason, false),
+            Message::Simulate(simulation) => self.on_simulate(sid, simulation),
+        }
+    }
+
+    fn on_publish(&mut self, sid: &ParticipantSid, intent: PublishIntent) {
+        let PublishIntent { cid, mut publication, backup_of } = intent;
+        let Some(session) = self.sessions.get(sid) else {
+            return;
+        };
+        let state = self.rooms();
+        if let Some(track) = backup_of {
+            // A second codec of a track joins that track; its media is not forwarded in this
+            // version.
+            if let Some((_, publication)) = state.track(&session.room, &track) {
+                let publication = publication.clone();
+                self.notify(sid, SessionEvent::Published { cid, publication });
+            }
+            return;
+        }
+        let allowed = state.may_publish(&session.room, &session.identity, publication.source);
+        let refused = match allowed {
+            Err(reject) => Some(NodeError::from(reject)),
+            Ok(()) if session.uplink.pending.len() >= PENDING_MAX => {
+                Some(NodeError::from(ErrorCode::TooManyTracks))
+            }
+            Ok(()) => None,
+        };
+        if let Some(refusal) = refused {
+            self.notify(sid, SessionEvent::PublishRefused { cid, refusal });
+            return;
+        }
+        publication.sid = mint::track_sid(publication.kind, publication.source);
+        if let Some(session) = self.sessions.get_mut(sid) {
+            session.uplink.pending.insert(cid.clone(), publication.clone());
+        }
+        self.notify(sid, SessionEvent::Published { cid, publication });
+        self.bind_publications(sid);
+    }
+
+    fn on_offered(&mut self, sid: &ParticipantSid, sending: Vec<(Mid, String, MediaKind)>) {
+        let Some(session) = self.sessions.get_mut(sid) else {
+            return;
+        };
+        session.uplink.offered =
+            sending.into_iter().map(|(mid, cid, kind)| (mid, (cid, kind))).collect();
+        for (mid, track) in session.uplink.ended() {
+            if let Some(session) = self.sessions.get_mut(sid) {
+                session.uplink.bound.remove(&mid);
+            }
+            self.submit_for(sid, ParticipantAction::Unpublish { track }, Continuation::None);
+        }
+        self.bind_publications(sid);
+    }
+
+    /// Publishes what has been both announced and offered.
+    fn bind_publications(&mut self, sid: &ParticipantSid) {
+        let Some(session) = self.sessions.get_mut(sid) else {
+            return;
+        };
+        let bindable = session.uplink.bindable();
+        for (mid, cid, publication) in bindable {
+            if let Some(session) = self.sessions.get_mut(sid) {
+                let bound = PublishedSection { track: publication.sid.clone(), cid: cid.clone() };
+                session.uplink.bound.insert(mid, bound);
+            }
+            let action = ParticipantAction::Publish { publication: Box::new(publication) };
+            let then = Continuation::Publish { session: sid.clone(), mid, cid };
+            self.submit_for(sid, action, then);
+        }
+    }
+
+    fn on_mute(&mut self, sid: &ParticipantSid, track: TrackSid, muted: bool) {
+        // Muted before it was bound: the announcement is changed instead.
+        if let Some(session) = self.sessions.get_mut(sid)
+            && let Some(pending) = session.uplink.pending.values_mut().find(|p| p.sid == track)
+        {
+            pending.muted = muted;
+            return;
+        }
+        self.submit_for(sid, ParticipantAction::SetMuted { track, muted }, Continuation::None);
+    }
+
+    fn on_audience(
+        &self,
+        sid: &ParticipantSid,
+        mut audience: Audience,
+        by_session: BTreeMap<ParticipantSid, TrackAccess>,
+    ) {
+        let Some(session) = self.sessions.get(sid) else {
+            return;
+        };
+        if let Audience::Only(named) = &mut audience {
+            let state = self.rooms();
+            let whose = |sid: &ParticipantSid| state.identity_of(&session.room, sid);
+            let of = |(sid, access)| Some((whose(&sid)?, access));
+            named.extend(by_session.into_iter().filter_map(of));
+        }
+        self.submit_for(sid, ParticipantAction::SetAudience { audience }, Continuation::None);
+    }
+
+    fn on_view(&mut self, sid: &ParticipantSid, tracks: Vec<TrackSid>, settings: ViewSettings) {
+        let Some(session) = self.sessions.get_mut(sid) else {
+            return;
+        };
+        let (peer, shard) = (session.peer, session.shard);
+        let mut known = Vec::new();
+        for track in tracks {
+            let views = &mut session.downlink.views;
+            if views.len() < VIEWS_MAX || views.contains_key(&track) {
+                views.insert(track.clone(), settings);
+            }
+            if session.downlink.tracks.contains(&track) {
+                known.extend(self.index.keys.get(&track).copied());
+            }
+        }
+        for track in known {
+            self.shard(shard, ShardCommand::View { peer, track, settings });
+        }
+    }
+
+    fn on_resumed(&mut self, sid: &ParticipantSid) {
+        let Some(session) = self.sessions.get(sid) else {
+            return;
+        };
+        let (peer, shard, dual) = (session.peer, session.shard, session.dual);
+        if dual {
+            self.shard(shard, ShardCommand::Restart { peer });
+        }
+        self.send_full_state(sid);
+    }
+
+    fn on_simulate(&mut self, sid: &ParticipantSid, simulation: Simulation) {
+        let Some(session) = self.sessions.get(sid) else {
+            return;
+        };
+        let (peer, shard, room) = (session.peer, session.shard, session.room.clone());
+        match simulation {
+            Simulation::Speakers { seconds } => {
+                let until = self.now() + std::time::Duration::from_secs(u64::from(seconds));
+                self.simulate_speakers(&room, until);
+            }
+            Simulation::NodeFailure => {
+                let action = ParticipantAction::Leave { reason: LeaveReason::SignalLost };
+                self.submit_for(sid, action, Continuation::None);
+                self.drop_session(sid, None);
+            }
+            Simulation::SubscriberBandwidth { bps } => {
+                let limit = (bps > 0).then(|| Bitrate::from_bps(bps));
+                self.shard(shard, ShardCommand::LimitBandwidth { peer, limit });
+            }
+        }
+    }
+
+    pub(super) fn negotiation_refused(error: &sfu_shard::Error) -> NodeError {
+        // The library says which line or attribute is wrong.
+        let why = std::error::Error::source(error).map(ToString::to_string).unwrap_or_default();
+        let end = why.floor_char_boundary(REASON_BYTES_MAX);
+        let message = match why.get(..end) {
+            None | Some("") => error.to_string(),
+            Some(why) => format!("{error}: {why}"),
+        };
+        NodeError { code: error.code(), message, retry: proto::error::Retry::Never }
+    }
+}
+
+/// A participant as its token describes it.
+fn described(sid: ParticipantSid, identity: Identity, grant: Grant) -> Participant {
+    let Grant { name, metadata, attributes, kind, permission, .. } = grant;
+    Participant { name, metadata, attributes, kind, permission, ..Participant::new(sid, identity) }
+}

@@ -1,0 +1,294 @@
+//! Handlers for media thread events.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use gateway_core::node_api::{Section, SessionEvent, Speaker};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::{Identity, ParticipantSid, PeerId, ShardId, TrackKey},
+    media::{Codec, Delivery},
+    room::{LeaveReason, command::ParticipantAction},
+};
+use sfu_shard::{
+    Flow,
+    api::{Command as ShardCommand, Event, SpeakerChange},
+};
+
+use super::{Continuation, Control, other_nodes::DataMessage, session::Activation};
+
+impl Control {
+    pub(super) fn on_shard_event(&mut self, event: Event) {
+        match event {
+            Event::Answer { peer, request, sdp, sections } => {
+                let sections = self.sections(sections);
+                self.notify_peer(peer, SessionEvent::Answer { request, sdp, sections });
+            }
+            Event::Offer { peer, sdp, sections } => {
+                let sections = self.sections(sections);
+                self.notify_peer(peer, SessionEvent::Offer { sdp, sections });
+            }
+            Event::Refused { peer, request, error } => {
+                tracing::info!(%peer, ?request, %error, "negotiation refused");
+                let refusal = Self::negotiation_refused(&error);
+                self.notify_peer(peer, SessionEvent::NegotiationRefused { request, refusal });
+            }
+            Event::SectionsNeeded { peer, audio, video } => {
+                self.notify_peer(peer, SessionEvent::SectionsNeeded { audio, video });
+            }
+            Event::Connected { peer, pc } => self.on_connected(peer, pc),
+            Event::Disconnected { peer, pc } => {
+                tracing::info!(%peer, ?pc, "media path lost");
+            }
+            Event::Failed { peer, error } => self.on_failed(peer, &error),
+            Event::Data { peer, delivery, payload, flow } => {
+                if delivery == Delivery::Reliable {
+                    self.count_by(peer, flow);
+                }
+                self.notify_peer(peer, SessionEvent::DataFromClient { delivery, payload });
+            }
+            Event::MediaStarted { track, quality: _, codec } => {
+                self.announce_codec(track, codec);
+                self.on_media_started(track, codec);
+            }
+            Event::CodecMissing { peer, track, codec } => self.on_codec_missing(peer, track, codec),
+            Event::Speakers { changes } => self.on_speakers(&changes),
+            Event::WantedLayers { track, quality_max } => self.on_wanted(track, quality_max),
+            Event::StreamState { peer, track, paused } => {
+                if let Some(track) = self.index.tracks.get(&track) {
+                    let states = vec![(track.publisher.clone(), track.sid.clone(), paused)];
+                    self.notify_peer(peer, SessionEvent::StreamState(states));
+                }
+            }
+            Event::TrackTimeout { track, is_silent } => self.on_track_timeout(track, is_silent),
+            // An injected track sends its next key frame by itself.
+            Event::InjectedKeyframeRequest { track: _ } => {}
+            Event::Subscribed { peer: _, track } => self.on_first_packet(track),
+            Event::Quality { peer, quality, score } => self.on_quality(peer, quality, score),
+        }
+    }
+
+    /// A client's transport has ended. Most clients just close it when they leave.
+    fn on_failed(&mut self, peer: PeerId, error: &sfu_shard::Error) {
+        let Some(sid) = self.index.peers.get(&peer).cloned() else {
+            tracing::debug!(%peer, %error, "media connection of a closed session ended");
+            return;
+        };
+        if let Some(session) = self.sessions.get(&sid) {
+            let (room, identity) = (&session.room, &session.identity);
+            if matches!(error, sfu_shard::Error::Closed) {
+                tracing::info!(%room, %identity, participant = %sid, "client closed its media connection");
+            } else {
+                tracing::warn!(%room, %identity, participant = %sid, %error, "media connection failed");
+            }
+        }
+        self.end_session(&sid, LeaveReason::MediaFailed, true);
+    }
+
+    fn count_by(&mut self, peer: PeerId, flow: Flow) {
+        let session = self.index.peers.get(&peer).and_then(|sid| self.sessions.get_mut(sid));
+        if let Some(session) = session {
+            session.uplink.flow.get_or_insert(flow);
+        }
+    }
+
+    fn notify_peer(&mut self, peer: PeerId, event: SessionEvent) {
+        if let Some(sid) = self.index.peers.get(&peer).cloned() {
+            self.notify(&sid, event);
+        }
+    }
+
+    fn sections(&self, sections: Vec<sfu_shard::api::Section>) -> Vec<Section> {
+        let named = |key: TrackKey| {
+            self.index.tracks.get(&key).map(|track| (track.publisher.clone(), track.sid.clone()))
+        };
+        sections
+            .into_iter()
+            .map(|section| Section {
+                mid: section.mid,
+                kind: section.kind,
+                inbound: section.inbound,
+                outbound: section.outbound.and_then(|(key, _)| named(key)),
+            })
+            .collect()
+    }
+
+    fn on_connected(&self, peer: PeerId, pc: sfu_shard::api::Pc) {
+        let Some(sid) = self.index.peers.get(&peer).cloned() else {
+            return;
+        };
+        tracing::debug!(participant = %sid, ?pc, "media connected");
+        let waiting = self.sessions.get(&sid).is_some_and(|s| s.activation != Activation::Active);
+        if waiting {
+            self.submit_for(&sid, ParticipantAction::Activate, Continuation::None);
+        }
+    }
+
+    fn on_media_started(&self, track: TrackKey, codec: Codec) {
+        let Some(track) = self.index.tracks.get(&track).cloned() else {
+            return;
+        };
+        let known = self.rooms().track(&track.room, &track.sid);
+        if known.is_some_and(|(_, publication)| publication.codec != Some(codec)) {
+            let action = ParticipantAction::UpdateTrack {
+                track: track.sid,
+                codec: Some(codec),
+                encodings: None,
+                audio_features: None,
+            };
+            self.submit_for(&track.publisher, action, Continuation::None);
+        }
+    }
+
+    fn on_codec_missing(&mut self, peer: PeerId, track: TrackKey, codec: Codec) {
+        let Some(track) = self.index.tracks.get(&track).map(|track| track.sid.clone()) else {
+            return;
+        };
+        tracing::info!(%peer, %track, ?codec, "client has not offered the codec of a track");
+        let refusal = NodeError::from(ErrorCode::SdpUnacceptable);
+        self.notify_peer(peer, SessionEvent::SubscriptionRefused { track, refusal });
+    }
+
+    fn on_speakers(&mut self, changes: &[SpeakerChange]) {
+        let mut rooms: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for change in changes {
+            let Some(track) = self.index.tracks.get_mut(&change.track) else {
+                continue;
+            };
+            track.speaking = change.active.then_some(change.level);
+            let track = track.clone();
+            let speaker = Speaker {
+                sid: track.publisher.clone(),
+                level: change.level,
+                active: change.active,
+            };
+            rooms.entry(track.room).or_default().push((track.sid, speaker));
+        }
+        for (room, speaking) in rooms {
+            for sid in self.local(&room) {
+                let Some(session) = self.sessions.get(&sid) else {
+                    continue;
+                };
+                let heard: Vec<Speaker> = speaking
+                    .iter()
+                    .filter(|(track, who)| {
+                        who.sid == sid || session.downlink.tracks.contains(track)
+                    })
+                    .map(|(_, who)| who.clone())
+                    .collect();
+                if !heard.is_empty() {
+                    self.notify(&sid, SessionEvent::Speakers(heard));
+                }
+            }
+        }
+    }
+
+    /// Notifies one session that a track is, or for that session no longer is, an active speaker.
+    /// Only changes are broadcast, so a subscriber arriving mid-sentence would otherwise see no
+    /// speaker until the next one.
+    pub(super) fn notify_speaking(&mut self, to: &ParticipantSid, track: TrackKey, hears: bool) {
+        let Some(track) = self.index.tracks.get(&track) else {
+            return;
+        };
+        if let Some(level) = track.speaking {
+            let sid = track.publisher.clone();
+            let speaker = Speaker { sid, level: if hears { level } else { 0.0 }, active: hears };
+            self.notify(to, SessionEvent::Speakers(vec![speaker]));
+        }
+    }
+
+    fn on_wanted(&mut self, track: TrackKey, quality_max: Option<proto::media::Quality>) {
+        let Some(track) = self.index.tracks.get(&track).cloned() else {
+            return;
+        };
+        let publication = self.rooms().track(&track.room, &track.sid);
+        let codec = publication.and_then(|(_, publication)| publication.codec);
+        let event = SessionEvent::SubscribedQuality { track: track.sid, codec, quality_max };
+        self.notify(&track.publisher, event);
+    }
+
+    fn on_first_packet(&mut self, track: TrackKey) {
+        let Some(track) = self.index.tracks.get(&track).cloned() else {
+            return;
+        };
+        let Some(publisher) = self.sessions.get_mut(&track.publisher) else {
+            return;
+        };
+        if publisher.uplink.heard.insert(track.sid.clone()) {
+            self.notify(&track.publisher, SessionEvent::FirstSubscriber { track: track.sid });
+        }
+    }
+
+    fn on_quality(&mut self, peer: PeerId, quality: proto::media::ConnectionQuality, score: f32) {
+        let Some(of) = self.index.peers.get(&peer).cloned() else {
+            return;
+        };
+        let Some(session) = self.sessions.get(&of) else {
+            return;
+        };
+        let room = session.room.clone();
+        let of_tracks: Vec<_> = self.tracks_of(&of);
+        for sid in self.local(&room) {
+            let Some(session) = self.sessions.get(&sid) else {
+                continue;
+            };
+            let watches = of_tracks.iter().any(|track| session.downlink.tracks.contains(track));
+            if sid == of || watches {
+                self.notify(&sid, SessionEvent::Quality(vec![(of.clone(), quality, score)]));
+            }
+        }
+    }
+
+    fn tracks_of(&self, publisher: &ParticipantSid) -> Vec<proto::id::TrackSid> {
+        let session = self.sessions.get(publisher);
+        session
+            .map(|s| s.uplink.bound.values().map(|b| b.track.clone()).collect())
+            .unwrap_or_default()
+    }
+
+    /// Sends a participant's data message to its room.
+    pub(super) fn send_data(
+        &self,
+        from: &ParticipantSid,
+        delivery: Delivery,
+        (to, to_sids): (Vec<Identity>, Vec<ParticipantSid>),
+        payload: Bytes,
+    ) {
+        let Some(session) = self.sessions.get(from) else {
+            return;
+        };
+        // As long as a receiver has not taken it, it counts against what the sender may send.
+        let flow = session.uplink.flow.as_ref().filter(|_| delivery == Delivery::Reliable);
+        let payload = match flow {
+            Some(flow) => flow.count(payload),
+            None => payload,
+        };
+        let room = session.room.clone();
+        let data = DataMessage { room, delivery, to, to_sids, payload };
+        self.send_here(&data, Some(from));
+        self.forward_data(&data, flow);
+    }
+
+    /// Sends a data message to a room's local participants, but not back to its sender.
+    pub(super) fn send_here(&self, data: &DataMessage, from: Option<&ParticipantSid>) {
+        let local = self.index.rooms.get(&data.room).into_iter().flatten();
+        let receivers: Vec<ParticipantSid> = local
+            .filter(|(identity, sid)| Some(*sid) != from && data.is_for(identity, sid))
+            .map(|(_, sid)| sid.clone())
+            .collect();
+        self.send_to(&receivers, data);
+    }
+
+    /// Sends a data message to local sessions, one command per shard.
+    fn send_to(&self, receivers: &[ParticipantSid], data: &DataMessage) {
+        let mut shards: BTreeMap<ShardId, Vec<PeerId>> = BTreeMap::new();
+        for session in receivers.iter().filter_map(|sid| self.sessions.get(sid)) {
+            shards.entry(session.shard).or_default().push(session.peer);
+        }
+        for (shard, peers) in shards {
+            let (delivery, payload) = (data.delivery, data.payload.clone());
+            let may_miss = data.is_broadcast();
+            self.shard(shard, ShardCommand::Send { peers, delivery, payload, may_miss });
+        }
+    }
+}

@@ -1,0 +1,181 @@
+//! Taps: the egress workers' view of rooms, and their only interface to the control loop.
+//!
+//! A worker attaches with a tap; it gets packets from the shards and always the latest [`Scene`].
+//! It sees only this node's participants: media does not cross nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use live_core::worker_protocol::TrackInfo;
+use proto::{
+    grant::ParticipantKind,
+    id::{Identity, RoomName, TrackKey},
+    media::{MediaKind, Quality},
+    room::{Participant, Publication},
+};
+use sfu_shard::api::{Command as ShardCommand, TapBurst, TapId};
+use tokio::sync::{mpsc, watch};
+
+use super::Control;
+
+/// A request from an egress worker.
+#[derive(Debug)]
+pub enum TapRequest {
+    /// Shows a room from here on, until the scene's receiver is dropped.
+    Attach {
+        /// Chosen by the caller; never reused.
+        tap: TapId,
+        /// Which room.
+        room: RoomName,
+        /// Receives the room's participants and tracks.
+        scene: watch::Sender<Scene>,
+        /// Where packets go.
+        packets: mpsc::Sender<TapBurst>,
+    },
+    /// Which encodings of a track are of use.
+    View {
+        /// The requesting tap.
+        tap: TapId,
+        /// Which track.
+        track: TrackKey,
+        /// The largest; `None`: none.
+        quality_max: Option<Quality>,
+    },
+    /// A key frame is needed.
+    Keyframe {
+        /// Of which track.
+        track: TrackKey,
+        /// Of which encoding.
+        quality: Quality,
+    },
+}
+
+/// The participants and tracks that an egress sees.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Scene {
+    /// Names of those who publish something here.
+    pub members: BTreeMap<Identity, String>,
+    /// What they publish.
+    pub tracks: BTreeMap<TrackKey, TrackInfo>,
+}
+
+/// The attached workers.
+#[derive(Default)]
+pub(super) struct Taps {
+    watchers: BTreeMap<TapId, Watcher>,
+    /// Rooms in which something happened.
+    changed: BTreeSet<RoomName>,
+}
+
+/// A worker attached to a room.
+struct Watcher {
+    room: RoomName,
+    scene: watch::Sender<Scene>,
+    /// Tracks its tap has.
+    tracks: BTreeSet<TrackKey>,
+}
+
+impl Taps {
+    /// Takes note that something happened in a room.
+    pub(super) fn touch(&mut self, room: &RoomName) {
+        if self.watchers.values().any(|watcher| watcher.room == *room) {
+            self.changed.insert(room.clone());
+        }
+    }
+}
+
+impl Control {
+    pub(super) fn on_tap_request(&mut self, request: TapRequest) {
+        match request {
+            TapRequest::Attach { tap, room, scene, packets } => {
+                for handle in &self.shards {
+                    self.shard(handle.shard, ShardCommand::Tap { tap, out: packets.clone() });
+                }
+                self.taps.changed.insert(room.clone());
+                let watcher = Watcher { room, scene, tracks: BTreeSet::new() };
+                self.taps.watchers.insert(tap, watcher);
+            }
+            TapRequest::View { tap, track, quality_max } => {
+                self.tap_track(tap, track, quality_max);
+            }
+            TapRequest::Keyframe { track, quality } => {
+                if let Some(home) = self.index.tracks.get(&track).map(|track| track.home) {
+                    self.shard(home, ShardCommand::TapKeyframe { track, quality });
+                }
+            }
+        }
+    }
+
+    /// Shows watchers what changed in their rooms since the last time.
+    pub(super) fn update_scenes(&mut self) {
+        for room in std::mem::take(&mut self.taps.changed) {
+            let scene = self.scene(&room);
+            let mut fresh = Vec::new();
+            for (tap, watcher) in self.taps.watchers.iter_mut().filter(|(_, w)| w.room == room) {
+                let is_new = |track: &&TrackInfo| !watcher.tracks.contains(&track.track);
+                let new = scene.tracks.values().filter(is_new);
+                fresh.extend(new.map(|track| (*tap, track.track, first_view(track.kind))));
+                watcher.tracks = scene.tracks.keys().copied().collect();
+                watcher.scene.send_if_modified(|old| {
+                    let is_other = *old != scene;
+                    old.clone_from(&scene);
+                    is_other
+                });
+            }
+            for (tap, track, quality) in fresh {
+                self.tap_track(tap, track, Some(quality));
+            }
+        }
+    }
+
+    /// Forgets watchers that are gone.
+    pub(super) fn prune_watchers(&mut self) {
+        let gone = |watcher: &Watcher| watcher.scene.is_closed();
+        let taps = self.taps.watchers.iter().filter(|(_, watcher)| gone(watcher));
+        for tap in taps.map(|(tap, _)| *tap).collect::<Vec<TapId>>() {
+            self.taps.watchers.remove(&tap);
+            for handle in &self.shards {
+                self.shard(handle.shard, ShardCommand::Untap { tap });
+            }
+        }
+    }
+
+    fn tap_track(&self, tap: TapId, track: TrackKey, quality_max: Option<Quality>) {
+        if let Some(home) = self.index.tracks.get(&track).map(|track| track.home) {
+            self.shard(home, ShardCommand::TapTrack { tap, track, quality_max });
+        }
+    }
+
+    fn scene(&self, room: &RoomName) -> Scene {
+        let mut scene = Scene::default();
+        for (owner, publication) in self.rooms().tracks(room).filter(is_shown) {
+            let Some(track) = self.index.keys.get(&publication.sid).copied() else { continue };
+            let identity = owner.identity.clone();
+            let name = if owner.name.is_empty() { identity.as_str() } else { &owner.name };
+            scene.members.insert(identity.clone(), name.to_owned());
+            let info = TrackInfo {
+                track,
+                identity,
+                kind: publication.kind,
+                source: publication.source,
+                muted: publication.muted || self.notifications.silent.contains(&publication.sid),
+                encodings: publication.encodings.clone(),
+            };
+            scene.tracks.insert(track, info);
+        }
+        scene
+    }
+}
+
+/// What of a new track is tapped before the mixer has said what it needs.
+const fn first_view(kind: MediaKind) -> Quality {
+    match kind {
+        MediaKind::Audio => Quality::High,
+        MediaKind::Video => Quality::Low,
+    }
+}
+
+/// Excludes hidden participants and end-to-end encrypted tracks.
+fn is_shown((owner, publication): &(&Participant, &Publication)) -> bool {
+    let is_visible = !owner.permission.hidden && owner.kind != ParticipantKind::Egress;
+    is_visible && publication.encryption == 0
+}

@@ -1,0 +1,115 @@
+//! Tests of ingress in the control loop.
+
+use gateway_core::node_api::{Join, Joined, Message, PublishIntent, SessionEvent};
+use proto::{
+    grant::{Grant, ParticipantKind, Permission},
+    id::ParticipantSid,
+    ingress::{self, Action, Ingress, IngressParticipant, Input, State},
+    media::{Codec, MediaKind, Source},
+    room::{ParticipantState, Publication},
+};
+use state::ingress::Ingresses;
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::timeout,
+};
+
+use super::{House, WITHIN, house, room};
+use crate::{IngressRequest, InjectedTrack, track_name};
+
+fn guest(identity: &str) -> IngressParticipant {
+    IngressParticipant {
+        room: room(),
+        identity: identity.into(),
+        name: "Stage".to_owned(),
+        metadata: String::new(),
+        label: String::new(),
+        enabled: true,
+    }
+}
+
+struct Carrier {
+    joined: Joined,
+    events: mpsc::Receiver<SessionEvent>,
+    feeds: mpsc::Receiver<InjectedTrack>,
+}
+
+impl House {
+    async fn ingress(&self, action: Action) -> Option<Ingress> {
+        let command = ingress::Command { ingress: "IN_1".into(), action };
+        self.log.submit::<Ingresses>(&command).await.unwrap().map(|ingress| *ingress)
+    }
+
+    async fn enter(&self, identity: &str) -> Carrier {
+        let (events_out, events) = mpsc::channel(64);
+        let (feeds_out, feeds) = mpsc::channel(4);
+        let permission = Permission { can_subscribe: false, ..Permission::default() };
+        let join = Join {
+            room: room(),
+            identity: identity.into(),
+            grant: Grant { permission, kind: ParticipantKind::Ingress, ..Grant::default() },
+            single_pc: true,
+            auto_subscribe: false,
+            client_protocol: 0,
+            capabilities: Vec::new(),
+            codecs: Vec::new(),
+            token: None,
+            create: None,
+            events: events_out,
+        };
+        let (reply, answer) = oneshot::channel();
+        let enter = IngressRequest::Join { join: Box::new(join), feeds: feeds_out, reply };
+        self.brings.send(enter).await.unwrap();
+        let joined = timeout(WITHIN, answer).await.unwrap().unwrap().unwrap();
+        Carrier { joined, events, feeds }
+    }
+
+    async fn publish(&self, session: &ParticipantSid, kind: MediaKind, source: Source) {
+        let publication =
+            Publication { codec: Some(Codec::Opus), ..Publication::new("".into(), kind, source) };
+        let cid = track_name(kind).to_owned();
+        let message =
+            Message::Publish(Box::new(PublishIntent { cid, publication, backup_of: None }));
+        self.brings
+            .send(IngressRequest::Message { session: session.clone(), message })
+            .await
+            .unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_stream_that_comes_in_publishes_what_it_is_fed_with() {
+    let house = house();
+    let mut ada = house.join("ada").await;
+    let input = Input::Stream { name: "film".into() };
+    house.ingress(Action::Create { input, guest: Box::new(guest("stage")) }).await.unwrap();
+    let mut carrier = house.enter("stage").await;
+    let session = carrier.joined.participant.sid.clone();
+    assert_eq!(
+        house.log.state().ingresses.ingresses().next().unwrap().state,
+        State::Live { participant: session.clone() }
+    );
+    house.publish(&session, MediaKind::Video, Source::Camera).await;
+    house.publish(&session, MediaKind::Audio, Source::Microphone).await;
+    let (first, second) = (carrier.feeds.recv().await, carrier.feeds.recv().await);
+    assert_eq!(
+        [first, second].map(|feed| feed.unwrap().kind),
+        [MediaKind::Video, MediaKind::Audio]
+    );
+    let seen = ada
+        .hears(|event| match event {
+            SessionEvent::Participants(all) => {
+                all.iter().find(|p| p.publications.len() == 2).cloned()
+            }
+            _ => None,
+        })
+        .await;
+    assert_eq!((seen.kind, seen.state), (ParticipantKind::Ingress, ParticipantState::Active));
+
+    house.ingress(Action::Update { guest: Box::new(guest("hall")) }).await.unwrap();
+    let left = async {
+        while !matches!(carrier.events.recv().await.expect("it is told"), SessionEvent::Leave(_)) {}
+    };
+    timeout(WITHIN, left).await.expect("it leaves");
+    assert_eq!(house.ingress(Action::Delete).await, None);
+}
