@@ -50,7 +50,7 @@ pub(super) async fn serve(
     let client = Client::new(shared, address, transport, downlink).run(received);
     let input = async {
         let _ = tokio::join!(read(BufReader::new(reader), uplink), client);
-        std::future::pending().await
+        std::future::pending::<()>().await;
     };
     tokio::select! {
         () = input => {}

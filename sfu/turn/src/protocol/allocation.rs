@@ -30,7 +30,7 @@ pub(super) struct Allocation {
 }
 
 impl Allocation {
-    pub(super) const fn new(
+    pub(super) fn new(
         permit: Permit,
         relayed: SocketAddr,
         transaction: Transaction,
