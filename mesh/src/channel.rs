@@ -171,7 +171,7 @@ impl Channels {
         node: NodeId,
         channel: Channel,
     ) -> Result<NodeStream, LinkError> {
-        let begun = self.links.begin(node, ConnectionClass::Bulk, Service::Line).await?;
+        let begun = self.links.begin(node, channel.class(), Service::Line).await?;
         let mut line = NodeStream::new(begun);
         line.send(&channel.number()).await?;
         Ok(line)

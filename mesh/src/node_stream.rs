@@ -2,10 +2,11 @@
 //! lossless: a slow receiver applies backpressure.
 
 use serde::{Serialize, de::DeserializeOwned};
+use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::{
     transport::LinkError,
-    wire::{FrameReceiver, FrameSender},
+    wire::{self, FrameReceiver, FrameSender},
 };
 
 /// One end of a stream. Dropping it closes both directions.
@@ -17,6 +18,18 @@ pub struct NodeStream {
 impl NodeStream {
     pub(crate) fn new((sender, receiver): (FrameSender, FrameReceiver)) -> Self {
         Self { sender, receiver }
+    }
+
+    /// The two directions, for sending and receiving at once.
+    #[must_use]
+    pub fn split(self) -> (FrameSender, FrameReceiver) {
+        (self.sender, self.receiver)
+    }
+
+    /// The rest of the stream as plain bytes. Both ends must switch after the same message.
+    #[must_use]
+    pub fn into_io(self) -> impl AsyncRead + AsyncWrite + Send + Unpin {
+        wire::unframed(self.sender, self.receiver)
     }
 
     /// Sends a message. Not cancel-safe: cancelling leaves the stream unusable.

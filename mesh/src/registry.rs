@@ -1,5 +1,7 @@
 //! The registry of channels.
 
+use crate::transport::ConnectionClass;
+
 /// What a message or stream between nodes is about.
 ///
 /// The numbers cross the wire between different programs: never change or reuse one. A node drops
@@ -13,10 +15,24 @@ pub enum Channel {
     RoomData = 2,
     /// The live streams of each node, and their media.
     LiveStreams = 3,
+    /// Keys, demand and status for the media relay.
+    RelayControl = 4,
+    /// HTTP requests for a session that another node hosts.
+    ForwardedHttp = 5,
 }
 
 impl Channel {
     pub(crate) const fn number(self) -> u8 {
         self as u8
+    }
+
+    /// The connection that its streams use.
+    pub(crate) const fn class(self) -> ConnectionClass {
+        match self {
+            Self::RelayControl => ConnectionClass::Main,
+            Self::ChatSoftState | Self::RoomData | Self::LiveStreams | Self::ForwardedHttp => {
+                ConnectionClass::Bulk
+            }
+        }
     }
 }

@@ -82,6 +82,14 @@ pub struct FrameReceiver {
     from: BufReader<Box<dyn AsyncRead + Send + Unpin>>,
 }
 
+/// The bytes below two halves, including those already buffered.
+pub(crate) fn unframed(
+    sender: FrameSender,
+    receiver: FrameReceiver,
+) -> impl AsyncRead + AsyncWrite + Send + Unpin {
+    tokio::io::join(receiver.from, sender.into)
+}
+
 /// Begins a stream for a service.
 pub(crate) async fn begin(
     stream: Stream,

@@ -96,7 +96,7 @@ metrics! {
         Gauge stoa_participants() "Participants on this node."
         Gauge stoa_tracks() "Tracks published here."
         Gauge stoa_subscriptions() "Subscriptions served here."
-        Counter stoa_rooms_split_total() "Rooms split over nodes, without media between them."
+        Counter stoa_rooms_split_total() "Rooms split over nodes that cannot relay media."
         Counter stoa_room_close_events_dropped_total() "Room closures that live chat missed at level 0."
         Counter stoa_sessions_too_slow_total() "Sessions ended by a full event queue."
         Counter stoa_data_node_messages_lost_total() "Data messages lost between nodes."
@@ -161,6 +161,23 @@ metrics! {
         Counter stoa_im_live_throttled_total() "Live chat messages over the rate limit."
         Counter stoa_im_live_frames_dropped_total() "Live chat frames lost between nodes."
         Counter stoa_im_live_readers_refused_total() "Back-end reads of live chat refused."
+    }
+    "Relay between nodes" {
+        Gauge stoa_relay_up(node) "1 while media reaches the node."
+        Counter stoa_relay_bytes_total(node, direction) "Bytes of datagrams."
+        Counter stoa_relay_packets_total(node, direction) "Packets."
+        Counter stoa_relay_lost_total(node) "Packets lost on the link, before retransmission."
+        Counter stoa_relay_retransmitted_total(node) "Packets sent again."
+        Counter stoa_relay_dropped_total(node) "Packets dropped for congestion."
+        Gauge stoa_relay_rtt_seconds(node) "Round-trip time."
+        Gauge stoa_relay_shed_encodings(node) "Encodings withheld for congestion."
+        Counter stoa_relay_control_overflows_total() "Control streams restarted by a full queue."
+    }
+    "TURN" {
+        Gauge stoa_turn_allocations(transport) "Allocations, by the client's transport."
+        Counter stoa_turn_relayed_bytes_total(direction) "Payload from (in) and to (out) clients."
+        Counter stoa_turn_connections_total(protocol) "Connections to the shared TCP port."
+        Counter stoa_turn_refused_total(reason) "Refused requests, packets and connections."
     }
     "Streams" {
         Counter stoa_live_denied_total() "Publishers and viewers denied access."
