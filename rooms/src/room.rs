@@ -137,7 +137,7 @@ impl OpenRoom {
         sid: Option<&ParticipantSid>,
         action: &ParticipantAction,
     ) -> Result<Vec<EventKind>, Reject> {
-        self.roster.session(identity, sid)?;
+        let host = self.roster.session(identity, sid)?.node;
         let (before, kept) = (self.counts(), self.roster.counts().keepers);
         let mut whats = match action {
             ParticipantAction::Activate => self.activate(identity),
@@ -166,6 +166,15 @@ impl OpenRoom {
                 self.set_subscribed(identity, tracks, *subscribed)
             }
             ParticipantAction::SetAudience { audience } => self.set_audience(identity, audience),
+            ParticipantAction::Migrate { node } if *node != host => {
+                let moved = self.roster.change(identity, |participant| participant.node = *node)?;
+                let migrated = EventKind::ParticipantMigrated(moved.clone(), host);
+                Ok(vec![migrated, EventKind::ParticipantChanged(moved)])
+            }
+            ParticipantAction::LeaveFrom { node, reason } if *node == host => {
+                Ok(self.remove_participant(identity, *reason))
+            }
+            ParticipantAction::Migrate { .. } | ParticipantAction::LeaveFrom { .. } => Ok(vec![]),
         }?;
         self.note_departure(at, level, kept, &whats);
         self.emit_if_counts_changed(before, &mut whats);

@@ -5,7 +5,11 @@ use alloc::{string::String, vec, vec::Vec};
 use proto::{
     id::{ParticipantSid, RoomName},
     level::Level,
-    room::{self, Command, Reject, command::Action, event::EventKind},
+    room::{
+        self, Command, Reject,
+        command::{Action, ParticipantAction},
+        event::EventKind,
+    },
 };
 use serde::Serialize;
 
@@ -48,7 +52,14 @@ impl Domain for Rooms {
     type Event = RoomEvent;
 
     fn level(command: &Command) -> Level {
-        if matches!(command.action, Action::Revoke { .. }) { Level::JOBS } else { Level::BASE }
+        match command.action {
+            Action::Revoke { .. }
+            | Action::Participant {
+                action: ParticipantAction::Migrate { .. } | ParticipantAction::LeaveFrom { .. },
+                ..
+            } => Level::JOBS,
+            _ => Level::BASE,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), Reject> {

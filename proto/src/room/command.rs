@@ -183,4 +183,16 @@ pub enum ParticipantAction {
         /// The new audience.
         audience: Audience,
     },
+    /// Gives it to another node. Its sid, publications and subscriptions stay.
+    Migrate {
+        /// The node that hosts it from now on.
+        node: NodeId,
+    },
+    /// `Leave`, unless it has migrated: a former host cannot end the session.
+    LeaveFrom {
+        /// The node that takes itself for the host.
+        node: NodeId,
+        /// The reason.
+        reason: LeaveReason,
+    },
 }

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::model::{Participant, Publication, Room};
-use crate::id::{Identity, ParticipantSid, RoomName, TrackSid};
+use crate::id::{Identity, NodeId, ParticipantSid, RoomName, TrackSid};
 
 /// Why a participant left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -87,4 +87,6 @@ pub enum EventKind {
     /// Tokens of an identity for a room, which may be another one, are no longer refused for having
     /// been revoked.
     RevocationEnded(RoomName, Identity),
+    /// A participant has a new `node`, and came from this one; its `ParticipantChanged` follows.
+    ParticipantMigrated(Participant, NodeId),
 }

@@ -136,6 +136,11 @@ fn participant_action() -> impl Strategy<Value = ParticipantAction> {
             |(tracks, subscribed)| ParticipantAction::SetSubscribed { tracks, subscribed }
         ),
         3 => audience().prop_map(|audience| ParticipantAction::SetAudience { audience }),
+        1 => (0..2u16, any::<bool>()).prop_map(|(node, migrates)| if migrates {
+            ParticipantAction::Migrate { node: NodeId(node) }
+        } else {
+            ParticipantAction::LeaveFrom { node: NodeId(node), reason: LeaveReason::SignalLost }
+        }),
     ]
 }
 
@@ -277,6 +282,7 @@ impl Mirror {
             }
             EventKind::RoomOpened(_)
             | EventKind::ParticipantActivated(_)
+            | EventKind::ParticipantMigrated(..)
             | EventKind::TokensRevoked(_)
             | EventKind::RevocationEnded(..)
             | EventKind::SubscriptionsChanged { .. }

@@ -150,3 +150,21 @@ fn nobody_acts_in_a_room_without_being_there() {
          > refused: participant does not exist: ada",
     );
 }
+
+#[test]
+fn a_former_host_cannot_end_a_session_that_has_migrated() {
+    check(
+        "ada joins through-7
+         > the room opens
+         > ada PA_ada is in
+         > 1 in, 0 publishing
+         ada migrates 2
+         > ada migrates from 7 to 2
+         > ada v2 Joined
+         ada migrates 2
+         ada leaves 7
+         ada leaves 2
+         > ada PA_ada left: SignalLost
+         > 0 in, 0 publishing",
+    );
+}

@@ -204,7 +204,9 @@ impl ReferenceRoom {
         let person = &mut self.participants[index];
         match action {
             ParticipantAction::Activate => person.active = true,
-            ParticipantAction::Leave { .. } => {
+            ParticipantAction::Migrate { node } => person.node = *node,
+            ParticipantAction::LeaveFrom { node, .. } if *node != person.node => {}
+            ParticipantAction::Leave { .. } | ParticipantAction::LeaveFrom { .. } => {
                 self.remove(index);
             }
             ParticipantAction::Update { by_self, .. } => {

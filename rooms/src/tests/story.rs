@@ -114,6 +114,11 @@ fn read_participant(what: &[&str]) -> ParticipantAction {
     match *what {
         ["activates"] => ParticipantAction::Activate,
         ["leaves"] => ParticipantAction::Leave { reason: LeaveReason::ClientInitiated },
+        ["migrates", node] => ParticipantAction::Migrate { node: NodeId(node.parse().unwrap()) },
+        ["leaves", node] => ParticipantAction::LeaveFrom {
+            node: NodeId(node.parse().unwrap()),
+            reason: LeaveReason::SignalLost,
+        },
         ["publishes", source, track] => {
             make::publish(make::publication(track, read_source(source)))
         }
@@ -215,6 +220,9 @@ fn write(what: &EventKind) -> String {
             format!("> {publisher} {verb} {subscriber} to {track}")
         }
         EventKind::ParticipantActivated(who) => format!("> {who}'s media is up"),
+        EventKind::ParticipantMigrated(who, from) => {
+            format!("> {} migrates from {} to {}", who.identity, from.0, who.node.0)
+        }
         EventKind::TokensRevoked(who) => format!("> tokens of {who} are refused"),
         EventKind::RevocationEnded(room, who) => {
             format!("> tokens of {who} are good for {room} again")
