@@ -31,6 +31,9 @@ pub(crate) enum What {
     /// Live streams: mixing beside ffmpeg, viewers a core beside nginx, how far viewers are behind,
     /// what they see when something dies.
     Live,
+    /// Calls across three nodes: the relay's delay and costs, bad links, failover, draining. Takes
+    /// `--quick`, `--rows 1,2`, and `--programs FOLDER` instead of building.
+    Relay,
 }
 
 /// A part of what is measured of live streams.
@@ -76,6 +79,7 @@ pub(crate) fn bench(what: What, args: &[String]) -> Result<()> {
         What::Links => links(args),
         What::Im => by_loadgen("bench-im", args),
         What::Live => live(args),
+        What::Relay => relay(args),
     }
 }
 
@@ -102,6 +106,18 @@ fn links(args: &[String]) -> Result<()> {
     let chaos = Path::new(&stoa).with_file_name("stoa-chaos");
     let mut bench = npm("tests", &["run", "--silent", "bench:links", "--"]);
     run(bench.args(args).env("STOA", &stoa).env("CHAOS", chaos))
+}
+
+fn relay(args: &[String]) -> Result<()> {
+    needs::packages(For::Test)?;
+    needs::npm_packages("tests")?;
+    needs::python_packages()?;
+    let mut bench = command("node", &["tests/bench/relay.mjs"]);
+    if !args.iter().any(|word| word.starts_with("--programs")) {
+        needs::pages()?;
+        bench.env("STOA", production()?);
+    }
+    run(bench.args(args))
 }
 
 /// Builds every program for production, and returns where the node's is. Always all of them: cargo

@@ -251,8 +251,11 @@ fn released() -> Command {
     command("tests/released/1633759/run.sh", &[&up::stoa(false)])
 }
 
+/// The long searches, and the tests of calls with their participants spread over three nodes.
 fn thorough(results: &mut Results) -> Result<()> {
-    results.run(npm("tests", &["run", THOROUGH]).env("STOA", up::stoa(false)))
+    let mut script = |name| results.run(npm("tests", &["run", name]).env("STOA", up::stoa(false)));
+    let (searches, spread) = (script(THOROUGH), script("spread"));
+    searches.and(spread)
 }
 
 #[cfg(test)]

@@ -68,8 +68,9 @@ const PACKAGES: &[Package] = &[
         "an encoder and a player not made by us: pushes, plays and checks live streams",
     ),
     Package("mpv", For::Test, "a desktop player, which complains of what ffmpeg forgives"),
-    Package("nginx-light", For::Test, "an RTMP server not made by us, to push to"),
-    Package("libnginx-mod-rtmp", For::Test, "the same"),
+    Package("nginx-light", For::Test, "runs deploy/nginx.conf, and the module below"),
+    Package("libnginx-mod-rtmp", For::Test, "an RTMP server not made by us, to push to"),
+    Package("haproxy", For::Test, "runs deploy/haproxy.cfg"),
     Package(
         "gir1.2-gst-rtsp-server-1.0",
         For::Test,
@@ -81,6 +82,9 @@ const PACKAGES: &[Package] = &[
     Package("prometheus", For::Test, "promtool, which checks metrics and the manual's alerts"),
     Package("xz-utils", For::Test, "unpacks the data that a released version stored"),
 ];
+
+/// Services that Debian starts when it installs their package. Tests run private instances.
+const SERVICES: [&str; 3] = ["haproxy", "nginx", "prometheus"];
 
 /// Installs the Debian packages that are missing.
 ///
@@ -109,7 +113,17 @@ pub(crate) fn packages(purpose: For) -> Result<()> {
     run(&mut as_root(&["apt-get", "update", "-q"], &names)?)?;
     let mut install = vec!["apt-get", "install", "-y", "-q", "--no-install-recommends"];
     install.extend(&names);
-    run(as_root(&install, &names)?.env("DEBIAN_FRONTEND", "noninteractive"))
+    let is_service = |name: &&str| Path::new("/etc/init.d").join(name).exists();
+    let absent: Vec<&str> = SERVICES.into_iter().filter(|name| !is_service(name)).collect();
+    run(as_root(&install, &names)?.env("DEBIAN_FRONTEND", "noninteractive"))?;
+    for service in absent.into_iter().filter(is_service) {
+        for words in [["invoke-rc.d", service, "stop"], ["update-rc.d", service, "disable"]] {
+            if let Err(error) = run(&mut as_root(&words, &names)?) {
+                say(&format!("the service {service} may still be on: {error:#}"));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Whether a package is there. A C compiler of any origin will do; without dpkg, a command of the
