@@ -1,10 +1,10 @@
 //! Gateway configuration.
 
-use std::time::Duration;
+use std::{fmt::Debug, sync::Arc, time::Duration};
 
-use proto::{media::Codec, room::RoomSettings};
+use proto::{media::Codec, room::RoomSettings, time::LogTime};
 
-use crate::{auth::Keys, egress::LiveConfig, rate_limit::Limits};
+use crate::{auth::Keys, egress::LiveConfig, handoff::Handoff, rate_limit::Limits};
 
 /// Gateway configuration. Everything has a default except the keys, without which no client is
 /// admitted.
@@ -20,6 +20,10 @@ pub struct Config {
     pub node: String,
     /// TURN and STUN servers that clients should use besides the node itself.
     pub ice_servers: Vec<IceServer>,
+    /// The embedded TURN server, if it is on.
+    pub turn: Option<Arc<dyn TurnIssuer>>,
+    /// Connections from other listeners.
+    pub handoff: Handoff,
     /// Moderators may unmute another participant's track.
     pub enable_remote_unmute: bool,
     /// Codecs that may be published.
@@ -48,6 +52,8 @@ impl Default for Config {
             region: String::new(),
             node: "ND_0".to_owned(),
             ice_servers: Vec::new(),
+            turn: None,
+            handoff: Handoff::default(),
             enable_remote_unmute: false,
             codecs: vec![
                 Codec::Opus,
@@ -65,6 +71,12 @@ impl Default for Config {
             limits: Limits::default(),
         }
     }
+}
+
+/// The source of credentials for the embedded TURN server.
+pub trait TurnIssuer: Debug + Send + Sync {
+    /// The server with fresh credentials. All those of one identity in a room share a quota.
+    fn issue(&self, room: &str, identity: &str, now: LogTime) -> IceServer;
 }
 
 /// A TURN or STUN server.

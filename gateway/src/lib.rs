@@ -31,10 +31,11 @@
 //!
 //! Codemap: [`node_api`] the interface to the node; [`auth`] tokens; [`error`] errors in each
 //! protocol's form; [`rate_limit`] rate and resource limits; `listen` the accept loop;
-//! `long_headers` oversized request headers; `client_address` client IP addresses; [`sendfile`] the
-//! fast path for files; `server` routes and middleware; `caller` authentication and grants; `api`
-//! shared handler state; `idempotency` cached responses; [`livekit`] LiveKit signalling and the
-//! server API; [`egress`] the interface to live streams; `viewer_tokens` tokens of their viewers;
+//! [`handoff`] connections from other listeners; `forward` requests for other nodes; `long_headers`
+//! oversized request headers; `client_address` client IP addresses; [`sendfile`] the fast path for
+//! files; `server` routes and middleware; `caller` authentication and grants; `api` shared handler
+//! state; `idempotency` cached responses; [`livekit`] LiveKit signalling and the server API;
+//! [`egress`] the interface to live streams; `viewer_tokens` tokens of their viewers;
 //! [`im`], `rest`, [`whip`] and `web` the other interfaces.
 
 mod api;
@@ -44,6 +45,8 @@ mod client_address;
 pub mod clock;
 pub mod config;
 pub mod egress;
+mod forward;
+pub mod handoff;
 mod idempotency;
 pub mod im;
 mod listen;

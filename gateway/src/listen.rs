@@ -2,7 +2,7 @@
 
 use std::{future::Future, io, sync::Arc, time::Duration};
 
-use axum::{Router, body::Body};
+use axum::{Router, body::Body, http::HeaderValue};
 use bytes::Bytes;
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -18,6 +18,7 @@ use tower::ServiceExt as _;
 use crate::{
     client_address::ClientAddress,
     clock::Clock,
+    handoff::{Handoff, Origin, Stream},
     long_headers::{ExtractedTokens, LongHeaderStream},
     rate_limit::Limits,
     sendfile::{Files, PrefixedStream},
@@ -41,6 +42,13 @@ pub(crate) struct Services {
     pub(crate) clock: Clock,
     /// Whether connections come from a proxy that sets `X-Forwarded-For`.
     pub(crate) behind_proxy: bool,
+    pub(crate) handoff: Handoff,
+}
+
+enum Accepted {
+    Tcp(TcpStream),
+    /// By another listener or node.
+    Elsewhere(Box<dyn Stream>, Origin),
 }
 
 /// Serves `services` on `listener` until `shutdown` is ready, then lets open requests end.
@@ -55,7 +63,10 @@ pub(crate) async fn serve(
     let mut shutdown = std::pin::pin!(shutdown);
     loop {
         let accepted = tokio::select! {
-            accepted = listener.accept() => accepted,
+            accepted = listener.accept() => accepted.map(|(tcp, from)| (Accepted::Tcp(tcp), from)),
+            Some((stream, from, origin)) = services.handoff.receive() => {
+                Ok((Accepted::Elsewhere(stream, origin), from))
+            }
             () = &mut shutdown => break,
         };
         let (socket, address) = match accepted {
@@ -72,8 +83,17 @@ pub(crate) async fn serve(
         };
         let (services, closing) = (services.clone(), closing.clone());
         open.spawn(async move {
-            let peer = ClientAddress { address, is_proxy: services.behind_proxy };
-            if let Err(error) = serve_connection(socket, peer, services, limits, closing).await {
+            let served = match socket {
+                Accepted::Tcp(socket) => {
+                    let peer = ClientAddress { address, is_proxy: services.behind_proxy };
+                    serve_connection(socket, peer, services, limits, closing).await
+                }
+                Accepted::Elsewhere(stream, origin) => {
+                    let peer = ClientAddress { address, is_proxy: false };
+                    serve_http(stream, peer, Some(origin), services.router, limits, closing).await
+                }
+            };
+            if let Err(error) = served {
                 tracing::debug!(%address, %error, "connection failed");
             }
             drop(permit);
@@ -111,11 +131,29 @@ async fn serve_connection(
         }
         None => PrefixedStream::new(socket, Bytes::new()),
     };
+    serve_http(Box::new(socket), peer, None, router, limits, closing).await
+}
+
+/// HTTP/1 on any stream. Handlers see a known scheme as `X-Forwarded-Proto`.
+async fn serve_http(
+    socket: Box<dyn Stream>,
+    peer: ClientAddress,
+    origin: Option<Origin>,
+    router: Router,
+    limits: Limits,
+    closing: CancellationToken,
+) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     let tokens = ExtractedTokens::default();
     let socket = LongHeaderStream::new(socket, tokens.clone());
     let service = service_fn(move |mut request: hyper::Request<Incoming>| {
         let held = tokens.restore(request.headers_mut());
         request.extensions_mut().insert(held);
+        if let Some(origin) = origin {
+            request.extensions_mut().insert(origin);
+        }
+        if let Some(Origin::Listener(scheme)) = origin {
+            request.headers_mut().insert("x-forwarded-proto", HeaderValue::from_static(scheme));
+        }
         let client = peer.client(request.headers());
         request.extensions_mut().insert(client);
         router.clone().oneshot(request.map(Body::new))
@@ -175,7 +213,13 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut viewer = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let clock = Clock::system();
-        let services = Services { router, files: None, clock, behind_proxy: false };
+        let services = Services {
+            router,
+            files: None,
+            clock,
+            behind_proxy: false,
+            handoff: Handoff::default(),
+        };
         tokio::spawn(serve(listener, services, limits, std::future::pending()));
         viewer.write_all(b"GET /endless HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
         let ended = timeout(WITHIN, gone.recv()).await.expect("the answer is given up");

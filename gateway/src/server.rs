@@ -14,6 +14,7 @@ use axum::{
 };
 use futures_util::future::BoxFuture;
 use log_client::LogClient;
+use mesh::Mesh;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
@@ -59,6 +60,13 @@ impl Gateway {
         Self { chat: Some(chat), ..self }
     }
 
+    /// Lets requests reach sessions that other nodes host, and serves those of other nodes.
+    #[must_use]
+    pub fn with_mesh(self, mesh: Mesh) -> Self {
+        self.shared.forwarder.attach(mesh);
+        self
+    }
+
     /// The state of its handlers, for [`Chat::new`].
     #[must_use]
     pub const fn state(&self) -> &ApiState {
@@ -90,6 +98,10 @@ impl Gateway {
             .layer(middleware::from_fn(assign_request_id))
             .layer(middleware::map_request(normalise_path))
             .layer(cors())
+            .layer(middleware::from_fn_with_state(
+                self.shared.clone(),
+                whip::ice_servers::on_options,
+            ))
             .layer(middleware::from_fn(complete))
     }
 
@@ -110,8 +122,9 @@ impl Gateway {
             files: self.files.clone(),
             clock: self.shared.clock.clone(),
             behind_proxy: self.shared.config.behind_proxy,
+            handoff: self.shared.config.handoff.clone(),
         };
-        serve_boxed(listener, services, self.shared.config.limits, Box::pin(shutdown)).await;
+        serve_boxed(listener, services, self.shared.clone(), Box::pin(shutdown)).await;
         tracing::info!(%address, "HTTP server stopped");
         Ok(())
     }
@@ -132,10 +145,13 @@ impl Gateway {
 fn serve_boxed(
     listener: TcpListener,
     services: listen::Services,
-    limits: Limits,
+    shared: ApiState,
     shutdown: BoxFuture<'static, ()>,
 ) -> BoxFuture<'static, ()> {
-    Box::pin(listen::serve(listener, services, limits, shutdown))
+    Box::pin(async move {
+        let shutdown = shared.forwarder.accept_until(&shared.config.handoff, shutdown);
+        listen::serve(listener, services, shared.config.limits, shutdown).await;
+    })
 }
 
 /// Any origin: tokens, not cookies, give rights here. The layer is outermost, so errors carry the

@@ -25,6 +25,7 @@ use crate::{
     clock::Clock,
     config::Config,
     error::Error,
+    forward::Forwarder,
     idempotency::IdempotencyCache,
     node_api::{Answer, Call, NodeError, Reply, Request, Requests},
     rate_limit::{RequestLimiter, RequestLimits},
@@ -47,6 +48,7 @@ pub struct Inner {
     pub(crate) rest_limiter: RequestLimits,
     pub(crate) replays: IdempotencyCache,
     pub(crate) sessions: Registry,
+    pub(crate) forwarder: Forwarder,
     /// The zero of the sessions' timers.
     pub(crate) started: Instant,
     draining: AtomicBool,
@@ -74,6 +76,7 @@ impl ApiState {
             rest_limiter: RequestLimits::default(),
             replays: IdempotencyCache::default(),
             sessions: Registry::default(),
+            forwarder: Forwarder::default(),
             started: Instant::now(),
             draining: AtomicBool::new(false),
             config,

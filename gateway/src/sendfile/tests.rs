@@ -53,8 +53,13 @@ async fn services() -> (SocketAddr, Arc<AtomicUsize>) {
         .route("/who", get(|request: Request| async move { client(request.extensions()) }))
         .fallback(get(|request: Request| async move { format!("usual {}", request.uri()) }));
     let clock = Clock::new(|| LogTime(784_111_777_000));
-    let services =
-        listen::Services { router: usual, files: Some(files), clock, behind_proxy: true };
+    let services = listen::Services {
+        router: usual,
+        files: Some(files),
+        clock,
+        behind_proxy: true,
+        handoff: Default::default(),
+    };
     tokio::spawn(listen::serve(listener, services, Limits::default(), std::future::pending()));
     (address, never)
 }

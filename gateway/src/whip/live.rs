@@ -15,7 +15,7 @@ use axum::{
 };
 use proto::{
     error::{ErrorCode, Retry},
-    id::StreamName,
+    id::{NodeId, StreamName},
     media::Codec,
 };
 use tokio::{
@@ -131,8 +131,9 @@ impl WhipState {
         }
         let ice = Ice { offer, ufrag: parsed.ufrag, generation: 1 };
         let etag = ice.etag();
-        let id = self.viewers.register(messages, ice);
-        created(&shared.config, &format!("{resource}/{id}"), &etag, answer)
+        let id = self.viewers.register(messages, ice, shared.log.node());
+        let links = super::ice_servers::anonymous_headers(shared)?;
+        created(links, &format!("{resource}/{id}"), &etag, answer)
     }
 }
 
@@ -212,9 +213,13 @@ impl Viewer {
 
 impl Viewers {
     /// Gives a viewer a resource under a new secret name, until either side ends it.
-    fn register(self: &Arc<Self>, messages: mpsc::Sender<ViewerMessage>, ice: Ice) -> String {
-        // 128 bits of the thread's cryptographic generator: unguessable.
-        let id = format!("{:032x}", rand::random::<u128>());
+    fn register(
+        self: &Arc<Self>,
+        messages: mpsc::Sender<ViewerMessage>,
+        ice: Ice,
+        node: NodeId,
+    ) -> String {
+        let id = super::resource::mint_id(node);
         let (seat, left) = oneshot::channel();
         let (viewers, name, connection) = (Arc::clone(self), id.clone(), messages.clone());
         let viewer = Viewer { messages, ice: tokio::sync::Mutex::new(ice), _seat: seat };

@@ -8,13 +8,16 @@
 //! Codemap: [`offer`] and [`sdpfrag`] parse bodies, pure; `track_selection` picks a viewer's
 //! tracks, pure; `session` is the task behind a resource; `offered_tracks` and `refusal` build its
 //! tracks and errors; `sessions` is the registry; `live` serves publishers and viewers of live
-//! streams; this file is HTTP.
+//! streams; `resource` routes requests to their node; `ice_servers` writes `Link` headers; this
+//! file is HTTP.
 
+pub(crate) mod ice_servers;
 mod live;
 mod negotiation;
 pub mod offer;
 mod offered_tracks;
 mod refusal;
+mod resource;
 pub mod sdpfrag;
 mod session;
 mod sessions;
@@ -28,7 +31,7 @@ use axum::{
     Router,
     extract::{Path, Query, Request, State},
     http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header},
-    middleware::map_response,
+    middleware::{from_fn_with_state, map_response},
     response::{IntoResponse, Response},
     routing::{MethodRouter, patch, post},
 };
@@ -48,12 +51,7 @@ use self::{
     session::{Command, CreatedResource, Patch, PatchOutcome, SessionRequest, WhipResource},
     sessions::{Handle, SessionTable},
 };
-use crate::{
-    ApiState, Caller, body, client_address,
-    config::{Config, IceServer},
-    error::Error,
-    node_api::NodeError,
-};
+use crate::{ApiState, Caller, body, client_address, error::Error, node_api::NodeError};
 
 /// The media type of offers and answers.
 const SDP: &str = "application/sdp";
@@ -83,29 +81,29 @@ struct WhipState {
 /// Routes of WHIP and WHEP.
 pub(crate) fn router(shared: ApiState) -> Router {
     let state = WhipState { shared, table: Arc::default(), viewers: Arc::default() };
-    let resource = || -> MethodRouter<WhipState> { patch(patch_session).delete(end_session) };
+    let at_its_node = |methods: MethodRouter<WhipState>| {
+        methods.route_layer(from_fn_with_state(state.shared.clone(), resource::route))
+    };
+    let changes = || patch(patch_session).delete(end_session);
+    let resource = || at_its_node(changes());
+    let of_room = at_its_node(changes().get(find_session));
+    let of_stream = at_its_node(patch(live::patch).delete(live::end).get(live::find));
     Router::new()
         .route("/whip/{room}", post(publish).get(endpoint).layer(map_response(accept_offers)))
-        .route("/whip/{room}/{session}", resource().get(find_session))
+        .route("/whip/{room}/{session}", of_room.clone())
         .route("/whep/{room}", post(watch).get(endpoint).layer(map_response(accept_offers)))
-        .route("/whep/{room}/{session}", resource().get(find_session))
+        .route("/whep/{room}/{session}", of_room)
         // A room may be called live: its sessions are where streams are posted to.
         .route(
             "/whep/live/{stream}",
             post(live::watch).get(endpoint).layer(map_response(accept_offers)).merge(resource()),
         )
-        .route(
-            "/whep/live/{stream}/{session}",
-            patch(live::patch).delete(live::end).get(live::find),
-        )
+        .route("/whep/live/{stream}/{session}", of_stream.clone())
         .route(
             "/whip/live/{stream}",
             post(live::publish).get(endpoint).layer(map_response(accept_offers)).merge(resource()),
         )
-        .route(
-            "/whip/live/{stream}/{session}",
-            patch(live::patch).delete(live::end).get(live::find),
-        )
+        .route("/whip/live/{stream}/{session}", of_stream)
         .with_state(state)
 }
 
@@ -248,13 +246,14 @@ impl WhipState {
         let resource = request.resource.clone();
         let since = self.shared.clock.now();
         let owner = (request.room.clone(), request.identity.clone());
-        let (seat, commands) = self.table.register(owner, since)?;
+        let links = ice_servers::headers(&self.shared, owner.0.as_str(), owner.1.as_str())?;
+        let (seat, commands) = self.table.register(owner, since, self.shared.log.node())?;
         let (reply, opened) = oneshot::channel();
         let id = seat.id().to_owned();
         // A task of its own: a client that hangs up half-way must not leave a participant behind.
         tokio::spawn(WhipResource::run(self.shared.clone(), request, seat, commands, reply));
         let CreatedResource { answer, etag } = opened.await.map_err(|_| Error::Internal)??;
-        created(&self.shared.config, &format!("{resource}/{id}"), &etag, answer)
+        created(links, &format!("{resource}/{id}"), &etag, answer)
     }
 
     /// The session a request names, if its token is of the same identity. A token that was good
@@ -311,32 +310,19 @@ impl PatchOutcome {
 }
 
 /// A session is up. Beside it stand the servers that it may be reached by.
-fn created(config: &Config, resource: &str, etag: &str, answer: String) -> Result<Response, Error> {
+fn created(
+    links: HeaderMap,
+    resource: &str,
+    etag: &str,
+    answer: String,
+) -> Result<Response, Error> {
     let headers = [
         (header::CONTENT_TYPE, HeaderValue::from_static(SDP)),
         (header::LOCATION, value(resource)?),
         (header::ETAG, value(etag)?),
         (ACCEPT_PATCH, HeaderValue::from_static(SDP_FRAGMENT)),
     ];
-    let mut response = (StatusCode::CREATED, headers, answer).into_response();
-    for link in config.ice_servers.iter().flat_map(links) {
-        response.headers_mut().append(header::LINK, value(&link)?);
-    }
-    Ok(response)
-}
-
-/// A STUN or TURN server as `Link` headers (RFC 9725 4.6).
-fn links(server: &IceServer) -> impl Iterator<Item = String> {
-    let quoted = |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"");
-    let (name, secret) = (quoted(&server.username), quoted(&server.credential));
-    server.urls.iter().map(move |url| {
-        let link = format!("<{url}>; rel=\"ice-server\"");
-        if name.is_empty() {
-            return link;
-        }
-        let rights = format!("username=\"{name}\"; credential=\"{secret}\"");
-        format!("{link}; {rights}; credential-type=\"password\"")
-    })
+    Ok((StatusCode::CREATED, headers, links, answer).into_response())
 }
 
 /// The room and identity a token is good for at an endpoint.

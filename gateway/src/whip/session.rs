@@ -361,6 +361,8 @@ impl WhipResource {
             | SessionEvent::FirstSubscriber { .. }
             | SessionEvent::SubscribedQuality { .. }
             | SessionEvent::Access { .. }
+            | SessionEvent::SimulcastSsrcs(_)
+            | SessionEvent::HandOver
             | SessionEvent::Updated { .. }
             | SessionEvent::DataFromClient { .. } => {}
         }

@@ -6,7 +6,7 @@ use std::{
 };
 
 use proto::{
-    id::{Identity, RoomName},
+    id::{Identity, NodeId, RoomName},
     time::LogTime,
 };
 use tokio::sync::mpsc;
@@ -61,14 +61,14 @@ impl SessionTable {
         self: &Arc<Self>,
         (room, identity): (RoomName, Identity),
         since: LogTime,
+        node: NodeId,
     ) -> Result<(SessionGuard, mpsc::Receiver<Command>), Error> {
         let mut sessions = self.lock();
         if sessions.len() >= SESSIONS_MAX {
             metrics::counter!("stoa_gateway_whip_refused_total").increment(1);
             return Err(Error::Overloaded);
         }
-        // 128 bits of the thread's cryptographic generator: unguessable.
-        let id = format!("{:032x}", rand::random::<u128>());
+        let id = super::resource::mint_id(node);
         let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
         sessions.insert(id.clone(), Handle { room, identity, since, commands });
         Ok((SessionGuard { table: Arc::clone(self), id }, inbox))

@@ -1,0 +1,82 @@
+//! STUN and TURN servers in `Link` headers (RFC 9725 section 4.6).
+
+use axum::{
+    extract::{Request, State},
+    http::{HeaderMap, Method, header},
+    middleware::Next,
+    response::Response,
+};
+use percent_encoding::percent_decode_str;
+use proto::id::StreamName;
+use tokio::time::Instant;
+
+use super::{MediaDirection, entitled, value};
+use crate::{ApiState, client_address, config::IceServer, egress::StreamClient, error::Error};
+
+/// The configured servers, and the embedded one with a participant's credentials.
+pub(super) fn headers(shared: &ApiState, room: &str, identity: &str) -> Result<HeaderMap, Error> {
+    let config = &shared.config;
+    let turn = config.turn.as_ref().map(|turn| turn.issue(room, identity, shared.clock.now()));
+    let links = config.ice_servers.iter().chain(&turn).flat_map(links);
+    links.map(|link| Ok((header::LINK, value(&link)?))).collect()
+}
+
+/// The same for a client of a live stream, which has no identity.
+pub(super) fn anonymous_headers(shared: &ApiState) -> Result<HeaderMap, Error> {
+    headers(shared, "", &rand::random::<u64>().to_string())
+}
+
+/// Adds the servers to an authorised `OPTIONS`, so that a client has them before its offer. This is
+/// middleware because the CORS layer answers every `OPTIONS` itself.
+pub(crate) async fn on_options(
+    State(shared): State<ApiState>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let is_asked = request.method() == Method::OPTIONS
+        && !request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
+    let links = is_asked.then(|| authorised_headers(&shared, &request)).flatten();
+    let mut response = next.run(request).await;
+    if let Some(links) = links {
+        response.headers_mut().extend(links);
+        response.headers_mut().insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, header::LINK.into());
+    }
+    response
+}
+
+fn authorised_headers(shared: &ApiState, request: &Request) -> Option<HeaderMap> {
+    let (endpoint, name) = request.uri().path().trim_matches('/').rsplit_once('/')?;
+    let name = percent_decode_str(name).decode_utf8().ok()?;
+    let in_room = match endpoint {
+        "whip" => Some(MediaDirection::Whip),
+        "whep" => Some(MediaDirection::Whep),
+        "whep/live" => None,
+        _ => return None,
+    };
+    let (address, query) = (client_address::address(request.extensions()), request.uri().query());
+    shared.limiter.join(Instant::now(), address).ok()?;
+    if let Some(direction) = in_room {
+        let credentials = shared.authenticator.credentials(request.headers(), query);
+        let caller = shared.verify_token_or_key(&credentials).ok()?;
+        let (room, identity) = entitled(&caller, direction, &name).ok()?;
+        return headers(shared, room.as_str(), identity.as_str()).ok();
+    }
+    let referer = request.headers().get(header::REFERER).map(|value| value.to_str().unwrap_or(""));
+    let client = StreamClient { query: query.unwrap_or_default(), referer, address };
+    let origin = shared.config.live.origin.as_ref()?;
+    origin.admits(&StreamName::from(&*name), &client).then(|| anonymous_headers(shared).ok())?
+}
+
+/// A STUN or TURN server as `Link` headers (RFC 9725 4.6).
+fn links(server: &IceServer) -> impl Iterator<Item = String> {
+    let quoted = |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"");
+    let (name, secret) = (quoted(&server.username), quoted(&server.credential));
+    server.urls.iter().map(move |url| {
+        let link = format!("<{url}>; rel=\"ice-server\"");
+        if name.is_empty() {
+            return link;
+        }
+        let rights = format!("username=\"{name}\"; credential=\"{secret}\"");
+        format!("{link}; {rights}; credential-type=\"password\"")
+    })
+}

@@ -1,0 +1,65 @@
+//! Resource ids, which name their node, and the routing of requests to that node.
+
+use std::time::Duration;
+
+use axum::{
+    extract::{Request, State},
+    middleware::Next,
+    response::Response,
+};
+use proto::id::NodeId;
+
+use super::sdpfrag::FRAGMENT_BYTES_MAX;
+use crate::{ApiState, body, error::Error, forward::ForwardError};
+
+/// Longer than the mesh's idle timeout: no other node can serve the resource, so a busy one must
+/// not be taken for dead.
+const NODE_WITHIN: Duration = Duration::from_secs(3);
+
+/// 32 hex digits: the node, then 112 bits of the thread's cryptographic generator.
+pub(super) fn mint_id(node: NodeId) -> String {
+    format!("{:04x}{:028x}", node.0, rand::random::<u128>() >> 16)
+}
+
+fn node_of(id: &str) -> Option<NodeId> {
+    let id = u128::from_str_radix(id, 16).ok().filter(|_| id.len() == 32)?;
+    u16::try_from(id >> 112).ok().map(NodeId)
+}
+
+/// Forwards requests for another node's resource. If that node is gone, so is the resource, and the
+/// local handler says so.
+pub(super) async fn route(
+    State(shared): State<ApiState>,
+    request: Request,
+    next: Next,
+) -> Result<Response, Error> {
+    let node = request.uri().path().rsplit('/').next().and_then(node_of);
+    let Some(node) = node.filter(|node| *node != shared.log.node()) else {
+        return Ok(next.run(request).await);
+    };
+    // Read first, so that a slow client holds no stream.
+    let ((head, body), limit) = (request.into_parts(), FRAGMENT_BYTES_MAX);
+    let body = body::read(body, limit).await.map_err(|body::TooLarge| Error::TooLarge { limit })?;
+    let upstream = shared.forwarder.connect_within(node, &head.extensions, NODE_WITHIN).await;
+    let request = Request::from_parts(head, body.into());
+    match upstream {
+        Ok(upstream) => upstream.send(request).await.map_err(|_| Error::OutcomeUnknown),
+        Err(ForwardError::Full) => Err(Error::Overloaded),
+        Err(ForwardError::Refused | ForwardError::Unreachable) => Ok(next.run(request).await),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_id_names_its_node_and_other_text_names_none() {
+        for node in [0, 7, u16::MAX].map(NodeId) {
+            assert_eq!(node_of(&mint_id(node)), Some(node));
+        }
+        for other in ["", "0007", &"g".repeat(32), &"é".repeat(16), &"0".repeat(33)] {
+            assert_eq!(node_of(other), None);
+        }
+    }
+}
