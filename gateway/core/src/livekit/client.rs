@@ -57,6 +57,17 @@ pub fn disabled_codecs(info: &pb::ClientInfo) -> (Vec<Codec>, Vec<Codec>) {
     (Vec::new(), Vec::new())
 }
 
+/// Whether the client is known to restart DTLS when an answer brings another certificate. libwebrtc
+/// does, Firefox and pion do not. All browsers of iOS are Safari, which is untested.
+#[must_use]
+pub fn can_migrate(info: &pb::ClientInfo) -> bool {
+    use pb::client_info::Sdk;
+    let browser = info.browser.to_ascii_lowercase();
+    let is_chromium = browser.contains("chrom") || browser == "edge";
+    matches!(info.sdk(), Sdk::Rust | Sdk::Python | Sdk::Node)
+        || (info.sdk() == Sdk::Js && is_chromium && !info.os.eq_ignore_ascii_case("ios"))
+}
+
 fn browser_of(user_agent: &str) -> (&'static str, &str) {
     // The order matters: every browser names the ones it descends from.
     let names = [

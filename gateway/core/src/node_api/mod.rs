@@ -4,7 +4,10 @@
 //! session's [`SessionEvent`]s over a bounded queue of its own; a session that does not drain its
 //! queue is ended by the node with [`Leave`] and a counter, never buffered without bound.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use bytes::Bytes;
 pub use proto::error::NodeError;
@@ -21,10 +24,12 @@ use proto::{
 use tokio::sync::{mpsc, oneshot};
 
 mod call;
+mod migration;
 mod viewer;
 
 pub use self::{
     call::{Answer, Call},
+    migration::ClientState,
     viewer::ViewerMessage,
 };
 
@@ -43,6 +48,31 @@ pub enum Request {
         join: Box<Join>,
         /// Answered when the participant is in the room.
         reply: Reply<Joined>,
+    },
+    /// A participant of another node goes on here. [`Message::Restore`] follows the reply.
+    Migrate {
+        /// The session.
+        session: ParticipantSid,
+        /// Token and client. Rights and description stay those in the log.
+        join: Box<Join>,
+        /// Answered when this node is the host.
+        reply: Reply<Joined>,
+    },
+    /// The node stops: its participants are to go to other nodes.
+    Drain {
+        /// The wait before the first batch.
+        start_after: Duration,
+        /// Answered when none is left.
+        reply: Reply<()>,
+    },
+    /// Whether a stopping node leaves a resuming session to another node.
+    Release {
+        /// The session.
+        session: ParticipantSid,
+        /// The resume came through another node.
+        is_forwarded: bool,
+        /// Answered at once.
+        reply: Reply<bool>,
     },
     /// Whether a join would be admitted; nothing changes.
     Validate {
@@ -228,6 +258,8 @@ pub enum Message {
     /// The client resumed on a new socket: an ICE restart follows from its side, or is wanted from
     /// ours in dual mode.
     Resumed,
+    /// The first message of a session that has migrated.
+    Restore(Box<ClientState>),
     /// The participant leaves.
     Leave {
         /// The reason.
@@ -390,6 +422,10 @@ pub enum SessionEvent {
     /// It has been moved to another room; everything of the old room is void. The client keeps its
     /// connections.
     Moved(Box<Moved>),
+    /// What another node needs to tell its simulcast encodings apart; opaque.
+    SimulcastSsrcs(String),
+    /// The node stops: the client should resume, which may take it to another node.
+    HandOver,
     /// The session is over; nothing follows.
     Leave(Leave),
 }

@@ -5,10 +5,7 @@
 
 use axum::{
     Router,
-    extract::{
-        Request, State,
-        ws::{WebSocketUpgrade, rejection::WebSocketUpgradeRejection},
-    },
+    extract::{FromRequestParts as _, Request, State, ws::WebSocketUpgrade},
     http::{HeaderMap, StatusCode, header, request::Parts},
     response::{IntoResponse, Response},
     routing::get,
@@ -20,12 +17,12 @@ use proto::{
     media::Codec,
     room::model::NAME_BYTES_MAX,
 };
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::mpsc;
 
 use super::{
     client, convert, sdp,
     session::{self, Entry},
-    signal::{DIALECT_VERSION, PROTOCOL, Profile},
+    signal::{DIALECT_VERSION, Failover, PROTOCOL, Profile},
 };
 use crate::{
     ApiState, Caller,
@@ -36,10 +33,11 @@ use crate::{
 };
 
 pub mod params;
+mod resume;
 #[cfg(test)]
 mod tests;
 
-use params::{Attempt, PROTOCOL_MIN, Resume};
+use params::{Attempt, PROTOCOL_MIN};
 
 /// Bytes read from a socket at once. Requests are small, and there is one buffer a socket.
 const READ_BYTES: usize = 4 * 1024;
@@ -60,12 +58,10 @@ pub(crate) fn router(shared: ApiState) -> Router {
         .with_state(shared)
 }
 
-async fn enter(
-    State(shared): State<ApiState>,
-    upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
-    request: Request,
-) -> Response {
+async fn enter(State(shared): State<ApiState>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
+    // From a copy, so that the request can still be forwarded with its upgrade.
+    let upgrade = WebSocketUpgrade::from_request_parts(&mut parts.clone(), &()).await;
     let Ok(upgrade) = upgrade else { return Error::NotFound.plain() };
     match Box::pin(admit(&shared, &parts, upgrade)).await {
         Ok(response) => response,
@@ -134,7 +130,7 @@ async fn admit(
         .write_buffer_size(WRITE_BYTES)
         .max_write_buffer_size(WRITE_BYTES_MAX);
     if let Some(resume) = visit.attempt.resume.clone() {
-        return Ok(resume_session(shared, visit, &resume, permit, upgrade));
+        return resume::resume(shared, parts, (visit, resume.sid), permit, upgrade).await;
     }
     if shared.draining() {
         return Err(Error::Draining);
@@ -168,32 +164,8 @@ fn start(
     events: mpsc::Receiver<node_api::SessionEvent>,
 ) -> mpsc::Sender<Arrival> {
     let profile = visit.profile(shared);
-    let key = visit.caller.0.key;
-    session::start(shared, Entry { profile, joined, opening: visit.attempt.opening, key, events })
-}
-
-/// Resumes a session. An unknown session is reported over the socket, where clients expect it.
-fn resume_session(
-    shared: &ApiState,
-    visit: AuthorizedJoin,
-    resume: &Resume,
-    permit: OwnedSemaphorePermit,
-    upgrade: WebSocketUpgrade,
-) -> Response {
-    let arrivals = shared.sessions.find(&resume.sid, &visit.room, &visit.identity);
-    let (sid, opening) = (resume.sid.clone(), visit.attempt.opening);
-    tracing::info!(participant = %sid, reason = resume.reason, known = arrivals.is_some(), "session resumed");
-    upgrade.on_upgrade(async move |socket| {
-        let arrival = Arrival { socket, permit, opening };
-        let arrival = match arrivals {
-            Some(arrivals) => match arrivals.send(arrival).await {
-                Ok(()) => return,
-                Err(mpsc::error::SendError(arrival)) => arrival,
-            },
-            None => arrival,
-        };
-        session::reject_unknown(arrival, &sid).await;
-    })
+    let (key, opening) = (visit.caller.0.key, visit.attempt.opening);
+    session::start(shared, Entry { profile, joined, opening, key, events, migration: None })
 }
 
 /// An authorized join request.
@@ -300,6 +272,11 @@ impl AuthorizedJoin {
             protocol: self.attempt.client.protocol.max(PROTOCOL_MIN),
             data_bytes_max: config.limits.data_bytes_max,
             token: self.caller.token.clone(),
+            failover: if shared.log.reachable().len() > 1 {
+                Failover::Possible
+            } else {
+                Failover::None
+            },
         }
     }
 }

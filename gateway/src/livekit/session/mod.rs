@@ -22,7 +22,7 @@ use crate::{
     ApiState,
     api::sessions::{Arrival, Handle},
     auth::Token,
-    node_api::{Answer, Call, Joined, Leave, Message, Request, SessionEvent},
+    node_api::{Answer, Call, Join, Joined, Leave, Message, Request, SessionEvent},
 };
 
 mod signal_socket;
@@ -37,6 +37,8 @@ pub(crate) struct Entry {
     /// The API key that signs its fresh tokens.
     pub(crate) key: String,
     pub(crate) events: mpsc::Receiver<SessionEvent>,
+    /// The request to the node, if another node still hosts the participant.
+    pub(crate) migration: Option<Box<Join>>,
 }
 
 /// Starts a session. Its first socket goes to the sender that is returned.
@@ -60,6 +62,7 @@ pub(crate) fn start(shared: &ApiState, entry: Entry) -> mpsc::Sender<Arrival> {
         arrivals,
         link: None,
         greeted: false,
+        migration: entry.migration,
     };
     tokio::spawn(session.run());
     arrivals_tx
@@ -82,6 +85,7 @@ struct Session {
     arrivals: mpsc::Receiver<Arrival>,
     link: Option<SignalSocket>,
     greeted: bool,
+    migration: Option<Box<Join>>,
 }
 
 /// Whether the session goes on.
@@ -160,7 +164,7 @@ impl Session {
     async fn perform(&mut self) -> Flow {
         while let Some(output) = self.signal.poll_output() {
             match output {
-                Output::Send(response) => self.send(*response),
+                Output::Send(response) => self.send(self.with_turn(*response)),
                 Output::Refresh(token) => {
                     if let Some(token) = self.sign(&token) {
                         self.send(Response::RefreshToken(token));
@@ -178,6 +182,7 @@ impl Session {
                     }
                 }
                 Output::Resync(room) => self.resync(room).await,
+                Output::Migrate => self.migrate().await,
                 Output::Close => {
                     if let Some(link) = self.link.take() {
                         link.close();
@@ -190,6 +195,20 @@ impl Session {
         Flow::On
     }
 
+    /// Adds the embedded TURN server, with fresh credentials, to a response that lists ICE servers.
+    fn with_turn(&self, mut response: Response) -> Response {
+        if let Response::Join(pb::JoinResponse { ice_servers, .. })
+        | Response::Reconnect(pb::ReconnectResponse { ice_servers, .. }) = &mut response
+            && let Some(turn) = &self.shared.config.turn
+        {
+            let (room, identity) = self.signal.room_and_identity();
+            let crate::IceServer { urls, username, credential } =
+                turn.issue(room, identity, self.shared.clock.now());
+            ice_servers.push(pb::IceServer { urls, username, credential });
+        }
+        response
+    }
+
     fn send(&mut self, response: Response) {
         let Some(link) = &self.link else { return };
         tracing::trace!(participant = %self.registered.sid, response = name_of(&response), "sent");
@@ -197,6 +216,16 @@ impl Session {
             metrics::counter!("stoa_gateway_sockets_slow_total").increment(1);
             tracing::warn!(participant = %self.registered.sid, "closed a signalling socket that did not drain");
             self.on_lost(moment(&self.shared));
+        }
+    }
+
+    async fn migrate(&mut self) {
+        let Some(join) = self.migration.take() else { return };
+        let session = self.registered.sid.clone();
+        if let Err(error) = self.shared.ask(|reply| Request::Migrate { session, join, reply }).await
+        {
+            tracing::info!(participant = %self.registered.sid, %error, "migration refused");
+            self.signal.fail_migration("refused");
         }
     }
 

@@ -34,8 +34,8 @@ pub(crate) struct BurstPacket {
     pub(crate) packet: Packet,
     /// When it was live: its arrival, except for injected tracks.
     pub(crate) live_at: Instant,
-    pub(super) content: Arc<Content>,
-    pub(super) descriptor_fields: DescriptorFields,
+    pub(crate) content: Arc<Content>,
+    pub(crate) descriptor_fields: DescriptorFields,
 }
 
 impl BurstPacket {

@@ -9,7 +9,7 @@ use std::{
 
 use proto::{
     id::TrackKey,
-    media::{Codec, MediaKind, Quality, Ssrc},
+    media::{Codec, Quality, Ssrc},
     time::Instant,
     unit::Bitrate,
 };
@@ -20,14 +20,9 @@ use str0m::{
 };
 
 use super::{
-    burst::Burst,
-    config::ConnectionDefaults,
-    connection_quality::PathHistory,
-    data::Channels,
-    downlink::{Downlink, SectionTrack},
-    keys::Keys,
-    negotiation::Negotiation,
-    uplink::{Binding, Uplink},
+    burst::Burst, config::ConnectionDefaults, connection_quality::PathHistory, data::Channels,
+    downlink::Downlink, keys::Keys, negotiation::Negotiation, simulcast_ssrcs::SimulcastSsrcs,
+    uplink::Uplink,
 };
 use crate::{
     api::{Pc, PeerConfig},
@@ -80,6 +75,8 @@ pub(crate) enum ConnectionEvent {
     Message,
     /// The first packet of an encoding came.
     Started(TrackKey, Quality, Codec),
+    /// The SSRCs of its simulcast encodings changed.
+    SimulcastSsrcs(String),
 }
 
 /// A packet that came before the answer that explains it.
@@ -103,6 +100,8 @@ pub(crate) struct Connection {
     pub(super) credentials: Credentials,
     pub(super) generation: u8,
     pub(super) uplink: Uplink,
+    pub(super) simulcast: SimulcastSsrcs,
+    pub(super) is_migrated: bool,
     pub(super) downlink: Downlink,
     pub(super) channels: Channels,
     pub(super) negotiation: Negotiation,
@@ -163,6 +162,8 @@ impl Connection {
             credentials,
             generation: 0,
             uplink: Uplink::default(),
+            simulcast: SimulcastSsrcs::default(),
+            is_migrated: false,
             downlink: Downlink::default(),
             channels: Channels::new(&seat.waker),
             negotiation: Negotiation::Stable,
@@ -446,49 +447,11 @@ impl Connection {
         self.flush(sink)
     }
 
-    /// Binds what arrives on a section to a track.
-    pub(crate) fn bind(&mut self, binding: Binding) {
-        self.uplink.bind(binding);
-    }
-
-    /// How many tracks are bound.
-    pub(crate) fn bindings(&self) -> usize {
-        self.uplink.bindings.len()
-    }
-
-    /// Tracks that are published here.
-    pub(crate) fn published(&self) -> Vec<TrackKey> {
-        self.uplink.bindings.iter().map(|binding| binding.track).collect()
-    }
-
-    /// What arrives for a track is dropped from here on.
-    pub(crate) fn unbind(&mut self, track: TrackKey) {
-        self.uplink.unbind(track);
-    }
-
-    /// Puts a track into a section, see [`Downlink::assign`].
-    pub(crate) fn assign(&mut self, kind: MediaKind, occupant: SectionTrack, grow: bool) -> bool {
-        self.downlink.assign(kind, occupant, grow)
-    }
-
-    /// Takes a track out of its section.
-    pub(crate) fn release(&mut self, track: TrackKey) {
-        self.downlink.release(track);
-    }
-
-    /// The section a track can be sent on, when the client knows of it.
-    pub(crate) fn ready(&self, track: TrackKey) -> Option<usize> {
-        let open = self.link.up && !self.is_offering();
-        if open { self.downlink.ready(track) } else { None }
-    }
-
-    /// Whether the client is known to lack the codec of a track.
-    pub(crate) fn lacks(&self, track: TrackKey, codec: Codec) -> bool {
-        self.downlink.lacks(track, codec)
-    }
-
     /// Closes the connection and notifies the client.
     pub(crate) fn close(&mut self, sink: &mut Sink<'_>) -> Result<(), Error> {
+        if !self.rtc.is_alive() {
+            return Ok(());
+        }
         self.rtc.close().map_err(Error::Transport)?;
         self.flush(sink)
     }

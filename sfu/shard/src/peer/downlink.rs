@@ -71,9 +71,23 @@ pub(super) struct Downlink {
     pub(super) sections: Vec<Section>,
     /// Tracks that get a new section with the shard's next offer.
     pub(super) fresh: Vec<(MediaKind, SectionTrack)>,
+    /// The name of the track that each section carried before a migration.
+    pub(super) previous: Vec<(Mid, String)>,
 }
 
 impl Downlink {
+    /// Puts waiting tracks back into the sections they had before a migration.
+    pub(super) fn restore(&mut self, waiting: &mut Vec<(MediaKind, SectionTrack)>) {
+        for (mid, name) in std::mem::take(&mut self.previous) {
+            let free = |s: &&mut Section| s.name == mid && s.occupant.is_none() && !s.closed;
+            let Some(section) = self.sections.iter_mut().find(free) else { continue };
+            let at = waiting
+                .iter()
+                .position(|(kind, track)| *kind == section.kind && *track.msid.track == name);
+            section.occupant = at.map(|at| waiting.remove(at).1);
+        }
+    }
+
     /// Puts a track into a free section; `grow` makes one with the next offer if none is free.
     pub(super) fn assign(&mut self, kind: MediaKind, occupant: SectionTrack, grow: bool) -> bool {
         let free = |s: &&mut Section| s.kind == kind && s.occupant.is_none() && !s.closed;

@@ -75,7 +75,11 @@ impl Connection {
             counters.rtp_in.add(1, media.payload.len() as u64);
             incoming.push(BurstPacket::read(to, codec, now, &media, &mut templates));
         };
-        let taken = self.session.handle_rtp(now, bytes, &mut UplinkResolver(uplink), &mut take);
+        let mut resolver = UplinkResolver(uplink, &mut self.simulcast);
+        let taken = self.session.handle_rtp(now, bytes, &mut resolver, &mut take);
+        if let Some(report) = self.simulcast.poll_report(now) {
+            sink.events.push((self.slot, ConnectionEvent::SimulcastSsrcs(report)));
+        }
         self.uplink.templates = templates;
         taken?;
         for packet in sink.incoming.packets.iter().skip(before) {

@@ -12,8 +12,11 @@ mod final_flight;
 mod keys;
 mod media;
 mod messages;
+mod migration;
 mod negotiation;
+mod simulcast_ssrcs;
 mod stream_continuity;
+mod tracks;
 mod uplink;
 
 pub(crate) use burst::{Burst, BurstPacket};

@@ -62,6 +62,9 @@ impl Connection {
         now: Instant,
     ) -> Result<LocalDescription, Error> {
         check_size(sdp)?;
+        // Its SCTP association is restarted by a handshake, however it once began.
+        let plain = self.is_migrated.then(|| sdp::without_sctp_init(sdp));
+        let sdp = plain.as_deref().unwrap_or(sdp);
         let offer = SdpOffer::from_sdp_string(sdp).map_err(Error::Description)?;
         waiting.retain(|(kind, occupant)| !self.downlink.assign(*kind, occupant.clone(), false));
         self.downlink.renew(&mut self.rtc);
@@ -72,10 +75,12 @@ impl Connection {
         }
         let lines = sdp::lines(&text);
         let displaced = self.downlink.adopt(&lines);
+        self.downlink.restore(waiting);
         self.downlink.learn_fec(sdp);
         waiting.retain(|(kind, occupant)| !self.downlink.assign(*kind, occupant.clone(), false));
         self.on_remote_description(now);
         let (payload_types, ids) = self.uplink.renew(&self.rtc, &lines, sdp);
+        self.simulcast.retain(|encoding| self.uplink.is_sent(encoding));
         self.session.inbound.set_negotiated(payload_types, ids);
         self.downlink.mark_signalled();
         self.downlink.wire(&mut self.rtc, &mut self.session);

@@ -13,7 +13,7 @@ use sfu_rtp::{
 };
 use str0m::{Rtc, media::Rids};
 
-use super::extension;
+use super::{extension, simulcast_ssrcs::SimulcastSsrcs};
 use crate::sdp;
 
 /// Encodings that one section can have in our numbering.
@@ -195,6 +195,12 @@ impl Uplink {
         self.targets.get(usize::from(encoding.0)).copied().unwrap_or(Err(RouteError::Unknown))
     }
 
+    /// Whether the client sends on an encoding's section.
+    pub(super) fn is_sent(&self, encoding: EncodingId) -> bool {
+        let index = usize::from(encoding.0) / ENCODINGS_EACH;
+        self.sections.iter().any(|section| section.index == index)
+    }
+
     /// The encoding of a track and quality, if the client has a section for it.
     pub(super) fn encoding(&self, track: TrackKey, quality: Quality) -> Option<EncodingId> {
         let index = self.targets.iter().position(|target| *target == Ok((track, quality)))?;
@@ -252,7 +258,7 @@ impl Uplink {
 }
 
 /// Resolves SSRCs for the RTP engine while it handles packets.
-pub(super) struct UplinkResolver<'a>(pub(super) &'a Uplink);
+pub(super) struct UplinkResolver<'a>(pub(super) &'a Uplink, pub(super) &'a mut SimulcastSsrcs);
 
 impl SsrcResolver for UplinkResolver<'_> {
     fn resolve(
@@ -261,9 +267,17 @@ impl SsrcResolver for UplinkResolver<'_> {
         payload_type: u8,
         extensions: &Extensions<'_>,
     ) -> Option<SsrcRoute> {
+        let has_rid = extensions.rid.or(extensions.repaired_rid).is_some();
+        if let Some(route) = self.1.get(ssrc).filter(|_| !has_rid) {
+            return Some(route);
+        }
         let (section, place, role) = self.0.find(ssrc, payload_type, extensions)?;
         let index = section.index * ENCODINGS_EACH + place.min(ENCODINGS_EACH - 1);
-        Some(SsrcRoute { encoding: EncodingId(u16::try_from(index).ok()?), role })
+        let route = SsrcRoute { encoding: EncodingId(u16::try_from(index).ok()?), role };
+        if has_rid {
+            self.1.insert(ssrc, route);
+        }
+        Some(route)
     }
 }
 

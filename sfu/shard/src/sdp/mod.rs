@@ -398,6 +398,11 @@ pub fn replace_credentials(sdp: &str, old: &Credentials, new: &Credentials) -> S
     out
 }
 
+/// A description without its SCTP INIT chunk (draft-hancke-tsvwg-snap).
+pub(crate) fn without_sctp_init(sdp: &str) -> String {
+    sdp.split_inclusive('\n').filter(|line| !line.starts_with("a=sctp-init:")).collect()
+}
+
 /// Whether a name may stand in `a=msid` (RFC 8830: 1 to 64 token characters).
 #[must_use]
 pub fn is_msid_name(name: &str) -> bool {

@@ -13,7 +13,10 @@ use proto::{
     room::{Publication, model::NAME_BYTES_MAX},
 };
 
-use super::{convert, sdp::SendingSection};
+use super::{
+    convert,
+    sdp::{self, SendingSection},
+};
 use crate::node_api::PublishIntent;
 
 #[cfg(test)]
@@ -127,6 +130,43 @@ impl Uplink {
             .collect();
         let next = ended.iter().filter_map(|cid| self.remove(cid)).collect();
         (resolved, next)
+    }
+
+    /// Takes over the tracks of a migrating client, by its ids, and finds their sections in its
+    /// offer. `None` if one has no section, or if two could be mistaken for each other.
+    pub fn restore(
+        &mut self,
+        tracks: &[(&str, &Publication)],
+        offer: &str,
+    ) -> Option<Vec<(Mid, String, TrackSid)>> {
+        let (sections, mut unnamed) = (sdp::sending(offer), Vec::new());
+        for (cid, publication) in tracks {
+            let source = convert::track_source(publication.source).into();
+            let request =
+                pb::AddTrackRequest { cid: (*cid).to_owned(), source, ..Default::default() };
+            if !sections.iter().any(|section| section.cid.as_deref() == Some(cid)) {
+                if unnamed.contains(&publication.kind) {
+                    return None;
+                }
+                unnamed.push(publication.kind);
+            }
+            if !is_valid(&request)
+                || self.owns(publication.sid.as_str())
+                || self.tracks.contains_key(*cid)
+            {
+                return None;
+            }
+            self.insert(request, publication.kind, VecDeque::new());
+            self.published(cid, publication);
+        }
+        let (sending, _) = self.offered(sections);
+        let bound = tracks.iter().map(|(cid, publication)| {
+            let is_own =
+                |(_, of, kind): &&(Mid, String, MediaKind)| of == cid && *kind == publication.kind;
+            let (mid, cid, _) = sending.iter().find(is_own)?;
+            Some((*mid, cid.clone(), publication.sid.clone()))
+        });
+        bound.collect()
     }
 
     /// The preferred video codec of each section of the last offer: as announced, or as sent once

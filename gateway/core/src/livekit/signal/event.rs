@@ -29,14 +29,7 @@ impl Signal {
     pub(super) fn on_event(&mut self, now: Moment, event: SessionEvent) {
         match event {
             SessionEvent::Answer { request, sdp, sections } => {
-                let candidates = self.candidates(pb::SignalTarget::Publisher, &sdp);
-                self.send(Response::Answer(description("answer", request, sdp, &sections)));
-                candidates.into_iter().for_each(|candidate| self.send(candidate));
-                let refused = sections.iter().filter(|section| !section.inbound);
-                // The client hears of it when the node has ended them.
-                for track in self.uplink.answered(refused.map(|section| section.mid).collect()) {
-                    self.send_to_node(Message::Unpublish { track });
-                }
+                self.send_answer(request, sdp, &sections);
             }
             SessionEvent::Offer { sdp, sections } => {
                 self.offers = self.offers.wrapping_add(1);
@@ -94,7 +87,20 @@ impl Signal {
             SessionEvent::Updated { request, result } => self.on_updated(request, result),
             SessionEvent::DataFromClient { delivery, payload } => self.on_data(delivery, &payload),
             SessionEvent::Moved(moved) => self.on_moved(now, *moved),
+            SessionEvent::SimulcastSsrcs(ssrcs) => self.on_simulcast_ssrcs(now, ssrcs),
+            SessionEvent::HandOver => self.on_hand_over(),
             SessionEvent::Leave(leave) => self.on_leave(&leave),
+        }
+    }
+
+    fn send_answer(&mut self, request: u32, sdp: String, sections: &[Section]) {
+        let candidates = self.candidates(pb::SignalTarget::Publisher, &sdp);
+        self.send(Response::Answer(description("answer", request, sdp, sections)));
+        candidates.into_iter().for_each(|candidate| self.send(candidate));
+        let refused = sections.iter().filter(|section| !section.inbound);
+        // The client hears of it when the node has ended them.
+        for track in self.uplink.answered(refused.map(|section| section.mid).collect()) {
+            self.send_to_node(Message::Unpublish { track });
         }
     }
 

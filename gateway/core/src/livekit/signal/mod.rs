@@ -17,11 +17,16 @@ use prost::Message as _;
 use proto::{
     grant::{ParticipantKind, Permission},
     id::{Identity, ParticipantSid, RoomName},
-    media::{Codec, MediaKind, Source},
+    media::{MediaKind, Source},
     room::{LeaveReason, Participant, Room},
     time::{Instant, LogTime},
 };
 
+pub use self::profile::{Failover, Profile};
+use self::{
+    migration::{Migration, SSRCS_CLAIM},
+    missed::MissedEvents,
+};
 use super::{convert, negotiate::Uplink};
 use crate::{
     auth::{Description, Token},
@@ -29,13 +34,16 @@ use crate::{
 };
 
 mod event;
+mod migration;
+mod missed;
+mod profile;
 mod request;
 #[cfg(test)]
 mod tests;
 
-/// Ping interval announced to clients, in seconds.
+/// Ping interval of a single node, in seconds.
 pub const PING_EVERY_S: i32 = 5;
-/// Ping timeout announced to clients, in seconds.
+/// Ping timeout of a single node, in seconds.
 pub const PING_AFTER_MAX_S: i32 = 15;
 /// A participant gets a fresh token this often.
 pub const REFRESH_EVERY: Duration = Duration::from_secs(300);
@@ -87,35 +95,6 @@ pub struct Moment {
     pub wall: LogTime,
 }
 
-/// A session's fixed server and client parameters.
-#[derive(Clone, Debug, Default)]
-pub struct Profile {
-    /// As sent to the client.
-    pub server: pb::ServerInfo,
-    /// Servers to reach us by.
-    pub ice_servers: Vec<pb::IceServer>,
-    /// What this client should not use.
-    pub configuration: Option<pb::ClientConfiguration>,
-    /// What this client may publish.
-    pub codecs: Vec<Codec>,
-    /// What it may receive but not publish.
-    pub unpublishable: Vec<Codec>,
-    /// Faults may be simulated.
-    pub dev: bool,
-    /// How long the participant is kept without a socket.
-    pub resume_after_max: Duration,
-    /// One peer connection or two.
-    pub single_pc: bool,
-    /// The client asked that its subscribed video is never paused.
-    pub never_pause_video: bool,
-    /// The client's protocol number.
-    pub protocol: i32,
-    /// Largest data message in bytes.
-    pub data_bytes_max: usize,
-    /// The token it joined with, from which fresh ones are made.
-    pub token: Token,
-}
-
 /// What the session wants done, in order.
 #[derive(Debug)]
 pub enum Output {
@@ -136,6 +115,9 @@ pub enum Output {
     Node(Box<Message>),
     /// Ask the node for the room and its participants, then call [`Signal::handle_roster`].
     Resync(RoomName),
+    /// Have the node take the participant over before anything that follows; if it cannot, call
+    /// [`Signal::fail_migration`].
+    Migrate,
     /// Close the socket after what was sent; the session goes on.
     Close,
     /// The session is over: send what is waiting, close the socket, forget it.
@@ -157,6 +139,7 @@ pub struct Signal {
     refresh_at: Instant,
     refreshed_at: Option<Instant>,
     fault: Option<ResumeFault>,
+    migration: Option<Box<Migration>>,
     missed: MissedEvents,
     outputs: VecDeque<Output>,
 }
@@ -199,13 +182,6 @@ struct Updates {
     pending: BTreeMap<u32, pb::UpdateParticipantMetadata>,
 }
 
-/// Events during a disconnection that a full update does not cover.
-#[derive(Debug, Default)]
-struct MissedEvents {
-    responses: VecDeque<Response>,
-    departed: BTreeMap<ParticipantSid, pb::ParticipantInfo>,
-}
-
 impl Signal {
     /// A session that was admitted and whose first socket is expected. `opening` is handled right
     /// after `join`.
@@ -233,6 +209,7 @@ impl Signal {
             refresh_at: now.at + REFRESH_EVERY,
             refreshed_at: None,
             fault: None,
+            migration: None,
             missed: MissedEvents::default(),
             outputs: VecDeque::new(),
             profile,
@@ -242,7 +219,14 @@ impl Signal {
     /// A socket connected, for the join or a resume.
     pub fn handle_connected(&mut self, now: Moment) {
         match std::mem::replace(&mut self.link, SocketState::Up) {
+            SocketState::Expected { joined, .. } if self.profile.failover == Failover::Migrated => {
+                self.begin_migration(now, joined.participant);
+            }
+            SocketState::Up | SocketState::Lost { .. } if self.migration.is_some() => {
+                self.send_reconnect();
+            }
             SocketState::Expected { joined, opening, until: _ } => {
+                self.profile.token.other.remove(SSRCS_CLAIM);
                 self.send(Response::Join(self.join_response(&joined)));
                 self.refresh(now);
                 if self.profile.never_pause_video {
@@ -265,7 +249,10 @@ impl Signal {
     /// A request of the client.
     pub fn handle_request(&mut self, now: Moment, request: pb::signal_request::Message) {
         if matches!(self.link, SocketState::Up) {
-            self.on_request(now, request);
+            match self.migration.take() {
+                Some(migration) => self.on_migration_request(now, migration, request),
+                None => self.on_request(now, request),
+            }
         }
     }
 
@@ -302,6 +289,9 @@ impl Signal {
 
     /// The time of [`Self::poll_timeout`] has come.
     pub fn handle_timeout(&mut self, now: Moment) {
+        if self.migration.as_ref().is_some_and(|migration| migration.until <= now.at) {
+            return self.fail_migration("timeout");
+        }
         match &self.link {
             SocketState::Expected { until, .. } | SocketState::Lost { until }
                 if *until <= now.at =>
@@ -317,6 +307,12 @@ impl Signal {
         }
     }
 
+    /// The participant's room and identity.
+    #[must_use]
+    pub fn room_and_identity(&self) -> (&str, &str) {
+        (self.me.room.as_str(), self.me.identity.as_str())
+    }
+
     /// What is to be done next.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
@@ -325,6 +321,9 @@ impl Signal {
     /// When [`Self::handle_timeout`] wants to be called; `None` when the session is over.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
+        if let Some(migration) = &self.migration {
+            return Some(migration.until);
+        }
         match &self.link {
             SocketState::Expected { until, .. } | SocketState::Lost { until } => Some(*until),
             SocketState::Up => Some(self.refresh_at),
@@ -338,12 +337,7 @@ impl Signal {
             self.outputs.push_back(Output::Close);
             return;
         }
-        self.send(Response::Reconnect(pb::ReconnectResponse {
-            ice_servers: self.profile.ice_servers.clone(),
-            client_configuration: self.profile.configuration.clone(),
-            server_info: Some(self.profile.server.clone()),
-            last_message_seq: self.data_sequence,
-        }));
+        self.send_reconnect();
         if fault == Some(ResumeFault::AfterReconnect) {
             self.outputs.push_back(Output::Close);
             return;
@@ -353,9 +347,19 @@ impl Signal {
         self.refresh(now);
     }
 
+    fn send_reconnect(&mut self) {
+        self.send(Response::Reconnect(pb::ReconnectResponse {
+            ice_servers: self.profile.ice_servers.clone(),
+            client_configuration: self.profile.configuration.clone(),
+            server_info: Some(self.profile.server.clone()),
+            last_message_seq: self.data_sequence,
+        }));
+    }
+
     fn join_response(&self, joined: &Joined) -> pb::JoinResponse {
         let others = joined.others.iter().filter(|p| p.sid != self.me.sid && self.sees(p));
         let codecs = convert::codec_list(&self.profile.codecs);
+        let (ping_interval, ping_timeout) = self.profile.failover.pings_s();
         pb::JoinResponse {
             room: Some(pb::Room { enabled_codecs: codecs.clone(), ..convert::room(&joined.room) }),
             participant: Some(self.info(&joined.participant)),
@@ -365,8 +369,8 @@ impl Signal {
             subscriber_primary: !self.profile.single_pc && self.me.permission.can_subscribe,
             client_configuration: self.profile.configuration.clone(),
             server_region: self.profile.server.region.clone(),
-            ping_timeout: PING_AFTER_MAX_S,
-            ping_interval: PING_EVERY_S,
+            ping_timeout,
+            ping_interval,
             server_info: Some(self.profile.server.clone()),
             enabled_publish_codecs: codecs,
             fast_publish: self.me.permission.can_publish,
@@ -460,31 +464,6 @@ impl SelfInfo {
             description: Description::of(participant),
             room: room.name.clone(),
         }
-    }
-}
-
-impl MissedEvents {
-    /// Keeps what a client would wait for in vain; the rest is in the full update.
-    fn keep(&mut self, response: Response) {
-        let awaited = matches!(
-            response,
-            Response::TrackPublished(_)
-                | Response::TrackUnpublished(_)
-                | Response::Mute(_)
-                | Response::RequestResponse(_)
-                | Response::SubscriptionPermissionUpdate(_)
-                | Response::SubscriptionResponse(_)
-                | Response::SubscribedQualityUpdate(_)
-                | Response::TrackSubscribed(_)
-        );
-        if !awaited {
-            return;
-        }
-        if self.responses.len() >= MISSED_MAX {
-            metrics::counter!("stoa_gateway_missed_dropped_total").increment(1);
-            self.responses.pop_front();
-        }
-        self.responses.push_back(response);
     }
 }
 

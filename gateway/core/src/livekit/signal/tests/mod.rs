@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use proto::{
     error::{ErrorCode, Retry},
     id::TrackSid,
-    media::{ConnectionQuality, Delivery, MediaKind, Mid, Quality, Source, ViewSettings},
+    media::{Codec, ConnectionQuality, Delivery, MediaKind, Mid, Quality, Source, ViewSettings},
     room::{
         ParticipantState,
         model::{Audience, TrackAccess},
@@ -23,6 +23,7 @@ use crate::{
 };
 
 mod lifecycle;
+mod migration;
 
 /// A session, the time, and what came out of the last step.
 struct Bench {

@@ -1,0 +1,137 @@
+//! Migration of a session between nodes: the new host restores it, the former one drops its half.
+
+use std::{collections::VecDeque, time::Duration};
+
+use gateway_core::node_api::{ClientState, Join, Joined, Reply, SessionEvent};
+use proto::{
+    id::{ParticipantSid, RoomName},
+    level::Level,
+    media::Quality,
+    room::{
+        Command, LeaveReason, Participant, Publication,
+        command::{Action, ParticipantAction},
+    },
+    time::LogTime,
+};
+use sfu_shard::api::Command as ShardCommand;
+
+use super::{
+    Continuation, Control,
+    session::{Activation, PublishedSection},
+};
+
+/// Departures that are remembered; the oldest gives way.
+const DEPARTURES_MAX: usize = 4096;
+/// Longer than a client can be without signalling and still migrate.
+const DEPARTURES_KEPT_FOR: Duration = Duration::from_secs(60);
+
+/// Recent departures. A migrating client has missed some, and would show them for ever.
+#[derive(Debug, Default)]
+pub(super) struct Departures(VecDeque<(LogTime, RoomName, Participant, LeaveReason)>);
+
+impl Control {
+    /// Asks the log for a participant of another node; its session then opens as after a join.
+    pub(super) fn on_migrate(&self, sid: ParticipantSid, join: Box<Join>, reply: Reply<Joined>) {
+        if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
+            let _ = reply.send(Err(refusal));
+            return;
+        }
+        let action = Action::Participant {
+            identity: join.identity.clone(),
+            sid: Some(sid.clone()),
+            action: ParticipantAction::Migrate { node: self.log.node() },
+        };
+        let command = Command { room: join.room.clone(), action };
+        self.submit(&command, Continuation::Join { join, sid, reply, feeds: None });
+    }
+
+    /// Restores what a migrated session sent and received, before its first offer.
+    pub(super) fn restore_session(&mut self, sid: &ParticipantSid, client: ClientState) {
+        let Some(session) = self.sessions.get_mut(sid) else { return };
+        let found = self.updates.state().rooms.participant(&session.room, &session.identity);
+        let Some(mut participant) = found.cloned() else { return };
+        session.activation = Activation::Active;
+        let (peer, shard, room) = (session.peer, session.shard, session.room.clone());
+        let ClientState { published, received, channels, ssrcs } = client;
+        self.shard(shard, ShardCommand::Restore { peer, sections: received, channels, ssrcs });
+        for (mid, cid, track) in published {
+            let Some(publication) = participant.publications.remove(&track) else {
+                self.notify(sid, SessionEvent::Unpublished { track });
+                continue;
+            };
+            if let Some(session) = self.sessions.get_mut(sid) {
+                session.uplink.bound.insert(mid, PublishedSection { track, cid });
+            }
+            self.start_track(sid, &publication, mid);
+            self.resend_track_state(sid, publication);
+        }
+        for track in std::mem::take(&mut participant.publications).into_keys() {
+            self.submit_for(sid, ParticipantAction::Unpublish { track }, Continuation::None);
+        }
+        self.resend_departures(&room, &participant);
+        if let Some(current) = self.rooms().participant(&room, &participant.identity).cloned() {
+            self.notify(sid, SessionEvent::Permission(current));
+        }
+        self.send_full_state(sid);
+        metrics::counter!("stoa_migrations_total", "outcome" => "migrated").increment(1);
+        tracing::info!(%room, participant = %sid, "session migrated to this node");
+    }
+
+    /// A moderator's mute may have been lost, and the former host may have paused encodings.
+    fn resend_track_state(&mut self, sid: &ParticipantSid, publication: Publication) {
+        let Publication { sid: track, codec, muted, .. } = publication;
+        if muted {
+            self.notify(sid, SessionEvent::Muted { track: track.clone(), muted });
+        }
+        let quality_max = Some(Quality::High);
+        self.notify(sid, SessionEvent::SubscribedQuality { track, codec, quality_max });
+    }
+
+    fn resend_departures(&mut self, room: &RoomName, to: &Participant) {
+        let missed = self.departures.0.iter().filter(|(at, from, gone, _)| {
+            // Clients know others by identity: one that is back must not be reported as gone.
+            from == room
+                && *at >= to.joined_at
+                && self.rooms().participant(room, &gone.identity).is_none()
+        });
+        let missed = missed.map(|(_, _, gone, reason)| (gone.clone(), *reason)).collect();
+        self.notify(&to.sid, SessionEvent::Left(missed));
+    }
+
+    pub(super) fn note_departure(&mut self, room: &RoomName, gone: &Participant, why: LeaveReason) {
+        self.drain.forget(&gone.sid);
+        if gone.permission.hidden {
+            return;
+        }
+        let (now, departures) = (self.now(), &mut self.departures.0);
+        while departures.len() >= DEPARTURES_MAX
+            || departures.front().is_some_and(|(at, ..)| *at + DEPARTURES_KEPT_FOR < now)
+        {
+            departures.pop_front();
+        }
+        let bare = Participant::new(gone.sid.clone(), gone.identity.clone());
+        let bare = Participant { state: gone.state, version: gone.version, ..bare };
+        departures.push_back((now, room.clone(), bare, why));
+    }
+
+    /// Drops the local half of a session that another node hosts now.
+    pub(super) fn drop_if_migrated(&mut self, participant: &Participant) {
+        if participant.node == self.log.node() {
+            return;
+        }
+        self.drain.forget(&participant.sid);
+        let Some(session) = self.sessions.get(&participant.sid) else { return };
+        tracing::info!(participant = %participant.sid, node = participant.node.0, "session migrated to another node");
+        self.shard(session.shard, ShardCommand::Abandon { peer: session.peer });
+        self.drop_session(&participant.sid, None);
+    }
+
+    /// How this node ends a session. After a pause or a partition it may no longer be the host.
+    pub(super) fn leave_action(&self, reason: LeaveReason) -> ParticipantAction {
+        if self.log.level() >= Level::JOBS {
+            ParticipantAction::LeaveFrom { node: self.log.node(), reason }
+        } else {
+            ParticipantAction::Leave { reason }
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! Migration of a client's connection from one node to another.
+//!
+//! The client only restarts ICE. The answer carries another certificate, so libwebrtc also starts a
+//! new DTLS handshake, and keeps its transceivers and data channels.
+
+use proto::media::Mid;
+use str0m::channel::ChannelConfig;
+
+use super::{connection::Connection, data, simulcast_ssrcs::SimulcastSsrcs};
+
+impl Connection {
+    /// Prepares for the first offer of a client that was connected to another node.
+    pub(crate) fn restore(
+        &mut self,
+        sections: Vec<(Mid, String)>,
+        channels: &[(String, u16)],
+        ssrcs: &str,
+    ) {
+        self.is_migrated = true;
+        self.downlink.previous = sections;
+        self.simulcast = SimulcastSsrcs::parse(ssrcs);
+        if channels.is_empty() {
+            return;
+        }
+        // The client takes its association for established: our INIT restarts it (RFC 9260 section
+        // 5.2.2), and it does not open its channels again.
+        let mut direct = self.rtc.direct_api();
+        direct.start_sctp(true);
+        let mut opened = Vec::new();
+        for config in data::configs() {
+            let id = channels.iter().find(|(label, _)| *label == config.label).map(|(_, id)| *id);
+            if id.is_some() && !opened.contains(&id) {
+                opened.push(id);
+                direct.create_data_channel(ChannelConfig { negotiated: id, ..config });
+            }
+        }
+    }
+
+    /// Makes closing silent: an alert or an SCTP shutdown would end what the client goes on using.
+    pub(crate) fn abandon(&mut self) {
+        self.rtc.disconnect();
+    }
+}
