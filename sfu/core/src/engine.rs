@@ -12,6 +12,7 @@ use proto::{id::TrackKey, media::Quality, time::Instant, unit::Bitrate};
 
 use crate::{
     allocator::Demand,
+    encodings::LinkDemand,
     fanout::{Burst, Relayed},
     input::{Input, LinkId, SlotId, SubscriberId, Track},
     keyframe::KeyframeDemand,
@@ -81,6 +82,8 @@ pub(crate) struct Todo {
     pub(crate) dirty: Vec<u32>,
     /// Tracks with a pending key frame request.
     pub(crate) keyframe_requests: Vec<u32>,
+    /// Tracks from elsewhere whose demand may have changed.
+    pub(crate) upstream: Vec<u32>,
     /// Empty; kept for its memory.
     pub(crate) demands: Vec<Demand>,
 }
@@ -167,7 +170,12 @@ impl Core {
                 self.touch(subscriber);
                 self.report_wanted_layers(track);
             }
-            Input::Link { link, track, quality_max } => self.on_link(link, track, quality_max),
+            Input::Link { link, track, quality_max } => {
+                self.on_link(link, track, quality_max.map(LinkDemand::up_to));
+            }
+            Input::LinkDemand { link, track, demand } => self.on_link(link, track, demand),
+            Input::Available { track, available } => self.on_available(track, available),
+            Input::Restart { track } => self.on_restart(track),
             Input::Estimate { subscriber, estimate } => self.on_estimate(subscriber, estimate),
             Input::CachedGop { slot, quality, packets } => {
                 self.on_cached_gop(slot, quality, packets);
@@ -213,6 +221,7 @@ impl Core {
                     }
                     self.relays.clear();
                     self.end_burst();
+                    self.report_demands();
                     if self.due.keyframe_at.is_some_and(|at| at <= self.now) {
                         self.request_keyframes();
                     }
@@ -367,7 +376,7 @@ impl Core {
         Some(state.track)
     }
 
-    fn on_link(&mut self, link: LinkId, key: TrackKey, quality_max: Option<Quality>) {
+    fn on_link(&mut self, link: LinkId, key: TrackKey, demand: Option<LinkDemand>) {
         let Some((id, track)) = self.keys.get(&key).and_then(|id| {
             let track = self.tracks.get_mut(*id)?;
             Some((*id, track))
@@ -376,9 +385,7 @@ impl Core {
             return;
         };
         track.links.retain(|(other, _)| *other != link);
-        if let Some(quality) = quality_max {
-            track.links.push((link, quality));
-        }
+        track.links.extend(demand.map(|demand| (link, demand)));
         self.report_wanted_layers(id);
     }
 

@@ -61,6 +61,9 @@ impl Core {
             let is_back = packet.arrived_at.since(flow.last_at) >= DEAD_AFTER;
             others && (is_back || flow.is_left_out)
         });
+        // A migrated publisher begins mid-stream, and earlier requests could not reach it.
+        let is_mid_stream = encoding.flow.is_none() && track.home && !packet.starts_keyframe();
+        let asks_again = is_mid_stream && track.asking.at_mut(quality).asked_at.take().is_some();
         let flow = encoding.flow.get_or_insert_with(|| Box::new(Flow::new(packet)));
         if appears {
             flow.first_at = packet.arrived_at;
@@ -91,7 +94,7 @@ impl Core {
         {
             self.due.speakers_at = Some(speaker::window_end(self.now));
         }
-        if generation != before && !starts {
+        if asks_again || (generation != before && !starts) {
             self.todo.restarted.push((id, quality));
         }
         if packet.marker && others && track.kind == MediaKind::Video {
@@ -129,8 +132,10 @@ impl Core {
                     subscriber.burst.push(*id);
                 }
             }
-            for (link, quality_max) in track.links.iter().filter(|_| only.is_none()) {
-                let wanted = track.burst.iter().filter(|entry| entry.quality <= *quality_max);
+            for (link, demand) in track.links.iter().filter(|_| only.is_none()) {
+                let encodings =
+                    track.available.map_or(demand.encodings, |a| demand.encodings.within(a));
+                let wanted = track.burst.iter().filter(|entry| encodings.contains(entry.quality));
                 self.relays.extend(wanted.map(|entry| (*link, entry.index)));
             }
         }
@@ -203,7 +208,11 @@ impl Core {
             }
         }
         let (track, waits_for) = (slot.track, slot.switch.waits_for());
-        if let Some(quality) = waits_for.filter(|_| waits_for != waited_for) {
+        if waits_for == waited_for {
+            return;
+        }
+        self.touch_demand(track);
+        if let Some(quality) = waits_for {
             self.need_keyframe(track, quality, KeyframeDemand::Slot);
         }
     }

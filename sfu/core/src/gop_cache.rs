@@ -9,7 +9,11 @@
 
 use core::time::Duration;
 
-use proto::{media::Quality, time::Instant, unit::Bitrate};
+use proto::{
+    media::{Quality, RtpTime},
+    time::Instant,
+    unit::Bitrate,
+};
 
 use crate::{
     BURST_MAX,
@@ -33,6 +37,13 @@ const BYTES_UNMEASURED: u64 = 64_000;
 
 /// Compression factor for replayed timestamps. Frames stay at least half a millisecond apart.
 const TIME_COMPRESSION: u32 = 32;
+
+/// The compressed timestamp of a replayed packet, given that of the GOP's newest one.
+#[must_use]
+pub fn replayed_time(time: RtpTime, newest: RtpTime) -> RtpTime {
+    let behind = newest.distance_from(time).max(0).unsigned_abs();
+    newest.wrapping_add((behind / TIME_COMPRESSION).wrapping_neg())
+}
 
 /// Summary of an encoding's packets since its last key frame began.
 #[derive(Clone, Copy, Debug)]
@@ -61,7 +72,12 @@ impl CachedGop {
 
 impl Flow {
     /// Whether the cached GOP is complete, fresh, and quick to send behind `ahead` other bytes.
-    fn is_replayable(&self, now: Instant, estimate: Option<Bitrate>, ahead: u64) -> bool {
+    pub(crate) fn is_replayable(
+        &self,
+        now: Instant,
+        estimate: Option<Bitrate>,
+        ahead: u64,
+    ) -> bool {
         let Some(since) = self.gop else { return false };
         let bytes = since.bytes + ahead;
         let is_soon_sent = estimate.map_or(bytes <= BYTES_UNMEASURED, |rate| {
@@ -90,7 +106,7 @@ impl Core {
         let (now, estimate) = (self.now, subscriber.estimate);
         let mut fitting = track.encodings.iter().rev().filter(|(quality, _)| *quality <= to);
         let (quality, bytes) = fitting.find_map(|(quality, encoding)| {
-            let flow = encoding.flow.as_deref()?;
+            let flow = encoding.flow.as_deref().filter(|_| track.is_demanded(quality))?;
             let is_recallable = flow.is_replayable(now, estimate, ahead);
             Some((quality, flow.gop.filter(|_| is_recallable)?.bytes))
         })?;
@@ -115,8 +131,7 @@ impl Core {
         };
         let generation = flow.generation;
         for (index, packet) in (0..).zip(packets) {
-            let behind = newest.time.distance_from(packet.time).max(0).unsigned_abs();
-            let time = newest.time.wrapping_add((behind / TIME_COMPRESSION).wrapping_neg());
+            let time = replayed_time(packet.time, newest.time);
             self.burst.packets.push(Packet { time, ..*packet });
             track.burst.push(Entry { index, quality, starts: index == 0, generation });
         }

@@ -7,6 +7,8 @@ use proto::{
     unit::Bitrate,
 };
 
+use crate::encodings::{Availability, LinkDemand};
+
 /// A subscriber, dense, chosen and reused by the shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SubscriberId(pub u32);
@@ -15,12 +17,12 @@ pub struct SubscriberId(pub u32);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SlotId(pub u32);
 
-/// A link to another shard or node that takes packets unrewritten, dense, chosen by the shard.
+/// A link to another shard or node that takes packets unrewritten, chosen by the shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LinkId(pub u32);
 
-/// An input to the core. After any number of `Rtp` inputs (at most [`crate::BURST_MAX`]) or one
-/// other input, the outputs must be drained.
+/// An input to the core. After any number of `Rtp` inputs (at most [`crate::BURST_MAX`]) or of
+/// other inputs, but not a mix of both, the outputs must be drained.
 #[derive(Clone, Debug)]
 pub enum Input<'a> {
     /// A packet arrived on an encoding of a track. It gets the next index of the burst, from 0
@@ -106,6 +108,28 @@ pub enum Input<'a> {
         /// Up to which encoding.
         quality_max: Option<Quality>,
     },
+    /// A link is to receive a set of a track's encodings.
+    LinkDemand {
+        /// The link.
+        link: LinkId,
+        /// The track.
+        track: TrackKey,
+        /// `None`: no longer any.
+        demand: Option<LinkDemand>,
+    },
+    /// What the node that a track comes from can send of it.
+    Available {
+        /// The track.
+        track: TrackKey,
+        /// Its encodings there.
+        available: Availability,
+    },
+    /// A track has another origin, with unrelated sequence numbers. Its slots go on with the next
+    /// key frame, and its demand is reported again.
+    Restart {
+        /// The track.
+        track: TrackKey,
+    },
     /// A subscriber's bandwidth estimate.
     Estimate {
         /// The subscriber.
@@ -151,7 +175,8 @@ pub struct Track {
     pub encodings: [Option<Encoding>; 3],
     /// Whether it is muted.
     pub muted: bool,
-    /// Whether speakers are detected on it here (its home) or elsewhere (it came over a link).
+    /// Whether it originates here. Otherwise it comes over a link: speakers are detected
+    /// elsewhere, and [`crate::Output::Demand`] replaces [`crate::Output::WantedLayers`].
     pub home: bool,
 }
 

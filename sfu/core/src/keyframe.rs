@@ -3,7 +3,7 @@
 
 use core::time::Duration;
 
-use proto::{media::Quality, time::Instant};
+use proto::{media::Quality, time::Instant, unit::Bitrate};
 
 use crate::{engine::Core, output::Output};
 
@@ -26,7 +26,7 @@ const SILENT_AFTER: Duration = Duration::from_secs(5);
 pub(crate) struct KeyframeRequest {
     pub(crate) need: KeyframeDemand,
     /// Time of the last request; `None`: never.
-    asked_at: Option<Instant>,
+    pub(crate) asked_at: Option<Instant>,
 }
 
 /// Why a key frame is needed.
@@ -87,8 +87,12 @@ impl Core {
                 self.set_need(id, quality, KeyframeDemand::None);
                 continue;
             }
-            let flow = track.encodings.at(quality).flow.as_ref();
-            let silent = flow.is_none_or(|flow| now.since(flow.last_at) >= SILENT_AFTER);
+            let encoding = track.encodings.at(quality);
+            let silent = encoding.upstream_rate == Bitrate::ZERO
+                && encoding
+                    .flow
+                    .as_ref()
+                    .is_none_or(|flow| now.since(flow.last_at) >= SILENT_AFTER);
             let is_climbing = || waiting().all(|slot| slot.switch.is_upgrading());
             let every = match need {
                 _ if silent => SILENT_REQUEST_INTERVAL,

@@ -5,7 +5,7 @@
 //! std, so that time and randomness cannot leak in: the same inputs give the same outputs.
 //!
 //! The loop: hand in up to [`BURST_MAX`] packets ([`Input::Rtp`]; each takes the next burst index,
-//! from 0) or one other input, then drain [`Core::poll_output`] until [`Output::Timeout`]. The
+//! from 0) or other inputs, then drain [`Core::poll_output`] until [`Output::Timeout`]. The
 //! forwards come subscriber by subscriber, each subscriber's in burst order, then relays, then
 //! everything else. After the drain the burst is empty.
 //!
@@ -36,11 +36,13 @@
 //! `rewrite` sequence numbers, timestamps and picture ids; `allocator` bandwidth allocation,
 //! `reallocate` running it after a change; `probe_request` probes; `keyframe` key frame requests;
 //! `gop_cache` starting without one; `speaker` active speakers; `track_timeout` publishers that
-//! stopped; `rate` rate meters; `svc` spatial layers; `track`, `slot` and `table` state.
+//! stopped; `rate` rate meters; `svc` spatial layers; `upstream` and `encodings` demand and
+//! availability across links; `track`, `slot` and `table` state.
 #![no_std]
 extern crate alloc;
 
 mod allocator;
+mod encodings;
 mod engine;
 mod fanout;
 mod gop_cache;
@@ -58,9 +60,11 @@ mod switcher;
 mod table;
 mod track;
 mod track_timeout;
+mod upstream;
 
+pub use encodings::{Availability, Encodings, LinkDemand};
 pub use engine::{Config, Core, Stats};
-pub use gop_cache::GOP_AGE_MAX;
+pub use gop_cache::{GOP_AGE_MAX, replayed_time};
 pub use input::{
     FrameInfo, Input, Layer, LinkId, Packet, PictureId, SenderClock, SlotId, SubscriberId, Track,
     Vp8, Vp9,

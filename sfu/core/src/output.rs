@@ -7,7 +7,10 @@ use proto::{
     unit::Bitrate,
 };
 
-use crate::input::{LinkId, PictureId, SlotId, SubscriberId};
+use crate::{
+    encodings::LinkDemand,
+    input::{LinkId, PictureId, SlotId, SubscriberId},
+};
 
 /// What the shard is to do. Polled until [`Output::Timeout`].
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -51,6 +54,18 @@ pub enum Output {
         track: TrackKey,
         /// The highest wanted; `None`: none is wanted.
         quality_max: Option<Quality>,
+    },
+    /// What this core's slots and links need of a track from elsewhere changed.
+    Demand {
+        /// The track.
+        track: TrackKey,
+        /// `None`: nothing.
+        demand: Option<LinkDemand>,
+    },
+    /// An encoding of a track with links appeared or stopped: see [`crate::Core::availability`].
+    EncodingsChanged {
+        /// The track.
+        track: TrackKey,
     },
     /// Target rates for a subscriber's estimator.
     Bitrates {

@@ -12,6 +12,7 @@ use crate::{
         self, Allocation, Demand, HEADROOM_PERCENT, HOLD_AFTER, LayerStep, LayerSteps, PAUSE_AFTER,
         PreviousAllocation, UPGRADE_AFTER,
     },
+    encodings::Encodings,
     engine::Core,
     input::{SlotId, SubscriberId},
     keyframe::KeyframeDemand,
@@ -95,6 +96,9 @@ impl Core {
     pub(crate) fn reallocate(&mut self) {
         while let Some(track) = self.todo.appeared.pop() {
             self.touch_track(track);
+            if let Some(track) = self.tracks.get(track).filter(|t| t.home && !t.links.is_empty()) {
+                self.events.push_back(Output::EncodingsChanged { track: track.key });
+            }
         }
         while let Some((track, quality)) = self.todo.restarted.pop() {
             self.need_keyframe(track, quality, KeyframeDemand::Viewer);
@@ -118,16 +122,18 @@ impl Core {
             .filter(|slot| !slot.view.disabled)
             .map(|slot| track.covering(slot.view.size, slot.view.quality_max))
             .max();
-        let by_links = track.links.iter().map(|(_, quality)| *quality).max();
+        // Links have waited before they lowered their demand: it passes upstream without delay.
+        let by_links = track.links.iter().map(|(_, d)| d.quality_max).max().filter(|_| track.home);
         // Viewers hide a timed-out track: without demand, no packet would show that it has resumed.
         let to_know = track.timeout.is_timed_out().then_some(Quality::Low);
         let want = by_slots.max(by_links).max(to_know);
         let (wanted, say) = track.wanted.on_want(self.now, want);
-        let key = track.key;
+        let (key, home) = (track.key, track.home);
         if let Some(track) = self.tracks.get_mut(id) {
             track.wanted = wanted;
         }
-        if say {
+        self.touch_demand(id);
+        if say && home {
             self.events.push_back(Output::WantedLayers { track: key, quality_max: want });
         }
     }
@@ -166,6 +172,8 @@ impl Core {
                     *slot_id,
                     Allocation::Granted { quality, temporal: TEMPORAL_ALL },
                 );
+            } else if track.available == Some(Encodings::NONE) {
+                self.set_allocation(*slot_id, Allocation::Starved);
             } else {
                 let demand = self.demand(*slot_id, slot, track);
                 demands.push(if never_pauses { demand.never_paused() } else { demand });
@@ -302,6 +310,9 @@ impl Core {
         slot.switch = before.on_target(self.now, target);
         let (track, switch) = (slot.track, slot.switch);
         let larger = switch.current().filter(|_| slot.rewriter.waits());
+        if switch != before {
+            self.touch_demand(track);
+        }
         let Some(quality) = switch.waits_for().filter(|_| switch != before) else {
             // Requested again each time until it arrives, throttled like other requests.
             if let Some(quality) = larger {

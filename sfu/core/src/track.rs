@@ -13,6 +13,7 @@ use proto::{
 };
 
 use crate::{
+    encodings::{Encodings, LinkDemand},
     gop_cache::CachedGop,
     input::{self, FrameInfo, LinkId, Packet, SenderClock, Vp9},
     keyframe::KeyframeRequest,
@@ -56,7 +57,13 @@ pub(crate) struct TrackState {
     pub(crate) home: bool,
     pub(crate) encodings: PerQuality<EncodingState>,
     pub(crate) slots: Vec<u32>,
-    pub(crate) links: Vec<(LinkId, Quality)>,
+    pub(crate) links: Vec<(LinkId, LinkDemand)>,
+    /// What the node that it comes from can send; `None`: whatever flows here.
+    pub(crate) available: Option<Encodings>,
+    /// The demand last reported to its origin.
+    pub(crate) demand: Option<LinkDemand>,
+    /// The next demand is reported even if it is the same.
+    pub(crate) is_demand_stale: bool,
     /// Its packets in the burst, in order.
     pub(crate) burst: Vec<Entry>,
     pub(crate) asking: PerQuality<KeyframeRequest>,
@@ -88,6 +95,9 @@ impl TrackState {
             encodings: PerQuality::default(),
             slots: Vec::new(),
             links: Vec::new(),
+            available: None,
+            demand: None,
+            is_demand_stale: false,
             burst: Vec::new(),
             asking: PerQuality::default(),
             wanted: WantedLayers::Unreported { since: now },
@@ -110,6 +120,26 @@ impl TrackState {
         }
     }
 
+    /// Forgets everything learned from, or told to, the track's origin.
+    pub(crate) fn restart(&mut self, now: Instant) {
+        for quality in Quality::ALL {
+            let encoding = self.encodings.at_mut(quality);
+            *encoding = EncodingState { announced: encoding.announced, ..EncodingState::default() };
+        }
+        (self.available, self.demand, self.heard_at) = (None, None, None);
+        self.is_demand_stale = true;
+        self.asking = PerQuality::default();
+        self.wanted = WantedLayers::Unreported { since: now };
+        if !self.home {
+            self.timeout = TrackTimeout::default();
+        }
+    }
+
+    /// Whether an encoding keeps arriving; one from another node stops with its demand.
+    pub(crate) fn is_demanded(&self, quality: Quality) -> bool {
+        self.available.is_none() || self.demand.is_some_and(|d| d.encodings.contains(quality))
+    }
+
     /// Checks whether the track timed out or resumed; returns the new state if it changed.
     pub(crate) fn check_timeout(&mut self, now: Instant, silent_after: Duration) -> Option<bool> {
         let heard_at = self.heard_at?;
@@ -128,6 +158,9 @@ impl TrackState {
 
     /// Whether an encoding can be forwarded: it flows, or nothing flows and it may come.
     pub(crate) fn is_usable(&self, now: Instant, quality: Quality) -> bool {
+        if let Some(available) = self.available {
+            return available.contains(quality);
+        }
         let newest =
             self.encodings.iter().filter_map(|(_, e)| Some(e.flow.as_ref()?.last_at)).max();
         let encoding = self.encodings.at(quality);
@@ -178,6 +211,8 @@ impl TrackState {
 #[derive(Debug, Default)]
 pub(crate) struct EncodingState {
     pub(crate) announced: Option<Encoding>,
+    /// Its rate at the node that it comes from; zero if unknown.
+    pub(crate) upstream_rate: Bitrate,
     /// `None` until the first packet.
     pub(crate) flow: Option<Box<Flow>>,
 }
@@ -185,6 +220,9 @@ pub(crate) struct EncodingState {
 impl EncodingState {
     /// Returns the rate it takes, measured if it flows, else announced, else assumed.
     pub(crate) fn bitrate(&self, now: Instant, quality: Quality) -> Bitrate {
+        if self.upstream_rate > Bitrate::ZERO {
+            return self.upstream_rate;
+        }
         let announced = self.announced.map(|a| a.bitrate).filter(|rate| *rate > Bitrate::ZERO);
         let assumed = RATES_ASSUMED.get(quality.index()).copied().unwrap_or(0);
         let prior = announced.unwrap_or_else(|| Bitrate::from_kbps(assumed));
@@ -378,6 +416,14 @@ impl WantedLayers {
         match self {
             Self::Unreported { .. } => true,
             Self::Reported { max } | Self::Falling { max, .. } => max.is_some(),
+        }
+    }
+
+    /// The highest wanted encoding, according to the last report.
+    pub(crate) const fn reported(self) -> Option<Quality> {
+        match self {
+            Self::Unreported { .. } => None,
+            Self::Reported { max } | Self::Falling { max, .. } => max,
         }
     }
 

@@ -4,7 +4,7 @@ use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use proto::{
-    id::{PeerId, ShardId, TrackKey},
+    id::{NodeId, PeerId, ShardId, TrackKey},
     media::{
         Codec, ConnectionQuality, Delivery, Encoding, MediaKind, Mid, Quality, Source, ViewSettings,
     },
@@ -14,6 +14,7 @@ use tokio::sync::mpsc::Sender;
 
 pub use crate::{
     flow::Flow,
+    relay::*,
     tap::{InjectedPacket, SenderClock, TapBurst, TapId, TapPacket},
 };
 
@@ -124,8 +125,24 @@ pub enum Command {
         /// The peer.
         peer: PeerId,
     },
+    /// Before the first offer: the client's one connection comes from another node.
+    Restore {
+        /// The peer.
+        peer: PeerId,
+        /// The name of the track that it receives in each section.
+        sections: Vec<(Mid, String)>,
+        /// Label and SCTP stream of its data channels.
+        channels: Vec<(String, u16)>,
+        /// The other node's last [`Event::SimulcastSsrcs`].
+        ssrcs: String,
+    },
+    /// [`Self::Close`] without a word to the client, which goes on at another node.
+    Abandon {
+        /// The peer.
+        peer: PeerId,
+    },
     /// What arrives on `mid` of the publisher connection is `track`. May come before the offer that
-    /// makes the section.
+    /// makes the section. A known track changes its origin, as with [`Self::RelayTrack`].
     Publish {
         /// The peer.
         peer: PeerId,
@@ -250,6 +267,30 @@ pub enum Command {
         track: TrackKey,
         /// The packets; best a whole frame at once, at most a few hundred.
         packets: Vec<InjectedPacket>,
+    },
+    /// Concerns the links to another node.
+    Relay {
+        /// The other node.
+        node: NodeId,
+        /// What to do.
+        command: RelayCommand,
+    },
+    /// A track of another node enters this one here. A known track changes its origin: subscribers
+    /// keep their SSRC and section, and go on with the next key frame.
+    RelayTrack {
+        /// The track's key on this node.
+        track: TrackKey,
+        /// Where it is published.
+        node: NodeId,
+        /// The track's properties.
+        spec: TrackSpec,
+    },
+    /// To every shard: a track has begun at another home. Its taps must be set up again there.
+    MoveTrack {
+        /// The track.
+        track: TrackKey,
+        /// Its new home.
+        home: ShardId,
     },
     /// A fault for tests and demonstrations: caps what the peer is sent. `None` lifts the cap.
     LimitBandwidth {
@@ -388,6 +429,13 @@ pub enum Event {
         /// Whether it is paused.
         paused: bool,
     },
+    /// A peer's simulcast encodings have new SSRCs.
+    SimulcastSsrcs {
+        /// The peer.
+        peer: PeerId,
+        /// All of them, for [`Command::Restore`].
+        ssrcs: String,
+    },
     /// A peer does not receive a track because it has not offered its codec.
     CodecMissing {
         /// The peer.
@@ -409,6 +457,8 @@ pub enum Event {
         /// The track.
         track: TrackKey,
     },
+    /// Concerns the links to another node.
+    Relay(RelayEvent),
     /// Connection quality of a peer changed.
     Quality {
         /// The peer.

@@ -16,7 +16,7 @@ use crate::{
     metrics::ShardMetrics,
     peer::ProcessCrypto,
     queue::{self, Overloaded},
-    tcp::{self, Listener},
+    tcp::{self, Listener, TcpHandoff},
     udp::Udp,
 };
 
@@ -35,6 +35,8 @@ pub struct Shards {
     pub events: Events,
     /// Where the ICE-TCP listener is bound, if there is one.
     pub tcp: Option<SocketAddr>,
+    /// Takes ICE-TCP connections from other listeners.
+    pub tcp_handoff: TcpHandoff,
     /// The threads themselves.
     pub threads: Threads,
 }
@@ -137,7 +139,13 @@ fn start_each(
         .map(|(c, wire)| ShardIo::open(c, wire))
         .collect::<Result<Vec<_>, _>>()?;
     let wakers: Vec<_> = opened.iter().map(|opened| Arc::clone(&opened.waker)).collect();
-    let mut shards = Shards { handles: Vec::new(), events, tcp, threads: Threads(Vec::new()) };
+    let mut shards = Shards {
+        handles: Vec::new(),
+        events,
+        tcp,
+        tcp_handoff: TcpHandoff::default(),
+        threads: Threads(Vec::new()),
+    };
     let mut inboxes = Vec::new();
     for (opened, links) in opened.into_iter().zip(link::mesh(&wakers)) {
         let (inbox, accepted) = tcp::shard_inbox(Arc::clone(&opened.waker));
@@ -175,6 +183,7 @@ fn start_each(
         shards.threads.0.push(thread);
     }
     if let Some(listener) = listener {
+        shards.tcp_handoff = TcpHandoff(inboxes.clone());
         shards.threads.0.push(listener.start(inboxes, clock, Arc::downgrade(&alive))?);
     }
     Ok(shards)

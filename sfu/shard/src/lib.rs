@@ -38,7 +38,8 @@
 //! `tcp`, `demux`, `timers`, `events`, `queue` the thread's I/O; [`ufrag`], [`stun`], [`framing`],
 //! [`payload_descriptor`], [`sdp`] parsers of untrusted input, pure and bounded; [`metrics`];
 //! [`Flow`] backpressure for data messages; [`memory_socket`] datagrams through memory, for
-//! benchmarks and tests.
+//! benchmarks and tests; `relay` commands and events for other nodes, whose links `driver::relay`
+//! serves; `driver::tracks` where a track comes from.
 
 pub mod api;
 mod clock;
@@ -55,6 +56,7 @@ pub mod metrics;
 pub mod payload_descriptor;
 mod peer;
 mod queue;
+mod relay;
 pub mod sdp;
 pub mod stun;
 mod tap;
@@ -67,3 +69,4 @@ pub use error::Error;
 pub use flow::Flow;
 pub use handle::{EVENTS_MAX, Events, ShardHandle, Shards, Threads, start, start_in_memory};
 pub use queue::{COMMANDS_MAX, Overloaded};
+pub use tcp::TcpHandoff;

@@ -12,6 +12,7 @@ use proto::{
     media::Quality,
 };
 use rtrb::{Consumer, Producer, RingBuffer};
+use sfu_core::{Availability, LinkDemand};
 
 use crate::peer::Burst;
 
@@ -23,9 +24,12 @@ const RING_MESSAGES: usize = 1024;
 pub(crate) enum Message {
     /// Packets of tracks whose home is the sender.
     Packets(Box<Burst>),
-    /// The sender wants the encodings of a track of the receiver up to a quality; `None`: no longer
-    /// any.
-    Want { track: TrackKey, quality_max: Option<Quality> },
+    /// What the sender needs of a track of the receiver; `None`: no longer anything.
+    Want { track: TrackKey, demand: Option<LinkDemand> },
+    /// What the node that a track of the sender comes from can send of it.
+    Available { track: TrackKey, available: Availability },
+    /// A track of the sender has another origin.
+    Restart { track: TrackKey },
     /// The sender needs a key frame of a track of the receiver.
     Keyframe { track: TrackKey, quality: Quality },
     /// A track of the sender is muted or goes on.

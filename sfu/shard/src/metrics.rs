@@ -83,11 +83,19 @@ pub enum DropReason {
     RepairFull,
     /// A data message that did not wait for a slow client.
     DataSlow,
+    /// A relay packet that names no link to another node.
+    RelayUnknownLink,
+    /// A relay packet that fails authentication.
+    RelayForged,
+    /// A relay packet that came before.
+    RelayReplayed,
+    /// A relay packet that names a track never demanded of its node.
+    RelayUnknownAlias,
 }
 
 impl DropReason {
     /// Every reason, in order.
-    pub const ALL: [Self; 23] = [
+    pub const ALL: [Self; 27] = [
         Self::UnknownSource,
         Self::UnknownUfrag,
         Self::Malformed,
@@ -111,6 +119,10 @@ impl DropReason {
         Self::UnknownName,
         Self::RepairFull,
         Self::DataSlow,
+        Self::RelayUnknownLink,
+        Self::RelayForged,
+        Self::RelayReplayed,
+        Self::RelayUnknownAlias,
     ];
 
     /// The reason as a metric label.
@@ -140,6 +152,10 @@ impl DropReason {
             Self::UnknownName => "unknown_name",
             Self::RepairFull => "repair_full",
             Self::DataSlow => "data_slow",
+            Self::RelayUnknownLink => "relay_unknown_link",
+            Self::RelayForged => "relay_forged",
+            Self::RelayReplayed => "relay_replayed",
+            Self::RelayUnknownAlias => "relay_unknown_alias",
         }
     }
 }

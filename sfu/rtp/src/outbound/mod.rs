@@ -113,7 +113,9 @@ impl CaptureTime {
         Some(Self { bytes, len })
     }
 
-    fn as_slice(&self) -> &[u8] {
+    /// The value as it came.
+    #[must_use]
+    pub fn as_slice(&self) -> &[u8] {
         self.bytes.get(..usize::from(self.len)).unwrap_or_default()
     }
 }

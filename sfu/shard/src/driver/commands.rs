@@ -3,17 +3,14 @@
 use proto::{
     id::{PeerId, TrackKey},
     media::{Delivery, Mid, Quality, ViewSettings},
+    unit::Bitrate,
 };
 use sfu_core::input::{Input, SubscriberId};
 
-use super::{
-    ingest::link_id,
-    state::{Origin, Shard, Track},
-};
+use super::state::{Origin, Shard};
 use crate::{
     api::{Command, Event, Pc, PeerConfig, PeerMode, TrackNames, TrackSpec},
     error::Error,
-    link::Message,
     metrics::DropReason,
     peer::{
         Binding, Connection, PUBLICATIONS_MAX, Payload, Peer, QualityMeter, SUBSCRIPTIONS_MAX,
@@ -39,14 +36,13 @@ impl Shard {
             }
             Command::Answer { peer, sdp } => self.on_answer(peer, &sdp),
             Command::Candidate { peer, pc, candidate } => self.on_candidate(peer, pc, &candidate),
-            Command::Restart { peer } => {
-                if let Some(index) = self.peer_index(peer) {
-                    if let Some(peer) = self.peers.get_mut(index) {
-                        peer.restart = true;
-                    }
-                    self.mark_stale(index);
+            Command::Restart { peer } => self.restart(peer),
+            Command::Restore { peer, sections, channels, ssrcs } => {
+                if let Some(connection) = self.publisher_connection(peer) {
+                    connection.restore(sections, &channels, &ssrcs);
                 }
             }
+            Command::Abandon { peer } => self.abandon(peer),
             Command::Publish { peer, mid, track, spec } => self.publish(peer, mid, track, spec),
             Command::Unpublish { track } => self.end_track(track),
             Command::Mute { track, muted } => self.mute(track, muted),
@@ -79,18 +75,36 @@ impl Shard {
             Command::Untap { tap } => self.untap(tap),
             Command::InjectTrack { track, spec } => self.begin_track(track, spec, Origin::Injected),
             Command::InjectPackets { track, packets } => self.inject_packets(track, packets),
-            Command::LimitBandwidth { peer, limit } => {
-                if let Some(index) = self.peer_index(peer) {
-                    if let Some(peer) = self.peers.get_mut(index) {
-                        peer.limit = limit;
-                    }
-                    self.report_estimate(index);
-                }
+            Command::Relay { node, command } => self.on_relay_command(node, command),
+            Command::RelayTrack { track, node, spec } => {
+                self.begin_track(track, spec, Origin::Node(node));
             }
+            Command::MoveTrack { track, home } => self.move_track(track, home),
+            Command::LimitBandwidth { peer, limit } => self.limit_bandwidth(peer, limit),
             // The loop ends on it before it comes here.
             Command::Stop => {}
         }
         self.on_connection_events();
+    }
+
+    fn restart(&mut self, peer: PeerId) {
+        let Some(index) = self.peer_index(peer) else { return };
+        if let Some(peer) = self.peers.get_mut(index) {
+            peer.restart = true;
+        }
+        self.mark_stale(index);
+    }
+
+    fn publisher_connection(&mut self, peer: PeerId) -> Option<&mut Connection> {
+        let slot = self.peers.get(self.peer_index(peer)?)?.publisher;
+        self.connections.get_mut(slot)
+    }
+
+    fn abandon(&mut self, peer: PeerId) {
+        let Some(connection) = self.publisher_connection(peer) else { return };
+        connection.abandon();
+        let index = connection.owner;
+        self.close(index);
     }
 
     fn open_peer(&mut self, id: PeerId, config: PeerConfig) {
@@ -181,61 +195,6 @@ impl Shard {
         self.begin_track(track, spec, Origin::Connection(slot));
     }
 
-    /// Adds a track whose home is this shard, and connects the consumers that wait for it.
-    fn begin_track(&mut self, track: TrackKey, spec: TrackSpec, origin: Origin) {
-        self.drive_core(Input::AddTrack { track, spec: core_track(&spec, true) });
-        let fresh = Track::new(spec.clone(), origin);
-        let known = self.media.tracks.entry(track).or_insert(fresh);
-        (known.spec, known.origin) = (spec, origin);
-        for (shard, quality) in self.media.wants.get(&track).cloned().unwrap_or_default() {
-            if let Some(index) = self.link_to(shard) {
-                let quality_max = Some(quality);
-                self.drive_core(Input::Link { link: link_id(index), track, quality_max });
-            }
-        }
-        self.link_taps(track);
-    }
-
-    /// Ends a track here and notifies the shards that receive it.
-    pub(super) fn end_track(&mut self, track: TrackKey) {
-        let Some(known) = self.media.tracks.remove(&track) else { return };
-        self.media.gop_cache.forget(track);
-        for slot in &known.slots {
-            self.media.slots.try_remove(slot.0 as usize);
-        }
-        self.drive_core(Input::RemoveTrack { track });
-        if known.subscriptions > 0 {
-            let peers: Vec<usize> = self.peers.iter().map(|(index, _)| index).collect();
-            for index in peers {
-                self.forget_subscription(index, track);
-            }
-        }
-        if let Origin::Connection(slot) = known.origin
-            && let Some(connection) = self.connections.get_mut(slot)
-        {
-            connection.unbind(track);
-        }
-        if !matches!(known.origin, Origin::Shard(_)) {
-            self.media.taps.forget(track);
-            for (shard, _) in self.media.wants.remove(&track).unwrap_or_default() {
-                if let Some(index) = self.link_to(shard) {
-                    self.send_to_shard(index, Message::Gone { track });
-                }
-            }
-        }
-    }
-
-    pub(super) fn mute(&mut self, track: TrackKey, muted: bool) {
-        let Some(known) = self.media.tracks.get_mut(&track) else { return };
-        known.spec.muted = muted;
-        self.drive_core(Input::Mute { track, muted });
-        for (shard, _) in self.media.wants.get(&track).cloned().unwrap_or_default() {
-            if let Some(index) = self.link_to(shard) {
-                self.send_to_shard(index, Message::Muted { track, muted });
-            }
-        }
-    }
-
     fn subscribe(
         &mut self,
         peer: PeerId,
@@ -265,9 +224,7 @@ impl Shard {
             lacks: None,
         });
         if !self.media.tracks.contains_key(&track) {
-            self.drive_core(Input::AddTrack { track, spec: core_track(&spec, false) });
-            let origin = Origin::Shard(home);
-            self.media.tracks.insert(track, Track::new(spec, origin));
+            self.begin_track(track, spec, Origin::Shard(home));
         }
         if let Some(known) = self.media.tracks.get_mut(&track) {
             known.subscriptions += 1;
@@ -281,7 +238,11 @@ impl Shard {
     }
 
     /// Removes a subscription from its peer; returns its state.
-    fn forget_subscription(&mut self, index: usize, track: TrackKey) -> Option<SubscriptionState> {
+    pub(super) fn forget_subscription(
+        &mut self,
+        index: usize,
+        track: TrackKey,
+    ) -> Option<SubscriptionState> {
         let peer = self.peers.get_mut(index)?;
         let at = peer.subscriptions.iter().position(|s| s.track == track)?;
         let subscription = peer.subscriptions.remove(at);
@@ -304,14 +265,8 @@ impl Shard {
             known.slots.retain(|other| *other != slot);
         }
         known.subscriptions = known.subscriptions.saturating_sub(1);
-        let Origin::Shard(home) = known.origin else { return };
-        if known.subscriptions == 0 {
-            self.media.tracks.remove(&track);
-            self.media.gop_cache.forget(track);
-            self.drive_core(Input::RemoveTrack { track });
-            if let Some(index) = self.link_to(home) {
-                self.send_to_shard(index, Message::Want { track, quality_max: None });
-            }
+        if known.subscriptions == 0 && !known.origin.is_home() {
+            self.end_track(track);
         }
     }
 
@@ -322,6 +277,14 @@ impl Shard {
         if let SubscriptionState::Active(slot) = subscription.state {
             self.drive_core(Input::View { slot, settings });
         }
+    }
+
+    fn limit_bandwidth(&mut self, peer: PeerId, limit: Option<Bitrate>) {
+        let Some(index) = self.peer_index(peer) else { return };
+        if let Some(peer) = self.peers.get_mut(index) {
+            peer.limit = limit;
+        }
+        self.report_estimate(index);
     }
 
     fn never_pause_video(&mut self, peer: PeerId) {
@@ -372,22 +335,5 @@ impl Shard {
         let peers: Vec<usize> = self.peers.iter().map(|(index, _)| index).collect();
         peers.into_iter().for_each(|index| self.close(index));
         self.finish();
-    }
-}
-
-/// A track as the core wants to know it.
-fn core_track(spec: &TrackSpec, home: bool) -> sfu_core::input::Track {
-    let mut encodings = [None; 3];
-    for encoding in &spec.encodings {
-        if let Some(place) = encodings.get_mut(encoding.quality.index()) {
-            *place = Some(*encoding);
-        }
-    }
-    sfu_core::input::Track {
-        kind: spec.kind,
-        source: spec.source,
-        encodings,
-        muted: spec.muted,
-        home,
     }
 }

@@ -9,7 +9,10 @@ use sfu_core::{
     output::{Forward, Output},
 };
 
-use super::state::{Origin, Shard};
+use super::{
+    relay::is_node_link,
+    state::{Origin, Shard},
+};
 use crate::{
     api::{Event, SpeakerChange},
     error::Error,
@@ -138,6 +141,7 @@ impl Shard {
                 };
                 match self.media.relays.get_mut(link.0 as usize) {
                     Some(relay) => relay.packets.push(source.clone()),
+                    None if is_node_link(link) => self.relay.take(self.now.us, link, source),
                     None => self.media.taps.take(link, source),
                 }
             }
@@ -151,19 +155,22 @@ impl Shard {
                 Some(Origin::Shard(home)) => {
                     self.send_to_home(home, Message::Keyframe { track, quality });
                 }
+                Some(Origin::Node(_)) => self.request_keyframe_of_node(track, quality),
                 Some(Origin::Injected) => self.event(Event::InjectedKeyframeRequest { track }),
                 None => {}
             },
             Output::StreamState { slot, paused } => self.on_stream_state(slot, paused),
-            Output::WantedLayers { track, quality_max } => match self.origin(track) {
-                Some(Origin::Connection(_) | Origin::Injected) => {
-                    self.event(Event::WantedLayers { track, quality_max });
-                }
+            Output::WantedLayers { track, quality_max } => {
+                self.event(Event::WantedLayers { track, quality_max });
+            }
+            Output::Demand { track, demand } => match self.origin(track) {
                 Some(Origin::Shard(home)) => {
-                    self.send_to_home(home, Message::Want { track, quality_max });
+                    self.send_to_home(home, Message::Want { track, demand });
                 }
-                None => {}
+                Some(Origin::Node(_)) => self.demand_of_node(track, demand),
+                Some(Origin::Connection(_) | Origin::Injected) | None => {}
             },
+            Output::EncodingsChanged { track } => self.relay.on_encodings_changed(track),
             Output::Bitrates { subscriber, minimum, desired } => {
                 if self.defaults.bwe_start.is_some() {
                     let slot = subscriber.0 as usize;
@@ -211,7 +218,7 @@ impl Shard {
         }
     }
 
-    fn send_to_home(&mut self, home: proto::id::ShardId, message: Message) {
+    pub(super) fn send_to_home(&mut self, home: proto::id::ShardId, message: Message) {
         match self.link_to(home) {
             Some(index) => self.send_to_shard(index, message),
             None => self.counters.drop_one(DropReason::LinkFull),

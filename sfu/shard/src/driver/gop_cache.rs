@@ -29,6 +29,10 @@ impl RtpGopCache {
             return;
         }
         let kept = self.packets.entry((packet.track, packet.quality)).or_default();
+        if kept.first().is_some_and(|first| first.packet.seq == packet.packet.seq) {
+            // A lossy link between nodes sends a key frame's first packet twice.
+            return;
+        }
         let Some(first) = kept.first().filter(|_| !packet.packet.starts_keyframe()) else {
             kept.clear();
             if packet.packet.starts_keyframe() {
@@ -59,9 +63,14 @@ impl RtpGopCache {
         }
     }
 
+    /// When an encoding's cached key frame arrived.
+    pub(super) fn began_at(&self, track: TrackKey, quality: Quality) -> Option<Instant> {
+        Some(self.packets.get(&(track, quality))?.first()?.packet.arrived_at)
+    }
+
     /// An encoding's cached GOP, in sequence order and as if it arrived now; empty if it is
     /// incomplete.
-    fn take(&self, track: TrackKey, quality: Quality, now: Instant) -> Burst {
+    pub(super) fn take(&self, track: TrackKey, quality: Quality, now: Instant) -> Burst {
         let mut packets = self.packets.get(&(track, quality)).cloned().unwrap_or_default();
         packets.sort_by_key(|packet| packet.packet.seq);
         packets.dedup_by_key(|packet| packet.packet.seq);

@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use mio::Poll;
 use sfu_core::{
-    BURST_MAX,
+    BURST_MAX, LinkDemand,
     input::{Input, LinkId},
 };
 
@@ -38,9 +38,14 @@ impl Shard {
             self.tick();
             batch.each(|datagram, bytes| {
                 self.counters.received.add(1, bytes.len() as u64);
-                self.on_datagram(false, datagram.source, datagram.local_ip, bytes);
+                if sfu_relay::is_relay(bytes) && self.relay.is_active() {
+                    self.on_relay_datagram(datagram.source, bytes);
+                } else {
+                    self.on_datagram(false, datagram.source, datagram.local_ip, bytes);
+                }
             });
             self.pump();
+            self.serve_relay();
         }
         self.work.batch = batch;
         self.work.udp_ready = more;
@@ -146,7 +151,12 @@ impl Shard {
 
     fn on_message(&mut self, index: usize, from: proto::id::ShardId, message: Message) {
         match message {
-            Message::Packets(burst) => {
+            Message::Packets(mut burst) => {
+                if self.now.us < self.media.unsettled_until {
+                    burst
+                        .packets
+                        .retain(|packet| self.origin(packet.track) == Some(Origin::Shard(from)));
+                }
                 for packet in burst.packets {
                     self.work.incoming.packets.push(packet);
                     if self.work.incoming.packets.len() >= BURST_MAX {
@@ -155,16 +165,22 @@ impl Shard {
                 }
                 self.pump();
             }
-            Message::Want { track, quality_max } => self.on_want(index, from, track, quality_max),
+            Message::Want { track, demand } => self.on_want(index, from, track, demand),
             Message::Keyframe { track, quality } => {
                 self.drive_core(Input::LinkKeyframeRequest { track, quality });
             }
+            // From a former home.
+            Message::Muted { track, .. }
+            | Message::Available { track, .. }
+            | Message::Restart { track }
+            | Message::Gone { track }
+                if self.origin(track) != Some(Origin::Shard(from)) => {}
             Message::Muted { track, muted } => self.mute(track, muted),
-            Message::Gone { track } => {
-                if self.origin(track) == Some(Origin::Shard(from)) {
-                    self.end_track(track);
-                }
+            Message::Available { track, available } => {
+                self.drive_core(Input::Available { track, available });
             }
+            Message::Restart { track } => self.restart_track(track),
+            Message::Gone { track } => self.end_track(track),
         }
     }
 
@@ -173,7 +189,7 @@ impl Shard {
         index: usize,
         from: proto::id::ShardId,
         track: proto::id::TrackKey,
-        quality_max: Option<proto::media::Quality>,
+        demand: Option<LinkDemand>,
     ) {
         if !self.media.wants.contains_key(&track) && self.media.wants.len() >= WANTS_MAX {
             return self.counters.drop_one(DropReason::MapFull);
@@ -181,16 +197,22 @@ impl Shard {
         let wants = self.media.wants.entry(track).or_default();
         let fresh = !wants.iter().any(|(shard, _)| *shard == from);
         wants.retain(|(shard, _)| *shard != from);
-        wants.extend(quality_max.map(|quality| (from, quality)));
+        wants.extend(demand.map(|demand| (from, demand)));
         if wants.is_empty() {
             self.media.wants.remove(&track);
         }
-        let Some(known) = self.media.tracks.get(&track) else { return };
-        let muted = known.spec.muted;
-        if fresh && quality_max.is_some() {
+        let Some(known) = self.media.tracks.get(&track).filter(|t| t.origin.is_home()) else {
+            return;
+        };
+        let (muted, available) = (known.spec.muted, known.available);
+        if fresh && demand.is_some() {
             self.send_to_shard(index, Message::Muted { track, muted });
+            if let Some(available) = available {
+                self.send_to_shard(index, Message::Available { track, available });
+            }
         }
-        self.drive_core(Input::Link { link: link_id(index), track, quality_max });
+        self.link_shard(from, track, demand);
+        self.process_outputs();
     }
 
     /// Sends a message to another shard.

@@ -9,10 +9,12 @@ mod ingest;
 mod injected_tracks;
 mod messages;
 mod peer_events;
+mod relay;
 mod renegotiate;
 mod state;
 mod taps;
 mod timers;
+mod tracks;
 
 use std::{
     net::SocketAddr,
@@ -140,6 +142,7 @@ impl Shard {
         self.on_timers();
         self.pump();
         self.renegotiate();
+        self.serve_relay();
         self.hand_over();
         self.sweep();
         self.finish();

@@ -61,6 +61,9 @@ impl Shard {
                     self.report_estimate(index);
                 }
             }
+            ConnectionEvent::SimulcastSsrcs(ssrcs) => {
+                self.event(Event::SimulcastSsrcs { peer: id, ssrcs });
+            }
             ConnectionEvent::Message => self.list_sender(slot),
             ConnectionEvent::Started(track, quality, codec) => {
                 self.event(Event::MediaStarted { track, quality, codec });

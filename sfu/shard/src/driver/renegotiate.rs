@@ -119,7 +119,8 @@ impl Shard {
                 subscription.state = SubscriptionState::Active(slot);
             }
             let subscriber = SubscriberId(subscriber);
-            self.drive_core(Input::Subscribe { subscriber, slot, track });
+            // Drained together, so that nothing larger than the view is demanded of the origin.
+            self.media.core.handle_input(self.now.us, Input::Subscribe { subscriber, slot, track });
             self.drive_core(Input::View { slot, settings });
         }
         self.report_missing_codecs(index);

@@ -10,14 +10,14 @@ use std::{
 
 use mio::Poll;
 use proto::{
-    id::{PeerId, ShardId, TrackKey},
+    id::{NodeId, PeerId, ShardId, TrackKey},
     media::{Codec, Quality},
     time::Instant,
 };
-use sfu_core::input::{Input, SlotId};
+use sfu_core::{Availability, Input, LinkDemand, SlotId};
 use slab::Slab;
 
-use super::{Inbox, ShardInit, TCP_FIRST, gop_cache::RtpGopCache, taps::Taps};
+use super::{Inbox, ShardInit, TCP_FIRST, gop_cache::RtpGopCache, relay::Relay, taps::Taps};
 use crate::{
     api::{Event, SpeakerChange, TrackSpec},
     clock::{Clock, Now},
@@ -47,6 +47,7 @@ pub(crate) struct Shard {
     pub(super) by_id: HashMap<PeerId, usize>,
     pub(super) media: Media,
     pub(super) links: Vec<ShardRing>,
+    pub(super) relay: Relay,
     pub(super) work: Work,
     pub(super) events: EventSender,
 }
@@ -66,7 +67,9 @@ pub(super) struct Media {
     pub(super) slots: Slab<Slot>,
     pub(super) tracks: HashMap<TrackKey, Track>,
     /// Other shards that want a track of this one, also before it is published.
-    pub(super) wants: HashMap<TrackKey, Vec<(ShardId, Quality)>>,
+    pub(super) wants: HashMap<TrackKey, Vec<(ShardId, LinkDemand)>>,
+    /// Until then, packets of other shards may come from a former home of their track.
+    pub(super) unsettled_until: Instant,
 }
 
 /// A subscription that flows.
@@ -88,6 +91,8 @@ pub(super) struct Track {
     /// Its codec, once the node has reported it.
     pub(super) codec: Option<Codec>,
     pub(super) origin: Origin,
+    /// What its origin last reported, if that is another node.
+    pub(super) available: Option<Availability>,
     pub(super) slots: Vec<SlotId>,
     /// Peers that receive it or are about to.
     pub(super) subscriptions: usize,
@@ -95,7 +100,7 @@ pub(super) struct Track {
 
 impl Track {
     pub(super) const fn new(spec: TrackSpec, origin: Origin) -> Self {
-        Self { spec, codec: None, origin, slots: Vec::new(), subscriptions: 0 }
+        Self { spec, codec: None, origin, available: None, slots: Vec::new(), subscriptions: 0 }
     }
 }
 
@@ -108,6 +113,20 @@ pub(super) enum Origin {
     Shard(ShardId),
     /// The node itself.
     Injected,
+    /// Another node.
+    Node(NodeId),
+}
+
+impl Origin {
+    /// Whether the track is published or injected on this shard.
+    pub(super) const fn is_local(self) -> bool {
+        matches!(self, Self::Connection(_) | Self::Injected)
+    }
+
+    /// Whether the node's other shards and taps get the track from this one.
+    pub(super) const fn is_home(self) -> bool {
+        !matches!(self, Self::Shard(_))
+    }
 }
 
 /// Things to do, kept for their memory.
@@ -164,6 +183,7 @@ impl Shard {
             slots: Slab::new(),
             tracks: HashMap::new(),
             wants: HashMap::new(),
+            unsettled_until: now.us,
         };
         let opened = Self {
             defaults,
@@ -179,6 +199,7 @@ impl Shard {
             by_id: HashMap::new(),
             media,
             links,
+            relay: Relay::default(),
             work: Work { batch: Batch::new(), ..Work::default() },
             events: EventSender::new(shard, seed.events),
         };
@@ -198,8 +219,10 @@ impl Shard {
         let now = self.clock.now();
         let core = self.media.due.since(now.us);
         let sweep = self.work.sweep_at.since(now.us);
-        let timer = self.timers.next().map(|at| at.saturating_duration_since(now.std));
-        [core, sweep].into_iter().chain(timer).min().unwrap_or_default()
+        let relay = self.relay.due_at().map(|at| at.since(now.us));
+        let timers = self.timers.next().into_iter().chain(self.relay.next_timer());
+        let timers = timers.map(|at| at.saturating_duration_since(now.std));
+        [core, sweep].into_iter().chain(relay).chain(timers).min().unwrap_or_default()
     }
 
     pub(super) fn event(&mut self, event: Event) {
@@ -240,7 +263,7 @@ impl Shard {
     }
 
     /// Sends what lies in the send buffer.
-    fn send(&mut self) {
+    pub(super) fn send(&mut self) {
         let outbox = &mut self.work.outbox;
         if outbox.is_empty() {
             return;

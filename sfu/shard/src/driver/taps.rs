@@ -71,6 +71,15 @@ impl Taps {
         }
     }
 
+    /// The taps of a track.
+    fn of(&self, track: TrackKey) -> Vec<(LinkId, Quality)> {
+        let wants = self.open.iter().filter_map(|(index, tap)| {
+            let (_, quality) = tap.tracks.iter().find(|(other, _)| *other == track)?;
+            Some((link(self.first, index)?, *quality))
+        });
+        wants.collect()
+    }
+
     fn find(&mut self, id: TapId) -> Option<(LinkId, &mut Tap)> {
         let first = self.first;
         let (index, tap) = self.open.iter_mut().find(|(_, tap)| tap.id == id)?;
@@ -111,16 +120,23 @@ impl Shard {
         }
     }
 
-    /// Gives a track that begins to the taps that wait for it.
-    pub(super) fn link_taps(&mut self, track: TrackKey) {
-        let taps = &self.media.taps;
-        let wants = taps.open.iter().filter_map(|(index, tap)| {
-            let (_, quality) = tap.tracks.iter().find(|(other, _)| *other == track)?;
-            Some((link(taps.first, index)?, Some(*quality)))
-        });
-        for (link, quality_max) in wants.collect::<Vec<_>>() {
-            self.drive_core(Input::Link { link, track, quality_max });
+    /// Gives a track that begins to the taps that wait for it. One that begins mid-stream needs a
+    /// key frame.
+    pub(super) fn link_taps(&mut self, track: TrackKey, is_mid_stream: bool) {
+        for (link, quality) in self.media.taps.of(track) {
+            self.drive_core(Input::Link { link, track, quality_max: Some(quality) });
+            if is_mid_stream {
+                self.drive_core(Input::LinkKeyframeRequest { track, quality });
+            }
         }
+    }
+
+    /// Takes a track whose home moves away from its taps.
+    pub(super) fn unlink_taps(&mut self, track: TrackKey) {
+        for (link, _) in self.media.taps.of(track) {
+            self.drive_core(Input::Link { link, track, quality_max: None });
+        }
+        self.media.taps.forget(track);
     }
 
     pub(super) fn untap(&mut self, id: TapId) {
@@ -142,8 +158,8 @@ impl Shard {
         }
     }
 
-    /// Whether a track is published, or injected, on this shard.
+    /// Whether a track enters the node at this shard.
     fn is_home(&self, track: TrackKey) -> bool {
-        matches!(self.origin(track), Some(Origin::Connection(_) | Origin::Injected))
+        self.origin(track).is_some_and(Origin::is_home)
     }
 }

@@ -80,6 +80,7 @@ impl Shard {
         self.counters.note_core(&self.media.core.take_stats());
         self.media.gop_cache.expire(self.now.us);
         self.sweep_taps();
+        self.report_links();
         let (user, system) = cpu_time();
         self.counters.cpu_user_us.set(user);
         self.counters.cpu_system_us.set(system);

@@ -14,8 +14,8 @@ use mio::{
 };
 use slab::Slab;
 
-use super::{AcceptedConnection, ShardInbox};
-use crate::{clock::Clock, error::Error, framing, stun, ufrag};
+use super::{AcceptedConnection, ShardInbox, shard_of};
+use crate::{clock::Clock, error::Error, framing};
 
 /// Maximum connections that have not identified their shard yet; more are closed at once.
 const HALF_OPEN_MAX: usize = 512;
@@ -142,8 +142,7 @@ impl HalfOpen {
             match framing::split(&self.bytes) {
                 Ok(None) => {}
                 Ok(Some((frame, _))) => {
-                    let owner = stun::local_ufrag(frame).and_then(ufrag::parse);
-                    return match owner.map(|owner| usize::from(owner.shard.0)) {
+                    return match shard_of(frame) {
                         Some(shard) if shard < shards => First::For(shard),
                         Some(_) | None => First::Nobody,
                     };

@@ -17,6 +17,8 @@ pub(crate) use listener::Listener;
 use mio::Waker;
 pub(crate) use streams::Streams;
 
+use crate::{framing, stun, ufrag};
+
 /// Connections that wait to be taken over by a shard at most.
 const ACCEPTED_MAX: usize = 256;
 
@@ -29,7 +31,7 @@ pub(crate) struct AcceptedConnection {
 }
 
 /// The queue from the listener to one shard.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ShardInbox {
     queue: SyncSender<AcceptedConnection>,
     waker: Arc<Waker>,
@@ -47,6 +49,26 @@ impl ShardInbox {
             Err(TrySendError::Full(_) | TrySendError::Disconnected(_)) => Err(()),
         }
     }
+}
+
+/// Hands the shards ICE-TCP connections that another listener accepted.
+#[derive(Clone, Debug, Default)]
+pub struct TcpHandoff(pub(crate) Vec<ShardInbox>);
+
+impl TcpHandoff {
+    /// Hands over a non-blocking `stream` and the `bytes` read from it, which hold its first frame.
+    /// Closes it and returns `false` if ICE-TCP is off, no shard is named, or its queue is full.
+    #[must_use]
+    pub fn send(&self, stream: TcpStream, bytes: Vec<u8>) -> bool {
+        let first = framing::split(&bytes).ok().flatten();
+        let inbox = first.and_then(|(frame, _)| self.0.get(shard_of(frame)?));
+        inbox.is_some_and(|inbox| inbox.send(AcceptedConnection { stream, bytes }).is_ok())
+    }
+}
+
+/// The index of the shard that a connection's first frame names.
+fn shard_of(frame: &[u8]) -> Option<usize> {
+    stun::local_ufrag(frame).and_then(ufrag::parse).map(|owner| usize::from(owner.shard.0))
 }
 
 /// Creates the queue from the listener to a shard.

@@ -66,6 +66,11 @@ impl SendBuffer {
         DatagramWriter { outbox: self, way }
     }
 
+    /// The bytes, for a writer that cuts what it appends with [`Self::towards`].
+    pub(crate) const fn bytes_mut(&mut self) -> &mut Vec<u8> {
+        &mut self.bytes
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.segments.is_empty()
     }

@@ -18,6 +18,8 @@ mod memory_socket;
 #[cfg(test)]
 mod modes;
 #[cfg(test)]
+mod relay;
+#[cfg(test)]
 mod taps;
 #[cfg(test)]
 mod timeouts;

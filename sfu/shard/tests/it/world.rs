@@ -52,7 +52,7 @@ pub(crate) struct World {
     pub(crate) clients: Vec<Client>,
     pub(crate) events: Vec<(ShardId, Event)>,
     pub(crate) unanswered: HashSet<PeerId>,
-    homes: HashMap<TrackKey, (ShardId, TrackSpec)>,
+    pub(crate) homes: HashMap<TrackKey, (ShardId, TrackSpec)>,
 }
 
 pub(crate) fn loopback() -> SocketAddr {
