@@ -5,7 +5,7 @@
 //!
 //! Codemap: `config` and `limits` settings; `wiring` start and stop; `log` the replicated log below
 //! its typed client; `live` the setup of live streams; `cli` the operator's commands; `telemetry`
-//! logs and metrics; `token` access tokens on the command line; `clock`.
+//! logs and metrics; `token` access tokens on the command line; `turn` the setup of TURN; `clock`.
 
 mod cli;
 mod clock;
@@ -15,6 +15,7 @@ mod live;
 mod log;
 mod telemetry;
 mod token;
+mod turn;
 mod wiring;
 
 use std::{io::Write as _, net::IpAddr, path::PathBuf, process::ExitCode};

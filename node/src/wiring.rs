@@ -16,7 +16,7 @@ use live_service::LiveService;
 use log_client::LogClient;
 use notify::Webhooks;
 use proto::{egress::command::Quota, id::ShardId, media::Codec, unit::Bitrate};
-use sfu_control::NodeGauges;
+use sfu_control::{NodeGauges, RelayChannels};
 use sfu_shard::api::{Command, ShardConfig};
 use tokio::{
     net::TcpListener,
@@ -25,7 +25,7 @@ use tokio::{
     task::JoinHandle,
 };
 
-use crate::{config::Config, telemetry::Metrics};
+use crate::{config::Config, telemetry::Metrics, turn};
 
 /// Requests of the gateway that may wait for the control loop.
 const REQUESTS_MAX: usize = 16_384;
@@ -48,7 +48,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let addresses = node_addresses(&config);
     let (cluster, log) =
         crate::log::start(crate::log::config(&config)?).await.context("starting the log")?;
-    let sfu_shard::Shards { handles: shards, events, threads, .. } =
+    let sfu_shard::Shards { handles: shards, events, threads, tcp_handoff, .. } =
         start_shards(&config, &addresses)?;
     let (gauges_out, gauges) = watch::channel(NodeGauges::default());
     let metrics =
@@ -70,6 +70,9 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let (stop_sessions, stop) = watch::channel(false);
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
     let calls = im::OpenRooms::default();
+    let relay =
+        RelayChannels::connect(&cluster.mesh(), &shards, &addresses, &config.rtc.relay_addresses);
+    let media_routes = relay.media_addresses();
     let control = sfu_control::start(sfu_control::Parts {
         log: log.clone(),
         shards: shards.clone(),
@@ -82,14 +85,17 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         node_lost_s: config.timeouts.node_lost_s,
         gauges: gauges_out,
         node_channels: sfu_control::connect(&cluster.mesh()),
+        relay,
         tap_requests,
         ingress_requests,
         stop,
     });
-    let gateway =
-        Gateway::new(gateway_config(&config, &live), requests_out, log.clone(), clock(&log));
+    let mut api = gateway_config(&config, &live);
+    let _turn = turn::start(&config, &addresses, media_routes, tcp_handoff, &log, &mut api).await?;
+    let gateway = Gateway::new(api, requests_out, log.clone(), clock(&log));
     let chat = start_chat(chat_config(&config, &log, calls), &gateway, &cluster, &log);
-    let gateway = gateway.with_chat(chat.clone()).with_files(live.files());
+    let gateway =
+        gateway.with_chat(chat.clone()).with_files(live.files()).with_mesh(cluster.mesh());
     let listener = listen(config.http()).await?;
     announce(&config, &addresses, &metrics);
     let routes = metrics.router(webhooks.clone()).merge(admin_routes(&config, &cluster, log));
@@ -103,11 +109,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     tokio::join!(live.stop(), server.stop_when_empty(gauges));
     webhooks.drain(WEBHOOKS_WITHIN).await;
     control.abort();
-    shut(&cluster).await;
-    stop_shards(&shards);
-    tokio::task::spawn_blocking(move || threads.join()).await?;
-    tracing::info!("stopped");
-    Ok(())
+    shut(&cluster, &shards, threads).await
 }
 
 /// The task that serves HTTP.
@@ -172,10 +174,19 @@ fn admin_routes(config: &Config, cluster: &ClusterHandle, log: LogClient) -> axu
     })
 }
 
-async fn shut(cluster: &ClusterHandle) {
+/// Closes the log, then stops the media threads and waits for them.
+async fn shut(
+    cluster: &ClusterHandle,
+    shards: &[sfu_shard::ShardHandle],
+    threads: sfu_shard::Threads,
+) -> anyhow::Result<()> {
     if let Err(error) = cluster.shutdown().await {
         tracing::error!(%error, "the log did not close cleanly; the next start repairs it");
     }
+    stop_shards(shards);
+    tokio::task::spawn_blocking(move || threads.join()).await?;
+    tracing::info!("stopped");
+    Ok(())
 }
 
 async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
@@ -203,10 +214,7 @@ fn start_chat(
 
 fn chat_config(config: &Config, log: &LogClient, calls: im::OpenRooms) -> im::Config {
     let secret = if config.chat.secret.is_empty() {
-        // One configured key is one text; whatever it is, every node of the cluster has it.
-        let keys: String =
-            config.keys.iter().map(|(key, secret)| format!("{key}: {secret}\n")).collect();
-        Secret::derived(keys.as_bytes())
+        Secret::derived(config.shared_secret().as_bytes())
     } else {
         Secret::from(config.chat.secret.as_bytes())
     };
@@ -226,12 +234,14 @@ fn start_shards(config: &Config, addresses: &[IpAddr]) -> anyhow::Result<sfu_sha
     let shards = config.shards();
     let tcp = (!config.rtc.tcp_disabled).then(|| config.ice_tcp());
     let at = |port: u16| addresses.iter().map(|ip| SocketAddr::new(*ip, port)).collect::<Vec<_>>();
+    let tcp_ports = [config.ice_tcp().port(), config.turn.tcp_port];
+    let tcp_ports = tcp_ports.into_iter().filter(|port| tcp.is_some() && *port != 0);
     let configs = (0..shards).map(|shard| ShardConfig {
         shard: ShardId(shard),
         shards,
         udp: config.udp(shard),
         announce: at(config.udp(shard).port()),
-        announce_tcp: tcp.map(|tcp| at(tcp.port())).unwrap_or_default(),
+        announce_tcp: tcp_ports.clone().flat_map(at).collect(),
         bwe_start: Some(BWE_START),
         timeouts: config.rtc.timeouts(),
     });
@@ -324,11 +334,11 @@ fn announce(config: &Config, addresses: &[IpAddr], metrics: &Metrics) {
     }
 }
 
-/// Waits for the signal to stop, then for the rooms to empty; a second signal ends the wait.
+/// Waits for the signal to stop, then for the participants to go; a second signal ends the wait.
 async fn drain(
     config: &Config,
     gateway: &Gateway,
-    mut gauges: watch::Receiver<NodeGauges>,
+    gauges: watch::Receiver<NodeGauges>,
 ) -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -340,7 +350,7 @@ async fn drain(
     let participants = gauges.borrow().participants;
     let wait = Duration::from_secs(config.drain_s);
     tracing::info!(participants, seconds = wait.as_secs(), "draining: refusing new sessions");
-    let empty = gauges.wait_for(|gauges| gauges.participants == 0);
+    let empty = gateway::livekit::drain::until_empty(gateway.state(), wait);
     tokio::select! {
         _ = tokio::time::timeout(wait, empty) => {}
         _ = terminate.recv() => tracing::info!("second signal: stopping now"),

@@ -137,6 +137,7 @@ impl Config {
         }
         self.chat.limits.check()?;
         self.timeouts.check()?;
+        self.turn.check()?;
         let Live { hls_window_s: window, hls_unwatched_s: unwatched, .. } = self.live;
         if !(10..=3_600).contains(&window) || unwatched > window {
             bail!(
@@ -154,6 +155,12 @@ impl Config {
             }
         }
         Ok(())
+    }
+
+    /// A secret that every node of the cluster has: the API keys as one text.
+    #[must_use]
+    pub(crate) fn shared_secret(&self) -> String {
+        self.keys.iter().map(|(key, secret)| format!("{key}: {secret}\n")).collect()
     }
 
     /// Where HTTP and WebSocket listen.

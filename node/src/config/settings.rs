@@ -35,6 +35,8 @@ pub(crate) struct Config {
     pub(crate) keys: BTreeMap<String, String>,
     /// Media.
     pub(crate) rtc: Rtc,
+    /// The embedded TURN server.
+    pub(crate) turn: sfu_turn::Config,
     /// Defaults of rooms.
     pub(crate) room: Room,
     /// Chat.
@@ -53,7 +55,7 @@ pub(crate) struct Config {
     pub(crate) timeouts: TimeoutsConfig,
     /// Logging.
     pub(crate) log: Log,
-    /// How long a stopping node waits for its rooms to empty, in seconds.
+    /// How long a stopping node waits for its participants to leave or change nodes, in seconds.
     pub(crate) drain_s: u64,
     /// Makes the node act as a program that knows no higher feature level. For tests.
     pub(crate) level_max: Level,
@@ -91,6 +93,8 @@ pub(crate) struct Rtc {
     /// Bits a second; reliable data broadcasts do not wait for a client that takes
     /// less. 0: they wait for each.
     pub(crate) slow_data_bps: u32,
+    /// Where other nodes send media, one address for each shard; empty: the media ports.
+    pub(crate) relay_addresses: Vec<std::net::SocketAddr>,
 }
 
 /// A server for NAT traversal.
@@ -264,6 +268,7 @@ impl Default for Config {
             behind_proxy: false,
             keys: BTreeMap::new(),
             rtc: Rtc::default(),
+            turn: sfu_turn::Config::default(),
             room: Room::default(),
             chat: Chat::default(),
             live: Live::default(),
@@ -293,6 +298,7 @@ impl Default for Rtc {
             codecs: Vec::new(),
             track_timeout_s: track_timeout.as_secs(),
             participant_timeout_s: peer_timeout.as_secs(),
+            relay_addresses: Vec::new(),
             slow_data_bps: u32::try_from(data_rate_min.as_bps()).unwrap_or(u32::MAX),
         }
     }

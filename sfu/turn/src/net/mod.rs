@@ -33,8 +33,8 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
-/// Takes a connection over, or closes it and returns `false`.
-type Handoff<Connection, With> = Box<dyn Fn(Connection, With) -> bool + Send + Sync>;
+type IceTcpHandoff = dyn Fn(TcpStream, Vec<u8>) -> bool + Send + Sync;
+type HttpHandoff = dyn Fn(Box<dyn Stream>, SocketAddr, &'static str) -> bool + Send + Sync;
 
 /// What the server needs from its node.
 pub struct Host {
@@ -50,10 +50,10 @@ pub struct Host {
     pub local_routes: Vec<Route>,
     /// The other nodes' media ports.
     pub remote_routes: watch::Receiver<Vec<Route>>,
-    /// Takes an ICE-TCP connection, with its first frame.
-    pub ice_tcp: Handoff<TcpStream, Vec<u8>>,
-    /// Takes an HTTP connection, with its client's address.
-    pub http: Handoff<Box<dyn Stream>, SocketAddr>,
+    /// Takes an ICE-TCP connection with its first frame, or returns `false`.
+    pub ice_tcp: Box<IceTcpHandoff>,
+    /// Takes an HTTP connection with its client's address and URL scheme, or returns `false`.
+    pub http: Box<HttpHandoff>,
 }
 
 struct Shared {

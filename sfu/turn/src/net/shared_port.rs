@@ -99,7 +99,7 @@ async fn dispatch(
         }
         Detected::IceTcp(socket, frame) => record("ice_tcp", (shared.host.ice_tcp)(socket, frame)),
         Detected::Http(stream, scheme) => {
-            record(scheme, shared.config.http && (shared.host.http)(stream, address));
+            record(scheme, shared.config.http && (shared.host.http)(stream, address, scheme));
         }
         Detected::Unknown => count(Refusal::Protocol),
     }

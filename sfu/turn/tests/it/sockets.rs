@@ -67,7 +67,7 @@ impl Node {
                 local_routes: Vec::new(),
                 remote_routes,
                 ice_tcp: Box::new(move |_, frame| to_ice.try_send(frame).is_ok()),
-                http: Box::new(move |stream, _| to_http.try_send(stream).is_ok()),
+                http: Box::new(move |stream, _, _| to_http.try_send(stream).is_ok()),
             };
             match Turn::start(config.clone(), host).await {
                 Err(Error::Bind(..)) => {}
