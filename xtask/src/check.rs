@@ -9,6 +9,7 @@ use anyhow::{Result, bail};
 
 use crate::{
     needs::{self, For},
+    released,
     run::{cargo, command, doc, fmt, idly, now, npm, run, run_quietly, run_watched, say},
     slowest::{self, Durations},
     tidy, up,
@@ -35,8 +36,9 @@ struct Step {
     work: Work,
 }
 
-/// The step that runs only when everything is asked for.
+/// The steps that run only when everything is asked for.
 const THOROUGH: &str = "thorough";
+const UPGRADE: &str = "upgrade";
 
 /// What a step does.
 #[derive(Clone, Copy)]
@@ -59,6 +61,7 @@ const STEPS: &[Step] = &[
     Step { name: "e2e", needed: false, work: Work::Own(e2e) },
     Step { name: "released", needed: false, work: Work::Beside("unit", released) },
     Step { name: THOROUGH, needed: false, work: Work::Own(thorough) },
+    Step { name: UPGRADE, needed: false, work: Work::Own(upgrade) },
     Step { name: "clippy", needed: false, work: Work::Beside("e2e", || idly(&clippy())) },
     Step { name: "doc", needed: false, work: Work::Beside("e2e", || idly(&doc())) },
 ];
@@ -86,7 +89,7 @@ pub(crate) fn check(only: &[String], all: bool) -> Result<()> {
         bail!("there is no step {unknown}; the steps are {}", names.join(", "));
     }
     let chosen = |step: &&Step| match only {
-        [] => all || step.name != THOROUGH,
+        [] => all || ![THOROUGH, UPGRADE].contains(&step.name),
         only => only.iter().any(|name| name == step.name),
     };
     let steps: Vec<&'static Step> = STEPS.iter().filter(chosen).collect();
@@ -249,6 +252,13 @@ fn e2e(results: &mut Results) -> Result<()> {
 /// Data and programs of released versions go on working.
 fn released() -> Command {
     command("tests/released/1633759/run.sh", &[&up::stoa(false)])
+}
+
+/// A cluster of the previous release is upgraded node by node, and back.
+fn upgrade(results: &mut Results) -> Result<()> {
+    let previous = released::program(released::PREVIOUS)?;
+    let test = ["--test", "--test-reporter=spec", "tests/released/upgrade.test.mjs"];
+    results.run(command("node", &test).env("STOA", up::stoa(false)).env("RELEASED", previous))
 }
 
 fn thorough(results: &mut Results) -> Result<()> {

@@ -7,6 +7,7 @@
 //! - [`slowest`]: which tests and crates took the longest
 //! - [`tidy`]: the rules of the workspace as tests
 //! - [`release`]: the programs as they are given out
+//! - [`released`]: programs of earlier releases
 //! - [`reference`](mod@reference): the generated pages of errors and metrics
 //! - [`mod@bench`]: benchmarks, with machine and commit beside the figures
 //! - [`fuzz`]: searches for inputs that break a reader of bytes
@@ -19,6 +20,7 @@ mod fuzz;
 mod needs;
 mod reference;
 mod release;
+mod released;
 mod run;
 mod slowest;
 mod sweep;
@@ -51,6 +53,11 @@ enum Task {
     /// Makes the programs as they are given out, in target/dist: compiled, watched at work, and
     /// compiled again for that work.
     Release,
+    /// Builds the program of an earlier release once, into target/released.
+    Released {
+        /// Its commit hash.
+        commit: String,
+    },
     /// Installs what is missing and runs every test that must pass before a change lands.
     Test {
         /// Runs only the steps with these names.
@@ -103,6 +110,7 @@ fn main() -> ExitCode {
     let done = match Args::parse().task {
         Task::Up { release, serve } => up::up(release, &serve),
         Task::Release => release::release(),
+        Task::Released { commit } => released::program(&commit).map(drop),
         Task::Test { only, all } => check::check(&only, all),
         Task::Ci => check::check(&[], false),
         Task::Tidy => tidy::tidy(),
