@@ -103,10 +103,10 @@ scenario("a camera is fetched by RTSP when its password is right", shared, async
 scenario("who may not have streams fetched, or not from there, is told so", shared, async ({ room, later }) => {
   const ask = (source, more) => lives("POST", "", { stream: room, source }, more);
   assert.equal((await ask(rtmp("show"), { grants: { roomJoin: true, room } })).status, 403);
-  for (const source of ["https://example.org/show.mpd", "srt://example.org/show", ""]) assert.equal((await ask(source)).status, 400, source);
+  for (const source of [`${shared.node.http}/show.mpd`, rtmp("show").replace("rtmp", "srt"), ""]) assert.equal((await ask(source)).status, 400, source);
   const node = later(await StoaNode.start({ dev: false, config: 'bind = "127.0.0.1"\ndrain_s = 0\n', env: { STOA_KEYS: "devkey: secret" } }));
   node.close = () => node.stop();
-  for (const source of ["rtmp://127.0.0.1/live/show", "http://[::1]:7880/live/show.flv", "http://169.254.169.254/show.flv"]) {
+  for (const source of [rtmp("show"), flv("show"), flv("show").replace("127.0.0.1", "[::ffff:127.0.0.1]")]) {
     assert.equal((await ask(source, { node })).status, 400, source);
   }
 });
