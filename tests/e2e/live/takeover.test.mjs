@@ -60,11 +60,15 @@ async function takeOver(cluster, id, role, later) {
   const others = cluster.all.filter((node) => node !== victim);
   const [pulled, pushed] = [`pulled-${role}`, `pushed-${role}`];
   for (const stream of [pulled, pushed]) assert.equal((await ask(others[0], "PUT", `/streams/${stream}/recording`)).status, 201);
+  later(push(rtmp(victim, pushed), SMALL));
+  for (const node of cluster.all) {
+    await until("each node to list both recordings", async () => `${(await ask(node, "GET", "/recordings/running")).body.streams}` === `${pulled},${pushed}`);
+    // A node that has no link to the victim yet would not leave the pull to it.
+    await until("each node to hear the victim", async () => (await ask(node, "GET", "/streams")).body.lives.some(({ stream }) => stream === pushed));
+  }
   const pull = { stream: pulled, source: rtmp(shared.node, STREAM_KEY) };
   assert.equal((await ask(victim, "POST", "/streams", pull)).status, 201);
   assert.equal((await ask(others[1], "POST", "/streams", pull)).status, 200);
-  assert.deepEqual((await ask(others[1], "GET", "/recordings/running")).body.streams, [pulled, pushed]);
-  later(push(rtmp(victim, pushed), SMALL));
   assert.equal(await puller(others[0], pulled), id);
   for (const stream of [pulled, pushed]) await recorder([victim], stream);
 
