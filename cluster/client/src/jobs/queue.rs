@@ -1,13 +1,20 @@
 //! Job queues for work that exists at level 0, where the log cannot hold jobs.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
-use proto::{error::NodeError, level::Level};
+use proto::{
+    error::{ErrorCode, NodeError, Retry},
+    level::Level,
+};
 use state::jobs::{self, Command, Job, JobId, JobKind, Jobs, Policy};
 use tokio::sync::{RwLock, watch};
+use tokio_util::task::TaskTracker;
 
 use super::{Runner, Worker};
-use crate::LogClient;
+use crate::{LogClient, timers::TICK};
+
+/// How long a command waits for the move, which needs a leader.
+const MOVE_WITHIN: Duration = Duration::from_secs(5);
 
 /// The jobs of one kind. At level 0 they are this node's own, and their owner keeps them on its
 /// disk if they are to outlive the process. At the raise they move into the replicated log.
@@ -19,6 +26,9 @@ pub struct JobQueue {
     is_replicated: watch::Sender<bool>,
     /// Commands wait while the jobs move.
     moving: Arc<RwLock<()>>,
+    /// The task that moves them.
+    mover: TaskTracker,
+    cluster: LogClient,
 }
 
 impl JobQueue {
@@ -35,10 +45,13 @@ impl JobQueue {
             active: watch::Sender::new((first, runner)),
             is_replicated: watch::Sender::new(is_replicated),
             moving: Arc::default(),
+            mover: TaskTracker::new(),
+            cluster: log.clone(),
         };
         if !is_replicated {
-            tokio::spawn(queue.clone().replicate(log.clone(), worker));
+            queue.mover.spawn(queue.clone().replicate(log.clone(), worker));
         }
+        queue.mover.close();
         queue
     }
 
@@ -47,6 +60,14 @@ impl JobQueue {
     /// # Errors
     /// A limit is reached, or the log refused it.
     pub async fn submit(&self, command: &Command) -> Result<Option<Box<Job>>, NodeError> {
+        // From the raise on, an acknowledgement means that the cluster has the job.
+        if self.cluster.level() >= Level::JOBS {
+            let moved = tokio::time::timeout(MOVE_WITHIN, self.mover.wait()).await;
+            moved.map_err(|_| NodeError {
+                retry: Retry::After(TICK),
+                ..ErrorCode::NoLeader.into()
+            })?;
+        }
         let _settled = self.moving.read().await;
         Ok(self.log().submit::<Jobs>(command).await?)
     }

@@ -109,7 +109,8 @@ async fn jobs_of_level_0_run_here_and_enter_the_log_at_the_raise() {
     queue.submit(&jobs::put::<Count>("goats", &1, Policy::default())).await.unwrap();
     assert_eq!((queue.jobs().len(), log.state().jobs.all().count()), (2, 0));
     memory.set_level(Level::JOBS);
+    queue.submit(&jobs::put::<Count>("cows", &1, Policy::default())).await.unwrap();
+    assert_eq!(log.state().jobs.all().count(), 3);
     let _replicated = soon(attempts.recv()).await.unwrap();
     assert!(local.cancel.is_cancelled() && *queue.is_replicated().borrow());
-    assert_eq!(log.state().jobs.all().count(), 2);
 }
