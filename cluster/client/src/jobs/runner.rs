@@ -93,6 +93,9 @@ pub struct Runner {
 impl Runner {
     /// Runs a worker's jobs on this node.
     pub fn start<W: Worker>(log: &LogClient, worker: Arc<W>) -> Self {
+        for outcome in ["done", "failed", "released"] {
+            attempts_total(W::Kind::KIND, outcome).increment(0);
+        }
         let runner =
             Self { stop: CancellationToken::new(), wake: Arc::default(), task: TaskTracker::new() };
         let attempts = Attempts {
@@ -242,7 +245,7 @@ async fn attempt_and_report<W: Worker>(worker: Arc<W>, attempt: Attempt<W::Kind>
         Ok(AttemptEnd::Release) => ("released", Report::Released),
         Err(_) => ("failed", Report::Failed("the worker panicked".to_owned())),
     };
-    metrics::counter!("stoa_job_attempts_total", "kind" => kind, "outcome" => outcome).increment(1);
+    attempts_total(kind, outcome).increment(1);
     if let Report::Failed(error) | Report::Finished(Err(error)) = &report {
         tracing::warn!(kind, name = job.name, error, "job attempt failed");
     }
@@ -251,4 +254,8 @@ async fn attempt_and_report<W: Worker>(worker: Arc<W>, attempt: Attempt<W::Kind>
         let command = Command { job, action: Action::Report { epoch, report } };
         let _ = log.submit_until_applied::<Jobs>(&command).await;
     }
+}
+
+fn attempts_total(kind: &'static str, outcome: &'static str) -> metrics::Counter {
+    metrics::counter!("stoa_job_attempts_total", "kind" => kind, "outcome" => outcome)
 }
