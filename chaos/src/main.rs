@@ -1,6 +1,7 @@
 //! `stoa-chaos`: the fault injection command line.
 
 mod matrix;
+mod node_links;
 mod relay;
 mod sweep;
 
@@ -18,6 +19,8 @@ enum Command {
     /// Calls over bad links in virtual time: audio and video quality, as tables. `cargo xtask bench
     /// media` runs this.
     Media(matrix::Media),
+    /// Calls across a bad link between two nodes, in virtual time: repair, shedding and recovery.
+    Relay(node_links::NodeLinks),
     /// Relays datagrams to a node over a path as bad as you like. Lines on the input change it: the
     /// same words as here.
     Shape(relay::Shape),
@@ -27,6 +30,7 @@ fn main() -> Result<()> {
     match Command::parse() {
         Command::Sweep(args) => sweep::sweep(args),
         Command::Media(args) => matrix::media(&args),
+        Command::Relay(args) => node_links::print(&args),
         Command::Shape(args) => relay::shape(args),
     }
 }

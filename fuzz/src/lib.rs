@@ -9,7 +9,7 @@
 //! [`forwarding`] the forwarding core; [`rtp`] RTP, RTCP and repairs, [`srtp`] changes of keys;
 //! [`live`] RTMP and FLV; [`rtsp`] cameras; [`live_rtp`] packets into frames; [`media`] HLS
 //! requests, signed URLs, codec configurations, recordings; [`state`] commands, log segments,
-//! backups; [`mutate`] seeded mutations.
+//! backups; [`turn`] TURN; [`relay`] links between nodes; [`mutate`] seeded mutations.
 
 pub mod forwarding;
 pub mod http;
@@ -19,11 +19,13 @@ pub mod live_rtp;
 pub mod media;
 pub mod mutate;
 pub mod packets;
+pub mod relay;
 pub mod rtp;
 pub mod rtsp;
 pub mod signalling;
 pub mod srtp;
 pub mod state;
+pub mod turn;
 
 /// A fuzz target: its name, which is also the folder of its corpus, and what it does with bytes.
 pub struct Target {
@@ -50,6 +52,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "log_segment", run: state::log_segment },
     Target { name: "backup", run: state::backup },
     Target { name: "stun", run: packets::stun },
+    Target { name: "turn", run: turn::session },
     Target { name: "framing", run: packets::framing },
     Target { name: "payload_descriptor", run: packets::payload_descriptor },
     Target { name: "rtp_rewriting", run: forwarding::rewriting },
@@ -60,6 +63,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "rtp_parity", run: rtp::fec_packets },
     Target { name: "rtp_inbound", run: rtp::receiver },
     Target { name: "srtp_keys", run: srtp::changes },
+    Target { name: "relay", run: relay::link },
     Target { name: "hls_query", run: media::hls_query },
     Target { name: "signed_url", run: media::signed_url },
     Target { name: "recording_name", run: media::recording_name },

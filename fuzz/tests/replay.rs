@@ -86,6 +86,7 @@ replays! {
     any_segment_opens_or_is_refused "log_segment";
     any_backup_is_read_or_refused "backup";
     any_datagram_may_claim_to_be_stun "stun";
+    no_turn_client_reaches_another_peer "turn";
     any_stream_is_split_without_loss "framing";
     any_payload_is_described_and_rewritten_in_place "payload_descriptor";
     any_order_of_packets_keeps_the_forwarding_promises "rtp_rewriting";
@@ -96,6 +97,7 @@ replays! {
     any_fec_brings_back_packets_or_nothing "rtp_parity";
     any_client_gets_each_packet_taken_once "rtp_inbound";
     any_change_of_keys_leaves_former_ones_without_power "srtp_keys";
+    a_link_takes_only_sealed_datagrams_and_each_once "relay";
     no_query_writes_into_a_playlist "hls_query";
     no_signature_is_good_for_another_stream "signed_url";
     no_name_of_a_recording_leads_elsewhere "recording_name";

@@ -3,7 +3,8 @@
 //! Codemap: `publisher` and `viewer` the sending and receiving sides of a stock browser; `playout`,
 //! `timing` and `audio` its jitter buffers; `subscriber` the SFU's RTP session with such a viewer;
 //! `uplink` browser to SFU; `downlink` SFU to browser; `matrix` calls over many paths; `flow`
-//! congestion control alone; `bandwidth_limits` bottlenecks; `joins` time to first frame.
+//! congestion control alone; `bandwidth_limits` bottlenecks; `joins` time to first frame;
+//! `node_link` a call across two nodes.
 
 pub mod audio;
 pub mod bandwidth_limits;
@@ -11,6 +12,7 @@ pub mod downlink;
 pub mod flow;
 pub mod joins;
 pub mod matrix;
+pub mod node_link;
 pub mod playout;
 pub mod publisher;
 pub mod subscriber;

@@ -4,3 +4,4 @@ mod bandwidth_limits;
 mod calls;
 mod flow;
 mod joins;
+mod node_link;
