@@ -1,6 +1,6 @@
 //! The mesh handle: one node's messages and streams, and the dispatch of incoming streams.
 
-use std::{pin::pin, sync::Arc};
+use std::{net::IpAddr, pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use proto::id::NodeId;
@@ -60,6 +60,18 @@ impl Mesh {
         let mut peers = self.links.transport.peers();
         peers.mark_changed();
         peers
+    }
+
+    /// The IP address at which a connected node is reached.
+    #[must_use]
+    pub fn remote_ip(&self, node: NodeId) -> Option<IpAddr> {
+        self.links.transport.remote_ip(node)
+    }
+
+    /// The round-trip time to a connected node.
+    #[must_use]
+    pub fn round_trip(&self, node: NodeId) -> Option<Duration> {
+        self.links.transport.round_trip(node)
     }
 
     /// Sends a message to a node. It may be lost; what must not be belongs in the

@@ -1,7 +1,7 @@
 //! Node transport: ordered bidirectional byte streams, opened by either side, over QUIC or in
 //! memory.
 
-use std::{collections::BTreeMap, io, sync::Arc};
+use std::{collections::BTreeMap, io, net::IpAddr, sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
 use proto::{id::NodeId, level::Level};
@@ -88,6 +88,16 @@ pub trait Transport: Send + Sync + 'static {
 
     /// Why a node was not reached the last time, if the transport knows.
     fn last_error(&self, _node: NodeId) -> Option<String> {
+        None
+    }
+
+    /// The IP address of a connected node, if the transport has one.
+    fn remote_ip(&self, _node: NodeId) -> Option<IpAddr> {
+        None
+    }
+
+    /// The round-trip time to a connected node, if the transport measures it.
+    fn round_trip(&self, _node: NodeId) -> Option<Duration> {
         None
     }
 

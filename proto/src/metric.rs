@@ -121,6 +121,7 @@ metrics! {
         Counter stoa_shard_commands_refused_total() "Commands beyond a shard's queue."
     }
     "HTTP and signalling" {
+        Counter stoa_migrations_total(outcome) "Sessions of other nodes that resumed here: `migrated`, or why not."
         Gauge stoa_gateway_sessions() "Signalling sessions."
         Counter stoa_gateway_connections_refused_total()
             "TCP connections beyond 8192 not yet upgraded."
@@ -128,6 +129,7 @@ metrics! {
         Counter stoa_gateway_sockets_slow_total() "Signalling sockets that did not drain."
         Counter stoa_gateway_joins_limited_total() "Joins over the rate limit."
         Counter stoa_gateway_joins_refused_total() "Joins refused for token or state."
+        Counter stoa_gateway_forwards_total(outcome) "Requests for a session on another node."
         Counter stoa_gateway_whip_refused_total() "WHIP and WHEP sessions refused."
         Counter stoa_gateway_requests_refused_total() "Requests beyond the node's queue."
         Counter stoa_gateway_requests_slow_total() "HTTP requests that timed out."

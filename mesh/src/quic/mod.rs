@@ -10,7 +10,7 @@ mod failures;
 use std::{
     collections::BTreeMap,
     io,
-    net::SocketAddr,
+    net::{IpAddr, SocketAddr},
     ops::RangeInclusive,
     sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
     time::Duration,
@@ -432,6 +432,14 @@ impl Transport for QuicTransport {
 
     fn last_error(&self, node: NodeId) -> Option<String> {
         lock(&self.links.troubles).last(node)
+    }
+
+    fn remote_ip(&self, node: NodeId) -> Option<IpAddr> {
+        Some(self.links.alive((node, ConnectionClass::Main))?.remote_address().ip().to_canonical())
+    }
+
+    fn round_trip(&self, node: NodeId) -> Option<Duration> {
+        Some(self.links.alive((node, ConnectionClass::Main))?.rtt())
     }
 
     fn close(&self) -> BoxFuture<'_, ()> {

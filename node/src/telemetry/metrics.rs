@@ -58,11 +58,11 @@ impl Metrics {
 
     /// Renders a scrape in Prometheus' text format.
     fn render(&self, webhooks: WebhookCounts) -> String {
-        let mut scrape = Exposition::from_recorder(&self.recorder.render());
+        let status = self.log.status();
+        let mut scrape = Exposition::from_recorder(&self.recorded(&status));
         self.collect_process(&mut scrape);
         collect_rooms(&mut scrape, *self.gauges.borrow());
         collect_webhooks(&mut scrape, webhooks);
-        let status = self.log.status();
         collect_raft(&mut scrape, &status);
         scrape.count("stoa_feature_level", &[], self.log.level().0.into());
         collect_links(&mut scrape, &status, &self.log.mesh().peers().borrow());
@@ -73,6 +73,21 @@ impl Metrics {
         }
         scrape.zero_missing_counters();
         scrape.to_string()
+    }
+
+    /// The recorder's text, with relay series for exactly the cluster's other nodes: a removed one
+    /// must not count as down for ever.
+    fn recorded(&self, status: &Status) -> String {
+        let mut labels = Vec::new();
+        for node in status.nodes.keys().filter(|node| **node != status.node) {
+            sfu_control::register_relay_metrics(*node);
+            labels.push(format!("{{node=\"{}\"", node.0));
+        }
+        let is_current = |line: &&str| {
+            let is_of_node = line.starts_with("stoa_relay_") && line.contains('{');
+            !is_of_node || labels.iter().any(|label| line.contains(label))
+        };
+        self.recorder.render().split_inclusive('\n').filter(is_current).collect()
     }
 
     /// Where the shards listen, for the start-up log.
@@ -105,8 +120,18 @@ fn register_series() {
     ] {
         metrics::gauge!(name).increment(0.0);
     }
-    for why in ["content", "permission", "size"] {
-        metrics::counter!("stoa_gateway_data_refused_total", "why" => why).increment(0);
+    metrics::gauge!("stoa_turn_allocations", "transport" => "udp").increment(0.0);
+    for (name, label, values) in [
+        ("stoa_gateway_data_refused_total", "why", &["content", "permission", "size"][..]),
+        ("stoa_gateway_forwards_total", "outcome", &["forwarded"]),
+        ("stoa_migrations_total", "outcome", &["migrated", "unsupported"]),
+        ("stoa_turn_relayed_bytes_total", "direction", &["in", "out"]),
+        ("stoa_turn_connections_total", "protocol", &["turn", "ice_tcp"]),
+        ("stoa_turn_refused_total", "reason", &["malformed", "password"]),
+    ] {
+        for value in values {
+            metrics::counter!(name, label => *value).increment(0);
+        }
     }
 }
 

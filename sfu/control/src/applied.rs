@@ -54,6 +54,7 @@ impl Control {
         for sid in sessions {
             self.end_session(&sid, LeaveReason::SignalLost, true);
         }
+        self.reset_remote_tracks();
         self.publish_open_rooms();
     }
 
@@ -134,9 +135,12 @@ impl Control {
         feeds: InjectedTrackSender,
     ) {
         let state = self.rooms();
-        let found = state.participant(&join.room, &join.identity).filter(|p| p.sid == sid);
+        let found = state.participant(&join.room, &join.identity);
+        let found = found.filter(|p| p.sid == sid && p.node == self.log.node());
+        let found = found.filter(|_| !self.sessions.contains_key(&sid));
         let (Some(participant), Some(room)) = (found.cloned(), state.room(&join.room)) else {
-            // Replaced or removed before it was opened; the gateway sees the reply dropped.
+            // Replaced, removed or migrated before it was opened; the gateway sees the reply
+            // dropped.
             return;
         };
         // The token may have been revoked while the join was on its way through the log.
@@ -215,6 +219,10 @@ impl Control {
             EventKind::ParticipantChanged(participant) => {
                 self.on_participant_changed(&room, participant);
             }
+            EventKind::ParticipantMigrated(participant, _) => {
+                self.relay_tracks_of(&room, &participant);
+                self.drop_if_migrated(&participant);
+            }
             EventKind::ParticipantLeft(participant, reason) => {
                 self.on_participant_left(&room, participant, reason);
             }
@@ -222,19 +230,7 @@ impl Control {
                 self.on_track_published(&room, &publication);
             }
             EventKind::TrackChanged(owner, publication) => {
-                let owner = self.session_of(&room, &owner).filter(|_| foreign);
-                if let Some(owner) = owner {
-                    // A moderator called another node. Nothing else changes a participant's tracks
-                    // from there.
-                    let (track, muted) = (publication.sid.clone(), publication.muted);
-                    self.notify(&owner, SessionEvent::Muted { track, muted });
-                }
-                let key = self.index.keys.get(&publication.sid).copied();
-                if let Some(home) = key.and_then(|key| self.index.tracks.get(&key)).map(|t| t.home)
-                    && let Some(track) = key
-                {
-                    self.shard(home, ShardCommand::Mute { track, muted: publication.muted });
-                }
+                self.on_track_changed(&room, &owner, &publication, foreign);
             }
             EventKind::TrackUnpublished(identity, publication) => {
                 self.on_track_unpublished(&room, &identity, publication);
@@ -271,6 +267,28 @@ impl Control {
         }
         for track in tracks {
             self.reconcile_subscription(&sid, &track);
+        }
+    }
+
+    fn on_track_changed(
+        &mut self,
+        room: &RoomName,
+        owner: &Identity,
+        publication: &Publication,
+        foreign: bool,
+    ) {
+        let muted = publication.muted;
+        if let Some(owner) = self.session_of(room, owner).filter(|_| foreign) {
+            // A moderator called another node. Nothing else changes a participant's tracks from
+            // there.
+            self.notify(&owner, SessionEvent::Muted { track: publication.sid.clone(), muted });
+        }
+        let Some(key) = self.index.keys.get(&publication.sid).copied() else { return };
+        if let Some(track) = self.index.tracks.get(&key) {
+            self.shard(track.home, ShardCommand::Mute { track: key, muted });
+        }
+        if let Some(codec) = publication.codec.filter(|_| self.index.origins.contains_key(&key)) {
+            self.announce_codec(key, codec);
         }
     }
 
@@ -311,6 +329,7 @@ impl Control {
             self.calls.removed(room, &gone.identity);
             self.revoke_undated(&sid);
         }
+        self.note_departure(room, &gone, reason);
         self.notifications.left(room, gone, reason);
         if reason != LeaveReason::Moved && self.sessions.contains_key(&sid) {
             // A participant still hosted here was removed while this node was unreachable: it must
@@ -326,7 +345,9 @@ impl Control {
         let mid = self.sessions.get(&owner).and_then(|s| s.uplink.mid_of(&publication.sid));
         if let Some(mid) = mid {
             self.start_track(&owner, publication, mid);
+        } else {
+            self.refresh_remote_track(room, &publication.sid);
+            self.reconcile_audience(room, &publication.sid);
         }
-        self.reconcile_audience(room, &publication.sid);
     }
 }

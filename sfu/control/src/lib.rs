@@ -8,16 +8,20 @@
 //! `shards` media thread events; `media` media thread commands; `calls` the server API;
 //! `notifications` fan-out to sessions; `other_nodes` failure detection and data messages;
 //! `move_participant`; `tick` deadlines; `track_timeout` stalled publishers; `taps` the egress
-//! workers' view of rooms; `ingress` sessions without a peer; `mint` new ids.
+//! workers' view of rooms; `ingress` sessions without a peer; `mint` new ids;
+//! `relay` media between nodes; `migration` and `drain` sessions that change their node.
 
 mod applied;
 mod calls;
+mod drain;
 mod ingress;
 mod media;
+mod migration;
 mod mint;
 mod move_participant;
 mod notifications;
 mod other_nodes;
+mod relay;
 mod requests;
 mod session;
 mod shards;
@@ -34,7 +38,7 @@ use gateway_core::{
 use log_client::{LogClient, Subscription};
 use notify::Webhooks;
 use proto::{
-    id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
+    id::{Identity, NodeId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     media::{Codec, Mid},
     room::{
         Command, LeaveReason, RoomSettings,
@@ -52,9 +56,10 @@ use tokio::{
 pub use self::{
     ingress::{IngressRequest, InjectedTrack, track_name},
     other_nodes::{NodeChannels, data_streams::connect},
+    relay::{MediaAddresses, RelayChannels, register_relay_metrics},
     taps::{Scene, TapRequest},
 };
-use self::{other_nodes::OtherNodes, session::LocalParticipant, taps::Taps};
+use self::{other_nodes::OtherNodes, relay::Relay, session::LocalParticipant, taps::Taps};
 
 /// Starts the loop, which runs until the gateway stops.
 #[must_use]
@@ -86,6 +91,8 @@ pub struct Parts {
     pub gauges: watch::Sender<NodeGauges>,
     /// The other nodes.
     pub node_channels: NodeChannels,
+    /// Their media relays.
+    pub relay: RelayChannels,
     /// Requests from egress workers.
     pub tap_requests: mpsc::Receiver<TapRequest>,
     /// Requests from ingress workers.
@@ -140,6 +147,25 @@ struct Track {
     codec: Option<Codec>,
     /// Audio level, for subscribers that arrive mid-speech; `None` while silent.
     speaking: Option<f32>,
+    /// Of a local track: the nodes that have requested it.
+    audience: BTreeSet<NodeId>,
+    /// Of a remote track: whether its origin knows that it has a subscriber here.
+    is_subscription_reported: bool,
+}
+
+impl Track {
+    fn new(sid: &TrackSid, room: &RoomName, publisher: &ParticipantSid, home: ShardId) -> Self {
+        Self {
+            sid: sid.clone(),
+            room: room.clone(),
+            publisher: publisher.clone(),
+            home,
+            codec: None,
+            speaking: None,
+            audience: BTreeSet::new(),
+            is_subscription_reported: false,
+        }
+    }
 }
 
 /// The control loop's state.
@@ -157,6 +183,9 @@ struct Control {
     notifications: notifications::Notifications,
     gauges: watch::Sender<NodeGauges>,
     other_nodes: OtherNodes,
+    relay: Relay,
+    departures: migration::Departures,
+    drain: drain::Drain,
     taps: Taps,
     /// Participants that the state places on this node, and that had no session at the last check.
     orphans: BTreeSet<ParticipantSid>,
@@ -169,6 +198,8 @@ struct Index {
     rooms: BTreeMap<RoomName, BTreeMap<Identity, ParticipantSid>>,
     tracks: BTreeMap<TrackKey, Track>,
     keys: BTreeMap<TrackSid, TrackKey>,
+    /// The node that each remote track comes from.
+    origins: BTreeMap<TrackKey, NodeId>,
 }
 
 /// Counters that ids are taken from.
@@ -176,6 +207,13 @@ struct Index {
 struct IdCounters {
     peer: u64,
     track: u64,
+}
+
+impl IdCounters {
+    const fn next_track(&mut self) -> TrackKey {
+        self.track += 1;
+        TrackKey(self.track - 1)
+    }
 }
 
 /// Wakes for deadlines this often.
@@ -186,6 +224,7 @@ impl Control {
         let Parts { mut requests, mut shard_events, mut stop, .. } = parts;
         let Parts { mut tap_requests, mut ingress_requests, .. } = parts;
         let NodeChannels { peers, out, mut incoming } = parts.node_channels;
+        let RelayChannels { events: mut relay_events, addresses } = parts.relay;
         let mut control = Self {
             updates: Subscription::new(&parts.log),
             log: parts.log,
@@ -200,6 +239,9 @@ impl Control {
             notifications: notifications::Notifications::default(),
             gauges: parts.gauges,
             other_nodes: OtherNodes::new(peers, out, parts.node_lost_s),
+            relay: Relay::new(addresses),
+            departures: migration::Departures::default(),
+            drain: drain::Drain::default(),
             taps: Taps::default(),
             orphans: BTreeSet::new(),
         };
@@ -216,10 +258,11 @@ impl Control {
                     None => return,
                 },
                 event = shard_events.recv() => match event {
-                    Some((_, event)) => control.on_shard_event(event),
+                    Some((shard, event)) => control.on_shard_event(shard, event),
                     None => return,
                 },
                 Some((_, frame)) = incoming.recv() => control.on_frame(&frame),
+                Some(event) = relay_events.recv() => control.on_relay_stream(event),
                 Some(request) = tap_requests.recv() => control.on_tap_request(request),
                 Some(request) = ingress_requests.recv() => control.on_ingress_request(request),
                 update = control.updates.next() => control.on_update(update),
@@ -240,7 +283,7 @@ impl Control {
         let gauges = NodeGauges {
             rooms: self.rooms().count(),
             participants: self.sessions.len(),
-            tracks: self.index.tracks.len(),
+            tracks: self.index.tracks.len() - self.index.origins.len(),
             subscriptions: self.notifications.subscriptions,
         };
         self.gauges.send_if_modified(|old| std::mem::replace(old, gauges) != gauges);
@@ -308,7 +351,9 @@ impl Control {
 
     /// Ends a session's local half and has the log forget its participant.
     fn end_session(&mut self, sid: &ParticipantSid, reason: LeaveReason, rejoin: bool) {
-        self.submit_for(sid, ParticipantAction::Leave { reason }, Continuation::None);
+        if !self.drain.keeps(sid, reason) {
+            self.submit_for(sid, self.leave_action(reason), Continuation::None);
+        }
         self.drop_session(sid, Some(Leave { reason, rejoin }));
     }
 

@@ -53,7 +53,8 @@ impl Control {
         self.shard(shard, Command::Close { peer });
     }
 
-    /// Gives a publication of a local session its key and notifies its shard.
+    /// Gives a publication of a local session its key and notifies its shard. After a migration it
+    /// keeps the key that it had as a remote track.
     pub(super) fn start_track(
         &mut self,
         publisher: &ParticipantSid,
@@ -63,35 +64,43 @@ impl Control {
         let Some(session) = self.sessions.get(publisher) else {
             return;
         };
-        if self.index.keys.contains_key(&publication.sid) {
+        if self.local_key(&publication.sid).is_some() {
             return;
         }
-        let key = TrackKey(self.ids.track);
-        self.ids.track += 1;
-        let track = Track {
-            sid: publication.sid.clone(),
-            room: session.room.clone(),
-            publisher: publisher.clone(),
-            home: session.shard,
-            codec: None,
-            speaking: None,
-        };
+        let remote = self.index.keys.get(&publication.sid).copied();
+        let key = remote.unwrap_or_else(|| self.ids.next_track());
+        let room = session.room.clone();
+        let track = Track::new(&publication.sid, &room, publisher, session.shard);
         if session.feeds.is_some() {
             self.start_injected_track(key, &track, publication);
         } else {
             let (peer, spec) = (session.peer, spec_of(publication));
             self.shard(session.shard, Command::Publish { peer, mid, track: key, spec });
         }
-        self.index.tracks.insert(key, track);
-        self.index.keys.insert(publication.sid.clone(), key);
+        if remote.is_some() {
+            self.take_over_track(key, track.home);
+        } else {
+            self.index.tracks.insert(key, track);
+            self.index.keys.insert(publication.sid.clone(), key);
+        }
+        self.set_silent(&room, &publication.sid, false);
+        self.taps.touch(&room);
+        self.reconcile_audience(&room, &publication.sid);
     }
 
     /// Ends a publication in the media plane; its subscriptions end with it.
     pub(super) fn stop_track(&mut self, sid: &TrackSid) {
         self.notifications.silent.remove(sid);
+        self.relay.forget(sid);
+        self.release_track(sid);
+    }
+
+    /// Takes a track's key away, and with it everything that shards hold of it.
+    pub(super) fn release_track(&mut self, sid: &TrackSid) {
         let Some(key) = self.index.keys.remove(sid) else {
             return;
         };
+        self.index.origins.remove(&key);
         let Some(track) = self.index.tracks.remove(&key) else {
             return;
         };
@@ -114,14 +123,15 @@ impl Control {
         let Some(session) = self.sessions.get(subscriber) else {
             return;
         };
-        let state = self.rooms();
-        let wanted = state.is_subscribed(&session.room, &session.identity, track);
-        let has = session.downlink.tracks.contains(track);
-        let (Some(key), true) = (self.index.keys.get(track).copied(), wanted != has) else {
+        let wanted = self.rooms().is_subscribed(&session.room, &session.identity, track);
+        if wanted == session.downlink.tracks.contains(track) {
             return;
-        };
+        }
         let (peer, shard, room) = (session.peer, session.shard, session.room.clone());
         let is_dual = session.dual;
+        let Some(key) = self.track_key(&room, track) else {
+            return;
+        };
         if !wanted {
             self.shard(shard, Command::Unsubscribe { peer, track: key });
             self.forget_subscription(subscriber, track);
@@ -129,7 +139,7 @@ impl Control {
             self.notify_speaking(subscriber, key, false);
             return;
         }
-        let Some((owner, publication)) = state.track(&room, track) else {
+        let Some((owner, publication)) = self.rooms().track(&room, track) else {
             return;
         };
         let Some((home, codec)) = self.index.tracks.get(&key).map(|t| (t.home, t.codec)) else {

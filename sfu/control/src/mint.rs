@@ -40,3 +40,8 @@ pub(crate) fn track_sid(kind: MediaKind, source: Source) -> TrackSid {
     };
     random_text(&format!("TR_{kind}{source}"), 10).into()
 }
+
+/// Key material for the relay links of two nodes. The generator is cryptographically secure.
+pub(crate) fn relay_secret() -> Vec<u8> {
+    rand::rng().random::<[u8; sfu_shard::api::RelaySecret::LEN]>().to_vec()
+}

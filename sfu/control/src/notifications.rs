@@ -26,7 +26,7 @@ pub(super) struct Notifications {
     rooms: BTreeMap<RoomName, Room>,
     permissions: BTreeMap<ParticipantSid, Permission>,
     simulated: Vec<(RoomName, LogTime)>,
-    /// Tracks of this node's publishers that fell silent.
+    /// Tracks that have timed out, or whose node is unreachable.
     pub(super) silent: BTreeSet<TrackSid>,
     /// Sessions whose queue overflowed.
     pub(super) stuck: BTreeSet<ParticipantSid>,

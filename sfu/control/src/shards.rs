@@ -6,8 +6,8 @@ use bytes::Bytes;
 use gateway_core::node_api::{Section, SessionEvent, Speaker};
 use proto::{
     error::{ErrorCode, NodeError},
-    id::{Identity, ParticipantSid, PeerId, ShardId, TrackKey},
-    media::{Codec, Delivery},
+    id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
+    media::{Codec, ConnectionQuality, Delivery},
     room::{LeaveReason, command::ParticipantAction},
 };
 use sfu_shard::{
@@ -18,7 +18,7 @@ use sfu_shard::{
 use super::{Continuation, Control, other_nodes::DataMessage, session::Activation};
 
 impl Control {
-    pub(super) fn on_shard_event(&mut self, event: Event) {
+    pub(super) fn on_shard_event(&mut self, shard: ShardId, event: Event) {
         match event {
             Event::Answer { peer, request, sdp, sections } => {
                 let sections = self.sections(sections);
@@ -51,8 +51,17 @@ impl Control {
                 self.announce_codec(track, codec);
                 self.on_media_started(track, codec);
             }
+            Event::SimulcastSsrcs { peer, ssrcs } => {
+                self.notify_peer(peer, SessionEvent::SimulcastSsrcs(ssrcs));
+            }
             Event::CodecMissing { peer, track, codec } => self.on_codec_missing(peer, track, codec),
-            Event::Speakers { changes } => self.on_speakers(&changes),
+            Event::Speakers { mut changes } => {
+                // A track may have migrated since.
+                changes.retain(|change| !self.index.origins.contains_key(&change.track));
+                self.on_speakers(&changes);
+                self.send_speakers(changes.iter().map(|change| change.track));
+            }
+            Event::Relay(event) => self.on_relay_event(shard, event),
             Event::WantedLayers { track, quality_max } => self.on_wanted(track, quality_max),
             Event::StreamState { peer, track, paused } => {
                 if let Some(track) = self.index.tracks.get(&track) {
@@ -149,7 +158,7 @@ impl Control {
         self.notify_peer(peer, SessionEvent::SubscriptionRefused { track, refusal });
     }
 
-    fn on_speakers(&mut self, changes: &[SpeakerChange]) {
+    pub(super) fn on_speakers(&mut self, changes: &[SpeakerChange]) {
         let mut rooms: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for change in changes {
             let Some(track) = self.index.tracks.get_mut(&change.track) else {
@@ -207,7 +216,8 @@ impl Control {
         self.notify(&track.publisher, event);
     }
 
-    fn on_first_packet(&mut self, track: TrackKey) {
+    pub(super) fn on_first_packet(&mut self, track: TrackKey) {
+        self.report_subscription(track);
         let Some(track) = self.index.tracks.get(&track).cloned() else {
             return;
         };
@@ -219,27 +229,42 @@ impl Control {
         }
     }
 
-    fn on_quality(&mut self, peer: PeerId, quality: proto::media::ConnectionQuality, score: f32) {
+    fn on_quality(&mut self, peer: PeerId, quality: ConnectionQuality, score: f32) {
         let Some(of) = self.index.peers.get(&peer).cloned() else {
             return;
         };
         let Some(session) = self.sessions.get(&of) else {
             return;
         };
-        let room = session.room.clone();
-        let of_tracks: Vec<_> = self.tracks_of(&of);
-        for sid in self.local(&room) {
+        let (room, identity) = (session.room.clone(), session.identity.clone());
+        let tracks = self.tracks_of(&of);
+        self.notify_quality(&room, &of, &tracks, quality, score);
+        if !tracks.is_empty() {
+            self.send_quality(&room, &identity, quality, score);
+        }
+    }
+
+    /// Reports a participant's connection quality to itself and the subscribers of its `tracks`.
+    pub(super) fn notify_quality(
+        &mut self,
+        room: &RoomName,
+        of: &ParticipantSid,
+        tracks: &[TrackSid],
+        quality: ConnectionQuality,
+        score: f32,
+    ) {
+        for sid in self.local(room) {
             let Some(session) = self.sessions.get(&sid) else {
                 continue;
             };
-            let watches = of_tracks.iter().any(|track| session.downlink.tracks.contains(track));
-            if sid == of || watches {
+            let watches = tracks.iter().any(|track| session.downlink.tracks.contains(track));
+            if sid == *of || watches {
                 self.notify(&sid, SessionEvent::Quality(vec![(of.clone(), quality, score)]));
             }
         }
     }
 
-    fn tracks_of(&self, publisher: &ParticipantSid) -> Vec<proto::id::TrackSid> {
+    fn tracks_of(&self, publisher: &ParticipantSid) -> Vec<TrackSid> {
         let session = self.sessions.get(publisher);
         session
             .map(|s| s.uplink.bound.values().map(|b| b.track.clone()).collect())

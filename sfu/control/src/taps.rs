@@ -1,7 +1,6 @@
 //! Taps: the egress workers' view of rooms, and their only interface to the control loop.
 //!
 //! A worker attaches with a tap; it gets packets from the shards and always the latest [`Scene`].
-//! It sees only this node's participants: media does not cross nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,7 +51,7 @@ pub enum TapRequest {
 /// The participants and tracks that an egress sees.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Scene {
-    /// Names of those who publish something here.
+    /// Names of those who publish something.
     pub members: BTreeMap<Identity, String>,
     /// What they publish.
     pub tracks: BTreeMap<TrackKey, TrackInfo>,
@@ -70,14 +69,23 @@ pub(super) struct Taps {
 struct Watcher {
     room: RoomName,
     scene: watch::Sender<Scene>,
-    /// Tracks its tap has.
-    tracks: BTreeSet<TrackKey>,
+    /// Tracks its tap has, each with the largest encoding it takes.
+    tracks: BTreeMap<TrackKey, Option<Quality>>,
 }
 
 impl Taps {
+    pub(super) fn watches(&self, room: &RoomName) -> bool {
+        self.watchers.values().any(|watcher| watcher.room == *room)
+    }
+
+    /// Has every scene built again.
+    pub(super) fn touch_all(&mut self) {
+        self.changed.extend(self.watchers.values().map(|watcher| watcher.room.clone()));
+    }
+
     /// Takes note that something happened in a room.
     pub(super) fn touch(&mut self, room: &RoomName) {
-        if self.watchers.values().any(|watcher| watcher.room == *room) {
+        if self.watches(room) {
             self.changed.insert(room.clone());
         }
     }
@@ -91,7 +99,7 @@ impl Control {
                     self.shard(handle.shard, ShardCommand::Tap { tap, out: packets.clone() });
                 }
                 self.taps.changed.insert(room.clone());
-                let watcher = Watcher { room, scene, tracks: BTreeSet::new() };
+                let watcher = Watcher { room, scene, tracks: BTreeMap::new() };
                 self.taps.watchers.insert(tap, watcher);
             }
             TapRequest::View { tap, track, quality_max } => {
@@ -108,13 +116,17 @@ impl Control {
     /// Shows watchers what changed in their rooms since the last time.
     pub(super) fn update_scenes(&mut self) {
         for room in std::mem::take(&mut self.taps.changed) {
+            let shown = self.rooms().tracks(&room).filter(is_shown);
+            for sid in shown.map(|(_, track)| track.sid.clone()).collect::<Vec<_>>() {
+                self.track_key(&room, &sid);
+            }
             let scene = self.scene(&room);
             let mut fresh = Vec::new();
             for (tap, watcher) in self.taps.watchers.iter_mut().filter(|(_, w)| w.room == room) {
-                let is_new = |track: &&TrackInfo| !watcher.tracks.contains(&track.track);
+                let is_new = |track: &&TrackInfo| !watcher.tracks.contains_key(&track.track);
                 let new = scene.tracks.values().filter(is_new);
                 fresh.extend(new.map(|track| (*tap, track.track, first_view(track.kind))));
-                watcher.tracks = scene.tracks.keys().copied().collect();
+                watcher.tracks.retain(|track, _| scene.tracks.contains_key(track));
                 watcher.scene.send_if_modified(|old| {
                     let is_other = *old != scene;
                     old.clone_from(&scene);
@@ -139,7 +151,20 @@ impl Control {
         }
     }
 
-    fn tap_track(&self, tap: TapId, track: TrackKey, quality_max: Option<Quality>) {
+    /// Taps a track again at its new home.
+    pub(super) fn repeat_taps(&mut self, track: TrackKey) {
+        let watchers = self.taps.watchers.iter();
+        let views =
+            watchers.filter_map(|(tap, watcher)| Some((*tap, *watcher.tracks.get(&track)?)));
+        for (tap, quality_max) in views.collect::<Vec<_>>() {
+            self.tap_track(tap, track, quality_max);
+        }
+    }
+
+    fn tap_track(&mut self, tap: TapId, track: TrackKey, quality_max: Option<Quality>) {
+        if let Some(watcher) = self.taps.watchers.get_mut(&tap) {
+            watcher.tracks.insert(track, quality_max);
+        }
         if let Some(home) = self.index.tracks.get(&track).map(|track| track.home) {
             self.shard(home, ShardCommand::TapTrack { tap, track, quality_max });
         }

@@ -9,6 +9,7 @@ impl Control {
         let now = self.now();
         self.check_leader();
         self.check_lost_nodes();
+        self.tick_relay();
         let late: Vec<ParticipantSid> = self
             .sessions
             .values()
@@ -20,6 +21,7 @@ impl Control {
             self.end_session(&sid, LeaveReason::MediaFailed, false);
         }
         self.end_abandoned_sessions();
+        self.continue_drain(now);
         self.end_simulated_speakers(now);
         self.flush_all_notifications();
         self.prune_watchers();

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use notify::WebhookKind;
 use proto::{
-    id::{ParticipantSid, TrackKey, TrackSid},
+    id::{ParticipantSid, RoomName, TrackKey, TrackSid},
     room::Participant,
 };
 
@@ -15,11 +15,10 @@ use super::Control;
 impl Control {
     /// A local publisher's track timed out or resumed.
     pub(super) fn on_track_timeout(&mut self, key: TrackKey, is_silent: bool) {
-        let Some(track) = self.index.tracks.get(&key) else { return };
-        let silent = &mut self.notifications.silent;
-        let is_news =
-            if is_silent { silent.insert(track.sid.clone()) } else { silent.remove(&track.sid) };
-        let state = &self.updates.state().rooms;
+        let track = self.index.tracks.get(&key).filter(|_| !self.index.origins.contains_key(&key));
+        let Some(track) = track.cloned() else { return };
+        let is_news = self.set_silent(&track.room, &track.sid, is_silent);
+        let state = self.rooms();
         let (Some(room), Some((owner, publication)), true) =
             (state.room(&track.room), state.track(&track.room, &track.sid), is_news)
         else {
@@ -30,9 +29,18 @@ impl Control {
             if is_silent { WebhookKind::TrackInterrupted } else { WebhookKind::TrackResumed };
         // This is not replicated, so the leader cannot send the webhook.
         self.webhooks.notify(kind, &room, Some(owner), Some(publication));
-        let owner = owner.clone();
-        self.taps.touch(&track.room);
-        self.notifications.participant(&track.room, owner);
+        self.send_timeout(key);
+    }
+
+    /// Shows a track as muted, or no longer. Returns whether that is a change.
+    pub(super) fn set_silent(&mut self, room: &RoomName, sid: &TrackSid, is_silent: bool) -> bool {
+        let silent = &mut self.notifications.silent;
+        let is_changed = if is_silent { silent.insert(sid.clone()) } else { silent.remove(sid) };
+        if is_changed && let Some((owner, _)) = self.updates.state().rooms.track(room, sid) {
+            self.taps.touch(room);
+            self.notifications.participant(room, owner.clone());
+        }
+        is_changed
     }
 }
 

@@ -197,6 +197,7 @@ async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Ev
             | Event::Failed { peer, .. }
             | Event::Data { peer, .. }
             | Event::StreamState { peer, .. }
+            | Event::SimulcastSsrcs { peer, .. }
             | Event::CodecMissing { peer, .. }
             | Event::Subscribed { peer, .. }
             | Event::Quality { peer, .. } => *peer,
@@ -206,7 +207,7 @@ async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Ev
             | Event::WantedLayers { track, .. }
             | Event::TrackTimeout { track, .. }
             | Event::InjectedKeyframeRequest { track } => PeerId(track.0),
-            Event::Speakers { .. } => PeerId(0),
+            Event::Speakers { .. } | Event::Relay(_) => PeerId(0),
         };
         if peer.0 < FIRST {
             if out.send((shard, event)).await.is_err() {

@@ -9,10 +9,7 @@ use mesh::Peers;
 use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName},
     media::Delivery,
-    room::{
-        Command, LeaveReason, Participant,
-        command::{Action, ParticipantAction},
-    },
+    room::{Command, LeaveReason, Participant, command::Action},
 };
 use serde::{Deserialize, Serialize};
 use sfu_shard::Flow;
@@ -155,8 +152,9 @@ impl Control {
             let own = self.rooms().participants(room).filter(|participant| participant.node == me);
             for orphan in own.filter(|participant| !self.sessions.contains_key(&participant.sid)) {
                 orphans.insert(orphan.sid.clone());
-                if self.orphans.contains(&orphan.sid) {
-                    let action = ParticipantAction::Leave { reason: LeaveReason::SignalLost };
+                let reason = LeaveReason::SignalLost;
+                if self.orphans.contains(&orphan.sid) && !self.drain.keeps(&orphan.sid, reason) {
+                    let action = self.leave_action(reason);
                     let (identity, sid) = (orphan.identity.clone(), Some(orphan.sid.clone()));
                     let action = Action::Participant { identity, sid, action };
                     self.submit(&Command { room: room.clone(), action }, Continuation::None);
@@ -208,14 +206,20 @@ impl Control {
         }
     }
 
-    /// Warns once of a call whose participants came to be at several nodes: media stays on one, so
+    /// Warns once of a call whose participants came to be at nodes with no relay between them, so
     /// that they neither see nor hear each other. `joined` is the participant who is new.
     pub(super) fn check_split_room(&self, room: &RoomName, joined: &Participant) {
         let others = self.rooms().participants(room).filter(|other| other.sid != joined.sid);
         let nodes: BTreeSet<NodeId> = others.map(|other| other.node).collect();
-        // The node that the participant joined logs the warning; a third node makes the call no
-        // more split than it was.
-        if joined.node != self.log.node() || nodes.len() != 1 || nodes.contains(&joined.node) {
+        let me = self.log.node();
+        let is_linked = |node: &NodeId| *node == me || self.relay.is_linked(*node);
+        let is_ours_to_report = if nodes.len() == 1 {
+            joined.node == me && !nodes.iter().all(is_linked)
+        } else {
+            // A node without a relay takes a call on several nodes for split already.
+            nodes.first() == Some(&me) && nodes.iter().all(is_linked) && !is_linked(&joined.node)
+        };
+        if !is_ours_to_report {
             return;
         }
         metrics::counter!("stoa_rooms_split_total").increment(1);

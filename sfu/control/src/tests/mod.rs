@@ -3,6 +3,7 @@
 mod egress;
 mod ingress;
 mod moves;
+mod relay;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -15,7 +16,7 @@ use gateway_core::{
     },
 };
 use log_client::{LogClient, MemoryLog};
-use mesh::Peers;
+use mesh::{MemoryNetwork, Mesh, Peers};
 use notify::Webhooks;
 use proto::{
     error::ErrorCode,
@@ -34,7 +35,8 @@ use state::rooms::Rooms;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
-    IngressRequest, NodeChannels, NodeGauges, Parts, TapRequest, other_nodes::DataMessage,
+    IngressRequest, NodeChannels, NodeGauges, Parts, RelayChannels, TapRequest,
+    other_nodes::DataMessage,
 };
 
 /// A test that waits longer than this has failed; nothing here takes a tenth of it.
@@ -87,7 +89,11 @@ fn new_log() -> (Arc<MemoryLog>, LogClient) {
     MemoryLog::start(HERE, || NOW)
 }
 
-fn house_with((memory, log): (Arc<MemoryLog>, LogClient)) -> House {
+fn house_with(log: (Arc<MemoryLog>, LogClient)) -> House {
+    house_in(&MemoryNetwork::default(), log)
+}
+
+fn house_in(network: &MemoryNetwork, (memory, log): (Arc<MemoryLog>, LogClient)) -> House {
     let (asks, tap_requests) = mpsc::channel(64);
     let (brings, ingress_requests) = mpsc::channel(64);
     let config = |shard: u8| ShardConfig {
@@ -129,6 +135,7 @@ fn house_with((memory, log): (Arc<MemoryLog>, LogClient)) -> House {
         node_lost_s: 10,
         gauges,
         node_channels: NodeChannels { peers: seen, out, incoming },
+        relay: RelayChannels::connect(&Mesh::in_memory(network, log.node()), &handles, &[], &[]),
         tap_requests,
         ingress_requests,
         stop: stopped,

@@ -1,0 +1,109 @@
+//! Messages of the relay's control stream. They are protobuf, so that a node skips the fields of a
+//! later version. Never change or reuse a tag.
+
+use proto::media::ConnectionQuality;
+
+/// The first message in each direction.
+#[derive(Clone, prost::Message)]
+#[prost(skip_debug)]
+pub(super) struct Hello {
+    /// The newest version of relay packets that the node speaks.
+    #[prost(uint32, tag = "1")]
+    pub(super) version: u32,
+    /// The oldest.
+    #[prost(uint32, tag = "2")]
+    pub(super) version_min: u32,
+    /// Key material and link ids, new for each stream. Only the initiator sends them.
+    #[prost(bytes = "vec", tag = "3")]
+    pub(super) secret: Vec<u8>,
+    #[prost(message, repeated, tag = "4")]
+    pub(super) shards: Vec<ShardAddresses>,
+}
+
+/// The UDP addresses of one shard, each as `ip:port`.
+#[derive(Clone, prost::Message)]
+pub(super) struct ShardAddresses {
+    /// Its IP address may be unspecified.
+    #[prost(string, tag = "1")]
+    pub(super) bound: String,
+    /// Those that clients are given.
+    #[prost(string, repeated, tag = "2")]
+    pub(super) announced: Vec<String>,
+    /// If set, the only one that the relay may use.
+    #[prost(string, optional, tag = "3")]
+    pub(super) relay: Option<String>,
+}
+
+/// Every message after [`Hello`].
+#[derive(Clone, prost::Message)]
+pub(super) struct Message {
+    #[prost(message, optional, tag = "1")]
+    pub(super) request: Option<TrackRequest>,
+    #[prost(message, repeated, tag = "2")]
+    pub(super) statuses: Vec<TrackStatus>,
+    #[prost(message, optional, tag = "3")]
+    pub(super) quality: Option<ParticipantQuality>,
+    /// The sid of a track whose media has reached a subscriber of the sender.
+    #[prost(string, optional, tag = "4")]
+    pub(super) subscribed: Option<String>,
+}
+
+/// Demand or a key frame request, to a track's origin.
+#[derive(Clone, prost::Message)]
+pub(super) struct TrackRequest {
+    /// A track keeps its sid when its publisher moves to another room.
+    #[prost(string, tag = "1")]
+    pub(super) room: String,
+    #[prost(string, tag = "2")]
+    pub(super) track: String,
+    /// Written and read by shards.
+    #[prost(bytes = "vec", tag = "3")]
+    pub(super) request: Vec<u8>,
+}
+
+/// What only its origin knows of a track.
+#[derive(Clone, prost::Message)]
+pub(super) struct TrackStatus {
+    #[prost(string, tag = "1")]
+    pub(super) room: String,
+    #[prost(string, tag = "2")]
+    pub(super) track: String,
+    /// The audio level of an active speaker.
+    #[prost(float, optional, tag = "3")]
+    pub(super) speaking: Option<f32>,
+    #[prost(bool, tag = "4")]
+    pub(super) is_timed_out: bool,
+}
+
+/// A publisher's connection quality.
+#[derive(Clone, prost::Message)]
+pub(super) struct ParticipantQuality {
+    #[prost(string, tag = "1")]
+    pub(super) room: String,
+    #[prost(string, tag = "2")]
+    pub(super) identity: String,
+    /// See [`encode_quality`].
+    #[prost(uint32, tag = "3")]
+    pub(super) quality: u32,
+    #[prost(float, tag = "4")]
+    pub(super) score: f32,
+}
+
+pub(super) const fn encode_quality(quality: ConnectionQuality) -> u32 {
+    match quality {
+        ConnectionQuality::Lost => 0,
+        ConnectionQuality::Poor => 1,
+        ConnectionQuality::Good => 2,
+        ConnectionQuality::Excellent => 3,
+    }
+}
+
+pub(super) const fn decode_quality(number: u32) -> Option<ConnectionQuality> {
+    Some(match number {
+        0 => ConnectionQuality::Lost,
+        1 => ConnectionQuality::Poor,
+        2 => ConnectionQuality::Good,
+        3 => ConnectionQuality::Excellent,
+        _ => return None,
+    })
+}
