@@ -136,6 +136,7 @@ scenario("an operator sees three nodes and their metrics", shared, async ({ late
   });
   assert.equal(await operator.page.$$eval(".plot", (plots) => plots.length), 6);
   await until("a line for each node", () => operator.page.$eval(".plot:nth-child(4) svg", (svg) => svg.children.length === 3));
+  for (const link of ["1-2", "1-3", "2-1", "2-3", "3-1", "3-2"]) await operator.rowReads(link, "Media links", "Mbit/s");
   operator.assertSound();
 });
 
@@ -286,6 +287,7 @@ scenario("when the leader is killed, the console of that very node says so and s
   });
   assert.equal(next, await cluster.leader(cluster.all.filter((one) => one !== node)));
   await operator.reads("2 of 3", ".sums");
+  await operator.rowReads(`${next}-${first}`, "Media links", "down");
   await node.spawn();
   await operator.reads("3 of 3", ".sums");
   operator.assertSound();

@@ -4,6 +4,7 @@ import { h, setText, show } from "../core/dom";
 import { fillRows } from "../core/rows";
 import { bytes } from "../core/size";
 import { alarm, type NodeState } from "./cluster";
+import { linkCells } from "./links";
 import { combine, MEASURES, short } from "./metrics";
 import { mark, row, table } from "./parts";
 import { nodeHue, Plot } from "./plot";
@@ -15,13 +16,14 @@ export class NodesView {
   private readonly alarm = h("p", { class: "alarm", attrs: { role: "alert" } });
   private readonly warnings = h("ul", { class: "warnings", attrs: { "aria-label": "Warnings" } });
   private readonly list = table("Nodes", ["Node", "Role", "State", "Applied", "Behind", "CPU", "Memory", "Log", "Store", "Address"]);
+  private readonly links = table("Media links", ["Media link", "State", "Sent", "Bitrate", "Loss", "Round trip", "Shed encodings"]);
   private readonly plots = MEASURES.map(({ title }) => new Plot(title));
   private signature = "";
 
   constructor(private readonly watch: Watch) {
     const plots = h("div", { class: "plots" }, ...this.plots.map(({ element }) => element));
-    this.element = h("section", { attrs: { "aria-label": "Nodes and metrics" } }, this.alarm, this.warnings, this.list.element, plots);
-    for (const one of [this.alarm, this.warnings]) show(one, false);
+    this.element = h("section", { attrs: { "aria-label": "Nodes and metrics" } }, this.alarm, this.warnings, this.list.element, plots, this.links.element);
+    for (const one of [this.alarm, this.warnings, this.links.element]) show(one, false);
   }
 
   /** Draws what was seen last. */
@@ -40,7 +42,20 @@ export class NodesView {
       this.signature = signature;
       this.list.fill(state.nodes.map((node, index) => this.row(node, rows[index] ?? [])), "No nodes.");
     }
+    this.renderLinks(state.nodes);
     this.draw();
+  }
+
+  private renderLinks(nodes: NodeState[]): void {
+    const rows = nodes.filter(({ state }) => state === "up").flatMap(({ node: from }) => {
+      const links = (this.watch.links.get(from) ?? []).filter(({ to }) => nodes.some(({ node }) => node === to));
+      return links.map((link) => {
+        const state = link.up ? mark("up", "good") : mark("down", "bad");
+        return row(`${from}-${link.to}`, [`${from} → ${link.to}`, state, bytes(link.bytes), ...linkCells(link)]);
+      });
+    });
+    this.links.fill(rows, "No links.");
+    show(this.links.element, nodes.length > 1);
   }
 
   private cells(node: NodeState): string[] {

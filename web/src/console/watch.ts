@@ -2,6 +2,7 @@
 
 import type { Api } from "../core/api";
 import { clusterState, type ClusterState, type Status } from "./cluster";
+import { readLinks, type Link } from "./links";
 import { MEASURES, parseFigures, Track } from "./metrics";
 
 const EVERY_MS = 2_000;
@@ -17,6 +18,8 @@ export class Watch {
   readonly tracks = new Map<number, Track[]>();
   /** The newest metrics of each node. */
   readonly figures = new Map<number, Map<string, number>>();
+  /** The media links from each node. */
+  readonly links = new Map<number, Link[]>();
   private timer: ReturnType<typeof setTimeout> | undefined;
   private over = false;
   private reached: string[] = [];
@@ -73,6 +76,7 @@ export class Watch {
     const tracks = this.tracks.get(node) ?? MEASURES.map((measure) => new Track(measure));
     this.tracks.set(node, tracks);
     const now = Date.now();
+    this.links.set(node, readLinks(text, now, this.links.get(node)));
     for (const track of tracks) track.take(now, figures);
   }
 }

@@ -4,6 +4,7 @@ import { strict as assert } from "node:assert";
 import { test } from "node:test";
 import { refusal } from "../core/api";
 import { alarm, clusterState, type Status } from "../console/cluster";
+import { linkCells, readLinks } from "../console/links";
 import { combine, MEASURES, parseFigures, short, Track, WINDOW_MS, type Measure } from "../console/metrics";
 import { rowsFrom } from "../console/search";
 
@@ -91,4 +92,21 @@ test("a search ends where the letters end", () => {
   assert.deepEqual(rowsFrom(["anna", "anton"], id, "an"), { rows: ["anna", "anton"], over: false });
   assert.deepEqual(rowsFrom(["anna", "ben"], id, "an"), { rows: ["anna"], over: true });
   assert.deepEqual(rowsFrom([], id, ""), { rows: [], over: false });
+});
+
+test("a link shows what was sent and lost since the reading before, and no rate after a restart", () => {
+  const metrics = (n: number) =>
+    [
+      'up{node="3"} 0',
+      'up{node="2"} 1',
+      `bytes_total{node="2",direction="out"} ${n * 500_000}`,
+      'bytes_total{node="2",direction="in"} 7',
+      `packets_total{node="2",direction="out"} ${n * 400}`,
+      `lost_total{node="2"} ${n * 20}`,
+      'rtt_seconds{node="2"} 0.02',
+      'shed_encodings{node="2"} 3',
+    ].map((line) => `stoa_relay_${line}\n`).join("");
+  const links = readLinks(metrics(2), 2_000, readLinks(metrics(1), 0));
+  assert.deepEqual(links.map(linkCells), [["2 Mbit/s", "5 %", "20 ms", "3"], ["", "", "", ""]]);
+  assert.equal(readLinks(metrics(1), 4_000, links)[0]?.recent, undefined);
 });
