@@ -79,12 +79,12 @@ for (const single of [true, false]) {
 
 /** A browser whose line is as `weather` says; `relays` change it. */
 async function behind(weather, room, later, identity) {
-  const { node, chromium } = shared;
+  const node = shared.node.next();
   const { relays, ports } = await relayed(node, later, weather);
-  const participant = later(await chromium.participant(identity));
+  const participant = later(await shared.chromium.participant(identity));
   await detour(participant, ports);
   await participant.connect(node.ws, await joinToken(room, identity));
-  return { participant, relays };
+  return { participant, relays, node };
 }
 
 scenario("a file arrives whole over a slow line, and others are answered meanwhile", shared, async ({ room, later }) => {
@@ -108,7 +108,7 @@ scenario("a file arrives whole over a slow line, and others are answered meanwhi
 scenario("messages to everybody do not wait for a line that takes next to nothing", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
   const ana = later(await chromium.join(node, room, "ana"));
-  const { participant: ben, relays } = await behind("--delay 20", room, later, "ben");
+  const { participant: ben, relays, node: bensNode } = await behind("--delay 20", room, later, "ben");
   const cleo = later(await chromium.join(node, room, "cleo"));
   for (const participant of [ben, cleo]) await counts(participant);
   await sendNumbered(ana, 1, 100);
@@ -119,5 +119,5 @@ scenario("messages to everybody do not wait for a line that takes next to nothin
   await until("cleo to have everything", async () => (await cleo.run(() => window.count.next)) === 2_000);
   assert.equal(await cleo.run(() => window.count.gaps), 0);
   await sent;
-  assert.ok((await node.counted("stoa_media_dropped_total", "reason", "data_slow")) > 0, "ben missed nothing");
+  assert.ok((await bensNode.counted("stoa_media_dropped_total", "reason", "data_slow")) > 0, "ben missed nothing");
 });

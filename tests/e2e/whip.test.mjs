@@ -17,12 +17,12 @@ async function gstreamer(room, identity, later) {
   const made = spawnSync(PYTHON, [join(ROOT, "tests/python/certificate.py")], { encoding: "utf8" });
   assert.equal(made.status, 0, made.stderr);
   const options = { python: DEBIAN_PYTHON, env: { CERTIFICATE: made.stdout } };
-  return later(new Puppet("whip_gstreamer.py", [`${shared.node.http}/whip/${room}`, token], options));
+  return later(new Puppet("whip_gstreamer.py", [`${shared.node.next().http}/whip/${room}`, token], options));
 }
 
 async function aiortc(room, identity, later) {
   const token = await joinToken(room, identity, { canPublish: false });
-  const puppet = later(new Puppet("whep_aiortc.py", [`${shared.node.http}/whep/${room}`, token]));
+  const puppet = later(new Puppet("whep_aiortc.py", [`${shared.node.next().http}/whep/${room}`, token]));
   const started = await puppet.ask("start");
   assert.equal(started.status, 201, JSON.stringify(started));
   return puppet;

@@ -109,9 +109,9 @@ export class Browser {
     return Browser.over("chromium", await puppeteer.launch({ executablePath, args, headless: true }));
   }
 
-  static async firefox() {
+  static async firefox(extraOptions = {}) {
     const options = { browser: "firefox", executablePath: FIREFOX.find(existsSync), headless: true };
-    const launched = await puppeteer.launch({ ...options, extraPrefsFirefox: FIREFOX_PREFS });
+    const launched = await puppeteer.launch({ ...options, ...extraOptions, extraPrefsFirefox: FIREFOX_PREFS });
     return Browser.over("firefox", launched);
   }
 
@@ -146,7 +146,7 @@ export class Browser {
   async join(node, room, identity, { publish = [], grants, token, url, ...options } = {}) {
     const participant = await this.participant(identity);
     const access = token ?? (await joinToken(room, identity, grants));
-    await participant.connect(url ?? node.ws, access, options);
+    await participant.connect(url ?? (node.next?.() ?? node).ws, access, options);
     for (const source of publish) await participant.publish(source);
     return participant;
   }

@@ -21,7 +21,7 @@ export async function stoa(...args) {
 export class Cluster {
   /**
    * Starts nodes 1 to `size`, and has 1 take in the others. `place` says where each is to run, if not on loopback as it
-   * is.
+   * is, and may give it `shards`, more lines of `rtc`, and other `announced` addresses (none: the machine's own).
    */
   static async start(size = 3, place = () => ({})) {
     const cluster = new Cluster();
@@ -31,12 +31,13 @@ export class Cluster {
     const certificates = join(cluster.dir, "certificates");
     await stoa("cluster", "init", "--out", certificates, "--nodes", ids.join(","));
     for (const id of ids) {
-      const { host = "127.0.0.1", env: own = {}, ...where } = await place(id);
+      const { host = "127.0.0.1", env: own = {}, shards = 1, rtc = [], announced = [host], ...where } = await place(id);
       const config = [
-        `bind = "${host}"`, "drain_s = 0", "[rtc]", "shards = 1", 'bind = "0.0.0.0"', `node_ips = ["${host}"]`, "[chat]", "sign_up = true",
+        `bind = "${host}"`, "drain_s = 0", "[rtc]", `shards = ${shards}`, 'bind = "0.0.0.0"', `node_ips = ${JSON.stringify(announced)}`, ...rtc,
+        "[chat]", "sign_up = true",
         "[cluster]", `node = ${id}`, `certificates = "${join(certificates, `node-${id}`)}"`, `join = ${id > 1}`,
       ].join("\n");
-      const options = { ...where, host, config, dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}`, ...own }, ready: id === 1 };
+      const options = { dev: false, ...where, host, config, env: { STOA_KEYS: `${KEY}: ${SECRET}`, ...own }, ready: id === 1 };
       cluster.nodes.set(id, await StoaNode.start(options));
     }
     for (const id of ids.slice(1)) await cluster.add(id);
@@ -50,6 +51,15 @@ export class Cluster {
 
   get all() {
     return [...this.nodes.values()];
+  }
+
+  /** Waits until media passes between every two nodes. */
+  async linked() {
+    for (const [from, node] of this.nodes) {
+      for (const to of [...this.nodes.keys()].filter((id) => id !== from)) {
+        await until(`the relay from node ${from} to ${to}`, () => node.counted("stoa_relay_up", "node", to));
+      }
+    }
   }
 
   /** Lines of `stoa cluster status`, asked of one node. */

@@ -56,6 +56,13 @@ export class StoaNode {
     return [this.base + 2, this.base + 3];
   }
 
+  /** The node for the next participant: this one, or in turn each of `spread`. */
+  next() {
+    if (!this.spread) return this;
+    this.spread.push(this.spread.shift());
+    return this.spread[0];
+  }
+
   get pid() {
     return this.child.pid;
   }

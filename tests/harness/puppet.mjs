@@ -71,7 +71,7 @@ export class PythonParticipant extends Puppet {
     const participant = new PythonParticipant("participant.py");
     participant.identity = identity;
     const access = token ?? (await joinToken(room, identity, grants));
-    await participant.ask("join", { url: url ?? node.ws, token: access, single, auto });
+    await participant.ask("join", { url: url ?? (node.next?.() ?? node).ws, token: access, single, auto });
     for (const source of publish) await participant.ask("publish", { source });
     return participant;
   }

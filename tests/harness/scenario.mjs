@@ -6,11 +6,14 @@ import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 
 import { Browser } from "./browser.mjs";
+import { Cluster } from "./cluster.mjs";
 import { StoaNode } from "./node.mjs";
 
 const OUT = join(dirname(fileURLToPath(import.meta.url)), "../out");
 /** No scenario may hang the run. */
 const SCENARIO_MS = 240_000;
+/** `STOA_SPREAD=3`: the shared node is one of three, and participants join them in turn. */
+const SPREAD = Number(process.env.STOA_SPREAD ?? 1);
 
 /**
  * Declares what the scenarios of a file share: `{node, chromium, firefox}` as asked for. Cameras send two simulcast
@@ -19,7 +22,8 @@ const SCENARIO_MS = 240_000;
 export function stage({ node = {}, chromium = false, firefox = false, camera = "h360" } = {}) {
   const shared = {};
   before(async () => {
-    if (node) shared.node = await StoaNode.start(typeof node === "function" ? await node(shared) : node);
+    const options = typeof node === "function" ? await node(shared) : node;
+    if (node) shared.node = await (SPREAD > 1 ? startSpread(shared, options) : StoaNode.start(options));
     if (chromium) shared.chromium = Object.assign(await Browser.chromium(), { camera });
     if (firefox) shared.firefox = Object.assign(await Browser.firefox(), { camera });
   });
@@ -27,9 +31,17 @@ export function stage({ node = {}, chromium = false, firefox = false, camera = "
     await shared.chromium?.close();
     await shared.firefox?.close();
     await shared.node?.stop();
+    await shared.spread?.close();
     shared.webhooks?.close();
   });
   return shared;
+}
+
+async function startSpread(shared, options) {
+  if (options.config) throw new Error("STOA_SPREAD cannot merge a configuration file: use env or args");
+  shared.spread = await Cluster.start(SPREAD, () => ({ dev: true, ...options, shards: 2, announced: [] }));
+  await shared.spread.linked();
+  return Object.assign(shared.spread.all[0], { spread: shared.spread.all });
 }
 
 let roomsMade = 0;
@@ -58,7 +70,10 @@ async function keepEvidence(sentence, shared, closing) {
   mkdirSync(OUT, { recursive: true });
   const name = sentence.replaceAll(/[^a-z0-9]+/gi, "-").slice(0, 80);
   const parts = [];
-  if (shared.node) parts.push("== node", shared.node.tail(2000));
+  const clusters = [...Object.values(shared), ...closing].filter((thing) => thing instanceof Cluster);
+  for (const node of new Set([shared.node, ...clusters.flatMap((cluster) => cluster.all)])) {
+    if (node) parts.push(`== node at ${node.http}`, node.tail(2000));
+  }
   for (const thing of closing) {
     if (thing.page) parts.push(`== page of ${thing.identity}`, ...(thing.page.lines ?? []));
     if (thing.log) parts.push(`== ${thing.script ?? "process"} ${thing.identity ?? ""}`, ...thing.log);

@@ -184,6 +184,7 @@ class Participant:
                 if stat.HasField("inbound_rtp"):
                     inbound = stat.inbound_rtp.inbound
                     seen["frames"] = max(seen["frames"], inbound.frames_decoded)
+                    seen["decoded"] = inbound.frames_decoded
                     seen["width"], seen["height"] = inbound.frame_width, inbound.frame_height
 
     async def stats(self, _):
