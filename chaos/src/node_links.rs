@@ -21,9 +21,10 @@ pub(crate) fn print(args: &NodeLinks) -> Result<()> {
     for percent in [1, 5, 10] {
         let runs = run(seeds, |_| Scenario::lossy(percent))?;
         let missing = worst(&runs, |run| run.audio_missing.max(run.video_missing));
-        let lost =
-            worst(&runs, |run| 100.0 * run.stats.lost as f64 / run.stats.packets_sent as f64);
-        cells.push(format!("{missing:.3} % ({lost:.1} % before repair)"));
+        let again = worst(&runs, |run| {
+            100.0 * run.stats.retransmitted as f64 / run.stats.packets_sent as f64
+        });
+        cells.push(format!("{missing:.3} % ({again:.1} % retransmitted)"));
     }
     say(&format!(r#"{{"row": 6, "measured": "{}; simulated"}}"#, cells.join(", ")));
     let runs = run(seeds, |seed| Scenario::narrowing(5_000, seed))?;
