@@ -43,6 +43,7 @@
 
 pub mod api;
 mod clock;
+mod config;
 mod demux;
 mod driver;
 mod error;
