@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, time::Duration};
 
-use gateway_core::node_api::{ClientState, Join, Joined, Reply, SessionEvent};
+use gateway_core::node_api::{ClientState, Joined, Migration, Reply, SessionEvent};
 use proto::{
     id::{ParticipantSid, RoomName},
     level::Level,
@@ -30,8 +30,9 @@ const DEPARTURES_KEPT_FOR: Duration = Duration::from_secs(60);
 pub(super) struct Departures(VecDeque<(LogTime, RoomName, Participant, LeaveReason)>);
 
 impl Control {
-    /// Asks the log for a participant of another node; its session then opens as after a join.
-    pub(super) fn on_migrate(&self, sid: ParticipantSid, join: Box<Join>, reply: Reply<Joined>) {
+    /// Asks the log for a participant of another node.
+    pub(super) fn on_migrate(&self, migration: Box<Migration>, reply: Reply<Joined>) {
+        let Migration { sid, join, .. } = &*migration;
         if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
             let _ = reply.send(Err(refusal));
             return;
@@ -42,11 +43,21 @@ impl Control {
             action: ParticipantAction::Migrate { node: self.log.node() },
         };
         let command = Command { room: join.room.clone(), action };
-        self.submit(&command, Continuation::Join { join, sid, reply, feeds: None });
+        self.submit(&command, Continuation::Migrate { migration, reply });
+    }
+
+    /// Opens and restores the session in one step: others who migrate at the same time must find
+    /// its tracks, or their answers would lack them.
+    pub(super) fn on_migrated(&mut self, migration: Migration, reply: Reply<Joined>) {
+        let Migration { sid, join, client } = migration;
+        if !self.sessions.contains_key(&sid) {
+            self.open_session(self.now(), join, (sid.clone(), reply), None);
+            self.restore_session(&sid, client);
+        }
     }
 
     /// Restores what a migrated session sent and received, before its first offer.
-    pub(super) fn restore_session(&mut self, sid: &ParticipantSid, client: ClientState) {
+    fn restore_session(&mut self, sid: &ParticipantSid, client: ClientState) {
         let Some(session) = self.sessions.get_mut(sid) else { return };
         let found = self.updates.state().rooms.participant(&session.room, &session.identity);
         let Some(mut participant) = found.cloned() else { return };

@@ -1,6 +1,22 @@
 //! The state that a migrating client brings from its former node.
 
-use proto::{id::TrackSid, media::Mid};
+use proto::{
+    id::{ParticipantSid, TrackSid},
+    media::Mid,
+};
+
+use super::Join;
+
+/// A request to host a session of another node.
+#[derive(Debug)]
+pub struct Migration {
+    /// The session.
+    pub sid: ParticipantSid,
+    /// Its verified token and its client. Rights and description stay those in the log.
+    pub join: Join,
+    /// What it sends and receives.
+    pub client: ClientState,
+}
 
 /// What the log does not know of a session. It is the client's word, and grants nothing.
 #[derive(Debug, Default, PartialEq, Eq)]

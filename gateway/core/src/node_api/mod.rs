@@ -29,7 +29,7 @@ mod viewer;
 
 pub use self::{
     call::{Answer, Call},
-    migration::ClientState,
+    migration::{ClientState, Migration},
     viewer::ViewerMessage,
 };
 
@@ -49,12 +49,10 @@ pub enum Request {
         /// Answered when the participant is in the room.
         reply: Reply<Joined>,
     },
-    /// A participant of another node goes on here. [`Message::Restore`] follows the reply.
+    /// A participant of another node goes on here.
     Migrate {
-        /// The session.
-        session: ParticipantSid,
-        /// Token and client. Rights and description stay those in the log.
-        join: Box<Join>,
+        /// The session and its state.
+        migration: Box<Migration>,
         /// Answered when this node is the host.
         reply: Reply<Joined>,
     },
@@ -258,8 +256,6 @@ pub enum Message {
     /// The client resumed on a new socket: an ICE restart follows from its side, or is wanted from
     /// ours in dual mode.
     Resumed,
-    /// The first message of a session that has migrated.
-    Restore(Box<ClientState>),
     /// The participant leaves.
     Leave {
         /// The reason.

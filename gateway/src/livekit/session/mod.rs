@@ -22,7 +22,9 @@ use crate::{
     ApiState,
     api::sessions::{Arrival, Handle},
     auth::Token,
-    node_api::{Answer, Call, Join, Joined, Leave, Message, Request, SessionEvent},
+    node_api::{
+        Answer, Call, ClientState, Join, Joined, Leave, Message, Migration, Request, SessionEvent,
+    },
 };
 
 mod signal_socket;
@@ -182,7 +184,7 @@ impl Session {
                     }
                 }
                 Output::Resync(room) => self.resync(room).await,
-                Output::Migrate => self.migrate().await,
+                Output::Migrate(client) => self.migrate(*client).await,
                 Output::Close => {
                     if let Some(link) = self.link.take() {
                         link.close();
@@ -219,11 +221,11 @@ impl Session {
         }
     }
 
-    async fn migrate(&mut self) {
+    async fn migrate(&mut self, client: ClientState) {
         let Some(join) = self.migration.take() else { return };
-        let session = self.registered.sid.clone();
-        if let Err(error) = self.shared.ask(|reply| Request::Migrate { session, join, reply }).await
-        {
+        let sid = self.registered.sid.clone();
+        let migration = Box::new(Migration { sid, join: *join, client });
+        if let Err(error) = self.shared.ask(|reply| Request::Migrate { migration, reply }).await {
             tracing::info!(participant = %self.registered.sid, %error, "migration refused");
             self.signal.fail_migration("refused");
         }

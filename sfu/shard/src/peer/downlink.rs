@@ -69,6 +69,8 @@ struct Types {
 #[derive(Debug, Default)]
 pub(super) struct Downlink {
     pub(super) sections: Vec<Section>,
+    /// Free sections are offered as active: pion stops the receiver of an inactive one for good.
+    pub(super) keeps_active: bool,
     /// Tracks that get a new section with the shard's next offer.
     pub(super) fresh: Vec<(MediaKind, SectionTrack)>,
     /// The name of the track that each section carried before a migration.
@@ -227,6 +229,11 @@ impl Downlink {
         for (index, section) in self.sections.iter_mut().enumerate() {
             let Some(id) = stream_id(index) else { return };
             section.live = !section.closed;
+            if self.keeps_active && section.signalled.is_none() {
+                // Padding would look like a new track. The next track gets a fresh SSRC.
+                session.outbound.close(id);
+                continue;
+            }
             let spec = spec(rtc, section).filter(|_| !section.closed);
             let types = payload_types(rtc, section.mid);
             let (Some(spec), Some(payload_types)) = (spec, types) else {

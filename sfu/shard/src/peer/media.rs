@@ -87,6 +87,7 @@ impl Connection {
             if self.uplink.starts(track, quality) {
                 let started = ConnectionEvent::Started(track, quality, packet.packet.codec);
                 sink.events.push((self.slot, started));
+                self.on_first_packet(packet, sink.counters);
             }
         }
         Ok(())

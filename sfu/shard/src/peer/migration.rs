@@ -3,10 +3,11 @@
 //! The client only restarts ICE. The answer carries another certificate, so libwebrtc also starts a
 //! new DTLS handshake, and keeps its transceivers and data channels.
 
-use proto::media::Mid;
+use proto::media::{MediaKind, Mid};
 use str0m::channel::ChannelConfig;
 
-use super::{connection::Connection, data, simulcast_ssrcs::SimulcastSsrcs};
+use super::{burst::BurstPacket, connection::Connection, data, simulcast_ssrcs::SimulcastSsrcs};
+use crate::metrics::ShardMetrics;
 
 impl Connection {
     /// Prepares for the first offer of a client that was connected to another node.
@@ -33,6 +34,17 @@ impl Connection {
                 opened.push(id);
                 direct.create_data_channel(ChannelConfig { negotiated: id, ..config });
             }
+        }
+    }
+
+    /// Migrated video starts between key frames, and none could be requested before its SSRC came.
+    pub(super) fn on_first_packet(&mut self, first: &BurstPacket, counters: &ShardMetrics) {
+        if self.is_migrated
+            && first.packet.codec.kind() == MediaKind::Video
+            && let Some(encoding) = self.uplink.encoding(first.track, first.quality)
+            && self.session.inbound.request_keyframe(encoding)
+        {
+            counters.feedback.plis_out.add(1);
         }
     }
 

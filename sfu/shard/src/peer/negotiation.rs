@@ -132,7 +132,7 @@ impl Connection {
             }
             // Off and on again makes str0m offer even when only the names change.
             api.set_direction(section.mid, Direction::Inactive);
-            if wanted.is_some() {
+            if wanted.is_some() || self.downlink.keeps_active {
                 api.set_direction(section.mid, Direction::SendOnly);
             }
         }
@@ -161,9 +161,10 @@ impl Connection {
         self.negotiation = Negotiation::Offered { pending, restart };
         self.downlink.mark_signalled();
         let lines = sdp::lines(&text);
+        let free = if self.downlink.keeps_active { Outbound::Idle } else { Outbound::Keep };
         let sdp = sdp::rewrite(&text, |line| Edit {
             fec: (line.kind == MediaKind::Video).then_some(FEC_PAYLOAD_TYPE),
-            ..self.edit(line, Outbound::Keep)
+            ..self.edit(line, free.clone())
         });
         Some(LocalDescription { sections: self.sections(&lines), sdp, displaced: Vec::new() })
     }
@@ -181,6 +182,7 @@ impl Connection {
         let state = std::mem::replace(&mut self.negotiation, Negotiation::Stable);
         let Negotiation::Offered { pending, restart } = state else { return Err(Error::NoOffer) };
         self.rtc.sdp_api().accept_answer(pending, answer).map_err(Error::Negotiation)?;
+        self.downlink.keeps_active = sdp::is_from_pion(sdp);
         if let Some(new) = restart {
             self.rtc.direct_api().set_local_ice_credentials(ice(&new));
             self.credentials = new;

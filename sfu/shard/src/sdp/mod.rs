@@ -244,6 +244,8 @@ pub enum Outbound {
     Named(String, String),
     /// Nothing: the section is inactive, or only receives.
     Nothing,
+    /// No track, but the direction stays.
+    Idle,
 }
 
 /// Writes edits into a description; `edit` is asked for each section of audio or video.
@@ -295,7 +297,8 @@ fn rewrite_section(out: &mut String, section: &str, edit: &Edit<'_>) {
             match &edit.outbound {
                 Outbound::Keep => push(out, line),
                 Outbound::Named(stream, track) => name_line(out, line, stream, track),
-                Outbound::Nothing => silence_line(out, line),
+                Outbound::Idle if Direction::parse(line).is_some() => push(out, line),
+                Outbound::Nothing | Outbound::Idle => silence_line(out, line),
             }
         }
     }
@@ -401,6 +404,12 @@ pub fn replace_credentials(sdp: &str, old: &Credentials, new: &Credentials) -> S
 /// A description without its SCTP INIT chunk (draft-hancke-tsvwg-snap).
 pub(crate) fn without_sctp_init(sdp: &str) -> String {
     sdp.split_inclusive('\n').filter(|line| !line.starts_with("a=sctp-init:")).collect()
+}
+
+/// Whether pion wrote a description: libwebrtc puts a space before `WMS`, and Firefox names itself
+/// as the origin.
+pub(crate) fn is_from_pion(sdp: &str) -> bool {
+    ["o=- ", "a=msid-semantic:WMS"].iter().all(|name| attribute(split(sdp).0, name).is_some())
 }
 
 /// Whether a name may stand in `a=msid` (RFC 8830: 1 to 64 token characters).

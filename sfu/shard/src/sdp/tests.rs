@@ -194,3 +194,13 @@ fn msid_names_are_tokens() {
     assert!(is_msid_name("PA_x|TR_y"));
     assert!(!is_msid_name("a b") && !is_msid_name("") && !is_msid_name(&"x".repeat(65)));
 }
+
+#[test]
+fn pion_is_recognized_and_its_idle_sections_stay_active_without_a_source() {
+    let pion = ANSWER.replace(": WMS xyz", ":WMS *");
+    assert!(is_from_pion(&pion));
+    assert!(!is_from_pion(ANSWER) && !is_from_pion(&pion.replace("o=-", "o=mozilla")));
+    let text = rewrite(ANSWER, |_| edit(Outbound::Idle, ""));
+    assert!(lines(&text).iter().all(|line| line.direction == Direction::SendOnly));
+    assert!(!text.contains("a=msid:") && sources(&text).is_empty());
+}

@@ -74,8 +74,7 @@ impl Signal {
         let (Some(state), Some(client)) = (state, client) else {
             return self.fail_migration("mismatch");
         };
-        self.outputs.push_back(Output::Migrate);
-        self.send_to_node(Message::Restore(Box::new(client)));
+        self.outputs.push_back(Output::Migrate(Box::new(client)));
         if self.profile.never_pause_video {
             self.send_to_node(Message::DisableVideoPause);
         }

@@ -30,7 +30,7 @@ use self::{
 use super::{convert, negotiate::Uplink};
 use crate::{
     auth::{Description, Token},
-    node_api::{Joined, Message},
+    node_api::{ClientState, Joined, Message},
 };
 
 mod event;
@@ -117,7 +117,7 @@ pub enum Output {
     Resync(RoomName),
     /// Have the node take the participant over before anything that follows; if it cannot, call
     /// [`Signal::fail_migration`].
-    Migrate,
+    Migrate(Box<ClientState>),
     /// Close the socket after what was sent; the session goes on.
     Close,
     /// The session is over: send what is waiting, close the socket, forget it.

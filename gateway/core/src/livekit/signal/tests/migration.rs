@@ -1,7 +1,6 @@
 //! Tests of a session that comes from another node.
 
 use super::*;
-use crate::node_api::ClientState;
 
 const OFFER: &str = "v=0\r\nm=video 9\r\na=mid:1\r\na=msid:- cam\r\na=simulcast:send q;h\r\n";
 const ANSWER: &str = "v=0\r\nm=video 9\r\na=mid:2\r\na=sendonly\r\na=msid:PA_bob|camera TR_bob\r\n";
@@ -53,10 +52,8 @@ fn a_session_migrates_with_its_offer_and_not_before() {
         assert!(bench.reported.is_empty() && bench.rest.is_empty());
     }
     bench.request(Request::Offer(description(OFFER)));
-    assert!(matches!(bench.rest.as_slice(), [Output::Migrate]));
-    let [Message::Restore(client), .., Message::Offer { .. }, Message::Mute { .. }] =
-        bench.reported.as_slice()
-    else {
+    let [Output::Migrate(client)] = bench.rest.as_slice() else { panic!("{:?}", bench.rest) };
+    let [.., Message::Offer { .. }, Message::Mute { .. }] = bench.reported.as_slice() else {
         panic!("{:?}", bench.reported)
     };
     let expected = ClientState {
@@ -87,7 +84,7 @@ fn a_migration_that_the_node_refuses_gets_no_fresh_token() {
     let mut bench = migrating(token_with_ssrcs());
     bench.request(sync_state("TR_cam"));
     bench.signal.handle_request(bench.now, Request::Offer(description(OFFER)));
-    assert!(matches!(bench.signal.poll_output(), Some(Output::Migrate)));
+    assert!(matches!(bench.signal.poll_output(), Some(Output::Migrate(_))));
     bench.signal.fail_migration("refused");
     assert_rejoins(bench.drain());
     assert!(bench.fresh.is_empty());
