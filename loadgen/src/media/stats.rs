@@ -47,6 +47,10 @@ pub(crate) struct Latencies {
     pub(crate) frame: Histogram,
     pub(crate) audio: Histogram,
     pub(crate) message: Histogram,
+    /// From asking for a larger encoding until its first frame.
+    pub(crate) switch_up: Histogram,
+    /// The same for the smallest encoding.
+    pub(crate) switch_down: Histogram,
 }
 
 /// Participants in rooms.
@@ -81,6 +85,8 @@ pub(crate) struct Stats {
     pub(crate) media: DeliveryCount,
     /// Of these, how many came after later ones: overtaken, or retransmitted.
     pub(crate) overtaken: u64,
+    /// Bytes of received RTP payloads, without headers and padding.
+    pub(crate) payload_bytes: u64,
     /// Audio packets that were there when they had to be played.
     pub(crate) audio: DeliveryCount,
     pub(crate) video: VideoStats,
@@ -143,6 +149,7 @@ impl Stats {
         self.media.add(other.media);
         self.audio.add(other.audio);
         self.overtaken += other.overtaken;
+        self.payload_bytes += other.payload_bytes;
         self.video.merge(&other.video);
         self.latencies.merge(&other.latencies);
         self.generator.late.merge(&other.generator.late);
@@ -174,5 +181,7 @@ impl Latencies {
         self.frame.merge(&other.frame);
         self.audio.merge(&other.audio);
         self.message.merge(&other.message);
+        self.switch_up.merge(&other.switch_up);
+        self.switch_down.merge(&other.switch_down);
     }
 }

@@ -11,13 +11,13 @@ import { within } from "../wait.mjs";
 const CHAOS = process.env.CHAOS ?? join(dirname(STOA), "stoa-chaos");
 
 export class Shaper {
-  /** Relays to a port of this machine; `weather` are words as `stoa-chaos shape --help` tells them. */
-  static async to(port, weather = "") {
+  /** Relays to a port of `host`; `weather` are words as `stoa-chaos shape --help` tells them. */
+  static async to(port, weather = "", host = "127.0.0.1") {
     if (!existsSync(CHAOS)) throw new Error(`${CHAOS} is not built: run cargo build -p chaos`);
     const shaper = new Shaper();
     const words = weather.split(" ").filter(Boolean);
     // On all addresses: Firefox reaches those of this machine only from the same one.
-    const ends = ["--listen", "0.0.0.0:0", "--to", `127.0.0.1:${port}`];
+    const ends = ["--listen", "0.0.0.0:0", "--to", `${host}:${port}`];
     shaper.child = spawn(CHAOS, ["shape", ...ends, ...words], { stdio: ["pipe", "pipe", "inherit"] });
     shaper.lines = createInterface({ input: shaper.child.stdout })[Symbol.asyncIterator]();
     const line = await shaper.line();

@@ -1,5 +1,6 @@
 //! Media client: one participant's WebRTC connection, with its sender and playout models.
 
+mod factory;
 mod faulty_client;
 mod sender;
 mod socket;
@@ -7,7 +8,6 @@ mod socket;
 use std::{
     collections::BTreeMap,
     net::{IpAddr, SocketAddr},
-    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -17,13 +17,12 @@ use str0m::{
     Candidate, Event, IceConnectionState, Input, Output, Rtc,
     change::{SdpAnswer, SdpOffer, SdpPendingOffer},
     channel::{ChannelConfig, ChannelId, Reliability},
-    config::{CryptoProvider, DtlsCert},
     media::{Direction, KeyframeRequestKind, MediaKind, Mid, Simulcast, SimulcastLayer},
     net::{Protocol, Receive},
-    rtp::{Extension, ExtensionMap, RtpPacket, Ssrc, Vp8Descriptor},
+    rtp::{RtpPacket, Ssrc, Vp8Descriptor},
 };
 
-pub(crate) use self::socket::Buffers;
+pub(crate) use self::{factory::RtcFactory, socket::Buffers};
 use self::{faulty_client::FaultInjector, sender::MediaSender, socket::Socket};
 use super::{
     playout::{AudioReceiver, PacketInfo, VideoReceiver},
@@ -62,41 +61,6 @@ impl<'a> Tick<'a> {
     fn refresh(&mut self) {
         self.now = clock::instant();
         self.at = clock::since_beginning(self.now);
-    }
-}
-
-/// What all clients share.
-#[derive(Clone)]
-pub(crate) struct RtcFactory {
-    crypto: Arc<CryptoProvider>,
-    /// Making a key for each would cost more than the handshake.
-    certificate: DtlsCert,
-}
-
-impl RtcFactory {
-    /// Makes the certificate.
-    pub(crate) fn make() -> Result<Self> {
-        let crypto = str0m::crypto::from_feature_flags();
-        let certificate = crypto.dtls_provider.generate_certificate().context("no certificate")?;
-        Ok(Self { crypto: Arc::new(crypto), certificate })
-    }
-
-    fn build(&self, now: Instant) -> Rtc {
-        let mut map = ExtensionMap::empty();
-        map.set(1, Extension::AudioLevel);
-        map.set(3, Extension::TransportSequenceNumber);
-        map.set(4, Extension::RtpMid);
-        map.set(10, Extension::RtpStreamId);
-        map.set(11, Extension::RepairedRtpStreamId);
-        Rtc::builder()
-            .set_crypto_provider(Arc::clone(&self.crypto))
-            .set_dtls_cert(self.certificate.clone())
-            .set_rtp_mode(true)
-            .set_extension_map(map)
-            .clear_codecs()
-            .enable_opus(true, false)
-            .enable_vp8(true)
-            .build(now)
     }
 }
 
@@ -178,6 +142,15 @@ impl Client {
     /// Sends only the subscribed encodings, listed smallest first.
     pub(crate) fn want(&mut self, at: Duration, wanted: [bool; 3]) {
         self.peer.sender.want(at, wanted);
+    }
+
+    /// Times the switch of every camera to an encoding.
+    pub(crate) fn await_layer(&mut self, layer: u8, turn: &mut Tick<'_>) {
+        for stream in self.peer.streams.values_mut() {
+            if let Stream::Video(camera) = stream {
+                camera.await_layer(turn.at, layer, turn.stats);
+            }
+        }
     }
 
     /// Reads what came.
@@ -454,6 +427,7 @@ impl Peer {
             self.streams.insert(*ssrc, stream);
         }
         let (seq, payload) = (*packet.seq_no, &*packet.payload);
+        turn.stats.payload_bytes += payload.len() as u64;
         // In ticks: a video clock has 90 in a millisecond, that of Opus 48.
         let made = |in_a_ms| Duration::from_micros(packet.time.numer() * 1_000 / in_a_ms);
         match self.streams.get_mut(&ssrc) {

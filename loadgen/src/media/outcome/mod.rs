@@ -98,13 +98,15 @@ impl Outcome {
 
     /// Waits that there were, in milliseconds.
     fn waits(&self) -> Vec<(&'static str, [String; 4])> {
-        let Latencies { frame, audio, message, .. } = &self.stats.latencies;
+        let Latencies { frame, audio, message, switch_up, switch_down, .. } = &self.stats.latencies;
         let all = [
             ("join, ms", &self.arrivals.join),
             ("first frame, ms", &self.arrivals.first_frame),
             ("video, ms", frame),
             ("audio, ms", audio),
             ("data message, ms", message),
+            ("switch up, ms", switch_up),
+            ("switch down, ms", switch_down),
         ];
         let reported = |of: &Histogram| [of.ms(500), of.ms(950), of.ms(990), of.max_ms()].map(ms);
         let there = all.into_iter().filter(|(_, of)| of.count() > 0);
@@ -192,7 +194,7 @@ impl Outcome {
 
     /// Everything, for programs.
     pub(crate) fn json(&self) -> Value {
-        let Latencies { frame, audio, message, .. } = &self.stats.latencies;
+        let Latencies { frame, audio, message, switch_up, switch_down, .. } = &self.stats.latencies;
         let wait = |of: &Histogram| json!({ "count": of.count(), "p50": of.ms(500), "p95": of.ms(950), "p99": of.ms(990), "max": of.max_ms() });
         let Stats { media, sent, received, video, participants, .. } = &self.stats;
         let [expected, here] = self.participants;
@@ -200,9 +202,10 @@ impl Outcome {
             "people": { "expected": expected, "here": here, "lost": participants.lost, "refused": self.refusals },
             "joinMs": wait(&self.arrivals.join), "firstPictureMs": wait(&self.arrivals.first_frame),
             "pictureMs": wait(frame), "soundMs": wait(audio), "messageMs": wait(message),
+            "switchUpMs": wait(switch_up), "switchDownMs": wait(switch_down),
             "measuredS": self.time.as_secs_f64(),
             "sent": { "packets": sent.packets, "bytes": sent.bytes },
-            "received": { "packets": received.packets, "bytes": received.bytes, "media": media.there },
+            "received": { "packets": received.packets, "bytes": received.bytes, "media": media.there, "payloadBytes": self.stats.payload_bytes },
             "lostPercent": media.missing() * 100.0, "overtaken": self.stats.overtaken, "concealedPercent": self.stats.audio.missing() * 100.0,
             "pictures": { "seen": video.layers, "ofOthers": video.foreign, "frozenPercent": video.frozen_part() * 100.0,
                 "freezes": video.freezes, "views": video.views, "frozenViews": video.frozen_views },

@@ -42,6 +42,10 @@ pub(crate) struct VideoReceiver {
     moved_at: Duration,
     is_shown: bool,
     froze_at: Option<Duration>,
+    /// The encoding of the last frame.
+    layer: Option<u8>,
+    /// Another one that was asked for, and when.
+    awaited: Option<(u8, Duration)>,
 }
 
 impl VideoReceiver {
@@ -55,6 +59,8 @@ impl VideoReceiver {
             moved_at: at,
             is_shown: false,
             froze_at: None,
+            layer: None,
+            awaited: None,
         }
     }
 
@@ -68,10 +74,14 @@ impl VideoReceiver {
     ) -> bool {
         stats.count(self.arrivals.on_packet(seq));
         let mut is_new = false;
-        let Self { video, buffer, flow, froze_at, .. } = self;
+        let Self { video, buffer, flow, froze_at, layer, awaited, .. } = self;
         video.on_piece(seq, piece, |piece| {
             is_new = true;
             note_video(at, piece.mark, stats);
+            *layer = piece.mark.map(|mark| mark.layer);
+            if let Some(switch) = awaited.take_if(|(wanted, _)| Some(*wanted) == *layer) {
+                note_switch(at, switch, stats);
+            }
             let shown_at = at + buffer.wait(at, piece.made).unwrap_or_default();
             let Some(gap) = flow.on_frame(shown_at) else { return };
             stats.video.watched += gap.time;
@@ -85,6 +95,14 @@ impl VideoReceiver {
             (self.is_shown, self.moved_at) = (true, at);
         }
         is_new
+    }
+
+    /// Starts timing a switch of encodings. An unfinished one counts with its time so far.
+    pub(crate) fn await_layer(&mut self, at: Duration, layer: u8, stats: &mut Stats) {
+        if let Some(unfinished) = self.awaited {
+            note_switch(at, unfinished, stats);
+        }
+        self.awaited = self.layer.filter(|shown| *shown != layer).map(|_| (layer, at));
     }
 
     /// Whether a key frame has to be asked for now.
@@ -110,6 +128,12 @@ impl VideoReceiver {
         stats.video.views += 1;
         stats.video.frozen_views += u64::from(self.froze_at.is_some_and(|froze| froze >= from));
     }
+}
+
+fn note_switch(at: Duration, (layer, asked_at): (u8, Duration), stats: &mut Stats) {
+    let all = &mut stats.latencies;
+    let switches = if layer == 0 { &mut all.switch_down } else { &mut all.switch_up };
+    switches.record(at.saturating_sub(asked_at));
 }
 
 fn note_video(at: Duration, mark: Option<Mark>, stats: &mut Stats) {

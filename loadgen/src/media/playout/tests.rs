@@ -136,3 +136,22 @@ fn audio_that_comes_too_late_is_concealed() {
     speaker.on_audio(ms(5_300), (7, made(7)), None, &mut stats);
     assert_eq!((stats.media.there, stats.overtaken), (10, 1), "better late than never");
 }
+
+#[test]
+fn a_switch_lasts_until_the_new_encoding_or_the_next_request() {
+    let (mut camera, mut stats) = (VideoReceiver::new(ms(0)), Stats::default());
+    let frame = |layer| PacketInfo {
+        starts_key: true,
+        mark: Some(Mark { sent_at: ms(0), layer }),
+        ..piece(1)
+    };
+    camera.on_piece(ms(0), 0, frame(1), &mut stats);
+    camera.await_layer(ms(10), 0, &mut stats);
+    camera.on_piece(ms(30), 1, frame(1), &mut stats);
+    camera.on_piece(ms(60), 2, frame(0), &mut stats);
+    camera.await_layer(ms(100), 1, &mut stats);
+    camera.await_layer(ms(900), 0, &mut stats);
+    camera.on_piece(ms(930), 3, frame(0), &mut stats);
+    let seen = [stats.latencies.switch_down, stats.latencies.switch_up];
+    assert_eq!(seen.map(|times| (times.count(), times.max_ms())), [(1, 50.0), (1, 800.0)]);
+}

@@ -11,7 +11,7 @@ use figment::providers::{Format as _, Toml};
 use serde_json::Value;
 
 use super::{
-    server::PortMapping,
+    server::{Participant, PortMapping},
     test_media::{Encoding, Video, encodings},
 };
 use crate::report::float;
@@ -51,8 +51,12 @@ pub(crate) struct Args {
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Target {
     /// A node, such as `http://127.0.0.1:7880` or `https://rooms.example.com`; once for each.
+    /// The participants of every room are spread over them.
     #[arg(long, default_value = "http://127.0.0.1:7880")]
     pub(crate) url: Vec<String>,
+    /// Nodes for publishers, if not those of `--url`.
+    #[arg(long)]
+    pub(crate) publisher_url: Vec<String>,
     /// An API key of the nodes.
     #[arg(long, default_value = "devkey", env = "STOA_LOADGEN_KEY")]
     pub(crate) api_key: String,
@@ -102,6 +106,9 @@ pub(crate) struct Load {
     /// Cameras send smaller encodings as well.
     #[arg(long, num_args = 0..=1, default_missing_value = "true", default_value_t = false, action = ArgAction::Set)]
     pub(crate) simulcast: bool,
+    /// Seconds after which subscribers switch between the smallest and the largest encoding.
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) switch: Option<u16>,
     /// Publishers have microphones and speak in turns.
     #[arg(long, num_args = 0..=1, default_missing_value = "true", default_value_t = false, action = ArgAction::Set)]
     pub(crate) audio: bool,
@@ -185,6 +192,9 @@ impl Load {
         if self.publishers > 0 && self.video == Video::Off && !self.audio {
             bail!("publishers have nothing to send: --video or --audio");
         }
+        if self.switch.is_some() && self.camera().len() < 2 {
+            bail!("--switch needs several encodings: --simulcast, and --video 360p or more");
+        }
         Ok(())
     }
 }
@@ -197,6 +207,16 @@ struct MergedArgs {
 }
 
 impl Args {
+    /// A participant's node. Those of a room take turns, and each room starts one node further.
+    pub(crate) fn url_of(&self, participant: Participant) -> Option<&str> {
+        let Participant { room, number, publishes, .. } = participant;
+        let Target { url, publisher_url, .. } = &self.target;
+        let urls = if publishes && !publisher_url.is_empty() { publisher_url } else { url };
+        let before = if publishes { 0 } else { self.load.publishers };
+        let turn = usize::try_from((room + before + number).saturating_sub(2)).ok()?;
+        urls.get(turn.checked_rem(urls.len())?).map(|url| url.trim_end_matches('/'))
+    }
+
     /// Takes in what the scenario's file says. `own` are the words that followed the name of the
     /// command.
     ///

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Args, Load, Video};
+use super::{Args, Load, Participant, Video};
 
 fn parse(file: &str, own: &str) -> Result<Args, String> {
     let own: Vec<String> = own.split_whitespace().map(str::to_owned).collect();
@@ -68,4 +68,15 @@ fn a_load_is_described_by_what_is_in_it() {
         "rooms 1, publishers 4 and subscribers 0 in each, cameras 720p, microphones, publishers subscribe too, 6 replaced in a minute"
     );
     assert!(load("--video off --audio").describe().contains("no cameras, microphones"));
+}
+
+#[test]
+fn every_room_is_spread_over_all_nodes() {
+    let nodes = |flags: &str, room| -> String {
+        let args = parse("rooms = 3\nurl = ['a', 'b', 'c']", flags).unwrap();
+        let url = |(publishes, number)| args.url_of(Participant { room, number, publishes, id: 0 });
+        [(true, 1), (false, 1), (false, 2)].into_iter().filter_map(url).collect()
+    };
+    assert_eq!([1, 2, 3].map(|room| nodes("", room)), ["abc", "bca", "cab"]);
+    assert_eq!(nodes("--publisher-url p", 1), "pbc");
 }

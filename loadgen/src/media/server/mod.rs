@@ -68,9 +68,7 @@ impl ParticipantSession {
     }
 
     fn url(&self) -> Result<&str> {
-        let urls = &self.shared.args.target.url;
-        let which = usize::try_from(self.person.id).unwrap_or(0) % urls.len().max(1);
-        urls.get(which).map(|url| url.trim_end_matches('/')).context("no server was named")
+        self.shared.args.url_of(self.person).context("no server was named")
     }
 
     fn key(&self) -> Key {

@@ -1,7 +1,7 @@
 //! Signalling client for Stoa: the public client SDKs' protocol, with one peer connection for both
 //! directions.
 
-use std::{io::Write as _, time::Duration};
+use std::{collections::BTreeMap, io::Write as _, time::Duration};
 
 use anyhow::{Context as _, Result, bail};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -11,7 +11,10 @@ use futures_util::{SinkExt as _, StreamExt as _};
 use livekit_protocol as pb;
 use pb::{signal_request::Message as ClientBody, signal_response::Message as ServerBody};
 use prost::Message as _;
-use tokio::{select, time::interval};
+use tokio::{
+    select,
+    time::{interval, sleep_until},
+};
 use tokio_tungstenite::tungstenite::Message;
 
 use super::{
@@ -32,6 +35,8 @@ use crate::{
 const PROTOCOL: i32 = 17;
 /// Clients say so often that they are there.
 const PING_EVERY: Duration = Duration::from_secs(5);
+/// Keeps switches from always falling on the same moment between two frames.
+const SWITCH_DRIFT: Duration = Duration::from_millis(13);
 
 /// One participant's signalling connection.
 struct SignalClient<'a> {
@@ -44,6 +49,8 @@ struct SignalClient<'a> {
     waits: bool,
     /// What the server wants offered next.
     wanted: Option<Sections>,
+    /// The sid of each other participant's camera, by its own sid.
+    cameras: BTreeMap<String, String>,
 }
 
 /// Is in a room until it is time to leave.
@@ -56,7 +63,10 @@ pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
         let token = visit.key().room(&visit.room(), &visit.name(), visit.person.publishes)?;
         let path = format!("/rtc/v1?join_request={request}");
         let socket = connection.enter(&path, ("authorization", format!("Bearer {token}"))).await?;
-        SignalClient { visit, place, socket, offers: 1, waits: true, wanted: None }.talk().await
+        let cameras = BTreeMap::new();
+        SignalClient { visit, place, socket, offers: 1, waits: true, wanted: None, cameras }
+            .talk()
+            .await
     };
     let done = done.await;
     visit.close(place).await?;
@@ -66,11 +76,18 @@ pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
 impl SignalClient<'_> {
     async fn talk(&mut self) -> Result<()> {
         let mut ping = interval(PING_EVERY);
+        let switch = self.visit.shared.args.load.switch.filter(|_| self.visit.receives());
+        let every = Duration::from_secs(switch.unwrap_or(0).into()) + SWITCH_DRIFT;
+        let (mut switch_at, mut is_large) = (clock::now() + every, true);
         loop {
             select! {
                 () = self.visit.leaves.cancelled() => {
                     self.say(ClientBody::Leave(pb::LeaveRequest::default())).await?;
                     return Ok(self.socket.close(None).await?);
+                }
+                () = sleep_until(switch_at), if switch.is_some() => {
+                    (switch_at, is_large) = (clock::now() + every, !is_large);
+                    self.switch(is_large).await?;
                 }
                 _ = ping.tick() => {
                     let timestamp = i64::try_from(clock::unix_s()).unwrap_or(0) * 1_000;
@@ -86,6 +103,30 @@ impl SignalClient<'_> {
                     _ => {}
                 }
             }
+        }
+    }
+
+    /// Asks for the largest or the smallest encoding of every camera.
+    async fn switch(&mut self, is_large: bool) -> Result<()> {
+        let mut encodings = (0..).zip(self.visit.shared.args.load.camera());
+        let chosen = if is_large { encodings.last() } else { encodings.next() };
+        let (layer, Encoding { width, height, .. }) = chosen.context("no camera")?;
+        let crew = &self.visit.shared.crew;
+        crew.with(self.place, move |client, turn| client.await_layer(layer, turn)).await?;
+        let (track_sids, quality) = (self.cameras.values().cloned().collect(), layer.into());
+        let settings =
+            pb::UpdateTrackSettings { track_sids, quality, width, height, ..Default::default() };
+        self.say(ClientBody::TrackSetting(settings)).await
+    }
+
+    fn note_cameras(&mut self, participants: Vec<pb::ParticipantInfo>) {
+        let own = self.visit.name();
+        for other in participants.into_iter().filter(|other| other.identity != own) {
+            let is_here = other.state() != pb::participant_info::State::Disconnected;
+            match other.tracks.into_iter().find(|track| track.r#type() == pb::TrackType::Video) {
+                Some(camera) if is_here => self.cameras.insert(other.sid, camera.sid),
+                Some(_) | None => self.cameras.remove(&other.sid),
+            };
         }
     }
 
@@ -116,6 +157,8 @@ impl SignalClient<'_> {
                 }
                 crew.with(place, move |client, turn| client.want(turn.at, wanted)).await?;
             }
+            ServerBody::Join(join) => self.note_cameras(join.other_participants),
+            ServerBody::Update(update) => self.note_cameras(update.participants),
             ServerBody::Leave(leave) => {
                 bail!("the server ended it: {}", leave.reason().as_str_name())
             }
