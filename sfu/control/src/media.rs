@@ -1,6 +1,6 @@
 //! Commands towards the media threads.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use proto::{
     id::{ParticipantSid, PeerId, ShardId, TrackKey, TrackSid},
@@ -104,9 +104,13 @@ impl Control {
         let Some(track) = self.index.tracks.remove(&key) else {
             return;
         };
+        // The home shard knows only the shards that take its packets, not those whose subscribers
+        // are paused or still negotiating.
+        let mut shards = BTreeSet::from([track.home]);
         for session in self.sessions.values_mut().filter(|s| s.room == track.room) {
             session.downlink.views.remove(sid);
             if session.downlink.tracks.remove(sid) {
+                shards.insert(session.shard);
                 self.notifications.subscriptions -= 1;
             }
         }
@@ -114,8 +118,9 @@ impl Control {
             publisher.uplink.bound.retain(|_, bound| bound.track != *sid);
             publisher.uplink.heard.remove(sid);
         }
-        self.shard(track.home, Command::Unpublish { track: key });
-        // Other shards with subscribers hear of it from the home shard's links.
+        for shard in shards {
+            self.shard(shard, Command::Unpublish { track: key });
+        }
     }
 
     /// Makes what a session receives equal to what the state says it should, for one track.

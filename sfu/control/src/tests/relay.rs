@@ -134,3 +134,36 @@ async fn a_track_keeps_its_key_when_its_publisher_migrates_from_an_unreachable_n
     apply(&span.near, of_ada(ParticipantAction::Migrate { node }));
     span.shows_muted(false).await;
 }
+
+/// Offers to receive audio, and returns whether the answer names a track.
+async fn is_offered_a_track(house: &House, guest: &mut Guest) -> bool {
+    let sdp = format!(
+        "v=0\r\no=- 1 1 IN IP4 127.0.0.1\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0\r\n\
+         m=audio 9 UDP/TLS/RTP/SAVPF 111\r\nc=IN IP4 0.0.0.0\r\na=mid:0\r\na=recvonly\r\n\
+         a=rtcp-mux\r\na=ice-ufrag:abcd\r\na=ice-pwd:0123456789012345678901\r\na=setup:actpass\r\n\
+         a=fingerprint:sha-256 {}\r\na=rtpmap:111 opus/48000/2\r\n",
+        ["AA"; 32].join(":")
+    );
+    let offer = Message::Offer { request: 1, sdp, sending: Vec::new(), codecs: Vec::new() };
+    house.say(guest, offer).await;
+    let names_track = |event: &SessionEvent| match event {
+        SessionEvent::Answer { sdp, .. } => Some(sdp.contains("TR_")),
+        _ => None,
+    };
+    guest.hears(names_track).await
+}
+
+#[tokio::test]
+async fn a_track_ends_also_on_shards_that_never_took_its_packets() {
+    let mut span = Span::start().await;
+    span.link().await;
+    let mut guests = [span.near.join("bob").await, span.near.join("eve").await];
+    for guest in &mut guests {
+        assert!(is_offered_a_track(&span.near, guest).await);
+    }
+    apply(&span.near, of_ada(ParticipantAction::Leave { reason: LeaveReason::SignalLost }));
+    for guest in &mut guests {
+        guest.hears(|event| matches!(event, SessionEvent::Left(_)).then_some(())).await;
+        assert!(!is_offered_a_track(&span.near, guest).await);
+    }
+}
