@@ -87,6 +87,7 @@ impl Control {
             Continuation::Update { session, request } => {
                 self.notify(&session, SessionEvent::Updated { request, result: Ok(()) });
             }
+            Continuation::Migrate { migration, reply } => self.on_migrated(*migration, reply),
             Continuation::Call { then, reply } => {
                 let answer = self.answer(then);
                 let _ = reply.send(answer);
@@ -103,7 +104,7 @@ impl Control {
     pub(super) fn refuse(&mut self, then: Continuation, refusal: NodeError) {
         match then {
             Continuation::None => {}
-            Continuation::Join { reply, .. } => {
+            Continuation::Join { reply, .. } | Continuation::Migrate { reply, .. } => {
                 let _ = reply.send(Err(refusal));
             }
             Continuation::Update { session, request } => {
@@ -127,7 +128,7 @@ impl Control {
     }
 
     /// The participant is in the room: gives it a peer, answers the gateway, and subscribes it.
-    fn open_session(
+    pub(super) fn open_session(
         &mut self,
         at: LogTime,
         join: gateway_core::node_api::Join,
@@ -137,7 +138,6 @@ impl Control {
         let state = self.rooms();
         let found = state.participant(&join.room, &join.identity);
         let found = found.filter(|p| p.sid == sid && p.node == self.log.node());
-        let found = found.filter(|_| !self.sessions.contains_key(&sid));
         let (Some(participant), Some(room)) = (found.cloned(), state.room(&join.room)) else {
             // Replaced, removed or migrated before it was opened; the gateway sees the reply
             // dropped.

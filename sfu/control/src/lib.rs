@@ -33,7 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gateway_core::{
     im::open_rooms::OpenRooms,
-    node_api::{Answer, Join, Joined, Leave, Reply, Request, SessionEvent},
+    node_api::{Answer, Join, Joined, Leave, Migration, Reply, Request, SessionEvent},
 };
 use log_client::{LogClient, Subscription};
 use notify::Webhooks;
@@ -121,6 +121,8 @@ enum Continuation {
     None,
     /// Open the session and answer the gateway.
     Join { join: Box<Join>, sid: ParticipantSid, reply: Reply<Joined>, feeds: InjectedTrackSender },
+    /// Restore the session and answer the gateway.
+    Migrate { migration: Box<Migration>, reply: Reply<Joined> },
     /// Send the session the result of its update.
     Update { session: ParticipantSid, request: u32 },
     /// Notify the session if its track was refused.

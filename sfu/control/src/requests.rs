@@ -32,7 +32,7 @@ impl Control {
     pub(super) fn on_request(&mut self, request: Request) {
         match request {
             Request::Join { join, reply } => self.on_join(join, reply, None),
-            Request::Migrate { session, join, reply } => self.on_migrate(session, join, reply),
+            Request::Migrate { migration, reply } => self.on_migrate(migration, reply),
             Request::Drain { start_after, reply } => self.on_drain(start_after, reply),
             Request::Release { session, is_forwarded, reply } => {
                 let _ = reply.send(Ok(self.release(session, is_forwarded)));
@@ -161,7 +161,6 @@ impl Control {
             Message::Data { delivery, to, to_sids, payload } => {
                 self.send_data(sid, delivery, (to, to_sids), payload);
             }
-            Message::Restore(client) => self.restore_session(sid, *client),
             Message::Resumed => self.on_resumed(sid),
             Message::Leave { reason } => self.end_session(sid, reason, false),
             Message::Simulate(simulation) => self.on_simulate(sid, simulation),
