@@ -109,9 +109,9 @@ export class Browser {
     return Browser.over("chromium", await puppeteer.launch({ executablePath, args, headless: true }));
   }
 
-  static async firefox(extraOptions = {}) {
+  static async firefox({ prefs, ...extraOptions } = {}) {
     const options = { browser: "firefox", executablePath: FIREFOX.find(existsSync), headless: true };
-    const launched = await puppeteer.launch({ ...options, ...extraOptions, extraPrefsFirefox: FIREFOX_PREFS });
+    const launched = await puppeteer.launch({ ...options, ...extraOptions, extraPrefsFirefox: { ...FIREFOX_PREFS, ...prefs } });
     return Browser.over("firefox", launched);
   }
 

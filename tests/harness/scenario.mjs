@@ -14,6 +14,8 @@ const OUT = join(dirname(fileURLToPath(import.meta.url)), "../out");
 const SCENARIO_MS = 240_000;
 /** `STOA_SPREAD=3`: the shared node is one of three, and participants join them in turn. */
 const SPREAD = Number(process.env.STOA_SPREAD ?? 1);
+// Nodes would take it for a configuration key.
+delete process.env.STOA_SPREAD;
 
 /**
  * Declares what the scenarios of a file share: `{node, chromium, firefox}` as asked for. Cameras send two simulcast
