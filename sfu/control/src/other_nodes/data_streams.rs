@@ -128,6 +128,7 @@ async fn run_sender(
     while !queue.is_closed() {
         if let Ok(stream) = mesh.open_stream(node, Channel::RoomData).await
             && send_messages(stream, &mut queue, &arrived).await.is_ok()
+            && queue.is_closed()
         {
             return;
         }
@@ -136,7 +137,7 @@ async fn run_sender(
     }
 }
 
-/// Returns when nothing more will come.
+/// Returns when nothing more will come, or the other node has closed the stream.
 async fn send_messages(
     mut stream: NodeStream,
     queue: &mut mpsc::Receiver<(u64, Bytes)>,
@@ -148,6 +149,8 @@ async fn send_messages(
                 Some((number, frame)) => DataStreamMessage::Message { number, frame },
                 None => return Ok(()),
             },
+            // A node that is still starting closes the stream. Nothing else ever comes back.
+            _ = stream.receive::<()>() => return Ok(()),
             () = arrived.is_new.notified() => DataStreamMessage::Arrived(mem::take(&mut lock(&arrived.numbers))),
         };
         stream.send(&said).await?;
