@@ -40,7 +40,13 @@ export class Cluster {
       const options = { dev: false, ...where, host, config, env: { STOA_KEYS: `${KEY}: ${SECRET}`, ...own }, ready: id === 1 };
       cluster.nodes.set(id, await StoaNode.start(options));
     }
-    for (const id of ids.slice(1)) await cluster.add(id);
+    try {
+      for (const id of ids.slice(1)) await cluster.add(id);
+    } catch (error) {
+      // Nodes left running would keep the test's process alive.
+      await cluster.close();
+      throw error;
+    }
     return cluster;
   }
 

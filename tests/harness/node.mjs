@@ -16,6 +16,10 @@ export const ROOT = resolve(HERE, "../..");
 export const STOA = process.env.STOA ?? join(ROOT, "target/debug/stoa");
 export const KEY = "devkey";
 export const SECRET = "secret";
+/** `STOA_SPREAD=3`: a test file's shared node is one of three, and participants join them in turn. */
+export const SPREAD = Number(process.env.STOA_SPREAD ?? 1);
+// Nodes would take it for a configuration key.
+delete process.env.STOA_SPREAD;
 const LOG_LINES_MAX = 20_000;
 
 const running = new Set();

@@ -7,15 +7,11 @@ import { fileURLToPath } from "node:url";
 
 import { Browser } from "./browser.mjs";
 import { Cluster } from "./cluster.mjs";
-import { StoaNode } from "./node.mjs";
+import { SPREAD, StoaNode } from "./node.mjs";
 
 const OUT = join(dirname(fileURLToPath(import.meta.url)), "../out");
 /** No scenario may hang the run. */
 const SCENARIO_MS = 240_000;
-/** `STOA_SPREAD=3`: the shared node is one of three, and participants join them in turn. */
-const SPREAD = Number(process.env.STOA_SPREAD ?? 1);
-// Nodes would take it for a configuration key.
-delete process.env.STOA_SPREAD;
 
 /**
  * Declares what the scenarios of a file share: `{node, chromium, firefox}` as asked for. Cameras send two simulcast
