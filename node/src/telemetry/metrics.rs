@@ -84,8 +84,7 @@ impl Metrics {
             labels.push(format!("{{node=\"{}\"", node.0));
         }
         let is_current = |line: &&str| {
-            let is_of_node = line.starts_with("stoa_relay_") && line.contains('{');
-            !is_of_node || labels.iter().any(|label| line.contains(label))
+            !line.contains("{node=") || labels.iter().any(|label| line.contains(label))
         };
         self.recorder.render().split_inclusive('\n').filter(is_current).collect()
     }
