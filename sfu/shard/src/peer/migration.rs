@@ -18,6 +18,7 @@ impl Connection {
         ssrcs: &str,
     ) {
         self.is_migrated = true;
+        self.session.outbound.set_migrated();
         self.downlink.previous = sections;
         self.simulcast = SimulcastSsrcs::parse(ssrcs);
         if channels.is_empty() {
