@@ -58,6 +58,13 @@ impl InFlightPackets {
         self.next as u16
     }
 
+    /// Continues at this number, if it lies ahead. Returns whether it does.
+    pub(super) fn skip_to(&mut self, next: u16) -> bool {
+        let ahead = u64::try_from(next.wrapping_sub(self.next()).cast_signed()).unwrap_or(0);
+        self.next += ahead;
+        ahead > 0
+    }
+
     /// The newest number that was sent.
     pub(super) const fn newest(&self) -> u64 {
         self.next.saturating_sub(1)
@@ -91,5 +98,18 @@ impl InFlightPackets {
     /// The packet that carried a number.
     pub(super) fn get(&mut self, number: u64) -> Option<InFlightPacket> {
         self.sent.get_mut(number).copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_skip_only_forwards() {
+        let mut flights = InFlightPackets::default();
+        let skipped = [1, 40_000, 30_000, 29_000, 60_000, 5].map(|next| flights.skip_to(next));
+        assert_eq!(skipped, [false, false, true, false, true, true]);
+        assert_eq!(flights.newest(), 65_536 + 4);
     }
 }

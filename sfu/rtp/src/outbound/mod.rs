@@ -213,6 +213,8 @@ pub struct Outbound {
     spent: RetransmitRate,
     /// Packets the client NACKed since the count was last taken.
     nack_count: u64,
+    /// The client has seen another sender's transport-wide numbers.
+    is_migrated: bool,
 }
 
 impl Outbound {

@@ -132,6 +132,17 @@ impl Outbound {
         self.spent.rate(now)
     }
 
+    /// Notes that the client's connection comes from another node.
+    pub const fn set_migrated(&mut self) {
+        self.is_migrated = true;
+    }
+
+    /// Whether a feedback that ends before `end` covers the former node's packets. Ours then go on
+    /// from there: until they pass that number, no feedback would be usable.
+    pub(crate) fn skip_foreign_numbers(&mut self, end: u16) -> bool {
+        self.is_migrated && self.flights.skip_to(end)
+    }
+
     /// Newest transport-wide number that was sent.
     #[must_use]
     pub const fn newest_number(&self) -> u64 {

@@ -219,6 +219,9 @@ impl RtpSession {
     }
 
     fn on_transport(&mut self, now: Instant, feedback: &crate::twcc::Feedback<'_>) {
+        if self.outbound.skip_foreign_numbers(feedback.first.wrapping_add(feedback.count)) {
+            return;
+        }
         let ReusedBuffers { reports, lost, .. } = &mut self.scratch;
         reports.clear();
         lost.clear();
