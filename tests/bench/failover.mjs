@@ -16,6 +16,8 @@ const { values } = parseArgs({ options: { rows: text, kills: text, hangs: text, 
 const defaults = values.quick ? { kills: 2, hangs: 1, participants: 40 } : { kills: 50, hangs: 5, participants: 200 };
 const { rows = "8,9,10", kills, hangs, participants } = { ...defaults, ...values };
 const ROOM_SIZE = 50;
+/** Two cores cannot decode audio for 200. The others have the same connection, without a subscription. */
+const SUBSCRIBER_EVERY = 10;
 const JOINS_AT_ONCE = 5;
 
 const seconds = (ms) => (ms / 1000).toFixed(2);
@@ -110,8 +112,9 @@ async function drained(later) {
   for (let first = 0; first < participants; first += ROOM_SIZE) {
     const [room, crowd] = [`room-${first}`, later(new Puppet("listeners.py"))];
     later(await PythonParticipant.join(other, room, "speaker", { publish: ["microphone"] }));
-    const waiting = Array.from({ length: Math.min(ROOM_SIZE, participants - first) }, (_, index) => `listener-${index}`);
-    const join = async (name) => crowd.ask("join", { url: front.ws, token: await joinToken(room, name) });
+    const waiting = Array.from({ length: Math.min(ROOM_SIZE, participants - first) }, (_, index) => index);
+    const join = async (index) =>
+      crowd.ask("join", { url: front.ws, token: await joinToken(room, `p${index}`), subscribes: index % SUBSCRIBER_EVERY === 0 });
     while (waiting.length > 0) await Promise.all(waiting.splice(0, JOINS_AT_ONCE).map(join));
     crowds.push(crowd);
   }
@@ -119,12 +122,14 @@ async function drained(later) {
   const began = performance.now();
   await node.end("SIGTERM");
   const took = performance.now() - began;
-  const all = await until("every listener to hear again", async () => {
+  for (const { http } of cluster.all.slice(1)) console.log(...(await (await fetch(`${http}/metrics`)).text()).match(/^stoa_migrations.*/gm));
+  const all = await until("everybody to be back", async () => {
     const reports = (await Promise.all(crowds.map((crowd) => crowd.ask("report")))).flat();
-    return reports.every(({ gap, disconnected }) => gap !== null || disconnected) && reports;
+    return reports.every(({ back, disconnected }) => back || disconnected) && reports;
   });
-  const gaps = all.filter(({ disconnected }) => !disconnected).map(({ gap }) => gap);
-  return `${all.length} listeners in ${seconds(took)} s; audio gap ${spread(gaps)}; ${all.length - gaps.length} disconnected`;
+  const gaps = all.flatMap(({ gap }) => gap ?? []);
+  const lost = all.filter(({ disconnected }) => disconnected).length;
+  return `${all.length} participants in ${seconds(took)} s; audio gap of ${gaps.length} subscribers ${spread(gaps)}; ${lost} disconnected`;
 }
 
 async function start(later, options) {

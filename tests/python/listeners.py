@@ -11,7 +11,7 @@ SAMPLES_PER_SECOND = 20
 
 
 class Listener:
-    """One participant that receives one audio track."""
+    """One participant that receives one audio track, or none."""
 
     def __init__(self):
         self.room = rtc.Room()
@@ -25,7 +25,8 @@ class Listener:
         self.room.on("reconnecting", self._reconnecting)
 
     def _reconnecting(self):
-        self.timing = self.timing or asyncio.create_task(self._time_gap())
+        if self.track and not self.timing:
+            self.timing = asyncio.create_task(self._time_gap())
 
     async def _received(self):
         """The SSRC and its packets; None before the first one."""
@@ -45,8 +46,15 @@ class Listener:
             if now and now != last:
                 last, last_at = now, time.monotonic()
 
-    async def join(self, url, token):
-        await self.room.connect(url, token, rtc.RoomOptions(single_peer_connection=True))
+    def report(self):
+        connected = self.room.connection_state == rtc.ConnectionState.CONN_CONNECTED
+        back = connected and (self.track is None or self.gap is not None)
+        return {"gap": self.gap, "back": back, "disconnected": self.disconnected}
+
+    async def join(self, url, token, subscribes):
+        await self.room.connect(url, token, rtc.RoomOptions(single_peer_connection=True, auto_subscribe=subscribes))
+        if not subscribes:
+            return
         async for _ in ticks(SAMPLES_PER_SECOND):
             if received := await self._received():
                 self.ssrc = received[0]
@@ -58,10 +66,10 @@ async def main():
 
     async def join(ask):
         listeners.append(Listener())
-        await listeners[-1].join(ask["url"], ask["token"])
+        await listeners[-1].join(ask["url"], ask["token"], ask["subscribes"])
 
     async def report(_):
-        return [{"gap": listener.gap, "disconnected": listener.disconnected} for listener in listeners]
+        return [listener.report() for listener in listeners]
 
     await lines.serve({"join": join, "report": report})
 
