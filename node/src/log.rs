@@ -116,7 +116,10 @@ impl Log for RaftLog {
 
     fn view(&self, look: &mut dyn FnMut(&dyn View)) -> Result<(), NodeError> {
         self.0.read(look).map_err(|error| {
-            tracing::error!(%error, "the replicated state is unreadable");
+            // A store stops at shutdown, or after a failure that is logged already.
+            if !matches!(error, cluster::store::StoreError::Stopped) {
+                tracing::error!(%error, "the replicated state is unreadable");
+            }
             refusal(ProposeError::Stopping)
         })
     }
