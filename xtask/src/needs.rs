@@ -70,6 +70,7 @@ const PACKAGES: &[Package] = &[
     Package("mpv", For::Test, "a desktop player, which complains of what ffmpeg forgives"),
     Package("nginx-light", For::Test, "runs deploy/nginx.conf, and the module below"),
     Package("libnginx-mod-rtmp", For::Test, "an RTMP server not made by us, to push to"),
+    Package("openssl", For::Test, "makes a certificate for TURN over TLS"),
     Package("haproxy", For::Test, "runs deploy/haproxy.cfg"),
     Package(
         "gir1.2-gst-rtsp-server-1.0",

@@ -7,7 +7,10 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::id::{GroupId, Sequence, UserId};
-use crate::{error::{ErrorCode, NodeError}, time::LogTime};
+use crate::{
+    error::{ErrorCode, NodeError},
+    time::LogTime,
+};
 
 /// What was too long, too large or too many.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

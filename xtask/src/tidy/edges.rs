@@ -15,7 +15,9 @@ pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
     ("im", &["proto"]),
     ("sfu-rtp", &["proto"]),
     ("sfu-core", &["proto", "sfu-rtp"]),
-    ("sfu-shard", &["proto", "sfu-core", "sfu-rtp"]),
+    ("sfu-relay", &["proto", "sfu-core", "sfu-rtp"]),
+    ("sfu-turn", &["proto"]),
+    ("sfu-shard", &["proto", "sfu-core", "sfu-rtp", "sfu-relay"]),
     ("state", &["proto", "rooms", "im"]),
     ("mesh", &["proto"]),
     ("cluster", &["proto", "mesh"]),
@@ -68,6 +70,7 @@ pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
             "notify",
             "sfu-shard",
             "sfu-control",
+            "sfu-turn",
             "gateway",
             "live-core",
             "live-origin",
@@ -76,7 +79,7 @@ pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("loadgen", &["proto", "rooms", "im", "sfu-rtp", "sfu-core"]),
     // The simulation of a cluster runs whole nodes of it, over links and disks that fail.
-    ("chaos", &["proto", "rooms", "im", "sfu-rtp", "sfu-core", "mesh", "cluster"]),
+    ("chaos", &["proto", "rooms", "im", "sfu-rtp", "sfu-core", "sfu-relay", "mesh", "cluster"]),
     // Fuzz targets reach into every package that reads bytes from outside.
     (
         "fuzz",
@@ -87,6 +90,8 @@ pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
             "sfu-rtp",
             "sfu-core",
             "sfu-shard",
+            "sfu-relay",
+            "sfu-turn",
             "cluster",
             "gateway",
             "live-core",
@@ -99,7 +104,7 @@ pub(crate) const ALLOWED: &[(&str, &[&str])] = &[
 
 /// Packages that decide and do nothing else.
 pub(crate) const PURE: &[&str] =
-    &["proto", "rooms", "im", "state", "sfu-rtp", "sfu-core", "live-core"];
+    &["proto", "rooms", "im", "state", "sfu-rtp", "sfu-core", "sfu-relay", "live-core"];
 
 /// What a pure package may not reach by any path of normal dependencies: runtimes, sockets, disks,
 /// consensus, randomness.

@@ -35,6 +35,7 @@ const RECORDING: &[&str] = &[
     "notify/",
     "sfu/control/",
     "sfu/shard/",
+    "sfu/turn/",
 ];
 /// Released names, which are in no table.
 const ALIASES: &str = "node/src/telemetry/aliases.rs";
