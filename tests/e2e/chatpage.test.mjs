@@ -505,10 +505,10 @@ scenario("windows of one person share their messages, and when one closes the ot
   await ana.page.close();
   await ben.say("still?");
   for (const window of [second, third]) await window.hears("still?");
-  await third.say("still");
-  await ben.hears("still");
-  await second.hears("still");
-  assert.equal(await second.times("still"), 1);
+  await third.say("we go on");
+  await ben.hears("we go on");
+  await second.hears("we go on");
+  assert.equal(await second.times("we go on"), 1);
 });
 
 scenario("what is half written stays while an earlier message is changed, and comes back", shared, async ({ later }) => {

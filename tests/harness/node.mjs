@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
 import { freeBase } from "./ports.mjs";
@@ -79,8 +80,8 @@ export class StoaNode {
     running.add(this.child);
     this.child.once("exit", () => running.delete(this.child));
     for (const stream of [this.child.stdout, this.child.stderr]) {
-      stream.setEncoding("utf8").on("data", (text) => {
-        this.log.push(...text.split("\n").filter(Boolean));
+      createInterface({ input: stream }).on("line", (line) => {
+        if (line) this.log.push(line);
         this.log.splice(0, this.log.length - LOG_LINES_MAX);
       });
     }

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { createInterface } from "node:readline";
 
 import { STOA } from "../../harness/node.mjs";
 
@@ -22,7 +23,7 @@ export class Load {
     const args = ["media", "--url", node.http, "--room", room, "--duration", "600", "--json", this.json, "--html", this.html];
     this.child = spawn(LOADGEN, [...args, ...words], { stdio: ["ignore", "pipe", "pipe"] });
     for (const stream of [this.child.stdout, this.child.stderr]) {
-      stream.setEncoding("utf8").on("data", (text) => this.log.push(...text.split("\n").filter(Boolean)));
+      createInterface({ input: stream }).on("line", (line) => line && this.log.push(line));
     }
   }
 
