@@ -40,7 +40,7 @@ export class Gaps {
   #flows = [];
   #isOpen = true;
 
-  static async between(witness, others) {
+  static async between(witness, others, everyMs = SAMPLE_EVERY_MS) {
     const gaps = new Gaps();
     for (const other of others) {
       for (const source of ["camera", "microphone"]) {
@@ -48,12 +48,12 @@ export class Gaps {
         gaps.#flows.push({ ...flow, from: other, to: witness }, { ...flow, from: witness, to: other });
       }
     }
-    gaps.sampling = Promise.all([witness, ...others].map((who) => gaps.#sample(who)));
+    gaps.sampling = Promise.all([witness, ...others].map((who) => gaps.#sample(who, everyMs)));
     await gaps.take().catch((error) => gaps.close().then(() => Promise.reject(error)));
     return gaps;
   }
 
-  async #sample(who) {
+  async #sample(who, everyMs) {
     while (this.#isOpen && !who.ended) {
       const received = await who.received().catch(() => ({}));
       for (const flow of this.#flows.filter(({ to }) => to === who)) {
@@ -66,7 +66,7 @@ export class Gaps {
         }
         flow.value = value;
       }
-      await measuredTime(SAMPLE_EVERY_MS);
+      await measuredTime(everyMs);
     }
   }
 
@@ -75,7 +75,11 @@ export class Gaps {
     for (const flow of this.#flows) flow.samples = 0;
     const longest = {};
     for (const flow of this.#flows) {
-      await until(`the ${flow.source} of ${flow.from.identity} at ${flow.to.identity}`, () => flow.samples >= SAMPLES_FLOWING);
+      const what = `the ${flow.source} of ${flow.from.identity} at ${flow.to.identity}`;
+      await until(what, () => flow.samples >= SAMPLES_FLOWING).catch(async (error) => {
+        const seen = [flow.samples, await flow.to.received(), await eventsOf(flow.to, "trackStreamStateChanged")];
+        throw new Error(`${error.message}; samples, tracks, pauses: ${JSON.stringify(seen)}`);
+      });
     }
     for (const flow of this.#flows) {
       const of = (longest[flow.other.identity] ??= {});

@@ -10,6 +10,9 @@ import { Signal } from "../harness/signal.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
+/** Statistics cost the clients CPU, and the video of a client without CPU is paused as if its link were congested. */
+const SAMPLE_EVERY_MS = 150;
+
 const shared = stage({ node: false, chromium: true, firefox: true });
 let cluster;
 let front;
@@ -68,19 +71,14 @@ scenario("a resume at another node reaches its session, and only with its own to
   await resumed.answers();
 });
 
-scenario("a call outlives a killed node and then a drained one", shared, async ({ room, later }) => {
-  const [first, second, third] = nodes(later);
-  const witness = later(await joinAt(front, third, room, "witness", shared.chromium));
-  const chromium = later(await joinAt(front, first, room, "chromium", shared.chromium, { preset: "h360" }));
-  const firefox = later(await joinAt(front, first, room, "firefox", shared.firefox));
-  const python = later(await joinAt(front, first, room, "python"));
-  const movers = [chromium, firefox, python];
-  const gaps = later(await Gaps.between(witness, movers));
+/** Kills the node of the movers, and drains the one they moved to. `check` runs after each. */
+async function killThenDrain(witness, movers, later, check = async () => {}) {
+  const [first, second] = cluster.all;
+  const gaps = later(await Gaps.between(witness, movers, SAMPLE_EVERY_MS));
   for (const who of movers) await exchangeData(witness, who, "before");
   for (const [node, signal] of [[first, "SIGKILL"], [second, "SIGTERM"]]) {
     await restartEnded();
     front.prefer(node === first ? second : first);
-    console.log(`longest gaps in ms before ${signal}: ${JSON.stringify(await gaps.take())}`);
     await node.end(signal);
     console.log(`longest gaps in ms after ${signal}: ${JSON.stringify(await gaps.take())}`);
     for (const who of movers) {
@@ -88,14 +86,30 @@ scenario("a call outlives a killed node and then a drained one", shared, async (
       await exchangeData(witness, who, signal);
       assert.deepEqual(await eventsOf(who, "disconnected"), []);
     }
-    for (const who of [chromium, python]) await assertSameTracks(witness, who);
-    await assertSameTracks(chromium, python);
-    await Promise.all([witness.sees("chromium"), witness.hears("chromium"), chromium.sees("python"), chromium.hears("python")]);
+    await check();
     assert.deepEqual(await witness.events("participantDisconnected"), [], "no tile vanished");
   }
   assert.equal(second.child.exitCode, 0);
+}
+
+scenario("Chromium and Python keep their sessions when a node is killed, and when one drains", shared, async ({ room, later }) => {
+  const [first, , third] = nodes(later);
+  const witness = later(await joinAt(front, third, room, "witness", shared.chromium));
+  const chromium = later(await joinAt(front, first, room, "chromium", shared.chromium, { preset: "h360" }));
+  const python = later(await joinAt(front, first, room, "python"));
+  await killThenDrain(witness, [chromium, python], later, async () => {
+    for (const who of [chromium, python]) await assertSameTracks(witness, who);
+    await assertSameTracks(chromium, python);
+    await Promise.all([witness.sees("chromium"), witness.hears("chromium"), chromium.sees("python"), chromium.hears("python")]);
+  });
   await python.ask("mute", { source: "microphone", muted: true });
   await until("the mute to arrive", async () => (await witness.received()).python.microphone.muted);
+});
+
+scenario("Firefox reconnects when a node is killed, and when one drains", shared, async ({ room, later }) => {
+  const [first, , third] = nodes(later);
+  const witness = later(await joinAt(front, third, room, "witness", shared.chromium));
+  await killThenDrain(witness, [later(await joinAt(front, first, room, "firefox", shared.firefox))], later);
 });
 
 scenario("a paused node that wakes leaves a migrated session alone", shared, async ({ room, later }) => {
@@ -104,7 +118,7 @@ scenario("a paused node that wakes leaves a migrated session alone", shared, asy
   const ana = later(await joinAt(front, paused, room, "ana", shared.chromium));
   const ben = later(await Signal.open(third, await joinToken(room, "ben")));
   await ana.event("participantConnected", ({ identity }) => identity === "ben");
-  const gaps = later(await Gaps.between(witness, [ana]));
+  const gaps = later(await Gaps.between(witness, [ana], SAMPLE_EVERY_MS));
   const sid = await ana.run(() => window.room.localParticipant.sid);
   front.prefer(second);
   paused.child.kill("SIGSTOP");

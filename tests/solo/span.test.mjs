@@ -11,8 +11,8 @@ import { PythonParticipant } from "../harness/puppet.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { adminToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
-import { endMix, goLive, mixOf } from "./live/kit/egress.mjs";
-import { colours, push } from "./live/kit/stream.mjs";
+import { endMix, goLive, mixOf } from "../e2e/live/kit/egress.mjs";
+import { colours, push } from "../e2e/live/kit/stream.mjs";
 
 const shared = stage({ node: false, chromium: true, firefox: true });
 const publish = ["camera", "microphone"];
