@@ -85,10 +85,7 @@ fn restore_into(
     let (done, saved) = oneshot::channel();
     log.blocking_save_vote(vote, Box::new(move |outcome| drop(done.send(outcome))))?;
     saved.blocking_recv().map_err(io::Error::other)??;
-    let (done, closed) = oneshot::channel();
-    log.blocking_close(Box::new(move |outcome| drop(done.send(outcome))))?;
-    closed.blocking_recv().map_err(io::Error::other)??;
-    Ok(())
+    Ok(log.close_and_wait()?)
 }
 
 fn is_member(header: &Header, id: u64) -> bool {

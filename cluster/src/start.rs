@@ -60,11 +60,23 @@ struct OpenStores {
     level: Level,
 }
 
+impl OpenStores {
+    /// Releases the locks after a failed start. Dropping would leave that to the log's thread.
+    async fn close(self) {
+        self.store.close();
+        let _failed = close_log(&self.log).await;
+    }
+}
+
 fn open(config: &Config) -> Result<OpenStores, StartError> {
     // Before the log: recovery would cut off records that it does not know.
     level::check(level::marked(&config.dir)?, config.level.highest)?;
     // The log's lock keeps a second process out of everything.
     let log = Log::open(&config.dir.join("log"), config.log)?;
+    open_rows(config, log.clone()).inspect_err(|_| drop(log.close_and_wait()))
+}
+
+fn open_rows(config: &Config, log: Log) -> Result<OpenStores, StartError> {
     let (store, damage) = Store::open(&config.dir.join("store"), config.store)?;
     if let Some(damage) = damage {
         tracing::warn!(%damage, "row store quarantined");
@@ -151,13 +163,19 @@ fn build_raft(
 /// read the state.
 ///
 /// # Errors
-/// [`StartError`].
+/// [`StartError`]. The folder can be opened again at once.
 pub async fn start<M: StateMachine>(
     config: Config,
     machine: M,
 ) -> Result<(ClusterHandle, LogEvents<M::Outcome>), StartError> {
     let stores = open_off_the_reactor(config.clone()).await?;
-    let (transport, incoming) = connect(&config, stores.level)?;
+    let (transport, incoming) = match connect(&config, stores.level) {
+        Ok(connected) => connected,
+        Err(error) => {
+            stores.close().await;
+            return Err(error);
+        }
+    };
     let mesh = Mesh::new(config.node, Arc::clone(&transport));
     let level = Arc::new(LocalLevel::new(config.level.clone(), config.dir.clone(), transport));
     let explained = |error: StartError| level.incompatible().map_or(error, StartError::from);
@@ -177,7 +195,7 @@ pub async fn start<M: StateMachine>(
         Ok(replayed) => replayed,
         Err(error) => {
             mesh.close().await;
-            let _failed = close_log(&stores.log).await;
+            stores.close().await;
             return Err(explained(error));
         }
     };

@@ -356,19 +356,19 @@ impl ClusterHandle {
     /// # Errors
     /// The log's files did not close.
     pub async fn shutdown(&self) -> io::Result<()> {
-        self.stop(true).await;
-        close_log(&self.shared.log).await
+        self.stop(true).await
     }
 
     /// Stops at once and leaves on disk what a killed process would leave. For tests.
     pub async fn kill(&self) {
-        self.stop(false).await;
-        let _killed = close_log(&self.shared.log).await;
+        let _killed = self.stop(false).await;
     }
 
-    async fn stop(&self, flush: bool) {
+    async fn stop(&self, flush: bool) -> io::Result<()> {
         self.shared.stopping.store(true, std::sync::atomic::Ordering::Release);
-        let Some(running) = self.shared.running.lock().await.take() else { return };
+        // Held to the end, so that a second caller also returns only when the folder is free.
+        let mut turn = self.shared.running.lock().await;
+        let Some(running) = turn.take() else { return close_log(&self.shared.log).await };
         if !flush {
             self.shared.links.transport.close().await;
         }
@@ -376,6 +376,7 @@ impl ClusterHandle {
         let _failed = self.shared.raft.shutdown().await;
         self.shared.mesh.close().await;
         running.stop(self.shared.store.clone(), flush).await;
+        close_log(&self.shared.log).await
     }
 }
 

@@ -24,7 +24,7 @@ use std::{
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
 use self::{index::Index, wal_writer::WalWriter};
 
@@ -272,6 +272,13 @@ impl Log {
     /// The writer has stopped before.
     pub fn blocking_close(&self, done: DurableCallback) -> io::Result<()> {
         self.requests.blocking_send(Request::Close { done }).map_err(stopped)
+    }
+
+    /// [`Log::blocking_close`], returning when the lock is released.
+    pub(crate) fn close_and_wait(&self) -> io::Result<()> {
+        let (done, closed) = oneshot::channel();
+        self.blocking_close(Box::new(move |outcome| drop(done.send(outcome))))?;
+        closed.blocking_recv().map_err(stopped)?
     }
 
     /// Entries of `range` that exist, in order, until `bytes_max` is passed; at least one when

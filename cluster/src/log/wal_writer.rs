@@ -71,7 +71,7 @@ pub(super) struct WalWriter {
     /// Where a group's records are put together. Kept: fresh memory of this size costs more than
     /// writing into it.
     buffer: Vec<u8>,
-    _lock: File,
+    lock: File,
 }
 
 impl WalWriter {
@@ -81,7 +81,7 @@ impl WalWriter {
         writer: Writer,
         lock: File,
     ) -> Self {
-        Self { shared, queue, writer, buffer: Vec::new(), _lock: lock }
+        Self { shared, queue, writer, buffer: Vec::new(), lock }
     }
 
     /// Runs until the log is dropped or closed, or a write fails.
@@ -107,6 +107,8 @@ impl WalWriter {
 
     /// Fails the pending requests and all later ones, until the queue closes.
     fn fail(mut self, callbacks: Vec<DurableCallback>, error: &io::Error) {
+        // As after a close, the folder is free before any caller hears of it.
+        drop(self.lock);
         let failed = || Err(io::Error::new(error.kind(), error.to_string()));
         callbacks.into_iter().for_each(|done| done(failed()));
         self.queue.close();

@@ -125,3 +125,21 @@ async fn the_data_of_one_node_is_not_used_by_another() {
     check(&node.list(), &all);
     assert_eq!(std::fs::read_to_string(dir.path().join("node")).unwrap(), "13\n");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_lock_is_released_when_a_stop_or_a_refused_start_returns() {
+    let site = Site::new();
+    let node = site.run(1, Start::Bootstrap).await;
+    let lock = std::fs::File::open(site.path(1).join("log/LOCK")).unwrap();
+    let is_free = || lock.try_lock().is_ok() && lock.unlock().is_ok();
+    let stop = async || node.handle.shutdown().await.is_ok() && is_free();
+    assert_eq!(tokio::join!(stop(), stop()), (true, true));
+    let taken = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    let (listen, identity) = (taken.local_addr().unwrap(), Box::new(site.identity(1)));
+    let config = |node| Config::alone(NodeId(node), site.path(1));
+    let without_port = Config { link: cluster::LinkConfig::Quic { listen, identity }, ..config(1) };
+    for refused in [config(2), without_port].iter().cycle().take(10) {
+        assert!(start(refused.clone(), List::default()).await.is_err());
+        assert!(is_free());
+    }
+}
