@@ -1,14 +1,17 @@
-// Builds the pages. `node build.mjs` writes dist/; `--tests` bundles the unit tests into build/tests/;
-// `--harness` builds the tile harness, a page for looking at layouts, into build/harness/.
+// The build of the pages. `node build.mjs` updates gateway/pages/, which is committed; `--check` fails if that would
+// change it. `--tests` bundles the unit tests into build/tests/; `--harness` builds the tile harness, a page for
+// looking at layouts, into build/harness/.
 import { createHash } from "node:crypto";
 import { readFile, readdir, rm, mkdir, writeFile } from "node:fs/promises";
 import { basename, dirname, extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
-import { brotliCompress, constants, gzip } from "node:zlib";
+import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { build } from "esbuild";
 
 const here = dirname(fileURLToPath(import.meta.url));
+const COMMITTED = join(here, "../gateway/pages");
+/** Smaller files fit one packet as they are. */
+const COMPRESSED_BYTES_MIN = 1_000;
 /**
  * A page: its template, its script and its style. `split`: what it may not need is loaded when it does.
  * `scriptBytesMax` is for what runs before the page can be used, uncompressed: more means that something large is
@@ -17,15 +20,22 @@ const here = dirname(fileURLToPath(import.meta.url));
 const PAGE = { name: "page", template: "index.html", entry: "src/main.ts", style: "src/style/page.css", split: true, scriptBytesMax: 40_000 };
 const CONSOLE = { name: "console", template: "console.html", entry: "src/console/main.ts", style: "src/style/console-page.css", scriptBytesMax: 50_000 };
 const WATCH = { name: "watch", template: "watch.html", entry: "src/watch/main.ts", style: "src/style/watch-page.css", split: true, scriptBytesMax: 60_000 };
-const shared = { absWorkingDir: here, bundle: true, format: "esm", target: "es2022", logLevel: "warning" };
+const shared = { absWorkingDir: here, preserveSymlinks: true, bundle: true, format: "esm", target: "es2022", logLevel: "warning" };
 
 if (process.argv.includes("--tests")) {
   await buildTests();
 } else if (process.argv.includes("--harness")) {
   await buildPages("build/harness", [{ ...PAGE, entry: "src/harness.ts" }], false);
 } else {
-  await buildPages("dist", [PAGE, CONSOLE, WATCH], true);
-  await compressAll("dist");
+  await buildPages("build/pages", [PAGE, CONSOLE, WATCH], true);
+  const changes = changesOf(await readAll(COMMITTED), await readAll(join(here, "build/pages")));
+  if (!process.argv.includes("--check")) {
+    await mkdir(join(COMMITTED, "assets"), { recursive: true });
+    for (const [path, bytes] of changes) await (bytes ? writeFile(join(COMMITTED, path), bytes) : rm(join(COMMITTED, path)));
+  } else if (changes.length > 0) {
+    console.error(`gateway/pages is out of date (${changes.map(([path]) => path).join(", ")}): run \`cargo xtask pages\``);
+    process.exitCode = 1;
+  }
 }
 
 async function buildTests() {
@@ -99,21 +109,31 @@ function preload(html, script, parts) {
   return html.replace(tag[0], parts.map((part) => `${tag[1]}<link rel="modulepreload" href="${base}${part}" />\n`).join("") + tag[0]);
 }
 
-/** Writes each file again as `.br` and `.gz`, for the node to choose from; not where that saves nothing. */
-async function compressAll(out) {
-  const found = await readdir(join(here, out), { recursive: true, withFileTypes: true });
-  const encodings = {
-    br: (bytes) => promisify(brotliCompress)(bytes, { params: { [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length } }),
-    gz: (bytes) => promisify(gzip)(bytes, { level: 9 }),
-  };
-  const compress = async (path) => {
-    const bytes = await readFile(path);
-    for (const [ending, encode] of Object.entries(encodings)) {
-      const encoded = await encode(bytes);
-      if (encoded.length < bytes.length) await writeFile(`${path}.${ending}`, encoded);
-    }
-  };
-  await Promise.all(found.filter((entry) => entry.isFile()).map((entry) => compress(join(entry.parentPath ?? entry.path, entry.name))));
+/** The files below a folder, by relative path. */
+async function readAll(folder) {
+  const found = await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => []);
+  const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath ?? entry.path, entry.name));
+  return new Map(await Promise.all(paths.map(async (path) => [relative(folder, path), await readFile(path)])));
+}
+
+/** What turns `committed` into `built` and its `.br` files: `[path, bytes]` to write, `[path]` to remove. */
+function changesOf(committed, built) {
+  const wanted = new Map(built);
+  for (const [path, bytes] of built) {
+    if (bytes.length >= COMPRESSED_BYTES_MIN) wanted.set(`${path}.br`, brotli(bytes, committed.get(`${path}.br`)));
+  }
+  const written = [...wanted].filter(([path, bytes]) => !committed.get(path)?.equals(bytes));
+  return [...written, ...[...committed.keys()].filter((path) => !wanted.has(path)).map((path) => [path])];
+}
+
+/** Brotli's output differs between versions of Node, so `earlier` stays as long as it decompresses to `bytes`. */
+function brotli(bytes, earlier) {
+  try {
+    if (brotliDecompressSync(earlier).equals(bytes)) return earlier;
+  } catch {
+    // It is missing or damaged.
+  }
+  return brotliCompressSync(bytes, { params: { [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length } });
 }
 
 function fill(template, values, file) {

@@ -40,7 +40,11 @@ export class Calls {
     const room = new Room(roomOptions(request, this.page.options.single));
     window.stoa.room = room;
     try {
-      return await joinCall(room, ticket, request);
+      const call = await joinCall(room, ticket, request);
+      // An invitation does not know its guest's name. Without the grant, the token's name stays.
+      const me = room.localParticipant;
+      if (me.name !== request.name && me.permissions?.canUpdateMetadata) me.setName(request.name).catch(() => {});
+      return call;
     } catch (error) {
       return { kind: "problem", problem: joinProblem(error) };
     }

@@ -5,6 +5,7 @@ import { h } from "./core/dom";
 import { parseOptions } from "./core/options";
 import { problemBox, showProblem } from "./core/parts";
 import type { Problem } from "./core/problem";
+import { fragmentToken } from "./join/invitation";
 import { JoinView } from "./join/view";
 import { MESSAGES_HASH } from "./messages/route";
 
@@ -96,6 +97,7 @@ function showJoin(): void {
   });
   const route = () => {
     if (!joining && isMessages()) void showMessages();
+    else if (!joining && fragmentToken(location.hash) !== undefined) showJoin();
   };
   window.addEventListener("hashchange", route);
   lobby = {

@@ -1,8 +1,8 @@
-//! Content codings of built files: the build writes each file plain, as gzip and as Brotli.
+//! Content codings of the pages, and their negotiation.
 
 use axum::http::{HeaderMap, header};
 
-/// A file as it lies in the build, by what follows its name.
+/// A content coding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Encoding {
     Brotli,
@@ -14,15 +14,6 @@ pub(super) enum Encoding {
 const PREFERRED: [Encoding; 3] = [Encoding::Brotli, Encoding::Gzip, Encoding::Identity];
 
 impl Encoding {
-    /// What the build appends to the name of a file.
-    pub(super) fn suffix(self) -> &'static str {
-        match self {
-            Self::Brotli => ".br",
-            Self::Gzip => ".gz",
-            Self::Identity => "",
-        }
-    }
-
     /// The name of the coding in `Content-Encoding`; a plain file has none.
     pub(super) fn name(self) -> Option<&'static str> {
         match self {

@@ -1,6 +1,6 @@
 //! Static web pages, health checks, and demo tokens for `--dev`.
 //!
-//! Pages are built into `web/dist` before compilation and embedded in the binary. Files with a hash
+//! `cargo xtask pages` builds `web/` into `gateway/pages`, which is embedded. Files with a hash
 //! in their name are immutable and may be cached forever; all others are revalidated by ETag.
 
 mod encoding;
@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use axum::{
     Router,
-    extract::{Request, State},
+    extract::State,
     http::{HeaderMap, HeaderValue, Method, Uri, header},
     middleware::map_response,
     response::{IntoResponse, Response},
@@ -60,21 +60,21 @@ pub(crate) fn router(shared: ApiState) -> Router {
 }
 
 async fn index(method: Method, headers: HeaderMap) -> Response {
-    page::answer(&method, &headers, "index.html").unwrap_or_else(page::not_built)
+    page::answer(&method, &headers, "index.html").await.unwrap_or_else(page::running)
 }
 
 async fn console(method: Method, headers: HeaderMap) -> Response {
-    page::answer(&method, &headers, "console.html").unwrap_or_else(page::not_built)
+    page::answer(&method, &headers, "console.html").await.unwrap_or_else(page::running)
 }
 
 /// One page for every stream: it reads the name from its own address.
 async fn watch(method: Method, headers: HeaderMap) -> Response {
-    page::answer(&method, &headers, "watch.html").unwrap_or_else(page::not_built)
+    page::answer(&method, &headers, "watch.html").await.unwrap_or_else(page::running)
 }
 
-async fn asset(request: Request) -> Result<Response, Error> {
-    let path = decoded(request.uri()).ok_or(Error::NotFound)?;
-    page::answer(request.method(), request.headers(), &path).ok_or(Error::NotFound)
+async fn asset(method: Method, uri: Uri, headers: HeaderMap) -> Result<Response, Error> {
+    let path = decoded(&uri).ok_or(Error::NotFound)?;
+    page::answer(&method, &headers, &path).await.ok_or(Error::NotFound)
 }
 
 /// The path without its first slash. Names of built files need no escapes, so escaped paths name

@@ -1,12 +1,15 @@
 //! Embedded static files of the web pages.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, collections::BTreeMap, io::Read as _, sync::LazyLock};
 
 use axum::{
     http::{HeaderMap, HeaderValue, Method, StatusCode, header},
     response::{IntoResponse, Response},
 };
-use rust_embed::{EmbeddedFile, RustEmbed};
+use bytes::Bytes;
+use flate2::{Compression, bufread::GzEncoder};
+use rust_embed::RustEmbed;
+use tokio::sync::OnceCell;
 
 use super::encoding::{self, Encoding};
 
@@ -18,20 +21,23 @@ const ASK_AGAIN: HeaderValue = HeaderValue::from_static("no-cache");
 const NAME_HASH_LEN: usize = 8;
 
 #[derive(RustEmbed)]
-#[folder = "$CARGO_MANIFEST_DIR/../web/dist"]
-#[allow_missing = true]
+#[folder = "pages"]
 struct Pages;
 
-/// Answers with a file in the best form the client takes; `None` when there is none or the method
-/// is not for files.
-pub(super) fn answer(method: &Method, headers: &HeaderMap, path: &str) -> Option<Response> {
+/// One slot for each embedded file. Gzip is quick enough to make on first use; Brotli is not, and
+/// comes with the files.
+static GZIPPED: LazyLock<BTreeMap<Cow<'static, str>, OnceCell<Option<Bytes>>>> =
+    LazyLock::new(|| Pages::iter().map(|path| (path, OnceCell::new())).collect());
+
+/// Answers with a file in the best encoding the client takes; `None` when there is none or the
+/// method is not for files.
+pub(super) async fn answer(method: &Method, headers: &HeaderMap, path: &str) -> Option<Response> {
     if method != Method::GET && method != Method::HEAD {
         return None;
     }
-    let plain = Pages::get(path)?;
-    let kind = media_type(plain.metadata.mimetype());
-    let (file, encoding) = form(plain, path, headers);
-    let tag = tag(&file.metadata.sha256_hash());
+    let plain = Pages::get(path)?.metadata;
+    let (body, encoding) = best_encoded(path, headers).await?;
+    let tag = tag(&plain.sha256_hash(), encoding);
     let known = headers.get(header::IF_NONE_MATCH).is_some_and(|tags| names(tags, &tag));
     let cache = if has_hash(path) { IMMUTABLE } else { ASK_AGAIN };
     let vary = HeaderValue::from_static("accept-encoding");
@@ -39,38 +45,52 @@ pub(super) fn answer(method: &Method, headers: &HeaderMap, path: &str) -> Option
     if known {
         return Some((StatusCode::NOT_MODIFIED, tags).into_response());
     }
-    let body = match file.data {
-        Cow::Borrowed(bytes) => axum::body::Body::from(bytes),
-        Cow::Owned(bytes) => axum::body::Body::from(bytes),
-    };
+    let kind = media_type(plain.mimetype());
     let mut response = (tags, [(header::CONTENT_TYPE, kind)], body).into_response();
     let coding = encoding.name().map(HeaderValue::from_static);
     response.headers_mut().extend(coding.map(|name| (header::CONTENT_ENCODING, name)));
     Some(response)
 }
 
-/// The form of a file to send. Those that compression would not make smaller are built plain only.
-fn form(plain: EmbeddedFile, path: &str, headers: &HeaderMap) -> (EmbeddedFile, Encoding) {
-    let encoded = encoding::accepted(headers)
-        .into_iter()
-        .take_while(|encoding| *encoding != Encoding::Identity)
-        .find_map(|encoding| {
-            Pages::get(&format!("{path}{}", encoding.suffix())).map(|file| (file, encoding))
-        });
-    encoded.unwrap_or((plain, Encoding::Identity))
+async fn best_encoded(path: &str, headers: &HeaderMap) -> Option<(Bytes, Encoding)> {
+    for encoding in encoding::accepted(headers) {
+        let body = match encoding {
+            Encoding::Brotli => embedded(&format!("{path}.br")),
+            Encoding::Gzip => GZIPPED.get(path)?.get_or_init(|| gzip(path)).await.clone(),
+            Encoding::Identity => embedded(path),
+        };
+        if let Some(body) = body {
+            return Some((body, encoding));
+        }
+    }
+    None
 }
 
-/// The answer on `/` of a program that was compiled before its pages. It is good, because clients
-/// take it for health.
-pub(super) fn not_built() -> Response {
-    let text = "Stoa is running. The pages were not built into this program: \
-        `cargo xtask up` builds and serves them.\n";
-    ([(header::CACHE_CONTROL, ASK_AGAIN)], text).into_response()
+fn embedded(path: &str) -> Option<Bytes> {
+    Pages::get(path).map(|file| Bytes::from_owner(file.data))
 }
 
-fn tag(hash: &[u8; 32]) -> HeaderValue {
+/// `None`: it would not be smaller.
+async fn gzip(path: &str) -> Option<Bytes> {
+    let plain = embedded(path)?;
+    let compress = move || {
+        let mut gzipped = Vec::new();
+        GzEncoder::new(&*plain, Compression::best()).read_to_end(&mut gzipped).ok()?;
+        (gzipped.len() < plain.len()).then(|| gzipped.into())
+    };
+    tokio::task::spawn_blocking(compress).await.ok()?
+}
+
+/// The answer of a page to other methods than GET and HEAD. It is good, because health checks use
+/// them.
+pub(super) fn running() -> Response {
+    ([(header::CACHE_CONTROL, ASK_AGAIN)], "Stoa is running.\n").into_response()
+}
+
+fn tag(hash: &[u8; 32], encoding: Encoding) -> HeaderValue {
     let digits: String = hash.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
-    HeaderValue::from_str(&format!("\"{digits}\"")).unwrap_or(HeaderValue::from_static("\"\""))
+    let tag = format!("\"{digits}{}\"", encoding.name().unwrap_or_default());
+    HeaderValue::from_str(&tag).unwrap_or(HeaderValue::from_static("\"\""))
 }
 
 /// Whether `If-None-Match` names a tag (RFC 9110 13.1.2, weak comparison).

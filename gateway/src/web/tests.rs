@@ -58,11 +58,7 @@ async fn a_page_that_is_known_already_is_not_sent_again() {
     let served = testing::serve(testing::config()).await;
     let get = || Client::new().get(format!("{}/index.html", served.url));
     let first = get().send().await.unwrap();
-    // A program built before its pages has none to test with.
-    let Some(tag) = first.headers().get("etag").cloned() else {
-        assert_eq!(first.status(), 404);
-        return;
-    };
+    let tag = first.headers()["etag"].clone();
     assert_eq!(first.headers()["content-type"], "text/html; charset=utf-8");
     let again = get().header("if-none-match", &tag).send().await.unwrap();
     assert_eq!((again.status().as_u16(), &again.headers()["etag"]), (304, &tag));
@@ -78,10 +74,6 @@ async fn each_form_of_a_page_has_a_tag_of_its_own_and_says_what_it_depends_on() 
         request.header("accept-encoding", codings)
     };
     let plain = get("identity").send().await.unwrap();
-    // A program built before its pages has none to test with.
-    if plain.status() == 404 {
-        return;
-    }
     assert!(plain.headers().get("content-encoding").is_none());
     let mut tags = vec![plain.headers()["etag"].clone()];
     let whole = plain.bytes().await.unwrap().len();

@@ -8,13 +8,14 @@ import type { Problem } from "../core/problem";
 import { randomRoomName } from "../core/random";
 import { recall, remember } from "../core/remember";
 import { brand, field, footer, problemBox, showProblem } from "../core/parts";
+import { invitationToken } from "./invitation";
 import { Preview, type Brought } from "./preview";
 
 /** Whom and what to bring into which room. */
 export interface JoinRequest extends Brought {
   room: string;
   name: string;
-  /** A token the user pasted, when the node hands out none. */
+  /** A token that was pasted or came with the link, when the node hands out none. */
   token: string | undefined;
   /** What the view of the same call before had. */
   kept?: Kept;
@@ -63,6 +64,8 @@ export class JoinView {
   /** Shows why joining failed. */
   showProblem(problem: Problem | undefined): void {
     showProblem(this.parts.problem, problem);
+    // An invitation may have expired: its token can be replaced.
+    if (problem !== undefined && this.parts.token.value !== "") show(this.parts.tokenField, true);
   }
 
   /** Shows the field for a token. */
@@ -85,7 +88,7 @@ export class JoinView {
   }
 
   private request(): JoinRequest {
-    const token = this.parts.tokenField.hidden ? "" : this.parts.token.value.trim();
+    const token = this.parts.token.value.trim();
     return {
       ...this.preview.brought(),
       room: tidyName(this.parts.room.value),
@@ -105,8 +108,11 @@ function joinParts(options: Options, preview: Preview) {
   });
   room.value = options.room ?? randomRoomName();
   const token = h("textarea", { attrs: { name: "token", rows: "3", spellcheck: "false", autocomplete: "off", placeholder: "eyJ…" } });
-  const tokenField = field("Access token", token, "This server hands out no tokens by itself. Paste one made with “stoa token” or by your back end.");
+  const tokenField = field("Access token", token, "This server hands out no tokens by itself. Open a link from “stoa invite”, or paste a token from “stoa token” or your back end.");
   tokenField.hidden = true;
+  token.value = invitationToken(options.room) ?? "";
+  // A token opens one room.
+  room.readOnly = token.value !== "";
 
   const problem = problemBox();
   const joinLabel = h("span", { text: "Join" });

@@ -8,11 +8,17 @@ import { groupDevices } from "../core/media/devices";
 import { inviteLink, parseOptions, tidyName } from "../core/options";
 import { retryDelay } from "../core/retry";
 import { tokenRoom } from "../core/token";
+import { fragmentToken } from "../join/invitation";
 import { meterLevel } from "../join/meter";
 
 test("the address says room, name, joining, and how many connections to use", () => {
   const options = parseOptions("?room=blue%20hall&name=Ana&join=1&single=0&mic=0");
   assert.deepEqual(options, { room: "blue hall", name: "Ana", join: true, single: false, camera: true, microphone: false });
+});
+
+test("the token of an invitation is read from the fragment", () => {
+  assert.equal(fragmentToken("#token=a.b-c_d.e%0A"), "a.b-c_d.e");
+  for (const hash of ["", "#", "#token=", "#messages"]) assert.equal(fragmentToken(hash), undefined);
 });
 
 test("an empty address asks for nothing", () => {
