@@ -149,6 +149,7 @@ codes! {
     5004 NoLeader "the cluster has no leader now" "Try again after the retry field says, here or at another node.";
     5010 ClusterUnchanged "the cluster was not changed" "The message says why.";
     5011 FeatureNotYet "the cluster's feature level is too low for this" "Finish the upgrade; `stoa cluster status` says what it waits for.";
+    5012 ConfigInvalid "the node's configuration is invalid and was not reloaded" "Correct what the message names, then reload again.";
     5020 TooManyJobs "the job limit is reached" "Stop some pulls or recordings first.";
     9001 Internal "the node failed to do this" "Report the request id to the operator.";
 }

@@ -347,6 +347,7 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::NoLeader
         | ErrorCode::StreamNotReady => StatusCode::SERVICE_UNAVAILABLE,
         ErrorCode::ClusterUnchanged
+        | ErrorCode::ConfigInvalid
         | ErrorCode::FeatureNotYet
         | ErrorCode::StreamBusy
         | ErrorCode::AlreadyLive
