@@ -12,6 +12,7 @@ use proto::{
 };
 use state::{Domain, State};
 use tokio::sync::{Semaphore, oneshot};
+use traces::Span;
 
 use crate::{
     Dispatcher, Log, LogEvent, MemoryLog, Subscription,
@@ -93,8 +94,9 @@ impl LogClient {
         &self,
         command: &D::Command,
     ) -> impl Future<Output = Submitted<D>> + Send + use<D> {
+        let span = proposal_span::<D>();
         let completion = self.submit_encoded(self.encode::<D>(command));
-        async { typed::<D>(completion.await) }
+        async { finish::<D>(span, completion.await) }
     }
 
     /// Submits an idempotent command again and again, until it is applied.
@@ -197,8 +199,23 @@ impl fmt::Debug for LogClient {
     }
 }
 
+/// The span from a proposal to its outcome. It names the domain, and nothing of the command.
+pub(crate) fn proposal_span<D: Domain>() -> Span {
+    let mut span = Span::child("propose");
+    span.set("stoa.domain", std::any::type_name::<D>());
+    span
+}
+
+/// Ends a proposal's span with its outcome.
+pub(crate) fn finish<D: Domain>(mut span: Span, completion: Completion) -> Submitted<D> {
+    typed::<D>(completion).inspect_err(|error| match error {
+        SubmitError::Rejected(_) => span.fail("rejected"),
+        SubmitError::Refused(refusal) => span.fail(refusal.code.name()),
+    })
+}
+
 /// Restores the type of a completion; the tag of the command chose its domain.
-pub(crate) fn typed<D: Domain>(completion: Completion) -> Submitted<D> {
+fn typed<D: Domain>(completion: Completion) -> Submitted<D> {
     let result = completion.map_err(SubmitError::Refused)?;
     let result = result.downcast::<Result<D::Output, D::Reject>>();
     let result = result.map_err(|_| SubmitError::Refused(ErrorCode::Internal.into()))?;

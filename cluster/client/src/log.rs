@@ -41,6 +41,11 @@ pub trait Log: Send + Sync + 'static {
     /// Whether this node knows a leader that a majority follows.
     fn has_leader(&self) -> bool;
 
+    /// Entries that this node must still apply after its start or an absence, before it is ready.
+    fn entries_to_catch_up(&self) -> u64 {
+        0
+    }
+
     /// This node and those it has a link to.
     fn reachable(&self) -> BTreeSet<NodeId>;
 }

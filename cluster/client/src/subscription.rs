@@ -10,7 +10,12 @@ use std::{
 use state::{Domain, State};
 use tokio::sync::Notify;
 
-use crate::{LogClient, Submitted, client::typed, dispatch::Subscriber, lock};
+use crate::{
+    LogClient, Submitted,
+    client::{finish, proposal_span},
+    dispatch::Subscriber,
+    lock,
+};
 
 /// A consumer that is this many commands behind gets a gap, so that it stops nobody.
 pub(crate) const BACKLOG_MAX: usize = 65_536;
@@ -98,11 +103,11 @@ impl<D: Domain, T: Send + 'static> Submitter<D, T> {
     where
         C: Domain<Output = D::Output, Reject = D::Reject>,
     {
-        let queue = Arc::clone(&self.queue);
+        let (queue, span) = (Arc::clone(&self.queue), proposal_span::<D>());
         self.log.propose_for(
             self.log.encode::<C>(command),
             Box::new(move |completion, state| {
-                let done = Update::Done(context, typed::<D>(completion));
+                let done = Update::Done(context, finish::<D>(span, completion));
                 lock(&queue.items).push_back((done, state.cloned()));
                 // An applied command is part of a round, at whose end the consumer is woken.
                 if state.is_none() {

@@ -238,6 +238,10 @@ impl<W: Worker> Attempts<W> {
 async fn attempt_and_report<W: Worker>(worker: Arc<W>, attempt: Attempt<W::Kind>) {
     let (kind, job) = (W::Kind::KIND, JobId::of::<W::Kind>(&attempt.name));
     let (log, epoch, cancel) = (attempt.log.clone(), attempt.epoch, attempt.cancel.clone());
+    // The work is outside the span's scope: an attempt may propose for weeks.
+    let mut span = traces::Span::root("job");
+    span.set("stoa.job.kind", kind);
+    span.set_number("stoa.job.epoch", epoch);
     let (outcome, report) = match AssertUnwindSafe(worker.run(attempt)).catch_unwind().await {
         Ok(AttemptEnd::Done(output)) => ("done", Report::done::<W::Kind>(&output)),
         Ok(AttemptEnd::Retry(error)) => ("failed", Report::Failed(error)),
@@ -246,13 +250,15 @@ async fn attempt_and_report<W: Worker>(worker: Arc<W>, attempt: Attempt<W::Kind>
         Err(_) => ("failed", Report::Failed("the worker panicked".to_owned())),
     };
     attempts_total(kind, outcome).increment(1);
+    span.set("stoa.job.outcome", outcome);
     if let Report::Failed(error) | Report::Finished(Err(error)) = &report {
         tracing::warn!(kind, name = job.name, error, "job attempt failed");
+        span.fail(outcome);
     }
     // The lease of a cancelled attempt is gone, or is the keeper's to renew or release.
     if report != Report::Released || !cancel.is_cancelled() {
         let command = Command { job, action: Action::Report { epoch, report } };
-        let _ = log.submit_until_applied::<Jobs>(&command).await;
+        let _ = span.as_parent().scope(log.submit_until_applied::<Jobs>(&command)).await;
     }
 }
 

@@ -1,0 +1,97 @@
+//! The `[otlp]` section of the configuration.
+
+use reqwest::Url;
+use serde::{Deserialize, Serialize};
+
+/// The path of traces below a collector's base URL (OTLP specification, OTLP/HTTP Request).
+const TRACES_PATH: &str = "/v1/traces";
+
+/// Where traces go, and how many.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Config {
+    /// The collector's OTLP/HTTP URL, with or without `/v1/traces`; empty: no traces. It may hold
+    /// credentials.
+    pub endpoint: String,
+    /// The share of traces that is recorded, 0 to 1. A caller's `traceparent` overrides it.
+    pub sample_ratio: f64,
+    /// The resource attribute `service.name`.
+    pub service_name: String,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self { endpoint: String::new(), sample_ratio: 0.01, service_name: "stoa".to_owned() }
+    }
+}
+
+/// What is wrong with a [`Config`].
+#[derive(Clone, Copy, Debug, PartialEq, thiserror::Error)]
+pub enum ConfigError {
+    /// The endpoint is no HTTP URL.
+    #[error("otlp.endpoint must be an http or https URL, such as http://collector:4318")]
+    Endpoint,
+    /// The ratio is out of range.
+    #[error("otlp.sample_ratio is {0}, allowed are 0 to 1")]
+    SampleRatio(f64),
+}
+
+impl Config {
+    /// Checks the values, without contacting the collector.
+    ///
+    /// # Errors
+    /// [`ConfigError`].
+    pub fn check(&self) -> Result<(), ConfigError> {
+        if !(0.0..=1.0).contains(&self.sample_ratio) {
+            return Err(ConfigError::SampleRatio(self.sample_ratio));
+        }
+        self.url().map(drop)
+    }
+
+    /// Where spans are posted; `None`: traces are off.
+    pub(crate) fn url(&self) -> Result<Option<Url>, ConfigError> {
+        if self.endpoint.trim().is_empty() {
+            return Ok(None);
+        }
+        let mut url = Url::parse(&self.endpoint)
+            .ok()
+            .filter(|url| matches!(url.scheme(), "http" | "https"))
+            .ok_or(ConfigError::Endpoint)?;
+        let base = url.path().trim_end_matches('/').trim_end_matches(TRACES_PATH);
+        url.set_path(&format!("{base}{TRACES_PATH}"));
+        Ok(Some(url))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Config, ConfigError};
+
+    fn url(endpoint: &str) -> Result<Option<String>, ConfigError> {
+        let config = Config { endpoint: endpoint.to_owned(), ..Config::default() };
+        Ok(config.url()?.map(String::from))
+    }
+
+    #[test]
+    fn an_endpoint_is_a_base_url_or_the_whole() {
+        for (endpoint, expected) in [
+            ("http://collector:4318", "http://collector:4318/v1/traces"),
+            (" HTTP://Collector:4318/\r\n", "http://collector:4318/v1/traces"),
+            ("http://[::1]:4318/v1/traces/", "http://[::1]:4318/v1/traces"),
+            ("https://me:pw@example.com/otlp", "https://me:pw@example.com/otlp/v1/traces"),
+        ] {
+            assert_eq!(url(endpoint), Ok(Some(expected.to_owned())));
+        }
+        assert_eq!(url(" "), Ok(None));
+    }
+
+    #[test]
+    fn other_schemes_and_percentages_are_refused() {
+        for endpoint in ["collector:4318", "grpc://collector:4317", "http://"] {
+            assert_eq!(url(endpoint), Err(ConfigError::Endpoint), "{endpoint}");
+        }
+        for sample_ratio in [-0.1, 10.0, f64::NAN] {
+            assert!(Config { sample_ratio, ..Config::default() }.check().is_err());
+        }
+    }
+}
