@@ -2,7 +2,13 @@
 
 use std::{fmt::Debug, sync::Arc, time::Duration};
 
-use proto::{media::Codec, room::RoomSettings, time::LogTime};
+pub use gateway_core::im::wire::pb::ConfigReload;
+use gateway_core::{
+    Reloadable,
+    node_api::{Reply, RoomPolicy},
+};
+use proto::{media::Codec, time::LogTime};
+use tokio::sync::mpsc;
 
 use crate::{auth::Keys, egress::LiveConfig, handoff::Handoff, rate_limit::Limits};
 
@@ -24,12 +30,12 @@ pub struct Config {
     pub turn: Option<Arc<dyn TurnIssuer>>,
     /// Connections from other listeners.
     pub handoff: Handoff,
-    /// Moderators may unmute another participant's track.
-    pub enable_remote_unmute: bool,
+    /// The queue to the task that reloads the configuration.
+    pub reloads: Option<mpsc::Sender<ReloadRequest>>,
     /// Codecs that may be published.
     pub codecs: Vec<Codec>,
-    /// What rooms are opened with where a token's `roomConfig` leaves something open.
-    pub room_defaults: RoomSettings,
+    /// Defaults and rules of rooms.
+    pub rooms: Reloadable<RoomPolicy>,
     /// A participant whose signalling broke is kept for this long. Longer keeps ghosts, shorter
     /// breaks calls in tunnels.
     pub resume_after_max: Duration,
@@ -40,7 +46,7 @@ pub struct Config {
     pub behind_proxy: bool,
     /// Egress and live streaming.
     pub live: LiveConfig,
-    /// Rate and resource limits.
+    /// Rate and resource limits at the start; [`crate::ApiState::set_limits`] changes some.
     pub limits: Limits,
 }
 
@@ -54,7 +60,7 @@ impl Default for Config {
             ice_servers: Vec::new(),
             turn: None,
             handoff: Handoff::default(),
-            enable_remote_unmute: false,
+            reloads: None,
             codecs: vec![
                 Codec::Opus,
                 Codec::OpusRed,
@@ -63,7 +69,7 @@ impl Default for Config {
                 Codec::Vp9,
                 Codec::Av1,
             ],
-            room_defaults: RoomSettings::default(),
+            rooms: Reloadable::default(),
             resume_after_max: Duration::from_secs(15),
             dual_pc_agents: Vec::new(),
             behind_proxy: false,
@@ -71,6 +77,15 @@ impl Default for Config {
             limits: Limits::default(),
         }
     }
+}
+
+/// An operator's request to read the configuration again.
+#[derive(Debug)]
+pub struct ReloadRequest {
+    /// The operator's name, for the log.
+    pub by: String,
+    /// Takes the result.
+    pub reply: Reply<ConfigReload>,
 }
 
 /// The source of credentials for the embedded TURN server.

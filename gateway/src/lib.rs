@@ -32,11 +32,12 @@
 //! Codemap: [`node_api`] the interface to the node; [`auth`] tokens; [`error`] errors in each
 //! protocol's form; [`rate_limit`] rate and resource limits; `listen` the accept loop;
 //! [`handoff`] connections from other listeners; `forward` requests for other nodes; `long_headers`
-//! oversized request headers; `client_address` client IP addresses; [`sendfile`] the fast path for
+//! oversized request headers; `http2` HTTP/2 connections;
+//! `client_address` client IP addresses; [`sendfile`] the fast path for
 //! files; `server` routes and middleware; `caller` authentication and grants; `api` shared handler
 //! state; `idempotency` cached responses; [`livekit`] LiveKit signalling and the server API;
 //! [`egress`] the interface to live streams; `viewer_tokens` tokens of their viewers;
-//! [`im`], `rest`, [`whip`] and `web` the other interfaces.
+//! `request_span` traces; [`im`], `rest`, [`whip`] and `web` the other interfaces.
 
 mod api;
 mod body;
@@ -47,12 +48,14 @@ pub mod config;
 pub mod egress;
 mod forward;
 pub mod handoff;
+mod http2;
 mod idempotency;
 pub mod im;
 mod listen;
 pub mod livekit;
 mod long_headers;
 pub mod rate_limit;
+mod request_span;
 mod rest;
 mod route_aliases;
 pub mod sendfile;
@@ -68,5 +71,5 @@ pub use caller::{Authenticator, Caller};
 pub use clock::Clock;
 pub use config::{Config, IceServer};
 pub use error::Error;
-pub use gateway_core::{auth, error, node_api};
+pub use gateway_core::{Reloadable, auth, error, node_api};
 pub use server::Gateway;

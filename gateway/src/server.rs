@@ -91,7 +91,7 @@ impl Gateway {
             .merge(self.chat.clone().map(im::socket::router).unwrap_or_default())
             .merge(extra);
         Router::new()
-            .fallback_service(routes)
+            .fallback_service(crate::request_span::layer(routes))
             .layer(DefaultBodyLimit::max(body_bytes_max))
             .layer(middleware::from_fn_with_state(request_after_max, enforce_timeout))
             .layer(middleware::map_request(resolve_alias))

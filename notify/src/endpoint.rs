@@ -4,7 +4,10 @@ use std::{collections::BTreeMap, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use gateway_core::auth::{Keys, Token};
+use gateway_core::{
+    Reloadable,
+    auth::{Keys, Token},
+};
 use log_client::LogClient;
 use proto::time::LogTime;
 use reqwest::{
@@ -64,20 +67,20 @@ pub(crate) enum Answer {
     Failed,
 }
 
-/// The receivers that this node can deliver to.
-pub(crate) struct Endpoints {
+/// A checked [`Config`].
+#[derive(PartialEq, Eq)]
+pub struct Receivers {
     /// Each with its place in the configuration, which names it in logs.
     urls: BTreeMap<ReceiverId, (usize, Url)>,
-    keys: Keys,
     api_key: String,
-    client: reqwest::Client,
 }
 
-impl Endpoints {
-    pub(crate) fn new(Config { urls, api_key }: Config, keys: Keys) -> Result<Self, WebhookError> {
-        if !urls.is_empty() && !keys.contains(&api_key) {
-            return Err(WebhookError::UnknownKey);
-        }
+impl Receivers {
+    /// Checks the addresses.
+    ///
+    /// # Errors
+    /// [`WebhookError::TooMany`] or [`WebhookError::Address`].
+    pub fn parse(Config { urls, api_key }: Config) -> Result<Self, WebhookError> {
         if urls.len() > RECEIVERS_MAX {
             return Err(WebhookError::TooMany);
         }
@@ -89,17 +92,34 @@ impl Endpoints {
                 .ok_or(WebhookError::Address { index })
         };
         let urls = urls.iter().enumerate().map(address).collect::<Result<_, _>>()?;
+        Ok(Self { urls, api_key })
+    }
+}
+
+/// The receivers that this node can deliver to.
+pub(crate) struct Endpoints {
+    pub(crate) receivers: Reloadable<Receivers>,
+    keys: Keys,
+    client: reqwest::Client,
+}
+
+impl Endpoints {
+    pub(crate) fn new(config: Config, keys: Keys) -> Result<Self, WebhookError> {
+        if !config.urls.is_empty() && !keys.contains(&config.api_key) {
+            return Err(WebhookError::UnknownKey);
+        }
+        let receivers = Reloadable::new(Receivers::parse(config)?);
         // Redirects are not followed: the signature is for the configured address.
         let client = reqwest::Client::builder()
             .user_agent(USER_AGENT)
             .timeout(REQUEST_MAX)
             .connect_timeout(CONNECT_MAX)
             .redirect(reqwest::redirect::Policy::none());
-        Ok(Self { urls, keys, api_key, client: client.build().map_err(WebhookError::Client)? })
+        Ok(Self { receivers, keys, client: client.build().map_err(WebhookError::Client)? })
     }
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = ReceiverId> {
-        self.urls.keys().copied()
+        Vec::from_iter(self.receivers.get().urls.keys().copied()).into_iter()
     }
 
     pub(crate) fn are_registered(&self, log: &LogClient) -> bool {
@@ -123,13 +143,15 @@ impl Endpoints {
                 return Answer::Refused;
             }
         };
-        let Some(((url, address), token)) = self.urls.get(&receiver).zip(self.sign(&body, now))
+        let receivers = self.receivers.get();
+        let Some(((url, address), token)) =
+            receivers.urls.get(&receiver).zip(self.sign(&body, now))
         else {
             return Answer::Failed;
         };
         let request = self.client.post(address.clone()).body(body);
         let request = request.header(CONTENT_TYPE, WEBHOOK_JSON).header(AUTHORIZATION, token);
-        let error = match request.send().await.map(|response| response.status()) {
+        let error = match send_traced(request, event).await {
             Ok(status) if status.is_success() => return Answer::Accepted,
             Ok(status) if is_transient(status) => status.to_string(),
             Ok(status) => {
@@ -150,9 +172,22 @@ impl Endpoints {
             sha256: Some(STANDARD.encode(digest(&SHA256, body))),
             ..Token::default()
         };
-        let signed = self.keys.sign(Some(&self.api_key), &token);
+        let signed = self.keys.sign(Some(&self.receivers.get().api_key), &token);
         signed.inspect_err(|error| tracing::error!(%error, "a webhook cannot be signed")).ok()
     }
+}
+
+/// Sends one attempt in a span of its own, which the receiver gets as `traceparent`.
+async fn send_traced(request: reqwest::RequestBuilder, event: &str) -> reqwest::Result<StatusCode> {
+    let mut span = traces::Span::client("webhook");
+    span.set("stoa.webhook.event", event);
+    let sent = request.headers(span.headers()).send().await;
+    let status = sent.inspect_err(|_| span.fail("no_response"))?.status();
+    span.set_number("http.response.status_code", status.as_u16());
+    if !status.is_success() {
+        span.fail(status.as_u16());
+    }
+    Ok(status)
 }
 
 /// The first eight bytes of the URL's SHA-256.

@@ -3,17 +3,22 @@
 //! A node with receivers begins with an outbox in its memory. The log says of each
 //! cause for which receivers it was stored, and the leader takes it for the others, so every event
 //! is in exactly one outbox. After the registration, what is left in memory is imported ahead of
-//! what the cluster has stored meanwhile.
+//! what the cluster has stored meanwhile. A reload that changes the receivers begins this again.
 
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{collections::VecDeque, ops::ControlFlow, sync::Arc, time::Duration};
 
 use log_client::{LogClient, Subscription, Update, jobs::Runner};
 use proto::level::Level;
 use state::outbox::{self, Ack, Command, Entry, Event, Outbox, ReceiverId, Webhook};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
-use crate::{counters::Counters, endpoint::Endpoints, mint, worker::DeliveryWorker};
+use crate::{
+    counters::Counters,
+    endpoint::{Endpoints, Receivers},
+    mint,
+    worker::DeliveryWorker,
+};
 
 /// Most webhooks in one command.
 const BATCH_MAX: usize = 256;
@@ -33,6 +38,7 @@ pub(crate) struct Intake {
     /// The worker over the cluster's log.
     worker: DeliveryWorker,
     updates: Subscription<Outbox>,
+    reloads: watch::Receiver<Arc<Receivers>>,
     messages: mpsc::Receiver<Message>,
     /// Taken from `messages`, and in no outbox yet.
     unsubmitted: VecDeque<Webhook>,
@@ -49,39 +55,44 @@ impl Intake {
         counters: &Arc<Counters>,
         messages: mpsc::Receiver<Message>,
     ) -> Self {
-        let updates = log.subscribe();
+        let (updates, reloads) = (log.subscribe(), endpoints.receivers.subscribe());
         let local = endpoints.ids().next().map(|_| log.node_local());
         let (endpoints, counters) = (Arc::clone(endpoints), Arc::clone(counters));
         let worker = DeliveryWorker { log: log.clone(), endpoints, counters };
-        let runner = match local.clone() {
-            Some(log) => {
-                drop(log.submit::<Outbox>(&mint::registration(worker.endpoints.ids())));
-                DeliveryWorker { log, ..worker.clone() }.start()
-            }
-            None => worker.start(),
-        };
-        Self { worker, updates, messages, unsubmitted: VecDeque::new(), local, runner }
+        let runner = start_runner(&worker, local.as_ref());
+        Self { worker, updates, reloads, messages, unsubmitted: VecDeque::new(), local, runner }
     }
 
     pub(crate) async fn run(mut self, stop: CancellationToken) {
-        stop.run_until_cancelled(async {
-            if let Some(local) = self.local.clone() {
-                self.serve_from_memory(&local).await;
-                self.runner.stop().await;
-                for receiver in self.worker.endpoints.ids() {
-                    self.import(&local, receiver).await;
-                }
-                (self.local, self.runner) = (None, self.worker.start());
+        while stop.run_until_cancelled(self.serve_until_reload()).await.is_some() {
+            self.runner.stop().await;
+            if self.local.is_none() {
+                let DeliveryWorker { log, endpoints, .. } = &self.worker;
+                self.local = endpoints.ids().next().map(|_| log.node_local());
             }
-            self.serve().await;
-        })
-        .await;
+            self.runner = start_runner(&self.worker, self.local.as_ref());
+        }
         self.runner.stop().await;
         self.count_abandoned().await;
     }
 
-    /// Ends when the receivers are registered, and `local` has all that happened before.
-    async fn serve_from_memory(&mut self, local: &LogClient) {
+    async fn serve_until_reload(&mut self) {
+        if let Some(local) = self.local.clone() {
+            if self.serve_from_memory(&local).await.is_break() {
+                return;
+            }
+            self.runner.stop().await;
+            for receiver in self.worker.endpoints.ids() {
+                self.import(&local, receiver).await;
+            }
+            (self.local, self.runner) = (None, self.worker.start());
+        }
+        self.serve().await;
+    }
+
+    /// Continues when the receivers are registered, and `local` has all that happened before.
+    /// Breaks when they have changed.
+    async fn serve_from_memory(&mut self, local: &LogClient) -> ControlFlow<()> {
         let log = self.worker.log.clone();
         let registration = mint::registration(self.worker.endpoints.ids());
         let mut registered = std::pin::pin!(async {
@@ -93,6 +104,7 @@ impl Intake {
         loop {
             tokio::select! {
                 biased;
+                _ = self.reloads.changed() => return ControlFlow::Break(()),
                 () = &mut registered => break,
                 update = local_updates.next() => self.count_dropped(&update),
                 update = self.updates.next() => self.on_update(update),
@@ -108,6 +120,7 @@ impl Intake {
         while let Some(update) = local_updates.try_next() {
             self.count_dropped(&update);
         }
+        ControlFlow::Continue(())
     }
 
     async fn serve(&mut self) {
@@ -116,6 +129,7 @@ impl Intake {
         loop {
             tokio::select! {
                 biased;
+                _ = self.reloads.changed() => return,
                 _ = checks.tick() => self.check_registration(),
                 update = self.updates.next() => self.on_update(update),
                 Some(message) = self.messages.recv() => self.on_messages(&log, message).await,
@@ -216,6 +230,13 @@ impl Intake {
             tracing::warn!(count, reason, "webhooks dropped");
         }
     }
+}
+
+/// Starts delivering from the outbox in memory if there is one, or else from the cluster's.
+fn start_runner(worker: &DeliveryWorker, local: Option<&LogClient>) -> Runner {
+    let Some(log) = local.cloned() else { return worker.start() };
+    drop(log.submit::<Outbox>(&mint::registration(worker.endpoints.ids())));
+    DeliveryWorker { log, ..worker.clone() }.start()
 }
 
 /// How many of the first webhooks go into one command: at least one.

@@ -46,7 +46,7 @@ use self::{
 };
 pub use self::{
     counters::WebhookCounts,
-    endpoint::{Config, WebhookError},
+    endpoint::{Config, Receivers, WebhookError},
 };
 
 /// Most of this node's own events that wait for the log.
@@ -80,6 +80,13 @@ impl Webhooks {
         task.spawn(Intake::new(log, &endpoints, &counters, messages).run(stop.clone()));
         task.close();
         Ok(Self { log: log.clone(), endpoints, counters, intake: sender, stop, task })
+    }
+
+    /// Changes this node's receivers. Events that wait for one that stays are kept.
+    pub fn set_receivers(&self, receivers: Receivers) {
+        if *self.endpoints.receivers.get() != receivers {
+            self.endpoints.receivers.set(receivers);
+        }
     }
 
     /// Waits until the cluster stores events for this node's receivers, if its level allows that.

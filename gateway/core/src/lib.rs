@@ -5,7 +5,7 @@
 //! crate does the I/O. Of tokio it uses the channel and instant types only.
 //!
 //! Codemap: [`auth`] tokens; [`error`] errors in each protocol's form; [`node_api`] the interface
-//! to the node; [`livekit`] room signalling; [`im`] chat.
+//! to the node; [`livekit`] room signalling; [`im`] chat; [`Reloadable`] settings that change.
 
 pub mod auth;
 pub mod error;
@@ -15,3 +15,6 @@ pub mod fixtures;
 pub mod im;
 pub mod livekit;
 pub mod node_api;
+mod reloadable;
+
+pub use reloadable::Reloadable;

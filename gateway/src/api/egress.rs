@@ -110,7 +110,8 @@ impl ApiState {
         let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
         let authority = text(header::HOST).unwrap_or("localhost");
         let proto = text(header::HeaderName::from_static("x-forwarded-proto"));
-        let is_secure = self.config.behind_proxy && proto == Some("https");
+        let is_secure =
+            crate::handoff::is_tls(headers) || (self.config.behind_proxy && proto == Some("https"));
         // An IPv6 address has colons of its own, in brackets.
         let name = match authority.rsplit_once(':') {
             Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,

@@ -28,7 +28,7 @@ use crate::{
     forward::Forwarder,
     idempotency::IdempotencyCache,
     node_api::{Answer, Call, NodeError, Reply, Request, Requests},
-    rate_limit::{RequestLimiter, RequestLimits},
+    rate_limit::{Limits, RequestLimiter, RequestLimits},
 };
 
 /// What all handlers share. Cheap to clone; one per gateway.
@@ -108,7 +108,7 @@ impl ApiState {
     ) -> Result<T, NodeError> {
         let (reply, answer) = oneshot::channel();
         let patience = self.config.limits.answer_after_max;
-        let sent = self.requests.send_timeout(request(reply), patience).await;
+        let sent = self.requests.send_timeout(request(reply).in_current_trace(), patience).await;
         if let Err(error) = sent {
             metrics::counter!("stoa_gateway_requests_refused_total").increment(1);
             return Err(match error {
@@ -121,6 +121,11 @@ impl ApiState {
             Ok(Err(_)) => Err(stopping()),
             Err(_) => Err(overloaded()),
         }
+    }
+
+    /// Changes the number of sockets, and the rates of joins and REST requests. Open sockets stay.
+    pub fn set_limits(&self, limits: Limits) {
+        self.limiter.limits.set(limits);
     }
 
     pub(crate) fn begin_drain(&self) {

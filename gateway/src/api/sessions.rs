@@ -8,13 +8,15 @@ use std::{
 use axum::extract::ws::WebSocket;
 use livekit_protocol as pb;
 use proto::id::{Identity, ParticipantSid, RoomName};
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::mpsc;
+
+use crate::rate_limit::SocketPermit;
 
 /// A socket for a session.
 pub(crate) struct Arrival {
     pub(crate) socket: WebSocket,
     /// Held as long as the socket is open.
-    pub(crate) permit: OwnedSemaphorePermit,
+    pub(crate) permit: SocketPermit,
     /// Requests that came with it.
     pub(crate) opening: Vec<pb::signal_request::Message>,
 }

@@ -5,6 +5,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
+use gateway_core::Reloadable;
 use proto::{
     id::NodeId,
     im::{
@@ -18,7 +19,7 @@ use tokio::{
 };
 
 use super::{
-    config::Config,
+    config::{Config, Limits, Secret},
     hub::Hub,
     live_chat::{LeaseRequest, LiveChats},
     mint::Mint,
@@ -46,7 +47,9 @@ pub struct Chat(Arc<Inner>);
 pub struct Inner {
     pub(crate) shared: ApiState,
     pub(crate) config: Config,
-    pub(crate) tokens: Tokens,
+    /// The limits in force; `config` has those of the start.
+    pub(crate) limits: Reloadable<Limits>,
+    pub(crate) tokens: Reloadable<Tokens>,
     pub(crate) hasher: Hasher,
     pub(crate) mint: Mint,
     /// Requests, and refreshes of tokens.
@@ -85,7 +88,8 @@ impl Chat {
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         Self(Arc::new(Inner {
             shared,
-            tokens,
+            limits: Reloadable::new(config.limits),
+            tokens: Reloadable::new(tokens),
             hasher: Hasher::new(processors),
             mint,
             attempts: RequestLimits::default(),
@@ -97,6 +101,16 @@ impl Chat {
             earlier: Notify::new(),
             config,
         }))
+    }
+
+    /// Changes the limits. Open sockets keep those that were announced to their clients.
+    pub fn set_limits(&self, limits: Limits) {
+        self.limits.set(limits);
+    }
+
+    /// Changes the secret that signs access tokens. Those of `earlier` ones stay valid.
+    pub fn set_secrets(&self, secret: &Secret, earlier: &[Secret]) {
+        self.tokens.set(Tokens::new(secret, self.shared.config.keys.clone()).accepting(earlier));
     }
 
     /// Delivers node events and runs timers. Ends when the node closes its queue.
@@ -269,7 +283,8 @@ impl Chat {
     pub(crate) async fn start_command(&self, command: Command) -> Result<Pending, Error> {
         let (back, reply) = oneshot::channel();
         let back = CommandReply::Caller(back);
-        self.put(Request::Propose { command: Box::new(command), back }).await?;
+        let parent = traces::Parent::current();
+        self.put(Request::Propose { command: Box::new(command), back, parent }).await?;
         Ok(Pending::Change(reply))
     }
 
@@ -294,7 +309,8 @@ impl Chat {
             TrySendError::Closed(()) => Error::Draining,
         })?;
         let back = CommandReply::Session(asked());
-        place.send(Request::Propose { command: Box::new(command), back });
+        let parent = traces::Parent::default();
+        place.send(Request::Propose { command: Box::new(command), back, parent });
         Ok(())
     }
 

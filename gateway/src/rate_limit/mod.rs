@@ -5,14 +5,15 @@ mod requests;
 use std::{
     collections::BTreeMap,
     net::{IpAddr, Ipv6Addr},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicUsize, Ordering::Relaxed},
+    },
     time::Duration,
 };
 
-use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore},
-    time::Instant,
-};
+use gateway_core::Reloadable;
+use tokio::time::Instant;
 
 pub(crate) use self::requests::RequestLimits;
 use crate::error::Error;
@@ -173,23 +174,26 @@ impl<K: Ord> TokenBuckets<K> {
 /// Enforces the process-wide limits.
 #[derive(Debug)]
 pub(crate) struct RequestLimiter {
-    limits: Limits,
-    sockets: Arc<Semaphore>,
+    pub(crate) limits: Reloadable<Limits>,
+    sockets: Arc<AtomicUsize>,
     joins: Mutex<TokenBuckets<IpAddr>>,
 }
 
 impl RequestLimiter {
     pub(crate) fn new(limits: Limits) -> Self {
         Self {
-            limits,
-            sockets: Arc::new(Semaphore::new(limits.sockets_max)),
+            limits: Reloadable::new(limits),
+            sockets: Arc::default(),
             joins: Mutex::new(TokenBuckets::new(ADDRESSES_MAX)),
         }
     }
 
     /// Room for one more socket, given back when the permit is dropped.
-    pub(crate) fn socket(&self) -> Result<OwnedSemaphorePermit, Error> {
-        Arc::clone(&self.sockets).try_acquire_owned().map_err(|_| {
+    pub(crate) fn socket(&self) -> Result<SocketPermit, Error> {
+        let most = self.limits.get().sockets_max;
+        let taken =
+            self.sockets.fetch_update(Relaxed, Relaxed, |open| (open < most).then_some(open + 1));
+        taken.map(|_| SocketPermit(Arc::clone(&self.sockets))).map_err(|_| {
             metrics::counter!("stoa_gateway_sockets_refused_total").increment(1);
             Error::Overloaded
         })
@@ -197,7 +201,7 @@ impl RequestLimiter {
 
     /// Counts a join from `address`.
     pub(crate) fn join(&self, now: Instant, address: IpAddr) -> Result<(), Error> {
-        let Rate { per_second, burst } = self.limits.joins;
+        let Rate { per_second, burst } = self.limits.get().joins;
         let address = network_of(address);
         let mut joins = self.joins.lock().unwrap_or_else(PoisonError::into_inner);
         let rate = f64::from(per_second.max(1));
@@ -205,6 +209,16 @@ impl RequestLimiter {
             metrics::counter!("stoa_gateway_joins_limited_total").increment(1);
             Error::RateLimited { after }
         })
+    }
+}
+
+/// Counts as one open socket until it is dropped.
+#[derive(Debug)]
+pub(crate) struct SocketPermit(Arc<AtomicUsize>);
+
+impl Drop for SocketPermit {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Relaxed);
     }
 }
 

@@ -7,6 +7,7 @@
 
 mod body;
 mod chat;
+mod config;
 mod egress;
 mod endpoints;
 mod ingress;
@@ -26,8 +27,13 @@ use crate::{
     im::{Announcer, Chat},
 };
 
-const CAPABILITIES: &[fn(Endpoints) -> Endpoints] =
-    &[egress::endpoints, ingress::endpoints, notes::endpoints, viewers::endpoints];
+const CAPABILITIES: &[fn(Endpoints) -> Endpoints] = &[
+    config::endpoints,
+    egress::endpoints,
+    ingress::endpoints,
+    notes::endpoints,
+    viewers::endpoints,
+];
 
 fn endpoints() -> Endpoints {
     CAPABILITIES.iter().fold(Endpoints::default(), |endpoints, add| add(endpoints))

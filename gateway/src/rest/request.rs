@@ -47,7 +47,7 @@ impl RestRequest {
     ) -> Result<Self, Error> {
         let (parts, fields, canonical) = object(request).await?;
         let caller = api.authenticator.authenticate(&parts)?;
-        let (bucket, per_second) = limit(&caller, &api.config.limits);
+        let (bucket, per_second) = limit(&caller, &api.limiter.limits.get());
         api.rest_limiter.second(Instant::now(), bucket, per_second)?;
         Ok(Self { caller, parts, fields, canonical })
     }

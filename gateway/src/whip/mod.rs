@@ -224,7 +224,7 @@ impl WhipState {
                 grant.permission.can_publish_data = false;
             }
         }
-        let create = caller.room_settings(&self.shared.config.room_defaults);
+        let create = caller.room_settings(&self.shared.config.rooms.get().defaults);
         // The key of an ingress is no token: it is revoked with its ingress.
         let token = (!caller.key.is_empty()).then(|| caller.dates());
         Ok(SessionRequest {

@@ -5,6 +5,7 @@ use std::{io, sync::Arc, time::Duration};
 use axum::{Router, middleware};
 use gateway::{
     Authenticator, Clock,
+    auth::Keys,
     egress::Origin,
     sendfile::{FileResponse, Files},
 };
@@ -64,7 +65,9 @@ pub struct StartError {
 
 /// The live streaming service of one node.
 pub struct LiveService {
+    keys: Keys,
     origin: Arc<Streams>,
+    registry: StreamRegistry,
     routes: Router,
     hls: Hls,
     has_worker: bool,
@@ -116,14 +119,17 @@ impl LiveService {
 
         tracing::info!(%address, "listening for RTMP");
         tokio::spawn(rtmp::serve(listener, registry.clone(), settings.rtmp_per_address));
-        let auth = Authenticator::new(keys.into_iter().collect(), Clock::new(move || log.now()));
+        let keys = Keys::from_iter(keys);
+        let auth = Authenticator::new(keys.clone(), Clock::new(move || log.now()));
         let hls = Hls::new(registry.clone(), settings.hls);
         let routes = recording::router(&recordings, Arc::clone(&jobs), joins.clone())
             .route_layer(middleware::from_fn_with_state(auth.clone(), request::authorize))
             .merge(pull::router(pulls.clone(), auth))
-            .merge(http::router(registry, hls.clone()))
+            .merge(http::router(registry.clone(), hls.clone()))
             .merge(recordings.time_shift_router());
         let service = Self {
+            keys,
+            registry,
             origin,
             routes,
             hls,
@@ -137,6 +143,20 @@ impl LiveService {
             reports,
         };
         Ok((service, rest))
+    }
+
+    /// Applies the API keys, the access rules and `pull_private_networks`. The other settings need
+    /// a restart.
+    pub fn reload(&self, settings: Settings) {
+        self.pulls.reload(&settings.keys, settings.pull_private_networks);
+        self.registry.set_access(settings.streams.access);
+        self.keys.set(settings.keys);
+    }
+
+    /// The streams of this node.
+    #[must_use]
+    pub fn registry(&self) -> StreamRegistry {
+        self.registry.clone()
     }
 
     /// The streams, as the gateway sees them.

@@ -171,11 +171,13 @@ impl Control {
 
     /// Without a leader joins fail, but an election is no reason to send clients elsewhere.
     fn readiness(&self) -> Result<Answer, NodeError> {
-        if self.other_nodes.leaderless() {
-            let retry = Retry::After(READY_RETRY_AFTER);
-            return Err(NodeError { retry, ..NodeError::from(ErrorCode::NoLeader) });
-        }
-        Ok(Answer::Done)
+        let message = match (self.other_nodes.leaderless(), self.log.entries_to_catch_up()) {
+            (false, 0) => return Ok(Answer::Done),
+            (false, entries) => format!("the node is catching up: {entries} log entries to go"),
+            (true, _) => "the node reaches no leader with a quorum".to_owned(),
+        };
+        let retry = Retry::After(READY_RETRY_AFTER);
+        Err(NodeError { code: ErrorCode::NoLeader, message, retry })
     }
 
     fn send_from_outside(&self, data: DataMessage) -> Result<Answer, NodeError> {

@@ -32,8 +32,9 @@ mod track_timeout;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gateway_core::{
+    Reloadable,
     im::open_rooms::OpenRooms,
-    node_api::{Answer, Join, Joined, Leave, Migration, Reply, Request, SessionEvent},
+    node_api::{Answer, Join, Joined, Leave, Migration, Reply, Request, RoomPolicy, SessionEvent},
 };
 use log_client::{LogClient, Subscription};
 use notify::Webhooks;
@@ -41,7 +42,7 @@ use proto::{
     id::{Identity, NodeId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     media::{Codec, Mid},
     room::{
-        Command, LeaveReason, RoomSettings,
+        Command, LeaveReason,
         command::{Action, ParticipantAction},
     },
     time::LogTime,
@@ -81,10 +82,8 @@ pub struct Parts {
     pub webhooks: Webhooks,
     /// The open rooms, shared with chat.
     pub calls: OpenRooms,
-    /// Settings of rooms that do not say otherwise.
-    pub room_settings: RoomSettings,
-    /// Whether a join opens a room.
-    pub auto_create: bool,
+    /// Defaults and rules of rooms.
+    pub room_policy: Reloadable<RoomPolicy>,
     /// Seconds after which the participants of an unreachable node are removed.
     pub node_lost_s: u32,
     /// Gauges for metrics.
@@ -177,8 +176,7 @@ struct Control {
     shards: Vec<ShardHandle>,
     webhooks: Webhooks,
     calls: OpenRooms,
-    room_settings: RoomSettings,
-    auto_create: bool,
+    room_policy: Reloadable<RoomPolicy>,
     sessions: BTreeMap<ParticipantSid, LocalParticipant>,
     index: Index,
     ids: IdCounters,
@@ -233,8 +231,7 @@ impl Control {
             shards: parts.shards,
             webhooks: parts.webhooks,
             calls: parts.calls,
-            room_settings: parts.room_settings,
-            auto_create: parts.auto_create,
+            room_policy: parts.room_policy,
             sessions: BTreeMap::new(),
             index: Index::default(),
             ids: IdCounters::default(),

@@ -106,7 +106,7 @@ impl Control {
     }
 
     fn join_command(&self, room: RoomName, participant: Participant) -> Command {
-        let (room_sid, create) = (mint::room_sid(), Some(self.room_settings.clone()));
+        let (room_sid, create) = (mint::room_sid(), Some(self.room_policy.get().defaults.clone()));
         Command {
             room,
             action: Action::Join { room_sid, create, participant: Box::new(participant) },

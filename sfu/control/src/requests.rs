@@ -44,6 +44,7 @@ impl Control {
             }
             Request::Session { session, message } => self.on_message(&session, message),
             Request::Api { call, reply } => self.on_call(call, reply),
+            Request::Traced { parent, request } => parent.sync_scope(|| self.on_request(*request)),
         }
     }
 
@@ -68,7 +69,7 @@ impl Control {
         identity: Identity,
         grant: Grant,
     ) -> Result<(), NodeError> {
-        let may_create = self.auto_create || grant.room_create;
+        let may_create = self.room_policy.get().auto_create || grant.room_create;
         let newcomer = described(mint::participant_sid(), identity, grant);
         let state = self.rooms();
         state.may_join(room, &newcomer, may_create).map_err(NodeError::from)
@@ -95,8 +96,8 @@ impl Control {
             },
             ..described(sid.clone(), join.identity.clone(), join.grant.clone())
         };
-        let create = join.create.clone().unwrap_or_else(|| self.room_settings.clone());
-        let may_create = self.auto_create || join.grant.room_create;
+        let create = join.create.clone().unwrap_or_else(|| self.room_policy.get().defaults.clone());
+        let may_create = self.room_policy.get().auto_create || join.grant.room_create;
         let command = Command {
             room: join.room.clone(),
             action: Action::Join {

@@ -11,10 +11,14 @@ use serde::Deserialize;
 
 mod claims;
 mod invalid_claim;
+mod rotation;
 #[cfg(test)]
 mod tests;
 
 pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
+pub use rotation::{KeyHistory, KeySnapshot};
+
+use crate::Reloadable;
 
 /// Longest token that is looked at, in bytes. It holds the largest metadata and attributes of a
 /// participant, encoded.
@@ -82,19 +86,20 @@ pub enum SignError {
     Encoding,
 }
 
-/// The configured API keys with their secrets.
+/// The configured API keys with their secrets. Clones share them.
 #[derive(Clone, Default)]
-pub struct Keys(BTreeMap<String, String>);
+pub struct Keys(Reloadable<BTreeMap<String, String>>);
 
 impl fmt::Debug for Keys {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(self.0.keys()).finish()
+        f.debug_set().entries(self.0.get().keys()).finish()
     }
 }
 
 impl<K: Into<String>, S: Into<String>> FromIterator<(K, S)> for Keys {
     fn from_iter<I: IntoIterator<Item = (K, S)>>(pairs: I) -> Self {
-        Self(pairs.into_iter().map(|(key, secret)| (key.into(), secret.into())).collect())
+        let pairs = pairs.into_iter().map(|(key, secret)| (key.into(), secret.into()));
+        Self(Reloadable::new(pairs.collect()))
     }
 }
 
@@ -102,18 +107,18 @@ impl Keys {
     /// Whether no key is configured; every token is then refused.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.0.get().is_empty()
     }
 
-    /// Names of the configured keys, without their secrets.
-    pub fn names(&self) -> impl Iterator<Item = &str> {
-        self.0.keys().map(String::as_str)
+    /// Replaces the keys, in all clones.
+    pub fn set(&self, keys: BTreeMap<String, String>) {
+        self.0.set(keys);
     }
 
     /// Whether `key` is configured.
     #[must_use]
     pub fn contains(&self, key: &str) -> bool {
-        self.0.contains_key(key)
+        self.0.get().contains_key(key)
     }
 
     /// Checks a token and returns what it claims, defaults filled in. `now_unix_s` is wall time in
@@ -130,7 +135,8 @@ impl Keys {
         }
         let issuer: Issuer = jsonwebtoken::dangerous::insecure_decode_claims(token)
             .map_err(|_| AuthError::Malformed)?;
-        let secret = self.0.get(&issuer.iss).ok_or(AuthError::UnknownKey)?;
+        let keys = self.0.get();
+        let secret = keys.get(&issuer.iss).ok_or(AuthError::UnknownKey)?;
         let key = DecodingKey::from_secret(secret.as_bytes());
         let token: Token = jsonwebtoken::decode(token, &key, &validation())
             .map_err(|error| match on_decode_error(error.kind()) {
@@ -156,16 +162,24 @@ impl Keys {
     /// [`SignError::UnknownKey`] when the key is not configured; [`SignError::Encoding`] when
     /// signing fails.
     pub fn sign(&self, key: Option<&str>, token: &Token) -> Result<String, SignError> {
-        let (name, secret) = match key {
-            Some(key) => self.0.get_key_value(key),
-            None => self.0.first_key_value(),
-        }
-        .ok_or(SignError::UnknownKey)?;
-        let token = Token { iss: name.clone(), ..token.clone() };
-        let key = EncodingKey::from_secret(secret.as_bytes());
-        jsonwebtoken::encode(&Header::new(Algorithm::HS256), &token, &key)
-            .map_err(|_| SignError::Encoding)
+        sign(&self.0.get(), key, token)
     }
+}
+
+fn sign(
+    keys: &BTreeMap<String, String>,
+    key: Option<&str>,
+    token: &Token,
+) -> Result<String, SignError> {
+    let (name, secret) = match key {
+        Some(key) => keys.get_key_value(key),
+        None => keys.first_key_value(),
+    }
+    .ok_or(SignError::UnknownKey)?;
+    let token = Token { iss: name.clone(), ..token.clone() };
+    let key = EncodingKey::from_secret(secret.as_bytes());
+    jsonwebtoken::encode(&Header::new(Algorithm::HS256), &token, &key)
+        .map_err(|_| SignError::Encoding)
 }
 
 /// The claim that selects the secret; read before the signature is checked, trusted for nothing

@@ -75,6 +75,8 @@ pub enum Request {
         command: Box<Command>,
         /// The reply's destination.
         back: CommandReply,
+        /// The span of the HTTP request that it came from.
+        parent: traces::Parent,
     },
     /// A query. It sees all events delivered so far, and every command acknowledged on this node.
     Query {

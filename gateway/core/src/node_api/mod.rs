@@ -25,11 +25,13 @@ use tokio::sync::{mpsc, oneshot};
 
 mod call;
 mod migration;
+mod room_policy;
 mod viewer;
 
 pub use self::{
     call::{Answer, Call},
     migration::{ClientState, Migration},
+    room_policy::RoomPolicy,
     viewer::ViewerMessage,
 };
 
@@ -99,6 +101,22 @@ pub enum Request {
         /// Answered when done.
         reply: Reply<Answer>,
     },
+    /// A request that is part of a sampled trace.
+    Traced {
+        /// The parent of its proposals' spans.
+        parent: traces::Parent,
+        /// The request.
+        request: Box<Self>,
+    },
+}
+
+impl Request {
+    /// Carries the caller's trace through the queue, if it is sampled.
+    #[must_use]
+    pub fn in_current_trace(self) -> Self {
+        let parent = traces::Parent::current();
+        if parent.is_sampled() { Self::Traced { parent, request: Box::new(self) } } else { self }
+    }
 }
 
 /// A join request whose token was already verified.

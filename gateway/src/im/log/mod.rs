@@ -44,7 +44,9 @@ async fn serve(
 ) {
     while let Some(request) = requests.recv().await {
         match request {
-            Request::Propose { command, back } => submitter.submit::<Chat>(&command, back),
+            Request::Propose { command, back, parent } => {
+                parent.sync_scope(|| submitter.submit::<Chat>(&command, back));
+            }
             Request::Query { query, back } => {
                 let (log, now) = (log.clone(), log.now());
                 tokio::spawn(async move {

@@ -3,10 +3,7 @@
 use std::sync::Arc;
 
 use proto::{error::ErrorCode, im::id::DeviceId};
-use tokio::{
-    sync::OwnedSemaphorePermit,
-    time::{Instant, timeout},
-};
+use tokio::time::{Instant, timeout};
 
 use super::{
     Principal, authenticate,
@@ -26,6 +23,7 @@ use crate::{
             pb::{self, client_frame, server_frame::Body},
         },
     },
+    rate_limit::SocketPermit,
 };
 
 /// Runs a socket to its end.
@@ -33,7 +31,7 @@ pub(super) async fn enter(
     chat: Chat,
     mut pipe: FrameSocket,
     who: Option<Principal>,
-    permit: OwnedSemaphorePermit,
+    permit: SocketPermit,
 ) {
     // Boxed, so that an idle session does not hold the handshake's state.
     match Box::pin(admit(&chat, &mut pipe, who)).await {
@@ -118,7 +116,7 @@ async fn admit_guest(
 }
 
 async fn first_frame(chat: &Chat, pipe: &mut FrameSocket) -> Result<(u32, pb::Connect), Refusal> {
-    let patience = chat.config.limits.connect_after_max;
+    let patience = chat.limits.get().connect_after_max;
     let first = async {
         loop {
             match pipe.next().await {
@@ -216,7 +214,7 @@ fn connected(
     (user, token_expires_at): (String, u64),
     resumed: bool,
 ) -> pb::Connected {
-    let limits = &chat.config.limits;
+    let limits = chat.limits.get();
     let number = |value: usize| u32::try_from(value).unwrap_or(u32::MAX);
     pb::Connected {
         session: mailbox.name(),

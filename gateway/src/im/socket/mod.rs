@@ -60,7 +60,7 @@ async fn open(
             return error.into_response();
         }
     };
-    let upgrade = tuned(upgrade, chat.config.limits.frame_bytes_max);
+    let upgrade = tuned(upgrade, chat.limits.get().frame_bytes_max);
     let upgrade = upgrade.protocols(Codec::ALL.map(Codec::subprotocol));
     let asked = upgrade.requested_protocols().next().is_some();
     let selected = upgrade.selected_protocol().and_then(|name| name.to_str().ok());
@@ -101,7 +101,7 @@ fn authenticate(chat: &Chat, token: &str) -> Result<Principal, Error> {
 
 /// The user of a token. Back ends have no sockets: they use the REST API.
 fn user_of(chat: &Chat, token: &str) -> Result<User, Error> {
-    match chat.tokens.verify(token, chat.now_s())? {
+    match chat.tokens.get().verify(token, chat.now_s())? {
         Bearer::User(user) => Ok(user),
         Bearer::Backend => Err(Error::GrantMissing("im")),
     }

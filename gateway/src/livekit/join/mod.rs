@@ -27,6 +27,7 @@ use super::{
 use crate::{
     ApiState, Caller,
     api::sessions::Arrival,
+    auth::KeySnapshot,
     client_address::address,
     error::Error,
     node_api::{self, Joined},
@@ -146,11 +147,15 @@ async fn admit(
 /// task of its own: a client that hangs up half way leaves no participant behind without a session.
 async fn join(shared: &ApiState, visit: AuthorizedJoin) -> Result<mpsc::Sender<Arrival>, Error> {
     let shared = shared.clone();
+    let mut span = traces::Span::child("join");
+    span.set("stoa.room", &visit.room);
     let task = tokio::spawn(async move {
         let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
         let join = visit.join(&shared, events_tx);
-        let joined =
-            shared.ask(|reply| node_api::Request::Join { join: Box::new(join), reply }).await?;
+        let asked = shared.ask(|reply| node_api::Request::Join { join: Box::new(join), reply });
+        let joined = span.as_parent().scope(asked).await;
+        let joined = joined.inspect_err(|refusal| span.fail(refusal.code.name()))?;
+        span.set("stoa.participant", &joined.participant.sid);
         tracing::info!(room = %visit.room, identity = %visit.identity, participant = %joined.participant.sid, "participant joined");
         Ok(start(&shared, visit, joined, events))
     });
@@ -165,12 +170,16 @@ fn start(
 ) -> mpsc::Sender<Arrival> {
     let profile = visit.profile(shared);
     let (key, opening) = (visit.caller.0.key, visit.attempt.opening);
-    session::start(shared, Entry { profile, joined, opening, key, events, migration: None })
+    session::start(
+        shared,
+        Entry { profile, joined, opening, key, keys: visit.keys, events, migration: None },
+    )
 }
 
 /// An authorized join request.
 struct AuthorizedJoin {
     caller: Caller,
+    keys: KeySnapshot,
     room: RoomName,
     identity: Identity,
     attempt: Attempt,
@@ -181,6 +190,7 @@ impl AuthorizedJoin {
         let address = address(&parts.extensions);
         shared.limiter.join(tokio::time::Instant::now(), address)?;
         let query = parts.uri.query();
+        let keys = KeySnapshot::of(&shared.config.keys);
         let caller = shared.authenticator.authenticate(parts)?;
         let agent = user_agent(&parts.headers);
         let is_v1 = parts.uri.path().starts_with("/rtc/v1");
@@ -201,7 +211,7 @@ impl AuthorizedJoin {
             return Err(Error::NotFound);
         }
         let (room, identity) = room_and_identity(&caller)?;
-        Ok(Self { caller, room, identity, attempt })
+        Ok(Self { caller, keys, room, identity, attempt })
     }
 
     fn join(
@@ -227,7 +237,7 @@ impl AuthorizedJoin {
             capabilities: self.attempt.client.capabilities.clone(),
             codecs: without(&shared.config.codecs, &unusable),
             token: Some(self.caller.dates()),
-            create: self.caller.room_settings(&shared.config.room_defaults),
+            create: self.caller.room_settings(&shared.config.rooms.get().defaults),
             events,
         }
     }

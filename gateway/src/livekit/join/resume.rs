@@ -14,7 +14,7 @@ use proto::{
     level::Level,
     room::ParticipantState,
 };
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::mpsc;
 
 use super::AuthorizedJoin;
 use crate::{
@@ -28,6 +28,7 @@ use crate::{
         signal::{Failover, Profile},
     },
     node_api::{self, Joined},
+    rate_limit::SocketPermit,
 };
 
 /// On a forwarded resume: the forwarding node is stopping too, and cannot take the session.
@@ -40,7 +41,7 @@ pub(super) async fn resume(
     shared: &ApiState,
     parts: &Parts,
     (mut visit, sid): (AuthorizedJoin, ParticipantSid),
-    permit: OwnedSemaphorePermit,
+    permit: SocketPermit,
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
     let mut migrating = None;
@@ -132,5 +133,8 @@ fn migrate(shared: &ApiState, visit: AuthorizedJoin, joined: Joined) -> mpsc::Se
     let migration = Some(Box::new(visit.join(shared, events_tx)));
     let profile = Profile { failover: Failover::Migrated, ..visit.profile(shared) };
     let (key, opening) = (visit.caller.0.key, Vec::new());
-    session::start(shared, Entry { profile, joined, opening, key, events, migration })
+    session::start(
+        shared,
+        Entry { profile, joined, opening, key, keys: visit.keys, events, migration },
+    )
 }

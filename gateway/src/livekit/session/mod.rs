@@ -21,7 +21,7 @@ use super::signal::{Moment, Output, Profile, Signal, leave_request};
 use crate::{
     ApiState,
     api::sessions::{Arrival, Handle},
-    auth::Token,
+    auth::{KeySnapshot, Token},
     node_api::{
         Answer, Call, ClientState, Join, Joined, Leave, Message, Migration, Request, SessionEvent,
     },
@@ -38,6 +38,7 @@ pub(crate) struct Entry {
     pub(crate) opening: Vec<pb::signal_request::Message>,
     /// The API key that signs its fresh tokens.
     pub(crate) key: String,
+    pub(crate) keys: KeySnapshot,
     pub(crate) events: mpsc::Receiver<SessionEvent>,
     /// The request to the node, if another node still hosts the participant.
     pub(crate) migration: Option<Box<Join>>,
@@ -60,6 +61,7 @@ pub(crate) fn start(shared: &ApiState, entry: Entry) -> mpsc::Sender<Arrival> {
         registered: RegistryGuard { shared: shared.clone(), sid },
         signal: Signal::new(now, entry.profile, entry.joined, entry.opening),
         key: entry.key,
+        keys: entry.keys,
         events: entry.events,
         arrivals,
         link: None,
@@ -83,6 +85,7 @@ struct Session {
     registered: RegistryGuard,
     signal: Signal,
     key: String,
+    keys: KeySnapshot,
     events: mpsc::Receiver<SessionEvent>,
     arrivals: mpsc::Receiver<Arrival>,
     link: Option<SignalSocket>,
@@ -101,6 +104,8 @@ enum Input {
     Arrival(Arrival),
     Event(Option<SessionEvent>),
     Socket(Incoming),
+    /// Holds the key that signs from here on.
+    KeyRevoked(String),
     Timeout,
 }
 
@@ -119,6 +124,10 @@ impl Session {
                 }
                 Input::Socket(Incoming::Ignored) => {}
                 Input::Socket(Incoming::Lost) => self.on_lost(now),
+                Input::KeyRevoked(successor) => {
+                    self.key = successor;
+                    self.signal.handle_key_revoked(now);
+                }
                 Input::Timeout => self.signal.handle_timeout(now),
             }
         }
@@ -141,6 +150,7 @@ impl Session {
             // Until `join` was sent, events wait in their queue.
             event = self.events.recv(), if self.greeted => Input::Event(event),
             incoming = signal_socket::next(&mut self.link) => Input::Socket(incoming),
+            Some(key) = self.keys.until_revoked(&self.key) => Input::KeyRevoked(key),
             () = wait => Input::Timeout,
         }
     }
@@ -238,7 +248,7 @@ impl Session {
     }
 
     fn sign(&self, token: &Token) -> Option<String> {
-        let signed = self.shared.config.keys.sign(Some(&self.key), token);
+        let signed = self.keys.sign(&self.key, token);
         signed
             .inspect_err(|error| tracing::error!(%error, key = self.key, "token not refreshed"))
             .ok()

@@ -16,7 +16,7 @@ use futures_util::{
 };
 use livekit_protocol::signal_request::Message as Request;
 use tokio::{
-    sync::{OwnedSemaphorePermit, mpsc},
+    sync::mpsc,
     time::{Instant, sleep_until, timeout, timeout_at},
 };
 use tokio_util::task::AbortOnDropHandle;
@@ -24,7 +24,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::Arrival;
 use crate::{
     livekit::signal::decode_frame,
-    rate_limit::{Limits, TokenBucket},
+    rate_limit::{Limits, SocketPermit, TokenBucket},
 };
 
 /// Sockets are pinged this often, below the idle limits of common proxies.
@@ -57,7 +57,7 @@ pub(super) struct SignalSocket {
     /// What waits in the send queue, by weight.
     waiting: Arc<AtomicUsize>,
     writer: AbortOnDropHandle<()>,
-    permit: OwnedSemaphorePermit,
+    permit: SocketPermit,
     bucket: TokenBucket,
     /// Reading is paused until then: the client sends too fast, and TCP applies backpressure.
     read_at: Instant,
@@ -72,7 +72,7 @@ enum Outgoing {
 }
 
 impl SignalSocket {
-    pub(super) fn new(socket: WebSocket, permit: OwnedSemaphorePermit, limits: &Limits) -> Self {
+    pub(super) fn new(socket: WebSocket, permit: SocketPermit, limits: &Limits) -> Self {
         let (sink, reader) = socket.split();
         let (send_queue, queue) = mpsc::channel(limits.send_queue_messages_max.max(1));
         let waiting = Arc::new(AtomicUsize::new(0));

@@ -69,7 +69,7 @@ impl Rpc<'_> {
         if !request.agents.is_empty() {
             return Err(TwirpError::unimplemented("agents in CreateRoom are not supported"));
         }
-        let defaults = &self.api.shared.config.room_defaults;
+        let defaults = &self.api.shared.config.rooms.get().defaults;
         let seconds = |value: u32, default: Duration| {
             if value == 0 { default } else { Duration::from_secs(value.into()) }
         };
@@ -145,7 +145,7 @@ impl Rpc<'_> {
         let identity = identity(&request.identity)?;
         let track = track_sid(&request.track_sid)?;
         let muted = request.muted;
-        if !muted && !self.api.shared.config.enable_remote_unmute {
+        if !muted && !self.api.shared.config.rooms.get().enable_remote_unmute {
             let code = ErrorCode::RemoteUnmuteDisabled;
             let message = "remote unmute not enabled".to_owned();
             return Err(NodeError { code, message, retry: Retry::Never }.into());

@@ -154,7 +154,7 @@ async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
             return Err(Error::SignUpClosed);
         }
         let name = format!("sign-up {address}");
-        let per_minute = chat.config.limits.rest.sign_ups_per_minute;
+        let per_minute = chat.limits.get().rest.sign_ups_per_minute;
         chat.entries.minute(Instant::now(), name, per_minute)?;
     }
     let who = if is_backend { "backend".to_owned() } else { format!("address {address}") };

@@ -95,8 +95,8 @@ impl ChatCaller {
 pub(super) async fn caller(chat: &Chat, parts: &Parts) -> Result<ChatCaller, Error> {
     let query = parts.uri.query();
     let credentials = chat.shared.authenticator.credentials(&parts.headers, query);
-    let bearer = credentials.verify_for_chat(&chat.tokens)?;
-    let (now, limits) = (Instant::now(), &chat.config.limits.rest);
+    let bearer = credentials.verify_for_chat(&chat.tokens.get())?;
+    let (now, limits) = (Instant::now(), chat.limits.get().rest);
     match bearer {
         Bearer::User(user) => {
             let name = format!("user {}", user.user);

@@ -109,7 +109,7 @@ async fn try_log_in(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let device: DeviceId = requests::id("device", &asked.device)?;
     if !is_backend {
         let name = format!("log-in {user}");
-        chat.entries.minute(Instant::now(), name, chat.config.limits.rest.logins_per_minute)?;
+        chat.entries.minute(Instant::now(), name, chat.limits.get().rest.logins_per_minute)?;
         check_password(chat, &user, asked.password).await?;
     }
     let session = chat.mint.session();
@@ -164,10 +164,10 @@ async fn try_refresh(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     // Keyed by login id, which only its holder knows, so that no caller can exhaust another's
     // attempts.
     let name = format!("refresh {session}");
-    chat.attempts.minute(Instant::now(), name, chat.config.limits.rest.logins_per_minute * 6)?;
+    chat.attempts.minute(Instant::now(), name, chat.limits.get().rest.logins_per_minute * 6)?;
     // What follows a token is always the same: two tabs that renew at once, and a request that
     // comes again, get one pair.
-    let random = chat.tokens.after(&asked.refresh_token);
+    let random = chat.tokens.get().after(&asked.refresh_token);
     let (token, expires_at) = refresh_token((&user, &device, session), &random, chat);
     let next = refresh_hash(&token);
     let action =
@@ -205,7 +205,7 @@ fn pair(chat: &Chat, access: Access, refresh: String, until: LogTime) -> Result<
     encode(&pb::TokenPair {
         user: access.user.to_string(),
         session: access.login.to_string(),
-        access_token: chat.tokens.sign(&access, now_s, expires_at_s)?,
+        access_token: chat.tokens.get().sign(&access, now_s, expires_at_s)?,
         access_expires_at: expires_at_s,
         refresh_token: refresh,
         refresh_expires_at: until.as_secs(),

@@ -104,7 +104,7 @@ async fn chat_token(
 ) -> Result<Json<pb::Pass>, Error> {
     let (parts, asked): (_, pb::PassAsk) = message(request, "PassAsk").await?;
     let address = address(&parts.extensions);
-    let limit = api.config.limits.rest_user_per_second;
+    let limit = api.limiter.limits.get().rest_user_per_second;
     api.rest_limiter.second(Instant::now(), format!("pass {address}"), limit)?;
     if asked.name.len() > NAME_BYTES_MAX {
         return Err(Error::NameTooLong { what: "name", limit: NAME_BYTES_MAX });

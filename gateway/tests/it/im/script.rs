@@ -152,7 +152,7 @@ async fn node(
     let mut leases = BTreeMap::<LiveChatId, LiveChatLease>::new();
     while let Some(request) = asks.recv().await {
         match request {
-            Request::Propose { command, back } => {
+            Request::Propose { command, back, .. } => {
                 changes.lock().unwrap().push((*command).clone());
                 let answer = (script.answer)(&command).unwrap_or_else(|| {
                     if let Action::Live { room, action } = &command.action {

@@ -115,6 +115,8 @@ pub struct StreamRegistry {
 
 struct RegistryInner {
     config: Config,
+    /// Taken out of `config`.
+    access: RwLock<Arc<StreamAccess>>,
     clock: Clock,
     streams: RwLock<BTreeMap<StreamName, Arc<Stream>>>,
     viewers: AtomicUsize,
@@ -148,9 +150,10 @@ pub struct StreamInfo {
 impl StreamRegistry {
     /// A registry without streams.
     #[must_use]
-    pub fn new(config: Config) -> Self {
+    pub fn new(mut config: Config) -> Self {
         let remote = RwLock::new(RemoteStreams::new(config.copies_max));
         let shared = RegistryInner {
+            access: RwLock::new(Arc::new(std::mem::take(&mut config.access))),
             config,
             clock: Clock::start(),
             streams: RwLock::default(),
@@ -187,12 +190,21 @@ impl StreamRegistry {
             return self.publish_as(&visit.stream.into());
         };
         // The key replaces a signature; the address lists still apply.
-        let rules = &self.shared.config.access.push;
+        let rules = &self.access().push;
         let until_s = unix_s() + KEY_SIGNS_FOR_S;
         let query = rules.keys.first().map(|key| url_signing::sign(key, name.as_str(), until_s));
         let query = query.unwrap_or_default();
         self.check(&AccessRequest { stream: name.as_str(), query: &query, ..*visit })?;
         self.publish_as(&name)
+    }
+
+    /// Changes the access rules. Connected publishers and viewers stay.
+    pub fn set_access(&self, access: StreamAccess) {
+        *write(&self.shared.access) = Arc::new(access);
+    }
+
+    fn access(&self) -> Arc<StreamAccess> {
+        Arc::clone(&read(&self.shared.access))
     }
 
     /// Sets the stream keys and their streams. Publishers whose key was removed are ended.
@@ -417,7 +429,7 @@ impl StreamRegistry {
     /// open.
     #[must_use]
     pub fn sign(&self, stream: &StreamName, until_s: u64) -> String {
-        let rules = &self.shared.config.access.play;
+        let rules = &self.access().play;
         match rules.keys.first().filter(|_| !rules.open) {
             Some(key) => url_signing::sign(key, stream.as_str(), until_s),
             None => String::new(),
@@ -427,7 +439,7 @@ impl StreamRegistry {
     /// Whether shared caches may serve viewers: not with referrer or address lists, which caches do
     /// not check.
     pub(crate) fn is_cacheable(&self) -> bool {
-        self.shared.config.access.play.is_cacheable()
+        self.access().play.is_cacheable()
     }
 
     /// See [`Config::write_timeout`].
@@ -440,7 +452,7 @@ impl StreamRegistry {
     /// # Errors
     /// [`StreamError::Denied`].
     pub fn check(&self, visit: &AccessRequest<'_>) -> Result<(), StreamError> {
-        self.shared.config.access.check(visit, unix_s()).map_err(|denied| {
+        self.access().check(visit, unix_s()).map_err(|denied| {
             metrics::counter!("stoa_live_denied_total").increment(1);
             tracing::debug!(stream = visit.stream, %denied, "access denied");
             denied.into()

@@ -53,7 +53,7 @@ async fn begin(
     let PullSpec { stream, source } = read_body(&body)?;
     check_stream_name(&stream)?;
     let source: PullUrl = source.parse().map_err(Error::Malformed)?;
-    if !pulls.worker.allows_private && source.resolves_to_private().await {
+    if !*pulls.worker.allows_private.get() && source.resolves_to_private().await {
         let wrong = "source resolves to the node's machine or a private network";
         return Err(Error::Malformed(wrong));
     }

@@ -79,6 +79,12 @@ impl Pulls {
         Ok(Self { jobs, worker })
     }
 
+    pub(crate) fn reload(&self, secrets: &BTreeMap<String, String>, allows_private: bool) {
+        self.worker.keys.rotate(secrets);
+        self.worker.allows_private.set(allows_private);
+        self.jobs.queue.runner().wake();
+    }
+
     /// The pulls, each with the node that runs it.
     pub(crate) fn list(&self) -> Vec<(StreamName, Option<NodeId>, Pull)> {
         let listed = |job: &Job| {
@@ -102,7 +108,11 @@ impl Pulls {
         self.jobs.check_capacity(stream, PULLS_MAX)?;
         let sealed = self.worker.keys.seal(api_key, stream, &source.url).ok_or(Error::Internal)?;
         let policy = Policy { prefer: Some(self.jobs.queue.log().node()), ..Policy::default() };
-        let is_orphan = |job: Job| job.lease().is_none() && self.worker.source_of(&job).is_none();
+        let is_orphan = |job: Job| {
+            let is_revoked = |spec| self.worker.keys.is_revoked(stream, &spec);
+            (job.lease().is_none() && self.worker.source_of(&job).is_none())
+                || job.spec::<PullJob>().is_some_and(is_revoked)
+        };
         if self.jobs.queue.job(stream).is_some_and(is_orphan) {
             // Its secret was rotated away.
             self.jobs.submit(&jobs::put::<PullJob>(stream, &sealed, policy)).await?;

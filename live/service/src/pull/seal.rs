@@ -9,10 +9,13 @@ use aws_lc_rs::{
     aead::{AES_256_GCM, Aad, NONCE_LEN, Nonce, RandomizedNonceKey},
     hkdf::{HKDF_SHA256, Salt},
 };
+use gateway::Reloadable;
 use serde::{Deserialize, Serialize};
 
 /// Separates these keys from every other use of the secrets. Stored values depend on it.
 const SALT: &[u8] = b"stoa pull 1";
+/// Most revoked keys that are kept.
+const REVOKED_MAX: usize = 64;
 
 /// An encrypted text.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -23,32 +26,77 @@ pub(super) struct Sealed {
     ciphertext: Vec<u8>,
 }
 
-/// One encryption key for each API key of this node.
-pub(super) struct SealingKeys(BTreeMap<String, RandomizedNonceKey>);
+/// One encryption key for each API key of this node. After them come those that a reload revoked,
+/// so that their pulls go on until the node restarts.
+pub(super) struct SealingKeys(Reloadable<Vec<SealingKey>>);
+
+#[derive(Clone)]
+struct SealingKey {
+    api_key: String,
+    bytes: [u8; 32],
+    is_revoked: bool,
+}
 
 impl SealingKeys {
     pub(super) fn derive(secrets: &BTreeMap<String, String>) -> Self {
+        let keys = Self(Reloadable::default());
+        keys.rotate(secrets);
+        keys
+    }
+
+    pub(super) fn rotate(&self, secrets: &BTreeMap<String, String>) {
         let derive = |(api_key, secret): (&String, &String)| {
             let (mut key, salt) = ([0; 32], Salt::new(HKDF_SHA256, SALT));
             let secret = salt.extract(secret.as_bytes());
             secret.expand(&[api_key.as_bytes()], &AES_256_GCM).ok()?.fill(&mut key).ok()?;
-            Some((api_key.clone(), RandomizedNonceKey::new(&AES_256_GCM, &key).ok()?))
+            Some(SealingKey { api_key: api_key.clone(), bytes: key, is_revoked: false })
         };
-        Self(secrets.iter().filter_map(derive).collect())
+        let (before, current) = (self.0.get(), Vec::from_iter(secrets.iter().filter_map(derive)));
+        let revoked = before.iter().filter(|key| current.iter().all(|it| it.bytes != key.bytes));
+        let revoked =
+            revoked.take(REVOKED_MAX).map(|key| SealingKey { is_revoked: true, ..key.clone() });
+        self.0.set(current.iter().cloned().chain(revoked).collect());
     }
 
     /// `None`: this node lacks the API key.
     pub(super) fn seal(&self, api_key: &str, stream: &str, text: &str) -> Option<Sealed> {
-        let (key, mut ciphertext) = (self.0.get(api_key)?, text.as_bytes().to_vec());
-        let nonce = key.seal_in_place_append_tag(Aad::from(stream), &mut ciphertext).ok()?;
-        Some(Sealed { api_key: api_key.to_owned(), nonce: *nonce.as_ref(), ciphertext })
+        self.try_each(api_key, |key| {
+            let mut ciphertext = text.as_bytes().to_vec();
+            let nonce = key.seal_in_place_append_tag(Aad::from(stream), &mut ciphertext).ok()?;
+            Some(Sealed { api_key: api_key.to_owned(), nonce: *nonce.as_ref(), ciphertext })
+        })
+        .map(|(sealed, _)| sealed)
     }
 
     /// `None`: this node lacks the API key, or has another secret for it.
     pub(super) fn open(&self, stream: &str, sealed: &Sealed) -> Option<String> {
-        let (key, mut bytes) = (self.0.get(&sealed.api_key)?, sealed.ciphertext.clone());
-        let nonce = Nonce::assume_unique_for_key(sealed.nonce);
-        let text = key.open_in_place(nonce, Aad::from(stream), &mut bytes).ok()?;
-        String::from_utf8(text.to_vec()).ok()
+        self.decrypt(stream, sealed).map(|(text, _)| text)
+    }
+
+    /// Whether only a revoked key opens it.
+    pub(super) fn is_revoked(&self, stream: &str, sealed: &Sealed) -> bool {
+        self.decrypt(stream, sealed).is_some_and(|(_, is_revoked)| is_revoked)
+    }
+
+    fn decrypt(&self, stream: &str, sealed: &Sealed) -> Option<(String, bool)> {
+        self.try_each(&sealed.api_key, |key| {
+            let mut bytes = sealed.ciphertext.clone();
+            let nonce = Nonce::assume_unique_for_key(sealed.nonce);
+            let text = key.open_in_place(nonce, Aad::from(stream), &mut bytes).ok()?;
+            String::from_utf8(text.to_vec()).ok()
+        })
+    }
+
+    /// The first result with a key of that name, and whether the key is revoked.
+    fn try_each<T>(
+        &self,
+        api_key: &str,
+        work: impl Fn(RandomizedNonceKey) -> Option<T>,
+    ) -> Option<(T, bool)> {
+        let keys = self.0.get();
+        let mut named = keys.iter().filter(|key| key.api_key == api_key);
+        named.find_map(|key| {
+            Some((work(RandomizedNonceKey::new(&AES_256_GCM, &key.bytes).ok()?)?, key.is_revoked))
+        })
     }
 }

@@ -6,7 +6,10 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use gateway::egress::{Pull, PullState};
+use gateway::{
+    Reloadable,
+    egress::{Pull, PullState},
+};
 use live_origin::{
     Dialer, StreamRegistry,
     registry::Publisher,
@@ -51,7 +54,7 @@ pub(super) struct PullWorker {
     /// `None`: the system's certificates cannot be read.
     dialer: Option<Dialer>,
     /// Whether sources may be on this machine or in private networks.
-    pub(super) allows_private: bool,
+    pub(super) allows_private: Reloadable<bool>,
     pub(super) keys: SealingKeys,
     slots: Semaphore,
     /// Pulls that this node cannot decrypt, and has logged.
@@ -64,6 +67,7 @@ impl PullWorker {
             tracing::error!(%error, "RTMP and RTSP pulls are unavailable");
         });
         let (slots, warned) = (Semaphore::new(PULLS_MAX), Mutex::default());
+        let allows_private = Reloadable::new(allows_private);
         Self { registry, dialer: dialer.ok(), allows_private, keys, slots, warned }
     }
 
@@ -131,7 +135,7 @@ impl PullWorker {
         state: &watch::Sender<PullState>,
         publisher: &mut Option<Publisher>,
     ) -> Result<(), PullError> {
-        let mut reader = source.open(self.dialer.as_ref(), self.allows_private).await?;
+        let mut reader = source.open(self.dialer.as_ref(), *self.allows_private.get()).await?;
         let mut unit = reader.next().await?;
         let publisher = publisher.insert(self.registry.publish_as(&stream.into())?);
         tracing::info!(%stream, %source, "pull connected");

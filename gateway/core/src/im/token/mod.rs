@@ -80,6 +80,7 @@ impl User {
 pub struct Tokens {
     signs: EncodingKey,
     checks: DecodingKey,
+    earlier: Vec<DecodingKey>,
     follows: hmac::Key,
     keys: Keys,
 }
@@ -109,7 +110,14 @@ impl Tokens {
         let (signs, checks) =
             (EncodingKey::from_secret(secret.bytes()), DecodingKey::from_secret(secret.bytes()));
         let follows = hmac::Key::new(hmac::HMAC_SHA256, secret.bytes());
-        Self { signs, checks, follows, keys }
+        Self { signs, checks, earlier: Vec::new(), follows, keys }
+    }
+
+    /// Also accepts access tokens that were signed with `earlier` secrets.
+    #[must_use]
+    pub fn accepting(self, earlier: &[Secret]) -> Self {
+        let earlier = earlier.iter().map(|secret| DecodingKey::from_secret(secret.bytes()));
+        Self { earlier: earlier.collect(), ..self }
     }
 
     /// An access token.
@@ -192,7 +200,9 @@ impl Tokens {
     }
 
     fn verify_own(&self, token: &str, now_s: u64) -> Result<User, Error> {
-        let claims: Claims = jsonwebtoken::decode(token, &self.checks, &validation())
+        let decode = |key| jsonwebtoken::decode::<Claims>(token, key, &validation());
+        let claims = decode(&self.checks)
+            .or_else(|error| self.earlier.iter().find_map(|key| decode(key).ok()).ok_or(error))
             .map_err(|error| match error.kind() {
                 jsonwebtoken::errors::ErrorKind::InvalidSignature => AuthError::Forged,
                 jsonwebtoken::errors::ErrorKind::InvalidAlgorithm

@@ -408,6 +408,14 @@ impl Signal {
         !participant.permission.hidden || participant.sid == self.me.sid
     }
 
+    /// The token's API key was revoked: the client needs a token of another one to resume.
+    pub fn handle_key_revoked(&mut self, now: Moment) {
+        let ssrcs = self.profile.token.other.remove_entry(SSRCS_CLAIM);
+        self.profile.token = self.profile.token.for_room_only();
+        self.profile.token.other.extend(ssrcs);
+        self.refresh(now);
+    }
+
     /// What a token says of the participant has changed: a fresh one is due.
     fn refresh_soon(&mut self, now: Moment) {
         match self.refreshed_at.map(|at| at + REFRESH_PAUSE) {

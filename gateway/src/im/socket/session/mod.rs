@@ -8,10 +8,9 @@ use proto::{
     im::{Command, Query, command::Actor},
 };
 use rand::RngExt as _;
-use tokio::{
-    sync::OwnedSemaphorePermit,
-    time::{Instant, sleep_until, timeout},
-};
+use tokio::time::{Instant, sleep_until, timeout};
+
+use crate::rate_limit::SocketPermit;
 
 mod soft_state;
 
@@ -24,6 +23,7 @@ use super::{
 use crate::{
     error::Error,
     im::{
+        Limits,
         chat::{Chat, Pending},
         node_api::InFlight,
         requests::{self, ChatRequest, RequestActor, output},
@@ -51,6 +51,7 @@ pub(super) struct ChatConnection {
     /// Which of the session's sockets this is.
     socket: u64,
     answers: Answers,
+    limits: Arc<Limits>,
     rates: ClientLimits,
     ping_at: Instant,
     misses: u32,
@@ -70,7 +71,7 @@ struct ClientLimits {
 impl ChatConnection {
     pub(super) fn new(chat: Chat, pipe: FrameSocket, admitted: Connected) -> Self {
         let Connected { mailbox, socket, expires_at_s, guest } = admitted;
-        let (now, limits) = (Instant::now(), &chat.config.limits);
+        let (now, limits) = (Instant::now(), chat.limits.get());
         let rates = ClientLimits {
             frames: TokenBucket::full(now, limits.frames_burst),
             sends: TokenBucket::full(now, limits.sends_burst),
@@ -80,10 +81,22 @@ impl ChatConnection {
         let ping_at = now + jittered(limits.ping_every);
         let expires_at = instant_of(&chat, now, expires_at_s);
         let answers = FuturesUnordered::new();
-        Self { chat, pipe, mailbox, socket, answers, rates, ping_at, misses: 0, expires_at, guest }
+        Self {
+            chat,
+            pipe,
+            mailbox,
+            socket,
+            answers,
+            limits,
+            rates,
+            ping_at,
+            misses: 0,
+            expires_at,
+            guest,
+        }
     }
 
-    pub(super) async fn run(mut self, permit: OwnedSemaphorePermit) {
+    pub(super) async fn run(mut self, permit: SocketPermit) {
         metrics::gauge!("stoa_im_sockets").increment(1.0);
         let close = self.event_loop().await;
         metrics::gauge!("stoa_im_sockets").decrement(1.0);
@@ -109,7 +122,7 @@ impl ChatConnection {
 
     /// Until the socket is to be closed; `None`: another socket has taken the session over.
     async fn event_loop(&mut self) -> Option<Close> {
-        let in_flight_max = self.chat.config.limits.in_flight_max;
+        let in_flight_max = self.limits.in_flight_max;
         let mut timer = pin!(sleep_until(self.ping_at.min(self.expires_at)));
         loop {
             if self.mailbox.socket() != self.socket {
@@ -154,7 +167,7 @@ impl ChatConnection {
 
     /// Writes a frame. A session that ends meanwhile does not wait for a client that does not read.
     async fn write(&mut self, frame: bytes::Bytes) -> Result<(), Option<Close>> {
-        let deadline = Instant::now() + self.chat.config.limits.write_after_max;
+        let deadline = Instant::now() + self.limits.write_after_max;
         let mut sending = pin!(self.pipe.send(frame));
         loop {
             tokio::select! {
@@ -188,7 +201,7 @@ impl ChatConnection {
             return Err(Close::Idle);
         }
         self.misses += 1;
-        let limits = &self.chat.config.limits;
+        let limits = &self.limits;
         self.ping_at = now + jittered(limits.ping_every);
         match timeout(limits.write_after_max, self.pipe.ping()).await {
             Ok(Ok(())) => Ok(()),
@@ -285,7 +298,7 @@ impl ChatConnection {
             Err(error) => {
                 if matches!(error, Error::RateLimited { .. }) {
                     self.rates.refused += 1;
-                    if self.rates.refused > self.chat.config.limits.refused_max {
+                    if self.rates.refused > self.limits.refused_max {
                         return Err(Close::TooFast);
                     }
                 }
@@ -297,7 +310,7 @@ impl ChatConnection {
 
     /// Counts a frame.
     fn admit(&mut self, body: Option<&Body>) -> Result<(), Error> {
-        let limits = &self.chat.config.limits;
+        let limits = &self.limits;
         let now = Instant::now();
         let limited = |after: Duration| {
             metrics::counter!("stoa_im_frames_limited_total").increment(1);
@@ -409,7 +422,7 @@ async fn end(chat: &Chat, mailbox: &Arc<ResumeBuffer>, socket: u64, close: Close
     let name = &mailbox.owner.user;
     chat.live(|live| live.leave_all(Instant::now(), mailbox.id));
     chat.hub(|hub| hub.disconnected(Instant::now(), name));
-    let until = Instant::now() + chat.config.limits.resume_after_max;
+    let until = Instant::now() + chat.limits.get().resume_after_max;
     let mut waits = close.resumable();
     while waits {
         tokio::select! {

@@ -1,0 +1,120 @@
+//! Rotation of API keys: its effect on open sessions, and on secrets derived from the keys.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use tokio::sync::watch;
+
+use super::{Keys, Token, VideoGrant};
+
+/// Most key sets whose derived secrets are accepted. Each costs a forged token one more HMAC.
+const KEY_SETS_MAX: usize = 8;
+
+/// The key sets whose derived secrets are accepted, the current one first.
+///
+/// Deriving a secret takes every key of its set. So while one of them is still configured, whoever
+/// can derive the secret has all rights anyway, and what was signed with it may stay valid.
+#[derive(Clone, Default)]
+pub struct KeyHistory(Vec<BTreeMap<String, String>>);
+
+impl KeyHistory {
+    /// The history after `keys` came into force.
+    #[must_use]
+    pub fn with(&self, keys: &BTreeMap<String, String>) -> Self {
+        let earlier = self.0.iter().filter(|set| {
+            *set != keys && set.iter().any(|(key, secret)| keys.get(key) == Some(secret))
+        });
+        Self(std::iter::once(keys).chain(earlier).take(KEY_SETS_MAX).cloned().collect())
+    }
+
+    /// Each set as one text, from which all nodes derive the same secrets. The first signs.
+    pub fn secrets(&self) -> impl Iterator<Item = String> {
+        let line = |(key, secret)| format!("{key}: {secret}\n");
+        self.0.iter().map(move |set| set.iter().map(line).collect())
+    }
+}
+
+impl std::fmt::Debug for KeyHistory {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("KeyHistory(..)")
+    }
+}
+
+/// The keys as a session last saw them. Taken before its token is verified, so that no reload
+/// falls between the two.
+pub struct KeySnapshot {
+    seen: Arc<BTreeMap<String, String>>,
+    current: watch::Receiver<Arc<BTreeMap<String, String>>>,
+}
+
+impl KeySnapshot {
+    /// The keys in force.
+    #[must_use]
+    pub fn of(keys: &Keys) -> Self {
+        let current = keys.0.subscribe();
+        let seen = Arc::clone(&current.borrow());
+        Self { seen, current }
+    }
+
+    /// Waits until `key` is removed or has another secret, then moves on to the keys in force.
+    /// Returns the key that signs in its place. Cancel safe.
+    pub async fn until_revoked(&mut self, key: &str) -> Option<String> {
+        let revoked = self.current.wait_for(|keys| keys.get(key) != self.seen.get(key)).await;
+        self.seen = Arc::clone(&*revoked.ok()?);
+        let successor = self.seen.get_key_value(key).or_else(|| self.seen.first_key_value());
+        successor.map(|(key, _)| key.clone())
+    }
+
+    /// As [`Keys::sign`], with the secret that was last seen.
+    ///
+    /// # Errors
+    /// As [`Keys::sign`].
+    pub fn sign(&self, key: &str, token: &Token) -> Result<String, super::SignError> {
+        super::sign(&self.seen, Some(key), token)
+    }
+}
+
+impl Token {
+    /// What a session keeps when its key is revoked: the right to stay in its room. The key may
+    /// have leaked, so its successor signs neither the other grants nor the expiry.
+    #[must_use]
+    pub fn for_room_only(&self) -> Self {
+        let room = self.video.as_ref().and_then(|video| video.room.clone());
+        Self {
+            sub: self.sub.clone(),
+            jti: self.jti.clone(),
+            kind: self.kind.clone(),
+            video: Some(VideoGrant { room_join: Some(true), room, ..VideoGrant::default() }),
+            ..Self::default()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{KEY_SETS_MAX, KeyHistory};
+
+    fn with(history: &KeyHistory, keys: &[(&str, &str)]) -> KeyHistory {
+        history.with(&keys.iter().map(|(key, secret)| ((*key).into(), (*secret).into())).collect())
+    }
+
+    #[test]
+    fn a_derived_secret_lasts_while_one_of_its_keys_does() {
+        let mut history = KeyHistory::default();
+        for (keys, secrets) in [
+            (&[("a", "1")][..], &["a: 1\n"][..]),
+            (&[("a", "1")], &["a: 1\n"]),
+            (&[("a", "1"), ("b", "2")], &["a: 1\nb: 2\n", "a: 1\n"]),
+            (&[("b", "2")], &["b: 2\n", "a: 1\nb: 2\n"]),
+            (&[("b", "3")], &["b: 3\n"]),
+        ] {
+            history = with(&history, keys);
+            assert_eq!(history.secrets().collect::<Vec<_>>(), secrets);
+        }
+    }
+
+    #[test]
+    fn the_history_is_bounded() {
+        let add = |history, n: u8| with(&history, &[("a", "1"), ("b", &n.to_string())]);
+        assert_eq!((0..20).fold(KeyHistory::default(), add).secrets().count(), KEY_SETS_MAX);
+    }
+}

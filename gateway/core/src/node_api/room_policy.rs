@@ -1,0 +1,20 @@
+//! The operator's rules for rooms, which the gateway and the node share.
+
+use proto::room::RoomSettings;
+
+/// The `[room]` section of the configuration.
+#[derive(Clone, Debug)]
+pub struct RoomPolicy {
+    /// What rooms are opened with, unless a request or a token's `roomConfig` says otherwise.
+    pub defaults: RoomSettings,
+    /// Whether a join opens a room.
+    pub auto_create: bool,
+    /// Whether moderators may unmute another participant's track.
+    pub enable_remote_unmute: bool,
+}
+
+impl Default for RoomPolicy {
+    fn default() -> Self {
+        Self { defaults: RoomSettings::default(), auto_create: true, enable_remote_unmute: false }
+    }
+}
