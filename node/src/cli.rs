@@ -12,7 +12,6 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use cluster_admin::{AddNodeRequest, Client, commands, say};
 use gateway::Clock;
-use proto::id::NodeId;
 
 use crate::{
     clock::log_time,
@@ -62,6 +61,13 @@ pub(crate) struct Restore {
 /// `stoa cluster`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cluster {
+    /// Make, list or revoke the tokens with which new nodes join.
+    Token {
+        #[command(flatten)]
+        command: cluster_join::TokenCommand,
+        #[command(flatten)]
+        target: Target,
+    },
     /// Make the cluster's authority and a certificate for each node, or certificates for further
     /// nodes.
     Init {
@@ -103,6 +109,13 @@ pub(crate) enum Cluster {
     },
     /// Have the asked node hand leadership to another one.
     Drain(Target),
+    /// Restart the nodes one by one into the program on their disks, the leader last.
+    Upgrade {
+        #[command(flatten)]
+        target: Target,
+        #[command(flatten)]
+        options: cluster_admin::Upgrade,
+    },
     /// Show the jobs and the nodes that run them.
     Jobs(Target),
     /// Hold or raise the feature level. After a raise, older programs no longer run.
@@ -148,7 +161,7 @@ impl Restore {
         let config = Config::load(self.config.as_deref(), flags)?;
         let backup =
             File::open(&self.file).with_context(|| format!("opening {}", self.file.display()))?;
-        let (node, member) = (NodeId(config.cluster.node), log::member(&config));
+        let (node, member) = (config.cluster.first_id(), log::member(&config));
         let into = log::directory(&config.data);
         cluster::restore(BufReader::new(backup), &into, node, member).context("restoring")?;
         say(&format!("{} is restored as node {}; start it", into.display(), node.0))
@@ -162,6 +175,7 @@ impl Cluster {
     /// The node does not answer or refuses, or certificates cannot be written.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         match self {
+            Self::Token { command, target } => command.run(&target.client()?).await,
             Self::Init { out, nodes } => commands::init(out, nodes),
             Self::Status(target) => commands::status(&target.client()?).await,
             Self::Add { target, node, address, http, learner } => {
@@ -171,6 +185,7 @@ impl Cluster {
             }
             Self::Remove { target, node } => commands::remove(&target.client()?, *node).await,
             Self::Drain(target) => commands::drain(&target.client()?).await,
+            Self::Upgrade { target, options } => options.run(&target.client()?).await,
             Self::Jobs(target) => commands::jobs(&target.client()?).await,
             Self::Level(Level::Hold { data: Some(data), .. }) => {
                 let dir = log::directory(data);
@@ -191,8 +206,7 @@ impl Cluster {
 
 impl Target {
     fn client(&self) -> anyhow::Result<Client> {
-        let flags = Flags { dev: self.dev, ..Flags::default() };
-        let config = Config::load(self.config.as_deref(), flags)?;
+        let config = Config::for_command(self.config.as_deref(), self.dev)?;
         // A variable that a template left empty names no node.
         let url = self.url.clone().filter(|url| !url.is_empty());
         let url = url.unwrap_or_else(|| reached_here(config.http()).to_string());
@@ -201,7 +215,7 @@ impl Target {
 }
 
 /// Where this machine reaches what listens on an address.
-fn reached_here(listens: SocketAddr) -> SocketAddr {
+pub(crate) fn reached_here(listens: SocketAddr) -> SocketAddr {
     let ip = if listens.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { listens.ip() };
     SocketAddr::new(ip, listens.port())
 }

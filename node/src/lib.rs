@@ -5,32 +5,42 @@
 //!
 //! Codemap: `config` and `limits` settings; `wiring` start and stop; `log` the replicated log below
 //! its typed client; `live` the setup of live streams; `cli` the operator's commands; `telemetry`
-//! logs and metrics; `token` access tokens on the command line; `turn` the setup of TURN; `clock`.
+//! logs and metrics; `token` access tokens on the command line; `turn` the setup of TURN; `clock`;
+//! `invite` links into a call; `systemd` its notifications; `tls` certificates; `reload`.
 
 mod cli;
 mod clock;
 mod config;
+mod invite;
 mod limits;
 mod live;
 mod log;
+mod reload;
+mod systemd;
 mod telemetry;
+mod tls;
 mod token;
 mod turn;
 mod wiring;
 
 use std::{io::Write as _, net::IpAddr, path::PathBuf, process::ExitCode};
 
+use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use cluster::{Incompatible, StartError};
 use config::{Config, Flags};
 
-/// The exit status when program and data do not fit, so that a restart cannot help: `EX_CONFIG` of
-/// sysexits.h.
-const INCOMPATIBLE: u8 = 78;
+/// The exit status when a restart cannot help, from sysexits.h.
+const EX_CONFIG: u8 = 78;
+
+/// Marks an error that ends the program with [`EX_CONFIG`].
+#[derive(Debug, thiserror::Error)]
+#[error("invalid configuration")]
+struct InvalidConfig;
 
 /// WebRTC rooms, instant messaging and live broadcasting in one program.
 #[derive(Debug, Parser)]
-#[command(name = "stoa", version)]
+#[command(name = "stoa", version = &*telemetry::build().to_string().leak())]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -55,11 +65,24 @@ enum Command {
         /// Address to listen on [default: 0.0.0.0; 127.0.0.1 with --dev].
         #[arg(long)]
         bind: Option<IpAddr>,
+        #[command(flatten)]
+        join: cluster_join::JoinFlags,
         /// Skip the unreadable commands of this log entry. Only if no node can read it, and then
         /// on every node.
         #[arg(long, value_name = "INDEX")]
         skip_entry: Vec<u64>,
     },
+    /// Check a configuration without starting a node.
+    Check {
+        /// Configuration file [default: /etc/stoa/stoa.toml, unless the environment has a key].
+        #[arg(long, env = "STOA_CONFIG")]
+        config: Option<PathBuf>,
+        /// As for `serve --dev`.
+        #[arg(long)]
+        dev: bool,
+    },
+    /// Print a link that takes one person into a call.
+    Invite(invite::Args),
     /// Make an access token.
     Token(token::Args),
     /// Sign the URLs of a live stream.
@@ -68,7 +91,8 @@ enum Command {
     Backup(cli::Backup),
     /// Make a new node's data from a backup.
     Restore(cli::Restore),
-    /// Make certificates, show nodes and jobs, add and remove nodes, hold or raise the level.
+    /// Make certificates, show nodes and jobs, add, remove and upgrade nodes, hold or raise the
+    /// level.
     #[command(subcommand)]
     Cluster(cli::Cluster),
 }
@@ -85,26 +109,38 @@ pub fn run_program() -> ExitCode {
                 cause.is::<Incompatible>()
                     || matches!(cause.downcast_ref(), Some(StartError::Incompatible(_)))
             });
-            if is_incompatible { ExitCode::from(INCOMPATIBLE) } else { ExitCode::FAILURE }
+            let is_lasting = is_incompatible || error.is::<InvalidConfig>();
+            if is_lasting { ExitCode::from(EX_CONFIG) } else { ExitCode::FAILURE }
         }
     }
 }
 
 fn run(command: Command) -> anyhow::Result<()> {
     match command {
-        Command::Serve { dev, config, data, port_base, bind, skip_entry } => {
-            let flags = Flags { dev, data, port_base, bind };
-            let config = Config::load(config.as_deref(), flags)?;
+        Command::Serve { dev, config, data, port_base, bind, join, skip_entry } => {
+            let flags = Flags { dev, data, port_base, bind, join };
+            let config = Config::load(config.as_deref(), flags).and_then(reload::checked);
+            // Scripts rely on status 1; systemd needs another one to stop restarting.
+            let is_service = std::env::var_os("NOTIFY_SOCKET").is_some();
+            let config = if is_service { config.context(InvalidConfig)? } else { config? };
             let config = Config {
                 program: telemetry::version().to_owned(),
                 skip_entries: skip_entry,
                 ..config
             };
-            telemetry::start_log(&config.log)?;
+            telemetry::start(&config.log)?;
             use_small_pages();
             raise_file_limit();
             runtime()?.block_on(wiring::serve(config))
         }
+        Command::Check { config, dev } => {
+            let config = Config::for_command(config.as_deref(), dev).and_then(reload::checked);
+            for warning in config.context(InvalidConfig)?.warnings() {
+                writeln!(std::io::stderr(), "warning: {warning}")?;
+            }
+            cluster_admin::say("the configuration is valid")
+        }
+        Command::Invite(args) => invite::print(&args),
         Command::Token(args) => token::print(&args),
         Command::Sign(args) => live::sign::print(&args),
         Command::Backup(backup) => runtime()?.block_on(backup.run()),

@@ -6,10 +6,7 @@ use anyhow::{Context as _, bail};
 use clap::Args as ClapArgs;
 use gateway::auth::{Keys, Token, VideoGrant};
 
-use crate::{
-    clock::log_time,
-    config::{Config, Flags},
-};
+use crate::{clock::log_time, config::Config};
 
 /// What the token says.
 #[derive(Debug, ClapArgs)]
@@ -47,7 +44,7 @@ pub(crate) struct Args {
 /// # Errors
 /// No key is configured, or a right is unknown.
 pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
-    let config = Config::load(args.config.as_deref(), Flags { dev: args.dev, ..Flags::default() })?;
+    let config = Config::for_command(args.config.as_deref(), args.dev)?;
     let keys: Keys =
         config.keys.iter().map(|(key, secret)| (key.clone(), secret.clone())).collect();
     let token = Token {

@@ -2,15 +2,17 @@
 
 use std::{
     net::{IpAddr, SocketAddr, UdpSocket},
+    sync::Arc,
     time::Duration,
 };
 
 use anyhow::Context;
 use cluster::{ClusterHandle, Role};
+use cluster_admin::Process;
 use gateway::{
     Clock, Gateway,
-    auth::Keys,
-    im::{self, Chat, Mint, Secret, resume_buffer::Close},
+    config::ReloadRequest,
+    im::{self, Chat, Mint, resume_buffer::Close},
 };
 use live_service::LiveService;
 use log_client::LogClient;
@@ -20,12 +22,18 @@ use sfu_control::{NodeGauges, RelayChannels};
 use sfu_shard::api::{Command, ShardConfig};
 use tokio::{
     net::TcpListener,
-    signal::unix::{SignalKind, signal},
+    signal::unix::{Signal, SignalKind, signal},
     sync::{mpsc, watch},
     task::JoinHandle,
 };
 
-use crate::{config::Config, telemetry::Metrics, turn};
+use crate::{
+    config::Config,
+    reload::{Reloader, SharedSettings},
+    systemd,
+    telemetry::{self, Metrics},
+    turn,
+};
 
 /// Requests of the gateway that may wait for the control loop.
 const REQUESTS_MAX: usize = 16_384;
@@ -46,70 +54,164 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     std::fs::create_dir_all(&config.data)
         .with_context(|| format!("creating the data directory {}", config.data.display()))?;
     let addresses = node_addresses(&config);
-    let (cluster, log) =
-        crate::log::start(crate::log::config(&config)?).await.context("starting the log")?;
-    let sfu_shard::Shards { handles: shards, events, threads, tcp_handoff, .. } =
-        start_shards(&config, &addresses)?;
-    let (gauges_out, gauges) = watch::channel(NodeGauges::default());
+    let (mut signals, hangups) = (StopSignals::new()?, signal(SignalKind::hangup())?);
+    let starting = systemd::while_starting(crate::log::start(&config, &addresses));
+    let (cluster, log, join) = tokio::select! {
+        started = Box::pin(starting) => started.context("starting the log")?,
+        () = signals.next() => return Ok(()),
+    };
+    let _traces = traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
+    let shared = SharedSettings::new(&config);
+    let webhooks = Webhooks::start(config.webhooks(), shared.keys.clone(), &log)?;
+    webhooks.registered().await;
+    let media = Media::start(&config, &addresses, &cluster, &log, &shared, &webhooks).await?;
+    let Media { live, shards, gauges, requests, .. } = media;
     let metrics =
         Metrics::start(shards.clone(), gauges.clone(), cluster.clone(), config.data.clone())?;
-    let webhooks = start_webhooks(&config, &log).await?;
-    let (taps, tap_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
-    let (sessions, ingress_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
-    let parts = live_service::Parts {
-        log: log.clone(),
-        mesh: cluster.mesh(),
-        webhooks: webhooks.clone(),
-        shards: shards.clone(),
-        shard_events: events,
-        taps,
-        sessions,
-        member_url: member_url(cluster.clone()),
-    };
-    let (live, shard_events) = LiveService::start(crate::live::settings(&config)?, parts).await?;
-    let (stop_sessions, stop) = watch::channel(false);
-    let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
-    let calls = im::OpenRooms::default();
-    let relay =
-        RelayChannels::connect(&cluster.mesh(), &shards, &addresses, &config.rtc.relay_addresses);
-    let media_routes = relay.media_addresses();
-    let control = sfu_control::start(sfu_control::Parts {
-        log: log.clone(),
-        shards: shards.clone(),
-        shard_events,
-        requests,
-        webhooks: webhooks.clone(),
-        calls: calls.clone(),
-        room_settings: config.room_settings(),
-        auto_create: config.room.auto_create,
-        node_lost_s: config.timeouts.node_lost_s,
-        gauges: gauges_out,
-        node_channels: sfu_control::connect(&cluster.mesh()),
-        relay,
-        tap_requests,
-        ingress_requests,
-        stop,
-    });
-    let mut api = gateway_config(&config, &live);
-    let _turn = turn::start(&config, &addresses, media_routes, tcp_handoff, &log, &mut api).await?;
-    let gateway = Gateway::new(api, requests_out, log.clone(), clock(&log));
-    let chat = start_chat(chat_config(&config, &log, calls), &gateway, &cluster, &log);
+    let process =
+        Process::start(telemetry::build(), config.drain_s, requests.clone(), cluster.mesh());
+
+    let (reloads, reload_requests) = mpsc::channel(1);
+    let mut api = gateway_config(&config, &shared, &live, reloads);
+    let tls = crate::tls::start(&config, &log, cluster.mesh()).await?;
+    let turn =
+        turn::start(&config, &addresses, media.routes, media.tcp, &log, &tls, &mut api).await?;
+    let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
+    let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log);
     let gateway =
         gateway.with_chat(chat.clone()).with_files(live.files()).with_mesh(cluster.mesh());
     let listener = listen(config.http()).await?;
     announce(&config, &addresses, &metrics);
-    let routes = metrics.router(webhooks.clone()).merge(admin_routes(&config, &cluster, log));
-    let server = HttpServer::spawn(gateway.clone(), listener, routes.merge(live.routes()));
+    let routes = metrics
+        .router(webhooks.clone(), live.registry())
+        .merge(admin_routes(&config, &shared, &cluster, log, &process))
+        .merge(join.router(shared.keys.clone()))
+        .merge(live.routes());
+    let server = HttpServer::spawn(gateway.clone(), listener, routes);
+    let reloader = Reloader {
+        shared,
+        api: gateway.state().clone(),
+        chat: chat.clone(),
+        live: Arc::clone(&live),
+        webhooks: webhooks.clone(),
+        tls,
+        turn: turn.as_ref().map(sfu_turn::Turn::issuer),
+    };
+    let reloader = tokio::spawn(reloader.run(config.clone(), hangups, reload_requests));
+    systemd::ready(Arc::clone(&process), shards.clone());
 
-    until_stopped(&config, &gateway, gauges.clone(), &cluster).await?;
+    tokio::select! {
+        () = drain(&config, &gateway, &gauges, &process, signals) => {}
+        error = failure(&cluster) => return Err(error),
+    }
+    reloader.abort();
     transfer_leadership(&cluster).await;
     chat.close_all(Close::Draining);
-    stop_sessions.send_replace(true);
+    media.stop_sessions.send_replace(true);
     drop(gateway);
     tokio::join!(live.stop(), server.stop_when_empty(gauges));
     webhooks.drain(WEBHOOKS_WITHIN).await;
-    control.abort();
-    shut(&cluster, &shards, threads).await
+    media.control.abort();
+    shut(&cluster, &shards, media.threads).await
+}
+
+/// The media threads, and the two services that direct them: live streams and the control loop.
+struct Media {
+    shards: Vec<sfu_shard::ShardHandle>,
+    threads: sfu_shard::Threads,
+    tcp: sfu_shard::TcpHandoff,
+    routes: watch::Receiver<Vec<sfu_turn::protocol::Route>>,
+    live: Arc<LiveService>,
+    control: JoinHandle<()>,
+    requests: gateway::node_api::Requests,
+    calls: im::OpenRooms,
+    gauges: watch::Receiver<NodeGauges>,
+    stop_sessions: watch::Sender<bool>,
+}
+
+impl Media {
+    async fn start(
+        config: &Config,
+        addresses: &[IpAddr],
+        cluster: &ClusterHandle,
+        log: &LogClient,
+        shared: &SharedSettings,
+        webhooks: &Webhooks,
+    ) -> anyhow::Result<Self> {
+        let sfu_shard::Shards { handles: shards, events, threads, tcp_handoff: tcp, .. } =
+            start_shards(config, addresses)?;
+        let (gauges_out, gauges) = watch::channel(NodeGauges::default());
+        let (taps, tap_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
+        let (sessions, ingress_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
+        let parts = live_service::Parts {
+            log: log.clone(),
+            mesh: cluster.mesh(),
+            webhooks: webhooks.clone(),
+            shards: shards.clone(),
+            shard_events: events,
+            taps,
+            sessions,
+            member_url: member_url(cluster.clone()),
+        };
+        let (live, shard_events) =
+            LiveService::start(crate::live::settings(config)?, parts).await?;
+        let (stop_sessions, stop) = watch::channel(false);
+        let (requests, queued) = mpsc::channel(REQUESTS_MAX);
+        let calls = im::OpenRooms::default();
+        let relay = RelayChannels::connect(
+            &cluster.mesh(),
+            &shards,
+            addresses,
+            &config.rtc.relay_addresses,
+        );
+        let routes = relay.media_addresses();
+        let control = sfu_control::start(sfu_control::Parts {
+            log: log.clone(),
+            shards: shards.clone(),
+            shard_events,
+            requests: queued,
+            webhooks: webhooks.clone(),
+            calls: calls.clone(),
+            room_policy: shared.rooms.clone(),
+            node_lost_s: config.timeouts.node_lost_s,
+            gauges: gauges_out,
+            node_channels: sfu_control::connect(&cluster.mesh()),
+            relay,
+            tap_requests,
+            ingress_requests,
+            stop,
+        });
+        let live = Arc::new(live);
+        Ok(Self {
+            shards,
+            threads,
+            tcp,
+            routes,
+            live,
+            control,
+            requests,
+            calls,
+            gauges,
+            stop_sessions,
+        })
+    }
+}
+
+/// SIGTERM and SIGINT. They are caught from the start, or else a container's first process would
+/// ignore them while it waits for its peers.
+struct StopSignals(Signal, Signal);
+
+impl StopSignals {
+    fn new() -> std::io::Result<Self> {
+        Ok(Self(signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?))
+    }
+
+    async fn next(&mut self) {
+        tokio::select! {
+            _ = self.0.recv() => {}
+            _ = self.1.recv() => {}
+        }
+    }
 }
 
 /// The task that serves HTTP.
@@ -141,10 +243,6 @@ fn clock(log: &LogClient) -> Clock {
     Clock::new(move || log.now())
 }
 
-fn keys(config: &Config) -> Keys {
-    config.keys.clone().into_iter().collect()
-}
-
 /// Where clients are sent to reach this node, as the cluster's membership has it.
 fn member_url(cluster: ClusterHandle) -> Box<dyn Fn() -> String + Send + Sync> {
     Box::new(move || {
@@ -157,20 +255,20 @@ fn member_url(cluster: ClusterHandle) -> Box<dyn Fn() -> String + Send + Sync> {
     })
 }
 
-async fn start_webhooks(config: &Config, log: &LogClient) -> anyhow::Result<Webhooks> {
-    let (urls, api_key) = (config.webhook.urls.clone(), config.webhook.api_key.clone());
-    let webhooks = Webhooks::start(notify::Config { urls, api_key }, keys(config), log)?;
-    webhooks.registered().await;
-    Ok(webhooks)
-}
-
-fn admin_routes(config: &Config, cluster: &ClusterHandle, log: LogClient) -> axum::Router {
+fn admin_routes(
+    config: &Config,
+    shared: &SharedSettings,
+    cluster: &ClusterHandle,
+    log: LogClient,
+    process: &Arc<Process>,
+) -> axum::Router {
     cluster_admin::router(cluster_admin::Admin {
         cluster: cluster.clone(),
         log,
         data: config.data.clone(),
-        keys: keys(config),
-        warnings: config.warnings(),
+        keys: shared.keys.clone(),
+        warnings: shared.warnings.clone(),
+        process: Arc::clone(process),
     })
 }
 
@@ -213,11 +311,6 @@ fn start_chat(
 }
 
 fn chat_config(config: &Config, log: &LogClient, calls: im::OpenRooms) -> im::Config {
-    let secret = if config.chat.secret.is_empty() {
-        Secret::derived(config.shared_secret().as_bytes())
-    } else {
-        Secret::from(config.chat.secret.as_bytes())
-    };
     im::Config {
         sign_up: config.chat.sign_up || config.dev,
         live_in_calls: !config.chat.live_in_calls_disabled,
@@ -226,7 +319,7 @@ fn chat_config(config: &Config, log: &LogClient, calls: im::OpenRooms) -> im::Co
         calls,
         offline_after: config.timeouts.offline(),
         limits: config.chat.limits.over(im::Limits::default()),
-        ..im::Config::new(secret)
+        ..im::Config::new(config.chat_secret())
     }
 }
 
@@ -248,25 +341,17 @@ fn start_shards(config: &Config, addresses: &[IpAddr]) -> anyhow::Result<sfu_sha
     Ok(sfu_shard::start(configs.collect(), tcp)?)
 }
 
-fn gateway_config(config: &Config, live: &LiveService) -> gateway::Config {
+fn gateway_config(
+    config: &Config,
+    shared: &SharedSettings,
+    live: &LiveService,
+    reloads: mpsc::Sender<ReloadRequest>,
+) -> gateway::Config {
     let all = [Codec::Opus, Codec::Vp8, Codec::H264, Codec::Vp9, Codec::Av1];
     let chosen: Vec<Codec> =
         config.rtc.codecs.iter().filter_map(|mime| Codec::from_mime(mime)).collect();
-    let rest = config.chat.limits.over(im::Limits::default()).rest;
-    let usual = gateway::rate_limit::Limits::default();
-    let limits = gateway::rate_limit::Limits {
-        sockets_max: config.limit.sockets_max,
-        send_timeout: config.timeouts.write(),
-        joins: gateway::rate_limit::Rate {
-            per_second: config.limit.joins_per_second,
-            ..usual.joins
-        },
-        rest_user_per_second: rest.user_per_second,
-        rest_backend_per_second: rest.backend_per_second,
-        ..usual
-    };
     gateway::Config {
-        keys: keys(config),
+        keys: shared.keys.clone(),
         dev: config.dev,
         behind_proxy: config.behind_proxy,
         ice_servers: config
@@ -279,9 +364,9 @@ fn gateway_config(config: &Config, live: &LiveService) -> gateway::Config {
                 credential: server.credential.clone(),
             })
             .collect(),
-        enable_remote_unmute: config.room.enable_remote_unmute,
+        reloads: Some(reloads),
         codecs: if chosen.is_empty() { all.to_vec() } else { chosen },
-        room_defaults: config.room_settings(),
+        rooms: shared.rooms.clone(),
         live: gateway::egress::LiveConfig {
             rtmp_port: config.rtmp().port(),
             quota: Quota {
@@ -292,7 +377,7 @@ fn gateway_config(config: &Config, live: &LiveService) -> gateway::Config {
             images: config.images(),
             is_mixing_disabled: !live.has_worker(),
         },
-        limits,
+        limits: config.gateway_limits(),
         ..gateway::Config::default()
     }
 }
@@ -338,47 +423,33 @@ fn announce(config: &Config, addresses: &[IpAddr], metrics: &Metrics) {
 async fn drain(
     config: &Config,
     gateway: &Gateway,
-    gauges: watch::Receiver<NodeGauges>,
-) -> anyhow::Result<()> {
-    let mut terminate = signal(SignalKind::terminate())?;
-    let mut interrupt = signal(SignalKind::interrupt())?;
+    gauges: &watch::Receiver<NodeGauges>,
+    process: &Process,
+    mut signals: StopSignals,
+) {
     tokio::select! {
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
+        () = signals.next() => {}
+        () = process.restart_requested() => {}
     }
+    let (participants, wait) = (gauges.borrow().participants, Duration::from_secs(config.drain_s));
     gateway.begin_drain();
-    let participants = gauges.borrow().participants;
-    let wait = Duration::from_secs(config.drain_s);
+    process.begin_drain();
+    systemd::stopping(wait);
     tracing::info!(participants, seconds = wait.as_secs(), "draining: refusing new sessions");
     let empty = gateway::livekit::drain::until_empty(gateway.state(), wait);
     tokio::select! {
         _ = tokio::time::timeout(wait, empty) => {}
-        _ = terminate.recv() => tracing::info!("second signal: stopping now"),
-        _ = interrupt.recv() => tracing::info!("second signal: stopping now"),
+        () = signals.next() => tracing::info!("second signal: stopping now"),
     }
-    Ok(())
 }
 
-/// Waits until the node has drained.
-///
-/// # Errors
-/// The log or its disk failed: what the disk holds is not known any more, and a fresh start reads
-/// it.
-async fn until_stopped(
-    config: &Config,
-    gateway: &Gateway,
-    gauges: watch::Receiver<NodeGauges>,
-    cluster: &ClusterHandle,
-) -> anyhow::Result<()> {
-    let mut failed = cluster.failed();
-    tokio::select! {
-        drained = drain(config, gateway, gauges) => drained,
-        _ = failed.wait_for(|failed| *failed) => {
-            if let Some(incompatible) = cluster.incompatible() {
-                return Err(incompatible.into());
-            }
-            anyhow::bail!("the log or the disk under it has failed")
-        }
+/// Waits until the log or its disk fails. What the disk holds is then unknown, and a fresh start
+/// reads it.
+async fn failure(cluster: &ClusterHandle) -> anyhow::Error {
+    wait_for(cluster.failed()).await;
+    match cluster.incompatible() {
+        Some(incompatible) => incompatible.into(),
+        None => anyhow::anyhow!("the log or the disk under it has failed"),
     }
 }
 

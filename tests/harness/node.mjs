@@ -32,7 +32,7 @@ export class StoaNode {
    * runs it.
    */
   static async start({ config = "", env = {}, args = [], dev = true, ready = true, host = "127.0.0.1", under = [], data, program = STOA } = {}) {
-    if (!existsSync(program)) throw new Error(`${program} is not built: run cargo build -p node`);
+    if (!existsSync(program)) throw new Error(`${program} is not built: run cargo build -p stoa`);
     const node = new StoaNode();
     node.data = data ?? await mkdtemp(join(tmpdir(), "stoa-e2e-"));
     node.base = await freeBase();

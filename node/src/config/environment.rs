@@ -14,8 +14,8 @@ use figment::{
 
 const PREFIX: &str = "STOA_";
 
-/// Read apart: by the command line, or as one text.
-const READ_APART: [&str; 4] = ["config", "url", "keys", "log"];
+/// Read apart: by the build, by the command line, or as one text.
+const READ_APART: [&str; 5] = ["commit", "config", "url", "keys", "log"];
 
 /// What stands for yes and no in variables, as other programs write it.
 const FLAGS: [(&str, bool); 8] = [

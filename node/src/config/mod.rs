@@ -5,10 +5,13 @@
 //! default.
 
 mod aliases;
+mod changes;
 mod environment;
+mod files;
 mod filter;
 mod log_targets;
 mod secrets;
+mod services;
 mod settings;
 mod timeouts;
 
@@ -38,7 +41,7 @@ pub(crate) const PORT_BASE: u16 = 7880;
 pub(crate) const SHARDS_MAX: u8 = 8;
 
 /// What flags may override.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Flags {
     /// `--dev`.
     pub(crate) dev: bool,
@@ -48,6 +51,15 @@ pub(crate) struct Flags {
     pub(crate) port_base: Option<u16>,
     /// `--bind`.
     pub(crate) bind: Option<IpAddr>,
+    /// `--join` and `--token-file`.
+    pub(crate) join: cluster_join::JoinFlags,
+}
+
+/// What a reload reads again.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Source {
+    pub(crate) file: Option<PathBuf>,
+    pub(crate) flags: Flags,
 }
 
 impl Config {
@@ -57,29 +69,56 @@ impl Config {
     /// The file cannot be read, a key is unknown or has the wrong type, or the whole makes no
     /// sense.
     pub(crate) fn load(file: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
+        let config = Self::read(file, flags)?;
+        config.check()?;
+        Ok(config)
+    }
+
+    /// As [`Self::load`], for a command beside the node. Where nothing else gives it a key, it
+    /// reads the package's file.
+    pub(crate) fn for_command(file: Option<&Path>, dev: bool) -> anyhow::Result<Self> {
+        let config = Self::read(file, Flags { dev, ..Flags::default() })?;
+        if config.source.file.is_none() && config.keys.is_empty() {
+            return Self::load(files::system_file(), Flags::default());
+        }
+        config.check()?;
+        Ok(config)
+    }
+
+    fn read(file: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
         let defaults = Figment::from(Serialized::defaults(Self::default()));
         let known: Dict = defaults.extract().context("reading the defaults")?;
         let mut figment = defaults;
         // A variable that a template left empty names no file.
-        if let Some(file) = file.filter(|file| !file.as_os_str().is_empty()) {
-            if !file.is_file() {
-                bail!("configuration file {} does not exist", file.display());
-            }
+        let file = file.filter(|file| !file.as_os_str().is_empty());
+        if let Some(file) = file {
+            // The library's errors do not say why a file is unreadable.
+            files::read("configuration file", file)?;
             figment = figment.merge(CurrentKeys(Toml::file_exact(file)));
         }
         figment = figment.merge(CurrentKeys(environment::Variables { known: &known }));
         reject_unknown(&figment, &known)?;
-        let mut config: Self = figment.extract().context("reading the configuration")?;
+        let mut config: Self =
+            figment.extract().map_err(files::redacted).context("reading the configuration")?;
         if let Ok(level) = std::env::var("STOA_LOG")
             && !level.trim().is_empty()
         {
             config.log.level = level;
         }
-        if let Ok(keys) = std::env::var("STOA_KEYS") {
-            config.keys.extend(keys_from_text(&keys)?);
+        if !config.keys_file.as_os_str().is_empty() {
+            let folder = file.and_then(Path::parent).unwrap_or_else(|| Path::new(""));
+            for (key, secret) in files::keys(&folder.join(&config.keys_file))? {
+                if *config.keys.entry(key.clone()).or_insert_with(|| secret.clone()) != secret {
+                    bail!("API key {key:?} has one secret in [keys] and another in keys_file");
+                }
+            }
         }
+        if let Ok(keys) = std::env::var("STOA_KEYS") {
+            config.keys.extend(keys_from_text(&keys).context("reading STOA_KEYS")?);
+        }
+        config.source = Source { file: file.map(Path::to_owned), flags: flags.clone() };
         config.override_by(flags);
-        config.check()?;
+        config.key_history = config.key_history.with(&config.keys);
         Ok(config)
     }
 
@@ -106,6 +145,7 @@ impl Config {
         self.data = flags.data.unwrap_or_else(|| std::mem::take(&mut self.data));
         self.port_base = flags.port_base.unwrap_or(self.port_base);
         self.bind = flags.bind.unwrap_or(self.bind);
+        self.cluster.override_by(flags.join);
     }
 
     fn check(&self) -> anyhow::Result<()> {
@@ -116,8 +156,8 @@ impl Config {
         }
         secrets::check(self)?;
         self.log.filter()?;
-        if self.port_base < 1024 || self.port_base > u16::MAX - 32 {
-            bail!("port_base is {}, allowed are 1024 to {}", self.port_base, u16::MAX - 32);
+        if self.port_base == 0 || self.port_base > u16::MAX - 32 {
+            bail!("port_base is {}, allowed are 1 to {}", self.port_base, u16::MAX - 32);
         }
         if self.rtc.shards > SHARDS_MAX {
             bail!(
@@ -133,20 +173,19 @@ impl Config {
             );
         }
         if !self.webhook.urls.is_empty() && !self.keys.contains_key(&self.webhook.api_key) {
-            bail!("webhook.api_key {:?} is none of the configured keys", self.webhook.api_key);
+            bail!("webhook.api_key is not the name of a configured key");
         }
         self.chat.limits.check()?;
         self.timeouts.check()?;
         self.turn.check()?;
+        self.otlp.check()?;
         let Live { hls_window_s: window, hls_unwatched_s: unwatched, .. } = self.live;
         if !(10..=3_600).contains(&window) || unwatched > window {
             bail!(
                 "live.hls_window_s must be 10 to 3600, and live.hls_unwatched_s no more than that"
             );
         }
-        if self.cluster.join && self.cluster.certificates.as_os_str().is_empty() {
-            bail!("cluster.join needs cluster.certificates: make them with `stoa cluster init`");
-        }
+        self.cluster.check()?;
         for mime in &self.rtc.codecs {
             if proto::media::Codec::from_mime(mime).is_none() {
                 bail!(
@@ -160,7 +199,7 @@ impl Config {
     /// A secret that every node of the cluster has: the API keys as one text.
     #[must_use]
     pub(crate) fn shared_secret(&self) -> String {
-        self.keys.iter().map(|(key, secret)| format!("{key}: {secret}\n")).collect()
+        self.key_history.secrets().next().unwrap_or_default()
     }
 
     /// Where HTTP and WebSocket listen.
@@ -232,17 +271,6 @@ impl Config {
         let wanted = if self.rtc.shards == 0 { cores } else { usize::from(self.rtc.shards) };
         u8::try_from(wanted).unwrap_or(SHARDS_MAX).clamp(1, SHARDS_MAX)
     }
-
-    /// Settings of rooms that do not say otherwise.
-    #[must_use]
-    pub(crate) fn room_settings(&self) -> proto::room::RoomSettings {
-        proto::room::RoomSettings {
-            empty_timeout: Duration::from_secs(self.room.empty_timeout_s),
-            departure_timeout: Duration::from_secs(self.room.departure_timeout_s),
-            participants_max: self.room.max_participants,
-            metadata: String::new(),
-        }
-    }
 }
 
 impl Log {
@@ -260,7 +288,8 @@ fn keys_from_text(text: &str) -> anyhow::Result<BTreeMap<String, String>> {
     text.lines()
         .filter(|line| !line.trim().is_empty())
         .map(|line| {
-            let (key, secret) = line.split_once(':').context("STOA_KEYS wants \"key: secret\"")?;
+            let (key, secret) =
+                line.split_once(':').context("each line must be \"key: secret\"")?;
             Ok((key.trim().to_owned(), secret.trim().to_owned()))
         })
         .collect()
@@ -268,7 +297,8 @@ fn keys_from_text(text: &str) -> anyhow::Result<BTreeMap<String, String>> {
 
 /// Refuses keys that no default knows.
 fn reject_unknown(figment: &Figment, known: &Dict) -> anyhow::Result<()> {
-    let given: Dict = figment.extract().context("reading the configuration")?;
+    let given: Dict =
+        figment.extract().map_err(files::redacted).context("reading the configuration")?;
     let Some((path, nearest)) = unknown_in(&given, known, "") else { return Ok(()) };
     let source = figment.find_metadata(&path).map(|metadata| &*metadata.name);
     let hint = |known: Option<String>| {

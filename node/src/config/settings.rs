@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use gateway::auth::KeyHistory;
 use live_core::url_signing::Network;
 use live_origin::record::S3;
 use proto::{level::Level, unit::Bitrate};
@@ -33,8 +34,12 @@ pub(crate) struct Config {
     pub(crate) behind_proxy: bool,
     /// API keys and their secrets.
     pub(crate) keys: BTreeMap<String, String>,
+    /// A file with more of them, relative to the configuration file.
+    pub(crate) keys_file: PathBuf,
     /// Media.
     pub(crate) rtc: Rtc,
+    /// HTTPS and certificates.
+    pub(crate) tls: gateway_tls::Config,
     /// The embedded TURN server.
     pub(crate) turn: sfu_turn::Config,
     /// Defaults of rooms.
@@ -48,17 +53,25 @@ pub(crate) struct Config {
     /// Webhook receivers.
     pub(crate) webhook: Webhook,
     /// The nodes that keep the state together.
-    pub(crate) cluster: Cluster,
+    pub(crate) cluster: cluster_join::Settings,
     /// Limits of the HTTP endpoints.
     pub(crate) limit: Limit,
     /// Timeouts for nodes, clients and viewers.
     pub(crate) timeouts: TimeoutsConfig,
     /// Logging.
     pub(crate) log: Log,
+    /// Traces.
+    pub(crate) otlp: traces::Config,
     /// How long a stopping node waits for its participants to leave or change nodes, in seconds.
     pub(crate) drain_s: u64,
     /// Makes the node act as a program that knows no higher feature level. For tests.
     pub(crate) level_max: Level,
+    /// Where it was read from; not a key.
+    #[serde(skip)]
+    pub(crate) source: super::Source,
+    /// The API keys behind derived secrets; not a key.
+    #[serde(skip)]
+    pub(crate) key_history: KeyHistory,
     /// The program's version; not a key.
     #[serde(skip)]
     pub(crate) program: String,
@@ -217,27 +230,6 @@ pub(crate) struct AccessConfig {
     pub(crate) addresses_denied: Vec<Network>,
 }
 
-/// The nodes that keep the state together.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct Cluster {
-    /// This node's id. Never given out twice: a node that lost its data gets a new one.
-    pub(crate) node: u16,
-    /// Folder with this node's certificate, made by `stoa cluster init`; empty: a node by itself,
-    /// without links.
-    pub(crate) certificates: PathBuf,
-    /// Where other nodes reach this one, `host:port` (UDP); empty: the address it listens on.
-    pub(crate) address: String,
-    /// Where clients of other nodes are sent, such as `https://b.example.org`.
-    pub(crate) http: String,
-    /// A new node waits until `stoa cluster add` makes it part of a cluster; otherwise it is the
-    /// first of its own.
-    pub(crate) join: bool,
-    /// Hours for which all nodes must have known a feature level before it is raised; none: 24, or
-    /// 0 in development mode.
-    pub(crate) level_after_h: Option<u32>,
-}
-
 /// Limits of the HTTP endpoints.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
@@ -267,20 +259,25 @@ impl Default for Config {
             bind: IpAddr::V4(Ipv4Addr::UNSPECIFIED),
             behind_proxy: false,
             keys: BTreeMap::new(),
+            keys_file: PathBuf::new(),
+            source: super::Source::default(),
+            key_history: KeyHistory::default(),
             rtc: Rtc::default(),
+            tls: gateway_tls::Config::default(),
             turn: sfu_turn::Config::default(),
             room: Room::default(),
             chat: Chat::default(),
             live: Live::default(),
             egress: EgressConfig::default(),
             webhook: Webhook::default(),
-            cluster: Cluster::default(),
+            cluster: cluster_join::Settings::default(),
             level_max: Level::MAX,
             program: String::new(),
             skip_entries: Vec::new(),
             limit: Limit::default(),
             timeouts: TimeoutsConfig::default(),
             log: Log::default(),
+            otlp: traces::Config::default(),
             drain_s: 60,
         }
     }
@@ -353,19 +350,6 @@ impl Default for EgressConfig {
             active_per_key: 100,
             minutes_per_key: 0,
             images: PathBuf::new(),
-        }
-    }
-}
-
-impl Default for Cluster {
-    fn default() -> Self {
-        Self {
-            node: 1,
-            certificates: PathBuf::new(),
-            address: String::new(),
-            http: String::new(),
-            join: false,
-            level_after_h: None,
         }
     }
 }

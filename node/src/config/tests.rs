@@ -154,7 +154,7 @@ fn a_released_key_sets_what_its_current_name_sets() {
         [live]\npull_private_networks = true\n\
         [egress]\nworker = 'a'\nactive_per_key = 4\nminutes_per_key = 5\nimages = 'b'";
     let [released, current] = [released, current].map(|text| load(text).unwrap());
-    assert_eq!(format!("{released:?}"), format!("{current:?}"));
+    assert_eq!(released.changes(&current).unwrap(), [""; 0]);
     assert_eq!((released.rtc.track_timeout_s, released.egress.active_per_key), (2, 4));
 }
 
@@ -199,4 +199,25 @@ fn an_unknown_key_of_an_ice_server_is_named_without_its_value() {
     let config = load("[[rtc.ice_servers]]\nurls = ['turn:a']\npassword = 'hunter2'").unwrap();
     let [warning] = &config.warnings()[..] else { panic!("{:?}", config.warnings()) };
     assert!(warning.contains("rtc.ice_servers.password") && !warning.contains("hunter2"));
+}
+
+#[test]
+fn a_keys_file_is_read_as_people_write_it() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let read = |text| std::fs::write(&file, text).map(|()| files::keys(file.path())).unwrap();
+    for text in ["\u{feff}[keys]\r\na = 'b:='\r\n", "# note: x\na = \"b:=\"", "a: b:=\r\n\n"] {
+        assert_eq!(read(text).unwrap(), [("a".into(), "b:=".into())].into(), "{text}");
+    }
+    for text in ["", "hunter2", "a = hunter2", "keys = 'hunter2'", "a: b\nhunter2"] {
+        let error = format!("{:#}", read(text).unwrap_err());
+        assert!(error.contains("keys_file") && !error.contains("hunter2"), "{error}");
+    }
+}
+
+#[test]
+fn turning_tls_on_or_off_and_moving_its_port_need_a_restart() {
+    let [off, on] = ["", "tls.domains = ['a.test']"].map(|text| load(text).unwrap());
+    assert_eq!(off.changes(&on).unwrap(), ["tls.domains"]);
+    assert!(on.can_reload("tls.domains", &on) && !on.can_reload("tls.port", &on));
+    assert!(!off.can_reload("tls.domains", &on) && !on.can_reload("tls.domains", &off));
 }

@@ -46,17 +46,16 @@ pub(crate) fn settings(config: &Config) -> anyhow::Result<live_service::Settings
     })
 }
 
-/// The keys in force: those configured, or one that every node with the same API keys derives.
+/// The keys in force: those configured, or those that every node with the same API keys derives.
 fn keys(config: &Config, access: &AccessConfig, what: &str) -> Vec<String> {
     if !access.keys.is_empty() {
         return access.keys.clone();
     }
-    let mut text = format!("live {what}\n");
-    for (key, secret) in &config.keys {
-        text.extend([key, ": ", secret, "\n"]);
-    }
-    let sum = digest::digest(&digest::SHA256, text.as_bytes());
-    vec![sum.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()]
+    let derive = |keys| {
+        let sum = digest::digest(&digest::SHA256, format!("live {what}\n{keys}").as_bytes());
+        sum.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
+    };
+    config.key_history.secrets().map(derive).collect()
 }
 
 fn rules(config: &Config, access: &AccessConfig, what: &str) -> AccessRules {

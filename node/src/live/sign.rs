@@ -5,10 +5,7 @@ use std::{io::Write as _, path::PathBuf};
 use clap::Args as ClapArgs;
 use live_core::url_signing::{is_name, sign};
 
-use crate::{
-    clock::log_time,
-    config::{Config, Flags},
-};
+use crate::{clock::log_time, config::Config};
 
 /// Which stream, and for how long.
 #[derive(Debug, ClapArgs)]
@@ -36,7 +33,7 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         is_name(&args.stream),
         "a stream's name has 1 to 128 letters, digits, _, - and ."
     );
-    let config = Config::load(args.config.as_deref(), Flags::default())?;
+    let config = Config::for_command(args.config.as_deref(), false)?;
     let until_s = log_time().as_secs() + args.valid_for;
     let signed = |access, what| {
         let keys = super::keys(&config, access, what);

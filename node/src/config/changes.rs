@@ -1,0 +1,53 @@
+//! The difference between two configurations, by key.
+
+use serde_json::{Value, to_value};
+
+use super::Config;
+
+/// The keys and sections that a reload applies.
+const RELOADABLE: &[&str] = &[
+    "chat.limits",
+    "chat.secret",
+    "keys",
+    "keys_file",
+    "limit",
+    "live.play",
+    "live.pull_private_networks",
+    "live.push",
+    "log.level",
+    "room",
+    "webhook",
+];
+
+/// The keys of `[tls]` that open listeners.
+const TLS_LISTENERS: [&str; 3] = ["tls.bind", "tls.port", "tls.redirect_port"];
+
+impl Config {
+    /// The keys whose values differ in `next`, sorted.
+    pub(crate) fn changes(&self, next: &Self) -> serde_json::Result<Vec<String>> {
+        let mut keys = differing("", &to_value(self)?, &to_value(next)?);
+        keys.sort();
+        Ok(keys)
+    }
+
+    /// Whether a node that started with this configuration takes `key` from `next` as it runs.
+    pub(crate) fn can_reload(&self, key: &str, next: &Self) -> bool {
+        if key.starts_with("tls.") {
+            return self.tls.is_enabled() && next.tls.is_enabled() && !TLS_LISTENERS.contains(&key);
+        }
+        RELOADABLE.iter().any(|live| key == *live || key.starts_with(&format!("{live}.")))
+    }
+}
+
+fn differing(key: &str, before: &Value, after: &Value) -> Vec<String> {
+    match (before, after) {
+        _ if before == after => Vec::new(),
+        (Value::Object(one), Value::Object(other))
+            if key != ".keys" && one.keys().eq(other.keys()) =>
+        {
+            let pairs = one.iter().zip(other.values());
+            pairs.flat_map(|((name, a), b)| differing(&format!("{key}.{name}"), a, b)).collect()
+        }
+        _ => vec![key.trim_start_matches('.').to_owned()],
+    }
+}

@@ -1,0 +1,58 @@
+//! The settings of services, as they take them at the start and at a reload.
+
+use std::time::Duration;
+
+use gateway::{
+    im::{self, Secret},
+    node_api::RoomPolicy,
+    rate_limit::{Limits, Rate},
+};
+use proto::room::RoomSettings;
+
+use super::Config;
+
+impl Config {
+    pub(crate) const fn room_policy(&self) -> RoomPolicy {
+        let room = &self.room;
+        let defaults = RoomSettings {
+            empty_timeout: Duration::from_secs(room.empty_timeout_s),
+            departure_timeout: Duration::from_secs(room.departure_timeout_s),
+            participants_max: room.max_participants,
+            metadata: String::new(),
+        };
+        RoomPolicy {
+            defaults,
+            auto_create: room.auto_create,
+            enable_remote_unmute: room.enable_remote_unmute,
+        }
+    }
+
+    pub(crate) fn gateway_limits(&self) -> Limits {
+        let rest = self.chat.limits.over(im::Limits::default()).rest;
+        let usual = Limits::default();
+        Limits {
+            sockets_max: self.limit.sockets_max,
+            send_timeout: self.timeouts.write(),
+            joins: Rate { per_second: self.limit.joins_per_second, ..usual.joins },
+            rest_user_per_second: rest.user_per_second,
+            rest_backend_per_second: rest.backend_per_second,
+            ..usual
+        }
+    }
+
+    pub(crate) fn webhooks(&self) -> notify::Config {
+        notify::Config { urls: self.webhook.urls.clone(), api_key: self.webhook.api_key.clone() }
+    }
+
+    pub(crate) fn chat_secret(&self) -> Secret {
+        match self.chat.secret.as_str() {
+            "" => Secret::derived(self.shared_secret().as_bytes()),
+            own => Secret::from(own),
+        }
+    }
+
+    pub(crate) fn earlier_chat_secrets(&self) -> Vec<Secret> {
+        let earlier = self.key_history.secrets().skip(1).filter(|_| self.chat.secret.is_empty());
+        earlier.map(|keys| Secret::derived(keys.as_bytes())).collect()
+    }
+}

@@ -1,0 +1,136 @@
+//! Configuration reload, on SIGHUP or an operator's request.
+
+use std::sync::Arc;
+
+use anyhow::Context as _;
+use gateway::{
+    ApiState, Reloadable,
+    auth::Keys,
+    config::{ConfigReload, ReloadRequest},
+    im::{self, Chat},
+    node_api::RoomPolicy,
+};
+use live_service::LiveService;
+use notify::{Receivers, Webhooks};
+use proto::error::{ErrorCode, NodeError};
+use tokio::{signal::unix::Signal, sync::mpsc};
+
+use crate::{
+    config::{Config, Source},
+    telemetry, tls,
+};
+
+/// The settings of which several services hold a handle.
+pub(crate) struct SharedSettings {
+    pub(crate) keys: Keys,
+    pub(crate) rooms: Reloadable<RoomPolicy>,
+    pub(crate) warnings: Reloadable<Vec<String>>,
+}
+
+impl SharedSettings {
+    pub(crate) fn new(config: &Config) -> Self {
+        Self {
+            keys: config.keys.clone().into_iter().collect(),
+            rooms: Reloadable::new(config.room_policy()),
+            warnings: Reloadable::new(config.warnings()),
+        }
+    }
+}
+
+/// Everything that a reload changes.
+pub(crate) struct Reloader {
+    pub(crate) shared: SharedSettings,
+    pub(crate) api: ApiState,
+    pub(crate) chat: Chat,
+    pub(crate) live: Arc<LiveService>,
+    pub(crate) webhooks: Webhooks,
+    pub(crate) tls: gateway_tls::Tls,
+    pub(crate) turn: Option<sfu_turn::Issuer>,
+}
+
+impl Reloader {
+    /// Serves reloads, one at a time, for a node that was `started` with that configuration.
+    pub(crate) async fn run(
+        self,
+        started: Config,
+        mut hangups: Signal,
+        mut requests: mpsc::Receiver<ReloadRequest>,
+    ) {
+        let mut current = started.clone();
+        loop {
+            let request = tokio::select! {
+                Some(()) = hangups.recv() => None,
+                Some(request) = requests.recv() => Some(request),
+                else => return,
+            };
+            let result = self.reload(&started, &mut current).await;
+            let result = result
+                .map_err(|error| NodeError::new(ErrorCode::ConfigInvalid, format!("{error:#}")));
+            record(request.as_ref().map_or("SIGHUP", |request| &request.by), &result);
+            if let Some(request) = request {
+                let _ = request.reply.send(result);
+            }
+        }
+    }
+
+    async fn reload(&self, started: &Config, current: &mut Config) -> anyhow::Result<ConfigReload> {
+        let Source { file, flags } = started.source.clone();
+        let load = move || Config::load(file.as_deref(), flags).and_then(checked);
+        let mut next = tokio::task::spawn_blocking(load).await??;
+        // It implies an API key and open streams, which must not reach a public listener.
+        anyhow::ensure!(next.dev == started.dev, "dev can only change at a restart");
+        next.key_history = current.key_history.with(&next.keys);
+        let (mut applied, mut restart_required) =
+            (current.changes(&next)?, started.changes(&next)?);
+        applied.retain(|key| started.can_reload(key, &next));
+        restart_required.retain(|key| !started.can_reload(key, &next));
+        self.apply(started, &next)?;
+        let warnings = next.warnings();
+        let pending =
+            restart_required.iter().map(|key| format!("{key} changes at the next restart."));
+        self.shared.warnings.set(warnings.iter().cloned().chain(pending).collect());
+        *current = next;
+        self.webhooks.registered().await;
+        Ok(ConfigReload { applied, restart_required, warnings })
+    }
+
+    /// Whatever can fail comes before the first change.
+    fn apply(&self, started: &Config, next: &Config) -> anyhow::Result<()> {
+        let (live, receivers) = (crate::live::settings(next)?, Receivers::parse(next.webhooks())?);
+        let tls = if started.tls.is_enabled() { next.tls.clone() } else { tls::settings(started)? };
+        telemetry::set_log_filter(&next.log)?;
+        self.tls.reload(tls);
+        self.live.reload(live);
+        self.shared.keys.set(next.keys.clone());
+        self.shared.rooms.set(next.room_policy());
+        self.webhooks.set_receivers(receivers);
+        self.api.set_limits(next.gateway_limits());
+        self.chat.set_limits(next.chat.limits.over(im::Limits::default()));
+        self.chat.set_secrets(&next.chat_secret(), &next.earlier_chat_secrets());
+        if let Some(turn) = &self.turn {
+            turn.rotate(&Vec::from_iter(next.key_history.secrets()));
+        }
+        Ok(())
+    }
+}
+
+/// Checks what only a node reads of a configuration, without opening ports or data.
+pub(crate) fn checked(config: Config) -> anyhow::Result<Config> {
+    crate::live::settings(&config)?;
+    Receivers::parse(config.webhooks()).context("reading webhook.urls")?;
+    tls::settings(&config)?.check_files()?;
+    Ok(config)
+}
+
+fn record(by: &str, result: &Result<ConfigReload, NodeError>) {
+    let outcome = if result.is_ok() { "ok" } else { "failed" };
+    metrics::counter!("stoa_config_reloads_total", "outcome" => outcome).increment(1);
+    match result {
+        Ok(ConfigReload { applied, restart_required, warnings }) => {
+            metrics::gauge!("stoa_config_restart_required").set(restart_required.len() as f64);
+            tracing::info!(by, ?applied, ?restart_required, "configuration reloaded");
+            warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+        }
+        Err(error) => tracing::error!(by, %error, "configuration not reloaded; nothing changed"),
+    }
+}
