@@ -5,7 +5,8 @@
 //!
 //! Codemap: `handle` the public API; `registry` channel numbers; `channel` lossy messages;
 //! `node_stream` lossless streams; `rpc` and `wire` the cluster's services and their framing;
-//! `transport` the interface of `quic` and `memory`; `pki` certificates.
+//! `transport` the interface of `quic` and `memory`; `pki` certificates; `join` connections of
+//! nodes that have none yet.
 
 mod channel;
 mod clock;
@@ -24,7 +25,7 @@ pub use self::{
     handle::Mesh,
     memory::{MemoryNetwork, MemoryTransport},
     node_stream::NodeStream,
-    quic::{QuicError, QuicTransport},
+    quic::{QuicError, QuicTransport, join},
     registry::Channel,
     rpc::RpcClient,
     transport::{Connect, ConnectionClass, Incoming, LinkError, Peers, Stream, Transport},

@@ -23,7 +23,7 @@ pub enum PkiError {
     Pem(#[source] rustls::pki_types::pem::Error),
 }
 
-/// The authority of a cluster. Its key makes nodes: keep it where nodes are made, not on them.
+/// The authority of a cluster. Whoever has its key can act as any node.
 pub struct Authority {
     /// The certificate, PEM.
     pub certificate: String,
@@ -118,6 +118,12 @@ impl Authority {
 }
 
 impl Identity {
+    /// The certificate of its authority, DER.
+    #[must_use]
+    pub fn authority(&self) -> &[u8] {
+        &self.authority
+    }
+
     /// Reads a node's folder, see [`Authority::issue_into`].
     ///
     /// # Errors

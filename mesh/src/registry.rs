@@ -19,6 +19,10 @@ pub enum Channel {
     RelayControl = 4,
     /// HTTP requests for a session that another node hosts.
     ForwardedHttp = 5,
+    /// Private keys and challenges of ACME certificates.
+    Certificates = 8,
+    /// Status and restart of a node's process.
+    Admin = 9,
 }
 
 impl Channel {
@@ -29,7 +33,7 @@ impl Channel {
     /// The connection that its streams use.
     pub(crate) const fn class(self) -> ConnectionClass {
         match self {
-            Self::RelayControl => ConnectionClass::Main,
+            Self::Certificates | Self::RelayControl | Self::Admin => ConnectionClass::Main,
             Self::ChatSoftState | Self::RoomData | Self::LiveStreams | Self::ForwardedHttp => {
                 ConnectionClass::Bulk
             }

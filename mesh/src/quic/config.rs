@@ -47,7 +47,7 @@ pub enum QuicError {
     Certificates(#[source] Box<dyn std::error::Error + Send + Sync>),
 }
 
-fn certificates<E: std::error::Error + Send + Sync + 'static>(error: E) -> QuicError {
+pub(super) fn certificates<E: std::error::Error + Send + Sync + 'static>(error: E) -> QuicError {
     QuicError::Certificates(Box::new(error))
 }
 

@@ -6,13 +6,14 @@
 
 mod config;
 mod failures;
+pub mod join;
 
 use std::{
     collections::BTreeMap,
     io,
     net::{IpAddr, SocketAddr},
     ops::RangeInclusive,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak},
     time::Duration,
 };
 
@@ -46,12 +47,17 @@ const REFUSED_WITHIN: Duration = Duration::from_secs(1);
 /// Held while dialling.
 type DialPermit = Arc<tokio::sync::Mutex<()>>;
 
+struct Bound {
+    endpoint: Endpoint,
+    client: ClientConfig,
+    identity: pki::Identity,
+}
+
 struct Links {
     me: NodeId,
-    /// `None` when it was closed: the port is free then.
-    endpoint: Mutex<Option<Endpoint>>,
-    client: Mutex<ClientConfig>,
-    identity: pki::Identity,
+    /// `None` before the port is opened and after it is closed.
+    bound: Mutex<Option<Bound>>,
+    joins: OnceLock<join::Acceptor>,
     /// From the cluster's feature level to this program's highest.
     levels: watch::Sender<RangeInclusive<Level>>,
     incoming: mpsc::Sender<(NodeId, Stream)>,
@@ -77,7 +83,6 @@ struct LiveConnections {
 /// QUIC links of one node.
 pub struct QuicTransport {
     links: Arc<Links>,
-    address: SocketAddr,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -95,16 +100,19 @@ impl QuicTransport {
         identity: &pki::Identity,
         levels: RangeInclusive<Level>,
     ) -> Result<(Self, Incoming), QuicError> {
-        let (server, client) = configs(identity, &levels)?;
-        let bind = |source| QuicError::Bind { address, source };
-        let endpoint = Endpoint::server(server, address).map_err(bind)?;
-        let address = endpoint.local_addr().map_err(bind)?;
+        let (transport, incoming) = Self::unbound(me, levels);
+        transport.bind(address, identity)?;
+        Ok((transport, incoming))
+    }
+
+    /// A transport without a port, which reaches only its own node until [`Self::bind`].
+    #[must_use]
+    pub fn unbound(me: NodeId, levels: RangeInclusive<Level>) -> (Self, Incoming) {
         let (sender, incoming) = mpsc::channel(INCOMING_MAX);
         let links = Arc::new(Links {
             me,
-            endpoint: Mutex::new(Some(endpoint.clone())),
-            client: Mutex::new(client),
-            identity: identity.clone(),
+            bound: Mutex::default(),
+            joins: OnceLock::new(),
             levels: watch::Sender::new(levels),
             incoming: sender,
             nodes: Mutex::default(),
@@ -115,15 +123,34 @@ impl QuicTransport {
             troubles: Mutex::default(),
             refusals: Mutex::default(),
         });
-        tokio::spawn(Arc::clone(&links).accept(endpoint));
-        tokio::spawn(maintain_mesh(Arc::downgrade(&links)));
-        Ok((Self { links, address }, incoming))
+        (Self { links }, incoming)
     }
 
-    /// Where it listens.
+    /// Opens the port of an unbound transport.
+    ///
+    /// # Errors
+    /// [`QuicError`].
+    pub fn bind(&self, address: SocketAddr, identity: &pki::Identity) -> Result<(), QuicError> {
+        // Borrowed to the end, so that no raise of the level is missed.
+        let levels = self.links.levels.borrow();
+        let (server, client) = configs(identity, &levels)?;
+        let bind = |source| QuicError::Bind { address, source };
+        let endpoint = Endpoint::server(server, address).map_err(bind)?;
+        tokio::spawn(Arc::clone(&self.links).accept(endpoint.clone()));
+        *lock(&self.links.bound) = Some(Bound { endpoint, client, identity: identity.clone() });
+        tokio::spawn(maintain_mesh(Arc::downgrade(&self.links)));
+        Ok(())
+    }
+
+    /// Passes join connections to an acceptor from now on. Only the first call has an effect.
+    pub fn accept_joins(&self, acceptor: join::Acceptor) {
+        self.links.joins.get_or_init(|| acceptor);
+    }
+
+    /// Where it listens, if it does.
     #[must_use]
-    pub const fn address(&self) -> SocketAddr {
-        self.address
+    pub fn address(&self) -> Option<SocketAddr> {
+        lock(&self.links.bound).as_ref()?.endpoint.local_addr().ok()
     }
 }
 
@@ -133,7 +160,7 @@ async fn maintain_mesh(links: Weak<Links>) {
     loop {
         sleep(MESH_EVERY).await;
         let Some(links) = links.upgrade() else { return };
-        if lock(&links.endpoint).is_none() {
+        if lock(&links.bound).is_none() {
             return;
         }
         let missing: Vec<NodeId> = {
@@ -167,6 +194,10 @@ fn hello(me: NodeId, lane: ConnectionClass) -> [u8; 3] {
 impl Links {
     async fn accept(self: Arc<Self>, endpoint: Endpoint) {
         while let Some(dialled) = endpoint.accept().await {
+            if let Some(joins) = self.joins.get().filter(|_| join::is_join(&dialled)) {
+                joins.accept(dialled);
+                continue;
+            }
             let links = Arc::clone(&self);
             tokio::spawn(async move {
                 let remote = dialled.remote_address();
@@ -208,12 +239,14 @@ impl Links {
         if !is_certified(&connection, node) {
             return Err(refuse("its certificate is another node's"));
         }
-        let is_known = {
-            let nodes = lock(&self.nodes);
-            // A joining node has no node table yet; the certificate suffices.
-            nodes.is_empty() || nodes.contains_key(&node)
-        };
+        let is_known = self.admits(&lock(&self.nodes), node);
         if is_known { Ok((node, lane, connection)) } else { Err(refuse("it is not a member")) }
+    }
+
+    /// A joining node replays memberships from before its own, which may lack today's leader. Until
+    /// the table has this node, the certificate suffices.
+    fn admits(&self, nodes: &BTreeMap<NodeId, String>, node: NodeId) -> bool {
+        !nodes.contains_key(&self.me) || nodes.contains_key(&node)
     }
 
     /// Takes streams of a connection until it ends. The newest connection is the one used.
@@ -349,8 +382,9 @@ impl Links {
         address: SocketAddr,
     ) -> Result<Connection, String> {
         let name = pki::node_name(node);
-        let endpoint = lock(&self.endpoint).clone().ok_or("this node is stopping")?;
-        let dialled = endpoint.connect_with(lock(&self.client).clone(), address, &name);
+        let dial =
+            |bound: &Bound| bound.endpoint.connect_with(bound.client.clone(), address, &name);
+        let dialled = lock(&self.bound).as_ref().map(dial).ok_or("this node's port is closed")?;
         let dialled = dialled.map_err(|error| error.to_string())?;
         let connection = dialled.await.map_err(|error| reason(&error))?;
         let greeted = greet(&connection, hello(self.me, lane)).await;
@@ -395,7 +429,7 @@ impl Transport for QuicTransport {
     fn set_nodes(&self, nodes: BTreeMap<NodeId, String>) {
         // A removed node is disconnected, but first receives the responses to its requests.
         lock(&self.links.connections).retain(|(node, _), connection| {
-            let stays = nodes.is_empty() || nodes.contains_key(node);
+            let stays = self.links.admits(&nodes, *node);
             if !stays {
                 let connection = connection.clone();
                 tokio::spawn(async move {
@@ -416,11 +450,11 @@ impl Transport for QuicTransport {
             }
             *levels = level..=*levels.end();
             // This identity was accepted when the endpoint was made.
-            if let Ok((server, client)) = configs(&links.identity, levels) {
-                *lock(&links.client) = client;
-                if let Some(endpoint) = &*lock(&links.endpoint) {
-                    endpoint.set_server_config(Some(server));
-                }
+            if let Some(bound) = &mut *lock(&links.bound)
+                && let Ok((server, client)) = configs(&bound.identity, levels)
+            {
+                bound.client = client;
+                bound.endpoint.set_server_config(Some(server));
             }
             true
         });
@@ -444,9 +478,9 @@ impl Transport for QuicTransport {
 
     fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            let endpoint = lock(&self.links.endpoint).take();
+            let bound = lock(&self.links.bound).take();
             lock(&self.links.connections).clear();
-            if let Some(endpoint) = endpoint {
+            if let Some(Bound { endpoint, .. }) = bound {
                 endpoint.close(VarInt::from_u32(0), b"stopping");
                 endpoint.wait_idle().await;
             }

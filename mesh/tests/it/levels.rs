@@ -18,7 +18,7 @@ async fn a_raise_disconnects_only_the_older_program_and_keeps_it_out() {
         let (address, levels) = (([127, 0, 0, 1], 0).into(), Level::BASE..=Level(highest));
         QuicTransport::listen(NodeId(id), address, &identity, levels).unwrap()
     });
-    let addresses = nodes.iter().map(|(node, _)| node.address().to_string());
+    let addresses = nodes.iter().map(|(node, _)| node.address().unwrap().to_string());
     let table: BTreeMap<_, _> = (1..).map(NodeId).zip(addresses).collect();
     nodes.iter().for_each(|(node, _)| node.set_nodes(table.clone()));
     let [(newest, _), _, (oldest, _)] = &nodes;
