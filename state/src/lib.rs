@@ -11,11 +11,13 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+pub mod certificates;
 pub mod chat;
 mod domain;
 pub mod egress;
 pub mod ingress;
 pub mod jobs;
+pub mod joins;
 mod machine;
 pub mod notes;
 pub mod outbox;
@@ -48,4 +50,6 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<ingress::Ingresses>(),
     Registration::of::<jobs::Jobs>(),
     Registration::of::<notes::Notes>(),
+    Registration::of::<certificates::Certificates>(),
+    Registration::of::<joins::Joins>(),
 ];

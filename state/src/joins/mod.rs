@@ -1,0 +1,231 @@
+//! Join tokens, and the ids given to nodes that are on their way into the cluster.
+
+#[cfg(test)]
+mod tests;
+
+use alloc::{string::String, vec::Vec};
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::NodeId,
+    level::Level,
+    store::View,
+    time::LogTime,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{Domain, Table, Transaction};
+
+/// Most tokens. Spent ones stay until their room is needed, so that a refusal can say why.
+pub const TOKENS_MAX: usize = 256;
+/// Most unfinished joins.
+pub const ADMISSIONS_MAX: usize = 64;
+
+/// By id.
+const TOKENS: Table<Token> = Table::of::<Joins>(0);
+/// By address: a later node at an address supersedes an earlier one.
+const ADMISSIONS: Table<Admission> = Table::of::<Joins>(1);
+/// One row: the id that was given last.
+const LAST_ID: Table<NodeId> = Table::of::<Joins>(2);
+
+/// What identifies a token without revealing it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TokenDigest {
+    /// Its public id.
+    pub id: [u8; 4],
+    /// SHA-256 of its secret.
+    pub hash: [u8; 32],
+}
+
+/// A join token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Token {
+    /// Which one.
+    pub digest: TokenDigest,
+    /// Its expiry; `None` is never.
+    pub expires_at: Option<LogTime>,
+    /// How many more nodes it admits; `None` is any number.
+    pub uses_left: Option<u32>,
+}
+
+impl Token {
+    /// Whether it admits a further node.
+    #[must_use]
+    pub fn is_usable(&self, now: LogTime) -> bool {
+        !self.is_expired(now) && self.uses_left != Some(0)
+    }
+
+    fn is_expired(&self, now: LogTime) -> bool {
+        self.expires_at.is_some_and(|at| at <= now)
+    }
+}
+
+/// A new node's claim to an id.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Claim {
+    /// Its token; `None` if it has proved the shared secret.
+    pub token: Option<TokenDigest>,
+    /// SHA-256 of a random value on its disk, by which a retry is recognised.
+    pub attempt: [u8; 32],
+    /// Its mesh address.
+    pub address: String,
+    /// Its URL for clients.
+    pub http: String,
+}
+
+/// A node that has an id and no vote yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Admission {
+    /// The id.
+    pub node: NodeId,
+    /// What it was given for.
+    pub claim: Claim,
+}
+
+/// A command about tokens or joins.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    /// Stores a token.
+    Create(Token),
+    /// Deletes the token with an id.
+    Revoke([u8; 4]),
+    /// Uses a token and assigns an id. The same claim again gets the same id.
+    Admit {
+        /// The claim.
+        claim: Claim,
+        /// The highest id that a member ever had.
+        above: NodeId,
+    },
+    /// Forgets an admission, because the node votes or was removed.
+    Finish(NodeId),
+}
+
+/// Why a command changed nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Reject {
+    /// No token has this id and secret.
+    #[error("the token is unknown or was revoked")]
+    Unknown,
+    /// Its time is over.
+    #[error("the token has expired")]
+    Expired,
+    /// It has no use left.
+    #[error("the token was already used")]
+    Used,
+    /// [`TOKENS_MAX`] is reached.
+    #[error("the cluster has {TOKENS_MAX} valid join tokens already")]
+    TooManyTokens,
+    /// [`ADMISSIONS_MAX`] is reached.
+    #[error("{ADMISSIONS_MAX} nodes have not finished joining: start or remove them")]
+    TooManyAdmissions,
+    /// The highest id was given out.
+    #[error("no node id is left")]
+    NoIdLeft,
+}
+
+impl From<Reject> for NodeError {
+    fn from(reject: Reject) -> Self {
+        let code = match reject {
+            Reject::Unknown | Reject::Expired | Reject::Used => ErrorCode::NotFound,
+            Reject::TooManyTokens | Reject::TooManyAdmissions | Reject::NoIdLeft => {
+                ErrorCode::TooMany
+            }
+        };
+        Self::new(code, reject)
+    }
+}
+
+/// The join domain.
+pub struct Joins;
+
+impl Domain for Joins {
+    const TAG: u8 = 9;
+    type Command = Command;
+    /// The id of an admitted node.
+    type Output = Option<NodeId>;
+    type Reject = Reject;
+    type Event = ();
+
+    fn level(_: &Command) -> Level {
+        Level::JOBS
+    }
+
+    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Option<NodeId>, Reject> {
+        match command {
+            Command::Create(token) => create(tx, &token)?,
+            Command::Revoke(id) => {
+                TOKENS.get(tx, &id).ok_or(Reject::Unknown)?;
+                TOKENS.remove(tx, &id);
+            }
+            Command::Admit { claim, above } => return admit(tx, claim, above).map(Some),
+            Command::Finish(node) => {
+                if let Some(done) = admissions(tx).iter().find(|admission| admission.node == node) {
+                    ADMISSIONS.remove(tx, done.claim.address.as_bytes());
+                }
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Every token, by id.
+#[must_use]
+pub fn tokens(rows: &dyn View) -> Vec<Token> {
+    TOKENS.list(rows, &[], TOKENS_MAX)
+}
+
+/// The unfinished joins.
+#[must_use]
+pub fn admissions(rows: &dyn View) -> Vec<Admission> {
+    ADMISSIONS.list(rows, &[], ADMISSIONS_MAX)
+}
+
+/// Checks a claim's token, and returns the id that the same claim got before.
+///
+/// # Errors
+/// The token does not admit this node.
+pub fn check(rows: &dyn View, now: LogTime, claim: &Claim) -> Result<Option<NodeId>, Reject> {
+    let earlier = ADMISSIONS.get(rows, claim.address.as_bytes());
+    let earlier = earlier.filter(|earlier| earlier.claim == *claim).map(|earlier| earlier.node);
+    let Some(digest) = claim.token else { return Ok(earlier) };
+    match TOKENS.get(rows, &digest.id).filter(|token| token.digest == digest) {
+        None => Err(Reject::Unknown),
+        Some(token) if token.uses_left == Some(0) && earlier.is_none() => Err(Reject::Used),
+        Some(token) if token.is_expired(now) => Err(Reject::Expired),
+        Some(_) => Ok(earlier),
+    }
+}
+
+fn create(tx: &mut Transaction<'_>, token: &Token) -> Result<(), Reject> {
+    let all = tokens(tx);
+    if all.iter().any(|known| known.digest == token.digest) {
+        return Ok(());
+    }
+    if all.len() >= TOKENS_MAX {
+        let spent = all.iter().filter(|known| !known.is_usable(tx.at));
+        let oldest = spent.min_by_key(|known| known.expires_at).ok_or(Reject::TooManyTokens)?;
+        TOKENS.remove(tx, &oldest.digest.id);
+    }
+    TOKENS.put(tx, &token.digest.id, token);
+    Ok(())
+}
+
+fn admit(tx: &mut Transaction<'_>, claim: Claim, above: NodeId) -> Result<NodeId, Reject> {
+    if let Some(node) = check(tx, tx.at, &claim)? {
+        return Ok(node);
+    }
+    let others = admissions(tx).into_iter().filter(|other| other.claim.address != claim.address);
+    if others.count() >= ADMISSIONS_MAX {
+        return Err(Reject::TooManyAdmissions);
+    }
+    let last = LAST_ID.get(tx, &[]).map_or(above, |last| last.max(above));
+    let node = NodeId(last.0.checked_add(1).ok_or(Reject::NoIdLeft)?);
+    if let Some(token) = claim.token.and_then(|digest| TOKENS.get(tx, &digest.id)) {
+        let uses_left = token.uses_left.map(|uses| uses.saturating_sub(1));
+        TOKENS.put(tx, &token.digest.id, &Token { uses_left, ..token });
+    }
+    LAST_ID.put(tx, &[], &node);
+    let admission = Admission { node, claim };
+    ADMISSIONS.put(tx, admission.claim.address.as_bytes(), &admission);
+    Ok(node)
+}
