@@ -19,7 +19,7 @@ pub enum Start {
 /// How nodes reach each other.
 #[derive(Clone)]
 pub enum LinkConfig {
-    /// Not at all: a single node.
+    /// Not at all: a single node, until [`crate::ClusterHandle::quic`] is bound.
     Alone,
     /// Over QUIC.
     Quic {

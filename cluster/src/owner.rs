@@ -13,11 +13,7 @@ const FILE: &str = "node";
 /// only member of the cluster in a folder that has none of these files: its data is older than they
 /// are.
 pub(crate) fn claim(dir: &Path, node: NodeId, sole: Option<NodeId>) -> Result<(), StartError> {
-    let owner = match fs::read_to_string(dir.join(FILE)) {
-        Ok(text) => Some(parse(&text)?),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-        Err(error) => return Err(error.into()),
-    };
+    let owner = owner_of(dir)?;
     if let Some(owner) = owner.or(sole).filter(|owner| *owner != node) {
         return Err(StartError::OtherNode { dir: dir.to_owned(), owner: owner.0, node: node.0 });
     }
@@ -25,6 +21,26 @@ pub(crate) fn claim(dir: &Path, node: NodeId, sole: Option<NodeId>) -> Result<()
         write_durably(&dir.join(FILE), format!("{}\n", node.0).as_bytes())?;
     }
     Ok(())
+}
+
+/// The node that a folder belongs to, if it says so.
+///
+/// # Errors
+/// The file with the id is unreadable.
+pub fn owner_of(dir: &Path) -> io::Result<Option<NodeId>> {
+    match fs::read_to_string(dir.join(FILE)) {
+        Ok(text) => parse(&text).map(Some),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+/// Whether a node was ever started or restored in a folder.
+///
+/// # Errors
+/// The folder is unreadable.
+pub fn has_data(dir: &Path) -> io::Result<bool> {
+    Ok(dir.join("log").try_exists()? || dir.join("store").try_exists()?)
 }
 
 fn parse(text: &str) -> io::Result<NodeId> {

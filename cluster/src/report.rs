@@ -232,7 +232,9 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
             tracing::info!(after_s = after.as_secs(), "quorum restored; writes resume");
         }
         Note::Waits => {
-            tracing::info!("this node belongs to no cluster yet; it waits for `stoa cluster add`");
+            tracing::info!(
+                "this node belongs to no cluster yet; it waits for `stoa cluster add`, or for the leader that admitted it"
+            );
         }
         Note::Out => tracing::warn!(
             "this node was removed from its cluster, which goes on without it: stop it"

@@ -10,7 +10,7 @@ use std::{
 };
 
 use futures_util::future::BoxFuture;
-use mesh::{Incoming, MemoryNetwork, Mesh, QuicTransport, RpcClient, Transport};
+use mesh::{Incoming, Mesh, QuicTransport, RpcClient, Transport};
 use openraft::{async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
 use proto::{id::NodeId, level::Level};
 use tokio::{
@@ -43,7 +43,7 @@ use crate::{
     server::Server,
     store::{Flusher, Store},
     upgrade::Upgrader,
-    watches::{self, ClusterWatches},
+    watches::{self, CatchUp, ClusterWatches},
 };
 
 /// Maximum number of queued event batches; beyond it the apply thread blocks.
@@ -108,27 +108,27 @@ fn only_member(header: &Header) -> Option<NodeId> {
     members.next().filter(|_| members.next().is_none())
 }
 
-fn connect(config: &Config, level: Level) -> Result<(Arc<dyn Transport>, Incoming), StartError> {
-    Ok(match &config.link {
-        LinkConfig::Alone => {
-            let (transport, incoming) = MemoryNetwork::default().connect(config.node);
-            (Arc::new(transport), incoming)
-        }
+/// A transport, the same as QUIC if it is that, and its incoming streams.
+type Connected = (Arc<dyn Transport>, Option<Arc<QuicTransport>>, Incoming);
+
+fn connect(config: &Config, level: Level) -> Result<Connected, StartError> {
+    let levels = level..=config.level.highest;
+    let (quic, incoming) = match &config.link {
         LinkConfig::Memory(network) => {
             let (transport, incoming) = network.connect(config.node);
-            (Arc::new(transport), incoming)
+            return Ok((Arc::new(transport), None, incoming));
         }
-        LinkConfig::Through(means) => means.connect(config.node),
+        LinkConfig::Through(means) => {
+            let (transport, incoming) = means.connect(config.node);
+            return Ok((transport, None, incoming));
+        }
+        LinkConfig::Alone => QuicTransport::unbound(config.node, levels),
         LinkConfig::Quic { listen, identity } => {
-            let (transport, incoming) = QuicTransport::listen(
-                config.node,
-                *listen,
-                identity,
-                level..=config.level.highest,
-            )?;
-            (Arc::new(transport), incoming)
+            QuicTransport::listen(config.node, *listen, identity, levels)?
         }
-    })
+    };
+    let quic = Arc::new(quic);
+    Ok((quic.clone(), Some(quic), incoming))
 }
 
 async fn open_off_the_reactor(config: Config) -> Result<OpenStores, StartError> {
@@ -169,7 +169,7 @@ pub async fn start<M: StateMachine>(
     machine: M,
 ) -> Result<(ClusterHandle, LogEvents<M::Outcome>), StartError> {
     let stores = open_off_the_reactor(config.clone()).await?;
-    let (transport, incoming) = match connect(&config, stores.level) {
+    let (transport, quic, incoming) = match connect(&config, stores.level) {
         Ok(connected) => connected,
         Err(error) => {
             stores.close().await;
@@ -212,6 +212,7 @@ pub async fn start<M: StateMachine>(
         store: stores.store,
         links: mesh.rpc(),
         mesh,
+        quic,
         upgrader: Arc::clone(&server.upgrader),
         pending,
         propose_timeout: config.propose_timeout,
@@ -314,7 +315,15 @@ fn observe(
     let (raft, links) = (raft.clone(), Arc::clone(links));
     tasks.spawn(follow(raft.clone(), Arc::clone(&links), leader_out, changes));
     let me = u64::from(config.node.0);
-    tasks.spawn(watches::confirm(me, Arc::clone(&links), leader.clone(), confirmed_out));
+    let (catch_up_out, catch_up) = watch::channel(CatchUp::default());
+    tasks.spawn(watches::confirm(
+        me,
+        raft.clone(),
+        Arc::clone(&links),
+        leader.clone(),
+        confirmed_out,
+        catch_up_out,
+    ));
     tasks.spawn(report::run(
         (config.node, config.dir.clone()),
         raft,
@@ -322,7 +331,7 @@ fn observe(
         leader.clone(),
         confirmed.clone(),
     ));
-    ClusterWatches { applied, leader, confirmed, failed, leader_changes }
+    ClusterWatches { applied, leader, confirmed, catch_up, failed, leader_changes }
 }
 
 /// A first node makes its cluster; a node that is the only voter leads at once. Both raise the

@@ -56,6 +56,15 @@ impl ClusterHandle {
         self.shared.seen.has_leader(u64::from(self.shared.node.0), &self.shared.raft)
     }
 
+    /// Entries still to apply of those that were committed when this node reached a quorum, after
+    /// its start or an absence. Lag under load does not count.
+    #[must_use]
+    pub fn entries_to_catch_up(&self) -> u64 {
+        let seen = &self.shared.seen;
+        let target = seen.catch_up.borrow().target;
+        target.saturating_sub(seen.applied.borrow().unwrap_or(0))
+    }
+
     /// Why a node is not reached, as far as that is known.
     #[must_use]
     pub fn last_link_error(&self, node: NodeId) -> Option<String> {

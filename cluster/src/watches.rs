@@ -24,6 +24,25 @@ pub(crate) const MAJORITY_WITHIN: Duration = Duration::from_secs(2);
 const ASK_EVERY: Duration = Duration::from_millis(500);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
+/// A node that was without a quorum for this long has to catch up again.
+const ABSENT_AFTER: Duration = Duration::from_secs(10);
+
+/// The index that a node must apply to count as caught up: what was committed when it reached a
+/// quorum. It stays put while contact lasts, so that lag under load makes no node unready.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct CatchUp {
+    contact_at: Option<Instant>,
+    pub(crate) target: u64,
+}
+
+impl CatchUp {
+    fn on_contact(&mut self, now: Instant, committed: u64) {
+        if self.contact_at.replace(now).is_none_or(|before| now >= before + ABSENT_AFTER) {
+            self.target = committed;
+        }
+    }
+}
+
 /// The latest of everything that changes.
 pub(crate) struct ClusterWatches {
     /// The index that was applied last.
@@ -32,6 +51,7 @@ pub(crate) struct ClusterWatches {
     pub(crate) leader: watch::Receiver<Option<Leadership>>,
     /// When the leader last said that a majority follows it.
     pub(crate) confirmed: watch::Receiver<Option<Instant>>,
+    pub(crate) catch_up: watch::Receiver<CatchUp>,
     /// Becomes true when the disk or consensus has failed.
     pub(crate) failed: watch::Receiver<bool>,
     /// How often another leader was seen.
@@ -78,23 +98,46 @@ fn leads_a_majority(raft: &Raft) -> bool {
 /// one that died is not noticed where no majority is left to elect another.
 pub(crate) async fn confirm(
     me: u64,
+    raft: Raft,
     links: Arc<RpcClient>,
     mut leader: watch::Receiver<Option<Leadership>>,
     confirmed: watch::Sender<Option<Instant>>,
+    catch_up: watch::Sender<CatchUp>,
 ) {
+    let contact = |index| catch_up.send_modify(|state| state.on_contact(clock::instant(), index));
     loop {
-        let known = leader.borrow_and_update().filter(|leader| leader.node != me);
-        if let Some(Leadership { node, .. }) = known {
+        let known = *leader.borrow_and_update();
+        if let Some(Leadership { node, .. }) = known.filter(|leader| leader.node != me) {
             let asked_at = clock::instant();
             let answer =
                 links.call::<Option<u64>>(node_id(node), Service::ReadIndex, &(), ANSWER_WITHIN);
-            if matches!(answer.await, Ok(Some(_))) {
+            if let Ok(Some(index)) = answer.await {
+                contact(index);
                 confirmed.send_replace(Some(asked_at));
             }
+        } else if known.is_some() && leads_a_majority(&raft) {
+            let committed = raft.metrics().borrow_watched().local_committed;
+            contact(committed.map_or(0, |id| id.index));
         }
         tokio::select! {
             () = sleep(ASK_EVERY) => {}
             changed = leader.changed() => if changed.is_err() { return },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::CatchUp;
+
+    #[test]
+    fn the_target_moves_only_at_the_first_contact_and_after_an_absence() {
+        let (began, mut state) = (crate::clock::instant(), CatchUp::default());
+        for (second, committed, target) in [(0, 7, 7), (1, 90, 7), (9, 500, 7), (30, 800, 800)] {
+            state.on_contact(began + Duration::from_secs(second), committed);
+            assert_eq!(state.target, target);
         }
     }
 }

@@ -11,7 +11,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use mesh::{Mesh, RpcClient, Service};
+use mesh::{Mesh, QuicTransport, RpcClient, Service};
 use proto::{id::NodeId, store::View, time::LogTime};
 use tokio::{
     sync::{Mutex, mpsc, oneshot, watch},
@@ -74,6 +74,7 @@ pub(crate) struct ClusterInner {
     pub(crate) store: Store,
     pub(crate) links: Arc<RpcClient>,
     pub(crate) mesh: Mesh,
+    pub(crate) quic: Option<Arc<QuicTransport>>,
     pub(crate) upgrader: Arc<Upgrader>,
     pub(crate) pending: Arc<PendingProposals>,
     pub(crate) propose_timeout: Duration,
@@ -307,6 +308,12 @@ impl ClusterHandle {
     #[must_use]
     pub fn mesh(&self) -> Mesh {
         self.shared.mesh.clone()
+    }
+
+    /// The transport below the mesh, unless the network is simulated.
+    #[must_use]
+    pub fn quic(&self) -> Option<&QuicTransport> {
+        self.shared.quic.as_deref()
     }
 
     /// The time by which this node would stamp entries: the machine's clock, unless it jumped or

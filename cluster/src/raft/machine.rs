@@ -17,8 +17,9 @@ use openraft::{
     vote::leader_id_adv::LeaderId,
 };
 use proto::{
+    id::NodeId,
     level::Level,
-    store::{Batch, View, space},
+    store::{Batch, Direction, ScanControl, View, after_prefix, space},
     time::LogTime,
 };
 use tokio::sync::{mpsc, oneshot, watch};
@@ -31,7 +32,7 @@ use crate::{
     AppliedCommand, Event, StateMachine, Unreadable,
     error::ProposeError,
     level::{Incompatible, LevelRow, LocalLevel},
-    member::Member,
+    member::{Member, node_id},
     pending_proposals::{Leadership, PendingProposals},
     store::{Store, StoreError, WriteBatch, row_file},
 };
@@ -82,6 +83,17 @@ fn membership_rows(header: &Header) -> postcard::Result<Batch> {
 /// Whether an id was ever a member's.
 pub(crate) fn is_used(view: &dyn View, node: u64) -> bool {
     view.get(&used_key(node)).is_some()
+}
+
+/// The highest id that was ever a member's.
+#[must_use]
+pub fn highest_used_id(view: &dyn View) -> NodeId {
+    let mut highest = 0;
+    view.scan(USED_PREFIX, &after_prefix(USED_PREFIX), Direction::Down, &mut |key, _| {
+        highest = key.last_chunk().map_or(0, |id| u64::from_be_bytes(*id));
+        ScanControl::Stop
+    });
+    node_id(highest)
 }
 
 /// Notes that an id was given out.

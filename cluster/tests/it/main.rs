@@ -13,6 +13,8 @@ mod operator;
 #[cfg(test)]
 mod peers;
 #[cfg(test)]
+mod readiness;
+#[cfg(test)]
 mod storage;
 #[cfg(test)]
 mod three;

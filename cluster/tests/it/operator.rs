@@ -8,7 +8,7 @@ use tokio::time::{interval, timeout};
 
 use crate::harness::{List, Node, PATIENCE, Site, agree, check, write};
 
-async fn until(what: &str, is: impl Fn() -> bool) {
+pub(crate) async fn until(what: &str, is: impl Fn() -> bool) {
     let mut looks = interval(Duration::from_millis(20));
     let reached = async {
         while !is() {
