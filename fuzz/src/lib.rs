@@ -9,11 +9,13 @@
 //! [`forwarding`] the forwarding core; [`rtp`] RTP, RTCP and repairs, [`srtp`] changes of keys;
 //! [`live`] RTMP and FLV; [`rtsp`] cameras; [`live_rtp`] packets into frames; [`media`] HLS
 //! requests, signed URLs, codec configurations, recordings; [`state`] commands, log segments,
-//! backups; [`turn`] TURN; [`relay`] links between nodes; [`mutate`] seeded mutations.
+//! backups; [`turn`] TURN; [`relay`] links between nodes; [`join`] joining a cluster;
+//! [`mutate`] seeded mutations.
 
 pub mod forwarding;
 pub mod http;
 pub mod im;
+pub mod join;
 pub mod live;
 pub mod live_rtp;
 pub mod media;
@@ -51,6 +53,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "chat_commands", run: state::chat_commands },
     Target { name: "log_segment", run: state::log_segment },
     Target { name: "backup", run: state::backup },
+    Target { name: "cluster_join", run: join::readers },
     Target { name: "stun", run: packets::stun },
     Target { name: "turn", run: turn::session },
     Target { name: "framing", run: packets::framing },

@@ -85,6 +85,7 @@ replays! {
     any_history_of_commands_leaves_audio_and_equal_rows "chat_commands";
     any_segment_opens_or_is_refused "log_segment";
     any_backup_is_read_or_refused "backup";
+    any_join_token_or_message_is_read_or_refused "cluster_join";
     any_datagram_may_claim_to_be_stun "stun";
     no_turn_client_reaches_another_peer "turn";
     any_stream_is_split_without_loss "framing";

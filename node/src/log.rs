@@ -2,19 +2,17 @@
 
 use std::{
     collections::BTreeSet,
+    net::IpAddr,
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
 };
 
-use anyhow::Context as _;
 use bytes::Bytes;
-use cluster::{
-    ClusterHandle, Event, LinkConfig, Member, ProposeError, Start, StateMachine, Unreadable,
-};
+use cluster::{ClusterHandle, Event, Member, ProposeError, StateMachine, Unreadable};
+use cluster_join::{JoinService, Local};
 use futures_util::future::BoxFuture;
 use log_client::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
-use mesh::pki::Identity;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
@@ -28,12 +26,24 @@ use crate::config::Config;
 /// A refused client that may try again waits this long.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
-/// Starts the log.
+/// Starts the log. A new node with peers first waits until it has joined or founded a cluster.
 ///
 /// # Errors
-/// The data directory is in use, damaged, of another node or of a later program; or a port is
-/// taken.
-pub(crate) async fn start(config: cluster::Config) -> anyhow::Result<(ClusterHandle, LogClient)> {
+/// The data directory is in use, damaged, of another node or of a later program; a port is
+/// taken; or the cluster refuses the token.
+pub(crate) async fn start(
+    config: &Config,
+    addresses: &[IpAddr],
+) -> anyhow::Result<(ClusterHandle, LogClient, JoinService)> {
+    let local = Local {
+        settings: config.cluster.clone(),
+        dir: directory(&config.data),
+        mesh: config.links(),
+        http: config.http(),
+        machine_ip: addresses.first().copied().unwrap_or(config.bind),
+        level: config.level_options(),
+    };
+    let config = cluster_join::prepare(&local).await?;
     let replica = Replica::default();
     let dispatcher = Dispatcher::of(&replica);
     let (cluster, mut events) = cluster::start(config, Domains(replica)).await?;
@@ -44,7 +54,8 @@ pub(crate) async fn start(config: cluster::Config) -> anyhow::Result<(ClusterHan
         }
         dispatcher.close();
     });
-    Ok((cluster, log))
+    let join = JoinService::start(local, cluster.clone(), log.clone()).await?;
+    Ok((cluster, log, join))
 }
 
 /// The directory of the log within the node's.
@@ -52,38 +63,9 @@ pub(crate) fn directory(data: &Path) -> PathBuf {
     data.join("cluster")
 }
 
-/// How this node takes part in the log.
-///
-/// # Errors
-/// Its certificates do not read.
-pub(crate) fn config(config: &Config) -> anyhow::Result<cluster::Config> {
-    let node = NodeId(config.cluster.node);
-    let alone = cluster::Config {
-        level: config.level_options(),
-        ..cluster::Config::alone(node, directory(&config.data))
-    };
-    let certificates = &config.cluster.certificates;
-    if certificates.as_os_str().is_empty() {
-        return Ok(alone);
-    }
-    let identity = Identity::load(certificates)
-        .with_context(|| format!("reading the certificates in {}", certificates.display()))?;
-    let listen = config.links();
-    Ok(cluster::Config {
-        member: member(config),
-        start: if config.cluster.join { Start::Join } else { Start::Bootstrap },
-        link: LinkConfig::Quic { listen, identity: Box::new(identity) },
-        ..alone
-    })
-}
-
-/// Where others find this node.
+/// Where others find this node, if the configuration says all about it.
 pub(crate) fn member(config: &Config) -> Member {
-    let or = |text: &str, other: String| if text.is_empty() { other } else { text.to_owned() };
-    Member {
-        address: or(&config.cluster.address, config.links().to_string()),
-        http: or(&config.cluster.http, format!("http://{}", config.http())),
-    }
+    config.cluster.member(config.links(), config.http())
 }
 
 struct Domains(Replica);
@@ -150,6 +132,10 @@ impl Log for RaftLog {
 
     fn has_leader(&self) -> bool {
         self.0.has_leader()
+    }
+
+    fn entries_to_catch_up(&self) -> u64 {
+        self.0.entries_to_catch_up()
     }
 
     fn reachable(&self) -> BTreeSet<NodeId> {

@@ -1,0 +1,188 @@
+//! The server's side of a join request: authentication, then an id from the log.
+
+use std::sync::Arc;
+
+use cluster::{ClusterHandle, Member};
+use log_client::{LogClient, SubmitError};
+use mesh::{
+    join::{Arrival, Exchange},
+    pki::Authority,
+};
+use proto::{error::NodeError, id::NodeId};
+use state::joins::{self, Claim, Command, Joins, Reject, TokenDigest};
+use tokio::{sync::mpsc, task::JoinSet, time::interval};
+
+use crate::{
+    address::is_same,
+    credential::{SharedSecret, Side, sha256},
+    protocol::{Answer, Applicant, Credential, Request, Response, decode, encode},
+    rate_limit::{Refusals, WINDOW},
+};
+
+/// Who answers.
+pub(crate) enum Responder {
+    /// A node in no cluster, which only says whether it has data.
+    Waiting(Answer),
+    Member(Registrar),
+}
+
+/// A member that has the CA's key.
+pub(crate) struct Registrar {
+    pub(crate) cluster: ClusterHandle,
+    pub(crate) log: LogClient,
+    pub(crate) authority: Authority,
+}
+
+/// Answers requests until the listener closes. The listener's limit bounds the tasks.
+pub(crate) async fn serve(
+    mut arrivals: mpsc::Receiver<Arrival>,
+    secret: Option<SharedSecret>,
+    responder: Responder,
+) {
+    let responder = Arc::new(responder);
+    let (mut deciding, mut sending) = (JoinSet::new(), JoinSet::new());
+    let (mut refusals, mut windows) = (Refusals::default(), interval(WINDOW));
+    let send = |exchange: Exchange, response: Response| async move {
+        exchange.respond(&encode(&response)).await;
+    };
+    loop {
+        tokio::select! {
+            arrival = arrivals.recv() => match arrival {
+                None => return,
+                Some(Arrival::Overflow) => count("rate_limited"),
+                Some(Arrival::Request(exchange)) if refusals.is_limited(exchange.from) => {
+                    count("rate_limited");
+                    let reason = "too many refused requests from this address; wait a minute";
+                    let answer = Answer::Deferred(reason.to_owned());
+                    sending.spawn(send(exchange, Response { proof: None, answer }));
+                }
+                Some(Arrival::Request(exchange)) => {
+                    let (responder, secret) = (Arc::clone(&responder), secret.clone());
+                    deciding.spawn(async move {
+                        (responder.decide(&exchange, secret).await, exchange)
+                    });
+                }
+            },
+            Some(Ok((response, exchange))) = deciding.join_next() => {
+                record(&exchange, &response.answer, &mut refusals);
+                sending.spawn(send(exchange, response));
+            }
+            Some(_) = sending.join_next() => {}
+            _ = windows.tick() => refusals = Refusals::default(),
+        }
+    }
+}
+
+fn record(&Exchange { from, .. }: &Exchange, answer: &Answer, refusals: &mut Refusals) {
+    match answer {
+        Answer::Admitted { node, .. } => {
+            count("accepted");
+            tracing::info!(node = node.0, %from, "join request accepted");
+        }
+        Answer::Refused(reason) => {
+            count("refused");
+            refusals.count(from);
+            tracing::warn!(%from, reason, "join request refused");
+        }
+        Answer::Deferred(_) => count("deferred"),
+        Answer::Empty { .. } | Answer::HasData => {}
+    }
+}
+
+fn count(outcome: &'static str) {
+    metrics::counter!("stoa_cluster_join_requests_total", "outcome" => outcome).increment(1);
+}
+
+impl Responder {
+    async fn decide(&self, exchange: &Exchange, secret: Option<SharedSecret>) -> Response {
+        let refused =
+            |reason: &str| Response { proof: None, answer: Answer::Refused(reason.to_owned()) };
+        let Some(Request { credential, applicant }) = decode(&exchange.request) else {
+            return refused("the request is unreadable");
+        };
+        let (token, proof) = match (credential, secret) {
+            (Credential::Token { id, secret }, _) => {
+                (Some(TokenDigest { id, hash: sha256(&secret) }), None)
+            }
+            (Credential::Proof(proof), Some(secret))
+                if secret.verify(Side::Client, exchange.binding, &proof) =>
+            {
+                (None, Some(secret.prove(Side::Server, exchange.binding)))
+            }
+            (Credential::Proof(_), _) => {
+                return refused("cluster.secret differs between the nodes");
+            }
+        };
+        let answer = match (self, applicant) {
+            (Self::Waiting(_), _) if token.is_some() => return refused("it is in no cluster"),
+            (Self::Waiting(state), _) => state.clone(),
+            (Self::Member(_), None) => Answer::HasData,
+            (Self::Member(_), Some(applicant)) if !applicant.is_well_formed() => {
+                return refused("cluster.address or cluster.http is malformed");
+            }
+            (Self::Member(registrar), Some(applicant)) => {
+                registrar.admit(token, applicant).await.unwrap_or_else(|answer| answer)
+            }
+        };
+        Response { proof, answer }
+    }
+}
+
+impl Registrar {
+    async fn admit(
+        &self,
+        token: Option<TokenDigest>,
+        applicant: Applicant,
+    ) -> Result<Answer, Answer> {
+        let Applicant { attempt, member: Member { address, http }, level } = applicant;
+        let claim = Claim { token, attempt: sha256(&attempt), address, http };
+        // Checked by a read first, so that strangers write nothing to the log.
+        self.log.linearizable().await.map_err(deferred)?;
+        let (now, checked) = (self.log.now(), claim.clone());
+        let read = self.log.read(move |rows| {
+            joins::check(rows, now, &checked).map(|_| cluster::highest_used_id(rows))
+        });
+        let above = read.await.map_err(deferred)?.map_err(rejected)?;
+        let needed = self.log.level();
+        if level < needed {
+            let reason = format!("the new node's program is too old for feature level {needed}");
+            return Err(Answer::Refused(reason));
+        }
+        if let Some(NodeId(node)) = self.running_at(&claim.address) {
+            return Err(Answer::Deferred(format!(
+                "node {node} is still running at {}",
+                claim.address
+            )));
+        }
+        let Authority { certificate, key } = &self.authority;
+        match self.log.submit::<Joins>(&Command::Admit { claim, above }).await {
+            Ok(Some(node)) => {
+                Ok(Answer::Admitted { node, certificate: certificate.clone(), key: key.clone() })
+            }
+            Ok(None) => Err(rejected(Reject::NoIdLeft)),
+            Err(SubmitError::Rejected(reject)) => Err(rejected(reject)),
+            Err(SubmitError::Refused(error)) => Err(deferred(error)),
+        }
+    }
+
+    fn running_at(&self, address: &str) -> Option<NodeId> {
+        let nodes = self.cluster.status().nodes;
+        let is_there = |node: &NodeId| {
+            nodes.get(node).is_some_and(|(member, _)| is_same(&member.address, address))
+        };
+        self.log.reachable().into_iter().find(is_there)
+    }
+}
+
+fn deferred(error: NodeError) -> Answer {
+    Answer::Deferred(error.message)
+}
+
+fn rejected(reject: Reject) -> Answer {
+    Answer::Refused(match reject {
+        Reject::Unknown | Reject::Expired | Reject::Used => {
+            format!("{reject}; `stoa cluster token` makes a new one")
+        }
+        Reject::TooManyTokens | Reject::TooManyAdmissions | Reject::NoIdLeft => reject.to_string(),
+    })
+}

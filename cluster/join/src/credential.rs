@@ -1,0 +1,136 @@
+//! Join tokens, and proofs of the shared secret.
+
+use std::str::FromStr;
+
+use anyhow::{Context as _, anyhow, ensure};
+use aws_lc_rs::{digest, hmac};
+use mesh::join::ChannelBinding;
+
+const TOKEN_PREFIX: &str = "stoa1";
+/// Whoever answers at a peer's address gets a proof, and can try guesses against it offline.
+const SECRET_BYTES_MIN: usize = 32;
+
+/// A join token: `stoa1.<SHA-256 of the CA certificate>.<id>.<secret>`, in hexadecimal.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Token {
+    pub(crate) authority: [u8; 32],
+    pub(crate) id: [u8; 4],
+    pub(crate) secret: [u8; 16],
+}
+
+impl Token {
+    /// Its text, including the secret.
+    #[must_use]
+    pub fn reveal(&self) -> String {
+        format!("{TOKEN_PREFIX}.{}.{}.{}", hex(&self.authority), hex(&self.id), hex(&self.secret))
+    }
+}
+
+impl FromStr for Token {
+    type Err = anyhow::Error;
+
+    fn from_str(text: &str) -> anyhow::Result<Self> {
+        let text = trimmed(text).to_ascii_lowercase();
+        let parts: Vec<&str> = text.splitn(4, '.').collect();
+        let read = || {
+            let [TOKEN_PREFIX, authority, id, secret] = parts[..] else { return None };
+            Some(Self { authority: unhex(authority)?, id: unhex(id)?, secret: unhex(secret)? })
+        };
+        read().context("this is not a whole join token: `stoa cluster token` prints one line that begins with stoa1")
+    }
+}
+
+/// Who gives a proof, so that none can be reflected.
+#[derive(Clone, Copy)]
+pub(crate) enum Side {
+    Client = 1,
+    Server = 2,
+}
+
+/// The secret that all nodes are configured with. It is never sent.
+#[derive(Clone)]
+pub(crate) struct SharedSecret(Box<hmac::Key>);
+
+impl SharedSecret {
+    pub(crate) fn prove(&self, side: Side, binding: ChannelBinding) -> [u8; 32] {
+        array(hmac::sign(&self.0, &statement(side, binding)).as_ref())
+    }
+
+    pub(crate) fn verify(&self, side: Side, binding: ChannelBinding, proof: &[u8; 32]) -> bool {
+        hmac::verify(&self.0, &statement(side, binding), proof).is_ok()
+    }
+}
+
+impl FromStr for SharedSecret {
+    type Err = anyhow::Error;
+
+    fn from_str(text: &str) -> anyhow::Result<Self> {
+        let text = trimmed(text);
+        ensure!(
+            text.len() >= SECRET_BYTES_MIN,
+            "the secret has {} bytes, fewer than {SECRET_BYTES_MIN}; `openssl rand -hex 32` makes a good one",
+            text.len()
+        );
+        Ok(Self(Box::new(hmac::Key::new(hmac::HMAC_SHA256, text.as_bytes()))))
+    }
+}
+
+fn statement(side: Side, binding: ChannelBinding) -> Vec<u8> {
+    [&b"stoa-join/1"[..], &[side as u8], &binding.0].concat()
+}
+
+fn trimmed(text: &str) -> &str {
+    text.trim_start_matches('\u{feff}').trim()
+}
+
+fn array(digest: &[u8]) -> [u8; 32] {
+    let mut bytes = [0; 32];
+    bytes.copy_from_slice(digest);
+    bytes
+}
+
+pub(crate) fn sha256(bytes: &[u8]) -> [u8; 32] {
+    array(digest::digest(&digest::SHA256, bytes).as_ref())
+}
+
+pub(crate) fn random<const N: usize>() -> anyhow::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    aws_lc_rs::rand::fill(&mut bytes).map_err(|_| anyhow!("the system gives no random bytes"))?;
+    Ok(bytes)
+}
+
+pub(crate) fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+pub(crate) fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
+    let byte = |at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok();
+    (0..text.len()).step_by(2).map(byte).collect::<Option<Vec<u8>>>()?.try_into().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use mesh::join::ChannelBinding;
+
+    use super::{SharedSecret, Side, Token};
+
+    #[test]
+    fn a_token_survives_an_editor_but_not_a_cut() {
+        let token = Token { authority: [0xab; 32], id: [1; 4], secret: [0xcd; 16] };
+        let text = token.reveal();
+        assert!(format!("\u{feff}{}\r\n", text.to_uppercase()).parse::<Token>().unwrap() == token);
+        assert!((0..text.len()).all(|length| text[..length].parse::<Token>().is_err()));
+    }
+
+    #[test]
+    fn a_proof_holds_for_one_secret_side_and_session() {
+        let [secret, other] =
+            ["a", "b"].map(|text| text.repeat(32).parse::<SharedSecret>().unwrap());
+        let session = ChannelBinding([1; 32]);
+        let proof = secret.prove(Side::Client, session);
+        assert!(secret.verify(Side::Client, session, &proof));
+        assert!(!other.verify(Side::Client, session, &proof));
+        assert!(!secret.verify(Side::Server, session, &proof));
+        assert!(!secret.verify(Side::Client, ChannelBinding([2; 32]), &proof));
+    }
+}

@@ -1,0 +1,260 @@
+//! A new node's search for its cluster: rounds of questions to all peers.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use anyhow::{Context as _, bail, ensure};
+use cluster::Member;
+use mesh::{
+    join::{ChannelBinding, Client, Listener},
+    pki::Authority,
+};
+use tokio::{net::TcpListener, sync::watch, task::JoinSet, time::sleep};
+
+use crate::{
+    admission::{self, Responder},
+    credential::{SharedSecret, Side, Token, sha256},
+    health, identity,
+    protocol::{Answer, Applicant, Credential, Request, Response, decode, encode},
+    settings::Local,
+};
+
+const ROUND_EVERY: Duration = Duration::from_millis(500);
+/// Keeps a node with a wrong secret below the rate limit, which its whole machine shares.
+const REFUSED_PAUSE: Duration = Duration::from_secs(8);
+
+/// How a new node and its peers authenticate each other.
+#[derive(Clone)]
+pub(crate) enum Method {
+    Token(Token),
+    Secret(SharedSecret),
+}
+
+/// Returns when the node has an identity, or is to found the cluster.
+pub(crate) async fn run(local: &Local, method: Method) -> anyhow::Result<()> {
+    let http = TcpListener::bind(local.http).await;
+    let http = http.with_context(|| format!("listening on {}", local.http))?;
+    let (reason, reasons) = watch::channel("asking its peers".to_owned());
+    tokio::select! {
+        found = search(local, method, &reason) => found,
+        () = health::serve(http, reasons) => bail!("the HTTP listener failed"),
+    }
+}
+
+async fn search(
+    local: &Local,
+    method: Method,
+    reason: &watch::Sender<String>,
+) -> anyhow::Result<()> {
+    let member = loop {
+        match local.advertised().await {
+            Ok(member) => break member,
+            Err(error) => report(reason, format!("{error:#}")),
+        }
+        sleep(ROUND_EVERY).await;
+    };
+    let (peers, secret) = (local.settings.peers()?, local.settings.secret()?);
+    let own = &member.address;
+    ensure!(
+        secret.is_none() || peers.contains(own),
+        "cluster.address {own} is not in cluster.peers"
+    );
+    ensure!(
+        secret.is_some() || peers.iter().any(|peer| peer != own),
+        "cluster.peers (or --join) names only this node"
+    );
+    let has_data = cluster::has_data(&local.dir)?;
+    let state = if has_data { Answer::HasData } else { empty(own, &peers) };
+    let (listener, arrivals) = Listener::bind(local.mesh)?;
+    let search = Search { local, method, peers, member, has_data };
+    tokio::select! {
+        found = search.rounds(reason) => found?,
+        () = admission::serve(arrivals, secret, Responder::Waiting(state)) => bail!("the mesh listener failed"),
+    }
+    listener.close().await;
+    Ok(())
+}
+
+fn report(shown: &watch::Sender<String>, reason: String) {
+    if *shown.borrow() != reason {
+        tracing::info!(reason, "waiting to join the cluster");
+        shown.send_replace(reason);
+    }
+}
+
+struct Search<'a> {
+    local: &'a Local,
+    method: Method,
+    peers: Vec<String>,
+    member: Member,
+    /// It has run as a single node or was restored: it can found the cluster, and join none.
+    has_data: bool,
+}
+
+impl Search<'_> {
+    async fn rounds(&self, shown: &watch::Sender<String>) -> anyhow::Result<()> {
+        while let Some(answers) = self.round().await? {
+            let Some(reason) = obstacle(&self.member.address, self.has_data, &self.peers, &answers)
+            else {
+                ensure!(matches!(self.method, Method::Secret(_)), "no peer is in a cluster");
+                tracing::info!("no peer has data; founding the cluster");
+                break;
+            };
+            report(shown, reason);
+            let is_refused = answers.values().any(|answer| matches!(answer, Answer::Refused(_)));
+            sleep(if is_refused { REFUSED_PAUSE } else { ROUND_EVERY }).await;
+        }
+        Ok(())
+    }
+
+    /// Probes all peers at once, and applies to one member at a time. `None` when it was admitted.
+    async fn round(&self) -> anyhow::Result<Option<BTreeMap<String, Answer>>> {
+        let (mut probes, mut answers) = (JoinSet::new(), BTreeMap::new());
+        for peer in self.peers.iter().filter(|peer| **peer != self.member.address) {
+            let (method, peer) = (self.method.clone(), peer.clone());
+            probes.spawn(async move { (method.ask(&peer, None).await, peer) });
+        }
+        while let Some(probed) = probes.join_next().await {
+            let (mut answer, peer) = probed?;
+            if answer == Answer::HasData && !self.has_data {
+                answer = self.method.ask(&peer, Some(self.applicant()?)).await;
+            }
+            match answer {
+                Answer::Admitted { node, certificate, key } => {
+                    identity::install(&self.local.dir, node, &Authority { certificate, key })?;
+                    tracing::info!(
+                        node = node.0,
+                        address = self.member.address,
+                        peer,
+                        "admitted to the cluster"
+                    );
+                    return Ok(None);
+                }
+                Answer::Refused(reason) if matches!(self.method, Method::Token(_)) => {
+                    bail!("cannot join at {peer}: {reason}")
+                }
+                other => answers.insert(peer, other),
+            };
+        }
+        Ok(Some(answers))
+    }
+
+    fn applicant(&self) -> anyhow::Result<Applicant> {
+        let attempt = identity::attempt(&self.local.dir)?;
+        Ok(Applicant { attempt, member: self.member.clone(), level: self.local.level.highest })
+    }
+}
+
+impl Method {
+    async fn ask(&self, peer: &str, applicant: Option<Applicant>) -> Answer {
+        let answer = self.exchange(peer, applicant).await;
+        answer.unwrap_or_else(|error| Answer::Deferred(error.to_string()))
+    }
+
+    async fn exchange(&self, peer: &str, applicant: Option<Applicant>) -> anyhow::Result<Answer> {
+        let client = Client::connect(peer).await?;
+        let binding = client.binding;
+        let credential = match self {
+            Self::Secret(secret) => Credential::Proof(secret.prove(Side::Client, binding)),
+            Self::Token(Token { authority, id, secret }) => {
+                if sha256(&client.authority().context("it is in no cluster")?) != *authority {
+                    return Ok(Answer::Refused("the token is of another cluster".to_owned()));
+                }
+                Credential::Token { id: *id, secret: *secret }
+            }
+        };
+        let response = client.request(&encode(&Request { credential, applicant })).await?;
+        Ok(self.authenticate(binding, decode(&response).context("its response is unreadable")?))
+    }
+
+    /// Without its proof, a server is believed only when it says no.
+    fn authenticate(
+        &self,
+        binding: ChannelBinding,
+        Response { proof, answer }: Response,
+    ) -> Answer {
+        let Self::Secret(secret) = self else { return answer };
+        match answer {
+            _ if proof.is_some_and(|proof| secret.verify(Side::Server, binding, &proof)) => answer,
+            Answer::Deferred(reason) | Answer::Refused(reason) => Answer::Refused(reason),
+            _ => Answer::Refused("it did not prove cluster.secret".to_owned()),
+        }
+    }
+}
+
+fn empty(address: &str, peers: &[String]) -> Answer {
+    Answer::Empty { address: address.to_owned(), peers: sha256(peers.join(",").as_bytes()) }
+}
+
+/// Why this node must not found the cluster. Every other peer must itself have said that it has no
+/// data and the same list: a silent one may hold the cluster that this node's lost disk was part
+/// of.
+fn obstacle(
+    own: &str,
+    has_data: bool,
+    peers: &[String],
+    answers: &BTreeMap<String, Answer>,
+) -> Option<String> {
+    let objection = |peer: &String| {
+        let reason = match answers.get(peer) {
+            Some(answer) if *answer == empty(peer, peers) => return None,
+            Some(Answer::Empty { address, .. }) if address != peer => "another peer answers there",
+            Some(Answer::Empty { .. }) => "its cluster.peers differs",
+            Some(Answer::HasData) if has_data => {
+                "it has data and so has this node: move one's away"
+            }
+            Some(Answer::HasData | Answer::Admitted { .. }) => {
+                "it has data and waits for its peers"
+            }
+            Some(Answer::Deferred(reason) | Answer::Refused(reason)) => reason,
+            None => "no answer",
+        };
+        Some(format!("{peer}: {reason}"))
+    };
+    let objections: Vec<String> =
+        peers.iter().filter(|peer| *peer != own).filter_map(objection).collect();
+    if !objections.is_empty() {
+        return Some(objections.join(" | "));
+    }
+    let founder = peers.first().filter(|lowest| *lowest != own && !has_data);
+    founder.map(|founder| format!("{founder} is to found the cluster"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Answer, ChannelBinding, Method, Response, SharedSecret, Side, empty, obstacle};
+
+    #[test]
+    fn only_the_lowest_founds_and_only_when_every_other_has_no_data() {
+        let peers = ["a", "b", "c"].map(String::from);
+        let founds = |own, has_data, last| {
+            let answers = peers.iter().cloned().zip([empty("a", &peers), empty("b", &peers), last]);
+            obstacle(own, has_data, &peers, &answers.collect()).is_none()
+        };
+        assert!(founds("a", false, empty("c", &peers)));
+        assert!(!founds("b", false, empty("c", &peers)));
+        assert!(founds("b", true, empty("c", &peers)), "a single node grows");
+        for last in [
+            Answer::HasData,
+            Answer::Deferred("no answer".into()),
+            Answer::Refused("another secret".into()),
+            empty("b", &peers),
+            empty("c", &peers[1..]),
+        ] {
+            assert!(!founds("a", false, last.clone()) && !founds("a", true, last));
+        }
+    }
+
+    #[test]
+    fn a_server_without_the_secret_is_not_believed() {
+        let (secret, binding) =
+            ("s".repeat(32).parse::<SharedSecret>().unwrap(), ChannelBinding([1; 32]));
+        for (side, is_believed) in
+            [(None, false), (Some(Side::Client), false), (Some(Side::Server), true)]
+        {
+            let proof = side.map(|side| secret.prove(side, binding));
+            let response = Response { proof, answer: empty("a", &[]) };
+            let answer = Method::Secret(secret.clone()).authenticate(binding, response);
+            assert_eq!(answer == empty("a", &[]), is_believed);
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! Joining a cluster by address and token, and bootstrap from a peer list and a shared secret.
+//!
+//! [`prepare`] runs before the log starts: a node without data gets an id and the CA from a member,
+//! or finds that it is the founder. [`JoinService`] runs beside the log: any member admits nodes,
+//! and the leader makes them learners and then voters. Each step can be repeated after a crash.
+//!
+//! Codemap: `settings` and `address` configuration; `credential` tokens and the shared secret;
+//! [`protocol`] messages; `identity` files; `startup`, `discovery` and `health` the new node;
+//! `service`, `admission` and `rate_limit` the member; `promotion` the leader; `routes` and `cli`
+//! token management.
+
+mod address;
+mod admission;
+mod cli;
+mod credential;
+mod discovery;
+mod health;
+mod identity;
+mod promotion;
+pub mod protocol;
+mod rate_limit;
+mod routes;
+mod service;
+mod settings;
+mod startup;
+
+pub use self::{
+    address::parse_address,
+    cli::{TokenCommand, parse_ttl},
+    credential::Token,
+    service::JoinService,
+    settings::{JoinFlags, Local, Settings},
+    startup::prepare,
+};

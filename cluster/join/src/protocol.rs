@@ -1,0 +1,103 @@
+//! Messages of `stoa-join/1`, in postcard. A changed layout needs a new ALPN protocol.
+//!
+//! They hold secrets, and therefore have no `Debug`.
+
+use cluster::Member;
+use proto::{id::NodeId, level::Level};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+
+use crate::address::is_same;
+
+const URL_BYTES_MAX: usize = 1_024;
+
+/// What a node without a certificate sends.
+#[derive(PartialEq, Eq, Serialize, Deserialize)]
+pub struct Request {
+    /// Its right to ask.
+    pub credential: Credential,
+    /// `None` only asks whether the server has data.
+    pub applicant: Option<Applicant>,
+}
+
+/// How a client authenticates.
+#[derive(PartialEq, Eq, Serialize, Deserialize)]
+pub enum Credential {
+    /// A token, sent only to a server under the token's CA.
+    Token {
+        /// Its id.
+        id: [u8; 4],
+        /// Its secret.
+        secret: [u8; 16],
+    },
+    /// A proof of the shared secret for this TLS session.
+    Proof([u8; 32]),
+}
+
+/// A node that wants an id.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Applicant {
+    /// Random, and kept on its disk until it has one.
+    pub attempt: [u8; 16],
+    /// Where it is reached.
+    pub member: Member,
+    /// The highest feature level of its program.
+    pub level: Level,
+}
+
+impl Applicant {
+    /// Whether its addresses may enter the log.
+    #[must_use]
+    pub fn is_well_formed(&self) -> bool {
+        let Member { address, http } = &self.member;
+        is_same(address, address) && http.len() <= URL_BYTES_MAX && !http.contains(char::is_control)
+    }
+}
+
+/// What the server sends.
+#[derive(PartialEq, Eq, Serialize, Deserialize)]
+pub struct Response {
+    /// Its own proof of the shared secret, if the client's was right.
+    pub proof: Option<[u8; 32]>,
+    /// Its answer.
+    pub answer: Answer,
+}
+
+/// The outcome of a request.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Answer {
+    /// The applicant has an id. The CA lets it make its certificate, and admit others later.
+    Admitted {
+        /// The id.
+        node: NodeId,
+        /// The CA's certificate, PEM.
+        certificate: String,
+        /// The CA's key, PEM.
+        key: String,
+    },
+    /// The server has no data.
+    Empty {
+        /// Its own entry of the peer list.
+        address: String,
+        /// SHA-256 of that list.
+        peers: [u8; 32],
+    },
+    /// The server has data.
+    HasData,
+    /// Why the client is to ask again.
+    Deferred(String),
+    /// Why asking again does not help.
+    Refused(String),
+}
+
+/// Encodes a message.
+pub fn encode(message: &impl Serialize) -> Vec<u8> {
+    // These types always encode, and no bytes would decode as none of them.
+    postcard::to_allocvec(message).unwrap_or_default()
+}
+
+/// Decodes a whole message.
+#[must_use]
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    let (message, rest) = postcard::take_from_bytes(bytes).ok()?;
+    rest.is_empty().then_some(message)
+}

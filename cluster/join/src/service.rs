@@ -1,0 +1,108 @@
+//! The join service of a running node, and the step from a single node to a cluster.
+
+use std::{path::PathBuf, sync::Arc};
+
+use anyhow::{Context as _, ensure};
+use cluster::{ClusterHandle, Role};
+use log_client::LogClient;
+use mesh::{join::Acceptor, pki::Authority};
+use tokio::sync::OnceCell;
+
+use crate::{
+    admission::{self, Registrar, Responder},
+    credential::sha256,
+    identity, promotion,
+    settings::Local,
+};
+
+/// Admits new nodes and manages their tokens. Cheap to clone.
+#[derive(Clone)]
+pub struct JoinService {
+    pub(crate) log: LogClient,
+    cluster: ClusterHandle,
+    local: Arc<Local>,
+    /// SHA-256 of the CA's certificate, once the node takes join requests.
+    fingerprint: Arc<OnceCell<[u8; 32]>>,
+}
+
+impl JoinService {
+    /// Starts it for the life of the runtime. A single node without peers opens no port until its
+    /// first token is made.
+    ///
+    /// # Errors
+    /// The mesh port is taken, or the disk fails.
+    pub async fn start(
+        local: Local,
+        cluster: ClusterHandle,
+        log: LogClient,
+    ) -> anyhow::Result<Self> {
+        tokio::spawn(promotion::run(cluster.clone(), log.clone()));
+        let is_clustered = local.settings.secret()?.is_some();
+        let service = Self { log, cluster, local: Arc::new(local), fingerprint: Arc::default() };
+        if is_clustered || Authority::load(&service.folder()).is_ok() {
+            service.open().await?;
+        }
+        Ok(service)
+    }
+
+    /// Takes join requests from now on, and returns the CA's fingerprint.
+    pub(crate) async fn open(&self) -> anyhow::Result<[u8; 32]> {
+        self.fingerprint.get_or_try_init(|| self.listen()).await.copied()
+    }
+
+    /// Where new nodes reach this one.
+    pub(crate) fn address(&self) -> String {
+        let own = self.cluster.status().nodes.remove(&self.cluster.node());
+        own.map(|(member, _)| member.address).unwrap_or_default()
+    }
+
+    fn folder(&self) -> PathBuf {
+        let configured = self.local.settings.certificates();
+        configured.map_or_else(|| identity::folder(&self.local.dir), PathBuf::from)
+    }
+
+    async fn listen(&self) -> anyhow::Result<[u8; 32]> {
+        if self.local.settings.certificates().is_none() {
+            self.found().await?;
+        }
+        let folder = self.folder();
+        let authority = Authority::load(&folder).with_context(|| {
+            format!("tokens need the CA's key: copy ca.key into {}, or use `stoa cluster init` and `add`", folder.display())
+        })?;
+        let (identity, secret) = (identity::load(&folder)?, self.local.settings.secret()?);
+        let quic = self.cluster.quic().context("the node has no mesh port")?;
+        if quic.address().is_none() {
+            quic.bind(self.local.mesh, &identity)?;
+        }
+        let (acceptor, arrivals) = Acceptor::new(Some(&identity))?;
+        quic.accept_joins(acceptor);
+        let registrar =
+            Registrar { cluster: self.cluster.clone(), log: self.log.clone(), authority };
+        tokio::spawn(admission::serve(arrivals, secret, Responder::Member(registrar)));
+        Ok(sha256(identity.authority()))
+    }
+
+    /// Gives the only member its current address, and a CA if it has none.
+    async fn found(&self) -> anyhow::Result<()> {
+        let (node, dir) = (self.cluster.node(), self.local.dir.clone());
+        let has_identity = identity::node(&dir)?.is_some();
+        if !self.cluster.status().nodes.keys().eq([&node]) {
+            ensure!(
+                has_identity,
+                "the node has other members and no certificate: set cluster.certificates"
+            );
+            return Ok(());
+        }
+        match self.local.advertised().await {
+            Ok(member) => self.cluster.add(node, member, Role::Voter).await?,
+            Err(error) if has_identity => tracing::warn!(%error, "the node keeps its address"),
+            Err(error) => return Err(error),
+        }
+        if !has_identity {
+            let install = move || identity::install(&dir, node, &Authority::generate()?);
+            tokio::task::spawn_blocking(install).await??;
+            tracing::info!(address = self.address(), "cluster CA created; other nodes can join");
+        }
+        Ok(())
+    }
+}

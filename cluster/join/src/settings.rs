@@ -1,0 +1,227 @@
+//! The configuration section `[cluster]`, and the flags that override it.
+
+use std::{
+    fmt, fs,
+    net::{IpAddr, SocketAddr},
+    path::{Path, PathBuf},
+    str::FromStr,
+};
+
+use anyhow::{Context as _, ensure};
+use cluster::{LevelOptions, Member};
+use proto::id::NodeId;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    address::{find_own, parse_address},
+    credential::{SharedSecret, Token},
+};
+
+/// How a node takes part in a cluster. An empty text or path means none.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Settings {
+    /// This node's id; none: the one on its disk, one that the cluster assigns, or 1.
+    pub node: Option<u16>,
+    /// Folder with this node's certificate, made by `stoa cluster init`.
+    pub certificates: PathBuf,
+    /// Where other nodes reach this one, `host:port` (UDP).
+    pub address: String,
+    /// Where clients of other nodes are sent, such as `https://b.example.org`.
+    pub http: String,
+    /// A new node with `certificates` waits for `stoa cluster add` instead of founding a cluster.
+    pub join: bool,
+    /// Hours for which all nodes must have known a feature level before it is raised; none: 24, or
+    /// 0 in development mode.
+    pub level_after_h: Option<u32>,
+    /// Mesh addresses: of any members with a token, of all nodes with the shared secret.
+    peers: Vec<String>,
+    token: Redacted,
+    token_file: PathBuf,
+    secret: Redacted,
+    secret_file: PathBuf,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+struct Redacted(String);
+
+impl fmt::Debug for Redacted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("<redacted>")
+    }
+}
+
+/// The flags of `stoa serve` for joining.
+#[derive(Clone, Debug, Default, clap::Args)]
+pub struct JoinFlags {
+    /// Join the cluster of the nodes at these mesh addresses, unless this node has joined already.
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
+    join: Vec<String>,
+    /// File with a token from `stoa cluster token`; or set STOA_CLUSTER__TOKEN.
+    #[arg(long, alias = "token", value_name = "FILE")]
+    token_file: Option<PathBuf>,
+}
+
+impl Settings {
+    /// Applies flags.
+    pub fn override_by(&mut self, flags: JoinFlags) {
+        if !flags.join.is_empty() {
+            self.peers = flags.join;
+        }
+        if let Some(file) = flags.token_file {
+            (self.token, self.token_file) = (Redacted::default(), file);
+        }
+    }
+
+    /// Checks what does not depend on the node's data.
+    ///
+    /// # Errors
+    /// A key is malformed, or does not go with another.
+    pub fn check(&self) -> anyhow::Result<()> {
+        let has_certificates = is_set(&self.certificates);
+        ensure!(
+            !self.join || has_certificates,
+            "cluster.join needs cluster.certificates: make them with `stoa cluster init`"
+        );
+        let has_peers = !self.peers()?.is_empty();
+        let (has_token, has_secret) = (self.has_token(), self.secret()?.is_some());
+        ensure!(!(has_token && has_secret), "set cluster.token or cluster.secret, not both");
+        ensure!(
+            has_peers || !(has_token || has_secret),
+            "cluster.token and cluster.secret need cluster.peers (or --join)"
+        );
+        ensure!(
+            !(has_peers && has_certificates),
+            "cluster.peers (or --join) gets certificates from the cluster: remove cluster.certificates"
+        );
+        if has_peers && !self.address.is_empty() {
+            parse_address(&self.address).context("cluster.address")?;
+        }
+        Ok(())
+    }
+
+    /// The id of a node that neither its disk nor a cluster gives one.
+    #[must_use]
+    pub fn first_id(&self) -> NodeId {
+        NodeId(self.node.unwrap_or(1))
+    }
+
+    /// The configured addresses, or else those of the listeners.
+    #[must_use]
+    pub fn member(&self, mesh: SocketAddr, http: SocketAddr) -> Member {
+        Member {
+            address: or(&self.address, mesh.to_string()),
+            http: or(&self.http, format!("http://{http}")),
+        }
+    }
+
+    /// The peers, canonical and sorted.
+    pub(crate) fn peers(&self) -> anyhow::Result<Vec<String>> {
+        let peers = self.peers.iter().map(|peer| parse_address(peer));
+        let mut peers: Vec<String> = peers.collect::<Result<_, _>>().context("cluster.peers")?;
+        peers.sort();
+        peers.dedup();
+        Ok(peers)
+    }
+
+    pub(crate) fn certificates(&self) -> Option<&Path> {
+        is_set(&self.certificates).then_some(self.certificates.as_path())
+    }
+
+    fn has_token(&self) -> bool {
+        !self.token.0.is_empty() || is_set(&self.token_file)
+    }
+
+    pub(crate) fn token(&self) -> anyhow::Result<Option<Token>> {
+        ensure!(
+            self.token_file.to_string_lossy().parse::<Token>().is_err(),
+            "--token-file takes a file, since others can read command lines; or set STOA_CLUSTER__TOKEN"
+        );
+        read("cluster.token", &self.token, &self.token_file)
+    }
+
+    pub(crate) fn secret(&self) -> anyhow::Result<Option<SharedSecret>> {
+        read("cluster.secret", &self.secret, &self.secret_file)
+    }
+}
+
+/// This node before it has an id.
+pub struct Local {
+    /// Its `[cluster]` section.
+    pub settings: Settings,
+    /// The folder of its log.
+    pub dir: PathBuf,
+    /// Where the mesh listens.
+    pub mesh: SocketAddr,
+    /// Where HTTP listens.
+    pub http: SocketAddr,
+    /// What it advertises if it listens on all addresses and none is configured.
+    pub machine_ip: IpAddr,
+    /// Its program and feature levels.
+    pub level: LevelOptions,
+}
+
+impl Local {
+    /// The addresses that a node without `cluster.certificates` tells the others.
+    pub(crate) async fn advertised(&self) -> anyhow::Result<Member> {
+        let Self { settings, mesh, .. } = self;
+        let address = if !settings.address.is_empty() {
+            parse_address(&settings.address).context("cluster.address")?
+        } else if settings.secret()?.is_some() {
+            find_own(&settings.peers()?, *mesh).await?
+        } else if mesh.ip().is_unspecified() {
+            SocketAddr::new(self.machine_ip, mesh.port()).to_string()
+        } else {
+            mesh.to_string()
+        };
+        let (host, _) = address.rsplit_once(':').unwrap_or_default();
+        let http = or(&settings.http, format!("http://{host}:{}", self.http.port()));
+        Ok(Member { address, http })
+    }
+}
+
+/// The value of `key`, or of the file that `key_file` names.
+fn read<T: FromStr<Err = anyhow::Error>>(
+    key: &'static str,
+    Redacted(text): &Redacted,
+    file: &Path,
+) -> anyhow::Result<Option<T>> {
+    if !is_set(file) {
+        return (!text.is_empty()).then(|| text.parse::<T>().context(key)).transpose();
+    }
+    ensure!(text.is_empty(), "set {key} or {key}_file, not both");
+    let named = || format!("{key}_file {}", file.display());
+    fs::read_to_string(file).with_context(named)?.parse::<T>().with_context(named).map(Some)
+}
+
+fn is_set(path: &Path) -> bool {
+    !path.as_os_str().is_empty()
+}
+
+fn or(text: &str, other: String) -> String {
+    if text.is_empty() { other } else { text.to_owned() }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::Settings;
+
+    #[test]
+    fn a_mistake_is_named_and_no_secret_is_shown() {
+        let secret = "hunter2".repeat(5);
+        for (keys, expected) in [
+            (json!({"secret": secret}), "need cluster.peers"),
+            (json!({"peers": ["a"], "secret": "hunter2"}), "cluster.secret: the secret has 7"),
+            (json!({"peers": ["a"], "secret": secret, "token": "hunter2"}), "not both"),
+            (json!({"peers": ["http://a"]}), "cluster.peers: "),
+            (json!({"peers": ["a"], "certificates": "c"}), "remove cluster.certificates"),
+        ] {
+            let settings: Settings = serde_json::from_value(keys).unwrap();
+            let text = format!("{:#} {settings:?}", settings.check().unwrap_err());
+            assert!(text.contains(expected) && !text.contains("hunter2"), "{text}");
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! The choice of a node's id and links, from its configuration and its disk.
+
+use anyhow::{Context as _, bail, ensure};
+use cluster::{Config, LinkConfig, Start};
+use proto::id::NodeId;
+
+use crate::{
+    credential::sha256,
+    discovery::{self, Method},
+    identity,
+    settings::Local,
+};
+
+/// The configuration of this node's log. With peers and no identity, it first waits until a member
+/// admits it or it may found the cluster, and answers health checks meanwhile. Cancel-safe.
+///
+/// # Errors
+/// The cluster refuses the token, the data does not go with the configuration, a port is taken, or
+/// the disk fails.
+pub async fn prepare(local: &Local) -> anyhow::Result<Config> {
+    let Local { settings, dir, .. } = local;
+    let alone = |node| Config { level: local.level.clone(), ..Config::alone(node, dir.clone()) };
+    let quic = |identity| LinkConfig::Quic { listen: local.mesh, identity: Box::new(identity) };
+    if let Some(folder) = settings.certificates() {
+        return Ok(Config {
+            member: settings.member(local.mesh, local.http),
+            start: if settings.join { Start::Join } else { Start::Bootstrap },
+            link: quic(identity::load(folder)?),
+            ..alone(settings.first_id())
+        });
+    }
+    if identity::node(dir)?.is_none() && !settings.peers()?.is_empty() {
+        discovery::run(local, method(local)?).await?;
+    }
+    let Some(node) = identity::node(dir)? else {
+        // A founder too starts alone, and makes its identity afterwards. So no node that has one
+        // ever bootstraps.
+        let known = settings.node.map(NodeId).or(cluster::owner_of(dir)?);
+        return Ok(alone(known.unwrap_or_else(|| settings.first_id())));
+    };
+    ensure!(
+        settings.node.is_none_or(|configured| configured == node.0),
+        "{} holds the data of node {}: remove cluster.node",
+        dir.display(),
+        node.0
+    );
+    let identity = identity::load(&identity::folder(dir))?;
+    // The token's file may be gone by now.
+    if let Ok(Some(token)) = settings.token()
+        && token.authority != sha256(identity.authority())
+    {
+        bail!(foreign_data(local));
+    }
+    Ok(Config { start: Start::Join, link: quic(identity), ..alone(node) })
+}
+
+fn method(local: &Local) -> anyhow::Result<Method> {
+    let (settings, has_data) = (&local.settings, cluster::has_data(&local.dir)?);
+    ensure!(
+        has_data || settings.node.is_none(),
+        "the cluster assigns the id of a node with cluster.peers (or --join): remove cluster.node"
+    );
+    if let Some(secret) = settings.secret()? {
+        return Ok(Method::Secret(secret));
+    }
+    let token = settings.token()?.context(
+        "cluster.peers (or --join) needs a token (--token-file, cluster.token) or cluster.secret",
+    )?;
+    ensure!(!has_data, foreign_data(local));
+    Ok(Method::Token(token))
+}
+
+fn foreign_data(local: &Local) -> String {
+    format!(
+        "only a node without data can join, and {} holds that of another cluster: move it away, or start without token and peers",
+        local.dir.display()
+    )
+}

@@ -1,0 +1,116 @@
+// Real processes that form a cluster by a token or a shared secret, and come back after losing their disks.
+
+import { strict as assert } from "node:assert";
+import { randomBytes } from "node:crypto";
+import { copyFile, mkdir, rm, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { stoa } from "../harness/cluster.mjs";
+import { JoiningCluster, loseDisk, meshAddress, rooms, unready } from "../harness/join.mjs";
+import { scenario } from "../harness/scenario.mjs";
+import { adminToken } from "../harness/token.mjs";
+import { until } from "../harness/wait.mjs";
+
+const token = (node, ...args) => stoa("cluster", "token", ...args, "--url", node.http);
+const hasRoom = async (node, room) => (await rooms(node).listRooms([room])).length === 1;
+
+function invite(node, member, text) {
+  Object.assign(node.env, { STOA_CLUSTER__PEERS: meshAddress(member), STOA_CLUSTER__TOKEN: text });
+  return node;
+}
+
+async function refused(node, words) {
+  assert.match((await node.failsToStart()).printed, words);
+}
+
+scenario("a running single node grows to three by tokens, though a joiner dies halfway", {}, async ({ room, later }) => {
+  const cluster = later(await JoiningCluster.plan(3));
+  const [first, second, third] = cluster.all;
+  await first.spawn();
+  await rooms(first).createRoom({ name: room });
+  const [used, another] = [await token(first), await token(first)];
+  const file = join(second.data, "token");
+  await writeFile(file, `\ufeff${used.trim()}\r\n`);
+  second.args.push("--join", meshAddress(first), "--token-file", file);
+  // The token is spent, and the identity cannot be stored.
+  const identity = join(second.data, "data/cluster/identity");
+  await mkdir(join(identity, "obstacle"), { recursive: true });
+  await refused(second, /writing .*identity/);
+  await refused(invite(third, first, used), /token was already used/);
+  await rm(identity, { recursive: true });
+  await second.spawn();
+  assert.ok(await hasRoom(second, room), "a ready node has caught up");
+  assert.equal((await stat(join(identity, "ca.key"))).mode & 0o777, 0o600);
+
+  await invite(third, second, another).spawn(false);
+  await until("an id", () => stat(join(third.data, "data/cluster/identity")));
+  await third.killAndStartAgain();
+  await cluster.voters([1, 2, 3]);
+
+  await rm(file);
+  await Promise.all([first, second].map((node) => node.killAndStartAgain()));
+  await cluster.voters([1, 2, 3]);
+  for (const node of cluster.all) assert.ok(!node.log.join().includes(used.trim().split(".")[3]));
+  await third.end();
+  third.env.STOA_CLUSTER__NODE = "7";
+  await refused(third, /data of node 3: remove cluster.node/);
+});
+
+scenario("bad tokens are refused in words and then rate limited, and an own CA makes tokens once its key is there", {}, async ({ later }) => {
+  const cluster = later(await JoiningCluster.plan(3));
+  const [member, foreign, joiner] = cluster.all;
+  await stoa("cluster", "init", "--out", cluster.dir, "--nodes", "5");
+  Object.assign(foreign.env, { STOA_CLUSTER__NODE: "5", STOA_CLUSTER__CERTIFICATES: join(cluster.dir, "node-5") });
+  await Promise.all([member.spawn(), foreign.spawn()]);
+  await assert.rejects(token(foreign), /copy ca.key into/);
+  await copyFile(join(cluster.dir, "ca.key"), join(cluster.dir, "node-5/ca.key"));
+  const ofForeign = await token(foreign);
+  for (const [method, path] of [["GET", ""], ["POST", ""], ["DELETE", "/00000000"]]) {
+    const status = async (headers) => (await fetch(`${member.http}/v1/join-tokens${path}`, { method, headers })).status;
+    assert.deepEqual([await status({}), await status({ authorization: `Bearer ${await adminToken("a")}` })], [401, 403]);
+  }
+
+  const [expired, revoked] = [await token(member, "--ttl", "1s"), await token(member, "--ttl", "0", "--uses", "0")];
+  const id = revoked.split(".")[2];
+  assert.match(await token(member, "list"), new RegExp(`${id} +any +never`));
+  await token(member, "revoke", id);
+  await refused(invite(joiner, member, ofForeign), /token is of another cluster/);
+  await refused(invite(joiner, member, revoked.slice(0, 80)), /cluster.token: this is not a whole join token/);
+  await refused(invite(joiner, member, revoked), /unknown or was revoked/);
+  await until("the expiry", async () => /no valid/.test(await token(member, "list")));
+  await refused(invite(joiner, member, expired), /token has expired/);
+  await until("the rate limit", async () => {
+    if (joiner.child.exitCode !== null) await joiner.spawn(false).catch(() => {});
+    return member.counted("stoa_cluster_join_requests_total", "outcome", "rate_limited");
+  });
+  await joiner.end();
+  await cluster.voters([1], [member]);
+
+  await member.end();
+  await refused(invite(member, foreign, ofForeign), /only a node without data can join/);
+  await invite(joiner, foreign, ofForeign).spawn();
+  await cluster.voters([5, 6], [foreign, joiner]);
+});
+
+scenario("nodes with one configuration form one cluster, and its founder returns under a new id after losing its disk", {}, async ({ room, later }) => {
+  const cluster = later(await JoiningCluster.plan(3));
+  const [founder, ...others] = cluster.all;
+  const env = { STOA_CLUSTER__PEERS: cluster.all.map(meshAddress).join(), STOA_CLUSTER__SECRET: randomBytes(16).toString("hex") };
+  await Promise.all(cluster.all.map((node) => Object.assign(node.env, env) && node.spawn()));
+  await cluster.voters([1, 2, 3]);
+  await until("a room", () => rooms(founder).createRoom({ name: room }));
+
+  await Promise.all([loseDisk(founder), ...others.map((node) => node.end())]);
+  await founder.spawn(false);
+  await unready(founder, /in no cluster yet.*no answer/);
+  assert.equal(await founder.end("SIGTERM"), 0);
+  await others[0].spawn(false);
+  await unready(others[0], /no leader with a quorum/);
+  const began = performance.now();
+  await Promise.all([founder.spawn(), others[1].spawn()]);
+  assert.ok(await hasRoom(founder, room));
+  await cluster.voters([2, 3, 4]);
+  console.log(`three voters again after ${Math.round(performance.now() - began)} ms`);
+  await others[0].end();
+  await until("a write that needs the new voter", () => rooms(founder).createRoom({ name: "after" }));
+});
