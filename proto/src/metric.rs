@@ -71,12 +71,19 @@ metrics! {
         Gauge process_open_fds() "Open files and sockets."
         Gauge process_max_fds() "Limit of open files."
         Gauge stoa_data_free_bytes() "Free disk space under the data folder; at 0 the node stops."
+        Gauge stoa_data_size_bytes() "Size of that file system."
         Counter stoa_log_lines_suppressed_total() "Repeated warnings that were not logged."
+        Counter stoa_config_reloads_total(outcome) "Reloads: ok or failed."
+        Gauge stoa_config_restart_required() "Changed keys that wait for a restart."
+        Counter stoa_trace_spans_total() "Sampled spans."
+        Counter stoa_trace_spans_exported_total() "Those exported; the rest are queued or lost."
     }
     "Cluster" {
         Gauge stoa_cluster_has_leader() "1 while a known leader has a majority; at 0 writes fail."
         Gauge stoa_cluster_is_leader() "1 while this node leads."
         Gauge stoa_feature_level() "The cluster's feature level."
+        Gauge stoa_feature_level_supported() "This program's highest."
+        Counter stoa_cluster_join_requests_total(outcome) "Requests of new nodes."
         Counter stoa_job_attempts_total(kind, outcome) "Attempts here: done, failed or released."
         Counter stoa_log_subscription_overflows_total() "Consumers that fell behind the log."
         Gauge stoa_cluster_term() "Raft term."
@@ -175,6 +182,11 @@ metrics! {
         Gauge stoa_relay_shed_encodings(node) "Encodings withheld for congestion."
         Counter stoa_relay_control_overflows_total() "Control streams restarted by a full queue."
     }
+    "TLS" {
+        Gauge stoa_tls_certificate_expiry_timestamp_seconds() "Unix time; 0 without a certificate."
+        Counter stoa_tls_certificate_loads_total(outcome) "Certificates loaded: ok or failed."
+        Counter stoa_tls_refused_total(reason) "Refused handshakes and connections."
+    }
     "TURN" {
         Gauge stoa_turn_allocations(transport) "Allocations, by the client's transport."
         Counter stoa_turn_relayed_bytes_total(direction) "Payload from (in) and to (out) clients."
@@ -182,6 +194,8 @@ metrics! {
         Counter stoa_turn_refused_total(reason) "Refused requests, packets and connections."
     }
     "Streams" {
+        Gauge stoa_live_streams() "Streams published to this node."
+        Gauge stoa_live_viewers() "Viewers on this node; estimated for HLS."
         Counter stoa_live_denied_total() "Publishers and viewers denied access."
         Counter stoa_live_streams_refused_total() "Streams over the node's limit."
         Counter stoa_live_streams_unannounced_total()

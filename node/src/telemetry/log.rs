@@ -3,15 +3,16 @@
 use std::{
     collections::BTreeMap,
     io::IsTerminal as _,
-    sync::{Mutex, PoisonError},
+    sync::{Mutex, OnceLock, PoisonError},
     time::{Duration, Instant},
 };
 
 use metrics::counter;
 use tracing::{Event, Level, Metadata, Subscriber};
 use tracing_subscriber::{
-    EnvFilter, Layer,
+    EnvFilter, Layer, Registry,
     layer::{Context, SubscriberExt as _},
+    reload,
     util::SubscriberInitExt as _,
 };
 
@@ -25,21 +26,30 @@ const CONSENSUS_LINES_MAX: u32 = 1;
 const WINDOW: Duration = Duration::from_secs(60);
 const CONSENSUS: &str = "openraft";
 
+static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
+
 /// Starts the log on standard error.
 ///
 /// # Errors
 /// The filter cannot be read, or a log was started already.
-pub(crate) fn start_log(log: &Log) -> anyhow::Result<()> {
-    let lines = tracing_subscriber::fmt()
-        .with_env_filter(filter(&log.filter()?.directives)?)
+pub(super) fn start_log(log: &Log) -> anyhow::Result<()> {
+    let (filter, handle) = reload::Layer::new(filter(&log.filter()?.directives)?);
+    let lines = tracing_subscriber::fmt::layer()
         .with_ansi(std::io::stderr().is_terminal())
         .with_writer(std::io::stderr);
-    if log.json {
-        lines.json().finish().with(Throttle::default()).try_init()?;
-    } else {
-        lines.finish().with(Throttle::default()).try_init()?;
-    }
+    let lines = if log.json { lines.json().boxed() } else { lines.boxed() };
+    Registry::default().with(filter).with(lines).with(Throttle::default()).try_init()?;
+    FILTER.get_or_init(|| handle);
     Ok(())
+}
+
+/// Replaces the filter of the running log, if there is one.
+///
+/// # Errors
+/// The filter cannot be read; the previous one stays.
+pub(crate) fn set_log_filter(log: &Log) -> anyhow::Result<()> {
+    let filter = filter(&log.filter()?.directives)?;
+    Ok(FILTER.get().map_or(Ok(()), |handle| handle.reload(filter))?)
 }
 
 fn filter(level: &str) -> anyhow::Result<EnvFilter> {

@@ -1,13 +1,16 @@
 //! Metrics: collects a scrape from the recorder, the control loop, the shards, the cluster and the
 //! kernel. [`proto::metric`] names and describes them.
 
-use std::{net::SocketAddr, path::PathBuf};
+use std::{net::SocketAddr, path::PathBuf, sync::OnceLock};
 
+use anyhow::Context as _;
 use axum::{Router, routing::get};
 use cluster::{Status, WRITE_BOUNDS_US};
+use live_origin::StreamRegistry;
 use mesh::Peers;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use notify::{WebhookCounts, Webhooks};
+use proto::level::Level;
 use sfu_control::NodeGauges;
 use sfu_shard::{
     ShardHandle,
@@ -21,6 +24,8 @@ use super::{
     version,
 };
 use crate::clock::log_time;
+
+static RECORDER: OnceLock<PrometheusHandle> = OnceLock::new();
 
 /// The sources of the node's metrics.
 #[derive(Clone)]
@@ -36,35 +41,37 @@ pub(crate) struct Metrics {
 }
 
 impl Metrics {
-    /// Starts recording.
+    /// Gathers the sources.
     ///
     /// # Errors
-    /// A recorder is already installed.
+    /// No recorder is installed.
     pub(crate) fn start(
         shards: Vec<ShardHandle>,
         gauges: watch::Receiver<NodeGauges>,
         log: cluster::ClusterHandle,
         data: PathBuf,
     ) -> anyhow::Result<Self> {
-        let recorder = PrometheusBuilder::new().install_recorder()?;
-        register_series();
+        let recorder = RECORDER.get().context("telemetry has not started")?.clone();
         Ok(Self { recorder, shards, gauges, log, data, started_at: log_time().as_secs() })
     }
 
     /// The route `/metrics`.
-    pub(crate) fn router(self, webhooks: Webhooks) -> Router {
-        Router::new().route("/metrics", get(move || async move { self.render(webhooks.counts()) }))
+    pub(crate) fn router(self, webhooks: Webhooks, streams: StreamRegistry) -> Router {
+        let scrape = move || async move { self.render(webhooks.counts(), &streams) };
+        Router::new().route("/metrics", get(scrape))
     }
 
     /// Renders a scrape in Prometheus' text format.
-    fn render(&self, webhooks: WebhookCounts) -> String {
+    fn render(&self, webhooks: WebhookCounts, streams: &StreamRegistry) -> String {
         let status = self.log.status();
         let mut scrape = Exposition::from_recorder(&self.recorded(&status));
         self.collect_process(&mut scrape);
         collect_rooms(&mut scrape, *self.gauges.borrow());
         collect_webhooks(&mut scrape, webhooks);
+        collect_streams(&mut scrape, streams);
         collect_raft(&mut scrape, &status);
         scrape.count("stoa_feature_level", &[], self.log.level().0.into());
+        scrape.count("stoa_feature_level_supported", &[], Level::MAX.0.into());
         collect_links(&mut scrape, &status, &self.log.mesh().peers().borrow());
         for shard in &self.shards {
             let number = shard.shard.0.to_string();
@@ -103,10 +110,19 @@ impl Metrics {
         scrape.count("process_resident_memory_bytes", &[], memory_bytes);
         scrape.count("process_open_fds", &[], files);
         scrape.count("process_max_fds", &[], files_max);
-        if let Ok(free) = cluster::free_bytes(&self.data) {
-            scrape.count("stoa_data_free_bytes", &[], free);
+        if let Ok(disk) = rustix::fs::statvfs(&self.data) {
+            scrape.count("stoa_data_free_bytes", &[], disk.f_bavail.saturating_mul(disk.f_frsize));
+            scrape.count("stoa_data_size_bytes", &[], disk.f_blocks.saturating_mul(disk.f_frsize));
         }
     }
+}
+
+/// Installs the recorder of this process; what is counted before is lost.
+pub(super) fn install_recorder() -> anyhow::Result<()> {
+    let recorder = PrometheusBuilder::new().install_recorder()?;
+    RECORDER.get_or_init(|| recorder);
+    register_series();
+    Ok(())
 }
 
 /// Starts the recorder's gauges and labelled counters at zero.
@@ -116,12 +132,20 @@ fn register_series() {
         "stoa_im_sockets",
         "stoa_live_remote_streams",
         "stoa_egress_active",
+        "stoa_tls_certificate_expiry_timestamp_seconds",
+        "stoa_config_restart_required",
     ] {
         metrics::gauge!(name).increment(0.0);
     }
     metrics::gauge!("stoa_turn_allocations", "transport" => "udp").increment(0.0);
     for (name, label, values) in [
         ("stoa_gateway_data_refused_total", "why", &["content", "permission", "size"][..]),
+        ("stoa_config_reloads_total", "outcome", &["ok", "failed"]),
+        (
+            "stoa_cluster_join_requests_total",
+            "outcome",
+            &["accepted", "refused", "rate_limited", "deferred"],
+        ),
         ("stoa_gateway_forwards_total", "outcome", &["forwarded"]),
         ("stoa_migrations_total", "outcome", &["migrated", "unsupported"]),
         ("stoa_turn_relayed_bytes_total", "direction", &["in", "out"]),
@@ -139,6 +163,12 @@ fn collect_rooms(scrape: &mut Exposition, gauges: NodeGauges) {
     scrape.count("stoa_participants", &[], gauges.participants as u64);
     scrape.count("stoa_tracks", &[], gauges.tracks as u64);
     scrape.count("stoa_subscriptions", &[], gauges.subscriptions as u64);
+}
+
+fn collect_streams(scrape: &mut Exposition, streams: &StreamRegistry) {
+    let viewers: usize = streams.list().iter().map(|stream| stream.viewers).sum();
+    scrape.count("stoa_live_streams", &[], streams.published().len() as u64);
+    scrape.count("stoa_live_viewers", &[], viewers as u64);
 }
 
 fn collect_webhooks(scrape: &mut Exposition, counts: WebhookCounts) {

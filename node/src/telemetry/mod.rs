@@ -7,4 +7,17 @@ mod metrics;
 mod process;
 mod version;
 
-pub(crate) use self::{log::start_log, metrics::Metrics, version::version};
+pub(crate) use self::{
+    log::set_log_filter,
+    metrics::Metrics,
+    version::{build, version},
+};
+
+/// Starts the log and the recording of metrics.
+///
+/// # Errors
+/// The log filter cannot be read, or telemetry was started already.
+pub(crate) fn start(settings: &crate::config::Log) -> anyhow::Result<()> {
+    log::start_log(settings)?;
+    metrics::install_recorder()
+}

@@ -6,6 +6,9 @@
 
 use std::{fs::File, io::Read as _, sync::OnceLock};
 
+use cluster_admin::BuildInfo;
+use proto::level::Level;
+
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The note stands behind the program headers, at the beginning of the file.
 const LOOK_WITHIN: u64 = 16 << 10;
@@ -22,14 +25,19 @@ pub(crate) fn version() -> &'static str {
         let mut start = Vec::new();
         let read = File::open("/proc/self/exe")
             .and_then(|program| program.take(LOOK_WITHIN).read_to_end(&mut start));
-        match build(&start).filter(|_| read.is_ok()) {
+        match build_id(&start).filter(|_| read.is_ok()) {
             Some(build) => format!("{VERSION}+{build}"),
             None => VERSION.to_owned(),
         }
     })
 }
 
-fn build(program: &[u8]) -> Option<String> {
+/// The version with commit and feature level.
+pub(crate) fn build() -> BuildInfo {
+    BuildInfo { version: version().into(), commit: env!("BUILD_COMMIT").into(), level: Level::MAX }
+}
+
+fn build_id(program: &[u8]) -> Option<String> {
     let at = program.windows(NOTE.len()).position(|bytes| bytes == NOTE)?;
     let id = program.get(at..)?.get(NOTE.len()..)?.get(..SHOWN)?;
     Some(id.iter().map(|byte| format!("{byte:02x}")).collect())
@@ -37,14 +45,14 @@ fn build(program: &[u8]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{NOTE, VERSION, build, version};
+    use super::{NOTE, VERSION, build_id, version};
 
     #[test]
     fn the_number_of_a_build_is_found_where_there_is_one() {
         let id: Vec<u8> = (0xa0..0xb4).collect();
         let program = [&b"\x7fELF and headers"[..], &NOTE, &id, b"code"].concat();
-        assert_eq!(build(&program).as_deref(), Some("a0a1a2a3"));
-        assert_eq!(build(b"\x7fELF and headers"), None);
+        assert_eq!(build_id(&program).as_deref(), Some("a0a1a2a3"));
+        assert_eq!(build_id(b"\x7fELF and headers"), None);
         assert!(version().starts_with(VERSION));
     }
 }
