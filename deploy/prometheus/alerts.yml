@@ -1,0 +1,134 @@
+# Alerts for Stoa. Each cluster is one Prometheus job, of any name.
+groups:
+  - name: stoa
+    rules:
+      - alert: StoaCannotWrite
+        expr: max by (job) (stoa_cluster_has_leader) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No leader has a quorum, so joins and messages fail. Bring back a majority of the voters."
+
+      - alert: StoaNodeDown
+        expr: up == 0 and on (job, instance) last_over_time(stoa_build_info[1d])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer scrapes."
+
+      - alert: StoaNodeNotReached
+        expr: max by (job, node) (stoa_cluster_peer_reached) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "No other node reaches node {{ $labels.node }}. Start it, or remove it from the cluster."
+
+      - alert: StoaNodeBehind
+        expr: stoa_cluster_apply_lag_entries > 1000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lags behind the log. Check its disk and CPU."
+
+      - alert: StoaLeaderFlapping
+        expr: max by (job) (increase(stoa_cluster_leader_changes_total[15m])) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader keeps changing. Check the network between the nodes, and their disks."
+
+      - alert: StoaWritesSlow
+        expr: histogram_quantile(0.99, rate(stoa_raft_write_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "One write in a hundred takes over 500 ms on {{ $labels.instance }}."
+
+      - alert: StoaDiskFills
+        expr: stoa_data_free_bytes < 0.15 * stoa_data_size_bytes or stoa_data_free_bytes < 1e9
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The data disk of {{ $labels.instance }} is nearly full. The node stops when it is."
+
+      - alert: StoaFilesExhausted
+        expr: process_open_fds > 0.8 * process_max_fds and on (job, instance) stoa_build_info
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is near its limit of open files."
+
+      - alert: StoaCertificateExpiring
+        expr: (stoa_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within seven days, or has expired."
+
+      - alert: StoaCertificateOrderFailed
+        expr: increase(stoa_job_attempts_total{kind="acme_order",outcome="failed"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "An ACME order failed. The log of {{ $labels.instance }} says why."
+
+      - alert: StoaShardBusy
+        expr: sum without (mode) (rate(stoa_media_thread_cpu_seconds_total[2m])) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A media thread of {{ $labels.instance }} uses over 80% of a core. Add cores or nodes."
+
+      - alert: StoaRelayDown
+        expr: stoa_relay_up == 0 and stoa_cluster_peer_reached == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Media from {{ $labels.instance }} does not reach node {{ $labels.node }}. Open the media ports between them."
+
+      - alert: StoaOverloaded
+        expr: |
+          rate(stoa_gateway_connections_refused_total[5m]) > 0
+          or rate(stoa_gateway_sockets_refused_total[5m]) > 0
+          or rate(stoa_gateway_requests_refused_total[5m]) > 0
+          or rate(stoa_im_requests_refused_total[5m]) > 0
+          or rate(stoa_im_reads_refused_total[5m]) > 0
+          or rate(stoa_shard_commands_refused_total[5m]) > 0
+          or rate(stoa_live_streams_refused_total[5m]) > 0
+          or rate(stoa_live_viewers_refused_total[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing work at one of its limits."
+
+      - alert: StoaWebhooksDropped
+        expr: increase(stoa_webhooks_total{result="dropped"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Webhook events were lost. Check the receivers."
+
+      - alert: StoaRecordingFailed
+        expr: |
+          increase(stoa_recording_failures_total[15m]) > 0
+          or increase(stoa_recording_upload_failures_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A recording or its upload failed on {{ $labels.instance }}."
+
+      - alert: StoaReloadFailed
+        expr: increase(stoa_config_reloads_total{outcome="failed"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refused its configuration, and may not start with it. Run stoa check."
+
+      - alert: StoaVersionsDiffer
+        expr: count by (job) (count by (job, version) (stoa_build_info)) > 1
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes have run different programs for a day. Finish the upgrade, or roll it back."
+
+      - alert: StoaFeatureLevelHeld
+        expr: max by (job) (stoa_feature_level) < max by (job) (stoa_feature_level_supported)
+        for: 14d
+        labels: {severity: info}
+        annotations:
+          summary: "New features have waited for 14 days. stoa cluster status says why."

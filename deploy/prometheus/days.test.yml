@@ -1,0 +1,20 @@
+# Alerts that wait for days, in steps that keep the test short.
+rule_files: [alerts.yml]
+evaluation_interval: 12h
+tests:
+  - interval: 12h
+    input_series:
+      - {series: 'stoa_build_info{version="1"}', values: '1x4'}
+      - {series: 'stoa_build_info{version="2"}', values: '1x4'}
+    promql_expr_test:
+      - eval_time: 12h
+        expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
+      - {eval_time: 1d, expr: *firing, exp_samples: [{labels: '{alertname="StoaVersionsDiffer"}', value: 1}]}
+
+  - interval: 12h
+    input_series:
+      - {series: 'stoa_feature_level', values: '0x30'}
+      - {series: 'stoa_feature_level_supported', values: '1x30'}
+    promql_expr_test:
+      - {eval_time: 13d, expr: *firing}
+      - {eval_time: 14d, expr: *firing, exp_samples: [{labels: '{alertname="StoaFeatureLevelHeld"}', value: 1}]}
