@@ -30,7 +30,11 @@ pub struct Client {
 }
 
 impl Client {
-    pub(crate) async fn ask(
+    /// Sends a request as an operator; `body` is JSON.
+    ///
+    /// # Errors
+    /// The node does not answer within `patience`, or refuses.
+    pub async fn ask(
         &self,
         method: Method,
         path: &str,

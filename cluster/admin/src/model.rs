@@ -46,6 +46,50 @@ pub(crate) struct Node {
     pub(crate) holds: Option<bool>,
     /// Last entry it has applied.
     pub(crate) applied: Option<u64>,
+    #[serde(flatten)]
+    pub(crate) process: Option<ProcessStatus>,
+}
+
+/// What a node says about its process. It crosses the mesh, so new fields need defaults.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ProcessStatus {
+    /// Differs after every start.
+    pub(crate) instance: String,
+    pub(crate) version: String,
+    pub(crate) commit: String,
+    /// The program that a restart would run.
+    pub(crate) version_on_disk: Option<String>,
+    pub(crate) commit_on_disk: Option<String>,
+    pub(crate) level_on_disk: Option<Level>,
+    /// Why those three are missing.
+    pub(crate) error_on_disk: Option<String>,
+    pub(crate) supervisor: Supervisor,
+    /// Why `/readyz` fails.
+    pub(crate) not_ready: Option<String>,
+    pub(crate) draining: bool,
+    /// Its `drain_s`.
+    pub(crate) drain_seconds: u64,
+}
+
+/// What starts a process again after it exits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Supervisor {
+    Systemd,
+    Kubernetes,
+    #[serde(other)]
+    Unknown,
+}
+
+/// The query of a restart.
+#[derive(Debug, Deserialize)]
+pub(crate) struct RestartQuery {
+    /// The caller vouches that the node is started again.
+    #[serde(default)]
+    pub(crate) supervised: bool,
+    /// Only this instance is meant, which makes the request safe to repeat.
+    pub(crate) instance: Option<String>,
 }
 
 /// The cluster, as one node sees it.

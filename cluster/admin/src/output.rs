@@ -55,6 +55,11 @@ pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
     table(head, rows)?;
     show_level(status)?;
     for node in &status.nodes {
+        if let Some(process) = &node.process
+            && let Some(next) = process.version_on_disk.as_ref().filter(|v| **v != process.version)
+        {
+            say(&format!("node {} has {next} on disk: see `stoa cluster upgrade`", node.node))?;
+        }
         if let Some(trouble) = &node.trouble {
             say(&format!("node {} is not reached: {trouble}", node.node))?;
         }

@@ -1,6 +1,7 @@
 //! Routes of the admin API. All require a token with the claim `nodeAdmin`.
 
 use std::{
+    collections::BTreeMap,
     fs::File,
     io::{self, BufWriter, Seek as _, SeekFrom, Write as _},
     path::PathBuf,
@@ -10,13 +11,17 @@ use std::{
 use axum::{
     Extension, Json, Router,
     body::{Body, Bytes},
-    extract::{Path, Request, State},
+    extract::{
+        Path, Query, Request, State,
+        rejection::{PathRejection, QueryRejection},
+    },
     http::{StatusCode, header},
     middleware::{self, Next},
     response::{IntoResponse, Response},
     routing::{delete, get, post},
 };
 use cluster::{ChangeError, ClusterHandle, Member, Role};
+use futures_util::future::join_all;
 use gateway::{Authenticator, Caller, Clock, Error, auth::Keys};
 use log_client::LogClient;
 use mesh::Peers;
@@ -26,7 +31,13 @@ use proto::{
 };
 use tokio::io::AsyncReadExt as _;
 
-use crate::model::{AddNodeRequest, Job, Jobs, LevelStatus, Levels, Node, Status, VoterChange};
+use crate::{
+    model::{
+        AddNodeRequest, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status, VoterChange,
+    },
+    process::Process,
+    upgrade::check_restart,
+};
 
 /// Bytes of one piece.
 const PIECE_BYTES: usize = 1 << 18;
@@ -37,6 +48,8 @@ const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
 pub struct Admin {
     /// This node's cluster.
     pub cluster: ClusterHandle,
+    /// Its process.
+    pub process: Arc<Process>,
     /// Its replicated state.
     pub log: LogClient,
     /// Where a backup lies while it is sent.
@@ -44,7 +57,7 @@ pub struct Admin {
     /// The API keys.
     pub keys: Keys,
     /// What is wrong with the configuration.
-    pub warnings: Vec<String>,
+    pub warnings: gateway::Reloadable<Vec<String>>,
 }
 
 type Shared = State<Arc<Admin>>;
@@ -62,6 +75,7 @@ pub fn router(admin: Admin) -> Router {
         ("/v1/nodes", get(nodes).post(add)),
         ("/v1/nodes/drain", post(drain)),
         ("/v1/nodes/{node}", delete(remove)),
+        ("/v1/nodes/{node}/restart", post(restart)),
         ("/v1/level/hold", post(hold)),
         ("/v1/level/release", post(release)),
         ("/v1/level/raise", post(raise)),
@@ -85,7 +99,7 @@ async fn authorize(caller: Caller, mut request: Request, next: Next) -> Result<R
 impl Admin {
     /// Warnings for the operator.
     fn warnings(&self, status: &cluster::Status, peers: &Peers) -> Vec<String> {
-        let mut warnings = self.warnings.clone();
+        let mut warnings = self.warnings.get().to_vec();
         if status.leader.is_none() {
             warnings.push(leaderless(status));
         }
@@ -124,6 +138,8 @@ impl Admin {
 
 async fn nodes(State(admin): Shared) -> Json<Status> {
     let hellos = admin.cluster.hellos().await;
+    let processes = join_all(hellos.keys().map(|node| admin.process.status_of(*node))).await;
+    let mut processes: BTreeMap<_, _> = hellos.keys().copied().zip(processes).collect();
     let current = admin.cluster.level();
     let highest = hellos.values().map(|hello| hello.highest).fold(current, Ord::max);
     let waits_for = (highest > current).then(|| admin.cluster.level_obstacle());
@@ -144,6 +160,7 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
             levels: hello.map(|hello| Levels { lowest: hello.lowest, highest: hello.highest }),
             holds: hello.map(|hello| hello.is_held),
             applied: hello.and_then(|hello| hello.applied),
+            process: processes.remove(&id).flatten(),
         }
     };
     Json(Status {
@@ -229,6 +246,27 @@ async fn remove(
     tracing::info!(node, by, "removing a node");
     admin.cluster.remove(NodeId(node)).await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Has a node drain and exit, so that its supervisor starts the program on its disk.
+async fn restart(
+    State(admin): Shared,
+    Extension(Operator(by)): Extension<Operator>,
+    node: Result<Path<u16>, PathRejection>,
+    query: Result<Query<RestartQuery>, QueryRejection>,
+) -> Result<StatusCode, Error> {
+    let malformed = |cause| refused(ErrorCode::MalformedRequest, cause, Retry::Never);
+    let Path(node) = node.map_err(|_| malformed("a node's id is a number up to 65535".into()))?;
+    let Query(query) = query.map_err(|error| malformed(error.body_text()))?;
+    let Json(status) = nodes(State(Arc::clone(&admin))).await;
+    let process = check_restart(&status, node, query.supervised)
+        .map_err(|obstacle| unchanged(ChangeError::Refused(obstacle.to_string())))?;
+    let instance = query.instance.unwrap_or_else(|| process.instance.clone());
+    if admin.process.restart_node(NodeId(node), instance, by).await {
+        return Ok(StatusCode::ACCEPTED);
+    }
+    let message = format!("node {node} did not confirm its restart");
+    Err(refused(ErrorCode::OutcomeUnknown, message, Retry::After(RETRY_AFTER)))
 }
 
 async fn drain(State(admin): Shared) -> Result<StatusCode, Error> {

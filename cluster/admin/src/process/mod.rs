@@ -1,0 +1,116 @@
+//! A node's process: its program, its readiness, and requests to restart it.
+
+mod on_disk;
+mod rpc;
+
+use std::{
+    env,
+    hash::{BuildHasher as _, RandomState},
+    sync::Arc,
+    time::Duration,
+};
+
+use gateway::node_api::{Call, Request, Requests};
+use mesh::Mesh;
+use tokio::{
+    sync::{oneshot, watch},
+    time::timeout,
+};
+
+use self::on_disk::OnDisk;
+use crate::{
+    build_info::BuildInfo,
+    model::{ProcessStatus, Supervisor},
+};
+
+const CONTROL_LOOP_WITHIN: Duration = Duration::from_secs(3);
+
+/// This process, and the way to those of other nodes.
+pub struct Process {
+    build: BuildInfo,
+    on_disk: OnDisk,
+    instance: String,
+    drain_s: u64,
+    control: Requests,
+    mesh: Mesh,
+    is_draining: watch::Sender<bool>,
+}
+
+impl Process {
+    /// Starts to answer other nodes, until the mesh closes.
+    #[must_use]
+    pub fn start(build: BuildInfo, drain_s: u64, control: Requests, mesh: Mesh) -> Arc<Self> {
+        let process = Arc::new(Self {
+            on_disk: OnDisk::new(build.clone()),
+            build,
+            instance: format!("{:016x}", RandomState::new().hash_one(std::process::id())),
+            drain_s,
+            control,
+            mesh,
+            is_draining: watch::Sender::new(false),
+        });
+        tokio::spawn(Arc::clone(&process).serve());
+        process
+    }
+
+    /// Marks the process as draining. Unlike a second signal, a second call cuts nothing short.
+    pub fn begin_drain(&self) {
+        self.is_draining.send_replace(true);
+    }
+
+    /// Returns when the process is to drain and exit.
+    pub async fn restart_requested(&self) {
+        // The sender is in `self`, so this cannot fail.
+        let _ = self.is_draining.subscribe().wait_for(|is_draining| *is_draining).await;
+    }
+
+    /// Whether the node is ready, or why not; `None` if its control loop does not answer.
+    pub async fn readiness(&self) -> Option<Result<(), String>> {
+        let (reply, answer) = oneshot::channel();
+        let asked = async {
+            self.control.send(Request::Api { call: Call::Ready, reply }).await.ok()?;
+            answer.await.ok()
+        };
+        let answer = timeout(CONTROL_LOOP_WITHIN, asked).await.ok()??;
+        if *self.is_draining.borrow() {
+            return Some(Err("draining".to_owned()));
+        }
+        Some(answer.map(|_| ()).map_err(|error| error.message))
+    }
+
+    async fn status(&self) -> ProcessStatus {
+        let (readiness, on_disk) = tokio::join!(self.readiness(), self.on_disk.build());
+        let readiness = readiness.unwrap_or_else(|| Err("its control loop does not answer".into()));
+        let next = on_disk.as_ref().ok();
+        ProcessStatus {
+            instance: self.instance.clone(),
+            version: self.build.version.clone(),
+            commit: self.build.commit.clone(),
+            version_on_disk: next.map(|build| build.version.clone()),
+            commit_on_disk: next.map(|build| build.commit.clone()),
+            level_on_disk: next.map(|build| build.level),
+            error_on_disk: on_disk.err(),
+            supervisor: supervisor(),
+            not_ready: readiness.err(),
+            draining: *self.is_draining.borrow(),
+            drain_seconds: self.drain_s,
+        }
+    }
+
+    fn restart(&self, instance: &str, by: &str) {
+        if instance == self.instance && !self.is_draining.send_replace(true) {
+            tracing::info!(by, "restarting on request");
+        }
+    }
+}
+
+/// `INVOCATION_ID` would prove nothing: every shell below a unit inherits it.
+fn supervisor() -> Supervisor {
+    if env::var("SYSTEMD_EXEC_PID").is_ok_and(|pid| pid.parse() == Ok(std::process::id())) {
+        Supervisor::Systemd
+    } else if env::var_os("KUBERNETES_SERVICE_HOST").is_some() {
+        Supervisor::Kubernetes
+    } else {
+        Supervisor::Unknown
+    }
+}

@@ -1,0 +1,74 @@
+//! Requests to the processes of other nodes: one per mesh stream, each answered with the status.
+//!
+//! They cross between different programs, so they are JSON, which tolerates new fields.
+
+use std::{sync::Arc, time::Duration};
+
+use futures_util::{StreamExt as _, stream};
+use mesh::{Channel, NodeStream};
+use proto::id::NodeId;
+use serde::{Deserialize, Serialize};
+use tokio::time::timeout;
+
+use super::Process;
+use crate::model::ProcessStatus;
+
+const ANSWER_WITHIN: Duration = Duration::from_secs(5);
+/// Further requests wait in the mesh's queue, which counts what it drops.
+const REQUESTS_MAX: usize = 32;
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "camelCase")]
+enum Request {
+    Status,
+    Restart { instance: String, by: String },
+}
+
+impl Process {
+    /// The status of any node's process, if it answers.
+    pub(crate) async fn status_of(&self, node: NodeId) -> Option<ProcessStatus> {
+        if node == self.mesh.node() {
+            return Some(self.status().await);
+        }
+        self.ask(node, &Request::Status).await
+    }
+
+    /// Has one instance of a node drain and exit. Returns whether the node confirmed.
+    pub(crate) async fn restart_node(&self, node: NodeId, instance: String, by: String) -> bool {
+        if node == self.mesh.node() {
+            self.restart(&instance, &by);
+            return true;
+        }
+        self.ask(node, &Request::Restart { instance, by }).await.is_some()
+    }
+
+    async fn ask(&self, node: NodeId, request: &Request) -> Option<ProcessStatus> {
+        let asked = async {
+            let mut stream = self.mesh.open_stream(node, Channel::Admin).await.ok()?;
+            stream.send(&serde_json::to_string(request).ok()?).await.ok()?;
+            serde_json::from_str(&stream.receive::<String>().await.ok()??).ok()
+        };
+        timeout(ANSWER_WITHIN, asked).await.ok()?
+    }
+
+    pub(super) async fn serve(self: Arc<Self>) {
+        let mut incoming = self.mesh.incoming_streams(Channel::Admin);
+        let answers = stream::poll_fn(|cx| incoming.poll_recv(cx))
+            .for_each_concurrent(REQUESTS_MAX, |(_, stream)| self.answer(stream));
+        answers.await;
+    }
+
+    async fn answer(&self, mut stream: NodeStream) {
+        let answered = async {
+            let request = serde_json::from_str(&stream.receive::<String>().await.ok()??).ok()?;
+            stream.send(&serde_json::to_string(&self.status().await).ok()?).await.ok()?;
+            Some(request)
+        };
+        if let Ok(Some(Request::Restart { instance, by })) = timeout(ANSWER_WITHIN, answered).await
+        {
+            // An idle node would close its links before the answer has left.
+            let _closed = timeout(ANSWER_WITHIN, stream.receive::<()>()).await;
+            self.restart(&instance, &by);
+        }
+    }
+}

@@ -1,0 +1,233 @@
+//! The decisions of a rolling upgrade, as pure functions of the cluster's status.
+
+use std::time::Duration;
+
+use proto::level::Level;
+
+use crate::{
+    build_info::release,
+    model::{Node, ProcessStatus, Status, Supervisor},
+};
+
+/// The restart of one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Step {
+    pub(super) node: u16,
+    pub(super) leads: bool,
+    pub(super) from: String,
+    pub(super) to: String,
+    /// The process that is to end.
+    pub(super) instance: String,
+    /// The entry that its successor must have applied.
+    pub(super) catch_up_to: Option<u64>,
+    pub(super) drain: Duration,
+}
+
+/// Why a restart cannot begin, or is not complete.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Obstacle {
+    #[error("node {0} is not part of the cluster")]
+    NoSuchNode(u16),
+    #[error("the cluster has no leader")]
+    NoLeader,
+    #[error("a change of voters is in progress")]
+    VotersChange,
+    #[error("node {0} is not reached")]
+    Unreached(u16),
+    #[error("node {0} is linked but does not answer")]
+    Silent(u16),
+    #[error(
+        "node {0} does not tell its version. Programs of level 0 (commit 1633759) cannot be restarted remotely: restart it on its machine"
+    )]
+    Legacy(u16),
+    #[error("node {node} is not ready: {reason}")]
+    NotReady { node: u16, reason: String },
+    #[error("node {0} has not stopped yet")]
+    StillRuns(u16),
+    #[error("node {0} is catching up")]
+    Behind(u16),
+    #[error("node {node} came back with {version}: does its supervisor start another file?")]
+    WrongVersion { node: u16, version: String },
+    #[error("the program on the disk of node {node} does not run: {reason}")]
+    Unusable { node: u16, reason: String },
+    #[error(
+        "the program on the disk of node {node} knows level {highest}, and the cluster has level {current}: only a backup leads back"
+    )]
+    LevelTooLow { node: u16, highest: Level, current: Level },
+    #[error(
+        "the program on the disk of node {0} has level 0 and cannot report its readiness: restart it on its machine"
+    )]
+    LegacyOnDisk(u16),
+    #[error("the nodes have different programs on disk; install the same on all: {0}")]
+    DisksDiffer(String),
+    #[error(
+        "node {0} is no systemd service and might stay down; if something else starts it again, pass --supervised (HTTP: ?supervised=true)"
+    )]
+    Unsupervised(u16),
+    #[error("without node {0}, too few voters are ready for a quorum")]
+    Quorum(u16),
+}
+
+impl Obstacle {
+    /// Whether waiting cannot help.
+    pub(super) const fn is_permanent(&self) -> bool {
+        matches!(
+            self,
+            Self::WrongVersion { .. }
+                | Self::LevelTooLow { .. }
+                | Self::LegacyOnDisk(_)
+                | Self::DisksDiffer(_)
+                | Self::Unsupervised(_)
+        )
+    }
+}
+
+/// The restarts that remain: a node that drains already, learners, followers, then the leader.
+pub(super) fn plan(status: &Status, is_supervised: bool) -> Result<Vec<Step>, Vec<Obstacle>> {
+    let mut nodes: Vec<_> = status.nodes.iter().collect();
+    let drains = |node: &Node| node.process.as_ref().is_some_and(|process| process.draining);
+    nodes.sort_by_key(|node| (!drains(node), node.leads, is_voter(node), node.node));
+    let (mut steps, mut obstacles) = (Vec::new(), Vec::new());
+    obstacles.extend(status.leader.is_none().then_some(Obstacle::NoLeader));
+    obstacles.extend(status.change.is_some().then_some(Obstacle::VotersChange));
+    obstacles.extend(compare_disks(status));
+    for node in nodes {
+        match step(status, node, is_supervised) {
+            Ok(step) => steps.extend(step),
+            Err(obstacle) => obstacles.push(obstacle),
+        }
+    }
+    if obstacles.is_empty() { Ok(steps) } else { Err(obstacles) }
+}
+
+fn step(status: &Status, node: &Node, is_supervised: bool) -> Result<Option<Step>, Obstacle> {
+    let process = process(status, node)?;
+    if process.version_on_disk.as_ref() == Some(&process.version) {
+        return check_ready(node.node, process).map(|()| None);
+    }
+    if !process.draining {
+        check_ready(node.node, process)?;
+    }
+    check_comes_back(status, node.node, process, is_supervised)?;
+    if process.level_on_disk == Some(Level::BASE) {
+        return Err(Obstacle::LegacyOnDisk(node.node));
+    }
+    Ok(process.version_on_disk.clone().map(|to| Step {
+        node: node.node,
+        leads: node.leads,
+        from: process.version.clone(),
+        to,
+        instance: process.instance.clone(),
+        catch_up_to: status.nodes.iter().filter_map(|node| node.applied).max(),
+        drain: Duration::from_secs(process.drain_seconds),
+    }))
+}
+
+fn compare_disks(status: &Status) -> Option<Obstacle> {
+    let program = |node: &Node| {
+        let process = node.process.as_ref()?;
+        let release = release(process.version_on_disk.as_ref()?);
+        Some((node.node, format!("{release} ({})", process.commit_on_disk.as_ref()?)))
+    };
+    let programs: Vec<_> = status.nodes.iter().filter_map(program).collect();
+    let (_, first) = programs.first()?;
+    programs.iter().any(|(_, program)| program != first).then(|| {
+        let each = programs.iter().map(|(node, program)| format!("node {node} has {program}"));
+        Obstacle::DisksDiffer(each.collect::<Vec<_>>().join(", "))
+    })
+}
+
+/// The process of a node, if it is safe to restart it now.
+pub(crate) fn check_restart(
+    status: &Status,
+    id: u16,
+    is_supervised: bool,
+) -> Result<&ProcessStatus, Obstacle> {
+    let node = member(status, id)?;
+    let process = process(status, node)?;
+    if process.draining {
+        return Ok(process);
+    }
+    check_comes_back(status, id, process, is_supervised)?;
+    if status.change.is_some() {
+        return Err(Obstacle::VotersChange);
+    }
+    let others = status.nodes.iter().filter(|other| other.node != id && is_voter(other));
+    let keeps_quorum = others.filter(|other| serves(other)).count() * 2 > voters(status);
+    // Fewer than three voters have no quorum during any restart.
+    if is_voter(node) && voters(status) >= 3 && !keeps_quorum {
+        return Err(Obstacle::Quorum(id));
+    }
+    Ok(process)
+}
+
+/// The new instance of a step's node, once it has the new version, is ready and has caught up.
+pub(super) fn check_done(status: &Status, step: &Step) -> Result<String, Obstacle> {
+    let node = member(status, step.node)?;
+    let process = process(status, node).map_err(|obstacle| match obstacle {
+        // The link to a process that has just ended looks the same.
+        Obstacle::Legacy(node) => Obstacle::Unreached(node),
+        other => other,
+    })?;
+    if process.instance == step.instance {
+        return Err(Obstacle::StillRuns(step.node));
+    }
+    if process.version != step.to {
+        return Err(Obstacle::WrongVersion { node: step.node, version: process.version.clone() });
+    }
+    check_ready(step.node, process)?;
+    if node.applied < step.catch_up_to {
+        return Err(Obstacle::Behind(step.node));
+    }
+    Ok(process.instance.clone())
+}
+
+fn check_comes_back(
+    status: &Status,
+    node: u16,
+    process: &ProcessStatus,
+    is_supervised: bool,
+) -> Result<(), Obstacle> {
+    let Some(highest) = process.level_on_disk else {
+        let reason = process.error_on_disk.clone().unwrap_or_default();
+        return Err(Obstacle::Unusable { node, reason });
+    };
+    let current = status.level.as_ref().map_or(Level::BASE, |level| level.current);
+    if highest < current {
+        return Err(Obstacle::LevelTooLow { node, highest, current });
+    }
+    if process.supervisor == Supervisor::Unknown && !is_supervised {
+        return Err(Obstacle::Unsupervised(node));
+    }
+    Ok(())
+}
+
+fn check_ready(node: u16, process: &ProcessStatus) -> Result<(), Obstacle> {
+    process.not_ready.clone().map_or(Ok(()), |reason| Err(Obstacle::NotReady { node, reason }))
+}
+
+fn member(status: &Status, id: u16) -> Result<&Node, Obstacle> {
+    status.nodes.iter().find(|node| node.node == id).ok_or(Obstacle::NoSuchNode(id))
+}
+
+fn process<'n>(status: &Status, node: &'n Node) -> Result<&'n ProcessStatus, Obstacle> {
+    let admits_legacy = status.level.as_ref().is_none_or(|level| level.current == Level::BASE);
+    match &node.process {
+        Some(process) => Ok(process),
+        None if !node.linked => Err(Obstacle::Unreached(node.node)),
+        None if admits_legacy && node.program.is_none() => Err(Obstacle::Legacy(node.node)),
+        None => Err(Obstacle::Silent(node.node)),
+    }
+}
+
+pub(super) fn serves(node: &Node) -> bool {
+    node.process.as_ref().is_some_and(|process| process.not_ready.is_none())
+}
+
+pub(super) fn voters(status: &Status) -> usize {
+    status.nodes.iter().filter(|node| is_voter(node)).count()
+}
+
+fn is_voter(node: &Node) -> bool {
+    node.role == "voter"
+}
