@@ -1,0 +1,89 @@
+//! `stoa invite`: a link that takes one person into a call.
+
+use std::{io::Write as _, path::PathBuf};
+
+use anyhow::{Context as _, ensure};
+use gateway::auth::{Keys, Token};
+use proto::room::model::NAME_BYTES_MAX;
+use reqwest::Url;
+
+use crate::{cli::reached_here, clock::log_time, config::Config};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// The room's name.
+    #[arg(value_parser = parse_name)]
+    room: String,
+    /// The guest's display name [default: the page asks].
+    #[arg(long, value_parser = parse_name)]
+    name: Option<String>,
+    /// Where browsers reach the node [default: its HTTPS address, else localhost].
+    #[arg(long, value_parser = parse_url)]
+    url: Option<Url>,
+    /// Seconds until the link expires.
+    #[arg(long, default_value_t = 24 * 3600)]
+    valid_for: u32,
+    /// Use the development key.
+    #[arg(long)]
+    dev: bool,
+    /// Configuration file with the keys.
+    #[arg(long, env = "STOA_CONFIG")]
+    config: Option<PathBuf>,
+}
+
+/// Prints the link on standard output, and hints on standard error.
+pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
+    let config = Config::for_command(args.config.as_deref(), args.dev)?;
+    let proxy = Some(config.cluster.http.clone()).filter(|url| url.starts_with("https://"));
+    let public = args.url.clone().map(String::from).or_else(|| config.tls.public_url()).or(proxy);
+    let (local, port) = (reached_here(config.http()), config.http().port());
+    let mut link = parse_url(&public.clone().unwrap_or_else(|| format!("localhost:{port}")))?;
+    let name = args.name.iter().map(|name| ("name", name));
+    link.query_pairs_mut().append_pair("room", &args.room).extend_pairs(name);
+    // Browsers do not send the fragment, so the page's address leaves no token in access logs.
+    link.set_fragment(Some(&format!("token={}", token(args, &config)?)));
+    writeln!(std::io::stdout(), "{link}")?;
+    let mut hints = std::io::stderr();
+    writeln!(hints, "The link is for one person: run this again for the next.")?;
+    if public.is_none() && !config.dev {
+        writeln!(
+            hints,
+            "Without TLS, cameras work only at localhost. On another computer, first:"
+        )?;
+        writeln!(hints, "    ssh -L {port}:{local} USER@THIS-SERVER")?;
+    }
+    Ok(())
+}
+
+/// A token with a random identity: a second join under one identity would replace the first.
+fn token(args: &Args, config: &Config) -> anyhow::Result<String> {
+    let mut random = [0; 8];
+    aws_lc_rs::rand::fill(&mut random).context("drawing an identity")?;
+    let identity = format!("guest-{:016x}", u64::from_le_bytes(random));
+    let expiry = log_time().as_secs() + u64::from(args.valid_for);
+    let mut token = Token::join(&identity, &args.room, expiry);
+    token.name = Some(args.name.as_deref().unwrap_or("Guest").to_owned());
+    // The page sets the name that the guest types.
+    token.video.get_or_insert_default().can_update_own_metadata = Some(true);
+    Keys::from_iter(config.keys.clone()).sign(None, &token).context("signing the token")
+}
+
+/// Collapses white space, as the page does.
+fn parse_name(text: &str) -> anyhow::Result<String> {
+    let name = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    ensure!((1..=NAME_BYTES_MAX).contains(&name.len()), "a name has 1 to {NAME_BYTES_MAX} bytes");
+    Ok(name)
+}
+
+/// Without a scheme, a domain means HTTPS, and localhost or an IP address HTTP.
+fn parse_url(text: &str) -> anyhow::Result<Url> {
+    let text = text.trim();
+    if !text.contains("://") {
+        let plain = Url::parse(&format!("http://{text}"))?;
+        let is_domain = plain.domain().is_some_and(|domain| domain != "localhost");
+        return if is_domain { parse_url(&format!("https://{text}")) } else { Ok(plain) };
+    }
+    let url = Url::parse(text)?;
+    ensure!(["http", "https"].contains(&url.scheme()), "it must begin with http:// or https://");
+    Ok(url)
+}
