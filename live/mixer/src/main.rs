@@ -44,9 +44,12 @@ fn main() -> anyhow::Result<()> {
     ffmpeg_next::log::set_level(ffmpeg_next::log::Level::Fatal);
     // Files can only be opened before entering the sandbox.
     let fonts = Fonts::open();
-    // An unsandboxed egress is better than none, but the operator should know.
     if let Err(error) = sandbox::enter() {
-        tracing::warn!(%error, "sandbox unavailable: untrusted media is decoded unconfined");
+        if sandbox::is_required() {
+            tracing::error!("sandbox unavailable, and MIXER_SANDBOX requires it: {error:#}");
+            return Err(error);
+        }
+        tracing::error!("sandbox unavailable, untrusted media is decoded unconfined: {error:#}");
     }
     let mode = std::env::args().nth(1).unwrap_or_default();
     if mode == "opus" {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use rustix::process::{Resource, Rlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use seccompiler::{
     BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter,
     SeccompRule,
@@ -61,10 +61,21 @@ const ALLOWED: &[i64] = &[
 /// # Errors
 /// The kernel refuses: it is too old, or built without seccomp filters.
 pub(crate) fn enter() -> anyhow::Result<()> {
-    let bound = |most| Rlimit { current: Some(most), maximum: Some(most) };
-    setrlimit(Resource::Data, bound(DATA_BYTES_MAX)).context("cannot bound memory")?;
-    setrlimit(Resource::Core, bound(0)).context("cannot forbid core dumps")?;
+    lower_limit(Resource::Data, DATA_BYTES_MAX).context("cannot bound memory")?;
+    lower_limit(Resource::Core, 0).context("cannot forbid core dumps")?;
     apply_seccomp()
+}
+
+/// Whether the worker must not run unconfined. The unit and the image set `MIXER_SANDBOX=required`;
+/// a misspelt value means the same.
+pub(crate) fn is_required() -> bool {
+    std::env::var("MIXER_SANDBOX").is_ok_and(|value| !value.trim().eq_ignore_ascii_case("optional"))
+}
+
+/// A hard limit that is lower already stays: raising it would fail.
+fn lower_limit(resource: Resource, max: u64) -> rustix::io::Result<()> {
+    let max = Some(getrlimit(resource).maximum.map_or(max, |hard| hard.min(max)));
+    setrlimit(resource, Rlimit { current: max, maximum: max })
 }
 
 /// Applies the seccomp filter to this thread and those it starts. This also sets `no_new_privs`.

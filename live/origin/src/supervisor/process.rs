@@ -1,6 +1,6 @@
 //! A child process that speaks the worker protocol, and non-blocking pipes to it.
 
-use std::{io, path::Path, process::Stdio};
+use std::{env, io, path::Path, process::Stdio};
 
 use bytes::BytesMut;
 use live_core::worker_protocol::{self, FromMixer, WireError};
@@ -39,22 +39,28 @@ pub struct WorkerProcess {
 }
 
 impl WorkerProcess {
-    /// Starts a worker. If it works for an egress, its standard error is logged.
+    /// Starts a worker. Its standard error is logged. It inherits neither the capability to bind
+    /// low ports nor the variables that may hold secrets.
     ///
     /// # Errors
     /// The program cannot be started.
     pub fn start(program: &Path, args: &[&str], egress: Option<&EgressId>) -> io::Result<Self> {
+        // The set is this thread's, and only matters to `exec`. Kernels without one refuse.
+        #[cfg(target_os = "linux")]
+        let _ = rustix::thread::clear_ambient_capability_set();
         let mut child = Command::new(program)
+            .env_clear()
+            .envs(env::vars_os().filter(|(name, _)| !may_be_secret(&name.to_string_lossy())))
             .args(args)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(if egress.is_some() { Stdio::piped() } else { Stdio::null() })
+            .stderr(Stdio::piped())
             .kill_on_drop(true)
             .spawn()?;
         let closed = || io::Error::other("the worker has no pipes");
         let stdout = child.stdout.take().ok_or_else(closed)?;
-        if let Some((stderr, egress)) = child.stderr.take().zip(egress) {
-            tokio::spawn(log(stderr, egress.to_string()));
+        if let Some(stderr) = child.stderr.take() {
+            tokio::spawn(log(stderr, egress.map(EgressId::to_string)));
         }
         Ok(Self {
             stdin: child.stdin.take(),
@@ -136,11 +142,20 @@ impl WorkerProcess {
     }
 }
 
-/// Logs a worker's standard error.
-async fn log(stderr: ChildStderr, egress: String) {
+fn may_be_secret(variable: &str) -> bool {
+    ["STOA_", "AWS_"].iter().any(|prefix| variable.to_ascii_uppercase().starts_with(prefix))
+}
+
+/// Logs a worker's standard error. Its errors stay errors; the rest matters only for an egress.
+async fn log(stderr: ChildStderr, egress: Option<String>) {
     let mut lines = BufReader::new(stderr).lines();
     while let Ok(Some(line)) = lines.next_line().await {
         let end = line.floor_char_boundary(LOG_LINE_BYTES_MAX);
-        tracing::info!(egress, "mixer: {}", line.get(..end).unwrap_or_default());
+        let line = line.get(..end).unwrap_or_default();
+        if line.split_whitespace().nth(1) == Some("ERROR") {
+            tracing::error!(egress, "mixer: {line}");
+        } else if egress.is_some() {
+            tracing::info!(egress, "mixer: {line}");
+        }
     }
 }
