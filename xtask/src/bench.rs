@@ -100,7 +100,6 @@ fn media(args: &[String]) -> Result<()> {
 
 fn links(args: &[String]) -> Result<()> {
     needs::packages(For::Test)?;
-    needs::pages()?;
     needs::npm_packages("tests")?;
     let stoa = production()?;
     let chaos = Path::new(&stoa).with_file_name("stoa-chaos");
@@ -114,7 +113,6 @@ fn relay(args: &[String]) -> Result<()> {
     needs::python_packages()?;
     let mut bench = command("node", &["tests/bench/relay.mjs"]);
     if !args.iter().any(|word| word.starts_with("--programs")) {
-        needs::pages()?;
         bench.env("STOA", production()?);
     }
     run(bench.args(args))
@@ -123,7 +121,7 @@ fn relay(args: &[String]) -> Result<()> {
 /// Builds every program for production, and returns where the node's is. Always all of them: cargo
 /// would build what they share again for each choice.
 fn production() -> Result<String> {
-    let packages = ["node", "live-mixer", "loadgen", "chaos"];
+    let packages = ["stoa", "live-mixer", "loadgen", "chaos"];
     let packages = packages.iter().flat_map(|package| ["--package", package]);
     run(cargo(&["build", "--locked", "--release"]).args(packages))?;
     Ok(up::stoa(true))
@@ -132,7 +130,6 @@ fn production() -> Result<String> {
 /// Builds the program for production and has one of the tests' scripts measure it with a browser.
 fn by_browser(script: &str, args: &[String]) -> Result<()> {
     needs::packages(For::Test)?;
-    needs::pages()?;
     needs::npm_packages("tests")?;
     let stoa = production()?;
     let mut bench = npm("tests", &["run", "--silent", script, "--"]);

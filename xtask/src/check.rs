@@ -39,6 +39,7 @@ struct Step {
 /// The steps that run only when everything is asked for.
 const THOROUGH: &str = "thorough";
 const UPGRADE: &str = "upgrade";
+const DEPLOY: &str = "deploy";
 
 /// What a step does.
 #[derive(Clone, Copy)]
@@ -62,6 +63,7 @@ const STEPS: &[Step] = &[
     Step { name: "released", needed: false, work: Work::Beside("unit", released) },
     Step { name: THOROUGH, needed: false, work: Work::Own(thorough) },
     Step { name: UPGRADE, needed: false, work: Work::Own(upgrade) },
+    Step { name: DEPLOY, needed: false, work: Work::Own(deploy) },
     Step { name: "clippy", needed: false, work: Work::Beside("e2e", || idly(&clippy())) },
     Step { name: "doc", needed: false, work: Work::Beside("e2e", || idly(&doc())) },
 ];
@@ -89,7 +91,7 @@ pub(crate) fn check(only: &[String], all: bool) -> Result<()> {
         bail!("there is no step {unknown}; the steps are {}", names.join(", "));
     }
     let chosen = |step: &&Step| match only {
-        [] => all || ![THOROUGH, UPGRADE].contains(&step.name),
+        [] => all || ![THOROUGH, UPGRADE, DEPLOY].contains(&step.name),
         only => only.iter().any(|name| name == step.name),
     };
     let steps: Vec<&'static Step> = STEPS.iter().filter(chosen).collect();
@@ -210,13 +212,14 @@ impl Results {
 
 fn install(_: &mut Results) -> Result<()> {
     needs::packages(For::Test)?;
-    needs::pages()?;
+    needs::npm_packages("web")?;
     needs::npm_packages("tests")?;
     needs::python_packages()
 }
 
 fn web(results: &mut Results) -> Result<()> {
     run(&mut npm("web", &["run", "check"]))?;
+    run(&mut npm("web", &["run", "build", "--", "--check"]))?;
     results.run(&mut npm("web", &["test"]))
 }
 
@@ -259,6 +262,15 @@ fn upgrade(results: &mut Results) -> Result<()> {
     let previous = released::program(released::PREVIOUS)?;
     let test = ["--test", "--test-reporter=spec", "tests/released/upgrade.test.mjs"];
     results.run(command("node", &test).env("STOA", up::stoa(false)).env("RELEASED", previous))
+}
+
+/// Packages, images and the chart are installed and run.
+fn deploy(results: &mut Results) -> Result<()> {
+    needs::packages(For::Deploy)?;
+    let server = "--include=systemd,systemd-sysv,dbus,ca-certificates,iproute2,sudo";
+    needs::debian_root("server", &["--variant=minbase", server])?;
+    let path = needs::deploy_tools()?;
+    results.run(npm("tests", &["run", DEPLOY]).env("STOA", up::stoa(false)).env("PATH", path))
 }
 
 /// The long searches, and the tests of calls with their participants spread over three nodes.

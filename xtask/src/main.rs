@@ -7,6 +7,7 @@
 //! - [`slowest`]: which tests and crates took the longest
 //! - [`tidy`]: the rules of the workspace as tests
 //! - [`release`]: the programs as they are given out
+//! - [`package`]: Debian packages, archives and images of them
 //! - [`released`]: programs of earlier releases
 //! - [`reference`](mod@reference): the generated pages of errors and metrics
 //! - [`mod@bench`]: benchmarks, with machine and commit beside the figures
@@ -18,6 +19,7 @@ mod bench;
 mod check;
 mod fuzz;
 mod needs;
+mod package;
 mod reference;
 mod release;
 mod released;
@@ -42,14 +44,17 @@ struct Args {
 #[derive(Subcommand)]
 enum Task {
     /// Installs what is missing, builds, and runs one node with the demo page on port 7880.
-    Up {
+    Up(up::Up),
+    /// Installs the mixer's libraries and builds it; `up` runs this while the node serves.
+    Mixer {
         /// Builds with optimisation for production instead of quickly.
         #[arg(long)]
         release: bool,
-        /// Passed to `stoa serve --dev`.
-        #[arg(last = true)]
-        serve: Vec<String>,
     },
+    /// Builds web/ into gateway/pages, which is committed and embedded in the program.
+    Pages,
+    /// Makes Debian packages, an archive, images, the chart and their checksums.
+    Package(package::Options),
     /// Makes the programs as they are given out, in target/dist: compiled, watched at work, and
     /// compiled again for that work.
     Release,
@@ -108,7 +113,10 @@ enum Task {
 
 fn main() -> ExitCode {
     let done = match Args::parse().task {
-        Task::Up { release, serve } => up::up(release, &serve),
+        Task::Up(options) => up::up(&options),
+        Task::Mixer { release } => up::mixer(release),
+        Task::Pages => pages(),
+        Task::Package(options) => package::package(&options),
         Task::Release => release::release(),
         Task::Released { commit } => released::program(&commit).map(drop),
         Task::Test { only, all } => check::check(&only, all),
@@ -128,4 +136,9 @@ fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+fn pages() -> anyhow::Result<()> {
+    needs::npm_packages("web")?;
+    run::run(&mut run::npm("web", &["run", "build"]))
 }

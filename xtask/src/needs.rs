@@ -1,6 +1,8 @@
-//! System, npm and Python dependencies: the list with its reasons, and their installation.
+//! System, conda, npm and Python dependencies: the list with its reasons, and their installation.
 
 use std::{
+    env,
+    ffi::OsString,
     fs,
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -9,13 +11,21 @@ use std::{
 
 use anyhow::{Context, Result, bail};
 
-use crate::run::{at, command, npm, output, run, say};
+use crate::run::{at, command, npm, output, run, say, target};
 
 /// For what a package is needed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum For {
     /// Building and running a node.
     Up,
+    /// Building and running the mixer.
+    Mixer,
+    /// Making Debian packages; the tests need the same.
+    Deb,
+    /// Making container images.
+    Image,
+    /// Running packages and images in containers.
+    Deploy,
     /// Making the programs for production; the tests need the same.
     Release,
     /// Running every test.
@@ -31,22 +41,22 @@ struct Package(&'static str, For, &'static str);
 const PACKAGES: &[Package] = &[
     Package("gcc", For::Up, "the linker of Rust programs, and the C parts of aws-lc and mimalloc"),
     Package("libc6-dev", For::Up, "C headers for the same"),
-    Package("libclang-dev", For::Up, "reads FFmpeg's headers for the mixer"),
-    Package("pkg-config", For::Up, "finds the libraries below"),
-    Package("libavcodec-dev", For::Up, "codecs of the mixer"),
-    Package("libavformat-dev", For::Up, "headers that those of the codecs name"),
-    Package("libswscale-dev", For::Up, "scales video in the mixer"),
-    Package("libswresample-dev", For::Up, "resamples audio there"),
-    Package("libopus-dev", For::Up, "audio of the mixer"),
-    Package("g++", For::Up, "compiles OpenH264 for the mixer, and libFuzzer's runtime"),
+    Package("libclang-dev", For::Mixer, "reads FFmpeg's headers for the mixer"),
+    Package("pkg-config", For::Mixer, "finds the libraries below"),
+    Package("libavcodec-dev", For::Mixer, "codecs of the mixer"),
+    Package("libavformat-dev", For::Mixer, "headers that those of the codecs name"),
+    Package("libswscale-dev", For::Mixer, "scales video in the mixer"),
+    Package("libswresample-dev", For::Mixer, "resamples audio there"),
+    Package("libopus-dev", For::Mixer, "audio of the mixer"),
+    Package("g++", For::Mixer, "compiles OpenH264 for the mixer, and libFuzzer's runtime"),
     Package(
         "nasm",
-        For::Up,
+        For::Mixer,
         "makes OpenH264 three times as fast; it is compiled without if missing",
     ),
     // Debian's larger fonts for these languages take 90 MB, its smaller one has no Korean.
-    Package("fonts-wqy-microhei", For::Up, "names in Chinese, Japanese and Korean in mixes"),
-    Package("fonts-freefont-ttf", For::Up, "those in Hebrew, Arabic, Thai and scripts of India"),
+    Package("fonts-wqy-microhei", For::Mixer, "names in Chinese, Japanese and Korean in mixes"),
+    Package("fonts-freefont-ttf", For::Mixer, "those in Hebrew, Arabic, Thai and scripts of India"),
     Package("chromium", For::Test, "the first of two browsers in every room test"),
     Package("firefox-esr", For::Test, "the second, driven over WebDriver BiDi"),
     Package("python3", For::Test, "the Python client SDK, and the GStreamer sender"),
@@ -82,7 +92,21 @@ const PACKAGES: &[Package] = &[
     Package("libfaketime", For::Test, "shifts the clock of one node"),
     Package("prometheus", For::Test, "promtool, which checks metrics and the manual's alerts"),
     Package("xz-utils", For::Test, "unpacks the data that a released version stored"),
+    Package("systemd", For::Test, "systemd-analyze, which checks the unit"),
+    Package("dpkg-dev", For::Deb, "finds the packages of the libraries that programs link"),
+    Package("mmdebstrap", For::Image, "makes Debian file systems without an image registry"),
+    Package("buildah", For::Image, "builds images without a daemon"),
+    Package("curl", For::Deploy, "calls pods in the chart's test"),
+    Package("umoci", For::Deploy, "unpacks images"),
+    Package("skopeo", For::Deploy, "reads image archives as Docker and Podman do"),
+    Package("systemd-container", For::Deploy, "systemd-nspawn, which runs them and boots a server"),
 ];
+
+/// What the deployment tests need and Debian 12 lacks.
+const CONDA_PACKAGES: [&str; 6] =
+    ["docker-compose", "etcd", "go", "kubernetes-client", "kubernetes-helm", "kubernetes-server"];
+/// Let's Encrypt's test server. Debian's version has no renewal information (ARI).
+const PEBBLE: &str = "github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3";
 
 /// Services that Debian starts when it installs their package. Tests run private instances.
 const SERVICES: [&str; 3] = ["haproxy", "nginx", "prometheus"];
@@ -96,7 +120,10 @@ pub(crate) fn packages(purpose: For) -> Result<()> {
     let is_wanted = |of: For| match of {
         For::Up => true,
         For::Release => matches!(purpose, For::Release | For::Test),
-        For::Test | For::Fuzz => of == purpose,
+        For::Mixer => matches!(purpose, For::Mixer | For::Release | For::Test | For::Fuzz),
+        For::Deb => matches!(purpose, For::Deb | For::Test),
+        For::Image => matches!(purpose, For::Image | For::Deploy),
+        For::Test | For::Fuzz | For::Deploy => of == purpose,
     };
     let wanted = PACKAGES.iter().filter(|package| is_wanted(package.1));
     let missing: Vec<&Package> = wanted.filter(|package| !is_installed(package.0)).collect();
@@ -142,16 +169,20 @@ fn is_installed(package: &str) -> bool {
 
 /// Whether a program is on the path.
 fn exists(program: &str) -> bool {
-    let Some(path) = std::env::var_os("PATH") else {
+    let Some(path) = env::var_os("PATH") else {
         return false;
     };
-    std::env::split_paths(&path).any(|folder| folder.join(program).is_file())
+    env::split_paths(&path).any(|folder| folder.join(program).is_file())
+}
+
+/// Whether packages can be installed without asking for a password.
+pub(crate) fn is_root() -> bool {
+    output(&mut command("id", &["-u"])).is_ok_and(|uid| uid.trim() == "0")
 }
 
 /// The command, run by root: as it is, or by sudo.
 fn as_root(words: &[&str], names: &[&str]) -> Result<Command> {
-    let uid = output(&mut command("id", &["-u"]))?;
-    if uid.trim() == "0" {
+    if is_root() {
         let (program, rest) = words.split_first().context("no command")?;
         return Ok(command(program, rest));
     }
@@ -184,18 +215,44 @@ pub(crate) fn npm_packages(folder: &str) -> Result<()> {
     run(&mut npm(folder, &["ci", "--ignore-scripts", "--no-audit", "--no-fund"]))
 }
 
-/// Builds the pages, unless they are newer than everything they are made of.
+/// Installs [`CONDA_PACKAGES`] and [`PEBBLE`] unless they are there; returns a `PATH` with them.
 ///
 /// # Errors
 ///
-/// npm is missing or fails.
-pub(crate) fn pages() -> Result<()> {
-    npm_packages("web")?;
-    let built = modified(&at("web/dist/index.html"));
-    if built.is_some() && built > newest(&at("web"))? {
-        return Ok(());
+/// micromamba is missing or fails.
+pub(crate) fn deploy_tools() -> Result<OsString> {
+    let prefix = target().join("tools");
+    let (stamp, wanted) = (prefix.join("installed"), CONDA_PACKAGES.join(" ") + " " + PEBBLE);
+    if !fs::read_to_string(&stamp).is_ok_and(|installed| installed == wanted) {
+        if !exists("micromamba") {
+            bail!("micromamba was not found: it is needed to install {wanted}");
+        }
+        let create = ["create", "-y", "-q", "--override-channels", "-c", "conda-forge", "-p"];
+        run(command("micromamba", &create).arg(&prefix).args(CONDA_PACKAGES))?;
+        let mut go = command(&prefix.join("bin/go").to_string_lossy(), &["install", PEBBLE]);
+        run(go.env("GOBIN", prefix.join("bin")).env("CGO_ENABLED", "0").env_remove("GOROOT"))?;
+        fs::write(stamp, wanted)?;
     }
-    run(&mut npm("web", &["run", "build"]))
+    let path = env::var_os("PATH").unwrap_or_default();
+    Ok(env::join_paths([prefix.join("bin")].into_iter().chain(env::split_paths(&path)))?)
+}
+
+/// Bootstraps a Debian 12 file system into `target/roots/NAME.tar` unless it is there.
+///
+/// # Errors
+///
+/// mmdebstrap fails.
+pub(crate) fn debian_root(name: &str, options: &[&str]) -> Result<PathBuf> {
+    let roots = target().join("roots");
+    let (root, partial) = (roots.join(format!("{name}.tar")), roots.join("partial.tar"));
+    if !root.exists() {
+        fs::create_dir_all(&roots)?;
+        // It copies these two from the machine that it runs on.
+        let anonymous = r#"--customize-hook=truncate -s0 "$1/etc/hostname" "$1/etc/resolv.conf""#;
+        run(command("mmdebstrap", options).args([anonymous, "bookworm"]).arg(&partial))?;
+        fs::rename(partial, &root)?;
+    }
+    Ok(root)
 }
 
 /// Makes the Python environment in tests/.venv with the packages that are pinned, unless it is
@@ -219,24 +276,4 @@ pub(crate) fn python_packages() -> Result<()> {
 /// When a file was last changed; `None`: there is none.
 fn modified(path: &Path) -> Option<SystemTime> {
     fs::metadata(path).and_then(|data| data.modified()).ok()
-}
-
-/// The newest change in a folder of sources, what is installed and built aside.
-fn newest(folder: &Path) -> Result<Option<SystemTime>> {
-    let mut newest = None;
-    for entry in
-        fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?
-    {
-        let path: PathBuf = entry?.path();
-        let name = path.file_name().unwrap_or_default();
-        let change = if !path.is_dir() {
-            modified(&path)
-        } else if ["node_modules", "dist", "build"].iter().any(|skipped| name == *skipped) {
-            None
-        } else {
-            self::newest(&path)?
-        };
-        newest = newest.max(change);
-    }
-    Ok(newest)
 }

@@ -14,13 +14,13 @@ use crate::{
 };
 
 /// Where they are put, below the root.
-const OUT: &str = "target/dist";
+pub(crate) const OUT: &str = "target/dist";
 /// Where they are made.
 const WORKSHOP: &str = "target/pgo";
 /// Packages and the programs in them. The load generator comes along: it has to make the work, and
 /// operators like to try a cluster out.
 const PROGRAMS: [(&str, &str); 3] =
-    [("node", "stoa"), ("live-mixer", "stoa-mixer"), ("loadgen", "stoa-loadgen")];
+    [("stoa", "stoa"), ("live-mixer", "stoa-mixer"), ("loadgen", "stoa-loadgen")];
 
 /// What the node does while it is watched, as commands of the load generator. Whatever is not done
 /// here is compiled as if it were rare; of the mixer nothing is, it spends its time in FFmpeg.
@@ -39,7 +39,6 @@ const WORK: [&str; 5] = [
 /// Something that is needed is missing, or does not compile or work.
 pub(crate) fn release() -> Result<()> {
     needs::packages(For::Release)?;
-    needs::pages()?;
     let host = host()?;
     let tools = tools(&host)?;
     let (seen, profile) = (at(WORKSHOP).join("raw"), at(WORKSHOP).join("profile"));

@@ -22,7 +22,7 @@ pub(crate) fn program(commit: &str) -> Result<PathBuf> {
         run(command("git", &["archive", commit, "--output"]).arg(&archive))
             .context("a shallow clone needs `git fetch --unshallow`")?;
         run(command("tar", &["-xf"]).arg(&archive).current_dir(&source))?;
-        run(cargo(&["build", "--locked", "--package", "node", "--bin", "stoa"])
+        run(cargo(&["build", "--locked", "--bin", "stoa"])
             .env("CARGO_TARGET_DIR", &built)
             .current_dir(&source))?;
         fs::rename(built.join("debug/stoa"), &program)?;

@@ -22,7 +22,7 @@ pub(crate) fn at(path: &str) -> PathBuf {
 
 /// The folder that cargo builds in.
 pub(crate) fn target() -> PathBuf {
-    std::env::var("CARGO_TARGET_DIR").map_or_else(|_| at("target"), Into::into)
+    at(std::env::var("CARGO_TARGET_DIR").as_deref().unwrap_or("target"))
 }
 
 /// Prints a line. A closed output is nobody's concern.

@@ -1,35 +1,74 @@
 //! One node with the demo page, from a bare machine.
 
-use std::os::unix::process::CommandExt;
+use std::{env, os::unix::process::CommandExt, path::Path, process::Command};
 
 use anyhow::{Context, Result};
+use clap::Args;
 
 use crate::{
     needs::{self, For},
     run::{cargo, command, run, say, target},
 };
 
+const MIXER: &str = "stoa-mixer";
+const MIXER_VARIABLE: &str = "STOA_EGRESS__WORKER";
+
+/// What to build, and how to run it.
+#[derive(Args)]
+pub(crate) struct Up {
+    /// Builds with optimisation for production instead of quickly.
+    #[arg(long)]
+    release: bool,
+    /// Leaves out the mixer and its libraries, which only compositing and transcoding need.
+    #[arg(long)]
+    no_mixer: bool,
+    /// Passed to `stoa serve --dev`.
+    #[arg(last = true)]
+    serve: Vec<String>,
+}
+
 /// Installs what is missing, builds, and becomes `stoa serve --dev`, so that signals reach the node
-/// itself.
-pub(crate) fn up(release: bool, serve: &[String]) -> Result<()> {
-    needs::packages(For::Up)?;
-    needs::pages()?;
-    let stoa = build(release)?;
-    say(&format!("the page will be at http://127.0.0.1:{}/ ; Ctrl-C stops the node", port(serve)));
+/// itself. The mixer is built meanwhile.
+pub(crate) fn up(Up { release, no_mixer, serve }: &Up) -> Result<()> {
+    // sudo asks for its password at the start, not in the middle of the node's log.
+    needs::packages(if *no_mixer || needs::is_root() { For::Up } else { For::Mixer })?;
+    run(&mut cargo_build("stoa", *release))?;
+    let stoa = stoa(*release);
     let mut node = command(&stoa, &["serve", "--dev"]);
-    node.args(serve);
-    Err(node.exec()).with_context(|| format!("cannot start {stoa}"))
+    if !no_mixer {
+        // The node looks beside itself only when it starts.
+        let mixer = Path::new(&stoa).with_file_name(MIXER);
+        if !mixer.exists() && env::var_os(MIXER_VARIABLE).is_none() {
+            node.env(MIXER_VARIABLE, mixer);
+            say("compositing and transcoding will work once the mixer is built, in a few minutes");
+        }
+        let mut build = command("nice", &["-n", "19"]);
+        build.arg(env::current_exe()?).arg("mixer").args(release.then_some("--release"));
+        build.spawn().context("cannot start the mixer's build")?;
+    }
+    say(&format!("the page will be at http://127.0.0.1:{}/ ; Ctrl-C stops the node", port(serve)));
+    Err(node.args(serve).exec()).with_context(|| format!("cannot start {stoa}"))
+}
+
+/// Installs the mixer's libraries and builds it.
+pub(crate) fn mixer(release: bool) -> Result<()> {
+    needs::packages(For::Mixer)?;
+    run(cargo_build(MIXER, release).arg("--quiet"))?;
+    say("the mixer is built");
+    Ok(())
 }
 
 /// Builds the program and its mixer, and returns where the program is.
 pub(crate) fn build(release: bool) -> Result<String> {
-    // The mixer is a program of its own, which the node finds beside itself.
-    let mut args = vec!["build", "--locked", "--package", "node", "--package", "live-mixer"];
-    if release {
-        args.push("--release");
-    }
-    run(&mut cargo(&args))?;
+    run(cargo_build("stoa", release).args(["--bin", MIXER]))?;
     Ok(stoa(release))
+}
+
+/// Builds one program with the features of the whole workspace, so that the next program and the
+/// tests reuse its crates.
+fn cargo_build(program: &str, release: bool) -> Command {
+    let last = if release { "--release" } else { "--example=dev_features" };
+    cargo(&["build", "--locked", "--workspace", "--bin", program, last])
 }
 
 /// Where the program is once it was built.

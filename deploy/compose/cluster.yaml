@@ -1,0 +1,29 @@
+# Three nodes on one machine, at ports 7880, 7980 and 8080, to try failover and upgrades. They form a cluster by
+# themselves. Set CLUSTER_SECRET in `.env`, besides what compose.yaml needs.
+name: stoa-cluster
+
+x-node: &node
+  extends: { file: compose.yaml, service: stoa }
+
+x-cluster: &cluster
+  STOA_CLUSTER__PEERS: ${NODE_IP}:7890,${NODE_IP}:7990,${NODE_IP}:8090
+  STOA_CLUSTER__SECRET: ${CLUSTER_SECRET:?the output of openssl rand -hex 32}
+
+services:
+  a:
+    <<: *node
+    environment: { <<: *cluster, STOA_PORT_BASE: 7880 }
+    volumes: [data-a:/data]
+  b:
+    <<: *node
+    environment: { <<: *cluster, STOA_PORT_BASE: 7980 }
+    volumes: [data-b:/data]
+  c:
+    <<: *node
+    environment: { <<: *cluster, STOA_PORT_BASE: 8080 }
+    volumes: [data-c:/data]
+
+volumes:
+  data-a:
+  data-b:
+  data-c:

@@ -1,0 +1,21 @@
+# One node. Set IMAGE, API_SECRET and NODE_IP in `.env` beside this file: see docs/install.md.
+name: stoa
+
+services:
+  stoa:
+    image: ${IMAGE:?the name that docker load printed}
+    # Clients send media straight to the node's UDP ports.
+    network_mode: host
+    environment:
+      STOA_KEYS: "backend: ${API_SECRET:?the output of openssl rand -hex 32}"
+      STOA_RTC__NODE_IPS: ${NODE_IP:?the address at which clients reach this machine}
+      STOA_DRAIN_S: 60
+    volumes: [data:/data]
+    stop_grace_period: 90s
+    restart: unless-stopped
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: [no-new-privileges:true]
+
+volumes:
+  data:

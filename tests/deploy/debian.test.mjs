@@ -1,0 +1,167 @@
+// The life of the Debian packages on a booted Debian 12, from the README's commands to purging. Each test goes on
+// where the previous one ended.
+
+import { strict as assert } from "node:assert";
+import { copyFile } from "node:fs/promises";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+
+import { Browser } from "../harness/browser.mjs";
+import { Container, tunnel } from "../harness/container.mjs";
+import { Network } from "../harness/network.mjs";
+import { documented, output, packaged, scratch, TARGET } from "../harness/package.mjs";
+import { Signal } from "../harness/signal.mjs";
+import { until } from "../harness/wait.mjs";
+
+let network, server, node;
+
+before(async () => {
+  const [root, { folder }] = [scratch(), await packaged("deb")];
+  await output("tar", ["-xf", join(TARGET, "roots/server.tar"), "-C", root, "--numeric-owner", "--exclude=./dev/*"]);
+  await copyFile("/etc/resolv.conf", join(root, "etc/resolv.conf"));
+  network = await Network.create(1);
+  // The node takes its media address from the default route, which leads nowhere here.
+  await network.inside(1, "ip", "route", "add", "default", "dev", "eth0");
+  node = { http: `http://${network.host(1)}:7880`, ws: `ws://${network.host(1)}:7880` };
+  server = await Container.start(root, network, "systemd", [`--bind-ro=${folder}:/mnt`, "--boot"]);
+  await server.sh('echo "127.0.0.1 localhost $(hostname)" > /etc/hosts');
+  await until("the server to boot", () => server.sh("systemctl is-active multi-user.target"));
+});
+
+after(async () => {
+  await server?.close();
+  await network?.close();
+});
+
+const property = (name) => server.sh(`systemctl show --value -p ${name} stoa`);
+const journal = () => server.sh("journalctl -u stoa -o cat");
+const ready = () => until("the node to be ready", async () => (await fetch(`${node.http}/readyz`)).ok);
+const secondsSince = (start) => `${((performance.now() - start) / 1000).toFixed(1)} s`;
+
+async function participant(room) {
+  const signal = await Signal.open(node, await server.sh(`stoa token --identity ada --room ${room}`));
+  await signal.told("join");
+  return signal;
+}
+
+/** Opens a room and starts its egress; resolves with the function that calls the egress's route. */
+async function startEgress(room) {
+  const headers = { authorization: `Bearer ${await server.sh("stoa token --identity me --grants record")}` };
+  const call = (method, body) => fetch(`${node.http}/v1/rooms/${room}/egress`, { method, headers, body });
+  const ada = await participant(room);
+  assert.equal((await call("POST", JSON.stringify({ video: { width: 320, height: 180 } }))).status, 201);
+  await ada.close();
+  return call;
+}
+
+async function restartWith(directive) {
+  await server.sh(`mkdir -p /run/systemd/system/stoa.service.d
+    printf '[Service]\nEnvironment=STOA_DRAIN_S=0\n${directive}\n' > /run/systemd/system/stoa.service.d/test.conf
+    systemctl daemon-reload; systemctl restart stoa`);
+  await ready();
+}
+
+test("the README's commands lead from a bare Debian to a call of two browsers", async (t) => {
+  assert.equal(await server.sh("for tool in cc cargo node; do command -v $tool || true; done"), "");
+  const [install, enable, invite, ...others] = documented("README.md", "Run it");
+  assert.deepEqual(others, []);
+  const start = performance.now();
+  await server.sh(`cd /mnt; ${install}`);
+  assert.equal(await property("ActiveState"), "inactive");
+  await server.sh(enable);
+  t.diagnostic(`serving after ${secondsSince(start)}`);
+
+  const [browser, port, pages] = [await Browser.chromium(), await tunnel(network.host(1), 7880), {}];
+  t.after(() => browser.close());
+  for (const name of ["Ana", "Ben"]) {
+    const page = (pages[name] = await browser.open((await server.sh(invite)).replace(":7880/", `:${port}/`)));
+    // The token has left the address, and outlives a reload.
+    await page.reload();
+    assert.doesNotMatch(page.url(), /token/);
+    await page.locator("input[name=name]").fill(name);
+    await page.locator("button[type=submit]").click();
+  }
+  for (const [page, other] of [[pages.Ana, "Ben"], [pages.Ben, "Ana"]]) {
+    await until(`the name and video of ${other}`, () => page.evaluate((other) => {
+      const moving = [...document.querySelectorAll("video")].filter((video) => video.getVideoPlaybackQuality().totalVideoFrames > 10);
+      return moving.length === 2 && document.body.innerText.includes(other);
+    }, other));
+  }
+  t.diagnostic(`in a call after ${secondsSince(start)}`);
+  assert.equal(await server.sh("stat -c '%a %U:%G' /etc/stoa/keys.toml"), "640 root:stoa");
+});
+
+for (const [fate, signal] of [["killed", "KILL"], ["frozen", "STOP"]]) {
+  test(`a ${fate} node comes back`, async (t) => {
+    const [pid, start] = [await property("MainPID"), performance.now()];
+    await server.sh(`systemctl kill --signal=${signal} stoa`);
+    await until("another process", async () => !["0", pid].includes(await property("MainPID")), 120_000);
+    await ready();
+    t.diagnostic(`ready after ${secondsSince(start)}`);
+  });
+}
+
+test("a package upgrade keeps process, keys and configuration, and a reload applies the configuration", async () => {
+  await server.sh(`printf '[keys]\nsecond = "${"5f".repeat(32)}"\n' >> /etc/stoa/stoa.toml`);
+  const state = async () => [await property("MainPID"), await server.sh("sha256sum /etc/stoa/*")];
+  const earlier = await state();
+  // dpkg takes the same steps as for a later version.
+  assert.match(await server.sh("dpkg -i /mnt/stoa_*.deb"), /still runs the previous program/);
+  await server.sh("systemctl reload stoa");
+  await until("the reload", async () => /^stoa_config_reloads_total\{outcome="ok"\} 1/m.test(await (await fetch(`${node.http}/metrics`)).text()));
+  assert.deepEqual(await state(), earlier);
+});
+
+test("the node reads the version of the replaced program, and systemd starts it after a remote restart", async () => {
+  assert.match(await server.sh("stoa cluster upgrade"), /nothing to do/);
+  const earlier = await property("MainPID");
+  const headers = { authorization: `Bearer ${await server.sh("stoa token --identity me --grants nodes")}` };
+  assert.equal((await fetch(`${node.http}/v1/nodes/1/restart`, { method: "POST", headers })).status, 202);
+  await until("a new process", async () => !["0", earlier].includes(await property("MainPID")), 120_000);
+  await until("its status", async () => (await property("StatusText")) === "ready");
+});
+
+test("stopping waits for a call to end", async () => {
+  const ada = await participant("late");
+  await server.sh("systemctl stop --no-block stoa");
+  await until("the node to drain", async () => (await fetch(`${node.http}/readyz`)).status === 503);
+  await ada.answers();
+  assert.equal(await property("ActiveState"), "deactivating");
+  ada.say({ case: "leave", value: {} });
+  await until("the service to stop", async () => (await property("ActiveState")) === "inactive", 120_000);
+  assert.equal(await property("Result"), "success");
+});
+
+test("a wrong configuration fails the service instead of restarting it for ever", async (t) => {
+  await server.sh("sed -i '1i drain = 1' /etc/stoa/stoa.toml");
+  t.after(() => server.sh("sed -i 1d /etc/stoa/stoa.toml"));
+  await assert.rejects(server.sh("systemctl restart stoa"));
+  assert.deepEqual([await property("ActiveState"), await property("ExecMainStatus")], ["failed", "78"]);
+  await until("the cause in the journal", async () => /did you mean drain_s/.test(await journal()));
+});
+
+test("a mixer runs in its own sandbox, without the node's capability and variables", async () => {
+  await server.sh("apt-get update -qq; apt-get install -qq --no-install-recommends /mnt/stoa-mixer_*.deb", { online: true });
+  await restartWith("");
+  const egress = await startEgress("mixed");
+  await until("the egress to be live", async () => (await (await egress("GET")).json()).state === "live");
+  const [main, mixer] = [await property("MainPID"), await server.sh("pidof stoa-mixer")];
+  const field = async (pid, name) => parseInt(await server.sh(`grep ^${name}: /proc/${pid}/status | cut -f2`), name === "CapPrm" ? 16 : 10);
+  assert.equal(await field(mixer, "Seccomp_filters"), (await field(main, "Seccomp_filters")) + 1);
+  assert.deepEqual([await field(main, "CapPrm"), await field(mixer, "CapPrm")], [1 << 10, 0]);
+  assert.doesNotMatch(await server.sh(`cat /proc/${mixer}/environ`), /STOA_/);
+  await egress("DELETE");
+});
+
+test("a unit that denies the sandbox gets an error, not an unconfined mixer", async () => {
+  await restartWith("SystemCallFilter=~seccomp\nSystemCallErrorNumber=EPERM");
+  const egress = await startEgress("unconfined");
+  await until("the error", async () => /ERROR.*mixer: .*MIXER_SANDBOX requires it/.test(await journal()));
+  assert.notEqual((await (await egress("GET")).json()).state, "live");
+});
+
+test("removing the package stops the node and keeps its data; purging deletes it", async () => {
+  await server.sh("apt-get remove -qq stoa; test -d /var/lib/stoa/cluster; test -s /etc/stoa/keys.toml");
+  assert.equal(await property("MainPID"), "0");
+  await server.sh("apt-get purge -qq stoa; test ! -e /var/lib/stoa; test ! -e /etc/stoa");
+});

@@ -1,0 +1,60 @@
+// Containers by systemd-nspawn on a test network: a booted Debian, or one program of an image. Needs root.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
+
+import { output } from "./package.mjs";
+import { until, within } from "./wait.mjs";
+
+const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", DEBIAN_FRONTEND: "noninteractive" };
+let started = 0;
+
+export class Container {
+  log = [];
+
+  /** Runs the folder `root` on host 1 of `network`, and waits until its first process is named `init`. */
+  static async start(root, network, init, args) {
+    const container = new Container();
+    const place = [`--directory=${root}`, `--machine=stoa-${process.pid}-${(started += 1)}`, `--network-namespace-path=/run/netns/${network.name(1)}`];
+    const child = spawn("systemd-nspawn", ["--quiet", "--register=no", "--keep-unit", "--console=read-only", ...place, ...args], { env });
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => container.log.push(`${text}`));
+    Object.assign(container, { child, ended: once(child, "close") });
+    process.prependOnceListener("exit", () => container.signal("SIGKILL"));
+    container.pid = await until(`${init} to start`, async () => {
+      if (child.exitCode !== null) throw Object.assign(new Error(`the container ended: ${container.log.join("")}`), { fatal: true });
+      return Number(await output("pgrep", ["-x", "-P", `${child.pid}`, init]));
+    });
+    return container;
+  }
+
+  /** Runs a shell command inside, as root. `online`: in this machine's network, for apt. */
+  sh(command, { online = false } = {}) {
+    const namespaces = ["--mount", "--uts", "--ipc", "--pid", "--cgroup", "--root", "--wd", ...(online ? [] : ["--net"])];
+    return output("nsenter", [`--target=${this.pid}`, ...namespaces, "sh", "-ec", command], { env });
+  }
+
+  /** The first process's `/proc/PID/status`. */
+  status() {
+    return readFile(`/proc/${this.pid}/status`, "utf8");
+  }
+
+  signal(signal) {
+    if (this.child.exitCode === null && !this.child.signalCode) process.kill(this.pid ?? this.child.pid, signal);
+  }
+
+  /** Signals the first process, and resolves with its exit code. */
+  async close(signal = "SIGKILL") {
+    this.signal(signal);
+    return (await within("the container to end", this.ended, 120_000))[0];
+  }
+}
+
+/** Forwards a free port of localhost, where browsers allow cameras, as `ssh -L` does. */
+export async function tunnel(host, port) {
+  const server = createServer((near) => pipeline(near, connect(port, host), near, () => {}));
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return server.address().port;
+}

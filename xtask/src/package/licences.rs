@@ -1,0 +1,83 @@
+//! The copyright file of a program: its own licence, then those of the crates in it.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, Result};
+use serde::Deserialize;
+
+use crate::run::{at, cargo, output};
+
+/// How the names of licence files begin, in capitals.
+const FILE_NAMES: [&str; 3] = ["LICEN", "COPYING", "NOTICE"];
+
+#[derive(Deserialize)]
+struct Metadata {
+    packages: Vec<Crate>,
+}
+
+#[derive(Deserialize)]
+struct Crate {
+    name: String,
+    version: String,
+    license: Option<String>,
+    manifest_path: PathBuf,
+}
+
+/// The text for `stoa` or `stoa-mixer`.
+pub(super) fn notice(program: &str) -> Result<String> {
+    let is_mixer = program == "stoa-mixer";
+    let mut parts = vec![read(&at(&format!("deploy/debian/{program}.copyright")))?];
+    if is_mixer {
+        parts.push(read(&at("live/mixer/font/LICENCE"))?);
+    }
+    // Many crates have the same text.
+    let mut users: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for one in crates(if is_mixer { "live-mixer" } else { program })? {
+        let line = format!("{} {} ({})\n", one.name, one.version, one.license.unwrap_or_default());
+        for text in texts(&one.manifest_path.with_file_name(""))? {
+            users.entry(text).or_default().insert(line.clone());
+        }
+    }
+    parts.extend(users.into_iter().map(|(text, lines)| String::from_iter(lines) + "\n" + &text));
+    Ok(parts.join(&format!("\n{}\n\n", "-".repeat(78))))
+}
+
+/// The crates that are linked into a package's program.
+fn crates(package: &str) -> Result<Vec<Crate>> {
+    let tree = [
+        "tree",
+        "--locked",
+        "--edges=normal,no-proc-macro",
+        "--color=never",
+        "--prefix=none",
+        "-p",
+        package,
+    ];
+    let tree = format!("\n{}", output(&mut cargo(&tree))?);
+    let json = output(&mut cargo(&["metadata", "--format-version=1", "--locked"]))?;
+    let Metadata { mut packages } = serde_json::from_str(&json)?;
+    packages.retain(|one| tree.contains(&format!("\n{} v{}", one.name, one.version)));
+    Ok(packages)
+}
+
+/// The licence files in a crate's folder, or one empty text.
+fn texts(folder: &Path) -> Result<Vec<String>> {
+    let mut texts = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let path = entry?.path();
+        let name = path.file_name().unwrap_or_default().to_string_lossy().to_uppercase();
+        if path.is_file() && FILE_NAMES.iter().any(|start| name.starts_with(start)) {
+            texts.push(read(&path)?);
+        }
+    }
+    Ok(if texts.is_empty() { vec![String::new()] } else { texts })
+}
+
+fn read(path: &Path) -> Result<String> {
+    let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
