@@ -1,0 +1,205 @@
+//! The `[tls]` section of the configuration.
+
+use std::{net::IpAddr, path::PathBuf, time::Duration};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use hyper::Uri;
+use instant_acme::LetsEncrypt;
+use serde::{Deserialize, Serialize};
+use state::certificates::Subject;
+use url::Host;
+
+use crate::identity::{self, Identity, Leaf};
+
+/// Most names of one certificate, as at Let's Encrypt.
+const DOMAINS_MAX: usize = 100;
+const HTTPS_PORT: u16 = 443;
+
+/// TLS settings. It is off without files or domains.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Config {
+    /// PEM certificate chain, the leaf first.
+    pub certificate: PathBuf,
+    /// Its PEM private key.
+    pub key: PathBuf,
+    /// Names to order a certificate for, instead of files.
+    pub domains: Vec<String>,
+    /// Contact address of the ACME account.
+    pub email: String,
+    /// URL of the ACME directory.
+    pub directory: String,
+    /// PEM root certificate of that URL; empty: the system's roots.
+    pub directory_ca: PathBuf,
+    /// Seconds after the first failed order. The default keeps within Let's Encrypt's five failed
+    /// validations an hour.
+    pub retry_s: u32,
+    /// Address of both ports; `None`: that of the media ports.
+    pub bind: Option<IpAddr>,
+    /// Port for HTTPS; 0: none.
+    pub port: u16,
+    /// Port for redirects and HTTP-01 challenges; 0: none.
+    pub redirect_port: u16,
+    /// `max-age` of `Strict-Transport-Security`; 0: no such header.
+    pub hsts_s: u32,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            certificate: PathBuf::new(),
+            key: PathBuf::new(),
+            domains: Vec::new(),
+            email: String::new(),
+            directory: LetsEncrypt::Production.url().to_owned(),
+            directory_ca: PathBuf::new(),
+            retry_s: 120,
+            bind: None,
+            port: HTTPS_PORT,
+            redirect_port: 80,
+            hsts_s: 0,
+        }
+    }
+}
+
+impl Config {
+    /// Whether there is a source of certificates.
+    #[must_use]
+    pub fn is_enabled(&self) -> bool {
+        self.has_files() || !self.domains.is_empty()
+    }
+
+    /// Validates the settings, without opening files or ports.
+    ///
+    /// # Errors
+    /// The first invalid setting.
+    pub fn check(&self) -> Result<()> {
+        let has_key = !self.key.as_os_str().is_empty();
+        ensure!(self.has_files() == has_key, "tls.certificate and tls.key must be set together");
+        ensure!(
+            self.port == 0 || self.port != self.redirect_port,
+            "tls.port and tls.redirect_port must differ"
+        );
+        if self.domains.is_empty() {
+            return Ok(());
+        }
+        ensure!(!has_key, "set either tls.domains, or tls.certificate and tls.key");
+        ensure!(self.domains.len() <= DOMAINS_MAX, "tls.domains has more than {DOMAINS_MAX} names");
+        ensure!((1..=3_600).contains(&self.retry_s), "tls.retry_s must be 1 to 3600");
+        let directory = self.directory.trim().parse::<Uri>();
+        ensure!(
+            directory.is_ok_and(|url| url.scheme_str() == Some("https")),
+            "tls.directory must be an https URL"
+        );
+        ensure!(
+            self.contact().is_none_or(|url| url.contains('@') && !url.contains([' ', ',', '<'])),
+            "tls.email must be one address, such as ops@example.org"
+        );
+        self.domains.iter().try_for_each(|typed| domain(typed).map(drop))
+    }
+
+    /// Validates the files that the settings name.
+    ///
+    /// # Errors
+    /// One is unreadable, or the key is not the certificate's.
+    pub fn check_files(&self) -> Result<()> {
+        if self.has_files() {
+            Identity::read(&self.certificate, &self.key)?;
+        } else if self.is_enabled() && !self.directory_ca.as_os_str().is_empty() {
+            identity::read_chain(&self.directory_ca)
+                .with_context(|| format!("tls.directory_ca {}", self.directory_ca.display()))?;
+        }
+        Ok(())
+    }
+
+    /// The HTTPS origin with the first domain, or the certificate file's first name that is no
+    /// wildcard.
+    #[must_use]
+    pub fn public_url(&self) -> Option<String> {
+        let host = if let Some(typed) = self.domains.first() {
+            domain(typed).ok()?
+        } else {
+            let leaf = Leaf::of(&identity::read_chain(&self.certificate).ok()?).ok()?;
+            leaf.names.into_iter().find(|name| !name.starts_with('*'))?
+        };
+        (self.port != 0).then(|| https_origin(&host, self.port))
+    }
+
+    pub(crate) fn has_files(&self) -> bool {
+        !self.certificate.as_os_str().is_empty()
+    }
+
+    /// What is to be ordered; `None` without ACME.
+    pub(crate) fn subject(&self) -> Option<Subject> {
+        let mut domains: Vec<_> = self.domains.iter().flat_map(|typed| domain(typed)).collect();
+        domains.sort();
+        domains.dedup();
+        (!domains.is_empty()).then(|| Subject { directory: self.directory.trim().into(), domains })
+    }
+
+    pub(crate) fn contact(&self) -> Option<String> {
+        let address = self.email.trim().trim_start_matches("mailto:");
+        (!address.is_empty()).then(|| format!("mailto:{address}"))
+    }
+
+    pub(crate) fn retry(&self) -> Duration {
+        Duration::from_secs(self.retry_s.into())
+    }
+}
+
+pub(crate) fn https_origin(host: &str, port: u16) -> String {
+    match port {
+        0 | HTTPS_PORT => format!("https://{host}"),
+        _ => format!("https://{host}:{port}"),
+    }
+}
+
+/// A name as certificates have it: lower case, Punycode, and no final dot.
+fn domain(typed: &str) -> Result<String> {
+    ensure!(!typed.contains('*'), "tls.domains has {typed:?}: a wildcard needs tls.certificate");
+    let is_label = |label: &str| {
+        (1..=63).contains(&label.len())
+            && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    match Host::parse(typed.trim().trim_end_matches('.')) {
+        Ok(Host::Domain(name)) if name.len() <= 253 && name.split('.').all(is_label) => Ok(name),
+        _ => bail!("tls.domains has {typed:?}, which must be a DNS name, without scheme or port"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn acme(domains: &[&str]) -> Config {
+        let domains = domains.iter().map(ToString::to_string).collect();
+        Config { domains, directory: "https://ca.test/dir".into(), ..Config::default() }
+    }
+
+    #[test]
+    fn spelling_and_order_of_domains_make_no_new_subject() {
+        let typed = acme(&["Bücher.test", " A.test.\n", "a.test"]);
+        assert_eq!(typed.subject(), acme(&["a.test", "xn--bcher-kva.test"]).subject());
+        assert_eq!(typed.public_url().unwrap(), "https://xn--bcher-kva.test");
+    }
+
+    #[test]
+    fn errors_name_their_key() {
+        let good = || acme(&["a.test"]);
+        good().check().unwrap();
+        for (config, words) in [
+            (Config { key: "k".into(), ..acme(&[]) }, "tls.certificate"),
+            (Config { key: "k".into(), certificate: "c".into(), ..good() }, "either"),
+            (Config { port: 80, ..good() }, "tls.redirect_port"),
+            (Config { retry_s: 0, ..good() }, "tls.retry_s"),
+            (Config { email: "Ops <ops@a.test>".into(), ..good() }, "tls.email"),
+            (Config { directory: "staging".into(), ..good() }, "tls.directory"),
+            (acme(&["*.a.test"]), "wildcard"),
+        ] {
+            assert!(config.check().unwrap_err().to_string().contains(words), "{words}");
+        }
+        for name in ["", "https://a.test", "a.test:443", "192.0.2.1", "a..test", "a.test,b.test"] {
+            assert!(acme(&[name]).check().unwrap_err().to_string().contains("DNS name"), "{name}");
+        }
+    }
+}

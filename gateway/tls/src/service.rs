@@ -1,0 +1,135 @@
+//! Startup, and the task that keeps the certificate current.
+
+use std::{
+    net::{IpAddr, SocketAddr},
+    path::PathBuf,
+    sync::Arc,
+    time::Duration,
+};
+
+use anyhow::{Context as _, Result};
+use log_client::LogClient;
+use mesh::Mesh;
+use rustls::{ServerConfig, crypto::aws_lc_rs::default_provider};
+use state::certificates::Certificates;
+use tokio::{net::TcpListener, sync::watch, task::spawn_blocking, time::sleep};
+
+use crate::{
+    acme::Acme,
+    config::Config,
+    identity::Identity,
+    redirect,
+    resolver::{ACME_ALPN, Resolver, loads, refused},
+};
+
+/// Files are polled: Kubernetes swaps a link above them, which a watcher would miss.
+const POLL_EVERY: Duration = Duration::from_secs(5);
+
+/// A node's source of certificates. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Tls {
+    config: watch::Sender<Config>,
+    server: Option<Arc<ServerConfig>>,
+}
+
+impl Tls {
+    /// Loads the certificate if there is one, and opens the redirect port on `bind`. Waits for
+    /// neither CA nor quorum. ACME keeps its private keys in `folder`.
+    ///
+    /// # Errors
+    /// A file is unusable, or the port cannot be bound.
+    pub async fn start(
+        config: Config,
+        bind: IpAddr,
+        folder: PathBuf,
+        log: &LogClient,
+        mesh: Mesh,
+    ) -> Result<Self> {
+        for counter in
+            [loads("ok"), loads("failed"), refused("no_certificate"), refused("capacity")]
+        {
+            counter.increment(0);
+        }
+        let (sender, settings) = watch::channel(config.clone());
+        if !config.is_enabled() {
+            return Ok(Self { config: sender, server: None });
+        }
+        config.check_files()?;
+        if config.redirect_port != 0 {
+            let address = SocketAddr::new(bind, config.redirect_port);
+            let listener = TcpListener::bind(address).await.with_context(|| {
+                format!("listening on {address} (tls.redirect_port; 0 turns it off)")
+            })?;
+            tokio::spawn(redirect::serve(listener, config.port, log.clone()));
+        }
+        let resolver = Arc::new(Resolver::new(log.clone()));
+        let acme = Acme::start(settings.clone(), folder, log, mesh, Arc::clone(&resolver));
+        match config.subject() {
+            Some(subject) => acme.load_local(&subject).await?,
+            None => load_files(config, &resolver).await?,
+        }
+        tokio::spawn(keep_current(settings, acme, Arc::clone(&resolver), log.clone()));
+        let mut server = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_cert_resolver(resolver);
+        server.alpn_protocols.push(ACME_ALPN.into());
+        Ok(Self { config: sender, server: Some(Arc::new(server)) })
+    }
+
+    /// Applies checked settings, reads the files again, asks the CA about renewal, and retries a
+    /// failed order. The ports stay, and TLS stays on or off.
+    pub fn reload(&self, new: Config) {
+        if new.is_enabled() {
+            self.config.send_modify(|old| {
+                *old = Config { port: old.port, redirect_port: old.redirect_port, ..new };
+            });
+        }
+    }
+
+    /// The settings of a TLS server, to which a listener adds its protocols; `None` if TLS is off.
+    #[must_use]
+    pub fn server_config(&self) -> Option<ServerConfig> {
+        self.server.as_deref().cloned()
+    }
+
+    /// The current [`Config::hsts_s`].
+    #[must_use]
+    pub fn hsts_s(&self) -> u32 {
+        self.config.borrow().hsts_s
+    }
+}
+
+async fn keep_current(
+    mut settings: watch::Receiver<Config>,
+    mut acme: Acme,
+    resolver: Arc<Resolver>,
+    log: LogClient,
+) {
+    let mut stored = log.subscribe::<Certificates>();
+    let (mut last_error, mut is_reloaded) = (None, false);
+    loop {
+        let config = settings.borrow().clone();
+        let outcome = match config.subject() {
+            Some(subject) => acme.poll(&config, subject, is_reloaded).await,
+            None => load_files(config, &resolver).await,
+        };
+        let error = outcome.err().map(|error| format!("{error:#}"));
+        if error.is_some() && error != last_error {
+            loads("failed").increment(1);
+            tracing::warn!(error, "certificate not updated");
+        }
+        last_error = error;
+        is_reloaded = tokio::select! {
+            Ok(()) = settings.changed() => true,
+            _ = stored.next() => false,
+            () = sleep(POLL_EVERY) => false,
+        };
+    }
+}
+
+async fn load_files(config: Config, resolver: &Resolver) -> Result<()> {
+    let read = spawn_blocking(move || Identity::read(&config.certificate, &config.key));
+    resolver.install(read.await??);
+    Ok(())
+}
