@@ -1,7 +1,8 @@
-//! HTTP connections that another listener accepted, such as the port shared with TURN.
+//! HTTP connections that another listener accepted: the HTTPS port, or the one shared with TURN.
 
 use std::{net::SocketAddr, sync::Arc};
 
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     sync::{Mutex, mpsc},
@@ -9,6 +10,8 @@ use tokio::{
 
 /// Connections that wait for the accept loop.
 const WAITING_MAX: usize = 1_024;
+/// Marks requests that this node decrypted. A client cannot set it.
+const TLS_HEADER: HeaderName = HeaderName::from_static("x-stoa-tls");
 
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
@@ -17,10 +20,46 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 /// Who accepted a connection. Its requests carry this as an extension.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Origin {
-    /// Another listener of this node, with its URL scheme.
-    Listener(&'static str),
+    /// Another listener of this node.
+    Listener(Transport),
     /// Another node's gateway.
     Node,
+}
+
+/// How a client connected.
+#[derive(Clone, Copy, Debug)]
+pub enum Transport {
+    /// HTTP/1 over TCP.
+    Plain,
+    /// HTTPS.
+    Tls {
+        /// Whether ALPN chose HTTP/2.
+        is_http2: bool,
+        /// The `max-age` of `Strict-Transport-Security`; 0: no such header.
+        hsts_s: u32,
+    },
+}
+
+/// Replaces what a client claims about its scheme with what is known of its connection.
+pub(crate) fn mark_scheme(headers: &mut HeaderMap, origin: Option<Origin>) {
+    let scheme = match origin {
+        Some(Origin::Node) => return,
+        None => return drop(headers.remove(TLS_HEADER)),
+        Some(Origin::Listener(Transport::Plain)) => {
+            headers.remove(TLS_HEADER);
+            "http"
+        }
+        Some(Origin::Listener(Transport::Tls { .. })) => {
+            headers.insert(TLS_HEADER, HeaderValue::from_static("1"));
+            "https"
+        }
+    };
+    headers.insert("x-forwarded-proto", HeaderValue::from_static(scheme));
+}
+
+/// Whether a request came over a node's own TLS.
+pub(crate) fn is_tls(headers: &HeaderMap) -> bool {
+    headers.contains_key(TLS_HEADER)
 }
 
 /// A plain or decrypted stream, its client, and its origin.
@@ -41,16 +80,16 @@ impl Default for Handoff {
 }
 
 impl Handoff {
-    /// Hands over a connection that comes straight from `client`, by the `scheme` `http` or
-    /// `https`. Closes it and returns `false` if the queue is full.
+    /// Hands over a connection that comes straight from `client`. Closes it and returns `false` if
+    /// the queue is full.
     #[must_use]
     pub fn send(
         &self,
         stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
         client: SocketAddr,
-        scheme: &'static str,
+        transport: Transport,
     ) -> bool {
-        self.send_from(Box::new(stream), client, Origin::Listener(scheme))
+        self.send_from(Box::new(stream), client, Origin::Listener(transport))
     }
 
     pub(crate) fn send_from(

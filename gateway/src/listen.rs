@@ -1,9 +1,15 @@
 //! TCP accept loop, with limits on connection count, header size and header read time.
 
-use std::{future::Future, io, sync::Arc, time::Duration};
+use std::{convert::Infallible, future::Future, io, sync::Arc, time::Duration};
 
-use axum::{Router, body::Body, http::HeaderValue};
+use axum::{
+    Router,
+    body::Body,
+    http::{HeaderValue, header::STRICT_TRANSPORT_SECURITY},
+    response::Response,
+};
 use bytes::Bytes;
+use futures_util::TryFutureExt as _;
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use socket2::SockRef;
@@ -18,7 +24,8 @@ use tower::ServiceExt as _;
 use crate::{
     client_address::ClientAddress,
     clock::Clock,
-    handoff::{Handoff, Origin, Stream},
+    handoff::{self, Handoff, Origin, Stream, Transport},
+    http2,
     long_headers::{ExtractedTokens, LongHeaderStream},
     rate_limit::Limits,
     sendfile::{Files, PrefixedStream},
@@ -134,7 +141,7 @@ async fn serve_connection(
     serve_http(Box::new(socket), peer, None, router, limits, closing).await
 }
 
-/// HTTP/1 on any stream. Handlers see a known scheme as `X-Forwarded-Proto`.
+/// HTTP on any stream.
 async fn serve_http(
     socket: Box<dyn Stream>,
     peer: ClientAddress,
@@ -143,20 +150,17 @@ async fn serve_http(
     limits: Limits,
     closing: CancellationToken,
 ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+    if let Some(Origin::Listener(Transport::Tls { is_http2: true, .. })) = origin {
+        let handle = move |request| route(request, peer, origin, router.clone());
+        // Boxed, or every HTTP/1 connection would be as large.
+        return Ok(Box::pin(http2::serve(socket, handle, limits.send_timeout, closing)).await?);
+    }
     let tokens = ExtractedTokens::default();
     let socket = LongHeaderStream::new(socket, tokens.clone());
     let service = service_fn(move |mut request: hyper::Request<Incoming>| {
         let held = tokens.restore(request.headers_mut());
         request.extensions_mut().insert(held);
-        if let Some(origin) = origin {
-            request.extensions_mut().insert(origin);
-        }
-        if let Some(Origin::Listener(scheme)) = origin {
-            request.headers_mut().insert("x-forwarded-proto", HeaderValue::from_static(scheme));
-        }
-        let client = peer.client(request.headers());
-        request.extensions_mut().insert(client);
-        router.clone().oneshot(request.map(Body::new))
+        route(request, peer, origin, router.clone())
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -170,6 +174,29 @@ async fn serve_http(
         () = closing.cancelled() => connection.as_mut().graceful_shutdown(),
     }
     Ok(connection.await?)
+}
+
+/// Passes a request to the router, with its client's address and scheme.
+fn route(
+    mut request: hyper::Request<Incoming>,
+    peer: ClientAddress,
+    origin: Option<Origin>,
+    router: Router,
+) -> impl Future<Output = Result<Response, Infallible>> {
+    if let Some(origin) = origin {
+        request.extensions_mut().insert(origin);
+    }
+    handoff::mark_scheme(request.headers_mut(), origin);
+    let client = peer.client(request.headers());
+    request.extensions_mut().insert(client);
+    router.oneshot(request.map(Body::new)).map_ok(move |mut response| {
+        if let Some(Origin::Listener(Transport::Tls { hsts_s: age @ 1.., .. })) = origin
+            && let Ok(policy) = HeaderValue::try_from(format!("max-age={age}"))
+        {
+            response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, policy);
+        }
+        response
+    })
 }
 
 /// A peer that hung up is no reason to wait; a machine without descriptors is.

@@ -1,33 +1,39 @@
-//! The setup of the embedded TURN server.
+//! The setup of the embedded TURN server and the HTTPS port, which may be one listener.
 
 use std::{net::IpAddr, sync::Arc};
 
-use gateway::{IceServer, config::TurnIssuer};
+use gateway::{IceServer, config::TurnIssuer, handoff::Transport};
+use gateway_tls::Tls;
 use log_client::LogClient;
 use proto::time::LogTime;
 use sfu_shard::TcpHandoff;
-use sfu_turn::{Host, Turn, protocol::Route};
+use sfu_turn::{Host, Http, Https, Turn, protocol::Route};
 use tokio::sync::watch;
 
 use crate::config::Config;
 
-/// Starts the server if it is configured, and connects it to the gateway through `gateway`.
+/// Opens the configured ports, and connects them to the gateway through `gateway`.
 ///
 /// # Errors
-/// A port cannot be bound, or the certificate is unusable.
+/// A port cannot be bound.
 pub(crate) async fn start(
     config: &Config,
     announced: &[IpAddr],
     remote_routes: watch::Receiver<Vec<Route>>,
     ice_tcp: TcpHandoff,
     log: &LogClient,
+    tls: &Tls,
     gateway: &mut gateway::Config,
 ) -> anyhow::Result<Option<Turn>> {
-    if !config.turn.is_enabled() {
+    let https = (config.tls.is_enabled() && config.tls.port != 0).then(|| Https {
+        address: (crate::tls::bind(config), config.tls.port).into(),
+        send_timeout: config.timeouts.write(),
+    });
+    if !config.turn.is_enabled() && https.is_none() {
         return Ok(None);
     }
     let bound: Vec<_> = (0..config.shards()).map(|shard| config.udp(shard)).collect();
-    let (log, http) = (log.clone(), gateway.handoff.clone());
+    let (log, tls, http) = (log.clone(), tls.clone(), gateway.handoff.clone());
     let host = Host {
         bind: config.media_bind(),
         announced: announced.to_vec(),
@@ -36,10 +42,17 @@ pub(crate) async fn start(
         local_routes: sfu_turn::local_routes(announced, &bound),
         remote_routes,
         ice_tcp: Box::new(move |stream, frame| ice_tcp.send(stream, frame)),
-        http: Box::new(move |stream, client, scheme| http.send(stream, client, scheme)),
+        tls: tls.server_config(),
+        https,
+        http: Box::new(move |stream, client, kind| {
+            let secure = Transport::Tls { is_http2: kind == Http::H2, hsts_s: tls.hsts_s() };
+            http.send(stream, client, if kind == Http::Plain { Transport::Plain } else { secure })
+        }),
     };
     let turn = Turn::start(config.turn.clone(), host).await?;
-    gateway.turn = Some(Arc::new(Issuer(turn.issuer())));
+    if config.turn.is_enabled() {
+        gateway.turn = Some(Arc::new(Issuer(turn.issuer())));
+    }
     Ok(Some(turn))
 }
 

@@ -20,7 +20,7 @@ pub struct Config {
     pub tcp_port: u16,
     /// Host name in the URLs that clients get; empty: the announced addresses.
     pub domain: String,
-    /// PEM certificate chain; empty: no TLS.
+    /// PEM certificate chain, for a node without a `[tls]` section.
     pub cert_file: PathBuf,
     /// Its PEM private key.
     pub key_file: PathBuf,
@@ -76,9 +76,9 @@ impl Config {
     /// The first invalid setting.
     pub fn check(&self) -> Result<(), Error> {
         let (min, max) = (self.relay_port_min, self.relay_port_max);
-        let fault = if self.has_tls() == self.key_file.as_os_str().is_empty() {
+        let fault = if self.has_files() == self.key_file.as_os_str().is_empty() {
             "turn.cert_file and turn.key_file must be set together"
-        } else if self.tcp_port == 0 && (self.has_tls() || self.http || self.proxy_protocol) {
+        } else if self.tcp_port == 0 && (self.has_files() || self.http || self.proxy_protocol) {
             "turn.cert_file, turn.http and turn.proxy_protocol need turn.tcp_port"
         } else if min > max || (min == 0 && max != 0) {
             "turn.relay_port_min and turn.relay_port_max must be a range of ports, or both 0"
@@ -97,7 +97,7 @@ impl Config {
     /// The URLs for clients (RFC 7065). Without a domain they name the first of `announced` in
     /// each address family.
     #[must_use]
-    pub fn urls(&self, announced: &[IpAddr]) -> Vec<String> {
+    pub fn urls(&self, announced: &[IpAddr], has_tls: bool) -> Vec<String> {
         let hosts = if self.domain.is_empty() {
             let v4 = announced.iter().find(|ip| ip.is_ipv4()).map(IpAddr::to_string);
             [v4, announced.iter().find(|ip| ip.is_ipv6()).map(|ip| format!("[{ip}]"))]
@@ -107,7 +107,7 @@ impl Config {
         let listeners = [
             ("turn", self.udp_port, "udp"),
             ("turn", self.tcp_port, "tcp"),
-            ("turns", if self.has_tls() { self.tcp_port } else { 0 }, "tcp"),
+            ("turns", if has_tls { self.tcp_port } else { 0 }, "tcp"),
         ];
         let mut urls = Vec::new();
         for (scheme, port, transport) in listeners.into_iter().filter(|(_, port, _)| *port != 0) {
@@ -117,7 +117,7 @@ impl Config {
         urls
     }
 
-    pub(crate) fn has_tls(&self) -> bool {
+    fn has_files(&self) -> bool {
         !self.cert_file.as_os_str().is_empty()
     }
 

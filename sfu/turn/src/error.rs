@@ -11,10 +11,7 @@ pub enum Error {
     /// An entry of `peers_denied` is unreadable.
     #[error("turn.peers_denied has {0:?}, which is neither an address nor a CIDR block")]
     Network(String),
-    /// The certificate or its key is unusable.
-    #[error("loading {0}: {1}")]
-    Certificate(&'static str, String),
-    /// A port is taken or privileged.
-    #[error("listening for TURN on {0}")]
-    Bind(SocketAddr, #[source] io::Error),
+    /// The port of this setting is taken or privileged.
+    #[error("listening on {1} ({0})")]
+    Bind(&'static str, SocketAddr, #[source] io::Error),
 }

@@ -4,7 +4,6 @@ mod client;
 mod relay_socket;
 mod shared_port;
 mod stream;
-mod tls;
 mod udp;
 
 use std::{
@@ -17,10 +16,10 @@ use proto::time::LogTime;
 pub use relay_socket::local_routes;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
-    net::TcpListener,
     sync::watch,
     task::JoinSet,
 };
+use tokio_rustls::rustls::ServerConfig;
 
 use crate::{
     config::Config,
@@ -34,11 +33,31 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 type IceTcpHandoff = dyn Fn(TcpStream, Vec<u8>) -> bool + Send + Sync;
-type HttpHandoff = dyn Fn(Box<dyn Stream>, SocketAddr, &'static str) -> bool + Send + Sync;
+type HttpHandoff = dyn Fn(Box<dyn Stream>, SocketAddr, Http) -> bool + Send + Sync;
+
+/// The kind of an HTTP connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Http {
+    /// HTTP/1 without TLS.
+    Plain,
+    /// HTTP/1 over TLS.
+    Tls,
+    /// HTTP/2 over TLS.
+    H2,
+}
+
+/// The HTTPS port. If TURN's TCP port has the same number, they are one listener at this address.
+#[derive(Clone, Copy, Debug)]
+pub struct Https {
+    /// Its address.
+    pub address: SocketAddr,
+    /// The kernel closes a connection whose bytes stay unacknowledged for this long.
+    pub send_timeout: Duration,
+}
 
 /// What the server needs from its node.
 pub struct Host {
-    /// The address that all sockets bind.
+    /// The address that TURN's sockets bind.
     pub bind: IpAddr,
     /// The node's addresses as clients know them.
     pub announced: Vec<IpAddr>,
@@ -52,8 +71,12 @@ pub struct Host {
     pub remote_routes: watch::Receiver<Vec<Route>>,
     /// Takes an ICE-TCP connection with its first frame, or returns `false`.
     pub ice_tcp: Box<IceTcpHandoff>,
-    /// Takes an HTTP connection with its client's address and URL scheme, or returns `false`.
+    /// Takes an HTTP connection with its client's address, or returns `false`.
     pub http: Box<HttpHandoff>,
+    /// The certificate source of the TCP ports; `None`: no TLS.
+    pub tls: Option<ServerConfig>,
+    /// The HTTPS port, which is opened even if TURN is off.
+    pub https: Option<Https>,
 }
 
 struct Shared {
@@ -81,7 +104,7 @@ impl Turn {
     /// Opens the configured ports.
     ///
     /// # Errors
-    /// A setting is invalid, the certificate is unusable, or a port cannot be bound.
+    /// A setting is invalid, or a port cannot be bound.
     pub async fn start(config: Config, host: Host) -> Result<Self, Error> {
         config.check()?;
         let shared = Arc::new(Shared {
@@ -96,20 +119,25 @@ impl Turn {
         tasks.spawn(follow_routes(Arc::clone(&shared))?);
         if config.udp_port != 0 {
             let address = SocketAddr::new(host.bind, config.udp_port);
-            let socket = udp::Socket::bind(address).await.map_err(|e| Error::Bind(address, e))?;
+            let socket = udp::Socket::bind(address)
+                .await
+                .map_err(|e| Error::Bind("turn.udp_port", address, e))?;
             tasks.spawn(udp::serve(Arc::new(socket), Arc::clone(&shared)));
         }
-        if config.tcp_port != 0 {
-            let (renewed, acceptor) = watch::channel(None);
-            if config.has_tls() {
-                renewed.send_replace(Some(tls::load(config).await?));
-                tasks.spawn(tls::reload(config.clone(), renewed));
-            }
-            let address = SocketAddr::new(host.bind, config.tcp_port);
-            let listener = TcpListener::bind(address).await.map_err(|e| Error::Bind(address, e))?;
-            tasks.spawn(shared_port::serve(listener, acceptor, Arc::clone(&shared)));
+        for port in shared_port::ports(config, host) {
+            tasks.spawn(shared_port::serve(
+                port.bind().await?,
+                Arc::new(port),
+                Arc::clone(&shared),
+            ));
         }
-        tracing::info!(urls = ?config.urls(&host.announced), "TURN server started");
+        if let Some(Https { address, .. }) = host.https {
+            tracing::info!(%address, "HTTPS server started");
+        }
+        if config.is_enabled() {
+            let urls = config.urls(&host.announced, host.tls.is_some());
+            tracing::info!(?urls, "TURN server started");
+        }
         Ok(Self { shared, _tasks: tasks })
     }
 
@@ -118,7 +146,7 @@ impl Turn {
     pub fn issuer(&self) -> Issuer {
         let Shared { config, host, authenticator, .. } = &*self.shared;
         Issuer {
-            urls: config.urls(&host.announced),
+            urls: config.urls(&host.announced, host.tls.is_some()),
             authenticator: authenticator.clone(),
             ttl: Duration::from_secs(config.credential_ttl_s),
         }
@@ -139,6 +167,11 @@ impl Issuer {
     #[must_use]
     pub fn issue(&self, participant: &str, now: LogTime) -> Credentials {
         self.authenticator.issue(participant, now + self.ttl)
+    }
+
+    /// Changes the server's secrets, as [`Authenticator::rotate`] does.
+    pub fn rotate(&self, secrets: &[String]) {
+        self.authenticator.rotate(secrets);
     }
 }
 

@@ -11,17 +11,20 @@ use socket2::SockRef;
 use tokio::{
     io::AsyncReadExt as _,
     net::{TcpListener, TcpStream},
-    sync::watch,
     task::JoinSet,
     time::{sleep, timeout},
 };
 use tokio_rustls::TlsAcceptor;
 
-use super::{Shared, Stream, count, stream};
-use crate::protocol::{
-    Refusal,
-    framing::{self, Prefix, Protocol},
-    proxy::{self, Header},
+use super::{Host, Http, Https, Shared, Stream, count, stream};
+use crate::{
+    config::Config,
+    error::Error,
+    protocol::{
+        Refusal,
+        framing::{self, Prefix, Protocol},
+        proxy::{self, Header},
+    },
 };
 
 /// Connections beyond the node's quota of allocations: room for those still in their handshake.
@@ -32,6 +35,46 @@ const HANDSHAKE_WITHIN: Duration = Duration::from_secs(10);
 const ACKNOWLEDGED_WITHIN: Duration = Duration::from_secs(30);
 /// The pause after the system ran out of file descriptors or memory.
 const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);
+/// By preference. rustls refuses a client that offers only others (RFC 7443, RFC 8833).
+const ALPN: [&str; 7] =
+    ["h2", "http/1.1", "http/1.0", "stun.turn", "stun.nat-discovery", "webrtc", "c-webrtc"];
+
+/// A listener, and what it serves.
+pub(super) struct Port {
+    address: SocketAddr,
+    /// It is `turn.tcp_port`, with ICE-TCP and the `[turn]` settings.
+    is_turn: bool,
+    /// It is `tls.port`.
+    is_https: bool,
+    send_timeout: Duration,
+    tls: Option<TlsAcceptor>,
+}
+
+impl Port {
+    pub(super) async fn bind(&self) -> Result<TcpListener, Error> {
+        let setting = if self.is_https { "tls.port" } else { "turn.tcp_port" };
+        TcpListener::bind(self.address).await.map_err(|e| Error::Bind(setting, self.address, e))
+    }
+}
+
+/// No port, one or two.
+pub(super) fn ports(config: &Config, host: &Host) -> Vec<Port> {
+    let tls = host.tls.clone().map(|mut tls| {
+        tls.alpn_protocols.splice(..0, ALPN.map(Vec::from));
+        TlsAcceptor::from(Arc::new(tls))
+    });
+    let mut ports = Vec::new();
+    if let Some(Https { address, send_timeout }) = host.https {
+        let is_turn = address.port() == config.tcp_port;
+        ports.push(Port { address, is_turn, is_https: true, send_timeout, tls: tls.clone() });
+    }
+    if config.tcp_port != 0 && !ports.iter().any(|port| port.is_turn) {
+        let address = SocketAddr::new(host.bind, config.tcp_port);
+        let send_timeout = ACKNOWLEDGED_WITHIN;
+        ports.push(Port { address, is_turn: true, is_https: false, send_timeout, tls });
+    }
+    ports
+}
 
 /// A connection whose protocol is known.
 enum Detected {
@@ -39,16 +82,11 @@ enum Detected {
     Turn(Box<dyn Stream>, &'static str),
     /// With its first frame.
     IceTcp(std::net::TcpStream, Vec<u8>),
-    /// With its scheme.
-    Http(Box<dyn Stream>, &'static str),
+    Http(Box<dyn Stream>, Http),
     Unknown,
 }
 
-pub(super) async fn serve(
-    listener: TcpListener,
-    tls: watch::Receiver<Option<TlsAcceptor>>,
-    shared: Arc<Shared>,
-) {
+pub(super) async fn serve(listener: TcpListener, port: Arc<Port>, shared: Arc<Shared>) {
     let connections_max = shared.config.allocations_max as usize + HANDSHAKES_MAX;
     let mut tasks = JoinSet::new();
     loop {
@@ -57,11 +95,11 @@ pub(super) async fn serve(
         match accepted {
             Ok(_) if tasks.len() >= connections_max => count(Refusal::Capacity),
             Ok((socket, address)) => {
-                tasks.spawn(dispatch(socket, address, tls.borrow().clone(), Arc::clone(&shared)));
+                tasks.spawn(dispatch(socket, address, Arc::clone(&port), Arc::clone(&shared)));
             }
             Err(error) if error.kind() == ErrorKind::ConnectionAborted => {}
             Err(error) => {
-                tracing::warn!(%error, "TURN connections cannot be accepted");
+                tracing::warn!(%error, address = %port.address, "connections cannot be accepted");
                 sleep(ACCEPT_AGAIN_AFTER).await;
             }
         }
@@ -71,16 +109,16 @@ pub(super) async fn serve(
 async fn dispatch(
     mut socket: TcpStream,
     mut address: SocketAddr,
-    tls: Option<TlsAcceptor>,
+    port: Arc<Port>,
     shared: Arc<Shared>,
 ) {
     let handshake = async {
         socket.set_nodelay(true)?;
-        SockRef::from(&socket).set_tcp_user_timeout(Some(ACKNOWLEDGED_WITHIN))?;
-        if shared.config.proxy_protocol {
+        SockRef::from(&socket).set_tcp_user_timeout(Some(port.send_timeout))?;
+        if port.is_turn && shared.config.proxy_protocol {
             address = read_proxy_header(&mut socket).await?.unwrap_or(address);
         }
-        detect(socket, tls).await
+        detect(socket, port.tls.as_ref()).await
     };
     let Ok(Ok(detected)) = timeout(HANDSHAKE_WITHIN, handshake).await else {
         return count(Refusal::Handshake);
@@ -93,24 +131,28 @@ async fn dispatch(
         }
     };
     match detected {
+        Detected::Turn(..) | Detected::IceTcp(..) if !port.is_turn => count(Refusal::Protocol),
         Detected::Turn(stream, transport) => {
             record("turn", true);
             stream::serve(stream, address, transport, shared).await;
         }
         Detected::IceTcp(socket, frame) => record("ice_tcp", (shared.host.ice_tcp)(socket, frame)),
-        Detected::Http(stream, scheme) => {
-            record(scheme, shared.config.http && (shared.host.http)(stream, address, scheme));
+        Detected::Http(stream, kind) => {
+            let is_tls = kind != Http::Plain;
+            let is_served = (port.is_https && is_tls) || (port.is_turn && shared.config.http);
+            let scheme = if is_tls { "https" } else { "http" };
+            record(scheme, is_served && (shared.host.http)(stream, address, kind));
         }
         Detected::Unknown => count(Refusal::Protocol),
     }
 }
 
-async fn detect(mut socket: TcpStream, tls: Option<TlsAcceptor>) -> io::Result<Detected> {
+async fn detect(mut socket: TcpStream, tls: Option<&TlsAcceptor>) -> io::Result<Detected> {
     let mut prefix = Prefix::default();
     socket.read_exact(&mut prefix).await?;
     Ok(match (framing::detect(&prefix), tls) {
         (Some(Protocol::Turn), _) => Detected::Turn(rewind(prefix, socket), "tcp"),
-        (Some(Protocol::Http), _) => Detected::Http(rewind(prefix, socket), "http"),
+        (Some(Protocol::Http), _) => Detected::Http(rewind(prefix, socket), Http::Plain),
         (Some(Protocol::IceTcp(length)), _) => {
             let mut frame = vec![0; length];
             prefix.as_slice().chain(&mut socket).read_exact(&mut frame).await?;
@@ -119,9 +161,11 @@ async fn detect(mut socket: TcpStream, tls: Option<TlsAcceptor>) -> io::Result<D
         (Some(Protocol::Tls), Some(tls)) => {
             let mut inner = tls.accept(rewind(prefix, socket)).await?;
             inner.read_exact(&mut prefix).await?;
+            let is_h2 = inner.get_ref().1.alpn_protocol() == Some(b"h2");
+            let kind = if is_h2 { Http::H2 } else { Http::Tls };
             match framing::detect(&prefix) {
                 Some(Protocol::Turn) => Detected::Turn(rewind(prefix, inner), "tls"),
-                Some(Protocol::Http) => Detected::Http(rewind(prefix, inner), "https"),
+                Some(Protocol::Http) => Detected::Http(rewind(prefix, inner), kind),
                 _ => Detected::Unknown,
             }
         }

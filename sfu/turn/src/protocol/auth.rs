@@ -1,6 +1,9 @@
 //! Stateless credentials (draft-uberti-behave-turn-rest) and nonces, which any node can check.
 
-use std::net::SocketAddr;
+use std::{
+    net::SocketAddr,
+    sync::{Arc, PoisonError, RwLock, RwLockReadGuard},
+};
 
 use aws_lc_rs::{constant_time::verify_slices_are_equal, hmac};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
@@ -15,6 +18,8 @@ use super::{
 /// The authentication realm.
 pub const REALM: &str = "stoa";
 const NONCE_LIFETIME_S: u64 = 3_600;
+/// Key rotations that an allocation outlives.
+const EARLIER_SECRETS_MAX: usize = 8;
 
 /// A username and its password.
 #[derive(Clone)]
@@ -40,17 +45,17 @@ pub(super) struct User<'a> {
     pub(super) key: Key,
 }
 
-/// Issues and checks credentials and nonces.
+/// The keys that one secret gives.
 #[derive(Clone, Debug)]
-pub struct Authenticator {
+struct DerivedKeys {
     passwords: hmac::Key,
     tags: hmac::Key,
+    /// Its credentials count as expired: they keep allocations, but make none.
+    is_revoked: bool,
 }
 
-impl Authenticator {
-    /// Derives its keys from a secret that all nodes share.
-    #[must_use]
-    pub fn new(secret: &[u8]) -> Self {
+impl DerivedKeys {
+    fn new(secret: &[u8]) -> Self {
         let root = hmac::Key::new(hmac::HMAC_SHA256, secret);
         let derive = |algorithm, purpose: &str| {
             hmac::Key::new(algorithm, hmac::sign(&root, purpose.as_bytes()).as_ref())
@@ -58,6 +63,49 @@ impl Authenticator {
         Self {
             passwords: derive(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, "stoa turn passwords"),
             tags: derive(hmac::HMAC_SHA256, "stoa turn tags"),
+            is_revoked: false,
+        }
+    }
+
+    fn credentials(&self, username: String) -> Credentials {
+        let password = STANDARD.encode(hmac::sign(&self.passwords, username.as_bytes()));
+        Credentials { username, password }
+    }
+
+    fn is_same(&self, other: &Self) -> bool {
+        hmac::sign(&self.tags, &[]).as_ref() == hmac::sign(&other.tags, &[]).as_ref()
+    }
+}
+
+#[derive(Debug)]
+struct KeyRing {
+    current: DerivedKeys,
+    earlier: Vec<DerivedKeys>,
+}
+
+/// Issues and checks credentials and nonces. Clones share their keys.
+#[derive(Clone, Debug)]
+pub struct Authenticator(Arc<RwLock<KeyRing>>);
+
+impl Authenticator {
+    /// Derives its keys from a secret that all nodes share.
+    #[must_use]
+    pub fn new(secret: &[u8]) -> Self {
+        let ring = KeyRing { current: DerivedKeys::new(secret), earlier: Vec::new() };
+        Self(Arc::new(RwLock::new(ring)))
+    }
+
+    /// Issues with the first of `secrets`, and revokes the earlier ones that are not among them.
+    pub fn rotate(&self, secrets: &[String]) {
+        let valid: Vec<_> = secrets.iter().map(|text| DerivedKeys::new(text.as_bytes())).collect();
+        let Some(next) = valid.first() else { return };
+        let KeyRing { current, earlier } =
+            &mut *self.0.write().unwrap_or_else(PoisonError::into_inner);
+        earlier.insert(0, std::mem::replace(current, next.clone()));
+        earlier.retain(|keys| !keys.is_same(next));
+        earlier.truncate(EARLIER_SECRETS_MAX);
+        for keys in earlier {
+            keys.is_revoked = !valid.iter().any(|valid| valid.is_same(keys));
         }
     }
 
@@ -66,7 +114,7 @@ impl Authenticator {
     #[must_use]
     pub fn issue(&self, participant: &str, expiry: LogTime) -> Credentials {
         let pseudonym = self.tag(&format!("participant {participant}"));
-        self.credentials(format!("{}:{pseudonym}", expiry.as_secs()))
+        self.ring().current.credentials(format!("{}:{pseudonym}", expiry.as_secs()))
     }
 
     /// A nonce for one client address. Echoing it proves that the address is not spoofed.
@@ -89,22 +137,27 @@ impl Authenticator {
             return Err(Refusal::Malformed);
         };
         let (expiry_s, participant) = split_expiry(username).ok_or(Refusal::Username)?;
-        let key = self.credentials(username.to_owned()).key(REALM);
-        if !request.verify(&key) {
-            return Err(Refusal::Password);
-        }
+        let (key, is_revoked) = self.signing_key(request, username).ok_or(Refusal::Password)?;
         let is_fresh = split_expiry(nonce).is_some_and(|(until_s, _)| {
             let expected = self.nonce_until(client, until_s);
             now.as_secs() < until_s
                 && verify_slices_are_equal(expected.as_bytes(), nonce.as_bytes()).is_ok()
         });
-        let user = User { participant, is_expired: expiry_s <= now.as_secs(), key };
+        let user = User { participant, is_expired: is_revoked || expiry_s <= now.as_secs(), key };
         is_fresh.then_some(user).ok_or(Refusal::StaleNonce)
     }
 
-    fn credentials(&self, username: String) -> Credentials {
-        let password = STANDARD.encode(hmac::sign(&self.passwords, username.as_bytes()));
-        Credentials { username, password }
+    fn ring(&self) -> RwLockReadGuard<'_, KeyRing> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The key that signed a request, and whether its secret is revoked.
+    fn signing_key(&self, request: &Message<'_>, username: &str) -> Option<(Key, bool)> {
+        let ring = self.ring();
+        std::iter::once(&ring.current).chain(&ring.earlier).find_map(|keys| {
+            let key = keys.credentials(username.to_owned()).key(REALM);
+            request.verify(&key).then_some((key, keys.is_revoked))
+        })
     }
 
     fn nonce_until(&self, client: SocketAddr, until_s: u64) -> String {
@@ -113,7 +166,7 @@ impl Authenticator {
 
     /// 96 bits of an HMAC in Base64.
     fn tag(&self, text: &str) -> String {
-        let mut tag = STANDARD.encode(hmac::sign(&self.tags, text.as_bytes()));
+        let mut tag = STANDARD.encode(hmac::sign(&self.ring().current.tags, text.as_bytes()));
         tag.truncate(16);
         tag
     }

@@ -22,7 +22,7 @@ pub enum Protocol {
     Turn,
     /// ICE-TCP (RFC 6544), whose first frame has this many bytes, including its length field.
     IceTcp(usize),
-    /// HTTP/1.
+    /// HTTP/1, or the preface of HTTP/2.
     Http,
 }
 

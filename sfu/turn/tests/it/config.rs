@@ -24,8 +24,7 @@ fn urls_name_the_configured_ports() {
     let ips = ["2001:db8::1", "203.0.113.1", "203.0.113.2"].map(|ip| ip.parse().unwrap());
     let udp = Config { udp_port: 1, ..Config::default() };
     let expected = ["turn:203.0.113.1:1?transport=udp", "turn:[2001:db8::1]:1?transport=udp"];
-    assert_eq!(udp.urls(&ips), expected);
-    let tls =
-        Config { tcp_port: 2, domain: "a".into(), cert_file: "c".into(), ..Config::default() };
-    assert_eq!(tls.urls(&ips), ["turn:a:2?transport=tcp", "turns:a:2?transport=tcp"]);
+    assert_eq!(udp.urls(&ips, true), expected);
+    let tls = Config { tcp_port: 2, domain: "a".into(), ..Config::default() };
+    assert_eq!(tls.urls(&ips, true), ["turn:a:2?transport=tcp", "turns:a:2?transport=tcp"]);
 }

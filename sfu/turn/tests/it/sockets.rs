@@ -8,7 +8,7 @@ use std::{
 
 use proto::time::LogTime;
 use sfu_turn::{
-    Config, Error, Host, Stream, Turn,
+    Config, Error, Host, Https, Stream, Turn,
     protocol::{
         Route,
         framing::{channel_data, message_length},
@@ -41,12 +41,17 @@ struct Node {
 }
 
 impl Node {
-    async fn start(mut config: Config) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+    async fn start(config: Config) -> Self {
+        Self::with_ports(config, true, false).await
+    }
+
+    /// Its one TCP port is that of TURN, of HTTPS, or of both.
+    async fn with_ports(mut config: Config, turn: bool, https: bool) -> Self {
         let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-        (config.cert_file, config.key_file) = (folder.path().join("c"), folder.path().join("k"));
-        std::fs::write(&config.cert_file, made.cert.pem()).unwrap();
-        std::fs::write(&config.key_file, made.signing_key.serialize_pem()).unwrap();
+        let server = rustls::ServerConfig::builder()
+            .with_no_client_auth()
+            .with_single_cert(vec![made.cert.der().clone()], made.signing_key.into())
+            .unwrap();
         let mut roots = rustls::RootCertStore::empty();
         roots.add(made.cert.der().clone()).unwrap();
         let mut tls =
@@ -56,7 +61,9 @@ impl Node {
         // Another process may take a free port before the server does.
         for _ in 0..20 {
             let address = TcpListener::bind((LOOPBACK, 0)).await.unwrap().local_addr().unwrap();
-            (config.udp_port, config.tcp_port) = (address.port(), address.port());
+            if turn {
+                (config.udp_port, config.tcp_port) = (address.port(), address.port());
+            }
             let (routes, remote_routes) = watch::channel(Vec::new());
             let ((to_ice, ice_tcp), (to_http, http)) = (mpsc::channel(1), mpsc::channel(1));
             let host = Host {
@@ -68,6 +75,8 @@ impl Node {
                 remote_routes,
                 ice_tcp: Box::new(move |_, frame| to_ice.try_send(frame).is_ok()),
                 http: Box::new(move |stream, _, _| to_http.try_send(stream).is_ok()),
+                tls: Some(server.clone()),
+                https: https.then_some(Https { address, send_timeout: Duration::from_secs(60) }),
             };
             match Turn::start(config.clone(), host).await {
                 Err(Error::Bind(..)) => {}
@@ -232,4 +241,19 @@ async fn the_proxy_header_sets_the_mapped_address() {
     let response = client.receive().await.unwrap();
     let mapped = Message::parse(&response).unwrap().address(attribute::XOR_MAPPED_ADDRESS);
     assert_eq!(mapped, Some(CLIENT));
+}
+
+#[tokio::test]
+async fn the_https_port_serves_turn_only_if_it_is_shared_and_never_plain_http() {
+    for is_shared in [true, false] {
+        let mut node = Node::with_ports(Config::default(), is_shared, true).await;
+        let (mut https, mut turn, mut plain) =
+            (node.tls().await, node.tls().await, node.tcp().await);
+        https.send(HTTP).await;
+        assert!(within(node.http.recv()).await.is_some());
+        turn.send(&allocate().finish()).await;
+        assert_eq!(turn.receive().await.is_some(), is_shared);
+        plain.send(HTTP).await;
+        assert_eq!(plain.receive().await, None);
+    }
 }
