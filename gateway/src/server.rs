@@ -22,6 +22,7 @@ use crate::{
     ApiState, Config,
     clock::Clock,
     error::{Error, Problem},
+    handoff::Origin,
     im::{self, Chat},
     listen, livekit, node_api,
     rate_limit::Limits,
@@ -89,7 +90,7 @@ impl Gateway {
             .merge(web::router(self.shared.clone()))
             .merge(rest::router(self.shared.clone(), self.chat.clone()))
             .merge(self.chat.clone().map(im::socket::router).unwrap_or_default())
-            .merge(extra);
+            .merge(extra.layer(middleware::from_fn_with_state(self.shared.clone(), guard_metrics)));
         Router::new()
             .fallback_service(crate::request_span::layer(routes))
             .layer(DefaultBodyLimit::max(body_bytes_max))
@@ -186,6 +187,18 @@ async fn complete(request: Request, next: Next) -> Response {
         headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
     }
     response
+}
+
+/// The HTTPS and TURN ports are public, so `/metrics` needs an operator's token there.
+async fn guard_metrics(
+    State(shared): State<ApiState>,
+    request: Request,
+    next: Next,
+) -> Result<Response, Error> {
+    if request.uri().path() == "/metrics" && request.extensions().get::<Origin>().is_some() {
+        shared.authenticator.credentials(request.headers(), None).verify()?.require_node_admin()?;
+    }
+    Ok(next.run(request).await)
 }
 
 fn is_for_media(path: &str) -> bool {
