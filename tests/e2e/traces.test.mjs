@@ -3,13 +3,13 @@
 import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
 
-import { backendToken, ok } from "../harness/chat.mjs";
+import { backendToken, ok, rest } from "../harness/chat.mjs";
 import { Collector } from "../harness/collector.mjs";
 import { KEY, StoaNode } from "../harness/node.mjs";
 import { PythonParticipant } from "../harness/puppet.mjs";
 import { scenario } from "../harness/scenario.mjs";
 import { Signal } from "../harness/signal.mjs";
-import { adminToken, joinToken } from "../harness/token.mjs";
+import { adminToken, joinToken, token } from "../harness/token.mjs";
 import { grows, until, within } from "../harness/wait.mjs";
 
 /** A node that exports without delay, and its collector. `env` gets the collector's URL. */
@@ -59,9 +59,14 @@ scenario("one trace follows a join to the log, and none shows media or a secret"
   for (const path of ["/live/hush.m3u8", "/hush", "/twirp/hush"]) await fetch(node.http + path);
   await fetch(`${node.http}/whip/live/hush?hush`, { method: "POST" });
   await collector.span({ name: "POST /whip/live/{stream}" });
-  assert.equal(await node.end("SIGTERM"), 0);
-  await collector.span({ name: "job", "stoa.job.kind": "webhook" });
-  for (const { name } of collector.spans) assert.match(name, /^(join|propose|job|webhook)$|^(GET|POST) \/(rtc|v1|twirp|whip)/);
+
+  const recorder = await token({ roomRecord: true }, { identity: "backend" });
+  await rest(node, "POST", "/streams", { token: recorder, body: { stream: room, source: `${collector.url}/hush.flv` } });
+  await until("the pull", () => collector.requests.some(({ url }) => url === "/hush.flv"));
+  await rest(node, "DELETE", `/streams/${room}`, { token: recorder });
+  await collector.span({ name: "job", "stoa.job.kind": "pull" });
+
+  for (const { name } of collector.spans) assert.match(name, /^(join|propose|job|webhook)$|^(GET|POST|DELETE) \/(rtc|v1|twirp|whip)/);
   // Every JWT begins with eyJ0 or eyJh.
   for (const { url, body } of collector.requests) if (url === "/v1/traces") assert.doesNotMatch(`${body}`, /hush|eyJ[0h]|access_token|ice-pwd/);
 });
