@@ -1,0 +1,35 @@
+{{/* A StatefulSet's name has at most 52 characters, because a label holds it with a hash. */}}
+{{- define "stoa.fullname" -}}
+{{- ternary .Release.Name (print .Release.Name "-stoa") (contains "stoa" .Release.Name) | trunc 52 | trimSuffix "-" -}}
+{{- end -}}
+
+{{- define "stoa.secretName" -}}
+{{- .Values.existingSecret | default (include "stoa.fullname" .) -}}
+{{- end -}}
+
+{{- define "stoa.selectorLabels" -}}
+app.kubernetes.io/name: stoa
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "stoa.labels" -}}
+{{ include "stoa.selectorLabels" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end -}}
+
+{{/* What follows a pod's name in its mesh address. The search path supplies the cluster's domain. */}}
+{{- define "stoa.meshSuffix" -}}
+.{{ include "stoa.fullname" . }}-headless.{{ .Release.Namespace }}.svc:{{ add .Values.portBase 10 }}
+{{- end -}}
+
+{{- define "stoa.peers" -}}
+{{- range $ordinal := until (int .Values.replicas) -}}
+{{ if $ordinal }},{{ end }}{{ include "stoa.fullname" $ }}-{{ $ordinal }}{{ include "stoa.meshSuffix" $ }}
+{{- end -}}
+{{- end -}}
+
+{{/* A port that clients reach on the machine itself: name, number, protocol. */}}
+{{- define "stoa.hostPort" -}}
+{name: {{ index . 0 }}, containerPort: {{ index . 1 }}, hostPort: {{ index . 1 }}, protocol: {{ index . 2 }}}
+{{- end -}}

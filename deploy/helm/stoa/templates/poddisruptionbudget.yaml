@@ -1,0 +1,12 @@
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "stoa.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "stoa.labels" . | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  # A broken pod must not block the drain of its machine.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{- include "stoa.selectorLabels" . | nindent 6 }}

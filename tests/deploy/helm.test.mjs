@@ -1,0 +1,173 @@
+// The life of one Helm release on a real control plane, whose pods are real nodes. Each test goes on from the last.
+
+import { strict as assert } from "node:assert";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+
+import { RoomServiceClient } from "livekit-server-sdk";
+
+import { Kubelets, isReady, probe } from "../harness/kubelet.mjs";
+import { ControlPlane } from "../harness/kubernetes.mjs";
+import { Network } from "../harness/network.mjs";
+import { ROOT } from "../harness/node.mjs";
+import { until } from "../harness/wait.mjs";
+
+const CHART = join(ROOT, "deploy/helm/stoa");
+const API = "/api/v1/namespaces/calls";
+const BUDGETS = "/apis/policy/v1/namespaces/calls/poddisruptionbudgets";
+const plane = new ControlPlane();
+let network, kubelets, keys, fewestRunning;
+
+const helm = (...args) => plane.run("helm", "--namespace=calls", ...args);
+const kubectl = (...args) => plane.run("kubectl", "--namespace=calls", ...args);
+const rooms = (pod, port = 7880) => new RoomServiceClient(`http://${pod.status.podIP}:${port}`, ...keys);
+const status = (pod) => kubelets.exec(pod, "stoa", "cluster", "status");
+const idOf = async (pod) => parseInt((await status(pod)).split("\n").find((line) => line.includes(` ${pod.metadata.name}.`)));
+const evict = (name) =>
+  plane.request("POST", `${API}/pods/${name}/eviction`, { apiVersion: "policy/v1", kind: "Eviction", metadata: { name } });
+
+/** Waits for `count` ready pods, none of which is among `old`. */
+function ready(count = 3, old = []) {
+  const isNew = (pod) => old.every(({ metadata }) => metadata.uid !== pod.metadata.uid);
+  return kubelets.until(`${count} ready pods`, (pods) => {
+    fewestRunning = Math.min(fewestRunning, kubelets.containers.size);
+    return pods.filter(isReady).filter(isNew).length === count && pods;
+  });
+}
+
+/** Waits until the pods are the voters of one cluster, which has the first room and takes the first key. */
+async function areOneCluster(pods) {
+  for (const pod of pods) {
+    await kubelets.until("every voter", async () => (await status(pod)).match(/ voter /g).length === pods.length);
+    await kubelets.until("the room", async () => (await rooms(pod).listRooms(["kept"])).length === 1);
+  }
+}
+
+before(async () => {
+  network = await Network.create(5);
+  await plane.start(network, 5);
+  kubelets = new Kubelets(plane, network, "calls");
+});
+
+after(async () => {
+  await kubelets?.close();
+  await plane.close();
+  await network?.close();
+});
+
+test("a typo or an impossible value is refused by name", async () => {
+  await helm("lint", "--strict", CHART);
+  for (const [value, named] of [
+    ["replica=3", /'replica'/], ["image.tags=x", /'tags'/], ["resources.request.cpu=1", /'request'/], ["shards=9", /shards/],
+    ["tls.port=443", /tls.port/], ["persistence.size=20GB", /persistence.size/], ["publicIPs.a=example.org", /publicIPs/],
+  ]) {
+    await assert.rejects(helm("install", "stoa", CHART, "--set", value), ({ stderr }) => named.test(stderr), value);
+  }
+});
+
+test("on two machines the third pod waits, and the others are alive and not ready", async () => {
+  for (const id of [1, 2]) await kubelets.addMachine(id);
+  await kubelets.addVolume();
+  await helm("install", "stoa", CHART, "--create-namespace");
+  await kubelets.until("a pod without a machine", (pods) => JSON.stringify(pods).includes("2 node(s) didn't have free ports"));
+  const started = await kubelets.until("two live pods", async (pods) => {
+    const started = pods.filter((pod) => pod.status.podIP);
+    const probes = started.flatMap((pod) => [probe(pod, "startupProbe"), probe(pod, "livenessProbe")]);
+    return (await Promise.all(probes)).filter(Boolean).length === 4 && started;
+  });
+  for (const pod of started) assert.equal(await probe(pod, "readinessProbe"), false);
+});
+
+test("on three machines they form one cluster, which takes the generated key", async () => {
+  await kubelets.addMachine(3);
+  const pods = await ready();
+  assert.equal(new Set(pods.map((pod) => pod.spec.nodeName)).size, 3);
+  keys = atob(await kubectl("get", "secret", "stoa", "-o", "jsonpath={.data.keys}")).trim().split(": ");
+  await until("a room", () => rooms(pods[0]).createRoom({ name: "kept", emptyTimeout: 3600 }));
+  await areOneCluster(pods);
+});
+
+test("a second eviction is refused, and the evicted node comes back on another machine", async () => {
+  const [first] = await ready();
+  await kubelets.addMachine(4);
+  await kubectl("cordon", first.spec.nodeName);
+  await kubelets.until("the first eviction", async () => (await evict("stoa-0")).status === 201);
+  const second = await evict("stoa-1");
+  assert.equal(second.status, 429);
+  assert.match(second.body, /disruption budget/);
+  const pods = await ready(3, [first]);
+  assert.equal(pods[0].spec.nodeName, "machine-4");
+  await areOneCluster(pods);
+  await kubectl("uncordon", first.spec.nodeName);
+});
+
+test("an upgrade replaces one pod at a time, keeps key and data, and brings TLS, TURN and public addresses", async () => {
+  const old = await ready();
+  const subject = ["-subj", "/CN=stoa.test", "-addext", "subjectAltName=DNS:stoa.test"];
+  await plane.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "tls.key", "-out", "tls.crt", ...subject);
+  await kubectl("create", "secret", "tls", "certificate", "--cert=tls.crt", "--key=tls.key");
+  const publicIPs = {};
+  for (const [name, id] of kubelets.machines) {
+    publicIPs[name] = network.host(100 + id);
+    await network.inside(id, "ip", "address", "add", `${publicIPs[name]}/24`, "dev", "eth0");
+  }
+  await writeFile(join(plane.dir, "values.yaml"), JSON.stringify({
+    publicIPs,
+    minReadySeconds: 0,
+    config: "[room]\r\nmax_participants = 7\r\n",
+    tls: { secretName: "certificate" },
+    turn: { udpPort: 3478, tcpPort: 3478 },
+    service: { type: "LoadBalancer" },
+  }));
+  await helm("upgrade", "stoa", CHART, "--values=values.yaml");
+  fewestRunning = 3;
+  const pods = await ready(3, old);
+  assert.equal(fewestRunning, 2);
+  await areOneCluster(pods);
+  assert.equal((await until("a room", () => rooms(pods[0]).createRoom({ name: "new" }))).maxParticipants, 7);
+  for (const { metadata, spec, status } of pods) {
+    assert.ok(kubelets.containers.get(metadata.uid).output.includes(`addresses=[${publicIPs[spec.nodeName]}]`));
+    await plane.run("curl", "--fail", "--cacert", "tls.crt", "--resolve", `stoa.test:7443:${status.podIP}`, "https://stoa.test:7443/healthz");
+  }
+  assert.deepEqual((await plane.ok("GET", `${API}/services/stoa`)).spec.ports.map(({ port }) => port).sort(), [1935, 443]);
+  assert.deepEqual(kubelets.exits, [0, 0, 0, 0]);
+});
+
+test("a node that lost its volume replaces itself", async () => {
+  const [first] = await ready();
+  const lost = await idOf(first);
+  await kubectl("delete", "--wait=false", "pvc/data-stoa-0", "pod/stoa-0");
+  const pods = await ready(3, [first]);
+  await kubelets.until("a new id", async () => (await idOf(pods[0])) > lost);
+  await areOneCluster(pods);
+});
+
+test("a further replica joins, and is removed again", async () => {
+  const old = await ready();
+  await helm("upgrade", "stoa", CHART, "--reuse-values", "--set=replicas=4");
+  const pods = await ready(4, old);
+  await areOneCluster(pods);
+  await kubelets.exec(pods[0], "stoa", "cluster", "remove", `--node=${await idOf(pods[3])}`);
+  await helm("upgrade", "stoa", CHART, "--reuse-values", "--set=replicas=3");
+  await areOneCluster(await ready(3, pods));
+});
+
+test("uninstalling leaves volumes and secret, and a new install finds them", async () => {
+  await helm("uninstall", "stoa");
+  await kubelets.until("no pod", (pods) => pods.length === 0);
+  await until("no service", async () => (await plane.list(`${API}/services`)).length === 0);
+  assert.deepEqual(await plane.list(BUDGETS), []);
+  await helm("install", "stoa", CHART);
+  await areOneCluster(await ready());
+  await helm("uninstall", "stoa");
+  await kubelets.until("no pod", (pods) => pods.length === 0);
+});
+
+test("one node runs with an existing secret and other ports, of which only media's are the host's", async () => {
+  await kubelets.addVolume();
+  await helm("install", "small", CHART, "--set=replicas=1,existingSecret=stoa,hostNetwork=false,shards=1,portBase=8880");
+  const [pod] = await ready(1);
+  assert.deepEqual(pod.spec.containers[0].ports.flatMap(({ hostPort }) => hostPort ?? []), [8881, 8882]);
+  assert.deepEqual(await rooms(pod, 8880).listRooms(), []);
+});
