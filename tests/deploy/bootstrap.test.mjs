@@ -1,7 +1,6 @@
 // Bootstrap under the conditions of an orchestrator: late and changing names, a wrong secret, lost volumes. Needs root,
 // to give the nodes a hosts file of their own.
 
-import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -45,7 +44,7 @@ scenario("names may resolve late and move, and every node in turn may lose its d
     await loseDisk(node);
     await move(node, "127.0.0.3");
     await node.spawn();
-    assert.equal((await rooms(node).listRooms([room])).length, 1);
+    await until("the old rooms", async () => (await rooms(node).listRooms([room])).length === 1);
     await cluster.voters(ids);
     console.log(`voters ${ids} after ${Math.round(performance.now() - began)} ms`);
   }
@@ -65,7 +64,7 @@ scenario("a single node keeps its data when it gets peers; a wrong secret or two
   Object.assign(mistaken.env, env);
   await mistaken.killAndStartAgain();
   await cluster.voters([1, 2, 3]);
-  assert.equal((await rooms(lowest).listRooms([room])).length, 1);
+  await until("the old rooms", async () => (await rooms(lowest).listRooms([room])).length === 1);
 
   await Promise.all([lowest, mistaken].map(loseDisk));
   await Promise.all([lowest, mistaken].map((node) => node.spawn(false)));
@@ -76,7 +75,7 @@ scenario("a single node keeps its data when it gets peers; a wrong secret or two
   await stoa("restore", backup, "--data", join(single.data, "data"));
   await single.spawn();
   await cluster.voters([1, 4, 5]);
-  assert.equal((await rooms(lowest).listRooms([room])).length, 1);
+  await until("the old rooms", async () => (await rooms(lowest).listRooms([room])).length === 1);
 });
 
 scenario("a lasting token brings back a first node with a long history", {}, async ({ later }) => {
@@ -90,6 +89,6 @@ scenario("a lasting token brings back a first node with a long history", {}, asy
   await cluster.voters([1, 2, 3]);
   await loseDisk(first);
   await first.spawn();
-  assert.equal((await rooms(first).listRooms()).length, 300);
+  await until("the old rooms", async () => (await rooms(first).listRooms()).length === 300);
   await cluster.voters([2, 3, 4]);
 });

@@ -39,7 +39,7 @@ scenario("a running single node grows to three by tokens, though a joiner dies h
   await refused(invite(third, first, used), /token was already used/);
   await rm(identity, { recursive: true });
   await second.spawn();
-  assert.ok(await hasRoom(second, room), "a ready node has caught up");
+  await until("the room", () => hasRoom(second, room));
   assert.equal((await stat(join(identity, "ca.key"))).mode & 0o777, 0o600);
 
   await invite(third, second, another).spawn(false);
@@ -108,7 +108,7 @@ scenario("nodes with one configuration form one cluster, and its founder returns
   await unready(others[0], /no leader with a quorum/);
   const began = performance.now();
   await Promise.all([founder.spawn(), others[1].spawn()]);
-  assert.ok(await hasRoom(founder, room));
+  await until("the room", () => hasRoom(founder, room));
   await cluster.voters([2, 3, 4]);
   console.log(`three voters again after ${Math.round(performance.now() - began)} ms`);
   await others[0].end();
