@@ -47,6 +47,8 @@ const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// A leader looks this often whether there is a change to finish.
 const FINISH_EVERY: Duration = Duration::from_millis(500);
+/// How long a member refuses a leader before that gives way; longer than a pause between dials.
+const UNKNOWN_FOR: Duration = Duration::from_secs(3);
 
 /// A membership change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -366,6 +368,32 @@ impl MembershipManager {
                 Err(error) => tracing::debug!(%error, "membership change not yet complete"),
             }
         }
+    }
+
+    /// A member that was away while this node was added refuses its links, and so cannot learn of
+    /// it while it leads. The voter with the lowest id, as a rule the oldest, then takes over.
+    /// Leadership only moves down, so it cannot go round.
+    pub(crate) async fn yield_if_unknown(self) {
+        let mut was_unknown = false;
+        loop {
+            sleep(UNKNOWN_FOR).await;
+            let to = self.successor_if_unknown();
+            // Twice, since a refusal may be older than this node's term.
+            if let Some(to) = to.filter(|_| was_unknown) {
+                tracing::info!(to, "a member does not know this node yet; transferring leadership");
+                let _stopping = self.raft.trigger().transfer_leader(to).await;
+            }
+            was_unknown = to.is_some();
+        }
+    }
+
+    fn successor_if_unknown(&self) -> Option<u64> {
+        let (reached, membership) = (self.reached(ANSWERED_WITHIN)?, self.membership());
+        let refuses =
+            |id| !reached.contains(&id) && self.links.transport.is_unknown_to(node_id(id));
+        let me = self.raft.metrics().borrow_watched().id;
+        let lowest = membership.voter_ids().filter(|id| *id < me && reached.contains(id)).min();
+        lowest.filter(|_| membership.nodes().any(|(id, _)| refuses(*id)))
     }
 
     /// Hands leadership to the voter that has the most of the log, of those that are reached.

@@ -292,6 +292,7 @@ fn spawn_server(
         config.snapshot_after_bytes,
     ));
     tasks.spawn(administrator.clone().finish_changes());
+    tasks.spawn(administrator.clone().yield_if_unknown());
     tasks.spawn(Arc::clone(&clock).run_sync(config.node.0.into(), raft.clone(), mesh.rpc()));
     let (raft, snapshots, received) = (raft.clone(), snapshots.clone(), AtomicU64::new(0));
     let server = Arc::new(Server { raft, snapshots, upgrader, administrator, received, clock });

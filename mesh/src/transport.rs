@@ -58,6 +58,9 @@ pub enum LinkError {
 pub(crate) const TOO_OLD: &str =
     "one of the two programs is too old for the cluster's feature level";
 
+/// Why a node closes the link of one that its membership lacks.
+pub(crate) const NOT_A_MEMBER: &str = "it is not a member";
+
 impl LinkError {
     /// Whether the two nodes have no feature level in common.
     #[must_use]
@@ -89,6 +92,11 @@ pub trait Transport: Send + Sync + 'static {
     /// Why a node was not reached the last time, if the transport knows.
     fn last_error(&self, _node: NodeId) -> Option<String> {
         None
+    }
+
+    /// Whether a node refused the last link because its membership lacks this node.
+    fn is_unknown_to(&self, node: NodeId) -> bool {
+        self.last_error(node).is_some_and(|reason| reason.ends_with(NOT_A_MEMBER))
     }
 
     /// The IP address of a connected node, if the transport has one.

@@ -97,3 +97,22 @@ async fn channels_carry_messages_in_order_to_a_node_and_to_itself() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_that_was_away_while_the_leader_was_added_catches_up() {
+    let site = Site::new();
+    let nodes = [site.run(1, Start::Bootstrap).await, site.run(3, Start::Join).await];
+    let away = site.run(2, Start::Join).await;
+    nodes[0].handle.add(NodeId(2), site.member(2), Role::Learner).await.unwrap();
+    agree(&[&nodes[0], &away]).await;
+    away.stop().await;
+    nodes[0].handle.add(NodeId(3), site.member(3), Role::Voter).await.unwrap();
+    while nodes[0].leader(|leader| leader.is_some()).await != Some(NodeId(3)) {
+        let _again = nodes[0].handle.drain().await;
+    }
+    let all = write(nodes[1].clone(), "meanwhile".into(), 5).await;
+    let back = site.run(2, Start::Join).await;
+    timeout(PATIENCE, async { while back.handle.linearizable().await.is_err() {} }).await.unwrap();
+    check(&back.list(), &all);
+    assert!(back.handle.status().nodes.contains_key(&NodeId(3)));
+}

@@ -32,7 +32,9 @@ use self::{
 };
 use crate::{
     clock, memory, pki,
-    transport::{ConnectionClass, INCOMING_MAX, Incoming, LinkError, Peers, Stream, Transport},
+    transport::{
+        ConnectionClass, INCOMING_MAX, Incoming, LinkError, NOT_A_MEMBER, Peers, Stream, Transport,
+    },
 };
 
 /// Nodes without a link are dialled this often.
@@ -240,7 +242,7 @@ impl Links {
             return Err(refuse("its certificate is another node's"));
         }
         let is_known = self.admits(&lock(&self.nodes), node);
-        if is_known { Ok((node, lane, connection)) } else { Err(refuse("it is not a member")) }
+        if is_known { Ok((node, lane, connection)) } else { Err(refuse(NOT_A_MEMBER)) }
     }
 
     /// A joining node replays memberships from before its own, which may lack today's leader. Until
