@@ -7,32 +7,33 @@ import { Browser } from "../harness/browser.mjs";
 import { stoa } from "../harness/cluster.mjs";
 import { Gaps, balancedCluster, eventsOf, joinAt, settled } from "../harness/failover.mjs";
 import { Network } from "../harness/network.mjs";
-import { Puppet, PythonParticipant } from "../harness/puppet.mjs";
+import { Puppet } from "../harness/puppet.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
+import { startLoad } from "./relay/load.mjs";
 
 const text = { type: "string" };
 const { values } = parseArgs({ options: { rows: text, kills: text, hangs: text, participants: text, quick: { type: "boolean" } } });
-const defaults = values.quick ? { kills: 2, hangs: 1, participants: 40 } : { kills: 50, hangs: 5, participants: 200 };
+const defaults = values.quick ? { kills: 2, hangs: 1, participants: 50 } : { kills: 50, hangs: 5, participants: 200 };
 const { rows = "8,9,10", kills, hangs, participants } = { ...defaults, ...values };
+const CLIENTS = ["chromium", "firefox", "python"];
 const ROOM_SIZE = 50;
-/** Two cores cannot decode audio for 200. The others have the same connection, without a subscription. */
-const SUBSCRIBER_EVERY = 10;
-const JOINS_AT_ONCE = 5;
+/** In each room. An idle client of the Python SDK takes 1 % of a core, so the load generator plays the others. */
+const SDK_CLIENTS = 5;
 
 const seconds = (ms) => (ms / 1000).toFixed(2);
 const quantile = (times, q) => seconds(times.toSorted((a, b) => a - b)[Math.ceil(q * times.length) - 1]);
 const spread = (times) => `p50 ${quantile(times, 0.5)}, p99 ${quantile(times, 0.99)} s`;
 const summary = (times) => Object.keys(times).sort().map((name) => `${name} ${spread(times[name])}`).join("; ");
 
-/** A witness at node 1, and three clients that each fault sends from node 2 to node 3 or back. */
-async function call({ cluster, front }, later) {
-  const [chromium, firefox] = [later(await Browser.chromium()), later(await Browser.firefox())];
-  const witness = await joinAt(front, cluster.all[0], "call", "witness", chromium);
+/** A witness at node 1, and clients that each fault sends from node 2 to node 3 or back. */
+async function call({ cluster, front }, later, clients) {
+  const [chromium, room] = [later(await Browser.chromium()), clients.join("-")];
+  const browsers = { chromium, firefox: clients.includes("firefox") && later(await Browser.firefox()) };
+  front.nodes = cluster.all;
+  const witness = await joinAt(front, cluster.all[0], room, "witness", chromium);
   const movers = [];
-  for (const [name, browser] of Object.entries({ chromium, firefox, python: undefined })) {
-    movers.push(later(await joinAt(front, cluster.all[1], "call", name, browser)));
-  }
+  for (const name of clients) movers.push(later(await joinAt(front, cluster.all[1], room, name, browsers[name])));
   // The balancer tries the faulty node first, and then the other one.
   front.nodes = cluster.all.slice(1);
   const gaps = later(await Gaps.between(witness, movers));
@@ -57,10 +58,19 @@ function arrange(cluster, id, leads) {
   });
 }
 
+/** One client at a time: together they saturate two cores, and the gaps are their own. */
 async function killed(later) {
-  const setup = await start(later);
-  const { witness, gaps, ready } = await call(setup, later);
-  const times = {};
+  const [setup, times] = [await start(later), {}];
+  const each = 2 * Math.ceil(kills / CLIENTS.length / 2);
+  for (const client of CLIENTS) {
+    const closing = [];
+    await killUnder(await call(setup, (thing) => closing.unshift(thing) && later(thing), [client]), setup, each, times);
+    for (const thing of closing) await thing.close();
+  }
+  return `${each * CLIENTS.length} kills: ${summary(times)}`;
+}
+
+async function killUnder({ witness, gaps, ready }, setup, kills, times) {
   for (let kill = 0; kill < kills; kill += 1) {
     const [node, role] = [setup.front.nodes[kill % 2], kill < kills / 2 ? "leader" : "follower"];
     await arrange(setup.cluster, (kill % 2) + 2, role === "leader");
@@ -74,7 +84,6 @@ async function killed(later) {
     }
     await node.spawn();
   }
-  return `${kills} kills: ${summary(times)}`;
 }
 
 async function hung(later) {
@@ -82,7 +91,7 @@ async function hung(later) {
   // Firefox sends only from the address of the machine's default route.
   for (const id of network.ids) await network.inside(id, "ip", "route", "add", "default", "via", network.host(254));
   const setup = await start(later, { place: (id) => ({ host: network.host(id), under: network.under(id) }) });
-  const { witness, gaps, ready } = await call(setup, later);
+  const { witness, gaps, ready } = await call(setup, later, ["chromium"]);
   const cable = (id, verb) => Promise.all(["INPUT", "OUTPUT"].map((chain) => network.inside(id, "iptables", "-w", verb, chain, "-j", "DROP")));
   const faults = [
     ["SIGSTOP", (node) => node.child.kill("SIGSTOP"), (node) => node.child.kill("SIGCONT")],
@@ -107,16 +116,14 @@ async function hung(later) {
 async function drained(later) {
   const { cluster, front } = await start(later, { silenceMs: 10_000 });
   const [node, , other] = cluster.all;
-  const crowds = [];
+  const rooms = Math.ceil(participants / ROOM_SIZE);
+  const [real, simulated] = [SDK_CLIENTS, ROOM_SIZE - SDK_CLIENTS].map((each) => each * rooms);
   front.prefer(node);
-  for (let first = 0; first < participants; first += ROOM_SIZE) {
-    const [room, crowd] = [`room-${first}`, later(new Puppet("listeners.py"))];
-    later(await PythonParticipant.join(other, room, "speaker", { publish: ["microphone"] }));
-    const waiting = Array.from({ length: Math.min(ROOM_SIZE, participants - first) }, (_, index) => index);
-    const join = async (index) =>
-      crowd.ask("join", { url: front.ws, token: await joinToken(room, `p${index}`), subscribes: index % SUBSCRIBER_EVERY === 0 });
-    while (waiting.length > 0) await Promise.all(waiting.splice(0, JOINS_AT_ONCE).map(join));
-    crowds.push(crowd);
+  const flags = `--rooms ${rooms} --subscribers ${simulated / rooms} --video off --audio --reconnect`;
+  const load = await startLoad(later, other, [{ http: front.http, data: other.data }], flags);
+  const crowd = later(new Puppet("listeners.py"));
+  for (let index = 0; index < real; index += 1) {
+    await crowd.ask("join", { url: front.ws, token: await joinToken(`${load.room}-${(index % rooms) + 1}`, `sdk-${index}`) });
   }
   front.prefer();
   const began = performance.now();
@@ -124,12 +131,13 @@ async function drained(later) {
   const took = performance.now() - began;
   for (const { http } of cluster.all.slice(1)) console.log(...(await (await fetch(`${http}/metrics`)).text()).match(/^stoa_migrations.*/gm));
   const all = await until("everybody to be back", async () => {
-    const reports = (await Promise.all(crowds.map((crowd) => crowd.ask("report")))).flat();
+    const reports = await crowd.ask("report");
     return reports.every(({ back, disconnected }) => back || disconnected) && reports;
   });
   const gaps = all.flatMap(({ gap }) => gap ?? []);
-  const lost = all.filter(({ disconnected }) => disconnected).length;
-  return `${all.length} participants in ${seconds(took)} s; audio gap of ${gaps.length} subscribers ${spread(gaps)}; ${lost} disconnected`;
+  const { people } = await load.figures();
+  const lost = all.filter(({ disconnected }) => disconnected).length + people.expected - people.here;
+  return `${real + simulated} in ${seconds(took)} s; audio gap of ${gaps.length} SDK clients ${spread(gaps)}; ${lost} disconnected`;
 }
 
 async function start(later, options) {

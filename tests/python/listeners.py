@@ -11,7 +11,7 @@ SAMPLES_PER_SECOND = 20
 
 
 class Listener:
-    """One participant that receives one audio track, or none."""
+    """One participant that receives one audio track."""
 
     def __init__(self):
         self.room = rtc.Room()
@@ -48,13 +48,11 @@ class Listener:
 
     def report(self):
         connected = self.room.connection_state == rtc.ConnectionState.CONN_CONNECTED
-        back = connected and (self.track is None or self.gap is not None)
+        back = connected and self.gap is not None
         return {"gap": self.gap, "back": back, "disconnected": self.disconnected}
 
-    async def join(self, url, token, subscribes):
-        await self.room.connect(url, token, rtc.RoomOptions(single_peer_connection=True, auto_subscribe=subscribes))
-        if not subscribes:
-            return
+    async def join(self, url, token):
+        await self.room.connect(url, token, rtc.RoomOptions(single_peer_connection=True))
         async for _ in ticks(SAMPLES_PER_SECOND):
             if received := await self._received():
                 self.ssrc = received[0]
@@ -66,7 +64,7 @@ async def main():
 
     async def join(ask):
         listeners.append(Listener())
-        await listeners[-1].join(ask["url"], ask["token"], ask["subscribes"])
+        await listeners[-1].join(ask["url"], ask["token"])
 
     async def report(_):
         return [listener.report() for listener in listeners]

@@ -109,6 +109,9 @@ pub(crate) struct Load {
     /// Seconds after which subscribers switch between the smallest and the largest encoding.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     pub(crate) switch: Option<u16>,
+    /// Participants resume or rejoin when their socket closes, as client SDKs do.
+    #[arg(long, num_args = 0..=1, default_missing_value = "true", default_value_t = false, action = ArgAction::Set)]
+    pub(crate) reconnect: bool,
     /// Publishers have microphones and speak in turns.
     #[arg(long, num_args = 0..=1, default_missing_value = "true", default_value_t = false, action = ArgAction::Set)]
     pub(crate) audio: bool,

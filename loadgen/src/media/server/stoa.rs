@@ -9,13 +9,16 @@ use bytes::Bytes;
 use flate2::{Compression, write::GzEncoder};
 use futures_util::{SinkExt as _, StreamExt as _};
 use livekit_protocol as pb;
-use pb::{signal_request::Message as ClientBody, signal_response::Message as ServerBody};
+use pb::{
+    leave_request::Action as LeaveAction, signal_request::Message as ClientBody,
+    signal_response::Message as ServerBody,
+};
 use prost::Message as _;
 use tokio::{
     select,
     time::{interval, sleep_until},
 };
-use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::tungstenite::{Error, Message};
 
 use super::{
     ParticipantSession,
@@ -51,22 +54,46 @@ struct SignalClient<'a> {
     wanted: Option<Sections>,
     /// The sid of each other participant's camera, by its own sid.
     cameras: BTreeMap<String, String>,
+    /// The participant's sid.
+    sid: String,
+    /// The server accepted this socket's join or resume.
+    is_accepted: bool,
+}
+
+/// How a session ended without an error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum SessionEnd {
+    Left,
+    /// The server asked for a full reconnect.
+    Rejoin,
 }
 
 /// Is in a room until it is time to leave.
 pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
+    while session(visit).await? == SessionEnd::Rejoin {}
+    Ok(())
+}
+
+async fn session(visit: &ParticipantSession) -> Result<SessionEnd> {
     let began = clock::since_beginning(clock::instant());
     let connection = Connection::reach(visit.url()?).await?;
     let (place, offer) = visit.shared.crew.open(visit.setup(began, connection.ip)).await?;
     let done = async {
-        let request = join_request(visit, offer.context("nothing to offer")?)?;
-        let token = visit.key().room(&visit.room(), &visit.name(), visit.person.publishes)?;
-        let path = format!("/rtc/v1?join_request={request}");
-        let socket = connection.enter(&path, ("authorization", format!("Bearer {token}"))).await?;
-        let cameras = BTreeMap::new();
-        SignalClient { visit, place, socket, offers: 1, waits: true, wanted: None, cameras }
-            .talk()
-            .await
+        let request = join_request(visit, offer.context("nothing to offer")?);
+        let socket = open_socket(visit, connection, &request).await?;
+        SignalClient {
+            visit,
+            place,
+            socket,
+            offers: 1,
+            waits: true,
+            wanted: None,
+            cameras: BTreeMap::new(),
+            sid: String::new(),
+            is_accepted: false,
+        }
+        .talk()
+        .await
     };
     let done = done.await;
     visit.close(place).await?;
@@ -74,7 +101,8 @@ pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
 }
 
 impl SignalClient<'_> {
-    async fn talk(&mut self) -> Result<()> {
+    async fn talk(&mut self) -> Result<SessionEnd> {
+        let reconnects = self.visit.shared.args.load.reconnect;
         let mut ping = interval(PING_EVERY);
         let switch = self.visit.shared.args.load.switch.filter(|_| self.visit.receives());
         let every = Duration::from_secs(switch.unwrap_or(0).into()) + SWITCH_DRIFT;
@@ -83,7 +111,8 @@ impl SignalClient<'_> {
             select! {
                 () = self.visit.leaves.cancelled() => {
                     self.say(ClientBody::Leave(pb::LeaveRequest::default())).await?;
-                    return Ok(self.socket.close(None).await?);
+                    self.socket.close(None).await?;
+                    return Ok(SessionEnd::Left);
                 }
                 () = sleep_until(switch_at), if switch.is_some() => {
                     (switch_at, is_large) = (clock::now() + every, !is_large);
@@ -93,17 +122,34 @@ impl SignalClient<'_> {
                     let timestamp = i64::try_from(clock::unix_s()).unwrap_or(0) * 1_000;
                     self.say(ClientBody::PingReq(pb::Ping { timestamp, rtt: 0 })).await?;
                 }
-                message = self.socket.next() => match message.context("the server hung up")?? {
-                    Message::Binary(bytes) => {
-                        if let Some(response) = pb::SignalResponse::decode(bytes)?.message {
-                            self.on_response(response).await?;
+                message = self.socket.next() => match frame(message) {
+                    Ok(bytes) => match pb::SignalResponse::decode(bytes)?.message {
+                        Some(ServerBody::Leave(leave))
+                            if reconnects && leave.action() != LeaveAction::Disconnect =>
+                        {
+                            return Ok(SessionEnd::Rejoin);
                         }
-                    }
-                    Message::Close(_) => bail!("the server closed the socket"),
-                    _ => {}
+                        Some(response) => self.on_response(response).await?,
+                        None => {}
+                    },
+                    Err(_) if reconnects && self.is_accepted => self.resume().await?,
+                    Err(error) => return Err(error),
                 }
             }
         }
+    }
+
+    /// Replaces a lost socket. The server then accepts the resume, or asks for a full reconnect.
+    async fn resume(&mut self) -> Result<()> {
+        let request = pb::JoinRequest {
+            reconnect: true,
+            participant_sid: self.sid.clone(),
+            ..client_request(self.visit)
+        };
+        let connection = Connection::reach(self.visit.url()?).await?;
+        self.socket = open_socket(self.visit, connection, &request).await?;
+        self.is_accepted = false;
+        Ok(())
     }
 
     /// Asks for the largest or the smallest encoding of every camera.
@@ -157,7 +203,11 @@ impl SignalClient<'_> {
                 }
                 crew.with(place, move |client, turn| client.want(turn.at, wanted)).await?;
             }
-            ServerBody::Join(join) => self.note_cameras(join.other_participants),
+            ServerBody::Join(join) => {
+                (self.sid, self.is_accepted) = (join.participant.unwrap_or_default().sid, true);
+                self.note_cameras(join.other_participants);
+            }
+            ServerBody::Reconnect(_) => self.is_accepted = true,
             ServerBody::Update(update) => self.note_cameras(update.participants),
             ServerBody::Leave(leave) => {
                 bail!("the server ended it: {}", leave.reason().as_str_name())
@@ -181,13 +231,21 @@ impl SignalClient<'_> {
     }
 }
 
+/// The payload of a binary frame, empty for other frames; an error when the socket has ended.
+fn frame(message: Option<Result<Message, Error>>) -> Result<Bytes> {
+    match message.context("the server hung up")?? {
+        Message::Binary(bytes) => Ok(bytes),
+        Message::Close(_) => bail!("the server closed the socket"),
+        _ => Ok(Bytes::new()),
+    }
+}
+
 fn offer(sdp: String, id: u32) -> pb::SessionDescription {
     let r#type = "offer".to_owned();
     pb::SessionDescription { r#type, sdp, id, ..pb::SessionDescription::default() }
 }
 
-/// The join request, encoded for the URL.
-fn join_request(visit: &ParticipantSession, sdp: String) -> Result<String> {
+fn join_request(visit: &ParticipantSession, sdp: String) -> pb::JoinRequest {
     let load = &visit.shared.args.load;
     let mut tracks = Vec::new();
     if visit.person.publishes {
@@ -195,23 +253,39 @@ fn join_request(visit: &ParticipantSession, sdp: String) -> Result<String> {
         let camera = load.camera();
         tracks.extend((!camera.is_empty()).then(|| track(CAMERA, &camera)));
     }
-    let request = pb::JoinRequest {
+    pb::JoinRequest {
+        add_track_requests: tracks,
+        publisher_offer: Some(offer(sdp, 1)),
+        ..client_request(visit)
+    }
+}
+
+/// What joins and resumes have in common.
+fn client_request(visit: &ParticipantSession) -> pb::JoinRequest {
+    pb::JoinRequest {
         client_info: Some(pb::ClientInfo { protocol: PROTOCOL, ..pb::ClientInfo::default() }),
         connection_settings: Some(pb::ConnectionSettings {
             auto_subscribe: visit.receives(),
             ..pb::ConnectionSettings::default()
         }),
-        add_track_requests: tracks,
-        publisher_offer: Some(offer(sdp, 1)),
         ..pb::JoinRequest::default()
-    };
+    }
+}
+
+async fn open_socket(
+    visit: &ParticipantSession,
+    connection: Connection,
+    request: &pb::JoinRequest,
+) -> Result<Socket> {
     let mut packed = GzEncoder::new(Vec::new(), Compression::fast());
     packed.write_all(&request.encode_to_vec())?;
     let wrapped = pb::WrappedJoinRequest {
         compression: pb::wrapped_join_request::Compression::Gzip.into(),
         join_request: packed.finish()?,
     };
-    Ok(URL_SAFE_NO_PAD.encode(wrapped.encode_to_vec()))
+    let path = format!("/rtc/v1?join_request={}", URL_SAFE_NO_PAD.encode(wrapped.encode_to_vec()));
+    let token = visit.key().room(&visit.room(), &visit.name(), visit.person.publishes)?;
+    connection.enter(&path, ("authorization", format!("Bearer {token}"))).await
 }
 
 /// Announces a camera with these encodings, the smallest first; without any, a microphone.
