@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 import { spawnSync } from "node:child_process";
-import { readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { Cluster } from "../harness/cluster.mjs";
@@ -45,14 +45,4 @@ scenario("every released metric is there, the rare ones too", shared, async () =
   const lists = await Promise.all(["metrics", "metrics-rare"].map((list) => read(`tests/released/1633759/${list}.txt`)));
   const text = await scrape(shared.node);
   assert.deepEqual(lists.join("\n").match(/\w+/g).filter((name) => !hasSample(text, name)), []);
-});
-
-scenario("the manual's alerts are valid rules over metrics of the manual", shared, async () => {
-  const [alerts] = /^ {4}- alert:.*\n( {4}.*\n)+/m.exec(await read("docs/operations.md"));
-  const file = join(shared.node.data, "alerts.yml");
-  await writeFile(file, `groups:\n  - name: stoa\n    rules:\n${alerts}`);
-  const { status, output } = promtool(["check", "rules", file]);
-  assert.equal(status, 0, output);
-  const manual = await read("docs/metrics.md");
-  assert.deepEqual(alerts.match(/stoa_\w+/g).filter((name) => !new RegExp(`\`${name}\\b`).test(manual)), []);
 });

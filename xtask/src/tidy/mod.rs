@@ -29,6 +29,9 @@ use crate::{
     run::{at, cargo, command, output, root, say},
 };
 
+/// The bundler's output, which nobody edits.
+const BUILT_PAGES: &str = "gateway/pages/";
+
 /// A file of the clone.
 #[derive(Clone, Debug)]
 pub(crate) struct File {
@@ -81,7 +84,7 @@ fn stale_page(files: &[File], path: &str, text: &str) -> Option<String> {
 fn files() -> Result<Vec<File>> {
     let list = ["ls-files", "--cached", "--others", "--exclude-standard", "-z"];
     let list = output(&mut command("git", &list))?;
-    let paths = list.split('\0').filter(|path| !path.is_empty());
+    let paths = list.split('\0').filter(|path| !path.is_empty() && !path.starts_with(BUILT_PAGES));
     Ok(paths.filter_map(|path| read(root(), path)).collect())
 }
 
