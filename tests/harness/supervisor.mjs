@@ -18,7 +18,7 @@ export class Supervisor {
   exits = [];
   #isOpen = true;
 
-  /** Makes the programs: `old`, `next` with another build id, and `broken`, which tells its version but never serves. */
+  /** Makes `old`, `next` with another build id, and `broken`, which tells its version but never serves. */
   static async start() {
     const dir = await mkdtemp(join(tmpdir(), "stoa-programs-"));
     const [next, broken] = [join(dir, "next"), join(dir, "broken")];
