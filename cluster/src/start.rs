@@ -10,7 +10,7 @@ use std::{
 };
 
 use futures_util::future::BoxFuture;
-use mesh::{Incoming, MemoryNetwork, Mesh, QuicTransport, RpcClient, Transport};
+use mesh::{Incoming, Mesh, QuicTransport, RpcClient, Transport};
 use openraft::{async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
 use proto::{id::NodeId, level::Level};
 use tokio::{
@@ -43,7 +43,7 @@ use crate::{
     server::Server,
     store::{Flusher, Store},
     upgrade::Upgrader,
-    watches::{self, ClusterWatches},
+    watches::{self, CatchUp, ClusterWatches},
 };
 
 /// Maximum number of queued event batches; beyond it the apply thread blocks.
@@ -60,11 +60,23 @@ struct OpenStores {
     level: Level,
 }
 
+impl OpenStores {
+    /// Releases the locks after a failed start. Dropping would leave that to the log's thread.
+    async fn close(self) {
+        self.store.close();
+        let _failed = close_log(&self.log).await;
+    }
+}
+
 fn open(config: &Config) -> Result<OpenStores, StartError> {
     // Before the log: recovery would cut off records that it does not know.
     level::check(level::marked(&config.dir)?, config.level.highest)?;
     // The log's lock keeps a second process out of everything.
     let log = Log::open(&config.dir.join("log"), config.log)?;
+    open_rows(config, log.clone()).inspect_err(|_| drop(log.close_and_wait()))
+}
+
+fn open_rows(config: &Config, log: Log) -> Result<OpenStores, StartError> {
     let (store, damage) = Store::open(&config.dir.join("store"), config.store)?;
     if let Some(damage) = damage {
         tracing::warn!(%damage, "row store quarantined");
@@ -96,27 +108,27 @@ fn only_member(header: &Header) -> Option<NodeId> {
     members.next().filter(|_| members.next().is_none())
 }
 
-fn connect(config: &Config, level: Level) -> Result<(Arc<dyn Transport>, Incoming), StartError> {
-    Ok(match &config.link {
-        LinkConfig::Alone => {
-            let (transport, incoming) = MemoryNetwork::default().connect(config.node);
-            (Arc::new(transport), incoming)
-        }
+/// A transport, the same as QUIC if it is that, and its incoming streams.
+type Connected = (Arc<dyn Transport>, Option<Arc<QuicTransport>>, Incoming);
+
+fn connect(config: &Config, level: Level) -> Result<Connected, StartError> {
+    let levels = level..=config.level.highest;
+    let (quic, incoming) = match &config.link {
         LinkConfig::Memory(network) => {
             let (transport, incoming) = network.connect(config.node);
-            (Arc::new(transport), incoming)
+            return Ok((Arc::new(transport), None, incoming));
         }
-        LinkConfig::Through(means) => means.connect(config.node),
+        LinkConfig::Through(means) => {
+            let (transport, incoming) = means.connect(config.node);
+            return Ok((transport, None, incoming));
+        }
+        LinkConfig::Alone => QuicTransport::unbound(config.node, levels),
         LinkConfig::Quic { listen, identity } => {
-            let (transport, incoming) = QuicTransport::listen(
-                config.node,
-                *listen,
-                identity,
-                level..=config.level.highest,
-            )?;
-            (Arc::new(transport), incoming)
+            QuicTransport::listen(config.node, *listen, identity, levels)?
         }
-    })
+    };
+    let quic = Arc::new(quic);
+    Ok((quic.clone(), Some(quic), incoming))
 }
 
 async fn open_off_the_reactor(config: Config) -> Result<OpenStores, StartError> {
@@ -151,13 +163,19 @@ fn build_raft(
 /// read the state.
 ///
 /// # Errors
-/// [`StartError`].
+/// [`StartError`]. The folder can be opened again at once.
 pub async fn start<M: StateMachine>(
     config: Config,
     machine: M,
 ) -> Result<(ClusterHandle, LogEvents<M::Outcome>), StartError> {
     let stores = open_off_the_reactor(config.clone()).await?;
-    let (transport, incoming) = connect(&config, stores.level)?;
+    let (transport, quic, incoming) = match connect(&config, stores.level) {
+        Ok(connected) => connected,
+        Err(error) => {
+            stores.close().await;
+            return Err(error);
+        }
+    };
     let mesh = Mesh::new(config.node, Arc::clone(&transport));
     let level = Arc::new(LocalLevel::new(config.level.clone(), config.dir.clone(), transport));
     let explained = |error: StartError| level.incompatible().map_or(error, StartError::from);
@@ -177,7 +195,7 @@ pub async fn start<M: StateMachine>(
         Ok(replayed) => replayed,
         Err(error) => {
             mesh.close().await;
-            let _failed = close_log(&stores.log).await;
+            stores.close().await;
             return Err(explained(error));
         }
     };
@@ -194,6 +212,7 @@ pub async fn start<M: StateMachine>(
         store: stores.store,
         links: mesh.rpc(),
         mesh,
+        quic,
         upgrader: Arc::clone(&server.upgrader),
         pending,
         propose_timeout: config.propose_timeout,
@@ -273,6 +292,7 @@ fn spawn_server(
         config.snapshot_after_bytes,
     ));
     tasks.spawn(administrator.clone().finish_changes());
+    tasks.spawn(administrator.clone().yield_if_unknown());
     tasks.spawn(Arc::clone(&clock).run_sync(config.node.0.into(), raft.clone(), mesh.rpc()));
     let (raft, snapshots, received) = (raft.clone(), snapshots.clone(), AtomicU64::new(0));
     let server = Arc::new(Server { raft, snapshots, upgrader, administrator, received, clock });
@@ -296,7 +316,15 @@ fn observe(
     let (raft, links) = (raft.clone(), Arc::clone(links));
     tasks.spawn(follow(raft.clone(), Arc::clone(&links), leader_out, changes));
     let me = u64::from(config.node.0);
-    tasks.spawn(watches::confirm(me, Arc::clone(&links), leader.clone(), confirmed_out));
+    let (catch_up_out, catch_up) = watch::channel(CatchUp::default());
+    tasks.spawn(watches::confirm(
+        me,
+        raft.clone(),
+        Arc::clone(&links),
+        leader.clone(),
+        confirmed_out,
+        catch_up_out,
+    ));
     tasks.spawn(report::run(
         (config.node, config.dir.clone()),
         raft,
@@ -304,7 +332,7 @@ fn observe(
         leader.clone(),
         confirmed.clone(),
     ));
-    ClusterWatches { applied, leader, confirmed, failed, leader_changes }
+    ClusterWatches { applied, leader, confirmed, catch_up, failed, leader_changes }
 }
 
 /// A first node makes its cluster; a node that is the only voter leads at once. Both raise the

@@ -11,7 +11,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use mesh::{Mesh, RpcClient, Service};
+use mesh::{Mesh, QuicTransport, RpcClient, Service};
 use proto::{id::NodeId, store::View, time::LogTime};
 use tokio::{
     sync::{Mutex, mpsc, oneshot, watch},
@@ -74,6 +74,7 @@ pub(crate) struct ClusterInner {
     pub(crate) store: Store,
     pub(crate) links: Arc<RpcClient>,
     pub(crate) mesh: Mesh,
+    pub(crate) quic: Option<Arc<QuicTransport>>,
     pub(crate) upgrader: Arc<Upgrader>,
     pub(crate) pending: Arc<PendingProposals>,
     pub(crate) propose_timeout: Duration,
@@ -309,6 +310,12 @@ impl ClusterHandle {
         self.shared.mesh.clone()
     }
 
+    /// The transport below the mesh, unless the network is simulated.
+    #[must_use]
+    pub fn quic(&self) -> Option<&QuicTransport> {
+        self.shared.quic.as_deref()
+    }
+
     /// The time by which this node would stamp entries: the machine's clock, unless it jumped or
     /// most other nodes' clocks differ.
     #[must_use]
@@ -356,19 +363,19 @@ impl ClusterHandle {
     /// # Errors
     /// The log's files did not close.
     pub async fn shutdown(&self) -> io::Result<()> {
-        self.stop(true).await;
-        close_log(&self.shared.log).await
+        self.stop(true).await
     }
 
     /// Stops at once and leaves on disk what a killed process would leave. For tests.
     pub async fn kill(&self) {
-        self.stop(false).await;
-        let _killed = close_log(&self.shared.log).await;
+        let _killed = self.stop(false).await;
     }
 
-    async fn stop(&self, flush: bool) {
+    async fn stop(&self, flush: bool) -> io::Result<()> {
         self.shared.stopping.store(true, std::sync::atomic::Ordering::Release);
-        let Some(running) = self.shared.running.lock().await.take() else { return };
+        // Held to the end, so that a second caller also returns only when the folder is free.
+        let mut turn = self.shared.running.lock().await;
+        let Some(running) = turn.take() else { return close_log(&self.shared.log).await };
         if !flush {
             self.shared.links.transport.close().await;
         }
@@ -376,6 +383,7 @@ impl ClusterHandle {
         let _failed = self.shared.raft.shutdown().await;
         self.shared.mesh.close().await;
         running.stop(self.shared.store.clone(), flush).await;
+        close_log(&self.shared.log).await
     }
 }
 
