@@ -58,6 +58,9 @@ fn filter(level: &str) -> anyhow::Result<EnvFilter> {
     // lost.
     if !level.contains(CONSENSUS) {
         filter = filter.add_directive("openraft=error".parse()?);
+        // These report calls that a clean stop cut short. The cluster logs a real failure itself.
+        filter = filter.add_directive("openraft::raft::raft_inner=off".parse()?);
+        filter = filter.add_directive("openraft::raft::stream_append=off".parse()?);
     }
     // Below `info` the ICE library prints the passwords of connections.
     Ok(filter.add_directive("is::agent=info".parse()?))
