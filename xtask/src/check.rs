@@ -248,8 +248,16 @@ fn unit(results: &mut Results) -> Result<()> {
     results.run(&mut cargo(&["test", "--workspace", "--locked", "--no-fail-fast"]))
 }
 
+/// Two files at a time, and then those whose clients need both cores.
 fn e2e(results: &mut Results) -> Result<()> {
-    results.run(npm("tests", &["test"]).env("STOA", up::stoa(false)))
+    scripts(results, ["test", "solo"])
+}
+
+/// Runs two scripts of `tests/`, the second even if the first fails.
+fn scripts(results: &mut Results, names: [&str; 2]) -> Result<()> {
+    let script = |name| results.run(npm("tests", &["run", name]).env("STOA", up::stoa(false)));
+    let [first, second] = names.map(script);
+    first.and(second)
 }
 
 /// Data and programs of released versions go on working.
@@ -275,9 +283,7 @@ fn deploy(results: &mut Results) -> Result<()> {
 
 /// The long searches, and the tests of calls with their participants spread over three nodes.
 fn thorough(results: &mut Results) -> Result<()> {
-    let mut script = |name| results.run(npm("tests", &["run", name]).env("STOA", up::stoa(false)));
-    let (searches, spread) = (script(THOROUGH), script("spread"));
-    searches.and(spread)
+    scripts(results, [THOROUGH, "spread"])
 }
 
 #[cfg(test)]
