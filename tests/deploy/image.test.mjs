@@ -54,7 +54,7 @@ async function start(t, service) {
   const variables = [...config.Env, ...Object.entries(environment).map((pair) => pair.join("="))];
   const [uid, gid] = config.User.split(":");
   const container = await Container.start(root, network, "stoa", [
-    "--read-only", `--bind=${volume}:${target}`, "--inaccessible=/tmp", `--chdir=${config.WorkingDir}`,
+    "--read-only", `--bind=${volume}:${target}`, "--bind-ro=+/var/tmp:/tmp", `--chdir=${config.WorkingDir}`,
     ...variables.map((variable) => `--setenv=${variable}`),
     "setpriv", `--reuid=${uid}`, `--regid=${gid}`, "--clear-groups", "--no-new-privs", "--bounding-set=-all",
     ...config.Entrypoint, ...(service.command ?? config.Cmd),
