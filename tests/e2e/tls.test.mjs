@@ -103,7 +103,12 @@ scenario("signalling and chat use WebSockets over TLS, which HTTP/2 does not off
   const access = await joinToken(room, "ana");
   const open = async (node, options) => later(await until("a socket", () => Signal.open(node, access, options).then((signal) => signal.socket && signal)));
   const { value } = await (await open(first)).told("join");
-  await (await open(second, { query: `protocol=17&reconnect=1&sid=${value.participant.sid}` })).answers();
+  // The second node may not have applied the join yet, or a busy host may answer it too late.
+  const resumed = await until("the resume to be forwarded", async () => {
+    const signal = await open(second, { query: `protocol=17&reconnect=1&sid=${value.participant.sid}` });
+    return (await until("a first message", () => signal.messages[0])).case === "reconnect" && signal;
+  });
+  await resumed.answers();
 
   const client = later(clientOf(1));
   await eventually(client, "/v1/accounts/import", post(bearer(backendToken()), { accounts: [{ user: "ana" }, { user: "ben" }] }));
