@@ -31,9 +31,12 @@ export async function joinAt(front, node, room, identity, browser, camera = { pr
 /** Events so far, of a browser or the Python SDK. */
 export const eventsOf = (who, name) => (who.page ? who.events(name) : who.ask("events", { name }));
 
+/** After a quick full reconnect the room may say "connected" while its engine still withholds reliable data. */
+const isSettled = () => window.room.state === "connected" && !window.room.engine.attemptingReconnect;
+
 /** Waits until a client's SDK has finished every reconnect that it began. */
 export const settled = (who) =>
-  until(`${who.identity} to be connected`, async () => (who.page ? (await who.state()) === "connected" : (await who.ask("state")) === 1));
+  until(`${who.identity} to be connected`, async () => (who.page ? who.run(isSettled) : (await who.ask("state")) === 1));
 
 /** Samples decoded frames and audio between a witness and each of the others, in both directions. */
 export class Gaps {
