@@ -121,3 +121,21 @@ scenario("messages to everybody do not wait for a line that takes next to nothin
   await sent;
   assert.ok((await bensNode.counted("stoa_media_dropped_total", "reason", "data_slow")) > 0, "ben missed nothing");
 });
+
+scenario("messages on a client's own channel reach the room as reliable packets", shared, async ({ room, later }) => {
+  const ben = later(await shared.chromium.join(shared.node, room, "ben"));
+  const ana = later(await shared.chromium.join(shared.node, room, "ana"));
+  await ben.event("participantConnected");
+  // Around the lengths at which a varint grows.
+  const lengths = [1, 125, 126, 127, 128, 15_000];
+  await ana.run(async (lengths) => {
+    for (const label of ["_reserved", "sensor"]) {
+      const channel = window.room.engine.pcManager.publisher.createDataChannel(label, {});
+      await new Promise((open) => (channel.onopen = open));
+      for (const length of lengths) channel.send(label[0].repeat(length));
+    }
+  }, lengths);
+  await ben.event("dataReceived", ({ text }) => text === "s".repeat(lengths.at(-1)));
+  const received = (await ben.events("dataReceived")).map(({ identity, text }) => [identity, text]);
+  assert.deepEqual(received, lengths.map((length) => ["ana", "s".repeat(length)]));
+});

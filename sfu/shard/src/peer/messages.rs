@@ -14,10 +14,10 @@ use crate::{
 
 impl Connection {
     pub(super) fn on_message(&mut self, data: ChannelData, sink: &mut Sink<'_>) {
-        let Some(delivery) = self.channels.delivery(data.id) else {
+        let Some(message) = self.channels.message(data.id, data.data) else {
             return sink.counters.drop_one(DropReason::Data);
         };
-        self.channels.intake.push(sink.now.us, (delivery, data.data.into()), sink.counters);
+        self.channels.intake.push(sink.now.us, message, sink.counters);
         sink.events.push((self.slot, ConnectionEvent::Message));
     }
 

@@ -5,6 +5,7 @@ mod acks;
 mod allowance;
 mod intake;
 mod outgoing;
+mod raw;
 #[cfg(test)]
 mod tests;
 
@@ -43,6 +44,7 @@ pub(super) struct Channels {
     pub(super) offered: bool,
     reliable: Option<ChannelId>,
     lossy: Option<ChannelId>,
+    raw: Vec<ChannelId>,
     outgoing: SendQueue,
     pub(super) intake: ReceiveQueue,
 }
@@ -67,6 +69,7 @@ impl Channels {
             offered: false,
             reliable: None,
             lossy: None,
+            raw: Vec::new(),
             outgoing: SendQueue::default(),
             intake: ReceiveQueue::new(flow(), flow()),
         }
@@ -77,13 +80,15 @@ impl Channels {
         match label {
             RELIABLE => self.reliable = Some(id),
             LOSSY => self.lossy = Some(id),
-            // Data tracks are not forwarded; other labels are the client's own affair.
-            _ => {}
+            // Data tracks are not forwarded, nor is what later SDKs may open beside them.
+            _ if label.starts_with('_') || self.raw.len() >= raw::CHANNELS_MAX => {}
+            _ => self.raw.push(id),
         }
     }
 
     /// A channel closed.
     pub(super) fn on_close(&mut self, id: ChannelId) {
+        self.raw.retain(|raw| *raw != id);
         for place in [&mut self.reliable, &mut self.lossy] {
             if *place == Some(id) {
                 *place = None;
@@ -91,14 +96,14 @@ impl Channels {
         }
     }
 
-    /// How a message that came on a channel was sent; `None` for channels that are not ours.
-    pub(super) fn delivery(&self, id: ChannelId) -> Option<Delivery> {
+    /// A message that came on a channel, and its delivery; `None` if it is not forwarded.
+    pub(super) fn message(&self, id: ChannelId, bytes: Vec<u8>) -> Option<(Delivery, Payload)> {
         if self.reliable == Some(id) {
-            Some(Delivery::Reliable)
+            Some((Delivery::Reliable, bytes.into()))
         } else if self.lossy == Some(id) {
-            Some(Delivery::Lossy)
+            Some((Delivery::Lossy, bytes.into()))
         } else {
-            None
+            self.raw.contains(&id).then(|| (Delivery::Reliable, raw::user_packet(&bytes)))
         }
     }
 
