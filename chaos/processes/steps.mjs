@@ -1,5 +1,5 @@
-// The steps of an operator, as docs/cluster.md describes them. None waits for more than the manual asks: only one that
-// destroys a member's disk looks at the status first.
+// The steps of an operator, as docs/operating/cluster.md describes them. None waits for more than the manual asks: only
+// one that destroys a member's disk looks at the status first.
 
 import { strict as assert } from "node:assert";
 import { join } from "node:path";

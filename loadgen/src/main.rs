@@ -1,10 +1,10 @@
-//! A load generator that knows only the public wire: docs/chat.md, the chat schema, `/v1/` and
-//! `/metrics`.
+//! A load generator that knows only the public wire: docs/chat/protocol.md, the chat schema, `/v1/`
+//! and `/metrics`.
 //!
 //! - [`chat`]: `stoa-loadgen chat`, writers, idle connections and audiences against nodes that run
 //!   somewhere
 //! - [`mod@bench`]: `stoa-loadgen bench-im`, which starts nodes here and runs the chat benchmarks
-//!   of docs/performance.md
+//!   of docs/reference/performance.md
 //! - [`media`]: `stoa-loadgen media`, rooms with video, audio and messages, against a server that
 //!   runs somewhere
 //! - [`live`]: `stoa-loadgen bench-live`, viewers of live streams, here and at nginx

@@ -17,7 +17,7 @@ pub(crate) fn note(line: &str) {
     let _ = writeln!(io::stderr().lock(), "{line}");
 }
 
-/// Prints the head of a table in the form of docs/performance.md.
+/// Prints the head of a table in the form of docs/reference/performance.md.
 pub(crate) fn head(columns: &[&str]) {
     say(&format!("| {} |", columns.join(" | ")));
     say(&format!("|{}|", vec!["---"; columns.len()].join("|")));

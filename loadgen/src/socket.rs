@@ -1,4 +1,4 @@
-//! One chat socket, as docs/chat.md describes it.
+//! One chat socket, as docs/chat/protocol.md describes it.
 
 use anyhow::{Context as _, Result, anyhow, bail};
 use bytes::Bytes;

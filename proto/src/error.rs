@@ -1,4 +1,5 @@
-//! Stable error numbers. A number is never reused; docs/errors.md is generated from this table.
+//! Stable error numbers. A number is never reused; docs/reference/errors.md is generated from this
+//! table.
 
 use alloc::string::{String, ToString as _};
 use core::{fmt, time::Duration};

@@ -1,5 +1,5 @@
-//! The table of Prometheus metrics. `/metrics` shows these, and docs/metrics.md is generated from
-//! them.
+//! The table of Prometheus metrics. `/metrics` shows these, and docs/reference/metrics.md is
+//! generated from them.
 //!
 //! Names follow Prometheus' conventions: base units, and `_total` on counters only. A released
 //! name that is replaced here stays as an alias in the node's telemetry.

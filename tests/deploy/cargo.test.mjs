@@ -11,7 +11,7 @@ test("the manual's cargo install gives a program with its pages and its commit",
   const git = (...args) => output("git", args, { cwd: ROOT });
   const [root, commit] = [scratch(), await git("rev-parse", "HEAD")];
   const env = { ...process.env, CARGO_INSTALL_ROOT: root, CARGO_TARGET_DIR: join(TARGET, "install") };
-  await output("sh", ["-c", documented("docs/install.md", "From source")[0]], { cwd: ROOT, env });
+  await output("sh", ["-c", documented("docs/operating/install.md", "From source")[0]], { cwd: ROOT, env });
 
   const program = join(root, "bin/stoa");
   const version = await output(program, ["--version"]);

@@ -1,4 +1,4 @@
-// Chat, by clients that know docs/chat.md and the schema, and nothing else of the node.
+// Chat, by clients that know docs/chat/protocol.md and the schema, and nothing else of the node.
 
 import { strict as assert } from "node:assert";
 

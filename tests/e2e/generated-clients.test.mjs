@@ -15,7 +15,7 @@ const PACKAGES = join(ROOT, "tests/node_modules");
 
 /** The generator's settings that the manual gives. */
 async function documentedSettings() {
-  const manual = await readFile(join(ROOT, "docs/generated-clients.md"), "utf8");
+  const manual = await readFile(join(ROOT, "docs/reference/generated-clients.md"), "utf8");
   return /```yaml\n(.*?)```/s.exec(manual)[1];
 }
 

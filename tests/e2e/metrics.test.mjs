@@ -32,7 +32,7 @@ scenario("promtool objects to released aliases only", shared, async () => {
 
 scenario("every metric of the manual is there from the start, with its labels", {}, async ({ later }) => {
   const text = await scrape(later(await Cluster.start(2)).all[0]);
-  const listed = [...(await read("docs/metrics.md")).matchAll(/^- `(\w+)(?:\{(.*?)\})?`/gm)];
+  const listed = [...(await read("docs/reference/metrics.md")).matchAll(/^- `(\w+)(?:\{(.*?)\})?`/gm)];
   assert.ok(listed.length > 100);
   for (const [, name, labels] of listed) {
     const pairs = labels?.split(",").map((label) => `${label}="[^"]+"`);

@@ -50,7 +50,7 @@ scenario("every alert fires in a rule test, and reads metrics of the manual", {}
   const files = ["minutes.test.yml", "days.test.yml"];
   await promtool("test", "rules", ...files);
   const [alerts, ...tests] = await Promise.all(["alerts.yml", ...files].map((file) => read(`deploy/prometheus/${file}`)));
-  const manual = await read("docs/metrics.md");
+  const manual = await read("docs/reference/metrics.md");
   assert.deepEqual(tests.join("").match(/(?<=alertname=")\w+/g), alerts.match(/(?<=alert: )\w+/g));
   for (const name of alerts.match(/(stoa|process)_\w+/g)) assert.ok(new RegExp(`\`${name.replace("_bucket", "")}\\b`).test(manual), name);
 });

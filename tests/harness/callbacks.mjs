@@ -1,4 +1,4 @@
-// An application's back end that takes callbacks, written from docs/callbacks.md, and nodes that call it.
+// An application's back end that takes callbacks, written from docs/chat/callbacks.md, and nodes that call it.
 
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
-// A chat client written from docs/chat.md alone, and the requests of a back end. Both encodings, the same frames.
+// A chat client written from docs/chat/protocol.md alone, and the requests of a back end. Both encodings, the same
+// frames.
 
 import { createHmac, randomBytes } from "node:crypto";
 import { once } from "node:events";
@@ -16,7 +17,7 @@ const ACK_EVERY_PUSHES = 50;
 const ACK_EVERY_MS = 2_000;
 const GAP_MS = 300;
 const LOG_FRAMES_MAX = 200;
-/** Close codes after which docs/chat.md says not to come back by oneself. */
+/** Close codes after which docs/chat/protocol.md says not to come back by oneself. */
 const FINAL = new Set([4400, 4401, 4403, 4409]);
 
 const part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
@@ -108,7 +109,7 @@ const jsonCodec = () => ({
 
 /** Somebody with one device. */
 export class Chatter {
-  /** Opens a socket and says `connect`. `auto`: comes back by itself as docs/chat.md says. */
+  /** Opens a socket and says `connect`. `auto`: comes back by itself as docs/chat/protocol.md says. */
   static async connect(node, user, options = {}) {
     const chatter = new Chatter(node, user, options);
     await chatter.open();

@@ -1,4 +1,4 @@
-// Uploads and downloads, as docs/files.md describes them, and a look at a node's folder.
+// Uploads and downloads, as docs/chat/files.md describes them, and a look at a node's folder.
 
 import { createHash } from "node:crypto";
 import { readdir } from "node:fs/promises";

@@ -1,4 +1,4 @@
-// The SMS routes as a back end and a login page use them, written from docs/sms.md.
+// The SMS routes as a back end and a login page use them, written from docs/chat/sms.md.
 
 import { backendToken, ok, rest } from "./chat.mjs";
 import { until } from "./wait.mjs";

@@ -1,4 +1,4 @@
-"""A chat client written from docs/chat.md alone, by the `websockets` library, driven by lines of JSON."""
+"""A chat client written from docs/chat/protocol.md alone, by the `websockets` library, driven by lines of JSON."""
 
 import asyncio
 import base64

@@ -1,4 +1,5 @@
-//! Generated reference pages: docs/errors.md and docs/metrics.md, from the tables in proto.
+//! Generated reference pages: docs/reference/errors.md and docs/reference/metrics.md, from the
+//! tables in proto.
 
 use std::{fmt::Write as _, fs};
 
@@ -21,7 +22,7 @@ pub(crate) fn write() -> Result<()> {
 
 /// The path and the text of each page.
 pub(crate) fn pages() -> [(&'static str, String); 2] {
-    [("docs/errors.md", errors()), ("docs/metrics.md", metrics())]
+    [("docs/reference/errors.md", errors()), ("docs/reference/metrics.md", metrics())]
 }
 
 fn errors() -> String {

@@ -1,4 +1,5 @@
-//! `stoa-loadgen bench-im`: the chat benchmarks of docs/performance.md, on nodes it starts locally.
+//! `stoa-loadgen bench-im`: the chat benchmarks of docs/reference/performance.md, on nodes it
+//! starts locally.
 //!
 //! Nodes are processes of the program as an operator starts them ([`node`]). Each part can be run
 //! alone.

@@ -1,5 +1,5 @@
 //! Callbacks to the application's back end: before a request, which it may refuse or rewrite, and
-//! after an event. docs/callbacks.md describes the protocol.
+//! after an event. docs/chat/callbacks.md describes the protocol.
 //!
 //! Codemap: `before` and `after` the two kinds; `service` both as the gateway's reviewer; `client`
 //! signed requests; `wire` messages as JSON; `config`; `api` and `status` the REST API.

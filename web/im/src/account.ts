@@ -32,7 +32,7 @@ export class ApiError extends Error {
   constructor(
     /** The HTTP status; 0 when the server was not reached. */
     readonly status: number,
-    /** The code of docs/errors.md, if there is one. */
+    /** The code of docs/reference/errors.md, if there is one. */
     readonly code: number | undefined,
     readonly title: string,
     readonly action: string,

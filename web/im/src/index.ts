@@ -1,4 +1,4 @@
-// Client library for Stoa's chat socket, as specified in docs/chat.md.
+// Client library for Stoa's chat socket, as specified in docs/chat/protocol.md.
 
 export { ApiError, codeInfo, logIn, logInByCode, logOut, refresh, requestCode, signUp, tokensOf, type CodeInfo, type Keeper, type LogIn } from "./account.js";
 export { Client, type ClientOptions } from "./client.js";

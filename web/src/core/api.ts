@@ -11,7 +11,7 @@ export class Refusal extends Error {
   constructor(
     /** The HTTP status; 0 when no node was reached. */
     readonly status: number,
-    /** The code of docs/errors.md, if there is one. */
+    /** The code of docs/reference/errors.md, if there is one. */
     readonly code: string | undefined,
     title: string,
     /** What to do about it. */

@@ -42,7 +42,7 @@ export interface Audience {
   mixingDisabled?: boolean;
 }
 
-/** The code of an error that says the same (docs/errors.md). */
+/** The code of an error that says the same (docs/reference/errors.md). */
 export const MIXING_DISABLED = "4103";
 
 /** The requested egress options. */

@@ -1,4 +1,4 @@
-// Entry point of /player.js, which defines <stoa-player>. See docs/player.md.
+// Entry point of /player.js, which defines <stoa-player>. See docs/library/player.md.
 
 import { StoaPlayer } from "./element";
 

@@ -3,7 +3,7 @@
 /** The worker's address, relative to the page. Browsers keep it with the subscription, so it never changes. */
 export const WORKER_URL = "service-worker.js";
 
-/** The `data` of a notification; pushes carry it, as docs/push.md describes. */
+/** The `data` of a notification; pushes carry it, as docs/chat/push.md describes. */
 export interface NoticeData {
   event?: string;
   conversation?: string;

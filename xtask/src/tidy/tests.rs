@@ -155,10 +155,10 @@ fn a_file_that_no_module_names_is_reported() {
 
 #[test]
 fn a_stale_table_of_errors_is_reported() {
-    let files = [file("docs/errors.md", "old\n")];
-    assert_eq!(stale_page(&files, "docs/errors.md", "old\n"), None);
-    assert!(stale_page(&files, "docs/errors.md", "new\n").is_some());
-    assert!(stale_page(&files, "docs/metrics.md", "old\n").is_some());
+    let files = [file("docs/reference/errors.md", "old\n")];
+    assert_eq!(stale_page(&files, "docs/reference/errors.md", "old\n"), None);
+    assert!(stale_page(&files, "docs/reference/errors.md", "new\n").is_some());
+    assert!(stale_page(&files, "docs/reference/metrics.md", "old\n").is_some());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-// Files of messages: resumable uploads and fresh links, as specified in docs/files.md.
+// Files of messages: resumable uploads and fresh links, as specified in docs/chat/files.md.
 
 import type { Host } from "../host.js";
 import type { TokenSource } from "../link.js";

@@ -6,7 +6,7 @@ import { field, problemBox, showProblem } from "../../core/parts";
 import { duration, problemOf, userInput } from "./fields";
 import type { Codes } from "./login";
 
-/** Too many SMS, in docs/errors.md. */
+/** Too many SMS, in docs/reference/errors.md. */
 const RATE_LIMITED = 6109;
 const TICK_MS = 250;
 

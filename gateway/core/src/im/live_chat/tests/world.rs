@@ -44,7 +44,7 @@ fn text_of(message: &pb::LiveMessage) -> String {
     }
 }
 
-/// A client that does what docs/chat.md says.
+/// A client that does what docs/chat/protocol.md says.
 pub(super) struct TestClient {
     pub(super) at: usize,
     pub(super) mailbox: Arc<ResumeBuffer>,
