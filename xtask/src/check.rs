@@ -10,6 +10,7 @@ use anyhow::{Result, bail};
 use crate::{
     conda,
     failures::Failures,
+    lint,
     needs::{self, For},
     released,
     run::{cargo, command, doc, fmt, idly, now, npm, run, run_quietly, run_watched, say},
@@ -65,6 +66,7 @@ const STEPS: &[Step] = &[
     Step { name: "install", needed: true, work: Work::Own(install) },
     Step { name: "tidy", needed: false, work: Work::Own(|_| tidy::tidy()) },
     Step { name: "fmt", needed: false, work: Work::Own(|_| run(&mut fmt(true))) },
+    Step { name: "lint", needed: false, work: Work::Own(|_| lint::lint()) },
     Step { name: "web", needed: false, work: Work::Own(web) },
     Step { name: "build", needed: true, work: Work::Own(build) },
     Step { name: "unit", needed: false, work: Work::Own(unit) },

@@ -8,6 +8,7 @@
 //! - [`check`]: the steps that must pass before a change lands
 //! - [`slowest`]: which tests and crates took the longest
 //! - [`tidy`]: the rules of the workspace as tests
+//! - [`lint`]: the linters of TypeScript, JavaScript and Python
 //! - [`release`]: the programs as they are given out
 //! - [`package`]: Debian packages, archives and images of them
 //! - [`released`]: programs of earlier releases
@@ -22,6 +23,7 @@ mod check;
 mod conda;
 mod failures;
 mod fuzz;
+mod lint;
 mod needs;
 mod package;
 mod reference;
