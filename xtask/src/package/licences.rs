@@ -9,7 +9,7 @@ use std::{
 use anyhow::{Context, Result};
 use serde::Deserialize;
 
-use crate::run::{at, cargo, output};
+use crate::run::{at, cargo, output, root};
 
 /// How the names of licence files begin, in capitals.
 const FILE_NAMES: [&str; 3] = ["LICEN", "COPYING", "NOTICE"];
@@ -25,6 +25,19 @@ struct Crate {
     version: String,
     license: Option<String>,
     manifest_path: PathBuf,
+    /// Its registry; `None`: it is a member of the workspace.
+    source: Option<String>,
+}
+
+impl Crate {
+    /// The folder with its licence files. Members under the workspace's licence share the root's.
+    fn licence_folder(&self) -> PathBuf {
+        let has_workspace_licence = self.license.as_deref() == Some(env!("CARGO_PKG_LICENSE"));
+        if self.source.is_none() && has_workspace_licence {
+            return root().to_path_buf();
+        }
+        self.manifest_path.with_file_name("")
+    }
 }
 
 /// The text for `stoa` or `stoa-mixer`.
@@ -37,8 +50,9 @@ pub(super) fn notice(program: &str) -> Result<String> {
     // Many crates have the same text.
     let mut users: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for one in crates(if is_mixer { "live-mixer" } else { program })? {
+        let folder = one.licence_folder();
         let line = format!("{} {} ({})\n", one.name, one.version, one.license.unwrap_or_default());
-        for text in texts(&one.manifest_path.with_file_name(""))? {
+        for text in texts(&folder)? {
             users.entry(text).or_default().insert(line.clone());
         }
     }
@@ -80,4 +94,27 @@ fn texts(folder: &Path) -> Result<Vec<String>> {
 fn read(path: &Path) -> Result<String> {
     let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Crate, texts};
+    use crate::run::at;
+
+    fn text_of_member(folder: &str, licence: &str) -> String {
+        let member = Crate {
+            name: String::new(),
+            version: String::new(),
+            license: Some(licence.to_owned()),
+            manifest_path: at(folder).join("Cargo.toml"),
+            source: None,
+        };
+        texts(&member.licence_folder()).unwrap().concat()
+    }
+
+    #[test]
+    fn members_of_the_workspace_come_with_the_whole_text_of_their_licence() {
+        assert!(text_of_member("node", "Apache-2.0").contains("Grant of Patent License"));
+        assert!(text_of_member("live/mixer", "GPL-3.0-or-later").contains("Corresponding Source"));
+    }
 }
