@@ -55,7 +55,7 @@ async function restartWith(directive) {
 
 test("the README's commands lead from a bare Debian to a call of two browsers", async (t) => {
   assert.equal(await server.sh("for tool in cc cargo node; do command -v $tool || true; done"), "");
-  const [install, enable, invite, ...others] = documented("README.md", "Run it");
+  const [install, enable, invite, ...others] = documented("README.md", "Install it on a server");
   assert.deepEqual(others, []);
   const start = performance.now();
   await server.sh(`cd /mnt; ${install}`);

@@ -1,42 +1,62 @@
-// The README's examples, run as they are written but for ports and the path of the program.
+// The README's examples, run as they are written but for ports and the path of the program, and its links.
 
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
-import { readFile, writeFile } from "node:fs/promises";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { test } from "node:test";
 import { promisify } from "node:util";
 
-import { ROOT, STOA } from "../harness/node.mjs";
+import { codeBlocks, forNode, shell } from "../harness/guide.mjs";
+import { ROOT } from "../harness/node.mjs";
 import { PYTHON } from "../harness/puppet.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 
 const run = promisify(execFile);
 const shared = stage();
 
-/** Code blocks below a heading, for this test's node. */
-async function examples(heading) {
-  const { base } = shared.node;
-  const section = (await readFile(join(ROOT, "README.md"), "utf8")).split(`## ${heading}\n`)[1].split("\n## ")[0];
-  const lines = section.split("\n").map((line) => (line.startsWith("    ") ? line.slice(4) : line && "\0"));
-  const blocks = lines.join("\n").split(/\0\n?/).map((block) => block.trim()).filter(Boolean);
-  return blocks.map((block) => block.replaceAll("target/debug/stoa", STOA).replaceAll("7880", `${base}`).replaceAll("1935", `${base + 11}`));
+/** The files and folders of the repository that a page in its root links to. */
+function linkedPaths(page) {
+  const links = readFileSync(join(ROOT, page), "utf8").matchAll(/\]\((?!https?:)([^)#]+)/g);
+  return [...links].map((link) => link[1]);
 }
 
 scenario("every example of the README does what it says", shared, async () => {
-  const cwd = shared.node.data;
-  const [python, live, chat, ...others] = await examples("Use it from programs");
-  assert.deepEqual(others, [], "an example that nobody tries");
+  const { node } = shared;
+  const cwd = node.data;
+  const [python, ...otherPrograms] = codeBlocks("README.md", "python");
+  const [build, egress, publish, signUp, install, ...otherCommands] = codeBlocks("README.md", "sh");
+  assert.deepEqual([...otherPrograms, ...otherCommands], [], "an example that nobody tries");
+  // CI runs the first block, and deploy/debian.test.mjs the last.
+  assert.match(build, /^cargo xtask up .*\ncargo xtask test /);
+  assert.match(install, /^sudo apt install /);
 
-  await writeFile(join(cwd, "call.py"), python);
+  await writeFile(join(cwd, "call.py"), forNode(python, node));
   const call = await run(PYTHON, ["call.py"], { cwd });
   assert.match(call.stdout, /^in the room with/m);
 
-  await run("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "testsrc=r=10:s=160x120", "-t", "2", "-g", "10", "-pix_fmt", "yuv420p", "film.mp4"], { cwd });
-  const [push, ...egress] = live.split("\n");
-  await run("bash", ["-c", push], { cwd });
-  const { playback } = JSON.parse((await run("bash", ["-c", egress.join("\n")], { cwd })).stdout);
-  for (const way of ["rtmp", "flv", "hls"]) assert.ok(playback[way].includes("://"), way);
+  const { playback } = JSON.parse(await shell(egress, node));
+  for (const protocol of ["rtmp", "flv", "hls"]) assert.ok(playback[protocol].includes("://"), protocol);
 
-  const account = JSON.parse((await run("bash", ["-c", chat], { cwd })).stdout);
+  await run("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "testsrc=r=10:s=160x120", "-t", "2", "-g", "10", "-pix_fmt", "yuv420p", "video.mp4"], { cwd });
+  await shell(publish, node);
+
+  const account = JSON.parse(await shell(signUp, node));
   assert.equal(account.code, undefined, JSON.stringify(account));
 });
+
+test("the README links to every page of the manual", () => {
+  const linked = linkedPaths("README.md");
+  const pages = readdirSync(join(ROOT, "docs"), { recursive: true }).filter((file) => file.endsWith(".md"));
+
+  // The decisions are linked as a folder.
+  const manual = pages.filter((page) => !page.startsWith("decisions/"));
+  assert.deepEqual(manual.filter((page) => !linked.includes(`docs/${page}`)), []);
+});
+
+for (const page of ["README.md", "CHANGELOG.md", "SECURITY.md"]) {
+  test(`the links of ${page} lead to files that exist`, () => {
+    assert.deepEqual(linkedPaths(page).filter((path) => !existsSync(join(ROOT, path))), []);
+  });
+}

@@ -34,8 +34,9 @@ export async function packaged(formats, { umask = "022", programs = dirname(STOA
   return { folder, file, sums: readFileSync(join(folder, "SHA256SUMS"), "utf8") };
 }
 
-/** The lines of the first code block below a heading of a Markdown file. */
+/** The lines of the first code block, fenced or indented, below a heading of a Markdown file. */
 export function documented(file, heading) {
   const section = readFileSync(join(ROOT, file), "utf8").split(`## ${heading}\n`)[1];
-  return /(^ {4}.*\n)+/m.exec(section)[0].trim().split(/\n */);
+  const { fenced, indented } = /^```\w*\n(?<fenced>[^]*?)^```$|(?<indented>(^ {4}.*\n)+)/m.exec(section).groups;
+  return (fenced ?? indented).trim().split(/\n */);
 }
