@@ -1,14 +1,16 @@
-//! Command that prints the result tables of `chaos::media`.
+//! Command that prints the result tables of `crate::media`.
 
 use anyhow::Result;
-use chaos::media::{
-    bandwidth_limits::{shares, steady, steps},
-    downlink, matrix, uplink,
-};
 use clap::{Args, ValueEnum};
 use proto::unit::Bitrate;
 
-use crate::say;
+use crate::{
+    media::{
+        bandwidth_limits::{shares, steady, steps},
+        downlink, matrix, uplink,
+    },
+    say,
+};
 
 /// A table.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]

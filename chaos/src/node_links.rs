@@ -1,10 +1,12 @@
 //! Command that prints how calls fare across impaired links between nodes.
 
 use anyhow::{Context, Result};
-use chaos::media::node_link::{Outcome, Scenario};
 use clap::Args;
 
-use crate::say;
+use crate::{
+    media::node_link::{Outcome, Scenario},
+    say,
+};
 
 /// How thoroughly.
 #[derive(Args)]

@@ -1,10 +1,10 @@
 //! Fuzz targets for callbacks.
 
-use gateway::livekit::captions::CaptionReader;
+use rooms_signal::livekit::captions::CaptionReader;
 
 /// A back end's answer to a before-callback.
 pub fn answer(data: &[u8]) {
-    let _ = callbacks::Answer::parse(data);
+    let _ = notify_callbacks::Answer::parse(data);
 }
 
 /// An agent's data packets, each behind one byte of length. A correction is a final caption with

@@ -2,13 +2,11 @@
 //! about them: listings.
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
-use gateway_core::{
-    im::links::{Links, address_in},
-    secret::Secrets,
-};
+use im_core::links::{Links, address_in};
+use platform_auth::secret::Secrets;
 use proto::time::LogTime;
-use state::files::{Address, FileId, Thumbnail};
-use storage::{
+use state_machine::files::{Address, FileId, Thumbnail};
+use storage_io::{
     RangeRequest,
     tus::{Chunk, Creation},
 };
@@ -56,7 +54,7 @@ pub fn link(data: &[u8]) {
 /// A page of a bucket's listing. Entries are only ever taken out of it.
 pub fn bucket_listing(data: &[u8]) {
     let xml = String::from_utf8_lossy(data);
-    let page = storage::ListingPage::filter(&xml);
+    let page = storage_io::ListingPage::filter(&xml);
     assert!(page.xml.len() <= xml.len(), "the page grew");
     assert!(page.skipped_keys.is_empty() || page.xml.len() < xml.len(), "a skipped key stayed");
 }

@@ -1,17 +1,15 @@
 //! Fuzz targets for HTTP input: tokens, join requests, WHIP and WHEP bodies, SDP.
 
-use gateway::{
-    auth::Keys,
-    livekit::{
-        join::params::{Attempt, decode_join_request},
-        sdp::{parse_candidate, sending},
-    },
-    whip::{
-        offer::{ice_of, parse_offer, restarted},
-        sdpfrag::parse_fragment,
-    },
-};
+use platform_auth::Keys;
 use proto::media::{Codec, MediaKind};
+use rooms_signal::livekit::{
+    join_params::{Attempt, decode_join_request},
+    sdp::{parse_candidate, sending},
+};
+use rooms_whip::{
+    offer::{ice_of, parse_offer, restarted},
+    sdpfrag::parse_fragment,
+};
 use sfu_shard::sdp::{self, Credentials, Edit, Outbound};
 
 /// Seconds since 1970 at which tokens of the corpus are valid.

@@ -1,8 +1,9 @@
 //! Fuzz targets for chat socket frames.
 
 use bytes::Bytes;
-use gateway::im::{
-    requests::{self, RequestActor},
+use im_core::{
+    requests,
+    requests::RequestActor,
     wire::{Codec, pb},
 };
 use proto::im::id::{ClientKey, UserId};

@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use gateway::{
-    livekit::{
-        data,
-        signal::{Moment, Output, Profile, Signal, decode_frame},
-    },
-    node_api::Joined,
-};
 use livekit_protocol as pb;
 use proto::{
     id::{Identity, ParticipantSid},
     media::{Codec, Delivery},
     room::{Participant, Room, RoomSettings},
     time::{Instant, LogTime},
+};
+use rooms_signal::{
+    livekit::{
+        data,
+        signal::{Moment, Output, Profile, Signal, decode_frame},
+    },
+    node_api::Joined,
 };
 
 /// Requests looked at of one input.

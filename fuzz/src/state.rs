@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use cluster::log::{Log, LogError, Options};
+use cluster_raft::log::{Log, LogError, Options};
 use proto::{
     im::Command,
     store::{Batch, Memory},
@@ -24,7 +24,7 @@ pub fn chat_commands(data: &[u8]) {
         let Ok(command) = postcard::from_bytes::<Command>(command.1) else { continue };
         let apply = |rows: &mut Memory| {
             let mut batch = Batch::new();
-            let result = im::apply(&*rows, at, &command, &mut batch);
+            let result = state_chat::apply(&*rows, at, &command, &mut batch);
             assert!(result.is_ok() || batch.is_empty(), "a refusal changed rows");
             rows.write(batch);
             result
@@ -32,7 +32,7 @@ pub fn chat_commands(data: &[u8]) {
         assert_eq!(apply(&mut one), apply(&mut other));
     }
     assert!(one == other, "replicas differ");
-    if let Err(broken) = im::check_invariants(&one) {
+    if let Err(broken) = state_chat::check_invariants(&one) {
         panic!("{broken:?}");
     }
 }
@@ -66,5 +66,5 @@ pub fn log_segment(data: &[u8]) {
 pub fn backup(data: &[u8]) {
     let file = tempfile::NamedTempFile::new().expect("a file");
     fs::write(file.path(), data).expect("a written backup");
-    let _ = cluster::verify(file.path());
+    let _ = cluster_raft::verify(file.path());
 }

@@ -24,13 +24,12 @@ use hyper::{
     service::service_fn,
 };
 use hyper_util::rt::{TokioIo, TokioTimer};
+use platform_http::handoff::Stream;
 use tokio::{
     sync::watch,
     time::{sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
-
-use crate::handoff::Stream;
 
 /// Open requests of a connection: the least that RFC 9113 section 6.5.2 recommends.
 const STREAMS_MAX: u32 = 100;

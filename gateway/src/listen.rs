@@ -12,6 +12,14 @@ use bytes::Bytes;
 use futures_util::TryFutureExt as _;
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use platform_http::{
+    Clock,
+    client_address::ClientAddress,
+    files::Files,
+    handoff,
+    handoff::{Handoff, Origin, Stream, Transport},
+    rate_limit::Limits,
+};
 use socket2::SockRef;
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -22,13 +30,9 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt as _;
 
 use crate::{
-    client_address::ClientAddress,
-    clock::Clock,
-    handoff::{self, Handoff, Origin, Stream, Transport},
     http2,
     long_headers::{ExtractedTokens, LongHeaderStream},
-    rate_limit::Limits,
-    sendfile::{Files, PrefixedStream},
+    sendfile::PrefixedStream,
 };
 
 /// Bytes of a connection's read buffer, and so of a request's head without a long token: join
@@ -131,7 +135,7 @@ async fn serve_connection(
     let socket = match files {
         Some(files) => {
             let rules = (&clock, limits.request_after_max);
-            match files.serve(socket, peer, rules, &closing).await? {
+            match crate::sendfile::serve(&files, socket, peer, rules, &closing).await? {
                 Some(begun) => begun,
                 None => return Ok(()),
             }

@@ -15,12 +15,11 @@ use std::{
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use bytes::{Buf as _, BytesMut};
+use platform_auth::TOKEN_BYTES_MAX;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
     sync::{Semaphore, SemaphorePermit},
 };
-
-use crate::auth::TOKEN_BYTES_MAX;
 
 /// A head above this is shortened. The library takes 64 KiB for an address.
 const SHORT_BYTES_MAX: usize = 32 * 1024;

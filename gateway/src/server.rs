@@ -13,25 +13,18 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures_util::future::BoxFuture;
-use log_client::LogClient;
+use im_server::Chat;
 use mesh::Mesh;
+use platform_http::{
+    Clock, Error, error::Problem, files::Files, handoff::Origin, path_prefix,
+    path_prefix::with_path, rate_limit::Limits, rest::UploadPath,
+};
+use platform_log::LogClient;
+use rooms_signal::node_api;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
-use crate::{
-    ApiState, Config,
-    clock::Clock,
-    error::{Error, Problem},
-    handoff::Origin,
-    im::{self, Chat},
-    listen, livekit, node_api,
-    path_prefix::{self, with_path},
-    rate_limit::Limits,
-    rest::{self, UploadPath},
-    route_aliases,
-    sendfile::Files,
-    web, whip,
-};
+use crate::{Config, GatewayState, listen, livekit, rest, route_aliases, web, whip};
 
 /// Browsers may remember for a day what cross-origin requests are allowed.
 const CORS_AGE_MAX: Duration = Duration::from_secs(86_400);
@@ -41,27 +34,22 @@ const PROXY_HEADERS: [&str; 3] = ["forwarded", "via", "x-real-ip"];
 /// All HTTP and WebSocket endpoints of a node.
 #[derive(Clone, Debug)]
 pub struct Gateway {
-    shared: ApiState,
-    chat: Option<Chat>,
+    shared: GatewayState,
     files: Option<Files>,
-    services: rest::Endpoints<()>,
+    services: platform_http::rest::Endpoints<()>,
 }
 
 impl Gateway {
-    /// Where requests for `/` with the header `X-TC-Action` are routed: their clients know no other
-    /// path.
-    pub const ACTIONS_PATH: &str = "/tc3";
-
     /// A gateway that reaches rooms through `requests`, and the replicated state through `log`.
     #[must_use]
     pub fn new(config: Config, requests: node_api::Requests, log: LogClient, clock: Clock) -> Self {
-        let shared = ApiState::new(config, requests, log, clock);
-        Self { shared, chat: None, files: None, services: rest::Endpoints::default() }
+        let shared = GatewayState::new(config, requests, log, clock);
+        Self { shared, files: None, services: platform_http::rest::Endpoints::default() }
     }
 
     /// Adds the REST API of services.
     #[must_use]
-    pub fn with_endpoints(self, endpoints: rest::Endpoints<()>) -> Self {
+    pub fn with_endpoints(self, endpoints: platform_http::rest::Endpoints<()>) -> Self {
         Self { services: self.services.merge(endpoints), ..self }
     }
 
@@ -74,7 +62,8 @@ impl Gateway {
     /// Adds chat's socket and REST API.
     #[must_use]
     pub fn with_chat(self, chat: Chat) -> Self {
-        Self { chat: Some(chat), ..self }
+        self.shared.chat.get_or_init(|| chat);
+        self
     }
 
     /// Lets requests reach sessions that other nodes host, and serves those of other nodes.
@@ -86,7 +75,7 @@ impl Gateway {
 
     /// The state of its handlers, for [`Chat::new`].
     #[must_use]
-    pub const fn state(&self) -> &ApiState {
+    pub const fn state(&self) -> &GatewayState {
         &self.shared
     }
 
@@ -105,13 +94,14 @@ impl Gateway {
             configured: Arc::clone(&self.shared.config.path_prefix),
             behind_proxy: self.shared.config.behind_proxy,
         };
+        let chat = self.shared.chat.get().cloned();
         let routes = Router::new()
             .merge(livekit::join::router(self.shared.clone()))
             .merge(livekit::twirp::router(self.shared.clone()))
             .merge(whip::router(self.shared.clone()))
             .merge(web::router(self.shared.clone()))
-            .merge(rest::router(self.shared.clone(), self.chat.clone(), self.services.clone()))
-            .merge(self.chat.clone().map(im::socket::router).unwrap_or_default())
+            .merge(rest::router(self.shared.clone(), chat.clone(), self.services.clone()))
+            .merge(chat.map(im_server::socket::router).unwrap_or_default())
             .merge(extra.layer(middleware::from_fn_with_state(self.shared.clone(), guard_metrics)));
         crate::route_log::write(&routes);
         Router::new()
@@ -170,7 +160,7 @@ impl Gateway {
 fn serve_boxed(
     listener: TcpListener,
     services: listen::Services,
-    shared: ApiState,
+    shared: GatewayState,
     shutdown: BoxFuture<'static, ()>,
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
@@ -226,7 +216,7 @@ async fn complete(
 /// `/metrics` needs an operator's token, unless the request came straight to the plain port. The
 /// HTTPS and TURN ports are public, and so is a proxy.
 async fn guard_metrics(
-    State(shared): State<ApiState>,
+    State(shared): State<GatewayState>,
     request: Request,
     next: Next,
 ) -> Result<Response, Error> {
@@ -267,7 +257,7 @@ async fn normalise_path(request: Request) -> Request {
 /// Routes a released path as its current name.
 async fn resolve_alias(request: Request) -> Request {
     if request.uri().path() == "/" && request.headers().contains_key("x-tc-action") {
-        return with_path(request, Gateway::ACTIONS_PATH);
+        return with_path(request, platform_http::rest::ACTIONS_PATH);
     }
     match route_aliases::current_path(request.uri().path()) {
         Some(path) => with_path(request, &path),

@@ -2,8 +2,11 @@
 
 use std::sync::{Arc, Mutex};
 
-pub(crate) use gateway_core::fixtures::{KEY, NOW_S, keys, participant, publication, room};
-use log_client::LogClient;
+use im_server::{Chat, Mint};
+pub(crate) use platform_auth::fixtures::{KEY, NOW_S, keys};
+use platform_auth::{Token, VideoGrant, secret::Secret};
+use platform_http::Clock;
+use platform_log::LogClient;
 use proto::{
     egress::{
         Command, PushState,
@@ -13,15 +16,12 @@ use proto::{
     room,
     time::LogTime,
 };
-use state::{egress::Egresses, rooms::Rooms};
+pub(crate) use rooms_signal::fixtures::{participant, publication, room};
+use rooms_signal::node_api::{Answer, Call, NodeError, Request};
+use state_machine::{egress::Egresses, rooms::Rooms};
 use tokio::{net::TcpListener, sync::mpsc};
 
-use crate::{
-    Clock, Config, Gateway,
-    auth::{Token, VideoGrant},
-    im::{self, Chat, Mint, Secret},
-    node_api::{Answer, Call, NodeError, Request},
-};
+use crate::{Config, Gateway};
 
 pub(crate) fn config() -> Config {
     Config { keys: keys(), ..Config::default() }
@@ -48,8 +48,14 @@ pub(crate) async fn serve_at(config: Config, clock: Clock) -> Served {
     let (requests_in, requests) = mpsc::channel(64);
     let log = log().await;
     let gateway = Gateway::new(config, requests_in, log.clone(), clock);
-    let config = im::Config::new(Secret::from("a secret of chat"));
-    let chat = Chat::new(gateway.state(), config, mpsc::channel(1).0, Mint::system());
+    let config = im_server::Config::new(Secret::from("a secret of chat"));
+    let chat = Chat::new(
+        &gateway.state().api,
+        gateway.state().rooms.clone(),
+        config,
+        mpsc::channel(1).0,
+        Mint::system(),
+    );
     let gateway = gateway.with_chat(chat);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());

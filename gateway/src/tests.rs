@@ -1,6 +1,8 @@
 //! Tests of who is accepted where, and of each protocol's refusals.
 
 use axum::{Router, body::Body, http::Request, routing::get};
+use platform_auth::Keys;
+use platform_http::{Authenticator, Caller};
 use proto::{
     error::ErrorCode,
     room::{
@@ -9,13 +11,12 @@ use proto::{
     },
 };
 use serde_json::{Value, json};
-use state::rooms::Rooms;
+use state_machine::rooms::Rooms;
 use tower::ServiceExt as _;
 
-use super::{Authenticator, Caller};
 use crate::{
-    auth::Keys,
-    testing::{self, KEY, NOW_S},
+    testing,
+    testing::{KEY, NOW_S},
 };
 
 /// Statuses for the tokens of [`tokens`]. An accepted request may still fail: here with 404, 415

@@ -3,13 +3,9 @@
 //! The flow is stateless. An invitation may be public: it is useless without the chat token of the
 //! viewer it names, which only that viewer has.
 
+use platform_auth::{Claims, INVITED_CLAIM, LEEWAY_S, Token, VideoGrant, WATCHES_CLAIM};
+use platform_http::{Error, has_claim};
 use proto::{id::RoomName, room::command::RevokedTokens};
-
-use crate::{
-    auth::{Claims, INVITED_CLAIM, LEEWAY_S, Token, VideoGrant, WATCHES_CLAIM},
-    caller::has_claim,
-    error::Error,
-};
 
 /// Lifetime of a viewer's chat token: an evening.
 const CHAT_TOKEN_S: u64 = 6 * 60 * 60;

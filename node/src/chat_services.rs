@@ -1,14 +1,11 @@
 //! The services around chat: push, callbacks, files and SMS.
 
 use anyhow::Context as _;
-use gateway::{
-    Reloadable,
-    auth::Keys,
-    im::{Chat, ServiceContext},
-    rest::Endpoints,
-};
-use log_client::LogClient;
+use im_server::{Chat, ServiceContext};
 use mesh::Mesh;
+use platform_auth::{Keys, Reloadable};
+use platform_http::rest::Endpoints;
+use platform_log::LogClient;
 use storage_store::Store;
 
 use crate::config::Config;
@@ -17,10 +14,10 @@ use crate::config::Config;
 #[derive(Clone)]
 pub(crate) struct ChatServices {
     context: ServiceContext,
-    callbacks: callbacks::Callbacks,
-    push: push::Push,
-    files: files::Files,
-    sms: sms::Sms,
+    callbacks: notify_callbacks::Callbacks,
+    push: notify_push::Push,
+    files: im_files::Files,
+    sms: notify_sms::Sms,
 }
 
 impl ChatServices {
@@ -42,10 +39,10 @@ impl ChatServices {
             is_dev: config.dev,
         };
         Ok(Self {
-            callbacks: callbacks::Callbacks::start(&config.callbacks, &context)?,
-            push: push::Push::start(&config.push, &context)?,
+            callbacks: notify_callbacks::Callbacks::start(&config.callbacks, &context)?,
+            push: notify_push::Push::start(&config.push, &context)?,
             files: crate::files::start(config, &context, store).context("starting file storage")?,
-            sms: sms::Sms::start(&config.sms, &context)?,
+            sms: notify_sms::Sms::start(&config.sms, &context)?,
             context,
         })
     }

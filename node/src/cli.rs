@@ -14,7 +14,7 @@ use cluster_admin::{
     backup::{self, FolderOptions, Restoration},
     commands, say, storage_commands,
 };
-use gateway::Clock;
+use platform_http::Clock;
 use proto::id::NodeId;
 
 use crate::{
@@ -238,7 +238,7 @@ impl Cluster {
             Self::Jobs(target) => commands::jobs(&target.client()?).await,
             Self::Level(Level::Hold { data: Some(data), .. }) => {
                 let dir = log::directory(data);
-                cluster::set_hold(&dir, true)
+                cluster_raft::set_hold(&dir, true)
                     .with_context(|| format!("writing to the node's data in {}", dir.display()))?;
                 say(&format!("the node in {} holds the level", data.display()))
             }

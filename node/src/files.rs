@@ -1,6 +1,6 @@
 //! Starts the storage of chat's files.
 
-use gateway::im::ServiceContext;
+use im_server::ServiceContext;
 use storage_store::Store;
 
 use crate::config::Config;
@@ -9,7 +9,7 @@ pub(crate) fn start(
     config: &Config,
     context: &ServiceContext,
     store: &Store,
-) -> anyhow::Result<files::Files> {
+) -> anyhow::Result<im_files::Files> {
     let worker = live_service::worker(&config.egress.worker);
-    Ok(files::Files::start(&config.files, context, store, worker)?)
+    Ok(im_files::Files::start(&config.files, context, store, worker)?)
 }

@@ -3,7 +3,7 @@
 use std::{io::Write as _, path::PathBuf};
 
 use anyhow::{Context as _, ensure};
-use gateway::auth::Token;
+use platform_auth::Token;
 use proto::room::model::NAME_BYTES_MAX;
 use reqwest::Url;
 

@@ -4,11 +4,11 @@
 //! crates. It drives its own runtime, so that the binary above it is linked and not compiled again.
 //!
 //! Codemap: `config` and `limits` settings; `wiring` start and stop; `log` the replicated log below
-//! its typed client; `live` the setup of live streams; `cli` the operator's commands; `telemetry`
-//! logs and metrics; `token` access tokens on the command line; `turn` the setup of TURN; `clock`;
-//! `invite` links into a call; `systemd` its notifications; `tls` certificates; `reload`;
-//! `media` the start of the media threads; `addresses` those that it advertises; `preflight` the
-//! checks before a start.
+//! its typed client; `live` the setup of live streams; `library` that of the media library; `cli`
+//! the operator's commands; `telemetry` logs and metrics; `token` access tokens on the command
+//! line; `turn` the setup of TURN; `clock`; `invite` links into a call; `systemd` its
+//! notifications; `tls` certificates; `reload`; `media` the start of the media threads; `addresses`
+//! those that it advertises; `preflight` the checks before a start.
 
 mod addresses;
 mod chat_services;
@@ -18,6 +18,7 @@ mod config;
 mod defects;
 mod files;
 mod invite;
+mod library;
 mod limits;
 mod live;
 mod log;
@@ -35,7 +36,7 @@ use std::{io::Write as _, path::PathBuf, process::ExitCode};
 
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
-use cluster::{Incompatible, StartError};
+use cluster_raft::{Incompatible, StartError};
 use config::{Config, Flags};
 
 /// The exit status when a restart cannot help, from sysexits.h.
@@ -70,7 +71,7 @@ enum Command {
         /// Skip this command of the log, as named by a node that it made panic. Only if every node
         /// stops at it, and then on every node.
         #[arg(long, value_name = "INDEX:CHECKSUM")]
-        skip_command: Vec<cluster::CommandName>,
+        skip_command: Vec<cluster_raft::CommandName>,
     },
     /// Check a configuration without starting a node.
     Check {
@@ -99,16 +100,16 @@ enum Command {
 /// Parses the command line, runs the command and returns the exit code of the process.
 #[must_use]
 pub fn run_program() -> ExitCode {
-    permissions::restrict_umask();
-    if media_service::launcher::is_requested() {
-        return media_service::launcher::launch();
+    storage_io::permissions::restrict_umask();
+    if crate::library::launcher::is_requested() {
+        return crate::library::launcher::launch();
     }
     match run(Cli::parse().command) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // Logging may not have started yet. A closed standard error is ignored.
             for line in format!("stoa: {error:#}").lines() {
-                let _ = writeln!(std::io::stderr(), "{}", logging::Escaped(line));
+                let _ = writeln!(std::io::stderr(), "{}", platform_logging::Escaped(line));
             }
             let is_incompatible = error.chain().any(|cause| {
                 cause.is::<Incompatible>()
@@ -167,7 +168,7 @@ fn close_folders(config: &Config) {
     let own =
         [&config.data, &config.files.folder, &library.storage.folder, &config.live.recordings];
     for folder in own.into_iter().filter(|folder| !folder.as_os_str().is_empty()) {
-        permissions::close_folder(folder, &shared);
+        storage_io::permissions::close_folder(folder, &shared);
     }
 }
 

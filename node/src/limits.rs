@@ -1,7 +1,7 @@
 //! `[chat.limits]`: configurable rate and size limits for chat clients.
 
 use anyhow::bail;
-use gateway::im::{Limits, RestLimits};
+use im_server::{Limits, RestLimits};
 use serde::{Deserialize, Serialize};
 
 /// Chat limits. Absent ones keep their defaults.
@@ -111,7 +111,7 @@ impl ChatLimits {
 
 #[cfg(test)]
 mod tests {
-    use gateway::im::Limits;
+    use im_server::Limits;
 
     use super::ChatLimits;
 

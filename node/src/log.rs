@@ -9,10 +9,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use cluster::{ClusterHandle, Event, Member, ProposeError, StateMachine, Unreadable};
 use cluster_join::{JoinService, Local};
+use cluster_raft::{ClusterHandle, Event, Member, ProposeError, StateMachine, Unreadable};
 use futures_util::future::BoxFuture;
-use log_client::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
+use platform_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
@@ -39,7 +39,7 @@ pub(crate) async fn start(
     let config = cluster_join::prepare(&local).await?;
     let replica = Replica::default();
     let dispatcher = Dispatcher::of(&replica);
-    let (cluster, mut events) = cluster::start(config, Domains(replica)).await?;
+    let (cluster, mut events) = cluster_raft::start(config, Domains(replica)).await?;
     let log = LogClient::new(Arc::new(RaftLog(cluster.clone())), Arc::clone(&dispatcher));
     tokio::spawn(async move {
         while let Some(round) = events.next_batch().await {
@@ -104,7 +104,7 @@ impl Log for RaftLog {
     fn view(&self, look: &mut dyn FnMut(&dyn View)) -> Result<(), NodeError> {
         self.0.read(look).map_err(|error| {
             // A store stops at shutdown, or after a failure that is logged already.
-            if !matches!(error, cluster::store::StoreError::Stopped) {
+            if !matches!(error, cluster_raft::store::StoreError::Stopped) {
                 tracing::error!(%error, "the replicated state is unreadable");
             }
             refusal(ProposeError::Stopping)

@@ -5,13 +5,12 @@ use std::{
     sync::Arc,
 };
 
-use cluster::ClusterHandle;
-use gateway::im;
+use cluster_raft::ClusterHandle;
 use live_service::LiveService;
-use log_client::LogClient;
-use notify::Webhooks;
+use platform_log::LogClient;
 use proto::{id::ShardId, unit::Bitrate};
-use sfu_control::{NodeGauges, RelayChannels};
+use rooms_control::{NodeGauges, RelayChannels};
+use rooms_webhooks::Webhooks;
 use sfu_shard::api::ShardConfig;
 use storage_store::Store;
 use tokio::{
@@ -36,8 +35,8 @@ pub(crate) struct Media {
     pub(crate) routes: watch::Receiver<Vec<sfu_turn::protocol::Route>>,
     pub(crate) live: Arc<LiveService>,
     pub(crate) control: JoinHandle<()>,
-    pub(crate) requests: gateway::node_api::Requests,
-    pub(crate) calls: im::OpenRooms,
+    pub(crate) requests: rooms_signal::node_api::Requests,
+    pub(crate) calls: rooms_signal::open_rooms::OpenRooms,
     pub(crate) gauges: watch::Receiver<NodeGauges>,
     pub(crate) stop_sessions: watch::Sender<bool>,
 }
@@ -73,7 +72,7 @@ impl Media {
             LiveService::start(crate::live::settings(config)?, parts).await?;
         let (stop_sessions, stop) = watch::channel(false);
         let (requests, queued) = mpsc::channel(REQUESTS_MAX);
-        let calls = im::OpenRooms::default();
+        let calls = rooms_signal::open_rooms::OpenRooms::default();
         let relay = RelayChannels::connect(
             &cluster.mesh(),
             &shards,
@@ -81,7 +80,7 @@ impl Media {
             &config.rtc.relay_addresses,
         );
         let routes = relay.media_addresses();
-        let control = sfu_control::start(sfu_control::Parts {
+        let control = rooms_control::start(rooms_control::Parts {
             log: log.clone(),
             shards: shards.clone(),
             shard_events,
@@ -91,7 +90,7 @@ impl Media {
             room_policy: shared.rooms.clone(),
             node_lost_s: config.timeouts.node_lost_s,
             gauges: gauges_out,
-            node_channels: sfu_control::connect(&cluster.mesh()),
+            node_channels: rooms_control::connect(&cluster.mesh()),
             relay,
             tap_requests,
             ingress_requests,

@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use gateway::{
-    ApiState, Reloadable,
-    auth::Keys,
+    GatewayState,
     config::{ConfigReload, ReloadRequest},
-    im::{self, Chat},
-    node_api::RoomPolicy,
 };
+use im_server::Chat;
 use live_service::LiveService;
-use notify::{Receivers, Webhooks};
+use platform_auth::{Keys, Reloadable};
 use proto::error::{ErrorCode, NodeError};
+use rooms_signal::node_api::RoomPolicy;
+use rooms_webhooks::{Receivers, Webhooks};
 use tokio::{signal::unix::Signal, sync::mpsc};
 
 use crate::{
@@ -41,13 +41,13 @@ impl SharedSettings {
 /// Everything that a reload changes.
 pub(crate) struct Reloader {
     pub(crate) shared: SharedSettings,
-    pub(crate) api: ApiState,
+    pub(crate) api: GatewayState,
     pub(crate) chat: Chat,
     pub(crate) services: ChatServices,
     pub(crate) live: Arc<LiveService>,
-    pub(crate) library: media_service::MediaService,
+    pub(crate) library: crate::library::MediaService,
     pub(crate) webhooks: Webhooks,
-    pub(crate) tls: gateway_tls::Tls,
+    pub(crate) tls: platform_tls::Tls,
     pub(crate) turn: Option<sfu_turn::Issuer>,
 }
 
@@ -101,14 +101,14 @@ impl Reloader {
     fn apply(&self, started: &Config, next: &Config) -> anyhow::Result<()> {
         let (live, receivers) = (crate::live::settings(next)?, Receivers::parse(next.webhooks())?);
         let tls = if started.tls.is_enabled() { next.tls.clone() } else { tls::settings(started)? };
-        logging::set_filter(&next.log.filter()?.directives)?;
+        platform_logging::set_filter(&next.log.filter()?.directives)?;
         self.tls.reload(tls);
         self.live.reload(live);
         self.shared.keys.set(&next.key_settings().keys());
         self.shared.rooms.set(next.room_policy());
         self.webhooks.set_receivers(receivers);
         self.api.set_limits(next.gateway_limits());
-        self.chat.set_limits(next.chat.limits.over(im::Limits::default()));
+        self.chat.set_limits(next.chat.limits.over(im_server::Limits::default()));
         let secrets = next.chat_secrets();
         self.chat.set_secrets(&secrets.current, &secrets.earlier);
         self.services.reload(next);
@@ -129,7 +129,7 @@ pub(crate) fn checked(config: Config) -> anyhow::Result<Config> {
     config.library_settings().check()?;
     config.store_settings()?;
     if !config.live.store.bucket.is_empty() {
-        storage::Bucket::open(&config.live.store).context("live.store")?;
+        storage_io::Bucket::open(&config.live.store).context("live.store")?;
     }
     Ok(config)
 }

@@ -3,20 +3,20 @@
 use std::net::IpAddr;
 
 use anyhow::{Result, ensure};
-use gateway_tls::Tls;
-use log_client::LogClient;
+use platform_log::LogClient;
+use platform_tls::Tls;
 
 use crate::config::Config;
 
 /// The checked `[tls]` section, or the one that `turn.cert_file` is short for.
-pub(crate) fn settings(Config { tls, turn, .. }: &Config) -> Result<gateway_tls::Config> {
+pub(crate) fn settings(Config { tls, turn, .. }: &Config) -> Result<platform_tls::Config> {
     tls.check()?;
     if turn.cert_file.as_os_str().is_empty() {
         return Ok(tls.clone());
     }
     ensure!(!tls.is_enabled(), "remove turn.cert_file and turn.key_file: TURN uses those of [tls]");
     let (certificate, key) = (turn.cert_file.clone(), turn.key_file.clone());
-    Ok(gateway_tls::Config { certificate, key, port: 0, redirect_port: 0, ..tls.clone() })
+    Ok(platform_tls::Config { certificate, key, port: 0, redirect_port: 0, ..tls.clone() })
 }
 
 pub(crate) fn bind(config: &Config) -> IpAddr {

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, io::Write as _, path::PathBuf};
 
 use anyhow::{Context as _, bail};
 use clap::Args as ClapArgs;
-use gateway::auth::{Token, VideoGrant};
+use platform_auth::{Token, VideoGrant};
 
 use crate::{clock::log_time, config::Config};
 

@@ -2,9 +2,10 @@
 
 use std::{net::IpAddr, sync::Arc};
 
-use gateway::{IceServer, config::TurnIssuer, handoff::Transport};
-use gateway_tls::Tls;
-use log_client::LogClient;
+use gateway::{IceServer, config::TurnIssuer};
+use platform_http::handoff::Transport;
+use platform_log::LogClient;
+use platform_tls::Tls;
 use proto::time::LogTime;
 use sfu_shard::TcpHandoff;
 use sfu_turn::{Host, Http, Https, Turn, protocol::Route};

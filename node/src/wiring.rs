@@ -7,24 +7,24 @@ use std::{
 };
 
 use anyhow::Context;
-use cluster::{ClusterHandle, Role};
-use cluster_admin::Process;
-use gateway::{
-    Clock, Gateway,
-    config::ReloadRequest,
-    im::{self, Chat, Mint, resume_buffer::Close},
-};
+use cluster_admin::{Process, ReadinessProbe};
+use cluster_raft::{ClusterHandle, Role};
+use gateway::{Gateway, config::ReloadRequest};
+use im_core::resume_buffer::Close;
+use im_server::{Chat, Mint};
 use live_service::LiveService;
-use log_client::LogClient;
-use notify::Webhooks;
+use platform_http::Clock;
+use platform_log::LogClient;
 use proto::{egress::command::Quota, media::Codec};
-use sfu_control::NodeGauges;
+use rooms_control::NodeGauges;
+use rooms_signal::node_api::{Call, Request, Requests};
+use rooms_webhooks::Webhooks;
 use sfu_shard::api::Command;
 use storage_store::Store;
 use tokio::{
     net::TcpListener,
     signal::unix::{Signal, SignalKind, signal},
-    sync::{mpsc, watch},
+    sync::{mpsc, oneshot, watch},
     task::JoinHandle,
 };
 
@@ -55,7 +55,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         started = Box::pin(starting) => started.context("starting the log")?,
         () = signals.next() => return Ok(()),
     };
-    let _traces = traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
+    let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
     let shared = SharedSettings::new(&config);
     let webhooks = start_webhooks(&config, &shared, &log).await?;
     let store = Store::start(config.store_settings()?, &log, &cluster.mesh())?;
@@ -65,7 +65,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let metrics =
         Metrics::start(shards.clone(), gauges.clone(), cluster.clone(), config.data.clone())?;
     let process =
-        Process::start(telemetry::build(), config.drain_s, requests.clone(), cluster.mesh());
+        Process::start(telemetry::build(), config.drain_s, readiness(&requests), cluster.mesh());
 
     let (reloads, reload_requests) = mpsc::channel(1);
     let mut api = gateway_config(&config, &shared, &live, reloads);
@@ -79,6 +79,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = gateway.with_files(live.files()).with_mesh(cluster.mesh());
     let library =
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
+    gateway.state().set_web_egresses(library.web_egresses());
     let gateway = gateway.with_endpoints(library.endpoints());
     let listener = listen(config.http()).await?;
     announce(&config, &addresses, &metrics);
@@ -181,6 +182,18 @@ impl HttpServer {
     }
 }
 
+fn readiness(requests: &Requests) -> ReadinessProbe {
+    let requests = requests.clone();
+    Box::new(move || {
+        let requests = requests.clone();
+        Box::pin(async move {
+            let (reply, answer) = oneshot::channel();
+            requests.send(Request::Api { call: Call::Ready, reply }).await.ok()?;
+            Some(answer.await.ok()?.map(drop))
+        })
+    })
+}
+
 /// The gateway's clock: log time, so that one wrong clock expires no tokens.
 fn clock(log: &LogClient) -> Clock {
     let log = log.clone();
@@ -228,7 +241,7 @@ async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
 
 /// Chat's endpoints, and the tasks between them and the cluster.
 fn start_chat(
-    config: im::Config,
+    config: im_server::Config,
     gateway: &Gateway,
     cluster: &ClusterHandle,
     log: &LogClient,
@@ -238,9 +251,15 @@ fn start_chat(
         let nodes = cluster.status().nodes.into_iter();
         nodes.filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| node).collect()
     };
-    let (requests, events) = im::log::connect(log, &mesh, voters);
-    im::log::end_live_chats_with_rooms(log, config.live_in_calls);
-    let chat = Chat::new(gateway.state(), config, requests, Mint::system());
+    let (requests, events) = im_server::log::connect(log, &mesh, voters);
+    im_server::log::end_live_chats_with_rooms(log, config.live_in_calls);
+    let chat = Chat::new(
+        &gateway.state().api,
+        gateway.state().rooms.clone(),
+        config,
+        requests,
+        Mint::system(),
+    );
     tokio::spawn(chat.clone().run(events));
     chat
 }
@@ -254,29 +273,33 @@ fn start_library(
     live: &Arc<LiveService>,
     shards: &[sfu_shard::ShardHandle],
     shared: &SharedSettings,
-) -> anyhow::Result<media_service::MediaService> {
-    let parts = media_service::Parts {
+) -> anyhow::Result<crate::library::MediaService> {
+    let parts = crate::library::Parts {
         log: log.clone(),
         mesh: cluster.mesh(),
         store: store.clone(),
-        api: gateway.state().clone(),
+        api: gateway.state().api.clone(),
         keys: shared.keys.clone(),
         live: Arc::clone(live),
         shards: shards.to_vec(),
     };
-    media_service::MediaService::start(&config.library_settings(), parts)
+    crate::library::MediaService::start(&config.library_settings(), parts)
 }
 
-fn chat_config(config: &Config, log: &LogClient, calls: im::OpenRooms) -> im::Config {
-    im::Config {
+fn chat_config(
+    config: &Config,
+    log: &LogClient,
+    calls: rooms_signal::open_rooms::OpenRooms,
+) -> im_server::Config {
+    im_server::Config {
         sign_up: config.chat.sign_up || config.dev,
         live_in_calls: !config.chat.live_in_calls_disabled,
         live_in_calls_open: config.chat.live_in_calls_open,
         node: log.node(),
         calls,
         offline_after: config.timeouts.offline(),
-        limits: config.chat.limits.over(im::Limits::default()),
-        ..im::Config::new(config.chat_secret())
+        limits: config.chat.limits.over(im_server::Limits::default()),
+        ..im_server::Config::new(config.chat_secret())
     }
 }
 
@@ -307,7 +330,7 @@ fn gateway_config(
         reloads: Some(reloads),
         codecs: if chosen.is_empty() { all.to_vec() } else { chosen },
         rooms: shared.rooms.clone(),
-        live: gateway::egress::LiveConfig {
+        live: gateway::config::LiveConfig {
             rtmp_port: config.rtmp().port(),
             quota: Quota {
                 egresses: config.egress.active_per_key,

@@ -29,7 +29,6 @@ pub mod ingress;
 pub mod lease;
 pub mod level;
 pub mod media;
-pub mod metric;
 pub mod recorded_file;
 pub mod room;
 pub mod store;

@@ -1,8 +1,11 @@
 //! Media newtypes and small enums shared by the room model and the packet plane.
 
+use alloc::vec::Vec;
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
+
+use crate::id::{Identity, TrackKey};
 
 /// RTP synchronisation source (RFC 3550 section 5.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -246,4 +249,22 @@ pub enum ConnectionQuality {
     /// No faults a user can see.
     #[default]
     Excellent,
+}
+
+/// What a consumer of a room's packets, such as the mixer, knows of a track.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrackInfo {
+    /// Its key in the node's media plane.
+    pub track: TrackKey,
+    /// The publisher's identity.
+    pub identity: Identity,
+    /// Audio or video.
+    pub kind: MediaKind,
+    /// Where it comes from.
+    pub source: Source,
+    /// Nothing comes while muted.
+    pub muted: bool,
+    /// Its encodings as announced by the publisher, smallest first: the mixer chooses by size.
+    /// Empty if not known.
+    pub encodings: Vec<Encoding>,
 }

@@ -72,3 +72,17 @@ impl RecordedFile {
         }
     }
 }
+
+/// Whether this is a valid name for a finished recording or screenshot. No other name is ever
+/// looked up on disk.
+#[must_use]
+pub fn is_name(name: &str) -> bool {
+    let is_media = [".mp4", ".m4a", ".jpg"].iter().any(|ending| name.ends_with(ending));
+    is_media && name.len() <= 255 && !name.starts_with('.') && name.bytes().all(is_name_byte)
+}
+
+/// Whether a byte may stand in the name of a file.
+#[must_use]
+pub const fn is_name_byte(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.')
+}

@@ -35,7 +35,7 @@ async function single(later, options) {
   return node;
 }
 
-/** Appends an entry with one command to a stopped node's log (cluster/src/log/record.rs); returns its index. */
+/** Appends an entry with one command to a stopped node's log (cluster/raft/src/log/record.rs); returns its index. */
 async function plant(node, command) {
   const [HEADER, NORMAL, ENTRIES, TIME_AND_ORIGIN] = [40, 3, [2, 3, 4], 26];
   const dir = join(node.data, "data/cluster/log");

@@ -4,10 +4,8 @@
 use std::{fmt::Write as _, fs};
 
 use anyhow::{Context, Result};
-use proto::{
-    error::ErrorCode,
-    metric::{Metric, MetricKind, SECTIONS},
-};
+use platform_metrics::{Metric, MetricKind, SECTIONS};
+use proto::error::ErrorCode;
 
 use crate::run::{at, say};
 

@@ -17,7 +17,7 @@ use proto::{
     },
     time::LogTime,
 };
-use rooms::Rooms;
+use state_rooms::Rooms;
 
 use super::{EventCounts, Script, StateMachine};
 use crate::{

@@ -35,7 +35,7 @@ impl StateMachine for Chat {
         let mut outcomes = Vec::new();
         for (at, command) in batch {
             self.at = *at;
-            outcomes.push(im::apply(&self.rows, *at, command, &mut changes));
+            outcomes.push(state_chat::apply(&self.rows, *at, command, &mut changes));
         }
         self.rows.write(changes);
         outcomes
@@ -58,7 +58,7 @@ impl StateMachine for Chat {
     }
 
     fn check(&self) -> Result<(), Fault> {
-        im::check_invariants(&self.rows).map_err(|broken| Fault(broken.to_string()))
+        state_chat::check_invariants(&self.rows).map_err(|broken| Fault(broken.to_string()))
     }
 }
 

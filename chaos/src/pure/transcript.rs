@@ -194,7 +194,7 @@ impl Transcript {
         for user in &self.users {
             let one = QueryKind::Conversation(user.clone(), conversation.clone());
             let Ok(Answer::Conversation(view)) =
-                im::query(rows, at, &Query { viewer: Some(user.clone()), kind: one })
+                state_chat::query(rows, at, &Query { viewer: Some(user.clone()), kind: one })
             else {
                 continue;
             };
@@ -220,7 +220,7 @@ impl Transcript {
         let mut friends: BTreeSet<(UserId, UserId)> = BTreeSet::new();
         for user in &self.users {
             let kind = QueryKind::Friends(user.clone(), PageOf { after: None, limit: PAGE });
-            let answer = im::query(rows, at, &Query { viewer: None, kind });
+            let answer = state_chat::query(rows, at, &Query { viewer: None, kind });
             if let Ok(Answer::Friends(page)) = answer {
                 friends.extend(page.rows.into_iter().map(|(peer, _)| (user.clone(), peer)));
             }
@@ -270,7 +270,7 @@ fn history(
             direction: Direction::Up,
             limit: PAGE,
         };
-        let answer = im::query(rows, at, &Query { viewer: None, kind });
+        let answer = state_chat::query(rows, at, &Query { viewer: None, kind });
         let Ok(Answer::History(page)) = answer else {
             return Err(Fault(format!("{conversation} has no history: {answer:?}")));
         };

@@ -23,7 +23,7 @@ use std::{
     time::Duration,
 };
 
-use cluster::{Config, LinkConfig, Member, Role, Start, log};
+use cluster_raft::{Config, LinkConfig, Member, Role, Start, log};
 use proto::id::NodeId;
 use tempfile::TempDir;
 use tokio::{

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cluster::{ChangeError, Role, Start};
+use cluster_raft::{ChangeError, Role, Start};
 use proto::id::NodeId;
 use tokio::time::{sleep, timeout};
 

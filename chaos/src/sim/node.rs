@@ -11,7 +11,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use cluster::{
+use cluster_raft::{
     ClusterHandle, Config, Event, LogEvents, ProposeError, StateMachine, Unreadable, start,
 };
 use proto::{

@@ -3,10 +3,8 @@
 use std::{error::Error, sync::OnceLock, time::Duration};
 
 use anyhow::{Context as _, anyhow, bail};
-use gateway::{
-    Clock,
-    auth::{Keys, Token},
-};
+use platform_auth::{Keys, Token};
+use platform_http::Clock;
 use reqwest::{Method, Response, StatusCode};
 
 use crate::model::Status;

@@ -23,7 +23,7 @@ pub use self::{
     client::Client,
     model::AddNodeRequest,
     output::say,
-    process::Process,
+    process::{Process, ReadinessProbe},
     routes::{Admin, router},
     upgrade::Upgrade,
 };

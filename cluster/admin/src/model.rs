@@ -2,7 +2,7 @@
 
 use proto::level::Level;
 use serde::{Deserialize, Serialize};
-use state::jobs;
+use state_machine::jobs;
 
 /// A node that is to become part of the cluster.
 #[derive(Debug, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use std::io::{IsTerminal as _, Write as _};
 
-use logging::Escaped;
+use platform_logging::Escaped;
 use storage_store::CollectionStatus;
 
 use crate::model::{Job, LevelStatus, Status};

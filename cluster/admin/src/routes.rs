@@ -20,17 +20,18 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{delete, get, post},
 };
-use cluster::{ChangeError, ClusterHandle, Hello, Member, Role};
+use cluster_raft::{ChangeError, ClusterHandle, Hello, Member, Role};
 use futures_util::future::join_all;
-use gateway::{Authenticator, Caller, Error, auth::Keys};
-use log_client::LogClient;
 use mesh::Peers;
+use platform_auth::Keys;
+use platform_http::{Authenticator, Caller, Error};
+use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
     level::Level,
 };
-use storage::disk::WithinReserve;
+use storage_io::disk::WithinReserve;
 use storage_store::{Collection, Store};
 use tokio::io::AsyncReadExt as _;
 
@@ -61,13 +62,13 @@ pub struct Admin {
     /// Its stored bytes.
     pub store: Store,
     /// The bucket of `live.store`, if there is one.
-    pub recordings_bucket: Option<storage::Bucket>,
+    pub recordings_bucket: Option<storage_io::Bucket>,
     /// Where a backup lies while it is sent.
     pub data: PathBuf,
     /// The API keys.
     pub keys: Keys,
     /// What is wrong with the configuration.
-    pub warnings: gateway::Reloadable<Vec<String>>,
+    pub warnings: platform_auth::Reloadable<Vec<String>>,
 }
 
 type Hellos = BTreeMap<NodeId, Hello>;
@@ -113,7 +114,12 @@ async fn authorize(caller: Caller, mut request: Request, next: Next) -> Result<R
 
 impl Admin {
     /// Warnings for the operator.
-    fn warnings(&self, status: &cluster::Status, peers: &Peers, hellos: &Hellos) -> Vec<String> {
+    fn warnings(
+        &self,
+        status: &cluster_raft::Status,
+        peers: &Peers,
+        hellos: &Hellos,
+    ) -> Vec<String> {
         let mut warnings = self.warnings.get().to_vec();
         if status.leader.is_none() {
             warnings.push(leaderless(status));
@@ -127,8 +133,8 @@ impl Admin {
                 listed(to)
             ));
         }
-        if let Ok(free) = cluster::free_bytes(&self.data)
-            && free < cluster::FREE_BYTES_MIN
+        if let Ok(free) = cluster_raft::free_bytes(&self.data)
+            && free < cluster_raft::FREE_BYTES_MIN
         {
             warnings.push(format!(
                 "The disk under {} has {} MB left; when it is full, node {} stops.",
@@ -196,7 +202,7 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
         let location = locations.get(&id);
         Node {
             node: id.0,
-            address: location.map_or(member.address, cluster::Location::address),
+            address: location.map_or(member.address, cluster_raft::Location::address),
             http: location.map_or(member.http, |location| location.actual.http.clone()),
             role: role.to_string(),
             leads: status.leader == Some(id),
@@ -232,7 +238,7 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
 }
 
 /// What an operator is to do while a node knows no leader.
-fn leaderless(status: &cluster::Status) -> String {
+fn leaderless(status: &cluster_raft::Status) -> String {
     let node = status.node.0;
     if status.nodes.is_empty() {
         return format!(
@@ -250,7 +256,7 @@ fn leaderless(status: &cluster::Status) -> String {
 }
 
 /// Warns of voters without a link, and when one more would take the majority with it.
-fn quorum_warning(status: &cluster::Status, peers: &Peers) -> Option<String> {
+fn quorum_warning(status: &cluster_raft::Status, peers: &Peers) -> Option<String> {
     let voters = status.nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
     let voters: Vec<NodeId> = voters.map(|(node, _)| *node).collect();
     let is_reached = |node: &NodeId| *node == status.node || peers.contains_key(node);

@@ -12,15 +12,15 @@ use axum::{
     http::{StatusCode, header},
     response::{IntoResponse as _, Response},
 };
-use cluster::{ChangeError, Role};
-use gateway::Error;
-use live_core::record::is_name;
+use cluster_raft::{ChangeError, Role};
+use platform_http::Error;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
+    recorded_file::is_name,
 };
 use serde::Deserialize;
-use state::objects::Record;
+use state_machine::objects::Record;
 use storage_store::{HandOver, ObjectId, PartName};
 use tokio::time::{Instant, sleep};
 

@@ -2,14 +2,17 @@
 
 use std::sync::Arc;
 
-use cluster::{ClusterHandle, Member};
-use log_client::{LogClient, SubmitError};
+use cluster_raft::{ClusterHandle, Member};
 use mesh::{
     join::{Arrival, Exchange},
     pki::Authority,
 };
+use platform_log::{LogClient, SubmitError};
 use proto::{error::NodeError, id::NodeId};
-use state::joins::{self, Claim, Command, Joins, Reject, TokenDigest};
+use state_machine::{
+    joins,
+    joins::{Claim, Command, Joins, Reject, TokenDigest},
+};
 use tokio::{sync::mpsc, task::JoinSet, time::interval};
 
 use crate::{
@@ -141,7 +144,7 @@ impl Registrar {
         let now = self.log.log_time();
         let checked = claim.clone();
         let read = self.log.read(move |rows| {
-            joins::check(rows, now, &checked).map(|_| cluster::highest_used_id(rows))
+            joins::check(rows, now, &checked).map(|_| cluster_raft::highest_used_id(rows))
         });
         let above = read.await.map_err(deferred)?.map_err(rejected)?;
         let needed = self.log.level();

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::Member;
+use cluster_raft::Member;
 use mesh::{
     join::{ChannelBinding, Client, Listener},
     pki::Authority,
@@ -55,7 +55,7 @@ async fn search(
     let (peers, secret) = (local.settings.peers()?, local.settings.secret()?);
     let own = &member.address;
     check_peers(own, &peers, &method)?;
-    let has_data = cluster::has_data(&local.dir)?;
+    let has_data = cluster_raft::has_data(&local.dir)?;
     let state = if has_data { Answer::HasData } else { empty(own, &peers) };
     let (listener, arrivals) = Listener::bind(local.mesh)?;
     let search = Search { local, method, peers, member, has_data };

@@ -14,7 +14,7 @@ pub(crate) async fn serve(listener: TcpListener, reason: watch::Receiver<String>
         let message = format!("the node is in no cluster yet: {}", *reason.borrow());
         let retry = Retry::After(Duration::from_secs(1));
         let error = NodeError { code: ErrorCode::NoLeader, message, retry };
-        async move { (close(), gateway::Error::from(error)) }
+        async move { (close(), platform_http::Error::from(error)) }
     };
     let routes = Router::new().route("/healthz", get(move || async move { (close(), "ok") }));
     let _never = axum::serve(listener, routes.fallback(unready)).await;

@@ -26,7 +26,7 @@ pub(crate) fn load(folder: &Path) -> anyhow::Result<Identity> {
 /// The id of a node that has an identity.
 pub(crate) fn node(dir: &Path) -> anyhow::Result<Option<NodeId>> {
     let folder = folder(dir);
-    cluster::owner_of(&folder).with_context(|| format!("reading {}", folder.display()))
+    cluster_raft::owner_of(&folder).with_context(|| format!("reading {}", folder.display()))
 }
 
 /// The random value by which the cluster recognises a retry. It leaves with the staging folder, so

@@ -11,10 +11,13 @@ use std::{
 };
 
 use anyhow::ensure;
-use cluster::{ChangeError, ClusterHandle, Member, Nodes, Role};
-use log_client::LogClient;
+use cluster_raft::{ChangeError, ClusterHandle, Member, Nodes, Role};
+use platform_log::LogClient;
 use proto::id::NodeId;
-use state::joins::{self, Admission, Command, Joins};
+use state_machine::{
+    joins,
+    joins::{Admission, Command, Joins},
+};
 use tokio::{task::JoinHandle, time::sleep};
 
 use crate::address::is_same;

@@ -2,7 +2,7 @@
 //!
 //! They hold secrets, and therefore have no `Debug`.
 
-use cluster::Member;
+use cluster_raft::Member;
 use proto::{id::NodeId, level::Level};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 

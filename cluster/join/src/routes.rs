@@ -9,13 +9,17 @@ use axum::{
     http::StatusCode,
     routing::{delete, get},
 };
-use gateway::{Authenticator, Caller, Error, auth::Keys};
+use platform_auth::Keys;
+use platform_http::{Authenticator, Caller, Error};
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
 use serde::{Deserialize, Serialize};
-use state::joins::{self, Command, Joins, TokenDigest};
+use state_machine::{
+    joins,
+    joins::{Command, Joins, TokenDigest},
+};
 
 use crate::{
     credential::{Token, hex, random, sha256, unhex},

@@ -3,9 +3,9 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, ensure};
-use cluster::{ClusterHandle, Role};
-use log_client::LogClient;
+use cluster_raft::{ClusterHandle, Role};
 use mesh::{join::Acceptor, pki::Authority};
+use platform_log::LogClient;
 use tokio::{sync::OnceCell, time::sleep};
 
 use crate::{

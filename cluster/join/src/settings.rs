@@ -10,7 +10,7 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use axum::http::Uri;
-use cluster::{Advertised, LevelOptions, Member};
+use cluster_raft::{Advertised, LevelOptions, Member};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::{Config, LinkConfig, Start, StartError};
+use cluster_raft::{Config, LinkConfig, Start, StartError};
 use mesh::pki::Identity;
 use proto::id::NodeId;
 
@@ -39,7 +39,7 @@ pub async fn prepare(local: &Local) -> anyhow::Result<Config> {
     let Some(node) = identity::node(dir)? else {
         // A founder too starts alone, and makes its identity afterwards. So no node that has one
         // ever bootstraps.
-        let known = settings.node.map(NodeId).or(cluster::owner_of(dir)?);
+        let known = settings.node.map(NodeId).or(cluster_raft::owner_of(dir)?);
         return Ok(alone(known.unwrap_or_else(|| settings.first_id())));
     };
     let identity = own_identity(local, node)?;
@@ -76,7 +76,7 @@ pub fn check(local: &Local) -> anyhow::Result<()> {
 }
 
 fn check_owner(dir: &Path, node: NodeId) -> anyhow::Result<()> {
-    match cluster::owner_of(dir)? {
+    match cluster_raft::owner_of(dir)? {
         Some(owner) if owner != node => {
             Err(StartError::OtherNode { dir: dir.to_owned(), owner: owner.0, node: node.0 }.into())
         }
@@ -104,7 +104,7 @@ fn own_identity(local: &Local, node: NodeId) -> anyhow::Result<Identity> {
 }
 
 fn method(local: &Local) -> anyhow::Result<Method> {
-    let (settings, has_data) = (&local.settings, cluster::has_data(&local.dir)?);
+    let (settings, has_data) = (&local.settings, cluster_raft::has_data(&local.dir)?);
     ensure!(
         has_data || settings.node.is_none(),
         "the cluster assigns the id of a node with cluster.peers (or --join): remove cluster.node"

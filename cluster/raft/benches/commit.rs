@@ -16,7 +16,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use cluster::{
+use cluster_raft::{
     ClusterHandle, Config, Event, LinkConfig, LogEvents, Member, Role, Start, StateMachine,
     Unreadable, start,
 };

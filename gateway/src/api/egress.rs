@@ -1,6 +1,7 @@
 //! Egress logic shared by REST and the server API: ids, commands, playback URLs.
 
 use axum::http::{HeaderMap, header};
+use platform_http::{Caller, Error};
 use proto::{
     egress::{
         Command, Egress, EgressSpec, Reject,
@@ -10,10 +11,10 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::{EgressId, RoomName, StreamName},
 };
-use state::egress::Egresses;
+use rooms_signal::streams::StreamClient;
+use state_machine::egress::Egresses;
 
-use super::{ApiState, recording_names::may_pass_for_another_stream};
-use crate::{caller::Caller, egress::StreamClient, error::Error};
+use super::{GatewayState, recording_names::may_pass_for_another_stream};
 
 /// Most attempts of an unversioned update that conflicts with concurrent ones.
 const CHANGES_MAX: u32 = 8;
@@ -75,7 +76,7 @@ fn check_recording_names(caller: &Caller, spec: &EgressSpec) -> Result<(), Error
     Ok(())
 }
 
-impl ApiState {
+impl GatewayState {
     /// Checks a stream name that a caller has chosen. Names belong to the whole cluster, and an
     /// egress both publishes under its name and reveals signed URLs for it. So a room's token may
     /// choose only a name that the room has already, or one that it could publish under anyway.
@@ -210,8 +211,8 @@ impl ApiState {
         let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
         let authority = text(header::HOST).unwrap_or("localhost");
         let proto = text(header::HeaderName::from_static("x-forwarded-proto"));
-        let is_secure =
-            crate::handoff::is_tls(headers) || (self.config.behind_proxy && proto == Some("https"));
+        let is_secure = platform_http::handoff::is_tls(headers)
+            || (self.config.behind_proxy && proto == Some("https"));
         // An IPv6 address has colons of its own, in brackets.
         let name = match authority.rsplit_once(':') {
             Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,
@@ -223,7 +224,7 @@ impl ApiState {
     /// Playback URLs of a stream, on the request's host.
     pub(crate) fn playback(&self, headers: &HeaderMap, stream: &StreamName) -> PlaybackUrls {
         let Host { scheme: http, authority: host, name } = self.host(headers);
-        let prefix = crate::path_prefix::current();
+        let prefix = platform_http::path_prefix::current();
         let live = &self.config.live;
         let now_s = self.clock.now().as_secs();
         let query = live.origin.as_ref().map(|origin| origin.sign(stream, now_s));

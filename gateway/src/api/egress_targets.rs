@@ -1,14 +1,15 @@
 //! The push targets of an egress on their way into the log: checked, and sealed.
 
 use futures_util::future::join_all;
+use platform_auth::stream_keys;
+use platform_http::Error;
 use proto::{
     egress::{Reject, Target, reject::Fault, spec::TARGETS_MAX},
     error::{ErrorCode, NodeError},
     level::Level,
 };
 
-use super::ApiState;
-use crate::{error::Error, stream_keys};
+use super::GatewayState;
 
 /// A stored target, and the same with its stream key.
 pub(crate) struct OpenedTarget {
@@ -16,7 +17,7 @@ pub(crate) struct OpenedTarget {
     pub(crate) plain: Target,
 }
 
-impl ApiState {
+impl GatewayState {
     /// Opens stored targets. One that does not open stays sealed, so that an update keeps it.
     pub(crate) fn open_targets(&self, stored: &[Target]) -> Vec<OpenedTarget> {
         let open = |stored: &Target| {

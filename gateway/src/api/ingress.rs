@@ -1,6 +1,8 @@
 //! Ingress logic shared by REST, the server API and WHIP: commands, ingest URLs, stream keys.
 
 use axum::http::HeaderMap;
+use platform_auth::{AuthError, Claims, Token, stream_keys};
+use platform_http::{Caller, Error, caller::Credentials};
 use proto::{
     error::ErrorCode,
     grant::{Grant, ParticipantKind, Permission},
@@ -9,17 +11,11 @@ use proto::{
     level::Level,
 };
 use reqwest::Url;
-use state::ingress::Ingresses;
+use state_machine::ingress::Ingresses;
 
 use super::{
-    ApiState,
+    GatewayState,
     egress::{Host, minted},
-};
-use crate::{
-    auth::{AuthError, Claims, Token},
-    caller::{Caller, Credentials},
-    error::Error,
-    stream_keys,
 };
 
 /// An id made of 96 bits that are random, or that come of an idempotency key.
@@ -39,7 +35,7 @@ pub(crate) struct IngestUrl {
     pub(crate) key: String,
 }
 
-impl ApiState {
+impl GatewayState {
     /// Applies an ingress command and returns the new state; `None` if the ingress no longer
     /// exists.
     pub(crate) async fn change_ingress(
@@ -139,7 +135,7 @@ fn claims(guest: IngressParticipant, now_s: u64) -> Claims {
 
 /// The WHIP endpoint of a room, whatever it is called.
 fn whip_endpoint(host: &Host<'_>, room: &RoomName) -> Option<String> {
-    let prefix = crate::path_prefix::current();
+    let prefix = platform_http::path_prefix::current();
     let mut url = Url::parse(&format!("{}://{}{prefix}/whip", host.scheme, host.authority)).ok()?;
     url.path_segments_mut().ok()?.push(room.as_str());
     Some(url.into())

@@ -7,10 +7,9 @@ use std::{
 
 use axum::extract::ws::WebSocket;
 use livekit_protocol as pb;
+use platform_http::rate_limit::SocketPermit;
 use proto::id::{Identity, ParticipantSid, RoomName};
 use tokio::sync::mpsc;
-
-use crate::rate_limit::SocketPermit;
 
 /// A socket for a session.
 pub(crate) struct Arrival {

@@ -18,6 +18,10 @@ use std::{
 
 use axum::http::Extensions;
 use mesh::{Channel, Mesh, NodeStream};
+use platform_http::{
+    client_address,
+    handoff::{Handoff, Origin},
+};
 use proto::id::NodeId;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
@@ -26,10 +30,6 @@ use tokio::{
 };
 
 pub(crate) use self::upstream::Upstream;
-use crate::{
-    client_address,
-    handoff::{Handoff, Origin},
-};
 
 /// Open requests and sockets to one node. Live streams and snapshots need the rest of the
 /// connection's 1 024 streams.

@@ -6,8 +6,8 @@ use axum::{
     routing::{any, get},
 };
 use futures_util::{FutureExt as _, SinkExt as _, StreamExt as _};
-use log_client::LogClient;
 use mesh::MemoryNetwork;
+use platform_log::LogClient;
 use tokio::{net::TcpListener, sync::mpsc};
 use tokio_tungstenite::{connect_async, tungstenite::Message};
 
@@ -45,7 +45,7 @@ async fn forward(near: Arc<Forwarder>, request: Request) -> axum::response::Resp
 }
 
 async fn text(body: axum::body::Body) -> String {
-    String::from_utf8(crate::body::read(body, 1024).await.unwrap().into()).unwrap()
+    String::from_utf8(platform_http::body::read(body, 1024).await.unwrap().into()).unwrap()
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! LiveKit endpoints: the I/O shell around [`gateway_core::livekit`].
+//! LiveKit endpoints: the I/O shell around [`rooms_signal::livekit`].
 //!
 //! Codemap: [`join`] the endpoints `/rtc` and `/rtc/v1`; `session` one task per participant;
 //! `twirp` the server API; [`drain`] the wait of a stopping node.
@@ -7,7 +7,3 @@ pub mod drain;
 pub mod join;
 pub(crate) mod session;
 pub(crate) mod twirp;
-
-pub use gateway_core::livekit::{
-    captions, client, convert, data, egress, ingress, negotiate, sdp, signal, unknown_enums,
-};

@@ -1,14 +1,16 @@
 //! The endpoint that reloads a node's configuration: `/v1/config/reload`.
 
 use axum::{Json, extract::State, http::request::Parts};
+use platform_http::{
+    Authenticator, Error,
+    rest::{Endpoints, Operation},
+};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
-use super::endpoints::{Endpoints, Operation};
 use crate::{
-    ApiState, Authenticator,
+    GatewayState,
     config::{ConfigReload, ReloadRequest},
-    error::Error,
 };
 
 const RELOAD: Operation = Operation::new(
@@ -18,11 +20,11 @@ const RELOAD: Operation = Operation::new(
     "Makes this node read its configuration again; an invalid one changes nothing. Needs nodeAdmin.",
 );
 
-pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
+pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
     endpoints.route(RELOAD, reload)
 }
 
-async fn reload(State(api): State<ApiState>, parts: Parts) -> Result<Json<Value>, Error> {
+async fn reload(State(api): State<GatewayState>, parts: Parts) -> Result<Json<Value>, Error> {
     let operators = Authenticator::new(api.config.keys.clone(), api.log.clone());
     let caller = operators.authenticate(&parts)?;
     caller.require_node_admin()?;

@@ -5,23 +5,23 @@ use axum::{
     extract::{Path, Request, State},
     http::{StatusCode, request::Parts},
 };
-use gateway_core::im::wire::pb;
+use im_core::wire::pb;
+use platform_http::{
+    Caller, Error,
+    rate_limit::Limits,
+    rest::{Endpoints, Operation, idempotency_key},
+};
 use proto::{
     error::ErrorCode,
     id::RoomName,
     ingress::{Action, Ingress, IngressParticipant, Input, State as Doing},
 };
+use rooms_signal::streams::StreamClient;
 
-use super::{
-    endpoints::{Endpoints, Operation},
-    request::{RestRequest, idempotency_key},
-};
+use super::request::RestRequest;
 use crate::{
-    ApiState, Caller,
+    GatewayState,
     api::ingress::{IngestUrl, ingress_id, stream_key},
-    egress::StreamClient,
-    error::Error,
-    rate_limit::Limits,
 };
 
 const ALL: &str = "/v1/rooms/{room}/ingress";
@@ -54,7 +54,7 @@ const REMOVE: Operation = Operation::new(
     "Deletes an ingress: removes its participant and revokes its stream key.",
 );
 
-pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
+pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
     endpoints
         .route(LIST, list)
         .route(SHOW, show)
@@ -76,21 +76,21 @@ struct AuthorizedRequest {
 }
 
 impl AuthorizedRequest {
-    async fn read(api: &ApiState, room: String, request: Request) -> Result<Self, Error> {
+    async fn read(api: &GatewayState, room: String, request: Request) -> Result<Self, Error> {
         let request = RestRequest::read(api, request, per_key).await?;
         let room = RoomName::from(room);
         request.caller.require_ingress(Some(&room))?;
         Ok(Self { room, given: request.body()?, caller: request.caller, parts: request.parts })
     }
 
-    fn ingress(&self, api: &ApiState, id: &str) -> Result<Ingress, Error> {
+    fn ingress(&self, api: &GatewayState, id: &str) -> Result<Ingress, Error> {
         let ingress = api.ingress(&self.caller, id)?;
         if ingress.guest.room == self.room { Ok(ingress) } else { Err(Error::NotFound) }
     }
 
     /// A room's administrator may use only streams it may play, so the request carries the stream's
     /// signature.
-    fn check_input(&self, api: &ApiState, input: &Input) -> Result<(), Error> {
+    fn check_input(&self, api: &GatewayState, input: &Input) -> Result<(), Error> {
         let (Input::Stream { name }, Some(_)) = (input, &self.caller.grant.room) else {
             return Ok(());
         };
@@ -101,13 +101,13 @@ impl AuthorizedRequest {
         Err(ErrorCode::StreamDenied.into())
     }
 
-    fn response(&self, api: &ApiState, ingress: &Ingress) -> pb::Ingress {
+    fn response(&self, api: &GatewayState, ingress: &Ingress) -> pb::Ingress {
         to_wire(ingress, api.ingest_url(&self.parts.headers, ingress))
     }
 }
 
 async fn create(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path(room): Path<String>,
     request: Request,
 ) -> Result<(StatusCode, Json<pb::Ingress>), Error> {
@@ -136,7 +136,7 @@ async fn create(
 }
 
 async fn list(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path(room): Path<String>,
     request: Request,
 ) -> Result<Json<pb::Ingresses>, Error> {
@@ -147,7 +147,7 @@ async fn list(
 }
 
 async fn show(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path((room, id)): Path<(String, String)>,
     request: Request,
 ) -> Result<Json<pb::Ingress>, Error> {
@@ -157,7 +157,7 @@ async fn show(
 }
 
 async fn change(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path((room, id)): Path<(String, String)>,
     request: Request,
 ) -> Result<Json<pb::Ingress>, Error> {
@@ -173,7 +173,7 @@ async fn change(
 }
 
 async fn remove(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path((room, id)): Path<(String, String)>,
     request: Request,
 ) -> Result<Json<pb::Done>, Error> {

@@ -1,41 +1,24 @@
-//! The REST API under `/v1/`.
+//! The gateway's own REST API under `/v1/`, and the OpenAPI document of all services.
 //!
-//! A capability is a module with an entry in `CAPABILITIES`. Its [`Endpoints`] give both the
-//! routes and the OpenAPI document; its handlers take a `RestRequest`, which is
-//! authenticated and rate-limited, and fail with an [`Error`], which becomes problem details.
-//! `chat` has tokens and limits of its own.
-//!
-//! Services in other crates make [`Endpoints`] too, with handlers that take a [`ChatRestRequest`].
+//! A capability is a module with an entry in `CAPABILITIES`. Its [`Endpoints`] give both the routes
+//! and the OpenAPI document; its handlers take a `RestRequest`, which is authenticated and
+//! rate-limited, and fail with an [`Error`], which becomes problem details.
 
-mod body;
-mod chat;
 mod config;
 mod egress;
-mod endpoints;
 mod ingress;
 mod notes;
 mod openapi;
-mod query;
 mod request;
-mod response;
 mod viewers;
 
 use axum::{Extension, Router};
+use im_server::{Announcer, Chat};
+use platform_http::{Error, rest::Endpoints};
 
-pub(crate) use self::endpoints::UploadPath;
-pub use self::{
-    chat::{ChatCaller, ChatRestRequest, OpenRestRequest},
-    endpoints::{Endpoints, Operation},
-    query::query_of,
-    request::{PathParameters, admit, admit_key, idempotency_key, object},
-};
-use crate::{
-    ApiState,
-    error::Error,
-    im::{Announcer, Chat},
-};
+use crate::GatewayState;
 
-const CAPABILITIES: &[fn(Endpoints) -> Endpoints] = &[
+const CAPABILITIES: &[fn(Endpoints<GatewayState>) -> Endpoints<GatewayState>] = &[
     config::endpoints,
     egress::endpoints,
     ingress::endpoints,
@@ -43,16 +26,16 @@ const CAPABILITIES: &[fn(Endpoints) -> Endpoints] = &[
     viewers::endpoints,
 ];
 
-fn endpoints() -> Endpoints {
+fn endpoints() -> Endpoints<GatewayState> {
     CAPABILITIES.iter().fold(Endpoints::default(), |endpoints, add| add(endpoints))
 }
 
 /// Every route, with those of `services`.
-pub(crate) fn router(api: ApiState, chat: Option<Chat>, services: Endpoints<()>) -> Router {
+pub(crate) fn router(api: GatewayState, chat: Option<Chat>, services: Endpoints<()>) -> Router {
     let Endpoints { router, operations, schemas, .. } = endpoints().with_state(api).merge(services);
     router
         .route_layer(Extension(Announcer::new(chat.clone())))
-        .merge(chat.map(chat::router).unwrap_or_default())
+        .merge(chat.map(im_server::rest::router).unwrap_or_default())
         .merge(openapi::router(operations, schemas))
         .method_not_allowed_fallback(|| async { Error::MethodUnknown })
 }

@@ -1,15 +1,19 @@
 //! Endpoints of pinned notes: `/v1/rooms/{room}/notes`.
 
 use axum::{Json, extract::State};
-use gateway_core::im::wire::pb;
-use proto::id::RoomName;
-use state::notes::{self, Action, Command, Note, Notes};
-
-use super::{
-    endpoints::{Endpoints, Operation},
-    request::{PathParameters, RestRequest},
+use im_core::wire::pb;
+use platform_http::{
+    Error,
+    rest::{Endpoints, Operation, PathParameters},
 };
-use crate::{ApiState, error::Error};
+use proto::id::RoomName;
+use state_machine::{
+    notes,
+    notes::{Action, Command, Note, Notes},
+};
+
+use super::request::RestRequest;
+use crate::GatewayState;
 
 const ALL: &str = "/v1/rooms/{room}/notes";
 const ONE: &str = "/v1/rooms/{room}/notes/{id}";
@@ -33,12 +37,12 @@ const UNPIN: Operation = Operation::new(
     "Unpins a note and returns it. Needs roomAdmin for the room.",
 );
 
-pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
+pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
     endpoints.route(LIST, list).route(PIN, pin).route(UNPIN, unpin)
 }
 
 async fn list(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     PathParameters(room): PathParameters<RoomName>,
     request: RestRequest,
 ) -> Result<Json<pb::Notes>, Error> {
@@ -51,7 +55,7 @@ async fn list(
 }
 
 async fn pin(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
     request: RestRequest,
 ) -> Result<Json<pb::Note>, Error> {
@@ -63,7 +67,7 @@ async fn pin(
 }
 
 async fn unpin(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
     request: RestRequest,
 ) -> Result<Json<pb::Note>, Error> {

@@ -6,24 +6,24 @@
 mod prefixed_stream;
 
 use std::{
-    fmt,
-    fs::File,
     io::{self, IoSlice},
     num::NonZeroUsize,
     pin::pin,
-    sync::Arc,
     time::{Duration, UNIX_EPOCH},
 };
 
 use axum::http::{HeaderName, HeaderValue, Request, Response, header};
 use bytes::{Bytes, BytesMut};
-use futures_util::future::BoxFuture;
+use platform_http::{
+    Clock,
+    client_address::ClientAddress,
+    files::{FileResponse, Files},
+};
 use socket2::SockRef;
 use tokio::{io::Interest, net::TcpStream, time::timeout};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::prefixed_stream::PrefixedStream;
-use crate::{client_address::ClientAddress, clock::Clock};
 
 /// Bytes of a request that are read at once. Longer ones go to the router.
 const REQUEST_BYTES_MAX: usize = 4 * 1024;
@@ -32,114 +32,80 @@ const HEADERS_MAX: usize = 48;
 /// `MSG_MORE` and `MSG_NOSIGNAL` of send(2): the file follows, in the same packet.
 const MORE: i32 = 0x8000 | 0x4000;
 
-/// The response to a file request.
-#[derive(Debug)]
-pub struct FileResponse {
-    /// Head and whole body.
-    pub response: Response<Bytes>,
-    /// The body once more, as a file that does not change: the kernel sends that without copying
-    /// it.
-    pub file: Option<Arc<File>>,
+/// Serves a connection for as long as it requests files. `None`: it has ended.
+///
+/// # Errors
+/// The connection broke.
+pub(crate) async fn serve(
+    files: &Files,
+    socket: TcpStream,
+    peer: ClientAddress,
+    (clock, request_after_max): (&Clock, Duration),
+    closing: &CancellationToken,
+) -> io::Result<Option<PrefixedStream>> {
+    let mut closing = pin!(closing.cancelled());
+    loop {
+        tokio::select! {
+            biased;
+            ready = timeout(request_after_max, socket.readable()) => match ready {
+                Ok(ready) => ready?,
+                Err(_) => return Ok(None),
+            },
+            () = &mut closing => return Ok(None),
+        }
+        let mut asked = BytesMut::with_capacity(REQUEST_BYTES_MAX);
+        match socket.try_read_buf(&mut asked) {
+            Ok(0) => return Ok(None),
+            Ok(_) => {}
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => continue,
+            Err(error) => return Err(error),
+        }
+        let Some(request) = read(files, &asked, peer) else {
+            return Ok(Some(PrefixedStream::new(socket, asked.freeze())));
+        };
+        let mut found = files.find(request);
+        let found = tokio::select! {
+            biased;
+            found = &mut found => found,
+            () = hung_up(&socket) => return Ok(None),
+        };
+        let Some(answer) = found else {
+            return Ok(Some(PrefixedStream::new(socket, asked.freeze())));
+        };
+        send(&socket, &head(&answer.response, clock), &answer).await?;
+    }
 }
 
-type FileLookup = dyn Fn(Request<()>) -> BoxFuture<'static, Option<FileResponse>> + Send + Sync;
-
-/// Finds files. Cheap to clone.
-#[derive(Clone)]
-pub struct Files {
-    below: &'static str,
-    find: Arc<FileLookup>,
-}
-
-impl Files {
-    /// Files whose path begins with `below`. `find` gets `GET` requests without a body, with the
-    /// client's address as [`ConnectInfo`](axum::extract::ConnectInfo); `None`: the request goes to
-    /// the router.
-    pub fn new<F>(
-        below: &'static str,
-        find: impl Fn(Request<()>) -> F + Send + Sync + 'static,
-    ) -> Self
-    where
-        F: Future<Output = Option<FileResponse>> + Send + 'static,
-    {
-        Self { below, find: Arc::new(move |request| Box::pin(find(request))) }
+/// Reads a request, if it is whole, the only one, and for a file.
+fn read(files: &Files, asked: &[u8], peer: ClientAddress) -> Option<Request<()>> {
+    if !asked.strip_prefix(b"GET ")?.starts_with(files.below().as_bytes()) {
+        return None;
     }
-
-    /// Serves a connection for as long as it requests files. `None`: it has ended.
-    ///
-    /// # Errors
-    /// The connection broke.
-    pub(crate) async fn serve(
-        &self,
-        socket: TcpStream,
-        peer: ClientAddress,
-        (clock, request_after_max): (&Clock, Duration),
-        closing: &CancellationToken,
-    ) -> io::Result<Option<PrefixedStream>> {
-        let mut closing = pin!(closing.cancelled());
-        loop {
-            tokio::select! {
-                biased;
-                ready = timeout(request_after_max, socket.readable()) => match ready {
-                    Ok(ready) => ready?,
-                    Err(_) => return Ok(None),
-                },
-                () = &mut closing => return Ok(None),
-            }
-            let mut asked = BytesMut::with_capacity(REQUEST_BYTES_MAX);
-            match socket.try_read_buf(&mut asked) {
-                Ok(0) => return Ok(None),
-                Ok(_) => {}
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => continue,
-                Err(error) => return Err(error),
-            }
-            let Some(request) = self.read(&asked, peer) else {
-                return Ok(Some(PrefixedStream::new(socket, asked.freeze())));
-            };
-            let mut found = (self.find)(request);
-            let found = tokio::select! {
-                biased;
-                found = &mut found => found,
-                () = hung_up(&socket) => return Ok(None),
-            };
-            let Some(answer) = found else {
-                return Ok(Some(PrefixedStream::new(socket, asked.freeze())));
-            };
-            send(&socket, &head(&answer.response, clock), &answer).await?;
-        }
+    let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
+    let mut parsed = httparse::Request::new(&mut headers);
+    let whole = matches!(parsed.parse(asked), Ok(httparse::Status::Complete(length)) if length == asked.len());
+    if !whole || parsed.version != Some(1) {
+        return None;
     }
-
-    /// Reads a request, if it is whole, the only one, and for a file.
-    fn read(&self, asked: &[u8], peer: ClientAddress) -> Option<Request<()>> {
-        if !asked.strip_prefix(b"GET ")?.starts_with(self.below.as_bytes()) {
+    let mut request = Request::get(parsed.path?).body(()).ok()?;
+    for header in parsed.headers.iter() {
+        let name = HeaderName::from_bytes(header.name.as_bytes()).ok()?;
+        let is_plain = match name {
+            header::CONNECTION => header.value.eq_ignore_ascii_case(b"keep-alive"),
+            header::CONTENT_LENGTH
+            | header::EXPECT
+            | header::TRANSFER_ENCODING
+            | header::UPGRADE => false,
+            _ => true,
+        };
+        if !is_plain {
             return None;
         }
-        let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
-        let mut parsed = httparse::Request::new(&mut headers);
-        let whole = matches!(parsed.parse(asked), Ok(httparse::Status::Complete(length)) if length == asked.len());
-        if !whole || parsed.version != Some(1) {
-            return None;
-        }
-        let mut request = Request::get(parsed.path?).body(()).ok()?;
-        for header in parsed.headers.iter() {
-            let name = HeaderName::from_bytes(header.name.as_bytes()).ok()?;
-            let is_plain = match name {
-                header::CONNECTION => header.value.eq_ignore_ascii_case(b"keep-alive"),
-                header::CONTENT_LENGTH
-                | header::EXPECT
-                | header::TRANSFER_ENCODING
-                | header::UPGRADE => false,
-                _ => true,
-            };
-            if !is_plain {
-                return None;
-            }
-            request.headers_mut().append(name, HeaderValue::from_bytes(header.value).ok()?);
-        }
-        let client = peer.client(request.headers());
-        request.extensions_mut().insert(client);
-        Some(request)
+        request.headers_mut().append(name, HeaderValue::from_bytes(header.value).ok()?);
     }
+    let client = peer.client(request.headers());
+    request.extensions_mut().insert(client);
+    Some(request)
 }
 
 /// Resolves when the other side has closed the connection; what it says meanwhile stays to be read.
@@ -201,12 +167,6 @@ async fn write(socket: &TcpStream, mut left: &mut [IoSlice<'_>]) -> io::Result<(
         }
     }
     Ok(())
-}
-
-impl fmt::Debug for Files {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Files({})", self.below)
-    }
 }
 
 #[cfg(test)]

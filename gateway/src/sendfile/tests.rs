@@ -11,6 +11,7 @@ use axum::{
     extract::{ConnectInfo, Request},
     routing::get,
 };
+use platform_http::rate_limit::Limits;
 use proto::time::LogTime;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -18,7 +19,7 @@ use tokio::{
 };
 
 use super::*;
-use crate::{listen, rate_limit::Limits};
+use crate::listen;
 
 /// A segment of 4 Mbit/s: more than a socket takes at once.
 const LONG: usize = 1_000_000;

@@ -19,8 +19,10 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{any, get, post},
 };
+use platform_http::Error;
+use rooms_signal::node_api::Call;
 
-use crate::{ApiState, error::Error, node_api::Call};
+use crate::GatewayState;
 
 /// The node must answer a readiness probe within this. Longer hides a stuck node, shorter flaps
 /// under load.
@@ -43,7 +45,7 @@ const PERMISSIONS: &str = "camera=(self), microphone=(self), display-capture=(se
     speaker-selection=(self), screen-wake-lock=(self), autoplay=(self), fullscreen=(self), picture-in-picture=(self)";
 
 /// Routes of the pages, health answers and tokens of `--dev`.
-pub(crate) fn router(shared: ApiState) -> Router {
+pub(crate) fn router(shared: GatewayState) -> Router {
     let pages = Router::new()
         .route("/", any(index))
         .route("/{*path}", any(asset))
@@ -143,18 +145,18 @@ async fn healthz() -> &'static str {
 }
 
 /// The node takes new sessions.
-async fn readyz(State(shared): State<ApiState>) -> Response {
+async fn readyz(State(shared): State<GatewayState>) -> Response {
     match ready(&shared).await {
         Ok(()) => "ready".into_response(),
         Err(error) => error.into_response(),
     }
 }
 
-async fn ready(shared: &ApiState) -> Result<(), Error> {
+async fn ready(shared: &GatewayState) -> Result<(), Error> {
     if shared.draining() {
         return Err(Error::Draining);
     }
-    let asked = tokio::time::timeout(READY_AFTER_MAX, shared.call(Call::Ready));
+    let asked = tokio::time::timeout(READY_AFTER_MAX, shared.rooms.call(Call::Ready));
     match asked.await {
         Ok(Ok(_)) => Ok(()),
         Ok(Err(refusal)) => Err(refusal.into()),

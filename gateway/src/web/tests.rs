@@ -1,7 +1,9 @@
 //! Tests of static pages, health checks and demo tokens.
 
 use axum::http::{HeaderMap, HeaderValue};
+use platform_auth::Claims;
 use reqwest::{Client, Method};
+use rooms_signal::node_api::Answer;
 use serde_json::{Value, json};
 
 use super::{
@@ -9,12 +11,12 @@ use super::{
     page::has_hash,
 };
 use crate::{
-    auth::Claims,
-    node_api::Answer,
-    testing::{self, NOW_S, Served},
+    testing,
+    testing::{NOW_S, Served},
 };
 
-fn answering() -> impl Fn(&crate::node_api::Call) -> Result<Answer, crate::node_api::NodeError> {
+fn answering()
+-> impl Fn(&rooms_signal::node_api::Call) -> Result<Answer, rooms_signal::node_api::NodeError> {
     |_| Ok(Answer::Rooms(Vec::new()))
 }
 

@@ -6,14 +6,12 @@ use axum::{
     extract::State,
     http::{HeaderMap, header},
 };
+use platform_auth::{Token, VideoGrant};
+use platform_http::Error;
 use proto::room::model::NAME_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    ApiState,
-    auth::{Token, VideoGrant},
-    error::Error,
-};
+use crate::GatewayState;
 
 /// How long a token is valid. Tokens are refreshed during the call.
 const VALID_SECS: u64 = 6 * 60 * 60;
@@ -41,7 +39,7 @@ pub(super) struct DemoToken {
 
 /// Issues a token to any caller, in `--dev`; otherwise there is no such resource.
 pub(super) async fn issue(
-    State(shared): State<ApiState>,
+    State(shared): State<GatewayState>,
     headers: HeaderMap,
     body: Bytes,
 ) -> Result<Json<DemoToken>, Error> {
@@ -104,5 +102,5 @@ fn socket_url(headers: &HeaderMap) -> String {
     let secure = proxied.is_some_and(|scheme| scheme.eq_ignore_ascii_case("https"))
         || text(header::ORIGIN).is_some_and(|origin| origin.starts_with("https://"));
     let scheme = if secure { "wss" } else { "ws" };
-    format!("{scheme}://{host}{}", crate::path_prefix::current())
+    format!("{scheme}://{host}{}", platform_http::path_prefix::current())
 }

@@ -7,14 +7,20 @@ use axum::{
     response::Response,
 };
 use percent_encoding::percent_decode_str;
+use platform_http::{Error, client_address};
 use proto::id::StreamName;
+use rooms_signal::streams::StreamClient;
 use tokio::time::Instant;
 
 use super::{MediaDirection, entitled, value};
-use crate::{ApiState, client_address, config::IceServer, egress::StreamClient, error::Error};
+use crate::{GatewayState, config::IceServer};
 
 /// The configured servers, and the embedded one with a participant's credentials.
-pub(super) fn headers(shared: &ApiState, room: &str, identity: &str) -> Result<HeaderMap, Error> {
+pub(super) fn headers(
+    shared: &GatewayState,
+    room: &str,
+    identity: &str,
+) -> Result<HeaderMap, Error> {
     let config = &shared.config;
     let turn = config.turn.as_ref().map(|turn| turn.issue(room, identity, shared.clock.now()));
     let links = config.ice_servers.iter().chain(&turn).flat_map(links);
@@ -22,14 +28,14 @@ pub(super) fn headers(shared: &ApiState, room: &str, identity: &str) -> Result<H
 }
 
 /// The same for a client of a live stream, which has no identity.
-pub(super) fn anonymous_headers(shared: &ApiState) -> Result<HeaderMap, Error> {
+pub(super) fn anonymous_headers(shared: &GatewayState) -> Result<HeaderMap, Error> {
     headers(shared, "", &rand::random::<u64>().to_string())
 }
 
 /// Adds the servers to an authorised `OPTIONS`, so that a client has them before its offer. This is
 /// middleware because the CORS layer answers every `OPTIONS` itself.
 pub(crate) async fn on_options(
-    State(shared): State<ApiState>,
+    State(shared): State<GatewayState>,
     request: Request,
     next: Next,
 ) -> Response {
@@ -44,7 +50,7 @@ pub(crate) async fn on_options(
     response
 }
 
-fn authorised_headers(shared: &ApiState, request: &Request) -> Option<HeaderMap> {
+fn authorised_headers(shared: &GatewayState, request: &Request) -> Option<HeaderMap> {
     let (endpoint, name) = request.uri().path().trim_matches('/').rsplit_once('/')?;
     let name = percent_decode_str(name).decode_utf8().ok()?;
     let in_room = match endpoint {

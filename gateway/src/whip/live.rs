@@ -13,10 +13,19 @@ use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
 };
+use platform_http::{Error, client_address};
 use proto::{
     error::{ErrorCode, Retry},
     id::{NodeId, StreamName},
     media::Codec,
+};
+use rooms_signal::{
+    node_api::{NodeError, ViewerMessage},
+    streams::StreamClient,
+};
+use rooms_whip::{
+    offer::{OFFER_BYTES_MAX, ice_of, is_refused, parse_offer, restarted},
+    sdpfrag::write_fragment,
 };
 use tokio::{
     sync::{mpsc, oneshot},
@@ -24,19 +33,10 @@ use tokio::{
 };
 
 use super::{
-    MediaDirection, SDP, TrickleRequest, WhipState, created,
-    negotiation::restart_credentials,
-    offer::{OFFER_BYTES_MAX, ice_of, is_refused, parse_offer, restarted},
-    refusal::NOTHING_RETRY_AFTER,
-    sdpfrag::write_fragment,
-    session::PatchOutcome,
+    MediaDirection, SDP, TrickleRequest, WhipState, created, negotiation::restart_credentials,
+    refusal::NOTHING_RETRY_AFTER, session::PatchOutcome,
 };
-use crate::{
-    ApiState, client_address,
-    egress::StreamClient,
-    error::Error,
-    node_api::{NodeError, ViewerMessage},
-};
+use crate::GatewayState;
 
 /// Codecs of live streams, independent of those configured for rooms.
 const CODECS: [Codec; 3] = [Codec::H264, Codec::Vp8, Codec::Opus];
@@ -190,7 +190,7 @@ pub(super) async fn end(
 
 /// Has an offer answered.
 async fn ask(
-    shared: &ApiState,
+    shared: &GatewayState,
     messages: &mpsc::Sender<ViewerMessage>,
     sdp: String,
 ) -> Result<String, Error> {

@@ -14,11 +14,9 @@
 pub(crate) mod ice_servers;
 mod live;
 mod negotiation;
-pub mod offer;
 mod offered_tracks;
 mod refusal;
 mod resource;
-pub mod sdpfrag;
 mod session;
 mod sessions;
 #[cfg(test)]
@@ -35,6 +33,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{MethodRouter, patch, post},
 };
+use platform_http::{Caller, Error, body, client_address};
 use proto::{
     error::{ErrorCode, Retry},
     grant::ParticipantKind,
@@ -42,16 +41,19 @@ use proto::{
     media::Codec,
     room::model::NAME_BYTES_MAX,
 };
+use rooms_signal::node_api::NodeError;
+use rooms_whip::{
+    offer::{Direction, OFFER_BYTES_MAX, Offer, SdpError, parse_offer},
+    sdpfrag::{FRAGMENT_BYTES_MAX, Fragment, parse_fragment},
+};
 use serde::Deserialize;
 use tokio::{sync::oneshot, time::Instant};
 
 use self::{
-    offer::{Direction, OFFER_BYTES_MAX, Offer, SdpError, parse_offer},
-    sdpfrag::{FRAGMENT_BYTES_MAX, Fragment, parse_fragment},
     session::{Command, CreatedResource, Patch, PatchOutcome, SessionRequest, WhipResource},
     sessions::{Handle, SessionTable},
 };
-use crate::{ApiState, Caller, body, client_address, error::Error, node_api::NodeError};
+use crate::GatewayState;
 
 /// The media type of offers and answers.
 const SDP: &str = "application/sdp";
@@ -73,13 +75,13 @@ enum MediaDirection {
 
 #[derive(Clone)]
 struct WhipState {
-    shared: ApiState,
+    shared: GatewayState,
     table: Arc<SessionTable>,
     viewers: Arc<live::Viewers>,
 }
 
 /// Routes of WHIP and WHEP.
-pub(crate) fn router(shared: ApiState) -> Router {
+pub(crate) fn router(shared: GatewayState) -> Router {
     let state = WhipState { shared, table: Arc::default(), viewers: Arc::default() };
     let at_its_node = |methods: MethodRouter<WhipState>| {
         methods.route_layer(from_fn_with_state(state.shared.clone(), resource::route))

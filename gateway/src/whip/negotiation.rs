@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use platform_http::Error;
 use proto::media::{MediaKind, Mid};
+use rooms_whip::sdpfrag::Fragment;
 use tokio::time::Instant;
 
-use super::{refusal::precondition_failed, sdpfrag::Fragment};
-use crate::error::Error;
+use super::refusal::precondition_failed;
 
 /// A section whose track ended is free after about this long: the end travels between media
 /// threads.

@@ -2,15 +2,12 @@
 
 use std::time::Duration;
 
+use platform_http::Error;
 use proto::{
     error::{ErrorCode, Retry},
     room::LeaveReason,
 };
-
-use crate::{
-    error::Error,
-    node_api::{Leave, NodeError},
-};
+use rooms_signal::node_api::{Leave, NodeError};
 
 /// A viewer of a room without tracks may ask again after this long.
 pub(super) const NOTHING_RETRY_AFTER: Duration = Duration::from_secs(2);

@@ -7,10 +7,11 @@ use axum::{
     middleware::Next,
     response::Response,
 };
+use platform_http::{Error, body};
 use proto::id::NodeId;
+use rooms_whip::sdpfrag::FRAGMENT_BYTES_MAX;
 
-use super::sdpfrag::FRAGMENT_BYTES_MAX;
-use crate::{ApiState, body, error::Error, forward::ForwardError};
+use crate::{GatewayState, forward::ForwardError};
 
 /// Longer than the mesh's idle timeout: no other node can serve the resource, so a busy one must
 /// not be taken for dead.
@@ -29,7 +30,7 @@ fn node_of(id: &str) -> Option<NodeId> {
 /// Forwards requests for another node's resource. If that node is gone, so is the resource, and the
 /// local handler says so.
 pub(super) async fn route(
-    State(shared): State<ApiState>,
+    State(shared): State<GatewayState>,
     request: Request,
     next: Next,
 ) -> Result<Response, Error> {

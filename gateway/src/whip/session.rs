@@ -2,11 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use platform_http::Error;
 use proto::{
     grant::Grant,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::Mid,
     room::{LeaveReason, Participant, RoomSettings, command::TokenDates},
+};
+use rooms_signal::node_api::{
+    Call, Join, Joined, Message, Pc, PublishIntent, Request, SessionEvent,
+};
+use rooms_whip::{
+    offer::{Offer, ice_of, restarted},
+    sdpfrag::{Fragment, write_fragment},
 };
 use tokio::{
     sync::{mpsc, oneshot},
@@ -16,18 +24,12 @@ use tokio::{
 use super::{
     MediaDirection,
     negotiation::{Negotiation, restart_credentials},
-    offer::{Offer, ice_of, restarted},
     offered_tracks::{Sources, publication, sending},
     refusal::{left, nothing_published, nothing_taken},
-    sdpfrag::{Fragment, write_fragment},
     sessions::SessionGuard,
     track_selection::{Slots, Viewer, something_to_watch},
 };
-use crate::{
-    ApiState,
-    error::Error,
-    node_api::{Call, Join, Joined, Message, Pc, PublishIntent, Request, SessionEvent},
-};
+use crate::GatewayState;
 
 /// Most tracks a viewer is remembered to have been refused.
 const REFUSED_MAX: usize = 256;
@@ -77,7 +79,7 @@ pub(super) enum PatchOutcome {
 
 /// A joined participant.
 pub(super) struct WhipResource {
-    shared: ApiState,
+    shared: GatewayState,
     room: RoomName,
     sid: ParticipantSid,
     events: mpsc::Receiver<SessionEvent>,
@@ -99,7 +101,7 @@ pub(super) struct WhipResource {
 impl WhipResource {
     /// Runs a session from its first offer to its end. Reports through `reply` whether it came up.
     pub(super) async fn run(
-        shared: ApiState,
+        shared: GatewayState,
         request: SessionRequest,
         seat: SessionGuard,
         mut commands: mpsc::Receiver<Command>,
@@ -123,7 +125,7 @@ impl WhipResource {
         session.leave().await;
     }
 
-    async fn join(shared: ApiState, request: &SessionRequest) -> Result<Self, Error> {
+    async fn join(shared: GatewayState, request: &SessionRequest) -> Result<Self, Error> {
         let slots = Slots::of(&request.parsed);
         let viewer = (request.direction == MediaDirection::Whep).then(|| Viewer {
             identity: request.identity.clone(),
@@ -150,7 +152,7 @@ impl WhipResource {
             create: request.create.clone(),
             events: sender,
         });
-        let joined = shared.ask(|reply| Request::Join { join, reply }).await?;
+        let joined = shared.rooms.ask(|reply| Request::Join { join, reply }).await?;
         let Joined { participant, others, .. } = joined;
         let negotiation = Negotiation {
             offer: request.offer.clone(),
@@ -405,7 +407,7 @@ impl WhipResource {
             // As a call, because it is answered when it is done: the offer must come after it.
             let (room, identity) = (self.room.clone(), identity.clone());
             let call = Call::UpdateSubscriptions { room, identity, tracks, subscribed };
-            self.shared.call(call).await?;
+            self.shared.rooms.call(call).await?;
         }
         if let Some(viewer) = &mut self.viewer
             && viewer.chosen != wanted

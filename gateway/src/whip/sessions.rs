@@ -5,6 +5,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
+use platform_http::Error;
 use proto::{
     id::{Identity, NodeId, RoomName},
     time::LogTime,
@@ -12,7 +13,6 @@ use proto::{
 use tokio::sync::mpsc;
 
 use super::session::Command;
-use crate::error::Error;
 
 /// Most WHIP and WHEP sessions at once.
 pub(super) const SESSIONS_MAX: usize = 4096;

@@ -2,22 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use platform_http::Error;
 use proto::{
     error::ErrorCode,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::{Codec, MediaKind, Source},
     room::{Participant, Publication},
 };
+use rooms_signal::node_api::{Answer, Call};
+use rooms_whip::offer::Offer;
 
-use super::{
-    offer::Offer,
-    refusal::{nothing_fits, nothing_published},
-};
-use crate::{
-    ApiState,
-    error::Error,
-    node_api::{Answer, Call},
-};
+use super::refusal::{nothing_fits, nothing_published};
+use crate::GatewayState;
 
 /// How many tracks of each kind an offer has room for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,11 +115,11 @@ const fn rank(source: Source) -> u8 {
 
 /// Refuses a viewer before it joins when nothing could be shown to it: joining might open the room.
 pub(super) async fn something_to_watch(
-    shared: &ApiState,
+    shared: &GatewayState,
     room: &RoomName,
     viewer: &Viewer,
 ) -> Result<(), Error> {
-    let listed = shared.call(Call::ListParticipants { room: room.clone() }).await;
+    let listed = shared.rooms.call(Call::ListParticipants { room: room.clone() }).await;
     let roster = match listed {
         Ok(Answer::Participants(all)) => all,
         Err(refusal) if refusal.code == ErrorCode::RoomNotFound => Vec::new(),

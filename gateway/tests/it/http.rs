@@ -2,13 +2,11 @@
 
 use std::{io::Write as _, time::Duration};
 
-use gateway::{
-    Config,
-    auth::{Keys, Token, VideoGrant},
-    node_api::{NodeError, Request},
-    rate_limit::{Limits, Rate},
-};
+use gateway::Config;
+use platform_auth::{Keys, Token, VideoGrant};
+use platform_http::rate_limit::{Limits, Rate};
 use proto::error::{ErrorCode, Retry};
+use rooms_signal::node_api::{NodeError, Request};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,

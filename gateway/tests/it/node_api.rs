@@ -2,16 +2,17 @@
 
 use std::time::Duration;
 
-use gateway::{
-    Clock, Config, Gateway,
-    auth::{Keys, Token},
-    node_api::{Answer, Call, Join, Joined, Message, NodeError, Request, SessionEvent},
-};
-use log_client::LogClient;
+use gateway::{Config, Gateway};
+use platform_auth::{Keys, Token};
+use platform_http::Clock;
+use platform_log::LogClient;
 use proto::{
     id::{NodeId, ParticipantSid},
     room::{Participant, Room, RoomSettings},
     time::LogTime,
+};
+use rooms_signal::node_api::{
+    Answer, Call, Join, Joined, Message, NodeError, Request, SessionEvent,
 };
 use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
+pub use platform_auth::secret::Secret;
 use proto::id::NodeId;
-
-use super::open_rooms::OpenRooms;
-pub use crate::secret::Secret;
+use rooms_signal::open_rooms::OpenRooms;
 
 /// Configuration of chat.
 #[derive(Clone, Debug)]

@@ -10,7 +10,6 @@ pub mod hub;
 pub mod links;
 pub mod live_chat;
 pub mod node_api;
-pub mod open_rooms;
 pub mod requests;
 pub mod resume_buffer;
 pub mod send_queue;

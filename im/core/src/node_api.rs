@@ -4,14 +4,15 @@
 //! over another bounded queue in log order. The gateway depends on neither the log nor the cluster.
 
 use bytes::Bytes;
+use platform_http::Error;
 use proto::{
     id::NodeId,
     im::{Answer, Command, Event, Query, Reply, reject::Reject},
 };
+use rooms_signal::node_api::NodeError;
 use tokio::sync::{mpsc, oneshot};
 
 pub use super::resume_buffer::in_flight::InFlight;
-use crate::{error::Error, node_api::NodeError};
 
 /// The queue towards the node.
 pub type Requests = mpsc::Sender<Request>;
@@ -76,7 +77,7 @@ pub enum Request {
         /// The reply's destination.
         back: CommandReply,
         /// The span of the HTTP request that it came from.
-        parent: traces::Parent,
+        parent: platform_traces::Parent,
     },
     /// A query. It sees all events delivered so far, and every command acknowledged on this node.
     Query {

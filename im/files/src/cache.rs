@@ -7,8 +7,8 @@ use std::{
     sync::Mutex,
 };
 
-use state::files::{Address, FileId, Variant};
-use storage::disk;
+use state_machine::files::{Address, FileId, Variant};
+use storage_io::disk;
 use storage_peers::lock;
 use storage_store::ObjectId;
 use tokio::fs::{self, File};

@@ -7,8 +7,8 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use state::files::Lifetimes;
-use storage::{Bucket, S3};
+use state_machine::files::Lifetimes;
+use storage_io::{Bucket, S3};
 use storage_store::{Collection, VolumeSettings};
 
 const MIB: u64 = 1 << 20;

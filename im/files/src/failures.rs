@@ -2,15 +2,15 @@
 
 use std::{collections::VecDeque, fmt::Display, io, sync::Mutex};
 
-use gateway::Error;
-use log_client::LogClient;
+use platform_http::Error;
+use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state::files::FileId;
-use storage::tus;
+use state_machine::files::FileId;
+use storage_io::tus;
 use storage_peers::lock;
 use storage_store::Operation;
 

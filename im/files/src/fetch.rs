@@ -4,11 +4,11 @@ use std::{io, ops::Range, path::PathBuf, sync::Arc};
 
 use futures_util::StreamExt as _;
 use proto::{error::NodeError, id::NodeId};
-use state::{
+use state_machine::{
     blobs::Place,
     files::{Address, FileId, Part},
 };
-use storage::disk;
+use storage_io::disk;
 use storage_peers::Pieces;
 use storage_store::{Object, ObjectId};
 use tokio::fs::File;

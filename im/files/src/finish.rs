@@ -5,17 +5,18 @@
 
 use std::{io, path::Path};
 
-use file_intake::Prepared;
-use gateway::{Error, im::review};
+use im_server::review;
+use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
-use state::files::{Address, Command, File, FileId, Media, Part, Stored, Variant};
-use storage::{disk, tus::Writer};
+use state_machine::files::{Address, Command, File, FileId, Media, Part, Stored, Variant};
+use storage_io::{disk, tus::Writer};
 use storage_peers::lock;
 use storage_store::{ObjectId, Placement, Redundancy};
 use tokio::fs;
 
 use crate::{
     failures::{Outcome, Step},
+    intake::Prepared,
     service::{Service, hex},
     upload::shortened,
 };
@@ -74,9 +75,9 @@ impl Service {
         fs::create_dir(&work).await.map_err(failed)?;
         let kept = match self.intake.prepare(path, &work).await {
             Ok(prepared) => self.keep(upload.id, prepared, &work).await.map_err(failed),
-            Err(file_intake::Error::Io(error)) => Err(failed(error)),
-            Err(file_intake::Error::Busy) => Err(Error::Overloaded),
-            Err(error @ file_intake::Error::Damaged(_)) => {
+            Err(crate::intake::Error::Io(error)) => Err(failed(error)),
+            Err(crate::intake::Error::Busy) => Err(Error::Overloaded),
+            Err(error @ crate::intake::Error::Damaged(_)) => {
                 Err(NodeError::new(ErrorCode::FileDamaged, error).into())
             }
         };
@@ -102,8 +103,8 @@ impl Service {
         fs::File::open(&original).await?.sync_data().await?;
         let thumbnails = prepared.thumbnails.into_iter().map(|thumbnail| {
             let variant = match thumbnail.variant {
-                file_intake::Variant::Small => Variant::Small,
-                file_intake::Variant::Large => Variant::Large,
+                crate::intake::Variant::Small => Variant::Small,
+                crate::intake::Variant::Large => Variant::Large,
             };
             (variant, thumbnail.media_type, thumbnail.bytes, thumbnail.path)
         });

@@ -1,20 +1,21 @@
 //! Files in chat: resumable uploads, signed links and quota.
 //!
-//! The log has a row for each file (`state::files`), and the store keeps its bytes. An upload grows
-//! at the node that created it, and other nodes pass its chunks there. When it is complete, that
-//! node prepares it, asks the back end, has other nodes or S3 take it, and only then records it as
-//! stored and answers. Any node serves any file.
+//! The log has a row for each file (`state_machine::files`), and the store keeps its bytes. An
+//! upload grows at the node that created it, and other nodes pass its chunks there. When it is
+//! complete, that node prepares it, asks the back end, has other nodes or S3 take it, and only then
+//! records it as stored and answers. Any node serves any file.
 //!
 //! Codemap: `rest` the routes; `upload` chunks at any node; `finish` from upload to file; `fetch`
 //! bytes from wherever they are; `cache` other nodes' files; `peer_server` answers to other nodes;
 //! `upkeep` removes what is left of uploads; `failures` what the console and the metrics show;
-//! `service` what they share.
+//! `service` what they share; [`intake`] cleans an upload and makes its thumbnails.
 
 mod cache;
 mod config;
 mod failures;
 mod fetch;
 mod finish;
+pub mod intake;
 mod peer_server;
 mod rest;
 mod service;
@@ -23,7 +24,8 @@ mod upload;
 
 use std::{path::PathBuf, sync::Arc};
 
-use gateway::{im::ServiceContext, rest::Endpoints};
+use im_server::ServiceContext;
+use platform_http::rest::Endpoints;
 use storage_store::Store;
 
 pub use self::config::{Config, ConfigError, Limits};

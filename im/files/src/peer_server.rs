@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use mesh::{Channel, LinkError};
 use serde::{Deserialize, Serialize};
-use storage::disk;
+use storage_io::disk;
 use storage_peers::{Exchange, lock};
 use storage_store::{FilesRequest, ObjectId};
 

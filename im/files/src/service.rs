@@ -7,21 +7,23 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use file_intake::Intake;
-use gateway::{Error, Reloadable, im::ServiceContext};
+use im_server::ServiceContext;
 use mesh::Channel;
+use platform_auth::Reloadable;
+use platform_http::Error;
 use proto::{error::ErrorCode, id::NodeId};
-use state::{
-    files::{self, Command, File, FileId, Part, Tombstone},
+use state_machine::{
+    files,
+    files::{Command, File, FileId, Part, Tombstone},
     objects,
 };
-use storage::tus::Uploads;
+use storage_io::tus::Uploads;
 use storage_peers::Peers;
 use storage_store::{Collection, Store, Volume};
 use tokio::sync::Semaphore;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use crate::{Config, Limits, cache::Cache, failures::Failures};
+use crate::{Config, Limits, cache::Cache, failures::Failures, intake::Intake};
 
 /// Complete uploads that are prepared and copied at once. Others wait, each with its request.
 const FINISHING_MAX: usize = 16;

@@ -3,8 +3,11 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use log_client::{Subscription, Update};
-use state::files::{self, Event, FileId, Files, Tombstone};
+use platform_log::{Subscription, Update};
+use state_machine::{
+    files,
+    files::{Event, FileId, Files, Tombstone},
+};
 use storage_store::stems_in;
 use tokio::{sync::Notify, time::timeout};
 

@@ -1,14 +1,16 @@
 //! Uploads from their creation to their last byte, at whichever node a request arrives.
 
-use gateway::Error;
+use platform_http::Error;
 use proto::{
     error::{ErrorCode, NodeError},
     im::UserId,
 };
-use state::files::{Command, File, FileId, NAME_BYTES_MAX, NewFile, Stage, Tombstone, Upload};
-use storage::{
-    disk,
-    tus::{self, Bounds, Chunk, Creation, Progress, Writer},
+use state_machine::files::{
+    Command, File, FileId, NAME_BYTES_MAX, NewFile, Stage, Tombstone, Upload,
+};
+use storage_io::{
+    disk, tus,
+    tus::{Bounds, Chunk, Creation, Progress, Writer},
 };
 use storage_peers::Pieces;
 use storage_store::FilesRequest;

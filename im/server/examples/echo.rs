@@ -13,7 +13,7 @@ use axum::{
     response::Response,
     routing::get,
 };
-use gateway::im::socket::tuned;
+use im_server::socket::tuned;
 
 /// Largest message of the suites.
 const MESSAGE_BYTES_MAX: usize = 16 << 20;

@@ -1,37 +1,36 @@
 //! System messages to live chats.
 
+use im_core::{
+    live_chat::{ANSWER_AFTER_MAX, LiveChatError},
+    wire::pb,
+};
+use platform_http::Error;
 use proto::{id::RoomName, im::LiveChatId};
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::{
-    chat::Chat,
-    live_chat::{ANSWER_AFTER_MAX, LiveChatError},
-    wire::pb,
-};
-use crate::error::Error;
+use super::chat::Chat;
 
 /// The live chats of rooms, as endpoints outside chat use them.
 #[derive(Clone, Debug)]
-pub(crate) struct Announcer(Option<Chat>);
+pub struct Announcer(Option<Chat>);
 
 impl Announcer {
-    pub(crate) const fn new(chat: Option<Chat>) -> Self {
+    /// The live chats of a node; `None`: it has no chat.
+    pub const fn new(chat: Option<Chat>) -> Self {
         Self(chat)
     }
 
     /// Whether each room has a live chat of its name.
-    pub(crate) fn rooms_have_chat(&self) -> bool {
+    pub fn rooms_have_chat(&self) -> bool {
         self.0.as_ref().is_some_and(|chat| chat.config.live_in_calls)
     }
 
     /// Sends a machine-readable message to a room's live chat.
-    pub(crate) async fn signal(
-        &self,
-        room: &RoomName,
-        kind: &str,
-        data: &Value,
-    ) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The room can have no live chat, or its live chat does not take the message.
+    pub async fn signal(&self, room: &RoomName, kind: &str, data: &Value) -> Result<(), Error> {
         let chat = self.0.as_ref().ok_or(Error::NotFound)?;
         let room = LiveChatId::try_from(room.as_str());
         let room = room.map_err(|_| Error::Malformed("room is not a name"))?;

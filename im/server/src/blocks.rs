@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use im_core::hub::Hub;
+use platform_http::Error;
 use proto::im::{Answer, ConversationId, Entity, Event, Query, QueryKind, UserId};
 
-use super::{chat::Chat, hub::Hub};
-use crate::error::Error;
+use super::chat::Chat;
 
 impl Chat {
     /// Those of `peers` who have blocked `user`.

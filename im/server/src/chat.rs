@@ -2,10 +2,24 @@
 
 use std::{
     ops::Deref,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
 };
 
-use gateway_core::{Reloadable, im::links::Links, secret::Secrets};
+use im_core::{
+    config::{Config, Limits, Secret},
+    hub::Hub,
+    links::Links,
+    live_chat::{LeaseRequest, LiveChats},
+    node_api::{
+        CommandReply, CompletedCommand, InFlight, NodeEvent, NodeEvents, PeerMessage, Request,
+        RequestError, Requests,
+    },
+    resume_buffer::{Close, ResumeBuffer},
+    token::{Bearer, Tokens, User},
+    wire::pb,
+};
+use platform_auth::{Reloadable, secret::Secrets};
+use platform_http::{ApiState, Error, idempotency::IdempotencyCache, rate_limit::RequestLimits};
 use proto::{
     id::NodeId,
     im::{
@@ -13,28 +27,14 @@ use proto::{
         command::Actor, event::Event, id::UserId, query::QueryKind, reject::Reject,
     },
 };
+use rooms_signal::{node_api::RoomsClient, open_rooms::OpenRoomEvent};
 use tokio::{
     sync::{Notify, oneshot},
     time::{Instant, sleep_until},
 };
 
-use super::{
-    config::{Config, Limits, Secret},
-    hub::Hub,
-    live_chat::{LeaseRequest, LiveChats},
-    mint::Mint,
-    node_api::{
-        CommandReply, CompletedCommand, InFlight, NodeEvent, NodeEvents, PeerMessage, Request,
-        RequestError, Requests,
-    },
-    open_rooms::OpenRoomEvent,
-    password::Hasher,
-    resume_buffer::{Close, ResumeBuffer},
-    review::Order,
-    token::{Tokens, User},
-    wire::pb,
-};
-use crate::{ApiState, error::Error, idempotency::IdempotencyCache, rate_limit::RequestLimits};
+use super::{mint::Mint, password::Hasher, review::Order};
+use crate::review::Reviewer;
 
 /// Node events handled per acquisition of the hub's lock.
 const EVENTS_PER_BATCH: usize = 128;
@@ -47,6 +47,10 @@ pub struct Chat(Arc<Inner>);
 #[derive(Debug)]
 pub struct Inner {
     pub(crate) shared: ApiState,
+    /// Knows whether a guest's room token still holds.
+    pub(crate) rooms: RoomsClient,
+    /// Asks the application's back end about requests.
+    pub(crate) reviewer: OnceLock<Arc<dyn Reviewer>>,
     pub(crate) config: Config,
     /// The limits in force; `config` has those of the start.
     pub(crate) limits: Reloadable<Limits>,
@@ -86,20 +90,28 @@ pub(crate) enum Pending {
 }
 
 impl Chat {
-    /// Chat for a gateway, which reaches the node through `requests`. [`Self::run`] must run.
+    /// Chat that reaches the node through `requests`. [`Self::run`] must run.
     #[must_use]
-    pub fn new(api: &ApiState, config: Config, requests: Requests, mint: Mint) -> Self {
+    pub fn new(
+        api: &ApiState,
+        rooms: RoomsClient,
+        config: Config,
+        requests: Requests,
+        mint: Mint,
+    ) -> Self {
         let shared = api.clone();
         let live = LiveChats::new(config.node, shared.clock.now().0);
-        let tokens = Tokens::new(&config.secret, shared.config.keys.clone());
+        let tokens = Tokens::new(&config.secret, shared.keys.clone());
         let (secrets, clock) =
             (Secrets { current: config.secret.clone(), earlier: Vec::new() }, shared.clock.clone());
-        let prefix = Arc::clone(&shared.config.path_prefix);
+        let prefix = Arc::clone(&shared.path_prefix);
         let links = Links::new(secrets, move || clock.now())
-            .under(move || crate::path_prefix::current_or(&prefix));
+            .under(move || platform_http::path_prefix::current_or(&prefix));
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         Self(Arc::new(Inner {
             shared,
+            rooms,
+            reviewer: OnceLock::new(),
             limits: Reloadable::new(config.limits),
             tokens: Reloadable::new(tokens),
             hasher: Hasher::new(processors),
@@ -125,7 +137,7 @@ impl Chat {
 
     /// Changes the secret that signs access tokens. Those of `earlier` ones stay valid.
     pub fn set_secrets(&self, secret: &Secret, earlier: &[Secret]) {
-        self.tokens.set(Tokens::new(secret, self.shared.config.keys.clone()).accepting(earlier));
+        self.tokens.set(Tokens::new(secret, self.shared.keys.clone()).accepting(earlier));
         self.links.set_secrets(Secrets { current: secret.clone(), earlier: earlier.to_vec() });
     }
 
@@ -302,7 +314,7 @@ impl Chat {
     pub(crate) async fn start_command(&self, command: Command) -> Result<Pending, Error> {
         let (back, reply) = oneshot::channel();
         let back = CommandReply::Caller(back);
-        let parent = traces::Parent::current();
+        let parent = platform_traces::Parent::current();
         self.put(Request::Propose { command: Box::new(command), back, parent }).await?;
         Ok(Pending::Change(reply))
     }
@@ -328,7 +340,7 @@ impl Chat {
             TrySendError::Closed(()) => Error::Draining,
         })?;
         let back = CommandReply::Session(asked());
-        let parent = traces::Parent::default();
+        let parent = platform_traces::Parent::default();
         place.send(Request::Propose { command: Box::new(command), back, parent });
         Ok(())
     }
@@ -346,7 +358,7 @@ impl Chat {
             Ok(()) => return Ok(()),
             Err(TrySendError::Full(request) | TrySendError::Closed(request)) => request,
         };
-        let patience = self.shared.config.limits.answer_after_max;
+        let patience = self.shared.limits.answer_after_max;
         self.requests.send_timeout(request, patience).await.map_err(|error| match error {
             SendTimeoutError::Timeout(_) => {
                 metrics::counter!("stoa_im_requests_refused_total").increment(1);
@@ -380,7 +392,7 @@ impl Chat {
         &self,
         reply: oneshot::Receiver<Result<Reply, RequestError>>,
     ) -> Result<Reply, Error> {
-        let patience = self.shared.config.limits.answer_after_max;
+        let patience = self.shared.limits.answer_after_max;
         match tokio::time::timeout(patience, reply).await {
             Ok(Ok(reply)) => Ok(reply?),
             Ok(Err(_)) | Err(_) => Err(Error::OutcomeUnknown),
@@ -391,7 +403,7 @@ impl Chat {
         &self,
         answer: oneshot::Receiver<Result<Box<Answer>, RequestError>>,
     ) -> Result<Box<Answer>, Error> {
-        let patience = self.shared.config.limits.answer_after_max;
+        let patience = self.shared.limits.answer_after_max;
         match tokio::time::timeout(patience, answer).await {
             Ok(Ok(answer)) => Ok(answer?),
             Ok(Err(_)) => Err(Error::Draining),
@@ -428,6 +440,15 @@ impl Chat {
         let Answer::Memberships(groups) = *answer else { return Err(Error::Internal) };
         self.hub(|hub| hub.load(name, groups));
         Ok(())
+    }
+
+    /// Verifies a chat token: a login's, or an API key's with `im` or `imAdmin`. An account's token
+    /// outlasts a removal from a room, whose host has no say over accounts; [`Self::check_access`]
+    /// knows whether it is revoked.
+    pub(crate) fn verify(&self, token: &str) -> Result<Bearer, Error> {
+        let authenticator = &self.shared.authenticator;
+        let tokens = self.tokens.get();
+        tokens.verify_with(token, self.now_s(), |claims| authenticator.check_not_revoked(claims))
     }
 
     /// Seconds since 1970.

@@ -2,14 +2,14 @@
 
 use std::path::PathBuf;
 
-use gateway_core::{Reloadable, secret::Secrets};
-use log_client::LogClient;
 use mesh::Mesh;
+use platform_auth::{Keys, Reloadable, secret::Secrets};
+use platform_http::Error;
+use platform_log::LogClient;
 use proto::error::NodeError;
-use state::Domain;
+use state_machine::Domain;
 
 use super::Chat;
-use crate::{auth::Keys, error::Error};
 
 /// The parts of a node that push, callbacks, files and SMS use. Cheap to clone.
 #[derive(Clone)]

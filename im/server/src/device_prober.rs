@@ -6,6 +6,7 @@
 use std::{sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
+use im_core::resume_buffer::ResumeBuffer;
 use mesh::{Channel, Mesh, NodeStream};
 use proto::{
     id::NodeId,
@@ -18,7 +19,7 @@ use tokio::{
     time::{Instant, timeout, timeout_at},
 };
 
-use super::{Chat, ServiceContext, resume_buffer::ResumeBuffer};
+use super::{Chat, ServiceContext};
 
 /// A device that takes longer for its pong counts as gone.
 const PONG_WITHIN: Duration = Duration::from_secs(3);

@@ -1,5 +1,10 @@
-//! Chat endpoints: the WebSocket ([`socket`]), and [`Chat`], the I/O shell around
-//! [`gateway_core::im`].
+//! Chat's server: the WebSocket, the REST API, and [`Chat`], the I/O shell around [`im_core`].
+//!
+//! It decides nothing that lasts: requests become commands of `state_chat` in the replicated log.
+//!
+//! Codemap: [`socket`] and [`rest`] the endpoints; [`log`] the way to the log and to other nodes;
+//! [`review`] requests that wait for the back end; [`mint`] ids; `password` hashes;
+//! [`ServiceContext`] what files, push, callbacks and SMS are started with.
 
 mod announcer;
 mod blocks;
@@ -10,18 +15,15 @@ pub mod log;
 pub mod mint;
 mod password;
 mod password_hash;
+pub mod rest;
 pub mod review;
 pub mod socket;
 
-pub(crate) use announcer::{Announcer, announce};
+pub use announcer::Announcer;
+pub(crate) use announcer::announce;
 pub use chat::Chat;
-pub use config::{Config, Limits, RestLimits, Secret};
 pub use context::ServiceContext;
 pub use device_prober::{ConnectedDevice, DeviceProber};
-pub use gateway_core::im::{
-    config, hub, links, live_chat, node_api, open_rooms, requests, resume_buffer, send_queue,
-    token, wire,
-};
+pub use im_core::config::{Config, Limits, RestLimits};
 pub use mint::Mint;
-pub use open_rooms::OpenRooms;
 pub use password_hash::{PasswordHash, PasswordHashError};

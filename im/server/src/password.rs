@@ -8,10 +8,10 @@ use std::{
 
 use argon2::{Argon2, password_hash::PasswordHasher as _};
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
+use platform_http::Error;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::PasswordHash;
-use crate::error::Error;
 
 /// Hashes that may wait for a thread; each takes 19 MiB and some 20 ms when it runs.
 pub(crate) const WAITING_MAX: usize = 64;
@@ -172,9 +172,9 @@ fn forms(password: String) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use argon2::{Argon2, password_hash::PasswordHasher as _};
+    use platform_http::Error;
 
     use super::{Hasher, WAITING_MAX};
-    use crate::error::Error;
 
     #[tokio::test]
     async fn a_password_is_known_again_and_another_is_not() {

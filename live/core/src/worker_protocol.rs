@@ -7,7 +7,7 @@ use bytes::{Buf, Bytes, BytesMut};
 use proto::{
     egress::EgressSpec,
     id::{Identity, TrackKey},
-    media::{Codec, Encoding, MediaKind, Quality, RtpTime, SeqNo, Source},
+    media::{Codec, Quality, RtpTime, SeqNo, TrackInfo},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
@@ -90,24 +90,6 @@ pub enum FromMixer {
         /// The name of its file.
         name: String,
     },
-}
-
-/// What is known of a track.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TrackInfo {
-    /// Its key in the node's media plane.
-    pub track: TrackKey,
-    /// The publisher's identity.
-    pub identity: Identity,
-    /// Audio or video.
-    pub kind: MediaKind,
-    /// Where it comes from.
-    pub source: Source,
-    /// Nothing comes while muted.
-    pub muted: bool,
-    /// Its encodings as announced by the publisher, smallest first: the mixer chooses by size.
-    /// Empty if not known.
-    pub encodings: Vec<Encoding>,
 }
 
 /// One RTP packet, decrypted, without its header extensions.

@@ -268,14 +268,11 @@ mod tests {
     use std::rc::Rc;
 
     use ffmpeg_next::{frame::Video as Decoded, util::format::Pixel};
-    use live_core::{
-        mix::{Area, MixParticipants, Scene, VideoFrame},
-        worker_protocol::TrackInfo,
-    };
+    use live_core::mix::{Area, MixParticipants, Scene, VideoFrame};
     use proto::{
         egress::{Canvas, Fit, Layout, Region},
         id::TrackKey,
-        media::{MediaKind, Source},
+        media::{MediaKind, Source, TrackInfo},
     };
 
     use super::{Compositor, OutputFrame};

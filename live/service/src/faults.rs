@@ -1,7 +1,7 @@
 //! Webhooks for streams that lose media.
 
 use live_origin::registry::StreamFault;
-use notify::Webhooks;
+use rooms_webhooks::Webhooks;
 use tokio::sync::broadcast::{Receiver, error::RecvError};
 
 /// Sends `stream_fault` for each fault, until the registry is gone.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use log_client::{LogClient, SubmitError};
-use state::Domain;
+use platform_log::{LogClient, SubmitError};
+use state_machine::Domain;
 use tokio::{sync::mpsc, time::timeout};
 use tokio_util::task::{TaskTracker, task_tracker::TaskTrackerToken};
 

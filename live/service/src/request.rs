@@ -1,8 +1,8 @@
 //! Checks that the endpoints for pulls and recordings share.
 
 use axum::{extract::Request, middleware::Next, response::Response};
-use gateway::{Caller, Error};
 use live_core::url_signing::is_name;
+use platform_http::{Caller, Error};
 use proto::error::{ErrorCode, NodeError};
 use serde::de::DeserializeOwned;
 

@@ -12,10 +12,10 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use gateway::Error;
-use log_client::jobs::JobQueue;
+use platform_http::Error;
+use platform_log::jobs::JobQueue;
 use serde::{Serialize, de::DeserializeOwned};
-use state::jobs::{Command, Job};
+use state_machine::jobs::{Command, Job};
 
 type ToEntry<T> = Box<dyn Fn(&Job) -> Option<T> + Send + Sync>;
 

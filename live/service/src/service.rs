@@ -3,24 +3,23 @@
 use std::{io, sync::Arc, time::Duration};
 
 use axum::{Router, middleware};
-use gateway::{
-    Authenticator, Reloadable,
-    auth::Keys,
-    egress::Origin,
-    sendfile::{FileResponse, Files},
-    stream_keys,
-};
 use live_origin::{
     Hls, StreamRegistry, hls, http,
     record::{self, DiskReserve, Recordings},
     registry, rtmp,
 };
-use log_client::LogClient;
 use mesh::Mesh;
-use notify::Webhooks;
-use sfu_control::{IngressRequest, TapRequest};
+use platform_auth::{Keys, Reloadable, stream_keys};
+use platform_http::{
+    Authenticator,
+    files::{FileResponse, Files},
+};
+use platform_log::LogClient;
+use rooms_control::{IngressRequest, TapRequest};
+use rooms_signal::streams::Origin;
+use rooms_webhooks::Webhooks;
 use sfu_shard::{Events, ShardHandle};
-use state::{egress::Egresses, jobs::Job};
+use state_machine::{egress::Egresses, jobs::Job};
 use storage_store::{Collection, Store};
 use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::BoxFuture;
-use gateway::{
-    egress::{Origin, Stream, StreamClient},
-    node_api::{NodeError, ViewerMessage},
-};
 use live_core::url_signing::{AccessRequest, Action};
 use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
+use rooms_signal::{
+    node_api::{NodeError, ViewerMessage},
+    streams::{Origin, Stream, StreamClient},
+};
 use tokio::sync::mpsc;
 
 use crate::{egress::TargetGuard, pull::Pulls, whep::Whep};

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit};
 use live_origin::{StreamRegistry, clock::unix_ms, registry};
-use log_client::{LogClient, MemoryLog};
+use platform_log::{LogClient, MemoryLog};
 use proto::{id::NodeId, media::MediaKind, time::LogTime};
 use tokio::time::timeout;
 

@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
-use gateway::{ApiState, Error, Reloadable, auth::Keys, secret::Secrets};
-use log_client::LogClient;
 use media_model::unit::Timestamp;
 use mesh::Mesh;
+use platform_auth::{Keys, Reloadable, secret::Secrets};
+use platform_http::{ApiState, Error};
+use platform_log::LogClient;
 use proto::error::NodeError;
 use serde::{Deserialize, Serialize};
-use state::Domain;
+use state_machine::Domain;
 
 /// The parts of a node that the media services use. Cheap to clone.
 #[derive(Clone)]
@@ -17,7 +18,7 @@ pub struct MediaContext {
     pub log: LogClient,
     /// Links to the other nodes.
     pub mesh: Mesh,
-    /// The gateway's state.
+    /// What the handlers of all services share.
     pub api: ApiState,
     /// The API keys.
     pub keys: Keys,

@@ -9,7 +9,7 @@ pub mod id;
 mod request;
 mod response;
 
-pub use gateway::{
+pub use platform_http::{
     Error,
     rest::{Endpoints, Operation, PathParameters},
 };

@@ -6,8 +6,8 @@ use axum::{
     extract::{FromRef, FromRequest, FromRequestParts, Request},
     http::request::Parts,
 };
-use gateway::{Caller, Error, rest};
 use media_model::{FieldError, json};
+use platform_http::{Caller, Error};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -62,7 +62,7 @@ where
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Error> {
         let context = MediaContext::from_ref(state);
-        Self::new(&context, &rest::admit(&context.api, parts)?)
+        Self::new(&context, &platform_http::rest::admit(&context.api, parts)?)
     }
 }
 
@@ -90,7 +90,7 @@ impl LibraryRequest {
     /// # Errors
     /// Another parameter looks misspelt.
     pub fn query(&self, known: &[&str]) -> Result<BTreeMap<String, String>, Error> {
-        Ok(rest::query_of(self.parts.uri.query(), known)?.into_iter().collect())
+        Ok(platform_http::rest::query_of(self.parts.uri.query(), known)?.into_iter().collect())
     }
 
     /// The id of what the request creates: with an `Idempotency-Key`, the same for the same key,
@@ -99,7 +99,8 @@ impl LibraryRequest {
     /// # Errors
     /// The key is empty or too long.
     pub fn new_id(&self, prefix: &str) -> Result<String, Error> {
-        let key = rest::idempotency_key(&self.caller.scope.key, &self.parts.headers)?;
+        let key =
+            platform_http::rest::idempotency_key(&self.caller.scope.key, &self.parts.headers)?;
         let (path, body) = (self.parts.uri.path(), self.fields.to_string());
         let derive = |key: [u8; 32]| id::derived(prefix, &[&key, path.as_bytes(), body.as_bytes()]);
         Ok(key.map_or_else(|| id::random(prefix), derive))
@@ -113,7 +114,7 @@ where
     type Rejection = Error;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Error> {
-        let (mut parts, fields, _) = rest::object(request).await?;
+        let (mut parts, fields, _) = platform_http::rest::object(request).await?;
         let caller = LibraryCaller::from_request_parts(&mut parts, state).await?;
         Ok(Self { caller, parts, fields: Value::Object(fields) })
     }

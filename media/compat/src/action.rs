@@ -1,11 +1,11 @@
 //! A request as the action that it asks for. Pure.
 
-use gateway::auth::KeyGrant;
 use media_live::NewLiveTask;
 use media_model::{
     task::{NewTask, NewTemplate, Orchestration, TaskState},
     unit::Timestamp,
 };
+use platform_auth::KeyGrant;
 use serde_json::Value;
 
 use crate::{

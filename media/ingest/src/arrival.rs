@@ -4,11 +4,11 @@
 use std::{collections::BTreeMap, io, path::Path, pin::pin, sync::Mutex};
 
 use aws_lc_rs::digest::{Context, SHA256};
-use blobs::{Blobs, Reservation};
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use media_api::Error;
+use media_library::blobs::{Blobs, Reservation};
 use proto::error::NodeError;
-use storage::{
+use storage_io::{
     disk,
     tus::{Bounds, Chunk, Writer},
 };

@@ -17,7 +17,7 @@ use media_model::{
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde_json::Value;
-use storage::tus::{Bounds, Chunk, Writer};
+use storage_io::tus::{Bounds, Chunk, Writer};
 use storage_peers::{
     Pieces,
     upload::{authenticate, detached},

@@ -3,7 +3,6 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use log_client::jobs::{Attempt, AttemptEnd, Worker};
 use media_api::{Error, Scope, invalid};
 use media_library::Change;
 use media_model::{
@@ -13,10 +12,14 @@ use media_model::{
 };
 use media_sources::Sources;
 use percent_encoding::percent_decode_str;
+use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
-use state::jobs::{self, JobKind, Jobs, Policy};
-use storage::disk;
+use state_machine::{
+    jobs,
+    jobs::{JobKind, Jobs, Policy},
+};
+use storage_io::disk;
 use tokio::{sync::Semaphore, time::sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -110,7 +113,7 @@ impl Service {
         let spec = Spec { location, sealed: sealed.ok_or(Error::Internal)? };
         let policy = Policy {
             backoff: BACKOFF,
-            deadline: Some(self.context.log.log_time() + state::library::UPLOAD_IDLE_MAX),
+            deadline: Some(self.context.log.log_time() + state_machine::library::UPLOAD_IDLE_MAX),
             keep_for: Duration::ZERO,
             prefer: Some(self.context.log.node()),
             ..Policy::default()

@@ -5,13 +5,15 @@
 //!
 //! Codemap: `assets` creating an asset, and its original in one request; `upload` tus; `fetch` the
 //! job for URLs and objects; `original` the common end; `sniff` media types; `arrival` checksums on
-//! the way; `progress` shown at every node; `counters` metrics; `service` what they share.
+//! the way; `progress` shown at every node; `counters` metrics; `service` what they share;
+//! [`mirror`] fetches from an old server on demand.
 
 mod arrival;
 mod assets;
 mod config;
 mod counters;
 mod fetch;
+pub mod mirror;
 mod original;
 mod progress;
 mod service;
@@ -20,12 +22,11 @@ mod upload;
 
 use std::{io, sync::Arc};
 
-use blobs::Blobs;
-use log_client::jobs::Runner;
 use media_api::{Endpoints, Error, MediaContext, Scope};
-use media_library::Library;
+use media_library::{Library, blobs::Blobs};
 use media_model::{asset::NewAsset, location::MediaInput};
 use media_sources::Sources;
+use platform_log::jobs::Runner;
 
 pub use self::config::Config;
 use self::{

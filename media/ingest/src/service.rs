@@ -6,14 +6,13 @@ use std::{
 };
 
 use axum::extract::FromRef;
-use blobs::Blobs;
 use futures_util::future::BoxFuture;
 use media_api::{Error, MediaContext, Scope};
-use media_library::Library;
+use media_library::{Library, blobs::Blobs};
 use media_sources::Sources;
 use mesh::Channel;
 use proto::error::{ErrorCode, NodeError};
-use storage::tus::{self, Uploads};
+use storage_io::{tus, tus::Uploads};
 use storage_peers::Peers;
 use tokio_util::sync::CancellationToken;
 

@@ -6,7 +6,10 @@ use media_api::{Error, Scope, invalid};
 use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Serialize;
-use state::library::{self as rows, Command, DEPTH_MAX};
+use state_machine::{
+    library as rows,
+    library::{Command, DEPTH_MAX},
+};
 
 use crate::{
     Library,

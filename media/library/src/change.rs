@@ -1,6 +1,5 @@
 //! Changes of the library, and the commands that they become.
 
-use blobs::Blob;
 use media_api::{MediaContext, Scope};
 use media_model::{
     Fault, FieldError,
@@ -15,9 +14,13 @@ use proto::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use state::library::{self as rows, Action, Details, Field, NewFile, Probe, Stage};
+use state_machine::{
+    library as rows,
+    library::{Action, Details, Field, NewFile, Probe, Stage},
+};
 
 use crate::{
+    blobs::Blob,
     details,
     record::{ENCRYPTION_SEAL, unreadable},
 };

@@ -1,13 +1,14 @@
 //! Assets, their files, categories and search.
 //!
-//! The rows and their rules are in `state::library`. This crate translates between them and the
-//! API's types, checks what callers write, and serves the routes that read and edit assets. Other
-//! services change assets by lists of [`Change`]s, which apply whole or not at all.
+//! The rows and their rules are in `state_machine::library`. This crate translates between them and
+//! the API's types, checks what callers write, and serves the routes that read and edit assets.
+//! Other services change assets by lists of [`Change`]s, which apply whole or not at all.
 //!
 //! Codemap: `service` the [`Library`]; `record` reading rows; `change` writing them; `details` the
 //! limits of names and tags; `categories`; `search` the index in memory; `statistics` counts of
-//! plays; `rest` routes.
+//! plays; `rest` routes; [`blobs`] the bytes of assets in the store.
 
+pub mod blobs;
 mod categories;
 mod change;
 mod details;
@@ -18,7 +19,7 @@ mod service;
 mod statistics;
 
 pub use media_subtitles::{EncodingHints, to_webvtt};
-pub use state::library::Plays;
+pub use state_machine::library::Plays;
 
 pub use self::{
     categories::AssetCategory,
@@ -26,5 +27,5 @@ pub use self::{
     details::check_new,
     record::{AssetRecord, StoredFile},
     search::{AssetList, Search, Term},
-    service::{Embedded, Library},
+    service::{EmbedPage, Embedded, Library},
 };

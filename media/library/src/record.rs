@@ -1,13 +1,13 @@
 //! Rows in the API's types.
 
-use gateway::secret::Secrets;
 use media_api::Scope;
 use media_model::{
     asset::{Asset, AssetFile, FileRole},
     encryption::Encryption,
 };
+use platform_auth::secret::Secrets;
 use proto::error::{ErrorCode, NodeError};
-use state::library as rows;
+use state_machine::library as rows;
 
 /// The purpose for which an asset's encryption is sealed.
 pub(crate) const ENCRYPTION_SEAL: &str = "asset encryption";

@@ -8,8 +8,12 @@ use std::{
     time::Duration,
 };
 
-use axum::extract::FromRef;
-use blobs::Blobs;
+use axum::{
+    extract::FromRef,
+    http::{HeaderMap, Uri},
+    response::Response,
+};
+use futures_util::future::BoxFuture;
 use media_api::{MediaContext, Scope};
 use media_model::asset::{Asset, AssetState};
 use proto::{
@@ -18,11 +22,15 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state::library::{self as rows, Command, Plays};
+use state_machine::{
+    library as rows,
+    library::{Command, Plays},
+};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    AssetList, AssetRecord, Change, Search, StoredFile, search::Index, statistics::Reporter,
+    AssetList, AssetRecord, Change, Search, StoredFile, blobs::Blobs, search::Index,
+    statistics::Reporter,
 };
 
 /// How long a command may take before its outcome counts as unknown.
@@ -32,6 +40,10 @@ const PROGRESS_MAX: usize = 4_096;
 
 /// The hosts whose pages may frame the player, as configured at the moment.
 type FrameHosts = Box<dyn Fn() -> Vec<String> + Send>;
+
+/// Makes the player's page for a request, for frames on pages of these hosts. The pages are the
+/// gateway's.
+pub type EmbedPage = for<'a> fn(&'a Uri, &'a HeaderMap, &'a [String]) -> BoxFuture<'a, Response>;
 
 /// What a frame plays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,6 +65,7 @@ pub struct Library {
     /// Where covers and subtitles are until they are blobs.
     pub(crate) incoming: Arc<PathBuf>,
     pub(crate) frame_hosts: Arc<Mutex<BTreeMap<Embedded, FrameHosts>>>,
+    pub(crate) embed_page: EmbedPage,
     pub(crate) stopping: CancellationToken,
     pub(crate) reporter: Arc<Reporter>,
     index: Arc<tokio::sync::Mutex<Index>>,
@@ -64,7 +77,7 @@ impl Library {
     ///
     /// # Errors
     /// What an earlier run left in the data folder cannot be removed.
-    pub fn start(context: &MediaContext, blobs: &Blobs) -> io::Result<Self> {
+    pub fn start(context: &MediaContext, blobs: &Blobs, embed_page: EmbedPage) -> io::Result<Self> {
         let incoming = context.data.join("library-incoming");
         if incoming.try_exists()? {
             std::fs::remove_dir_all(&incoming)?;
@@ -79,6 +92,7 @@ impl Library {
             blobs: blobs.clone(),
             incoming: Arc::new(incoming),
             frame_hosts: Arc::default(),
+            embed_page,
             stopping,
             reporter,
             index: Arc::default(),
@@ -137,8 +151,8 @@ impl Library {
         StoredFile::read(self.read(look).await?.ok_or(ErrorCode::FileNotFound)?)
     }
 
-    /// Assets in the state `preparing`, oldest first. `state::library::Event::Preparing` announces
-    /// each new one.
+    /// Assets in the state `preparing`, oldest first. `state_machine::library::Event::Preparing`
+    /// announces each new one.
     ///
     /// # Errors
     /// The log cannot be read.

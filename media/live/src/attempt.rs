@@ -4,10 +4,13 @@ use std::{sync::Arc, time::Duration};
 
 use live_core::media::Unit;
 use live_origin::Dialer;
-use log_client::jobs::{Attempt, AttemptEnd, Worker};
 use media_inspect::Detector;
 use media_model::{Fault, FaultKind, inspection::Inspect, unit::Timestamp};
-use state::jobs::{self, JobId, Jobs};
+use platform_log::jobs::{Attempt, AttemptEnd, Worker};
+use state_machine::{
+    jobs,
+    jobs::{JobId, Jobs},
+};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 

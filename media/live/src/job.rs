@@ -11,7 +11,7 @@ use media_model::{
     unit::{Seconds, Timestamp},
 };
 use serde::{Deserialize, Serialize};
-use state::jobs::{Job, JobKind, Status};
+use state_machine::jobs::{Job, JobKind, Status};
 
 use crate::{LiveFile, LiveSnapshot, LiveTask, LiveTranscript};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use log_client::jobs::Attempt;
 use media_model::{Fault, inspection::Finding, unit::Seconds};
+use platform_log::jobs::Attempt;
 use tokio::{
     sync::mpsc,
     time::{Instant, sleep_until},

@@ -9,6 +9,7 @@
 //! chooses the frames of `snapshots`; `images` fetches those of watermarks; `recording` writes
 //! files, which `delivery` stores and exports under the `names` asked for; `captions` writes the
 //! speech down and serves it, and `transcript` keeps the latest; `journal` saves and announces.
+//! [`recorded_assets`] takes the recordings of streams into the library.
 
 mod attempt;
 mod captions;
@@ -22,6 +23,7 @@ mod journal;
 mod model;
 mod names;
 mod node;
+pub mod recorded_assets;
 mod recording;
 mod request;
 mod rest;

@@ -50,7 +50,8 @@ pub(crate) fn endpoints() -> Endpoints<LiveTasks> {
 fn manager<'a>(tasks: &LiveTasks, request: &'a LibraryRequest) -> Result<&'a Scope, Error> {
     let scope = request.caller.require(Right::Write)?;
     if request.caller.require(Right::Admin).is_err() {
-        gateway::rest::admit(&tasks.node.context.api, &request.parts)?.require_record_all()?;
+        platform_http::rest::admit(&tasks.node.context.api, &request.parts)?
+            .require_record_all()?;
     }
     Ok(scope)
 }

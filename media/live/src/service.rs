@@ -4,18 +4,21 @@ use std::{cmp::Reverse, io, sync::Arc, time::Duration};
 
 use axum::Router;
 use live_service::LiveService;
-use log_client::jobs::Runner;
 use media_api::{Endpoints, Error, MediaContext, Scope};
 use media_library::Library;
 use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_speech::Speech;
 use media_tasks::Tasks;
+use platform_log::jobs::Runner;
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
-use state::jobs::{self, JOBS_OF_KIND_MAX, Job, JobId, JobKind as _, Jobs, Policy, Status};
+use state_machine::{
+    jobs,
+    jobs::{JOBS_OF_KIND_MAX, Job, JobId, JobKind as _, Jobs, Policy, Status},
+};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{

@@ -6,10 +6,10 @@ use std::{
 };
 
 use futures_util::future::BoxFuture;
-use gateway::Reloadable;
 use live_origin::rtmp::PushGuard;
 use media_api::Access;
-use notify::ResolveError;
+use platform_auth::Reloadable;
+use platform_outbound::ResolveError;
 use url::{Host, Url};
 
 /// A host that may be reached although its address is private.
@@ -70,7 +70,9 @@ impl Guard {
         let is_trusted = access.private_networks
             || public.is_some_and(|public| public == (host.clone(), port))
             || self.allowed.iter().any(|allowed| allowed.covers(&host, port));
-        let found = notify::resolve(&host, port, |at| is_trusted || is_own_listener(at, self.own));
+        let found = platform_outbound::resolve(&host, port, |at| {
+            is_trusted || is_own_listener(at, self.own)
+        });
         found.await.map_err(|error| match error {
             ResolveError::Private(_) => Refusal::Private,
             ResolveError::Unknown(_) => Refusal::Unknown,

@@ -5,15 +5,14 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use blobs::Blobs;
 use live_origin::{StreamRegistry, rtmp::PushGuard};
 use media_api::MediaContext;
-use media_library::Library;
+use media_library::{Library, blobs::Blobs};
 use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_tasks::Tasks;
 use serde::{Deserialize, Serialize};
-use state::jobs::{Job, JobId, JobKind as _, Status};
+use state_machine::jobs::{Job, JobId, JobKind as _, Status};
 use tokio::sync::{Semaphore, mpsc, mpsc::error::TrySendError, oneshot};
 use tokio_util::task::TaskTracker;
 

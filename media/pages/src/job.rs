@@ -1,11 +1,11 @@
 //! A page recording as a job, and what the log holds of it.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use gateway::secret::Secrets;
 use media_api::Scope;
 use media_model::{Fault, FaultKind};
+use platform_auth::secret::Secrets;
 use serde::{Deserialize, Serialize};
-use state::jobs::{Job, JobKind};
+use state_machine::jobs::{Job, JobKind};
 
 use crate::{NewPageRecording, PagePush, PageRecording, PageState, machine::Wish};
 

@@ -7,10 +7,11 @@ use std::{
     time::Duration,
 };
 
-use log_client::jobs::Runner;
 use media_api::{Endpoints, Error, MediaContext, Scope};
 use mesh::Channel;
+use platform_log::jobs::Runner;
 use proto::error::ErrorCode;
+use rooms_signal::web_egress::WebEgresses;
 use tokio::{sync::Semaphore, time::timeout};
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 
@@ -58,11 +59,16 @@ impl Pages {
             running: Mutex::default(),
             writers: TaskTracker::new(),
         });
-        let egresses: Weak<Host> = Arc::downgrade(&host);
-        context.api.set_web_egresses(egresses);
         let peers = peers::serve(Arc::clone(&host), context.mesh.incoming_streams(Channel::Pages));
         let runner = Runner::start(&context.log, Arc::clone(&host));
         Ok(Self { host, runner, _peers: Arc::new(AbortOnDropHandle::new(tokio::spawn(peers))) })
+    }
+
+    /// What serves web egress to the server API, for as long as this service runs.
+    #[must_use]
+    pub fn web_egresses(&self) -> Weak<dyn WebEgresses> {
+        let host: Weak<Host> = Arc::downgrade(&self.host);
+        host
     }
 
     /// Its REST API.

@@ -1,10 +1,10 @@
 //! LiveKit's web egress: a page recording under other names.
 
-use gateway::web_egress::{Answer, WebEgress, WebEgresses};
 use livekit_protocol as pb;
 use media_api::{id, invalid};
 use media_model::{FieldError, asset::NewAsset, unit::Seconds};
 use proto::{error::ErrorCode, unit::Bitrate};
+use rooms_signal::web_egress::{Answer, WebEgress, WebEgresses};
 
 use crate::{
     ID_PREFIX, NewPageRecording, PageAction, PageState,

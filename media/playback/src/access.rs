@@ -3,12 +3,12 @@
 use std::net::IpAddr;
 
 use axum::http::uri::Authority;
-use gateway::secret::{Secret, Secrets};
 use live_core::url_signing::{
     self, AccessDenied, AccessRequest, AccessRules, Action, StreamAccess,
 };
 use media_api::{Error, id};
 use media_model::unit::Timestamp;
+use platform_auth::secret::{Secret, Secrets};
 use proto::error::{ErrorCode, NodeError};
 
 use crate::Config;

@@ -1,6 +1,5 @@
 //! The keys of a presentation, and which track gets which. Pure.
 
-use gateway::secret::Secret;
 use media_model::{
     encryption::{Encryption, EncryptionScheme, KeyServer},
     info::MediaInfo,
@@ -10,6 +9,7 @@ use media_package::{
     cpix::{KeyRequest, KeyUsage},
     parse_block,
 };
+use platform_auth::secret::Secret;
 
 use crate::encryption;
 

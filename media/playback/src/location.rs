@@ -9,14 +9,13 @@ use std::{
     sync::Arc,
 };
 
-use blobs::Blobs;
 use bytes::Bytes;
 use futures_util::{
     StreamExt as _, TryStreamExt as _,
     stream::{self, BoxStream},
 };
 use media_api::Error;
-use media_library::{AssetRecord, StoredFile};
+use media_library::{AssetRecord, StoredFile, blobs::Blobs};
 use media_model::{
     Fault,
     asset::{AssetSource, FileRole},
@@ -118,10 +117,10 @@ enum Span {
 impl RedactedFile {
     /// `None`: the file names no place, or its headers cannot be followed.
     fn of(file: &mut (impl Read + Seek)) -> io::Result<Option<Self>> {
-        let inspection = match file_formats::inspect_with_matroska(file) {
+        let inspection = match storage_formats::inspect_with_matroska(file) {
             Ok(inspection) => inspection,
-            Err(file_formats::Error::Io(error)) => return Err(error),
-            Err(file_formats::Error::Damaged(damage)) => {
+            Err(storage_formats::Error::Io(error)) => return Err(error),
+            Err(storage_formats::Error::Damaged(damage)) => {
                 tracing::warn!(%damage, "a file is sent to viewers with its metadata");
                 return Ok(None);
             }

@@ -75,7 +75,7 @@ impl Playback {
     /// What the URLs in an answer begin with: the public URL, or else the request's path prefix.
     pub(crate) fn base_url(&self) -> String {
         match self.context.access.get().public_url.as_str() {
-            "" => gateway::path_prefix::current().to_string(),
+            "" => platform_http::path_prefix::current().to_string(),
             public_url => public_url.to_owned(),
         }
     }

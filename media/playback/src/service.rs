@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use axum::extract::FromRef;
-use blobs::Blobs;
 use bytes::Bytes;
-use gateway::Reloadable;
 use media_api::{Error, MediaContext};
-use media_library::{AssetRecord, Embedded, Library, StoredFile};
+use media_library::{AssetRecord, Embedded, Library, StoredFile, blobs::Blobs};
 use media_model::{Fault, FaultKind, FieldError, encryption::Encryption, step::StreamingFormat};
 use media_package::{Protection, SegmentWriter, Stream};
 use media_sources::Sources;
+use platform_auth::Reloadable;
 use proto::error::NodeError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 

@@ -2,8 +2,8 @@
 
 use std::{fs::File, ops::Range, os::unix::fs::FileExt as _, sync::Arc};
 
-use blobs::Blobs;
 use bytes::Bytes;
+use media_library::blobs::Blobs;
 use media_model::{Fault, FaultKind};
 use media_package::{Indexer, Protection, RangeReader as _, SegmentWriter, Stream};
 

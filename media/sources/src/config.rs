@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fmt, path::PathBuf};
 
 use media_model::FieldError;
 use serde::{Deserialize, Serialize};
-use storage::{Addressing, Bucket, S3};
+use storage_io::{Addressing, Bucket, S3};
 
 const NAME_BYTES_MAX: usize = 64;
 /// Longer times were meant as milliseconds.

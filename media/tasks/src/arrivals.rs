@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use log_client::Update;
 use media_api::id;
 use media_library::{AssetRecord, Change, StoredFile};
 use media_model::{
@@ -12,10 +11,12 @@ use media_model::{
     step::Step,
     task::{NewTask, Orchestration},
 };
+use platform_log::Update;
 use proto::{error::NodeError, level::Level};
-use state::{
+use state_machine::{
     library::{Event, Library},
-    tasks::{self as rows, Command},
+    tasks as rows,
+    tasks::Command,
 };
 use tokio::time::{MissedTickBehavior, interval};
 

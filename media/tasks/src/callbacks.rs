@@ -7,15 +7,18 @@ use axum::http::{
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
-use log_client::{
+use media_api::{Error, Scope, id};
+use media_model::task::{CallbackFormat, TaskCallback};
+use platform_log::{
     Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
-use media_api::{Error, Scope, id};
-use media_model::task::{CallbackFormat, TaskCallback};
 use proto::error::NodeError;
 use serde_json::{Value, json};
-use state::tasks::{self as rows, CallbackDelivery, Command, Event, QueuedCallback};
+use state_machine::{
+    tasks as rows,
+    tasks::{CallbackDelivery, Command, Event, QueuedCallback},
+};
 
 use crate::{
     rules::outbox::Outbox,
@@ -178,7 +181,7 @@ impl Courier {
         let body = body.to_string();
         if callback.format == CallbackFormat::Webhook {
             let key = Some(queued.key.as_str()).filter(|key| !key.is_empty());
-            match notify::sign(&context.keys, key, body.as_bytes(), context.log.now()) {
+            match platform_outbound::sign(&context.keys, key, body.as_bytes(), context.log.now()) {
                 Ok(token) => request = request.header(AUTHORIZATION, token),
                 Err(error) => return Ok((Outcome::Failed, error.to_string())),
             }

@@ -1,15 +1,18 @@
 //! What templates and orchestrations share: their rows, and their use in planning.
 
-use gateway::secret::Secrets;
 use media_api::{Error, Scope, invalid};
 use media_model::task::{Orchestration, Template, TemplateKind};
+use platform_auth::secret::Secrets;
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
-use state::tasks::{self as rows, Command, Definition, Document};
+use state_machine::{
+    tasks as rows,
+    tasks::{Command, Definition, Document},
+};
 
 use crate::{
     rules::{

@@ -9,11 +9,11 @@ use std::{
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use log_client::{Subscription, Update};
 use media_model::{Fault, task::WaitReason};
 use mesh::Channel;
+use platform_log::{Subscription, Update};
 use proto::{error::NodeError, id::NodeId, level::Level, store::View, time::LogTime};
-use state::tasks::{self as rows, Event};
+use state_machine::{tasks as rows, tasks::Event};
 use tokio::{
     sync::{mpsc, watch},
     task::{Id, JoinSet},

@@ -10,7 +10,7 @@ use media_model::{
 };
 use proto::error::{ErrorCode, NodeError};
 use serde_json::Value;
-use state::{
+use state_machine::{
     jobs::{JobId, Jobs},
     tasks::{Definition, Folder, FolderWatch},
 };
@@ -169,8 +169,9 @@ impl Tasks {
     async fn until_watching(&self, number: u32) {
         let (log, id) = (&self.context.log, JobId::of::<FolderWatch>(&number.to_string()));
         let mut changes = log.subscribe::<Jobs>();
-        let is_starting =
-            |job: &state::jobs::Job| job.checkpoint::<FolderWatch>().is_none() && job.failures == 0;
+        let is_starting = |job: &state_machine::jobs::Job| {
+            job.checkpoint::<FolderWatch>().is_none() && job.failures == 0
+        };
         while log.state().jobs.get(&id).is_some_and(is_starting) {
             changes.next().await;
         }

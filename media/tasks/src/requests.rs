@@ -2,7 +2,6 @@
 
 use std::{cmp::Reverse, time::Duration};
 
-use log_client::Update;
 use media_api::{Error, Scope, invalid};
 use media_library::{Change, StoredFile};
 use media_model::{
@@ -13,11 +12,15 @@ use media_model::{
     task::{NewTask, Task, TaskState, WaitReason},
     unit::Timestamp,
 };
+use platform_log::Update;
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
-use state::tasks::{self as rows, Command, Event};
+use state_machine::{
+    tasks as rows,
+    tasks::{Command, Event},
+};
 
 use crate::{
     arrivals::source_file,

@@ -3,14 +3,13 @@
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use axum::extract::FromRef;
-use blobs::Blobs;
-use log_client::jobs::Runner;
 use media_api::MediaContext;
-use media_library::Library;
+use media_library::{Library, blobs::Blobs};
 use media_playback::Playback;
 use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_speech::Speech;
+use platform_log::jobs::Runner;
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,

@@ -1,13 +1,13 @@
 //! Tasks in the log: reading them, and changing them with all that follows.
 
-use gateway::secret::Secrets;
-use log_client::SubmitError;
 use media_api::{Scope, id};
 use media_library::Change;
 use media_model::{
     Fault, FaultKind,
     task::{NotifyWhen, Task, TaskCallback, TaskState},
 };
+use platform_auth::secret::Secrets;
+use platform_log::SubmitError;
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
@@ -15,7 +15,10 @@ use proto::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
-use state::tasks::{self as rows, Callback, Command, Document, Notice, TaskRecord, Update};
+use state_machine::{
+    tasks as rows,
+    tasks::{Callback, Command, Document, Notice, TaskRecord, Update},
+};
 
 use crate::{
     rules::{

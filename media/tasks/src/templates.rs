@@ -10,7 +10,7 @@ use proto::{
     store::View,
 };
 use serde_json::Value;
-use state::tasks::{self as rows, Definition};
+use state_machine::{tasks as rows, tasks::Definition};
 
 use crate::{
     definitions::{ORCHESTRATION, kind_name},

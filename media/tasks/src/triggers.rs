@@ -5,17 +5,18 @@
 
 use std::time::Duration;
 
-use log_client::jobs::{Attempt, AttemptEnd, Worker};
 use media_api::{Scope, id};
 use media_model::{
     Fault,
     location::{MediaInput, ObjectPath},
     task::{NewTask, Orchestration},
 };
+use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{error::NodeError, store::View};
-use state::{
+use state_machine::{
     jobs::{Job, JobKind as _},
-    tasks::{self as rows, Command, Folder, FolderWatch, Mark, Watch},
+    tasks as rows,
+    tasks::{Command, Folder, FolderWatch, Mark, Watch},
 };
 
 use crate::{

@@ -27,60 +27,12 @@ const OTHER_NAMES: [(&str, &str); 12] = [
     ("quiet", "off"),
 ];
 
-/// Modules whose bare name asks for everything that they say, and for nothing else.
-const MODULES: [&str; 52] = [
-    "axum",
-    "blobs",
-    "callbacks",
-    "cluster",
-    "cluster_admin",
-    "figment",
-    "files",
-    "gateway",
-    "gateway_core",
-    "h2",
-    "hyper",
-    "im",
-    "is",
-    "live_core",
-    "live_origin",
-    "live_renditions",
-    "live_service",
-    "log_client",
-    "media_compat",
-    "media_ingest",
-    "media_library",
-    "media_live",
-    "media_pages",
-    "media_playback",
-    "media_recordings",
-    "media_sandbox",
-    "media_sources",
-    "media_speech",
-    "media_tasks",
-    "mesh",
-    "node",
-    "notify",
-    "openraft",
-    "proto",
-    "push",
-    "push_providers",
-    "quinn",
-    "quinn_proto",
-    "reqwest",
-    "rooms",
-    "rustls",
-    "sfu_control",
-    "sfu_core",
-    "sfu_rtp",
-    "sfu_shard",
-    "sled",
-    "sms",
-    "sms_carriers",
-    "stoa",
-    "storage",
-    "storage_store",
-    "str0m",
+/// Crates whose bare name asks for everything that they say, and for nothing else. Ours are named
+/// after their folder, such as `sfu_shard`.
+const CRATE_PREFIXES: [&str; 26] = [
+    "axum", "cluster", "figment", "gateway", "h2", "hyper", "im", "is", "live", "media", "mesh",
+    "node", "notify", "openraft", "platform", "proto", "quinn", "reqwest", "rooms", "rustls",
+    "sfu", "sled", "state", "stoa", "storage", "str0m",
 ];
 
 /// What is logged.
@@ -109,11 +61,8 @@ pub(super) fn parse(text: &str) -> anyhow::Result<Filter> {
     let strange = parts()
         .find(|part| is_misread(part))
         .filter(|_| !parts().any(|part| level(part).is_some()));
-    let mut directives: Vec<String> = parts().map(directive).collect::<anyhow::Result<_>>()?;
-    let moved: Vec<_> = directives.iter().filter_map(|one| log_targets::current(one)).collect();
-    // Of two directives about one target the later counts.
-    let parts: Vec<_> = directives.iter().flat_map(|one| log_targets::split_off(one)).collect();
-    directives = [parts, directives, moved].concat();
+    let directives = parts().map(directive).collect::<anyhow::Result<_>>()?;
+    let mut directives = log_targets::with_current(directives);
     if strange.is_some() || directives.is_empty() {
         directives.insert(0, USUAL.to_owned());
     }
@@ -130,7 +79,8 @@ pub(super) fn parse(text: &str) -> anyhow::Result<Filter> {
 /// Whether something is said of single modules.
 fn is_of_modules(part: &str) -> bool {
     let module = part.split("::").next().unwrap_or_default();
-    part.contains('=') || MODULES.contains(&module)
+    let prefix = module.split('_').next().unwrap_or_default();
+    part.contains('=') || CRATE_PREFIXES.contains(&prefix) || log_targets::is_released_crate(module)
 }
 
 fn directive(part: &str) -> anyhow::Result<String> {
@@ -185,18 +135,10 @@ mod tests {
             ("3", "3"),
             ("info,sfu_shard=debug", "info,sfu_shard=debug"),
             ("sfu_shard=debug", "sfu_shard=debug"),
-            (" info, gateway::im = Warning ,", "info,gateway::im=warn"),
-            ("warn,gateway::im", "warn,gateway::im"),
-            ("stoa::mixes=debug", "stoa::mixes=debug,live_service::egress=debug"),
-            ("stoa::mixes::keeper", "stoa::mixes::keeper,live_service::egress::task"),
-            (
-                "stoa::mixes::worker=off",
-                "stoa::mixes::worker=off,live_origin::supervisor::process=off",
-            ),
-            (
-                "cluster=debug,cluster::link=off",
-                "mesh=debug,cluster=debug,cluster::link=off,mesh=off",
-            ),
+            (" info, sfu_shard::driver = Warning ,", "info,sfu_shard::driver=warn"),
+            ("warn,im_server", "warn,im_server"),
+            ("push", "notify_push,notify_providers,push"),
+            ("stoa::mixes::keeper", "live_service::egress::task,stoa::mixes::keeper"),
             ("warn,tower_http", "warn,tower_http"),
             ("off,[join{room=a}]=trace", "off,[join{room=a}]=trace"),
         ] {

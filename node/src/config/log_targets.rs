@@ -1,8 +1,11 @@
 //! Released log targets. Modules are the targets of `log.level`, so a filter that names a module
 //! which has moved also applies to its current path.
 
-/// Released paths of modules that log, and their current ones.
-const MOVED: &[(&str, &str)] = &[
+/// Paths of modules that log, each with its path in the next release. A module that was split has
+/// several rows.
+type Moves = [(&'static str, &'static str)];
+
+const MOVED_IN_0_2: &Moves = &[
     ("gateway::livekit", "gateway_core::livekit"),
     ("gateway::webhook", "notify"),
     ("cluster::link", "mesh"),
@@ -41,34 +44,112 @@ const MOVED: &[(&str, &str)] = &[
     ("stoa::whep::feed", "live_service::whep::rtp_feed"),
 ];
 
-/// A directive such as `stoa::mixes=debug` with its module's current path; `None`: it has not
-/// moved.
-pub(super) fn current(directive: &str) -> Option<String> {
-    let moved = MOVED.iter().filter_map(|(released, current)| {
-        let rest = directive.strip_prefix(released)?;
-        (rest.is_empty() || rest.starts_with([':', '='])).then_some((current, rest))
-    });
-    let (current, rest) = moved.min_by_key(|(_, rest)| rest.len())?;
-    Some(format!("{current}{rest}"))
-}
-
-/// Released crates, and the crates that were split off them.
-const SPLIT: &[(&str, &str)] = &[
+const MOVED_IN_0_3: &Moves = &[
     ("blobs", "storage_store"),
-    ("cluster", "mesh"),
+    ("callbacks", "notify_callbacks"),
+    ("cluster", "cluster_raft"),
+    ("file_intake", "im_files::intake"),
+    // Of the rows of a split module, the first is where its submodules went.
+    ("files", "im_files"),
     ("files", "storage_store"),
-    ("gateway", "notify"),
-    ("stoa", "cluster_admin"),
-    ("stoa", "live_origin::supervisor"),
-    ("stoa", "live_service"),
-    ("stoa", "log_client"),
-    ("stoa", "sfu_control"),
+    ("gateway::im", "im_server"),
+    ("gateway::rest::chat", "im_server::rest"),
+    ("gateway_core", "rooms_signal"),
+    ("gateway_tls", "platform_tls"),
+    ("live_renditions", "media_renditions"),
+    ("log_client", "platform_log"),
+    ("logging", "platform_logging"),
+    ("media_mirror", "media_ingest::mirror"),
+    ("media_recordings", "media_live::recorded_assets"),
+    ("notify", "rooms_webhooks"),
+    ("push", "notify_push"),
+    ("push_providers", "notify_providers"),
+    ("sfu_control", "rooms_control"),
+    ("sms", "notify_sms"),
+    ("sms_carriers", "notify_carriers"),
+    ("storage", "storage_io"),
+    ("traces", "platform_traces"),
 ];
 
-/// A directive about a whole crate, such as `stoa=debug`, for each crate that was split off it.
-pub(super) fn split_off(directive: &str) -> impl Iterator<Item = String> {
-    SPLIT.iter().filter_map(move |(released, part)| {
-        let level = directive.strip_prefix(released)?;
-        (level.is_empty() || level.starts_with('=')).then(|| format!("{part}{level}"))
+/// Whether a release had a crate of this name that has moved since.
+pub(super) fn is_released_crate(name: &str) -> bool {
+    MOVED_IN_0_3.iter().any(|(released, _)| *released == name)
+}
+
+/// Directives such as `stoa::mixes=debug`, behind the same for the current paths of their modules.
+/// Of two directives about one target the later counts.
+pub(super) fn with_current(directives: Vec<String>) -> Vec<String> {
+    [MOVED_IN_0_2, MOVED_IN_0_3].into_iter().fold(directives, |directives, moves| {
+        // What is said of a module overrides what is said of its parent.
+        let mut parents_first: Vec<&String> = directives.iter().collect();
+        parents_first.sort_by_key(|directive| split(directive).0.len());
+
+        let moved = parents_first.into_iter().flat_map(|directive| after(moves, directive));
+        [moved.collect(), directives].concat()
     })
+}
+
+/// A directive for the modules that `moves` took out of its target, and for the target itself if
+/// that moved.
+fn after(moves: &Moves, directive: &str) -> Vec<String> {
+    let (target, level) = split(directive);
+
+    // The logging library takes a target for the beginning of a path: `sms` covers `sms_carriers`.
+    let is_covered = |path: &str| path.starts_with(target);
+    let taken_out = moves.iter().filter(|(old, new)| is_covered(old) && !is_covered(new));
+    let mut directives: Vec<String> = taken_out.map(|(_, new)| format!("{new}{level}")).collect();
+
+    let holders = moves.iter().filter_map(|(old, new)| Some((new, target.strip_prefix(old)?)));
+    let holders = holders.filter(|(_, rest)| rest.is_empty() || rest.starts_with("::"));
+    if let Some((new, rest)) = holders.min_by_key(|(_, rest)| rest.len()) {
+        let moved = format!("{new}{rest}{level}");
+        if !directives.contains(&moved) {
+            directives.push(moved);
+        }
+    }
+    directives
+}
+
+/// The target of a directive, and the rest from its `=` on.
+fn split(directive: &str) -> (&str, &str) {
+    directive.split_at(directive.find('=').unwrap_or(directive.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{split, with_current};
+
+    /// The level that a filter gives a module, as the logging library chooses it.
+    fn level_of(module: &str, filter: &str) -> String {
+        let directives = with_current(filter.split(',').map(String::from).collect());
+        let covering = directives.iter().map(|directive| split(directive));
+        let covering = covering.filter(|(target, _)| module.starts_with(target));
+        let closest = covering.max_by_key(|(target, _)| target.len());
+        closest.map_or("unsaid", |(_, level)| level.trim_start_matches('=')).to_owned()
+    }
+
+    #[test]
+    fn a_released_filter_reaches_the_modules_that_it_reached() {
+        for (filter, module, level) in [
+            ("stoa::mixes=debug", "live_service::egress::task", "debug"),
+            ("stoa::mixes::worker=off", "live_origin::supervisor::process", "off"),
+            ("stoa::control::news=trace", "rooms_control::notifications", "trace"),
+            ("stoa=debug", "platform_log::jobs::runner", "debug"),
+            ("cluster=debug,cluster::link=off", "mesh::quic", "off"),
+            ("cluster::link=off,cluster=debug", "mesh::quic", "off"),
+            ("cluster::store=trace", "cluster_raft::store::rows", "trace"),
+            ("cluster=debug,cluster_raft=off", "cluster_raft::report", "off"),
+            ("gateway=debug", "im_server::chat", "debug"),
+            ("gateway=debug", "rooms_webhooks::worker", "debug"),
+            ("gateway=debug", "platform_tls::acme", "debug"),
+            ("gateway::rest=debug,gateway=warn", "im_server::rest::sessions", "debug"),
+            ("gateway::livekit=debug", "rooms_signal::livekit::signal::event", "debug"),
+            ("sms=trace", "notify_carriers::link", "trace"),
+            ("files=debug", "storage_store::upkeep", "debug"),
+            ("files::upkeep=debug", "im_files::upkeep", "debug"),
+            ("push::service=debug", "notify_sms", "unsaid"),
+        ] {
+            assert_eq!(level_of(module, filter), level, "{filter} for {module}");
+        }
+    }
 }

@@ -223,7 +223,7 @@ impl Config {
 
     /// The path under which clients reach the node, without a final slash.
     pub(crate) fn path_prefix(&self) -> anyhow::Result<&str> {
-        gateway::path_prefix::parse_setting(&self.path_prefix)
+        platform_http::path_prefix::parse_setting(&self.path_prefix)
             .map_err(|fault| anyhow::anyhow!("path_prefix {fault}"))
     }
 
@@ -278,10 +278,10 @@ impl Config {
 
     /// The node's program and its settings for upgrades.
     #[must_use]
-    pub(crate) fn level_options(&self) -> cluster::LevelOptions {
-        let usual = cluster::LevelOptions::default();
+    pub(crate) fn level_options(&self) -> cluster_raft::LevelOptions {
+        let usual = cluster_raft::LevelOptions::default();
         let hours = self.cluster.level_after_h.map(|hours| Duration::from_hours(hours.into()));
-        cluster::LevelOptions {
+        cluster_raft::LevelOptions {
             program: self.program.clone(),
             highest: self.level_max.min(usual.highest),
             raise_after: hours.unwrap_or(if self.dev { Duration::ZERO } else { usual.raise_after }),

@@ -3,15 +3,14 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use gateway::{
-    auth::KeySettings,
-    im::{self, Secret},
-    node_api::RoomPolicy,
-    rate_limit::{Limits, Rate},
-    secret::Secrets,
+use platform_auth::{
+    KeySettings,
+    secret::{Secret, Secrets},
 };
+use platform_http::rate_limit::{Limits, Rate};
 use proto::room::RoomSettings;
-use storage::Bucket;
+use rooms_signal::node_api::RoomPolicy;
+use storage_io::Bucket;
 use storage_store::{Collection, VolumeSettings};
 
 use super::Config;
@@ -38,7 +37,7 @@ impl Config {
     }
 
     pub(crate) fn gateway_limits(&self) -> Limits {
-        let rest = self.chat.limits.over(im::Limits::default()).rest;
+        let rest = self.chat.limits.over(im_server::Limits::default()).rest;
         let usual = Limits::default();
         Limits {
             sockets_max: self.limit.sockets_max,
@@ -50,12 +49,15 @@ impl Config {
         }
     }
 
-    pub(crate) fn webhooks(&self) -> notify::Config {
-        notify::Config { urls: self.webhook.urls.clone(), api_key: self.webhook.api_key.clone() }
+    pub(crate) fn webhooks(&self) -> rooms_webhooks::Config {
+        rooms_webhooks::Config {
+            urls: self.webhook.urls.clone(),
+            api_key: self.webhook.api_key.clone(),
+        }
     }
 
-    pub(crate) fn library_settings(&self) -> media_service::Settings<'_> {
-        media_service::Settings {
+    pub(crate) fn library_settings(&self) -> crate::library::Settings<'_> {
+        crate::library::Settings {
             library: &self.library,
             media: &self.media,
             secrets: self.chat_secrets(),

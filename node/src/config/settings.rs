@@ -7,9 +7,9 @@ use std::{
     time::Duration,
 };
 
-use gateway::auth::KeyHistory;
 use live_core::url_signing::Network;
 use live_origin::record::S3;
+use platform_auth::KeyHistory;
 use proto::{level::Level, unit::Bitrate};
 use serde::{Deserialize, Serialize};
 use sfu_shard::api::Timeouts;
@@ -43,7 +43,7 @@ pub(crate) struct Config {
     /// Media.
     pub(crate) rtc: Rtc,
     /// HTTPS and certificates.
-    pub(crate) tls: gateway_tls::Config,
+    pub(crate) tls: platform_tls::Config,
     /// The embedded TURN server.
     pub(crate) turn: sfu_turn::Config,
     /// Defaults of rooms.
@@ -51,19 +51,19 @@ pub(crate) struct Config {
     /// Chat.
     pub(crate) chat: Chat,
     /// Offline push.
-    pub(crate) push: push::Config,
+    pub(crate) push: notify_push::Config,
     /// Callbacks of chat.
-    pub(crate) callbacks: callbacks::Config,
+    pub(crate) callbacks: notify_callbacks::Config,
     /// Files in chat.
-    pub(crate) files: files::Config,
+    pub(crate) files: im_files::Config,
     /// Copies of stored files, assets and recordings.
     pub(crate) storage: storage_store::Config,
     /// SMS.
-    pub(crate) sms: sms::Config,
+    pub(crate) sms: notify_sms::Config,
     /// The media library.
-    pub(crate) library: media_service::LibraryConfig,
+    pub(crate) library: crate::library::LibraryConfig,
     /// Media processing.
-    pub(crate) media: media_service::MediaConfig,
+    pub(crate) media: crate::library::MediaConfig,
     /// Live streams.
     pub(crate) live: Live,
     /// Rooms sent out as streams.
@@ -79,7 +79,7 @@ pub(crate) struct Config {
     /// Logging.
     pub(crate) log: Log,
     /// Traces.
-    pub(crate) otlp: traces::Config,
+    pub(crate) otlp: platform_traces::Config,
     /// How long a stopping node waits for its participants to leave or change nodes, in seconds.
     pub(crate) drain_s: u64,
     /// Makes the node act as a program that knows no higher feature level. For tests.
@@ -98,7 +98,7 @@ pub(crate) struct Config {
     pub(crate) skip_entries: Vec<u64>,
     /// `--skip-command`; not a key.
     #[serde(skip)]
-    pub(crate) skip_commands: Vec<cluster::CommandName>,
+    pub(crate) skip_commands: Vec<cluster_raft::CommandName>,
 }
 
 /// Media settings.
@@ -290,17 +290,17 @@ impl Default for Config {
             source: super::Source::default(),
             key_history: KeyHistory::default(),
             rtc: Rtc::default(),
-            tls: gateway_tls::Config::default(),
+            tls: platform_tls::Config::default(),
             turn: sfu_turn::Config::default(),
             room: Room::default(),
             chat: Chat::default(),
-            push: push::Config::default(),
-            callbacks: callbacks::Config::default(),
-            files: files::Config::default(),
+            push: notify_push::Config::default(),
+            callbacks: notify_callbacks::Config::default(),
+            files: im_files::Config::default(),
             storage: storage_store::Config::default(),
-            sms: sms::Config::default(),
-            library: media_service::LibraryConfig::default(),
-            media: media_service::MediaConfig::default(),
+            sms: notify_sms::Config::default(),
+            library: crate::library::LibraryConfig::default(),
+            media: crate::library::MediaConfig::default(),
             live: Live::default(),
             egress: EgressConfig::default(),
             webhook: Webhook::default(),
@@ -312,7 +312,7 @@ impl Default for Config {
             limit: Limit::default(),
             timeouts: TimeoutsConfig::default(),
             log: Log::default(),
-            otlp: traces::Config::default(),
+            otlp: platform_traces::Config::default(),
             drain_s: 60,
         }
     }

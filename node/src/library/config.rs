@@ -7,8 +7,8 @@ use std::{
 };
 
 use anyhow::ensure;
-use gateway::secret::{Secret, Secrets};
 use media_api::Access;
+use platform_auth::secret::{Secret, Secrets};
 use serde::{Deserialize, Serialize};
 
 const SECRET_BYTES_MIN: usize = 32;
@@ -16,68 +16,68 @@ const SECRET_BYTES_MIN: usize = 32;
 /// The section `[library]`.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(default)]
-pub struct LibraryConfig {
+pub(crate) struct LibraryConfig {
     /// Derives content keys and signs URLs, and seals the secrets of requests; empty: chat's.
-    pub secret: String,
+    pub(crate) secret: String,
     /// The API keys that have a library of their own.
-    pub separate_keys: Vec<String>,
+    pub(crate) separate_keys: Vec<String>,
     /// What the URLs in answers begin with; empty: they are paths.
-    pub public_url: String,
+    pub(crate) public_url: String,
     /// Whether URLs that callers give may lead to private addresses. Always with `--dev`.
-    pub private_networks: bool,
+    pub(crate) private_networks: bool,
     /// Whether an original stays after it was converted for playback.
-    pub keep_original: bool,
+    pub(crate) keep_original: bool,
     /// Where the bytes are.
-    pub storage: blobs::Config,
+    pub(crate) storage: media_library::blobs::Config,
     /// Uploads and fetches.
-    pub ingest: media_ingest::Config,
+    pub(crate) ingest: media_ingest::Config,
     /// Buckets and folders of tasks.
-    pub sources: media_sources::Config,
+    pub(crate) sources: media_sources::Config,
     /// Recordings as assets.
-    pub recordings: media_recordings::Config,
+    pub(crate) recordings: media_live::recorded_assets::Config,
     /// An old server whose films move over.
-    pub mirror: media_mirror::Config,
+    pub(crate) mirror: media_ingest::mirror::Config,
     /// Who may play.
-    pub play: media_playback::Config,
+    pub(crate) play: media_playback::Config,
 }
 
 /// The section `[media]`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
-pub struct MediaConfig {
+pub(crate) struct MediaConfig {
     /// Whether workers must not run on a kernel without Landlock.
-    pub sandbox: bool,
+    pub(crate) sandbox: bool,
     /// Whether workers run at the idle priority, and are suspended while calls suffer.
-    pub calls_first: bool,
+    pub(crate) calls_first: bool,
     /// The face detector's model; empty: in `models` of the data folder.
-    pub face_model: String,
+    pub(crate) face_model: String,
     /// Tasks.
-    pub tasks: media_tasks::Config,
+    pub(crate) tasks: media_tasks::Config,
     /// Speech recognition.
-    pub speech: media_speech::Config,
+    pub(crate) speech: media_speech::Config,
     /// The language model for translations and summaries.
-    pub language: media_speech::LanguageConfig,
+    pub(crate) language: media_speech::LanguageConfig,
     /// Recording of web pages.
-    pub pages: media_pages::Config,
+    pub(crate) pages: media_pages::Config,
     /// Renditions of live streams.
-    pub renditions: live_renditions::Config,
+    pub(crate) renditions: media_renditions::Config,
 }
 
 /// What the services take from a node's configuration.
 #[derive(Debug)]
-pub struct Settings<'a> {
+pub(crate) struct Settings<'a> {
     /// The section `[library]`.
-    pub library: &'a LibraryConfig,
+    pub(crate) library: &'a LibraryConfig,
     /// The section `[media]`.
-    pub media: &'a MediaConfig,
+    pub(crate) media: &'a MediaConfig,
     /// Chat's secrets.
-    pub secrets: Secrets,
+    pub(crate) secrets: Secrets,
     /// The node's data folder.
-    pub data: &'a Path,
+    pub(crate) data: &'a Path,
     /// Its HTTP listener.
-    pub http: SocketAddr,
+    pub(crate) http: SocketAddr,
     /// Whether it runs with `--dev`.
-    pub is_dev: bool,
+    pub(crate) is_dev: bool,
 }
 
 impl Settings<'_> {
@@ -85,7 +85,7 @@ impl Settings<'_> {
     ///
     /// # Errors
     /// Names the key and the cause.
-    pub fn check(&self) -> anyhow::Result<()> {
+    pub(crate) fn check(&self) -> anyhow::Result<()> {
         let (library, media) = (self.library, self.media);
         ensure!(
             library.secret.is_empty() || library.secret.len() >= SECRET_BYTES_MIN,
@@ -144,11 +144,11 @@ impl Default for LibraryConfig {
             public_url: String::new(),
             private_networks: false,
             keep_original: true,
-            storage: blobs::Config::default(),
+            storage: media_library::blobs::Config::default(),
             ingest: media_ingest::Config::default(),
             sources: media_sources::Config::default(),
-            recordings: media_recordings::Config::default(),
-            mirror: media_mirror::Config::default(),
+            recordings: media_live::recorded_assets::Config::default(),
+            mirror: media_ingest::mirror::Config::default(),
             play: media_playback::Config::default(),
         }
     }
@@ -170,7 +170,7 @@ impl Default for MediaConfig {
             speech: media_speech::Config::default(),
             language: media_speech::LanguageConfig::default(),
             pages: media_pages::Config::default(),
-            renditions: live_renditions::Config::default(),
+            renditions: media_renditions::Config::default(),
         }
     }
 }

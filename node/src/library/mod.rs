@@ -7,9 +7,9 @@ mod config;
 mod latency;
 mod service;
 
-pub use media_sandbox::launcher;
+pub(crate) use media_sandbox::launcher;
 
-pub use self::{
+pub(crate) use self::{
     config::{LibraryConfig, MediaConfig, Settings},
     service::{MediaService, Parts},
 };

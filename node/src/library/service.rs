@@ -1,32 +1,36 @@
 //! The services of the media library, wired together.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use anyhow::Context as _;
-use axum::Router;
-use blobs::Blobs;
-use gateway::{ApiState, Reloadable, auth::Keys};
-use live_renditions::Renditions;
+use axum::{
+    Router,
+    http::{HeaderMap, Uri},
+    response::Response,
+};
+use futures_util::future::BoxFuture;
 use live_service::LiveService;
-use log_client::LogClient;
 use media_api::{Endpoints, MediaContext};
 use media_compat::{Compat, Vod};
-use media_ingest::Ingest;
-use media_library::Library;
-use media_live::LiveTasks;
-use media_mirror::Mirror;
+use media_ingest::{Ingest, mirror::Mirror};
+use media_library::{Library, blobs::Blobs};
+use media_live::{LiveTasks, recorded_assets::RecordedAssets};
 use media_pages::Pages;
 use media_playback::Playback;
-use media_recordings::RecordedAssets;
+use media_renditions::Renditions;
 use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_speech::Speech;
 use media_tasks::Tasks;
 use mesh::Mesh;
+use platform_auth::{Keys, Reloadable};
+use platform_http::ApiState;
+use platform_log::LogClient;
+use rooms_signal::web_egress::WebEgresses;
 use sfu_shard::ShardHandle;
 use storage_store::Store;
 
-use crate::{Settings, latency};
+use crate::library::{Settings, latency};
 
 /// The running program, even after an upgrade has replaced its file.
 const LAUNCHER: &str = "/proc/self/exe";
@@ -34,26 +38,26 @@ const LAUNCHER: &str = "/proc/self/exe";
 const WORK_RESERVE_BYTES_MAX: u64 = 512 << 20;
 
 /// The other parts of the node that the services work with.
-pub struct Parts {
+pub(crate) struct Parts {
     /// The replicated log.
-    pub log: LogClient,
+    pub(crate) log: LogClient,
     /// Links to the other nodes.
-    pub mesh: Mesh,
+    pub(crate) mesh: Mesh,
     /// The store of bytes.
-    pub store: Store,
-    /// The gateway's state.
-    pub api: ApiState,
+    pub(crate) store: Store,
+    /// What the handlers of all services share.
+    pub(crate) api: ApiState,
     /// The API keys.
-    pub keys: Keys,
+    pub(crate) keys: Keys,
     /// Live streams.
-    pub live: Arc<LiveService>,
+    pub(crate) live: Arc<LiveService>,
     /// The media threads, whose latency workers yield to.
-    pub shards: Vec<ShardHandle>,
+    pub(crate) shards: Vec<ShardHandle>,
 }
 
 /// The media library on one node. Cheap to clone.
 #[derive(Clone)]
-pub struct MediaService {
+pub(crate) struct MediaService {
     context: MediaContext,
     library: Library,
     ingest: Ingest,
@@ -72,7 +76,7 @@ impl MediaService {
     ///
     /// # Errors
     /// The configuration is invalid, or a folder cannot be used.
-    pub fn start(settings: &Settings<'_>, parts: Parts) -> anyhow::Result<Self> {
+    pub(crate) fn start(settings: &Settings<'_>, parts: Parts) -> anyhow::Result<Self> {
         settings.check()?;
         let Parts { log, mesh, store, api, keys, live, shards } = parts;
         let (access, data) = (Reloadable::new(settings.access()), settings.data.to_owned());
@@ -101,7 +105,7 @@ impl MediaService {
         let blobs = Blobs::new(store);
         let sources =
             Sources::start(&config.sources, &context)?.with_reserve(blobs.reserve_bytes());
-        let library = Library::start(&context, &blobs)?;
+        let library = Library::start(&context, &blobs, embed_page)?;
         let ingest = Ingest::start(&config.ingest, &context, &library, &blobs, &sources)?;
         let recordings =
             RecordedAssets::start(&config.recordings, &context, &library, sandbox, live)?;
@@ -136,7 +140,7 @@ impl MediaService {
         let pages = Pages::start(&media.pages, &context, parts, *http)?;
         let (mesh, hls) = (&context.mesh, &live.hls());
         let renditions = Renditions::start(&media.renditions, mesh, live.registry(), hls, sandbox);
-        let parts = media_mirror::Parts {
+        let parts = media_ingest::mirror::Parts {
             library: library.clone(),
             ingest: ingest.clone(),
             playback: playback.clone(),
@@ -167,7 +171,7 @@ impl MediaService {
 
     /// The REST API.
     #[must_use]
-    pub fn endpoints(&self) -> Endpoints<()> {
+    pub(crate) fn endpoints(&self) -> Endpoints<()> {
         let all = [
             self.library.endpoints(),
             self.ingest.endpoints(),
@@ -182,20 +186,25 @@ impl MediaService {
     }
 
     /// Playback, the mirror, live captions, and the compatibility endpoint.
-    pub fn routes(&self) -> Router {
+    pub(crate) fn routes(&self) -> Router {
         let viewers = self.playback.routes().merge(self.live_tasks.routes());
         viewers.merge(self.mirror.clone()).merge(self.compat.routes())
     }
 
+    /// What records web pages for the server API.
+    pub(crate) fn web_egresses(&self) -> Weak<dyn WebEgresses> {
+        self.pages.web_egresses()
+    }
+
     /// Applies checked settings.
-    pub fn reload(&self, settings: &Settings<'_>) {
+    pub(crate) fn reload(&self, settings: &Settings<'_>) {
         self.context.access.set(settings.access());
         self.playback.reload(&settings.library.play);
     }
 
     /// Gives work back to other nodes, then waits for `live` to finish its recordings, and takes
     /// those into the library.
-    pub async fn stop_around(&self, live: impl Future<Output = ()>) {
+    pub(crate) async fn stop_around(&self, live: impl Future<Output = ()>) {
         self.renditions.stop();
         tokio::join!(
             self.pages.stop(),
@@ -207,4 +216,12 @@ impl MediaService {
         self.recordings.stop().await;
         tokio::join!(self.playback.stop(), self.library.stop());
     }
+}
+
+fn embed_page<'a>(
+    uri: &'a Uri,
+    headers: &'a HeaderMap,
+    hosts: &'a [String],
+) -> BoxFuture<'a, Response> {
+    Box::pin(gateway::embed_page(uri, headers, hosts))
 }

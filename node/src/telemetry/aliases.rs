@@ -1,7 +1,7 @@
 //! Released metric names, which dashboards and alerts rely on. Each repeats the samples of the
 //! metric that replaced it.
 
-use proto::metric::MetricKind;
+use platform_metrics::MetricKind;
 
 /// A released name, with its type, unit and label values.
 pub(super) struct Alias {

@@ -6,7 +6,7 @@ use std::{
     fmt::{self, Display, Formatter},
 };
 
-use proto::metric::{Metric, MetricKind};
+use platform_metrics::{Metric, MetricKind};
 
 use super::aliases::{ALIASES, Alias};
 

@@ -1,17 +1,17 @@
 //! Metrics: collects a scrape from the recorder, the control loop, the shards, the cluster and the
-//! kernel. [`proto::metric`] names and describes them.
+//! kernel. [`platform_metrics`] names and describes them.
 
 use std::{net::SocketAddr, path::PathBuf, sync::OnceLock};
 
 use anyhow::Context as _;
 use axum::{Router, routing::get};
-use cluster::{Status, WRITE_BOUNDS_US};
+use cluster_raft::{Status, WRITE_BOUNDS_US};
 use live_origin::StreamRegistry;
 use mesh::Peers;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
-use notify::{WebhookCounts, Webhooks};
 use proto::level::Level;
-use sfu_control::NodeGauges;
+use rooms_control::NodeGauges;
+use rooms_webhooks::{WebhookCounts, Webhooks};
 use sfu_shard::{
     ShardHandle,
     metrics::{DropReason, LATENCY_BOUNDS_US, ShardMetrics},
@@ -33,7 +33,7 @@ pub(crate) struct Metrics {
     recorder: PrometheusHandle,
     shards: Vec<ShardHandle>,
     gauges: watch::Receiver<NodeGauges>,
-    log: cluster::ClusterHandle,
+    log: cluster_raft::ClusterHandle,
     /// The data folder.
     data: PathBuf,
     /// Seconds since the Unix epoch.
@@ -48,7 +48,7 @@ impl Metrics {
     pub(crate) fn start(
         shards: Vec<ShardHandle>,
         gauges: watch::Receiver<NodeGauges>,
-        log: cluster::ClusterHandle,
+        log: cluster_raft::ClusterHandle,
         data: PathBuf,
     ) -> anyhow::Result<Self> {
         let recorder = RECORDER.get().context("telemetry has not started")?.clone();
@@ -87,7 +87,7 @@ impl Metrics {
     fn recorded(&self, status: &Status) -> String {
         let mut labels = Vec::new();
         for node in status.nodes.keys().filter(|node| **node != status.node) {
-            sfu_control::register_relay_metrics(*node);
+            rooms_control::register_relay_metrics(*node);
             labels.push(format!("{{node=\"{}\"", node.0));
         }
         let is_current = |line: &&str| {

@@ -4,17 +4,21 @@ use axum::{
     Json,
     extract::{FromRef, State},
 };
-use gateway::{
+use im_core::wire::pb;
+use im_server::{Chat, rest::ChatRestRequest};
+use platform_http::{
     Error,
-    im::{Chat, wire::pb},
-    rest::{ChatRestRequest, Endpoints, Operation, PathParameters},
+    rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
 use serde_json::json;
-use state::callbacks::{self, Command, SubscriptionId};
+use state_machine::{
+    callbacks,
+    callbacks::{Command, SubscriptionId},
+};
 
 use crate::{
     Callbacks,

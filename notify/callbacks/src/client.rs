@@ -7,8 +7,9 @@ use std::{
     time::Duration,
 };
 
-use gateway::{Reloadable, auth::Keys, im::wire::pb};
-use log_client::LogClient;
+use im_core::wire::pb;
+use platform_auth::{Keys, Reloadable};
+use platform_log::LogClient;
 use reqwest::{
     Response,
     header::{AUTHORIZATION, CONTENT_TYPE},
@@ -113,7 +114,7 @@ impl Client {
         let body = Value::Object(fields).to_string();
         let api_key = self.api_key.get();
         let api_key = Some(api_key.as_str()).filter(|key| !key.is_empty());
-        let token = notify::sign(&self.keys, api_key, body.as_bytes(), now)
+        let token = platform_outbound::sign(&self.keys, api_key, body.as_bytes(), now)
             .map_err(|error| Failure(format!("callbacks.api_key cannot sign: {error}")))?;
         let request = self.http()?.post(url.clone()).header(AUTHORIZATION, token);
         Ok(request.header(CONTENT_TYPE, "application/webhook+json").body(body).send().await?)

@@ -3,9 +3,9 @@
 use std::{collections::BTreeSet, fmt, ops::RangeInclusive, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
-use gateway::im::review::Kind as RequestKind;
+use im_server::review::Kind as RequestKind;
 use serde::{Deserialize, Serialize};
-use state::callbacks::{Kind as EventKind, SUBSCRIPTIONS_MAX, Terms};
+use state_machine::callbacks::{Kind as EventKind, SUBSCRIPTIONS_MAX, Terms};
 use url::Url;
 
 /// The longest name of an address.

@@ -15,8 +15,9 @@ mod wire;
 
 use std::sync::Arc;
 
-use gateway::{im::ServiceContext, rest::Endpoints};
+use im_server::ServiceContext;
 use mesh::Channel;
+use platform_http::rest::Endpoints;
 use tokio::task::JoinHandle;
 
 use self::service::Service;

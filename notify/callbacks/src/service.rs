@@ -3,16 +3,16 @@
 use std::{fmt, sync::Arc};
 
 use futures_util::future::BoxFuture;
-use gateway::im::{
+use im_core::wire::pb;
+use im_server::{
     ServiceContext,
     review::{Kind, Reviewer, Subject},
-    wire::pb,
 };
 use proto::{
     error::NodeError,
     im::{DeviceId, UserId},
 };
-use state::callbacks::PresenceChange;
+use state_machine::callbacks::PresenceChange;
 
 use crate::{after::After, before::Before, client::Client, config::Addresses, wire::Wire};
 

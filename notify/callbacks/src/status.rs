@@ -3,11 +3,11 @@
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
-use gateway::im::wire::pb::{self, Json as _};
-use log_client::LogClient;
+use im_core::wire::{pb, pb::Json as _};
 use mesh::{Channel, Mesh, NodeStream};
+use platform_log::LogClient;
 use proto::{error::NodeError, id::NodeId};
-use state::callbacks::{self, Subscription};
+use state_machine::{callbacks, callbacks::Subscription};
 use tokio::{sync::mpsc, time::timeout};
 
 use crate::{client::CALLS_MAX, service::Service};

@@ -1,6 +1,7 @@
 //! Messages as a back end sees them: the JSON of the REST API, with links to their files.
 
-use gateway::im::{Chat, links::Links, requests::output, wire::pb};
+use im_core::{links::Links, requests::output, wire::pb};
+use im_server::Chat;
 use proto::{
     im::{Body, ClientKey, Content, Message, MessageOptions, Sequence},
     time::LogTime,

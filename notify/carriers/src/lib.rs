@@ -6,8 +6,8 @@
 //! no carrier and does not match receipts to messages.
 //!
 //! ```no_run
-//! # use sms_carriers::{Carrier, CarrierConfig, Submission};
-//! # async fn run(config: CarrierConfig) -> Result<(), sms_carriers::ConfigError> {
+//! # use notify_carriers::{Carrier, CarrierConfig, Submission};
+//! # async fn run(config: CarrierConfig) -> Result<(), notify_carriers::ConfigError> {
 //! let (link, mut reports) = Carrier::new(&config)?.connect();
 //! let outcome = link.submit(Submission::new("m1", "+4915112345678", "Hello")).await;
 //! while let Some((report, ack)) = reports.recv().await {

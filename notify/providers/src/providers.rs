@@ -2,7 +2,7 @@
 
 use std::{fmt, sync::Arc};
 
-use gateway_core::auth::Keys;
+use platform_auth::Keys;
 use proto::time::LogTime;
 
 use crate::{

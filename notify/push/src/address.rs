@@ -1,15 +1,13 @@
 //! Conversion between the stored form of an address and the providers' form.
 
-use push_providers::{self as providers, ApnsTarget, Environment, Target, Vendor};
-use state::push::{Address, ApnsAddress, Kind, Subscription};
+use notify_providers as providers;
+use notify_providers::{ApnsTarget, Environment, Target, Vendor};
+use state_machine::push::{Address, ApnsAddress, Kind, Subscription};
 
 /// The stored form.
 pub(crate) fn stored(target: Target) -> Address {
-    let subscription = |providers::Subscription { endpoint, p256dh, auth, page }| Subscription {
-        endpoint,
-        p256dh: p256dh.to_vec(),
-        auth,
-        page,
+    let subscription = |notify_providers::Subscription { endpoint, p256dh, auth, page }| {
+        Subscription { endpoint, p256dh: p256dh.to_vec(), auth, page }
     };
     match target {
         Target::WebPush(to) => Address::WebPush(subscription(to)),
@@ -20,16 +18,22 @@ pub(crate) fn stored(target: Target) -> Address {
         }
         Target::Fcm(token) => Address::Fcm(token),
         Target::Webhook(Vendor::Other, token) => Address::Webhook { vendor: String::new(), token },
-        Target::Webhook(vendor, token) => {
-            Address::Webhook { vendor: providers::Kind::Webhook(vendor).name().to_owned(), token }
-        }
+        Target::Webhook(vendor, token) => Address::Webhook {
+            vendor: notify_providers::Kind::Webhook(vendor).name().to_owned(),
+            token,
+        },
     }
 }
 
 /// The providers' form; `None` for an address that a later program stored.
 pub(crate) fn sendable(address: Address) -> Option<Target> {
     let subscription = |Subscription { endpoint, p256dh, auth, page }| {
-        Some(providers::Subscription { endpoint, p256dh: p256dh.try_into().ok()?, auth, page })
+        Some(notify_providers::Subscription {
+            endpoint,
+            p256dh: p256dh.try_into().ok()?,
+            auth,
+            page,
+        })
     };
     Some(match address {
         Address::WebPush(to) => Target::WebPush(subscription(to)?),
@@ -54,19 +58,19 @@ pub(crate) const fn environment(is_sandbox: bool) -> Environment {
 /// The vendor of a name, which may be empty.
 pub(crate) fn vendor(name: &str) -> Option<Vendor> {
     match name.parse() {
-        Ok(providers::Kind::Webhook(vendor)) => Some(vendor),
+        Ok(notify_providers::Kind::Webhook(vendor)) => Some(vendor),
         Ok(_) | Err(_) => name.is_empty().then_some(Vendor::Other),
     }
 }
 
 /// The providers' name for a kind.
-pub(crate) const fn provider_kind(kind: Kind, vendor: Vendor) -> providers::Kind {
+pub(crate) const fn provider_kind(kind: Kind, vendor: Vendor) -> notify_providers::Kind {
     match kind {
-        Kind::WebPush => providers::Kind::WebPush,
-        Kind::UnifiedPush => providers::Kind::UnifiedPush,
-        Kind::Apns => providers::Kind::Apns,
-        Kind::Fcm => providers::Kind::Fcm,
-        Kind::Webhook => providers::Kind::Webhook(vendor),
+        Kind::WebPush => notify_providers::Kind::WebPush,
+        Kind::UnifiedPush => notify_providers::Kind::UnifiedPush,
+        Kind::Apns => notify_providers::Kind::Apns,
+        Kind::Fcm => notify_providers::Kind::Fcm,
+        Kind::Webhook => notify_providers::Kind::Webhook(vendor),
     }
 }
 

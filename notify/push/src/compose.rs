@@ -3,8 +3,8 @@
 use std::{sync::Mutex, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use gateway::secret::Secret;
-use im::ChatRows;
+use notify_providers::{Action, Alert, Event, Notification, Preview};
+use platform_auth::secret::Secret;
 use proto::{
     im::{
         Answer, Body, Content, ConversationId, Query, QueryKind, Sequence, UserId,
@@ -13,8 +13,11 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use push_providers::{Action, Alert, Event, Notification, Preview};
-use state::push::{self, Kind, TargetId};
+use state_chat::ChatRows;
+use state_machine::{
+    push,
+    push::{Kind, TargetId},
+};
 
 use crate::{
     address,
@@ -29,7 +32,7 @@ use crate::{
 pub(crate) struct Composed {
     pub(crate) id: TargetId,
     pub(crate) kind: Kind,
-    pub(crate) target: push_providers::Target,
+    pub(crate) target: notify_providers::Target,
     pub(crate) registered_at: LogTime,
     pub(crate) notification: Notification,
 }
@@ -229,7 +232,7 @@ impl Composer<'_> {
     }
 
     fn query(&self, kind: QueryKind) -> Option<Answer> {
-        im::query(self.rows, self.now, &Query { viewer: None, kind }).ok()
+        state_chat::query(self.rows, self.now, &Query { viewer: None, kind }).ok()
     }
 
     /// 22 characters, which fit Web Push's `Topic` and `apns-collapse-id`. They differ between

@@ -2,7 +2,7 @@
 
 use std::{ops::RangeInclusive, time::Duration};
 
-use push_providers::Preview;
+use notify_providers::Preview;
 use serde::{Deserialize, Serialize};
 
 /// The section `[push]`. All nodes should have the same.
@@ -21,7 +21,7 @@ pub struct Config {
     pub ttl_s: u64,
     /// The push services.
     #[serde(flatten)]
-    pub providers: push_providers::Config,
+    pub providers: notify_providers::Config,
 }
 
 /// Why the section is invalid.
@@ -37,7 +37,7 @@ pub enum ConfigError {
     },
     /// A provider's key is invalid.
     #[error(transparent)]
-    Provider(#[from] push_providers::ConfigError),
+    Provider(#[from] notify_providers::ConfigError),
 }
 
 /// The part of the configuration that decides who is told what, and when.
@@ -58,7 +58,7 @@ impl Default for Config {
             active_delay_s: 30,
             group_interval_s: 300,
             ttl_s: 86_400,
-            providers: push_providers::Config::default(),
+            providers: notify_providers::Config::default(),
         }
     }
 }

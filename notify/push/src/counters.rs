@@ -1,7 +1,7 @@
 //! The metrics of push.
 
 use metrics::{Counter, counter, gauge};
-use state::push::Kind;
+use state_machine::push::Kind;
 
 /// Why a device got no push.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ impl Skip {
 /// Makes every series exist.
 pub(crate) fn register() {
     for kind in Kind::ALL {
-        push_providers::Outcome::NAMES.iter().for_each(|name| requests(kind, name).increment(0));
+        notify_providers::Outcome::NAMES.iter().for_each(|name| requests(kind, name).increment(0));
     }
     Skip::ALL.iter().for_each(|skip| skip.count(0));
     overflows().increment(0);

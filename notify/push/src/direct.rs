@@ -1,15 +1,15 @@
 //! Pushes that somebody asks for: calls and tests.
 
-use gateway::secret::Secret;
-use im::ChatRows;
+use notify_providers::{Action, Alert, Event};
+use platform_auth::secret::Secret;
 use proto::{
     im::{ConversationId, DeviceId, UserId},
     store::View,
     time::LogTime,
 };
-use push_providers::{Action, Alert, Event};
 use serde::{Deserialize, Serialize};
-use state::push::{self, Target};
+use state_chat::ChatRows;
+use state_machine::{push, push::Target};
 
 use crate::{
     compose::{Composed, Composer},
@@ -89,7 +89,7 @@ impl Call {
             return None;
         }
         let conversation = ConversationId::between(&id.user, &self.caller).ok();
-        let call = push_providers::Call {
+        let call = notify_providers::Call {
             id: self.id.clone(),
             video: self.is_video,
             data: self.data.clone(),

@@ -1,8 +1,8 @@
 //! Offline push: decides which devices to notify, and sends for the whole cluster. The protocols of
-//! the push services are in `push-providers`, and the rows in [`state::push`].
+//! the push services are in `push-providers`, and the rows in [`state_machine::push`].
 //!
 //! # The way of a message
-//! 1. One node holds the job [`state::push::Dispatch`]. A message makes a *round* of its
+//! 1. One node holds the job [`state_machine::push::Dispatch`]. A message makes a *round* of its
 //!    conversation due there, after a delay in which it may be read.
 //! 2. The planner reads the members' cursors, targets and settings, and names candidates.
 //! 3. The holder drops those whose device shows the notification already or answers a ping.
@@ -42,8 +42,9 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use gateway::{im::ServiceContext, rest::Endpoints};
-use log_client::jobs::Runner;
+use im_server::ServiceContext;
+use platform_http::rest::Endpoints;
+use platform_log::jobs::Runner;
 use tokio_util::sync::CancellationToken;
 
 pub use self::{

@@ -6,7 +6,7 @@ use proto::{
     im::{ConversationId, Sequence, UserId},
     time::LogTime,
 };
-use state::push::{Kind, Target, TargetId};
+use state_machine::push::{Kind, Target, TargetId};
 
 use crate::{address, unread::Badge};
 

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use gateway::Error;
 use mesh::{Channel, NodeStream};
+use platform_http::Error;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
     im::UserId,
 };
 use serde::{Deserialize, Serialize};
-use state::{jobs::Job, push::Dispatch};
+use state_machine::{jobs::Job, push::Dispatch};
 use tokio::{
     task::JoinSet,
     time::{Instant, sleep, timeout},

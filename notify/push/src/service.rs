@@ -2,14 +2,12 @@
 
 use std::{ops::Deref, sync::Arc};
 
-use gateway::{
-    Error, Reloadable,
-    im::{DeviceProber, ServiceContext},
-    secret::Secret,
-};
+use im_server::{DeviceProber, ServiceContext};
+use notify_providers::{Providers, Setup};
+use platform_auth::{Reloadable, secret::Secret};
+use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
-use push_providers::{Providers, Setup};
-use state::push::{self, Command};
+use state_machine::{push, push::Command};
 use tokio::sync::Mutex;
 
 use crate::{Config, ConfigError, mint};

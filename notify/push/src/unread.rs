@@ -6,11 +6,11 @@ use std::{
     time::Duration,
 };
 
-use im::{ChatRows, Unread};
 use proto::{
     im::{ConversationId, Entity, Event, UserId},
     time::LogTime,
 };
+use state_chat::{ChatRows, Unread};
 
 /// With fewer conversations, a user's badge is counted from the rows each time.
 const KEPT_FROM_CONVERSATIONS: usize = 16;

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
+use notify_carriers::CarrierConfig;
 use serde::{Deserialize, Serialize};
-use sms_carriers::CarrierConfig;
-use state::sms::Kind;
+use state_machine::sms::Kind;
 
 use crate::setup::Setup;
 
@@ -176,7 +176,7 @@ pub enum ConfigError {
     },
     /// A carrier's table.
     #[error(transparent)]
-    Carrier(#[from] sms_carriers::ConfigError),
+    Carrier(#[from] notify_carriers::ConfigError),
 }
 
 pub(crate) fn require(

@@ -1,6 +1,6 @@
 //! The countries that SMS can go to, and their time zones.
 
-use state::sms::Country;
+use state_machine::sms::Country;
 
 const TABLE: &str = include_str!("time_zones.txt");
 

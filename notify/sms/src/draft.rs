@@ -7,9 +7,9 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state::sms::{
-    Digest, Kind, NewMessage,
-    catalog::{self, Catalog, Entry},
+use state_machine::sms::{
+    Digest, Kind, NewMessage, catalog,
+    catalog::{Catalog, Entry},
 };
 
 use crate::{keys::Content, language, number::PhoneNumber, routing, setup::Setup, text};

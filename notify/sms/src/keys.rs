@@ -4,10 +4,10 @@
 
 use std::{collections::BTreeMap, net::IpAddr};
 
-use gateway::secret::Secret;
+use platform_auth::secret::Secret;
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
-use state::sms::{
+use state_machine::sms::{
     Digest, Recipient,
     codes::{Proof, Purpose},
     phones::NewPhone,

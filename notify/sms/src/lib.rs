@@ -1,8 +1,8 @@
 //! SMS: templates, routing between carriers, budgets and verification codes.
 //!
-//! Any node turns requests into commands of [`state::sms`]. One node holds the dispatch job: it
-//! claims what is due, submits it through `sms-carriers`, and records what the carriers say.
-//! Numbers, texts and codes are readable only here, in memory, and are never logged.
+//! Any node turns requests into commands of [`state_machine::sms`]. One node holds the dispatch
+//! job: it claims what is due, submits it through `sms-carriers`, and records what the carriers
+//! say. Numbers, texts and codes are readable only here, in memory, and are never logged.
 //!
 //! | module | job |
 //! |---|---|
@@ -37,14 +37,12 @@ mod text;
 use std::sync::Arc;
 
 use axum::extract::FromRef;
-use gateway::{
-    Error, Reloadable,
-    im::{Chat, ServiceContext},
-    rest::Endpoints,
-};
-use log_client::jobs::Runner;
+use im_server::{Chat, ServiceContext};
+use platform_auth::Reloadable;
+use platform_http::{Error, rest::Endpoints};
+use platform_log::jobs::Runner;
 use proto::{error::ErrorCode, level::Level, store::View};
-use state::{
+use state_machine::{
     jobs::Jobs,
     sms::{Command, Dispatch, Output},
 };
@@ -147,7 +145,7 @@ impl Sms {
     }
 
     async fn submit(&self, command: &Command) -> Result<Output, Error> {
-        self.context.submit::<state::sms::Sms>(command).await
+        self.context.submit::<state_machine::sms::Sms>(command).await
     }
 
     /// Reads rows with everything that any node has acknowledged.

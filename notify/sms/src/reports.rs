@@ -1,7 +1,7 @@
 //! What carriers say, as the log records it.
 
-use sms_carriers::{Fault, Inbound, ReceiptState};
-use state::sms::{Answer, AttemptId, Cause, Outcome, Receipt, Report};
+use notify_carriers::{Fault, Inbound, ReceiptState};
+use state_machine::sms::{Answer, AttemptId, Cause, Outcome, Receipt, Report};
 
 use crate::{number::PhoneNumber, setup::Setup};
 
@@ -28,8 +28,8 @@ const STOP_WORDS: [&str; 17] = [
 ];
 const START_WORDS: [&str; 2] = ["start", "unstop"];
 
-pub(crate) fn answer(attempt: AttemptId, outcome: sms_carriers::Outcome) -> Report {
-    use sms_carriers::Outcome as Told;
+pub(crate) fn answer(attempt: AttemptId, outcome: notify_carriers::Outcome) -> Report {
+    use notify_carriers::Outcome as Told;
     let not_sent = |cause, error| (Outcome::NotSent(cause), Vec::new(), error);
     let (outcome, ids, error) = match outcome {
         Told::Accepted { ids } => (Outcome::Accepted, ids, String::new()),
@@ -45,17 +45,17 @@ pub(crate) fn answer(attempt: AttemptId, outcome: sms_carriers::Outcome) -> Repo
 pub(crate) fn of_carrier(
     setup: &Setup,
     carrier: &str,
-    report: sms_carriers::Report,
+    report: notify_carriers::Report,
 ) -> Vec<Report> {
     match report {
-        sms_carriers::Report::Receipt(receipt) => {
+        notify_carriers::Report::Receipt(receipt) => {
             Vec::from_iter(of_receipt(setup, carrier, receipt))
         }
-        sms_carriers::Report::Inbound(inbound) => of_reply(setup, &inbound).unwrap_or_default(),
+        notify_carriers::Report::Inbound(inbound) => of_reply(setup, &inbound).unwrap_or_default(),
     }
 }
 
-fn of_receipt(setup: &Setup, carrier: &str, receipt: sms_carriers::Receipt) -> Option<Report> {
+fn of_receipt(setup: &Setup, carrier: &str, receipt: notify_carriers::Receipt) -> Option<Report> {
     let failure = match receipt.state {
         ReceiptState::Pending => return None,
         ReceiptState::Delivered => None,
@@ -97,9 +97,9 @@ fn of_reply(setup: &Setup, inbound: &Inbound) -> Option<Vec<Report>> {
 
 #[cfg(test)]
 mod tests {
+    use notify_carriers::Inbound;
     use serde_json::json;
-    use sms_carriers::Inbound;
-    use state::sms::Report;
+    use state_machine::sms::Report;
 
     use super::of_reply;
     use crate::setup::tests::setup;

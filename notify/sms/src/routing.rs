@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use state::sms::{Attempt, Cause, Country, Fallback, Kind, Progress};
+use state_machine::sms::{Attempt, Cause, Country, Fallback, Kind, Progress};
 
 /// Traffic that a carrier takes.
 #[derive(Clone, Debug)]
@@ -60,7 +60,7 @@ pub(crate) fn choose<'a>(
 mod tests {
     use proto::time::LogTime;
     use serde_json::json;
-    use state::sms::{Attempt, Cause, Country, Fallback, Kind, Progress};
+    use state_machine::sms::{Attempt, Cause, Country, Fallback, Kind, Progress};
 
     use super::{choose, order};
     use crate::setup::tests::setup;

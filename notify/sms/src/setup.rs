@@ -5,8 +5,8 @@ use std::{
     time::Duration,
 };
 
-use sms_carriers::Carrier;
-use state::sms::{
+use notify_carriers::Carrier;
+use state_machine::sms::{
     Charge, Country,
     limits::{WINDOW_COUNT_MAX, Window},
 };
@@ -98,7 +98,7 @@ impl Setup {
     pub(crate) fn price(&self, route: &Route, country: Country, text: &str) -> (u8, Charge) {
         let parts = match self.carrier(&route.carrier) {
             Some(carrier) => carrier.count_parts(text),
-            None => sms_carriers::count_parts(text),
+            None => notify_carriers::count_parts(text),
         };
         let parts = u8::try_from(parts).unwrap_or(u8::MAX);
         let (total_max, country_max) = (self.daily_budget, self.budgets.get(&country).copied());

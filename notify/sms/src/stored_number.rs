@@ -2,7 +2,7 @@
 //! cannot be converted, so every spelling is looked up.
 
 use proto::{level::Level, store::View};
-use state::sms::{opt_outs, phones};
+use state_machine::sms::{opt_outs, phones};
 
 use crate::{keys::Keys, number::PhoneNumber, numbering_plan};
 
@@ -51,12 +51,12 @@ mod tests {
         store::{Batch, Memory},
         time::LogTime,
     };
-    use state::{
+    use state_machine::{
         Domain, Machine,
         chat::Chat,
         sms::{
-            Command, Sms,
-            phones::{self, Authority, Binding},
+            Command, Sms, phones,
+            phones::{Authority, Binding},
         },
     };
 
@@ -64,7 +64,7 @@ mod tests {
     use crate::{keys::Keys, number::PhoneNumber};
 
     fn apply<D: Domain>(rows: &mut Memory, command: &D::Command) {
-        let command = state::encode::<D>(command).unwrap();
+        let command = state_machine::encode::<D>(command).unwrap();
         let mut changes = Batch::new();
         Machine::default().apply(&*rows, LogTime(1), Level::MAX, &command, &mut changes).unwrap();
         rows.write(changes);

@@ -2,9 +2,9 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use log_client::Update;
+use platform_log::Update;
 use proto::error::ErrorCode;
-use state::sms::{Country, Event, Status, counters};
+use state_machine::sms::{Country, Event, Status, counters};
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::{Sms, setup::Setup};
@@ -21,7 +21,7 @@ const REASONS: [(ErrorCode, &str); 5] = [
 const BUDGETS_EVERY: Duration = Duration::from_secs(2);
 
 pub(crate) fn register() {
-    sms_carriers::register_metrics();
+    notify_carriers::register_metrics();
     OUTCOMES.into_iter().for_each(|outcome| messages(outcome).increment(0));
     REASONS.into_iter().for_each(|(_, reason)| refusals(reason).increment(0));
     unmatched_receipts().increment(0);
@@ -36,7 +36,7 @@ pub(crate) fn count_refusal(code: ErrorCode) {
 
 /// Follows the log. Each event is counted by the node that submitted its command.
 pub(crate) async fn run(sms: &Sms) {
-    let mut updates = sms.context.log.subscribe::<state::sms::Sms>();
+    let mut updates = sms.context.log.subscribe::<state_machine::sms::Sms>();
     let (mut ticks, mut half_spent, mut may_change) =
         (interval(BUDGETS_EVERY), BTreeSet::new(), true);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

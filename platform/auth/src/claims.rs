@@ -383,7 +383,8 @@ impl VideoGrant {
         }
     }
 
-    pub(super) fn flag(&self, name: &str) -> bool {
+    /// Whether a top-level claim is `true`.
+    pub fn flag(&self, name: &str) -> bool {
         self.other.get(name).and_then(Value::as_bool).unwrap_or(false)
     }
 }

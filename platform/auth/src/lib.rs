@@ -1,7 +1,12 @@
-//! Access tokens: JWTs signed with HS256 by one of the configured API keys.
+//! API keys, the access tokens that they sign (JWTs with HS256), and the secrets that all nodes
+//! share.
 //!
 //! [`Keys::verify`] is pure: time is an argument. It is the only way to obtain [`Claims`] from
 //! untrusted input.
+//!
+//! Codemap: [`Keys`] and [`Token`]; [`KeyGrants`] what a key may sign; [`KeyHistory`] rotation;
+//! [`secret`] sealed values; [`stream_keys`] the sealed keys of egress and ingress; [`Reloadable`]
+//! settings that change while they are read.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -10,19 +15,23 @@ use proto::error::ErrorCode;
 use serde::Deserialize;
 
 mod claims;
+#[cfg(any(test, feature = "fixtures"))]
+pub mod fixtures;
 mod invalid_claim;
 mod key_grants;
 mod key_settings;
+mod reloadable;
 mod rotation;
+pub mod secret;
+pub mod stream_keys;
 #[cfg(test)]
 mod tests;
 
 pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
 pub use key_grants::{INVITED_CLAIM, KeyGrant, KeyGrants, WATCHES_CLAIM};
 pub use key_settings::{KeyGrantsError, KeySettings};
+pub use reloadable::Reloadable;
 pub use rotation::{KeyHistory, KeySnapshot};
-
-use crate::Reloadable;
 
 /// Longest token that is looked at, in bytes. It holds the largest metadata and attributes of a
 /// participant, encoded.

@@ -55,7 +55,7 @@ impl Secret {
     }
 
     /// The bytes.
-    pub(crate) const fn bytes(&self) -> &[u8] {
+    pub const fn bytes(&self) -> &[u8] {
         &self.0
     }
 

@@ -9,7 +9,7 @@ use aws_lc_rs::digest::{self, SHA256};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use proto::{egress::Target, ingress::StreamKey};
 
-use crate::{auth::Keys, secret::Secret};
+use crate::{Keys, secret::Secret};
 
 const INGRESS_PURPOSE: &str = "ingress key";
 /// Stands between the digest and the ciphertext of an ingress's key. Keys do not have it.

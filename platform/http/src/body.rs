@@ -14,13 +14,13 @@ const DISCARD_WITHIN: Duration = Duration::from_secs(2);
 
 /// The body was longer than its limit, or broke off.
 #[derive(Debug)]
-pub(crate) struct TooLarge;
+pub struct TooLarge;
 
 /// Reads a body of at most `limit` bytes.
 ///
 /// # Errors
 /// [`TooLarge`].
-pub(crate) async fn read(body: Body, limit: usize) -> Result<Bytes, TooLarge> {
+pub async fn read(body: Body, limit: usize) -> Result<Bytes, TooLarge> {
     let mut stream = body.into_data_stream();
     let mut read = Vec::new();
     while let Some(piece) = stream.next().await {

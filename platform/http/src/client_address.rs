@@ -9,16 +9,17 @@ use axum::{
 
 /// The other end of a connection.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ClientAddress {
-    pub(crate) address: SocketAddr,
+pub struct ClientAddress {
+    /// The TCP peer.
+    pub address: SocketAddr,
     /// The peer is a proxy that names the client in `X-Forwarded-For`.
-    pub(crate) is_proxy: bool,
+    pub is_proxy: bool,
 }
 
 impl ClientAddress {
     /// The client's address, the same for every endpoint. A proxy appends the address it saw, so
     /// only the last entry can be trusted.
-    pub(crate) fn client(self, headers: &HeaderMap) -> ConnectInfo<SocketAddr> {
+    pub fn client(self, headers: &HeaderMap) -> ConnectInfo<SocketAddr> {
         let forwarded = || {
             let value = headers.get_all("x-forwarded-for").iter().next_back()?;
             address_of(value.to_str().ok()?.rsplit(',').next()?.trim())

@@ -1,4 +1,4 @@
-//! Injectable wall clock. No other module of the gateway reads the system time.
+//! Injectable wall clock. No handler reads the system time.
 
 use std::{
     fmt,

@@ -1,17 +1,19 @@
-//! Gateway errors and their HTTP forms: problem details (RFC 9457), and plain text for LiveKit.
+//! Errors of requests and their HTTP forms: problem details (RFC 9457), and plain text for LiveKit.
 
 use std::{fmt, sync::Arc, time::Duration};
 
-use axum_core::response::{IntoResponse, Response};
-use http::{HeaderValue, StatusCode, header};
-use log_client::SubmitError;
+use axum::{
+    http::{HeaderValue, StatusCode, header},
+    response::{IntoResponse, Response},
+};
+use platform_auth::AuthError;
+use platform_log::SubmitError;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     im::reject::Reject,
 };
 use serde_json::json;
 
-use crate::auth::AuthError;
 pub use crate::{field_error::FieldError, status::status_of};
 
 /// Why a request was not served.

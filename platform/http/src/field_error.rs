@@ -17,7 +17,8 @@ impl FieldError {
         Self { path: place.into(), cause: cause.to_string() }
     }
 
-    pub(crate) fn here(cause: impl fmt::Display) -> Self {
+    /// A fault of the value that is being read.
+    pub fn here(cause: impl fmt::Display) -> Self {
         Self::new("", cause)
     }
 

@@ -13,13 +13,14 @@ const WAITING_MAX: usize = 1_024;
 /// Marks requests that this node decrypted. A client cannot set it.
 const TLS_HEADER: HeaderName = HeaderName::from_static("x-stoa-tls");
 
-pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+/// The bytes of a connection, plain or decrypted.
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// Who accepted a connection. Its requests carry this as an extension.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Origin {
+pub enum Origin {
     /// Another listener of this node.
     Listener(Transport),
     /// Another node's gateway.
@@ -41,7 +42,7 @@ pub enum Transport {
 }
 
 /// Replaces what a client claims about its scheme with what is known of its connection.
-pub(crate) fn mark_scheme(headers: &mut HeaderMap, origin: Option<Origin>) {
+pub fn mark_scheme(headers: &mut HeaderMap, origin: Option<Origin>) {
     let scheme = match origin {
         Some(Origin::Node) => return,
         None => return drop(headers.remove(TLS_HEADER)),
@@ -93,16 +94,13 @@ impl Handoff {
         self.send_from(Box::new(stream), client, Origin::Listener(transport))
     }
 
-    pub(crate) fn send_from(
-        &self,
-        stream: Box<dyn Stream>,
-        client: SocketAddr,
-        origin: Origin,
-    ) -> bool {
+    /// As [`Self::send`], for a connection of any origin.
+    pub fn send_from(&self, stream: Box<dyn Stream>, client: SocketAddr, origin: Origin) -> bool {
         self.sender.try_send((stream, client, origin)).is_ok()
     }
 
-    pub(crate) async fn receive(&self) -> Option<Connection> {
+    /// Waits for the next connection.
+    pub async fn receive(&self) -> Option<Connection> {
         self.receiver.lock().await.recv().await
     }
 }

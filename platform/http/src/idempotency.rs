@@ -14,7 +14,7 @@ use bytes::Bytes;
 use proto::im::id::ClientKey;
 use tokio::time::Instant;
 
-use crate::error::Error;
+use crate::Error;
 
 /// Answers that are kept at most.
 const KEPT_MAX: usize = 4_096;
@@ -24,7 +24,7 @@ const ANSWER_BYTES_MAX: usize = 16 * 1024;
 const KEPT_FOR: Duration = Duration::from_mins(10);
 
 /// Identifies a request by caller and idempotency key.
-pub(crate) type Name = [u8; 32];
+pub type Name = [u8; 32];
 
 #[derive(Debug, Default)]
 struct Entries {
@@ -34,10 +34,10 @@ struct Entries {
 
 /// Cached responses for retried requests.
 #[derive(Debug, Default)]
-pub(crate) struct IdempotencyCache(Mutex<Entries>);
+pub struct IdempotencyCache(Mutex<Entries>);
 
 /// A hash of parts, each with its length, so that no two lists of parts look alike.
-pub(crate) fn name(parts: &[&[u8]]) -> Name {
+pub fn name(parts: &[&[u8]]) -> Name {
     let mut context = digest::Context::new(&digest::SHA256);
     for part in parts {
         context.update(&part.len().to_be_bytes());
@@ -49,7 +49,7 @@ pub(crate) fn name(parts: &[&[u8]]) -> Name {
 }
 
 /// The key in the state that belongs to a request.
-pub(crate) fn key(name: &Name) -> ClientKey {
+pub fn key(name: &Name) -> ClientKey {
     let mut key = [0; 16];
     key.copy_from_slice(name.split_at(16).0);
     ClientKey(key)
@@ -57,12 +57,10 @@ pub(crate) fn key(name: &Name) -> ClientKey {
 
 impl IdempotencyCache {
     /// The answer of the first time, if there was one.
-    pub(crate) fn find(
-        &self,
-        now: Instant,
-        name: &Name,
-        request: &Name,
-    ) -> Result<Option<Bytes>, Error> {
+    ///
+    /// # Errors
+    /// The key was used for another request.
+    pub fn find(&self, now: Instant, name: &Name, request: &Name) -> Result<Option<Bytes>, Error> {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         kept.forget(now);
         match kept.answers.get(name) {
@@ -73,7 +71,7 @@ impl IdempotencyCache {
     }
 
     /// Keeps an answer.
-    pub(crate) fn keep(&self, now: Instant, name: Name, request: Name, answer: Bytes) {
+    pub fn keep(&self, now: Instant, name: Name, request: Name, answer: Bytes) {
         if answer.len() > ANSWER_BYTES_MAX {
             return;
         }
@@ -104,7 +102,7 @@ mod tests {
     use tokio::time::Instant;
 
     use super::{IdempotencyCache, KEPT_FOR, KEPT_MAX, name};
-    use crate::error::Error;
+    use crate::Error;
 
     #[test]
     fn the_same_request_gets_the_same_answer_for_a_while() {

@@ -41,10 +41,11 @@ const RESERVED: [&str; 18] = [
 
 /// Where the prefix of a request comes from.
 #[derive(Clone)]
-pub(crate) struct Settings {
-    pub(crate) configured: Arc<str>,
+pub struct Settings {
+    /// The setting `path_prefix`, without a final slash.
+    pub configured: Arc<str>,
     /// Whether `X-Forwarded-Prefix` is trusted on the plain HTTP port.
-    pub(crate) behind_proxy: bool,
+    pub behind_proxy: bool,
 }
 
 tokio::task_local! {
@@ -59,7 +60,7 @@ pub fn current() -> Arc<str> {
 }
 
 /// As [`current`], with the prefix for URLs that belong to no request.
-pub(crate) fn current_or(configured: &Arc<str>) -> Arc<str> {
+pub fn current_or(configured: &Arc<str>) -> Arc<str> {
     PREFIX.try_with(Arc::clone).unwrap_or_else(|_| Arc::clone(configured))
 }
 
@@ -88,11 +89,7 @@ fn parse(text: &str) -> Option<&str> {
 }
 
 /// Serves a request under the prefix that a trusted proxy names, or else the configured one.
-pub(crate) async fn serve(
-    State(settings): State<Settings>,
-    mut request: Request,
-    next: Next,
-) -> Response {
+pub async fn serve(State(settings): State<Settings>, mut request: Request, next: Next) -> Response {
     let configured = &settings.configured;
     let origin = request.extensions().get::<Origin>().copied();
     let is_forwarded = matches!(origin, Some(Origin::Node));
@@ -133,7 +130,7 @@ pub(crate) async fn serve(
 }
 
 /// The request with another path and the same query.
-pub(crate) fn with_path(mut request: Request, path: &str) -> Request {
+pub fn with_path(mut request: Request, path: &str) -> Request {
     let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
     if let Ok(uri) = Uri::try_from(format!("{path}{query}")) {
         *request.uri_mut() = uri;

@@ -1,6 +1,6 @@
 //! The HTTP status of each error code.
 
-use http::StatusCode;
+use axum::http::StatusCode;
 use proto::error::ErrorCode;
 
 /// The HTTP status that belongs to a code.

@@ -3,6 +3,7 @@
 use std::{fmt, ops::Deref, sync::Arc};
 
 use bytes::Bytes;
+use platform_traces::Span;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
@@ -10,9 +11,8 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state::{Domain, State};
+use state_machine::{Domain, State};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
-use traces::Span;
 
 use crate::{
     Dispatcher, Log, LogEvent, MemoryLog, Subscription,
@@ -175,7 +175,7 @@ impl LogClient {
             let message = format!("needs level {needed}, the cluster has {level}: {obstacle}");
             return Err(NodeError::new(ErrorCode::FeatureNotYet, message));
         }
-        state::encode::<D>(command).map_err(|error| {
+        state_machine::encode::<D>(command).map_err(|error| {
             tracing::error!(%error, "a command does not read back and was not proposed");
             ErrorCode::Internal.into()
         })

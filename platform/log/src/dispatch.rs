@@ -7,7 +7,7 @@ use std::{
 };
 
 use proto::error::{ErrorCode, NodeError};
-use state::{Events, State};
+use state_machine::{Events, State};
 use tokio::sync::{Notify, oneshot};
 
 use crate::{Outcome, Replica, lock, replica::Versioned};

@@ -6,10 +6,10 @@
 //! finds the leader and resends what a deposed leader lost.
 //!
 //! ```
-//! use log_client::LogClient;
+//! use platform_log::LogClient;
 //! use proto::room::{Command, RoomSettings, command::Action};
 //! use proto::{id::NodeId, time::LogTime};
-//! use state::rooms::Rooms;
+//! use state_machine::rooms::Rooms;
 //!
 //! # #[tokio::main(flavor = "current_thread")] async fn main() {
 //! let log = LogClient::in_memory(NodeId(1), || LogTime(0));

@@ -7,7 +7,7 @@ use proto::{
     store::{Batch, View},
     time::LogTime,
 };
-use state::{Applied, Machine, RestoreError, State, Unreadable};
+use state_machine::{Applied, Machine, RestoreError, State, Unreadable};
 
 use crate::lock;
 

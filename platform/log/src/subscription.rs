@@ -7,7 +7,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use state::{Domain, State};
+use state_machine::{Domain, State};
 use tokio::sync::Notify;
 
 use crate::{

@@ -10,7 +10,7 @@ use proto::{
     room::{Command, Reject, RoomSettings, command::Action},
     time::LogTime,
 };
-use state::rooms::{RoomTransactions, Rooms};
+use state_machine::rooms::{RoomTransactions, Rooms};
 
 use crate::{LogClient, MemoryLog, SubmitError, Subscription, Update, subscription::BACKLOG_MAX};
 

@@ -7,7 +7,7 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use state::Tick;
+use state_machine::Tick;
 use tokio::time::{Interval, MissedTickBehavior, interval_at};
 
 use crate::{Dispatcher, LogClient, client::Inner};
@@ -43,7 +43,7 @@ fn due(log: &LogClient) -> Vec<Vec<u8>> {
     let mut due = Vec::new();
     // Unreadable rows stop the node.
     let _ = log.view(&mut |rows| {
-        due = state::due(&Tick { now, level, leader, reachable, state, rows });
+        due = state_machine::due(&Tick { now, level, leader, reachable, state, rows });
     });
     due
 }

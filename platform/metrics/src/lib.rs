@@ -3,6 +3,7 @@
 //!
 //! Names follow Prometheus' conventions: base units, and `_total` on counters only. A released
 //! name that is replaced here stays as an alias in the node's telemetry.
+#![no_std]
 
 /// The type of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

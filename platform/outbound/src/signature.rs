@@ -2,7 +2,7 @@
 
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use gateway_core::auth::{Keys, SignError, Token};
+use platform_auth::{Keys, SignError, Token};
 use proto::time::LogTime;
 
 /// How long a signature is valid.

@@ -2,10 +2,10 @@
 
 use anyhow::Result;
 use aws_lc_rs::digest::{SHA256, digest};
-use log_client::LogClient;
+use platform_log::LogClient;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
 use rustls::{crypto::aws_lc_rs::sign::any_supported_type, sign::CertifiedKey};
-use state::{
+use state_machine::{
     certificates::{AcmeOrder, Challenge, Progress},
     jobs::{Job, JobKind as _},
 };

@@ -9,7 +9,7 @@ use hyper::{
     service::service_fn,
 };
 use hyper_util::rt::TokioIo;
-use log_client::LogClient;
+use platform_log::LogClient;
 use tokio::{
     net::{TcpListener, TcpStream},
     task::JoinSet,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
-use log_client::LogClient;
+use platform_log::LogClient;
 use rustls::{
     server::{ClientHello, ResolvesServerCert},
     sign::CertifiedKey,

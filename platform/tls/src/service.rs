@@ -8,10 +8,10 @@ use std::{
 };
 
 use anyhow::{Context as _, Result};
-use log_client::LogClient;
 use mesh::Mesh;
+use platform_log::LogClient;
 use rustls::{ServerConfig, crypto::aws_lc_rs::default_provider};
-use state::certificates::Certificates;
+use state_machine::certificates::Certificates;
 use tokio::{net::TcpListener, sync::watch, task::spawn_blocking, time::sleep};
 
 use crate::{

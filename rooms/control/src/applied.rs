@@ -1,10 +1,6 @@
 //! Handlers for applied log commands and their events.
 
-use gateway_core::{
-    livekit::data,
-    node_api::{Answer, Joined, Leave, NodeError, Reply, SessionEvent},
-};
-use log_client::Update;
+use platform_log::Update;
 use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::{Delivery, Mid},
@@ -15,8 +11,12 @@ use proto::{
     },
     time::LogTime,
 };
+use rooms_signal::{
+    livekit::data,
+    node_api::{Answer, Joined, Leave, NodeError, Reply, SessionEvent},
+};
 use sfu_shard::api::Command as ShardCommand;
-use state::rooms::{RoomEvent, Rooms};
+use state_machine::rooms::{RoomEvent, Rooms};
 
 use super::{
     Continuation, Control, InjectedTrackSender, ingress, media,
@@ -134,7 +134,7 @@ impl Control {
     pub(super) fn open_session(
         &mut self,
         at: LogTime,
-        join: gateway_core::node_api::Join,
+        join: rooms_signal::node_api::Join,
         (sid, reply): (ParticipantSid, Reply<Joined>),
         feeds: InjectedTrackSender,
     ) {

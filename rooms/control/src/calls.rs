@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use gateway_core::{
-    auth::LEEWAY_S,
-    node_api::{Answer, Call, NodeError, Reply, SessionEvent},
-};
+use platform_auth::LEEWAY_S;
 use proto::{
     error::{ErrorCode, Retry},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
@@ -16,6 +13,7 @@ use proto::{
     },
     time::LogTime,
 };
+use rooms_signal::node_api::{Answer, Call, NodeError, Reply, SessionEvent};
 
 use super::{Continuation, Control, other_nodes::DataMessage};
 use crate::mint;

@@ -5,13 +5,13 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use gateway_core::node_api::{Reply, SessionEvent};
 use proto::{
     id::{ParticipantSid, RoomName},
     level::Level,
     room::LeaveReason,
     time::LogTime,
 };
+use rooms_signal::node_api::{Reply, SessionEvent};
 
 use super::{Control, session::Activation};
 

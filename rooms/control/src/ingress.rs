@@ -3,12 +3,12 @@
 //! An ingress participant is a session without a peer. Its ingress worker injects packets into a
 //! media thread; otherwise it is an ordinary session.
 
-use gateway_core::node_api::{Join, Joined, Message, Reply};
 use proto::{
     id::{ParticipantSid, ShardId, TrackKey},
     media::{MediaKind, Mid},
     room::Publication,
 };
+use rooms_signal::node_api::{Join, Joined, Message, Reply};
 use sfu_shard::api::Command as ShardCommand;
 use tokio::sync::mpsc;
 

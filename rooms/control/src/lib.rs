@@ -33,13 +33,8 @@ mod track_timeout;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gateway_core::{
-    Reloadable,
-    im::open_rooms::OpenRooms,
-    node_api::{Answer, Join, Joined, Leave, Migration, Reply, Request, RoomPolicy, SessionEvent},
-};
-use log_client::{LogClient, Subscription};
-use notify::Webhooks;
+use platform_auth::Reloadable;
+use platform_log::{LogClient, Subscription};
 use proto::{
     id::{Identity, NodeId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     media::{Codec, Mid},
@@ -49,8 +44,13 @@ use proto::{
     },
     time::LogTime,
 };
+use rooms_signal::{
+    node_api::{Answer, Join, Joined, Leave, Migration, Reply, Request, RoomPolicy, SessionEvent},
+    open_rooms::OpenRooms,
+};
+use rooms_webhooks::Webhooks;
 use sfu_shard::ShardHandle;
-use state::rooms::{RoomTransactions, Rooms};
+use state_machine::rooms::{RoomTransactions, Rooms};
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,
@@ -298,7 +298,7 @@ impl Control {
     }
 
     /// The rooms, never ahead of the events that were handled.
-    fn rooms(&self) -> &rooms::Rooms {
+    fn rooms(&self) -> &state_rooms::Rooms {
         &self.updates.state().rooms
     }
 

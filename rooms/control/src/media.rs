@@ -218,7 +218,7 @@ impl Control {
 }
 
 /// How a session's peer is to be opened.
-pub(super) fn peer_config(join: &gateway_core::node_api::Join) -> PeerConfig {
+pub(super) fn peer_config(join: &rooms_signal::node_api::Join) -> PeerConfig {
     PeerConfig {
         mode: if join.single_pc { PeerMode::Single } else { PeerMode::Dual },
         codecs: join.codecs.clone(),

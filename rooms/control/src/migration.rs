@@ -2,7 +2,6 @@
 
 use std::{collections::VecDeque, time::Duration};
 
-use gateway_core::node_api::{ClientState, Joined, Migration, Reply, SessionEvent};
 use proto::{
     id::{ParticipantSid, RoomName},
     level::Level,
@@ -13,6 +12,7 @@ use proto::{
     },
     time::LogTime,
 };
+use rooms_signal::node_api::{ClientState, Joined, Migration, Reply, SessionEvent};
 use sfu_shard::api::Command as ShardCommand;
 
 use super::{

@@ -6,7 +6,6 @@
 
 use std::collections::BTreeMap;
 
-use gateway_core::node_api::{Answer, Moved, NodeError, Reply, SessionEvent};
 use proto::{
     id::{Identity, ParticipantSid, RoomName},
     level::Level,
@@ -17,7 +16,8 @@ use proto::{
         event::EventKind,
     },
 };
-use state::rooms::RoomEvent;
+use rooms_signal::node_api::{Answer, Moved, NodeError, Reply, SessionEvent};
+use state_machine::rooms::RoomEvent;
 
 use super::{
     Continuation, Control,
@@ -126,7 +126,7 @@ impl Control {
         reply: Reply<Answer>,
         refusal: NodeError,
     ) {
-        let leave = gateway_core::node_api::Leave { reason: LeaveReason::Removed, rejoin: false };
+        let leave = rooms_signal::node_api::Leave { reason: LeaveReason::Removed, rejoin: false };
         self.drop_session(&moving.from, Some(leave));
         let _ = reply.send(Err(refusal));
     }

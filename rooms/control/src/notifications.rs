@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gateway_core::node_api::{SessionEvent, Speaker};
 use proto::{
     egress::{Egress, EgressState},
     grant::Permission,
@@ -11,6 +10,7 @@ use proto::{
     room::{LeaveReason, Participant, Room},
     time::LogTime,
 };
+use rooms_signal::node_api::{SessionEvent, Speaker};
 
 use super::{Control, track_timeout::as_seen};
 

@@ -2,9 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use gateway_core::node_api::{
-    Join, Joined, Message, NodeError, Pc, PublishIntent, Reply, Request, SessionEvent, Simulation,
-};
 use proto::{
     error::ErrorCode,
     grant::Grant,
@@ -16,6 +13,9 @@ use proto::{
         model::{Audience, TrackAccess},
     },
     unit::Bitrate,
+};
+use rooms_signal::node_api::{
+    Join, Joined, Message, NodeError, Pc, PublishIntent, Reply, Request, SessionEvent, Simulation,
 };
 use sfu_shard::api::Command as ShardCommand;
 

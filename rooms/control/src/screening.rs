@@ -1,6 +1,6 @@
 //! The senders of room commands, by which the log client screens what clients have filled.
 
-use log_client::{CommandSender, Screening};
+use platform_log::{CommandSender, Screening};
 use proto::room::{
     Command,
     command::{Action, ParticipantAction},

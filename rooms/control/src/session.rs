@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gateway_core::node_api::SessionEvent;
 use proto::{
     id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackSid},
     media::{MediaKind, Mid, ViewSettings},
     room::{Publication, command::TokenDates},
     time::LogTime,
 };
+use rooms_signal::node_api::SessionEvent;
 use sfu_shard::Flow;
 use tokio::sync::mpsc;
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use gateway_core::node_api::{Section, SessionEvent, Speaker};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     media::{Codec, ConnectionQuality, Delivery},
     room::{LeaveReason, command::ParticipantAction},
 };
+use rooms_signal::node_api::{Section, SessionEvent, Speaker};
 use sfu_shard::{
     Flow,
     api::{Command as ShardCommand, Event, SpeakerChange},

@@ -4,11 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use live_core::worker_protocol::TrackInfo;
 use proto::{
     grant::ParticipantKind,
     id::{Identity, RoomName, TrackKey},
-    media::{MediaKind, Quality},
+    media::{MediaKind, Quality, TrackInfo},
     room::{Participant, Publication},
 };
 use sfu_shard::api::{Command as ShardCommand, TapBurst, TapId};

@@ -4,11 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use notify::WebhookKind;
 use proto::{
     id::{ParticipantSid, RoomName, TrackKey, TrackSid},
     room::Participant,
 };
+use rooms_webhooks::WebhookKind;
 
 use super::Control;
 

@@ -1,24 +1,12 @@
-//! Test fixtures, shared with the tests of the `gateway` crate.
+//! The rooms and participants of tests, also of those in other crates.
 
+use platform_auth::fixtures::NOW_S;
 use proto::{
     id::{Identity, ParticipantSid, RoomName, RoomSid, TrackSid},
     media::{Codec, MediaKind, Source},
     room::{Participant, ParticipantState, Publication, Room, RoomSettings},
     time::LogTime,
 };
-
-use crate::auth::Keys;
-
-/// The API key.
-pub const KEY: &str = "devkey";
-const SECRET: &str = "a secret of more than thirty-two bytes";
-/// The time tests begin at.
-pub const NOW_S: u64 = 1_800_000_000;
-
-/// That key alone.
-pub fn keys() -> Keys {
-    [(KEY, SECRET)].into_iter().collect()
-}
 
 /// A room with one publisher.
 pub fn room(name: &str) -> Room {

@@ -1,24 +1,17 @@
-//! Protocol core of the gateway: tokens, errors, LiveKit signalling and chat, as parsers and state
-//! machines.
+//! Signalling of rooms: LiveKit's dialect as parsers and state machines, and the interfaces between
+//! the gateway and the services behind it.
 //!
-//! It opens no socket, spawns no task and reads no clock: time is an argument, and the `gateway`
-//! crate does the I/O. Of tokio it uses the channel and instant types only.
+//! It opens no socket, spawns no task and reads no clock: time is an argument, and the gateway does
+//! the I/O.
 //!
-//! Codemap: [`auth`] tokens; [`error`] errors in each protocol's form; [`node_api`] the interface
-//! to the node; [`livekit`] room signalling; [`im`] chat; [`Reloadable`] settings that change;
-//! [`secret`] keys that all nodes share; [`stream_keys`] the sealed keys of egress and ingress.
+//! Codemap: [`livekit`] the dialect; [`node_api`] the interface to the control loop; [`streams`]
+//! that to live streams; [`web_egress`] that to page recording; [`open_rooms`] what chat knows of
+//! calls.
 
-pub mod auth;
-pub mod error;
-mod field_error;
 #[cfg(any(test, feature = "fixtures"))]
 pub mod fixtures;
-pub mod im;
 pub mod livekit;
 pub mod node_api;
-mod reloadable;
-pub mod secret;
-mod status;
-pub mod stream_keys;
-
-pub use reloadable::Reloadable;
+pub mod open_rooms;
+pub mod streams;
+pub mod web_egress;

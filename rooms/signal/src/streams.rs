@@ -1,48 +1,14 @@
-//! The configuration of egress, and the gateway's interface to the node's live streams.
+//! The gateway's interface to the node's live streams.
 
-use std::{fmt, net::IpAddr, path::PathBuf, sync::Arc};
+use std::{fmt, net::IpAddr};
 
 use axum::http::{header, request::Parts};
 use futures_util::future::BoxFuture;
-use proto::{
-    egress::command::Quota,
-    id::{NodeId, StreamName},
-};
+use platform_http::client_address;
+use proto::id::{NodeId, StreamName};
 use tokio::sync::mpsc;
 
-use crate::{
-    client_address,
-    node_api::{NodeError, ViewerMessage},
-};
-
-/// Egress and live streaming configuration.
-#[derive(Clone, Debug)]
-pub struct LiveConfig {
-    /// The RTMP port advertised to callers.
-    pub rtmp_port: u16,
-    /// Egress quota per API key.
-    pub quota: Quota,
-    /// The node's live streams; `None`: it has none.
-    pub origin: Option<Arc<dyn Origin>>,
-    /// Directory of egress logo and background images.
-    pub images: PathBuf,
-    /// The node has no program that mixes rooms.
-    pub is_mixing_disabled: bool,
-}
-
-impl Default for LiveConfig {
-    /// Port 1935; 100 egresses for each key, of any length.
-    fn default() -> Self {
-        let quota = Quota { egresses: 100, minutes: 0 };
-        Self {
-            rtmp_port: 1935,
-            quota,
-            origin: None,
-            images: PathBuf::new(),
-            is_mixing_disabled: false,
-        }
-    }
-}
+use crate::node_api::{NodeError, ViewerMessage};
 
 /// The node's live streaming origin.
 pub trait Origin: fmt::Debug + Send + Sync {
@@ -93,7 +59,8 @@ pub struct StreamClient<'a> {
 
 impl<'a> StreamClient<'a> {
     /// The client of a request, whose query holds the stream's signature.
-    pub(crate) fn of(request: &'a Parts) -> Self {
+    #[must_use]
+    pub fn of(request: &'a Parts) -> Self {
         Self {
             query: request.uri.query().unwrap_or_default(),
             referer: request.headers.get(header::REFERER).and_then(|value| value.to_str().ok()),

@@ -1,12 +1,9 @@
 //! The server API's interface to the recording of web pages.
 
-use std::sync::{Arc, Weak};
-
 use futures_util::future::BoxFuture;
 use livekit_protocol as pb;
+use platform_http::Error;
 use proto::{egress::VideoSpec, unit::Bitrate};
-
-use crate::{ApiState, Error};
 
 /// The outcome of a call.
 pub type Answer<'a, T> = BoxFuture<'a, Result<T, Error>>;
@@ -52,15 +49,4 @@ pub trait WebEgresses: Send + Sync {
         key: &'a str,
         request: &'a pb::ListEgressRequest,
     ) -> Answer<'a, Vec<pb::EgressInfo>>;
-}
-
-impl ApiState {
-    /// Serves web egress by this for as long as it exists. Only the first call counts.
-    pub fn set_web_egresses(&self, egresses: Weak<dyn WebEgresses>) {
-        self.web_egresses.get_or_init(|| egresses);
-    }
-
-    pub(crate) fn web_egresses(&self) -> Option<Arc<dyn WebEgresses>> {
-        self.web_egresses.get()?.upgrade()
-    }
 }

@@ -1,14 +1,14 @@
 //! The JSON of webhooks: LiveKit's `WebhookEvent` with Stoa's further fields, which LiveKit's
 //! receivers ignore.
 
-use gateway_core::livekit::{convert, egress, ingress, unknown_enums};
 use livekit_protocol as pb;
 use proto::{
     id::StreamName,
     recorded_file::{RecordedFile, RecordingSource},
 };
+use rooms_signal::livekit::{convert, egress, ingress, unknown_enums};
 use serde_json::{Value, json};
-use state::outbox::{Payload, Subject, Webhook, WebhookKind};
+use state_machine::outbox::{Payload, Subject, Webhook, WebhookKind};
 
 /// The body of a webhook before which `dropped` others were lost.
 pub(crate) fn encode(webhook: &Webhook, dropped: u32) -> serde_json::Result<Vec<u8>> {

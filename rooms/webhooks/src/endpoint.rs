@@ -3,14 +3,14 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
-use gateway_core::{Reloadable, auth::Keys};
-use log_client::LogClient;
+use platform_auth::{Keys, Reloadable};
+use platform_log::LogClient;
 use proto::time::LogTime;
 use reqwest::{
     StatusCode, Url,
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
-use state::outbox::{RECEIVERS_MAX, ReceiverId, Webhook};
+use state_machine::outbox::{RECEIVERS_MAX, ReceiverId, Webhook};
 
 use crate::body;
 
@@ -159,14 +159,15 @@ impl Endpoints {
     }
 
     fn sign(&self, body: &[u8], now: LogTime) -> Option<String> {
-        let signed = crate::sign(&self.keys, Some(&self.receivers.get().api_key), body, now);
+        let signed =
+            platform_outbound::sign(&self.keys, Some(&self.receivers.get().api_key), body, now);
         signed.inspect_err(|error| tracing::error!(%error, "a webhook cannot be signed")).ok()
     }
 }
 
 /// Sends one attempt in a span of its own, which the receiver gets as `traceparent`.
 async fn send_traced(request: reqwest::RequestBuilder, event: &str) -> reqwest::Result<StatusCode> {
-    let mut span = traces::Span::client("webhook");
+    let mut span = platform_traces::Span::client("webhook");
     span.set("stoa.webhook.event", event);
     let sent = request.headers(span.headers()).send().await;
     let status = sent.inspect_err(|_| span.fail("no_response"))?.status();

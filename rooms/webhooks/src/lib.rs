@@ -1,39 +1,38 @@
-//! Webhooks: the entries of [`state::outbox`] as signed `POST`s that LiveKit's receivers accept.
+//! Webhooks: the entries of [`state_machine::outbox`] as signed `POST`s that LiveKit's receivers
+//! accept.
 //!
 //! One node at a time delivers to a receiver, under a job's lease: at least once, and in order for
 //! each room. Until the receiver is registered in the cluster, which needs level 1, the same code
 //! runs over an outbox in this node's memory.
 //!
 //! Codemap: `intake` registration, and this node's events on their way into an outbox; `worker` the
-//! job of one receiver; `schedule` which room is next; `signature`; `endpoint` sending; `body` the
+//! job of one receiver; `endpoint` sending; `body` the
 //! JSON; `counters`; `mint` ids.
 
-mod address;
 mod body;
 mod counters;
 mod endpoint;
 mod intake;
 mod mint;
-pub mod schedule;
-mod signature;
 #[cfg(test)]
 mod tests;
 mod worker;
 
 use std::{sync::Arc, time::Duration};
 
-use gateway_core::auth::Keys;
-use log_client::LogClient;
+use platform_auth::Keys;
+use platform_log::LogClient;
 use proto::{
     id::StreamName,
     level::Level,
     recorded_file::RecordedFile,
     room::{Participant, Publication, Room},
 };
-pub use state::outbox::WebhookKind;
-use state::{
+pub use state_machine::outbox::WebhookKind;
+use state_machine::{
     jobs::JobKind as _,
-    outbox::{self, Delivery, Payload, ReceiverId, Subject},
+    outbox,
+    outbox::{Delivery, Payload, ReceiverId, Subject},
 };
 use tokio::{
     sync::{mpsc, oneshot},
@@ -41,16 +40,14 @@ use tokio::{
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-pub use self::{
-    address::{PrivateAddress, PublicResolver, ResolveError, has_private_host, resolve},
-    counters::WebhookCounts,
-    endpoint::{Config, Receivers, WebhookError},
-    signature::sign,
-};
 use self::{
     counters::Counters,
     endpoint::Endpoints,
     intake::{Intake, Message},
+};
+pub use self::{
+    counters::WebhookCounts,
+    endpoint::{Config, Receivers, WebhookError},
 };
 
 /// Most of this node's own events that wait for the log.

@@ -1,7 +1,7 @@
 //! The crate's only source of randomness.
 
 use proto::time::LogTime;
-use state::outbox::{Command, Payload, ReceiverId, Webhook};
+use state_machine::outbox::{Command, Payload, ReceiverId, Webhook};
 
 /// A webhook with a fresh id.
 pub(crate) fn webhook(created_at: LogTime, payload: Payload) -> Webhook {

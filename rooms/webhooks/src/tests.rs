@@ -13,9 +13,9 @@ use axum::{
     routing::post,
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use gateway_core::fixtures::{self, KEY, NOW_S};
 use livekit_protocol as pb;
-use log_client::MemoryLog;
+use platform_auth::fixtures::{KEY, NOW_S};
+use platform_log::MemoryLog;
 use proto::{
     id::NodeId,
     media::Source,
@@ -23,8 +23,9 @@ use proto::{
     room::{self, RoomSettings, command::Action},
     time::LogTime,
 };
+use rooms_signal::fixtures;
 use serde_json::{Value, json};
-use state::rooms::Rooms;
+use state_machine::rooms::Rooms;
 use tokio::{net::TcpListener, sync::Semaphore};
 
 use super::*;
@@ -104,7 +105,8 @@ fn log_at(level: Level) -> (Arc<MemoryLog>, LogClient) {
 
 fn start(urls: &[&str], log: &LogClient) -> Webhooks {
     let urls = urls.iter().map(|url| (*url).to_owned()).collect();
-    Webhooks::start(Config { urls, api_key: KEY.to_owned() }, fixtures::keys(), log).unwrap()
+    Webhooks::start(Config { urls, api_key: KEY.to_owned() }, platform_auth::fixtures::keys(), log)
+        .unwrap()
 }
 
 fn webhooks(urls: &[&str]) -> Webhooks {
@@ -143,7 +145,7 @@ async fn an_event_is_signed_over_its_body_as_receivers_check_it() {
     assert_eq!(headers["content-type"], "application/webhook+json");
     assert!(headers["user-agent"].to_str().unwrap().starts_with("stoa/"));
     let token = headers["authorization"].to_str().unwrap();
-    let claims = fixtures::keys().verify(token, NOW_S).unwrap();
+    let claims = platform_auth::fixtures::keys().verify(token, NOW_S).unwrap();
     assert_eq!((claims.key.as_str(), claims.expires_at_s), (KEY, NOW_S + 300));
     let hash = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &body);
     assert_eq!(claims.sha256, Some(STANDARD.encode(hash)));
@@ -375,15 +377,19 @@ async fn a_configuration_that_cannot_work_is_refused() {
     let (_, log) = log_at(Level::JOBS);
     let new = |url: &str, api_key: &str| {
         let config = Config { urls: vec![url.to_owned()], api_key: api_key.to_owned() };
-        Webhooks::start(config, fixtures::keys(), &log).map(drop)
+        Webhooks::start(config, platform_auth::fixtures::keys(), &log).map(drop)
     };
     assert!(matches!(new("http://a/", "stranger"), Err(WebhookError::UnknownKey)));
     for url in ["", "a", "ftp://a/", "file:///etc/passwd", "https://"] {
         assert!(matches!(new(url, KEY), Err(WebhookError::Address { index: 0 })), "{url}");
     }
     assert!(new("https://a.example/hook", KEY).is_ok());
-    assert!(Webhooks::start(Config::default(), fixtures::keys(), &log).is_ok());
+    assert!(Webhooks::start(Config::default(), platform_auth::fixtures::keys(), &log).is_ok());
     let urls = vec!["http://a/".to_owned(); outbox::RECEIVERS_MAX + 1];
-    let many = Webhooks::start(Config { urls, api_key: KEY.to_owned() }, fixtures::keys(), &log);
+    let many = Webhooks::start(
+        Config { urls, api_key: KEY.to_owned() },
+        platform_auth::fixtures::keys(),
+        &log,
+    );
     assert!(matches!(many, Err(WebhookError::TooMany)));
 }

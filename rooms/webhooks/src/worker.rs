@@ -2,14 +2,16 @@
 
 use std::{sync::Arc, time::Duration};
 
-use log_client::{
+use platform_log::{
     LogClient, Update,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
+use platform_outbound::schedule::{Schedule, Turn, TurnEnd};
 use proto::id::RoomName;
-use state::{
+use state_machine::{
     jobs::Job,
-    outbox::{self, Ack, Command, Delivery, Entry, Event, Outbox, ReceiverId},
+    outbox,
+    outbox::{Ack, Command, Delivery, Entry, Event, Outbox, ReceiverId},
 };
 use tokio::{
     sync::{mpsc, oneshot},
@@ -21,7 +23,6 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     counters::Counters,
     endpoint::{Answer, Endpoints},
-    schedule::{Schedule, Turn, TurnEnd},
 };
 
 /// Most entries of one turn, and so the most of a room that a takeover repeats.

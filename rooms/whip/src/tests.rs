@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 use proto::media::MediaKind;
 
-use super::SENDING;
-use crate::whip::{
+use crate::{
+    fixtures::SENDING,
     offer::{
         Direction, Fault, OFFER_BYTES_MAX, SECTIONS_MAX, SdpError, ice_of, parse_offer, restarted,
     },

@@ -41,7 +41,7 @@ impl Bench {
             self.at.0 += 1;
             let mut batch = Batch::new();
             for command in chunk {
-                let outcome = im::apply(&self.rows, self.at, command, &mut batch);
+                let outcome = state_chat::apply(&self.rows, self.at, command, &mut batch);
                 assert!(outcome.is_ok(), "{outcome:?}");
                 black_box(outcome).ok();
             }

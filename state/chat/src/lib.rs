@@ -24,7 +24,7 @@
 //! let mut rows = Memory::default();
 //! let mut ask = |command: Command| {
 //!     let mut batch = Batch::new();
-//!     let outcome = im::apply(&rows, LogTime(1_000), &command, &mut batch)?;
+//!     let outcome = state_chat::apply(&rows, LogTime(1_000), &command, &mut batch)?;
 //!     rows.write(batch);
 //!     Ok::<_, Reject>(outcome)
 //! };

@@ -53,7 +53,7 @@ impl Domain for Chat {
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Reply, Reject> {
-        let output = im::apply_at_level(tx.rows, tx.at, tx.level, &command, tx.batch)?;
+        let output = state_chat::apply_at_level(tx.rows, tx.at, tx.level, &command, tx.batch)?;
         if tx.level >= Level::NOTIFY {
             let change =
                 ChatChange { command: &command, reply: &output.reply, events: &output.events };
@@ -66,7 +66,7 @@ impl Domain for Chat {
     fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
         let closed = events.iter().filter(|event| matches!(event.kind, EventKind::RoomClosed(..)));
         for room in closed.filter_map(|event| LiveChatId::try_from(event.room.as_str()).ok()) {
-            if tx.level >= Level::JOBS && im::has_live_chat(tx, &room) {
+            if tx.level >= Level::JOBS && state_chat::has_live_chat(tx, &room) {
                 let policy = Policy { keep_for: Duration::ZERO, ..Policy::default() };
                 // Beyond the job limit, the live chat ends when its last member leaves.
                 let _ = Jobs::apply(tx, jobs::put::<EndLiveChat>(room.as_str(), &(), policy));
@@ -76,7 +76,7 @@ impl Domain for Chat {
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let query = Query { viewer: None, kind: QueryKind::NextDue };
-        let next = im::query(tick.rows, tick.now, &query);
+        let next = state_chat::query(tick.rows, tick.now, &query);
         if !matches!(next, Ok(Answer::NextDue(Some(due))) if due <= tick.now) {
             return Vec::new();
         }

@@ -1,4 +1,4 @@
-//! The egress domain. Its rules are in `rooms::egress`.
+//! The egress domain. Its rules are in `state_rooms::egress`.
 //!
 //! An egress is a job whose lease is part of its own row, where level 0 keeps it.
 

@@ -1,4 +1,4 @@
-//! The ingress domain. Its rules are in `rooms::ingress`.
+//! The ingress domain. Its rules are in `state_rooms::ingress`.
 
 use alloc::{boxed::Box, vec::Vec};
 

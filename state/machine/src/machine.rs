@@ -9,7 +9,7 @@ use proto::{
     store::{Batch, View},
     time::LogTime,
 };
-use rooms::RestoreError;
+use state_rooms::RestoreError;
 
 use crate::{
     DOMAINS, Domain, Events, State, Tick, Transaction, Unreadable, chat::ChatChange, domain,

@@ -6,8 +6,8 @@ use proto::{
     store::{Direction, ScanControl, View, space},
     time::LogTime,
 };
-use rooms::{RestoreError, Rooms, egress::Egresses, ingress::Ingresses};
 use serde::{Deserialize, Serialize};
+use state_rooms::{RestoreError, Rooms, egress::Egresses, ingress::Ingresses};
 
 use crate::{Transaction, callbacks::Subscriptions, jobs::JobTable, table};
 

@@ -19,7 +19,7 @@
 //! use proto::room::event::EventKind;
 //! use proto::room::{Command, Reject, RoomSettings};
 //! use proto::time::LogTime;
-//! use rooms::Rooms;
+//! use state_rooms::Rooms;
 //!
 //! let mut rooms = Rooms::new();
 //! let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };

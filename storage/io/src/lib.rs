@@ -4,11 +4,12 @@
 //! chat bring their own routes, rights and rows.
 //!
 //! Codemap: [`disk`] local files and free space; [`Bucket`] S3; [`RangeRequest`] partial and
-//! conditional responses; [`tus`] uploads.
+//! conditional responses; [`tus`] uploads; [`permissions`] who else may read files.
 
 mod bucket;
 pub mod disk;
 mod download;
+pub mod permissions;
 pub mod tus;
 
 pub use self::{

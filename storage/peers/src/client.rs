@@ -4,11 +4,11 @@ use std::{io, pin::pin, time::Duration};
 
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
-use gateway_core::error::Error;
 use mesh::{Channel, FrameReceiver, FrameSender, Mesh};
+use platform_http::Error;
 use proto::{error::ErrorCode, id::NodeId};
 use serde::{Serialize, de::DeserializeOwned};
-use storage::tus::Progress;
+use storage_io::tus::Progress;
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
     time::{sleep, timeout},

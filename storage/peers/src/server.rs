@@ -3,11 +3,11 @@
 use std::{io, sync::Arc, time::Duration};
 
 use futures_util::{StreamExt as _, stream};
-use gateway_core::error::Error;
 use mesh::{Channel, FrameReceiver, FrameSender, LinkError, Mesh, NodeStream};
+use platform_http::Error;
 use proto::id::NodeId;
 use serde::{Serialize, de::DeserializeOwned};
-use storage::tus::Progress;
+use storage_io::tus::Progress;
 use tokio::{sync::Semaphore, time::timeout};
 
 use crate::wire::{CopyFailure, Pieces, Refusal};

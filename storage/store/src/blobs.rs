@@ -1,4 +1,4 @@
-//! Blobs: the objects of the library and of recordings, with their rows in `state::blobs`.
+//! Blobs: the objects of the library and of recordings, with their rows in `state_machine::blobs`.
 
 use std::{io, ops::Range, path::Path, sync::Arc, time::Duration};
 
@@ -8,12 +8,12 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
-use state::{
+use state_machine::{
     blobs::{Blobs, Command, Place},
     files::Variant,
     objects::{Object, ObjectId, Part, Record},
 };
-use storage::disk;
+use storage_io::disk;
 use storage_peers::Pieces;
 use tokio::fs::{self, File};
 

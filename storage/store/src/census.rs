@@ -12,9 +12,12 @@ use std::{
     time::Duration,
 };
 
-use log_client::LogClient;
+use platform_log::LogClient;
 use proto::{error::NodeError, id::NodeId};
-use state::objects::{self, Collection, Object};
+use state_machine::{
+    objects,
+    objects::{Collection, Object},
+};
 use tokio::{
     sync::Mutex,
     time::{Instant, sleep},

@@ -7,7 +7,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state::objects::{Collection, ObjectId};
+use state_machine::objects::{Collection, ObjectId};
 use storage_peers::{RETRY_AFTER, lock};
 
 /// Failures that a node remembers of each collection.

@@ -18,8 +18,8 @@ use std::{
 };
 
 use proto::id::NodeId;
-use state::objects::{Collection, Object, ObjectId, PartName};
-use storage::disk;
+use state_machine::objects::{Collection, Object, ObjectId, PartName};
+use storage_io::disk;
 use tokio::fs::{self, File};
 
 use crate::{VolumeSettings, config::VolumeKeys};

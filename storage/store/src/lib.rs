@@ -1,9 +1,9 @@
 //! The one store of bytes: chat's files, the library's files, recordings and screenshots, on the
 //! disks of several nodes or in S3.
 //!
-//! An object never changes. The log has a row for each (`state::objects`); this crate moves the
-//! bytes, keeps the number of their copies, and knows how many lack one. Any node reads any object.
-//! Routes, rights and quotas belong to its users.
+//! An object never changes. The log has a row for each (`state_machine::objects`); this crate moves
+//! the bytes, keeps the number of their copies, and knows how many lack one. Any node reads any
+//! object. Routes, rights and quotas belong to its users.
 //!
 //! Invariants: a row is committed before any byte of its object is written, so bytes without a row
 //! are not in use; a copy is synced before a row lists it; only a member of the cluster counts as a
@@ -34,10 +34,10 @@ mod write;
 
 use std::{path::PathBuf, sync::Arc};
 
-use log_client::LogClient;
 use mesh::Mesh;
+use platform_log::LogClient;
 use proto::id::NodeId;
-pub use state::objects::{Collection, Object, ObjectId, Part, PartName};
+pub use state_machine::objects::{Collection, Object, ObjectId, Part, PartName};
 use storage_peers::Peers;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 

@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, Mutex, Weak},
 };
 
-use state::objects::ObjectId;
+use state_machine::objects::ObjectId;
 use storage_peers::lock;
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 

@@ -9,12 +9,13 @@ use bytes::Bytes;
 use mesh::{Channel, LinkError};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
-use state::{
+use state_machine::{
     blobs::Place,
-    files::{self, Address, FileId, Variant},
+    files,
+    files::{Address, FileId, Variant},
     objects::{Collection, Object, ObjectId, Part, PartName},
 };
-use storage::tus::Chunk;
+use storage_io::tus::Chunk;
 use storage_peers::{Exchange, Peers};
 
 use crate::{NodeReport, Store, Volume, failures::count_refusal};

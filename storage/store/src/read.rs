@@ -8,11 +8,11 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
-use state::{
+use state_machine::{
     blobs::Place,
     objects::{Object, ObjectId, Part, PartName, Record},
 };
-use storage::disk;
+use storage_io::disk;
 use storage_peers::Pieces;
 use tokio_util::task::AbortOnDropHandle;
 

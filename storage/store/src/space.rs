@@ -12,7 +12,7 @@ use std::{
 };
 
 use proto::error::{ErrorCode, NodeError, Retry};
-use storage::disk;
+use storage_io::disk;
 use storage_peers::lock;
 
 use crate::failures::count_refusal;

@@ -13,11 +13,11 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
-use state::{
-    Domain,
-    objects::{self, Collection, ObjectId, PartName, Record},
+use state_machine::{
+    Domain, objects,
+    objects::{Collection, ObjectId, PartName, Record},
 };
-use storage::Bucket;
+use storage_io::Bucket;
 use storage_peers::Peers;
 use tokio::{fs::File, time::timeout};
 

@@ -4,8 +4,8 @@
 use std::{io, sync::Arc};
 
 use proto::{error::NodeError, id::NodeId};
-use state::objects::{Object, ObjectId, Part, Record};
-use storage::disk;
+use state_machine::objects::{Object, ObjectId, Part, Record};
+use storage_io::disk;
 use tokio::fs::File;
 
 use crate::{Operation, RemovalHold, Volume, peers};

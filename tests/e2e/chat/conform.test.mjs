@@ -99,7 +99,7 @@ const KNOWN = {
 };
 
 scenario("every case of Autobahn that needs no compression passes, but for those that are known", shared, async ({ later }) => {
-  assert.ok(existsSync(ECHO), `${ECHO} is not built: run cargo build -p gateway --example echo`);
+  assert.ok(existsSync(ECHO), `${ECHO} is not built: run cargo build -p im-server --example echo`);
   const echo = spawn(ECHO, [], { stdio: ["ignore", "pipe", "inherit"] });
   later({ close: async () => echo.kill("SIGKILL") });
   const [address] = await once(createInterface({ input: echo.stdout }), "line");

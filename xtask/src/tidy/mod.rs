@@ -24,7 +24,7 @@ mod tests;
 use std::{fs, path::Path};
 
 use anyhow::{Context, Result, bail};
-use proto::metric::Metric;
+use platform_metrics::Metric;
 
 use crate::{
     reference,

@@ -7,7 +7,7 @@ use axum::body::Bytes;
 use futures_util::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use proto::level::Level;
 use reqwest::{Method, Response};
-use storage::disk;
+use storage_io::disk;
 use storage_store::{Part, PartName};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -13,7 +13,7 @@ use std::{
 
 use anyhow::{Context as _, anyhow};
 use proto::time::LogTime;
-use storage::disk;
+use storage_io::disk;
 use storage_store::{Collection, PartName, copy_path};
 
 use super::{
@@ -100,7 +100,7 @@ impl Folder {
     pub(super) fn check_successor(&self, index: Option<u64>) -> anyhow::Result<()> {
         let Some(newest) = self.backups()?.pop() else { return Ok(()) };
         // A damaged backup must not prevent the next.
-        let Ok(Some(newest_index)) = cluster::verify(&newest) else { return Ok(()) };
+        let Ok(Some(newest_index)) = cluster_raft::verify(&newest) else { return Ok(()) };
 
         let index = index.unwrap_or(0);
         anyhow::ensure!(
@@ -117,7 +117,7 @@ impl Folder {
         at: LogTime,
         uploaded: &UploadedRecordings,
     ) -> anyhow::Result<PathBuf> {
-        let time = state::library::rfc3339(LogTime(at.as_secs() * 1_000)).replace(':', "");
+        let time = state_machine::library::rfc3339(LogTime(at.as_secs() * 1_000)).replace(':', "");
         let file = self.0.join(ROWS).join(format!("{time}.{ROWS_EXTENSION}"));
 
         uploaded.write(&file).await?;

@@ -11,10 +11,10 @@ use std::{
 };
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::{Member, StartError};
+use cluster_raft::{Member, StartError};
 use proto::id::NodeId;
-use state::blobs::Place;
-use storage::{Bucket, disk};
+use state_machine::blobs::Place;
+use storage_io::{Bucket, disk};
 use storage_store::{Part, PartName, Settings, VolumeSettings, copy_path};
 use tempfile::NamedTempFile;
 
@@ -57,7 +57,7 @@ pub async fn restore(path: &Path, into: Restoration) -> anyhow::Result<()> {
         return Err(StartError::NotEmpty(log)).context("restoring");
     }
 
-    let node = cluster::restored_id(&rows, node).context("restoring")?;
+    let node = cluster_raft::restored_id(&rows, node).context("restoring")?;
     let inventory = Inventory::read(&rows).context("restoring")?;
     if let Some(folder) = &folder {
         let uploaded = UploadedRecordings::read(&rows)
@@ -77,7 +77,7 @@ pub async fn restore(path: &Path, into: Restoration) -> anyhow::Result<()> {
     let restored = format!("{} is restored as node {}; start it", log.display(), node.0);
     let backup = BufReader::new(File::open(&rows)?);
     let rows_restored =
-        tokio::task::spawn_blocking(move || cluster::restore(backup, &log, node, member));
+        tokio::task::spawn_blocking(move || cluster_raft::restore(backup, &log, node, member));
     rows_restored.await?.context("restoring")?;
 
     if folder.is_none() && !inventory.objects().is_empty() {

@@ -4,7 +4,10 @@ use std::{fmt, fs::File, io::Write as _, path::Path};
 
 use anyhow::Context as _;
 use reqwest::Method;
-use state::objects::{self, Collection, Object, Part, PartName};
+use state_machine::{
+    objects,
+    objects::{Collection, Object, Part, PartName},
+};
 
 use crate::{
     client::Client,
@@ -50,7 +53,7 @@ async fn receive(target: &Client, file: &mut File, path: &Path) -> anyhow::Resul
 
     progress.update("checking it");
     file.sync_all()?;
-    let index = cluster::verify(path).context("the backup is truncated")?;
+    let index = cluster_raft::verify(path).context("the backup is truncated")?;
     Ok(Download { bytes, index })
 }
 
@@ -62,7 +65,7 @@ impl Inventory {
     pub(super) fn read(path: &Path) -> anyhow::Result<Self> {
         let prefixes = objects::row_prefixes();
         let is_wanted = |key: &[u8]| prefixes.iter().any(|prefix| key.starts_with(prefix));
-        let rows = cluster::read_rows(path, is_wanted)
+        let rows = cluster_raft::read_rows(path, is_wanted)
             .with_context(|| format!("reading the backup {}", path.display()))?;
 
         let pages =

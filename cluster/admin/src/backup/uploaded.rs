@@ -14,7 +14,7 @@ use anyhow::{Context as _, bail};
 use futures_util::stream;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
-use storage::{Bucket, disk};
+use storage_io::{Bucket, disk};
 use tokio::{fs, io::AsyncWriteExt as _};
 
 use super::{

@@ -10,12 +10,10 @@ use std::{
     time::Duration,
 };
 
-use gateway::node_api::{Call, Request, Requests};
+use futures_util::future::BoxFuture;
 use mesh::Mesh;
-use tokio::{
-    sync::{oneshot, watch},
-    time::timeout,
-};
+use proto::error::NodeError;
+use tokio::{sync::watch, time::timeout};
 
 use self::on_disk::OnDisk;
 use crate::{
@@ -25,13 +23,17 @@ use crate::{
 
 const CONTROL_LOOP_WITHIN: Duration = Duration::from_secs(3);
 
+/// Asks the node's control loop whether it takes new sessions; `None`: the loop has ended.
+pub type ReadinessProbe =
+    Box<dyn Fn() -> BoxFuture<'static, Option<Result<(), NodeError>>> + Send + Sync>;
+
 /// This process, and the way to those of other nodes.
 pub struct Process {
     build: BuildInfo,
     on_disk: OnDisk,
     instance: String,
     drain_s: u64,
-    control: Requests,
+    probe: ReadinessProbe,
     mesh: Mesh,
     is_draining: watch::Sender<bool>,
 }
@@ -39,13 +41,13 @@ pub struct Process {
 impl Process {
     /// Starts to answer other nodes, until the mesh closes.
     #[must_use]
-    pub fn start(build: BuildInfo, drain_s: u64, control: Requests, mesh: Mesh) -> Arc<Self> {
+    pub fn start(build: BuildInfo, drain_s: u64, probe: ReadinessProbe, mesh: Mesh) -> Arc<Self> {
         let process = Arc::new(Self {
             on_disk: OnDisk::new(build.clone()),
             build,
             instance: format!("{:016x}", RandomState::new().hash_one(std::process::id())),
             drain_s,
-            control,
+            probe,
             mesh,
             is_draining: watch::Sender::new(false),
         });
@@ -66,16 +68,11 @@ impl Process {
 
     /// Whether the node is ready, or why not; `None` if its control loop does not answer.
     pub async fn readiness(&self) -> Option<Result<(), String>> {
-        let (reply, answer) = oneshot::channel();
-        let asked = async {
-            self.control.send(Request::Api { call: Call::Ready, reply }).await.ok()?;
-            answer.await.ok()
-        };
-        let answer = timeout(CONTROL_LOOP_WITHIN, asked).await.ok()??;
+        let answer = timeout(CONTROL_LOOP_WITHIN, (self.probe)()).await.ok()??;
         if *self.is_draining.borrow() {
             return Some(Err("draining".to_owned()));
         }
-        Some(answer.map(|_| ()).map_err(|error| error.message))
+        Some(answer.map_err(|error| error.message))
     }
 
     async fn status(&self) -> ProcessStatus {

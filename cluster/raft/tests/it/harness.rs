@@ -12,7 +12,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use cluster::{
+use cluster_raft::{
     ClusterHandle, Config, Event, LinkConfig, LogEvents, Member, ProposeError, Role, Start,
     StateMachine, Unreadable, log, start,
 };

@@ -2,7 +2,7 @@
 
 use std::{fs::File, time::Duration};
 
-use cluster::{Config, Incompatible, Role, Start, StartError, restore, set_hold, start};
+use cluster_raft::{Config, Incompatible, Role, Start, StartError, restore, set_hold, start};
 use proto::{id::NodeId, level::Level};
 use tokio::time::{interval, timeout};
 

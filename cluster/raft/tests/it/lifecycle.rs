@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cluster::{COMMAND_BYTES_MAX, Config, ProposeError, Timing};
+use cluster_raft::{COMMAND_BYTES_MAX, Config, ProposeError, Timing};
 use proto::id::NodeId;
 use tokio::time::timeout;
 

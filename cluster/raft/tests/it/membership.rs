@@ -1,7 +1,7 @@
 //! Tests of membership changes.
 
 use bytes::Bytes;
-use cluster::{ChangeError, Config, LinkConfig, Role, Start};
+use cluster_raft::{ChangeError, Config, LinkConfig, Role, Start};
 use mesh::Channel;
 use proto::id::NodeId;
 use tokio::time::timeout;

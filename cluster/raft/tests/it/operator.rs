@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cluster::{ChangeError, Config, ProposeError, Role, Start, StartError, start};
+use cluster_raft::{ChangeError, Config, ProposeError, Role, Start, StartError, start};
 use proto::id::NodeId;
 use tokio::time::{interval, timeout};
 
@@ -137,7 +137,8 @@ async fn the_lock_is_released_when_a_stop_or_a_refused_start_returns() {
     let taken = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     let (listen, identity) = (taken.local_addr().unwrap(), Box::new(site.identity(1)));
     let config = |node| Config::alone(NodeId(node), site.path(1));
-    let without_port = Config { link: cluster::LinkConfig::Quic { listen, identity }, ..config(1) };
+    let without_port =
+        Config { link: cluster_raft::LinkConfig::Quic { listen, identity }, ..config(1) };
     for refused in [config(2), without_port].iter().cycle().take(10) {
         assert!(start(refused.clone(), List::default()).await.is_err());
         assert!(is_free());

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cluster::{CommandName, Config, Incompatible, Role, Start, StartError, start};
+use cluster_raft::{CommandName, Config, Incompatible, Role, Start, StartError, start};
 use proto::id::NodeId;
 use tokio::time::{interval, timeout};
 

@@ -1,6 +1,6 @@
 //! Tests of links, channels and streams between nodes.
 
-use cluster::Start;
+use cluster_raft::Start;
 use mesh::Channel;
 use proto::id::NodeId;
 use tokio::time::timeout;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use cluster::{Role, Start, StateMachine, Unreadable, start};
+use cluster_raft::{Role, Start, StateMachine, Unreadable, start};
 use proto::{
     id::NodeId,
     level::Level,

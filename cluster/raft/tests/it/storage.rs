@@ -2,7 +2,7 @@
 
 use std::{fs, io::Write};
 
-use cluster::{Role, Start, StartError, log::LogError, restore, verify};
+use cluster_raft::{Role, Start, StartError, log::LogError, restore, verify};
 use proto::id::NodeId;
 use tokio::time::timeout;
 
@@ -107,7 +107,7 @@ async fn a_log_that_is_damaged_in_the_middle_does_not_start() {
     bytes[500] ^= 4;
     fs::write(&segment, bytes).unwrap();
     let config = site.config(1, Start::Bootstrap);
-    let outcome = cluster::start(config, crate::harness::List::default()).await;
+    let outcome = cluster_raft::start(config, crate::harness::List::default()).await;
     let error = outcome.map(|_| ()).unwrap_err();
     assert!(matches!(error, StartError::Log(LogError::Damaged { .. })), "{error:?}");
 }

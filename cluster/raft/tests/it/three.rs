@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cluster::{Config, ProposeError, Start};
+use cluster_raft::{Config, ProposeError, Start};
 use proto::id::NodeId;
 
 use crate::harness::{Site, agree, check, run, write};

@@ -11,34 +11,30 @@ use axum::{
     routing::get,
 };
 use livekit_protocol as pb;
+use platform_auth::KeySnapshot;
+use platform_http::{Caller, Error, client_address::address};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
     media::Codec,
     room::model::NAME_BYTES_MAX,
 };
+use rooms_signal::{
+    livekit::{
+        client, convert, sdp,
+        signal::{DIALECT_VERSION, Failover, PROTOCOL, Profile},
+    },
+    node_api,
+    node_api::Joined,
+};
 use tokio::sync::mpsc;
 
-use super::{
-    client, convert, sdp,
-    session::{self, Entry},
-    signal::{DIALECT_VERSION, Failover, PROTOCOL, Profile},
-};
-use crate::{
-    ApiState, Caller,
-    api::sessions::Arrival,
-    auth::KeySnapshot,
-    client_address::address,
-    error::Error,
-    node_api::{self, Joined},
-};
+use super::{session, session::Entry};
+use crate::{GatewayState, api::sessions::Arrival};
 
-pub mod params;
 mod resume;
-#[cfg(test)]
-mod tests;
 
-use params::{Attempt, PROTOCOL_MIN};
+use rooms_signal::livekit::join_params::{Attempt, PROTOCOL_MIN};
 
 /// Bytes read from a socket at once. Requests are small, and there is one buffer a socket.
 const READ_BYTES: usize = 4 * 1024;
@@ -48,7 +44,7 @@ const WRITE_BYTES: usize = 4 * 1024;
 const WRITE_BYTES_MAX: usize = 128 * 1024 * 1024;
 
 /// Routes of the room signalling.
-pub(crate) fn router(shared: ApiState) -> Router {
+pub(crate) fn router(shared: GatewayState) -> Router {
     Router::new()
         .route("/rtc", get(enter))
         .route("/rtc/", get(enter))
@@ -59,7 +55,7 @@ pub(crate) fn router(shared: ApiState) -> Router {
         .with_state(shared)
 }
 
-async fn enter(State(shared): State<ApiState>, request: Request) -> Response {
+async fn enter(State(shared): State<GatewayState>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
     // From a copy, so that the request can still be forwarded with its upgrade.
     let upgrade = WebSocketUpgrade::from_request_parts(&mut parts.clone(), &()).await;
@@ -70,7 +66,7 @@ async fn enter(State(shared): State<ApiState>, request: Request) -> Response {
     }
 }
 
-async fn validate(State(shared): State<ApiState>, request: Request) -> Response {
+async fn validate(State(shared): State<GatewayState>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
     match check(&shared, &parts).await {
         Ok(()) => "success".into_response(),
@@ -105,7 +101,7 @@ fn refuse(parts: &Parts, error: &Error) -> Response {
     error.plain()
 }
 
-async fn check(shared: &ApiState, parts: &Parts) -> Result<(), Error> {
+async fn check(shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
     let visit = AuthorizedJoin::read(shared, parts)?;
     if shared.draining() {
         return Err(Error::Draining);
@@ -113,11 +109,11 @@ async fn check(shared: &ApiState, parts: &Parts) -> Result<(), Error> {
     let (token, grant) = (visit.caller.dates(), Box::new(visit.caller.0.grant));
     let (room, identity) = (visit.room, visit.identity);
     let ask = |reply| node_api::Request::Validate { room, identity, grant, token, reply };
-    Ok(shared.ask(ask).await?)
+    Ok(shared.rooms.ask(ask).await?)
 }
 
 async fn admit(
-    shared: &ApiState,
+    shared: &GatewayState,
     parts: &Parts,
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
@@ -145,14 +141,18 @@ async fn admit(
 
 /// Brings the participant in and starts its session, which waits for the socket. It does so in a
 /// task of its own: a client that hangs up half way leaves no participant behind without a session.
-async fn join(shared: &ApiState, visit: AuthorizedJoin) -> Result<mpsc::Sender<Arrival>, Error> {
+async fn join(
+    shared: &GatewayState,
+    visit: AuthorizedJoin,
+) -> Result<mpsc::Sender<Arrival>, Error> {
     let shared = shared.clone();
-    let mut span = traces::Span::child("join");
+    let mut span = platform_traces::Span::child("join");
     span.set("stoa.room", &visit.room);
     let task = tokio::spawn(async move {
         let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
         let join = visit.join(&shared, events_tx);
-        let asked = shared.ask(|reply| node_api::Request::Join { join: Box::new(join), reply });
+        let asked =
+            shared.rooms.ask(|reply| node_api::Request::Join { join: Box::new(join), reply });
         let joined = span.as_parent().scope(asked).await;
         let joined = joined.inspect_err(|refusal| span.fail(refusal.code.name()))?;
         span.set("stoa.participant", &joined.participant.sid);
@@ -163,7 +163,7 @@ async fn join(shared: &ApiState, visit: AuthorizedJoin) -> Result<mpsc::Sender<A
 }
 
 fn start(
-    shared: &ApiState,
+    shared: &GatewayState,
     visit: AuthorizedJoin,
     joined: Joined,
     events: mpsc::Receiver<node_api::SessionEvent>,
@@ -186,7 +186,7 @@ struct AuthorizedJoin {
 }
 
 impl AuthorizedJoin {
-    fn read(shared: &ApiState, parts: &Parts) -> Result<Self, Error> {
+    fn read(shared: &GatewayState, parts: &Parts) -> Result<Self, Error> {
         let address = address(&parts.extensions);
         shared.limiter.join(tokio::time::Instant::now(), address)?;
         let query = parts.uri.query();
@@ -216,7 +216,7 @@ impl AuthorizedJoin {
 
     fn join(
         &self,
-        shared: &ApiState,
+        shared: &GatewayState,
         events: mpsc::Sender<node_api::SessionEvent>,
     ) -> node_api::Join {
         let mut grant = self.caller.grant.clone();
@@ -242,7 +242,7 @@ impl AuthorizedJoin {
         }
     }
 
-    fn profile(&self, shared: &ApiState) -> Profile {
+    fn profile(&self, shared: &GatewayState) -> Profile {
         let config = &shared.config;
         let (unusable, unpublishable) = client::disabled_codecs(&self.attempt.client);
         let codecs = without(&without(&config.codecs, &unusable), &unpublishable);

@@ -9,26 +9,28 @@ use axum::{
     http::{HeaderValue, StatusCode, request::Parts},
     response::Response,
 };
+use platform_http::{Error, rate_limit::SocketPermit};
 use proto::{
     id::{NodeId, ParticipantSid},
     level::Level,
     room::ParticipantState,
 };
+use rooms_signal::{
+    livekit::{
+        client,
+        signal::{Failover, Profile},
+    },
+    node_api,
+    node_api::Joined,
+};
 use tokio::sync::mpsc;
 
 use super::AuthorizedJoin;
 use crate::{
-    ApiState,
+    GatewayState,
     api::sessions::Arrival,
-    error::Error,
     forward::is_forwarded,
-    livekit::{
-        client,
-        session::{self, Entry},
-        signal::{Failover, Profile},
-    },
-    node_api::{self, Joined},
-    rate_limit::SocketPermit,
+    livekit::{session, session::Entry},
 };
 
 /// On a forwarded resume: the forwarding node is stopping too, and cannot take the session.
@@ -38,7 +40,7 @@ const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 
 /// Resumes a session. An unknown session is reported over the socket, where clients expect it.
 pub(super) async fn resume(
-    shared: &ApiState,
+    shared: &GatewayState,
     parts: &Parts,
     (mut visit, sid): (AuthorizedJoin, ParticipantSid),
     permit: SocketPermit,
@@ -79,7 +81,7 @@ pub(super) async fn resume(
 
 /// Whether a stopping node leaves this resume to another node. A client that came directly may know
 /// no other address, so it is refused only if a proxy can try the next node.
-async fn is_released(shared: &ApiState, parts: &Parts, sid: &ParticipantSid) -> bool {
+async fn is_released(shared: &GatewayState, parts: &Parts, sid: &ParticipantSid) -> bool {
     let is_forwarded = is_forwarded(&parts.extensions);
     let has_alternative = if is_forwarded {
         !parts.headers.contains_key(DRAINING_HEADER)
@@ -87,12 +89,12 @@ async fn is_released(shared: &ApiState, parts: &Parts, sid: &ParticipantSid) -> 
         shared.config.behind_proxy
     };
     let release = |reply| node_api::Request::Release { session: sid.clone(), is_forwarded, reply };
-    shared.draining() && has_alternative && shared.ask(release).await.unwrap_or(false)
+    shared.draining() && has_alternative && shared.rooms.ask(release).await.unwrap_or(false)
 }
 
 /// The participant that the token names, if it is this session and the log places it elsewhere.
 fn hosted_elsewhere(
-    shared: &ApiState,
+    shared: &GatewayState,
     visit: &AuthorizedJoin,
     sid: &ParticipantSid,
 ) -> Option<Joined> {
@@ -107,7 +109,7 @@ fn hosted_elsewhere(
 }
 
 /// The host's response; `None` if it is silent or gives the session up.
-async fn forward(shared: &ApiState, parts: &Parts, host: NodeId) -> Option<Response> {
+async fn forward(shared: &GatewayState, parts: &Parts, host: NodeId) -> Option<Response> {
     let upstream = shared.forwarder.connect(host, &parts.extensions).await.ok()?;
     let mut request = Request::from_parts(parts.clone(), Body::empty());
     if shared.draining() {
@@ -118,7 +120,7 @@ async fn forward(shared: &ApiState, parts: &Parts, host: NodeId) -> Option<Respo
     (response.status() != StatusCode::SERVICE_UNAVAILABLE).then_some(response)
 }
 
-fn can_migrate(shared: &ApiState, visit: &AuthorizedJoin, joined: &Joined) -> bool {
+fn can_migrate(shared: &GatewayState, visit: &AuthorizedJoin, joined: &Joined) -> bool {
     let is_possible = shared.log.level() >= Level::JOBS
         && joined.participant.state == ParticipantState::Active
         && visit.attempt.single_pc
@@ -130,7 +132,7 @@ fn can_migrate(shared: &ApiState, visit: &AuthorizedJoin, joined: &Joined) -> bo
 }
 
 /// Starts a session that takes the participant over when the client has sent its offer.
-fn migrate(shared: &ApiState, visit: AuthorizedJoin, joined: Joined) -> mpsc::Sender<Arrival> {
+fn migrate(shared: &GatewayState, visit: AuthorizedJoin, joined: Joined) -> mpsc::Sender<Arrival> {
     let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
     let migration = Some(Box::new(visit.join(shared, events_tx)));
     let profile = Profile { failover: Failover::Migrated, ..visit.profile(shared) };

@@ -3,17 +3,17 @@
 
 use std::sync::Arc;
 
-use gateway_core::livekit::captions::FinalCaption;
+use im_server::review::{Kind, Reviewer, Subject};
 use proto::{
     id::{Identity, ParticipantSid},
     media::Delivery,
 };
-
-use super::Session;
-use crate::{
-    im::review::{Kind, Reviewer, Subject},
+use rooms_signal::{
+    livekit::captions::FinalCaption,
     node_api::{Message, Request, Requests},
 };
+
+use super::Session;
 
 /// A caption to review, and who got it.
 pub(super) struct CaptionReview {
@@ -30,7 +30,8 @@ impl Session {
     pub(super) fn final_captions(&mut self, message: &Message) -> Vec<CaptionReview> {
         let Some(reader) = &mut self.captions else { return Vec::new() };
         let Message::Data { to, to_sids, payload, .. } = message else { return Vec::new() };
-        let Some(reviewer) = self.shared.reviewer_of(Kind::Caption) else { return Vec::new() };
+        let Some(chat) = self.shared.chat.get() else { return Vec::new() };
+        let Some(reviewer) = chat.reviewer_of(Kind::Caption) else { return Vec::new() };
         let review = |original| CaptionReview {
             original,
             reviewer: Arc::clone(reviewer),

@@ -5,28 +5,32 @@
 
 use std::time::Duration;
 
-use gateway_core::livekit::captions::CaptionReader;
 use livekit_protocol as pb;
 use pb::signal_response::Message as Response;
+use platform_auth::{KeySnapshot, Token};
 use prost::Message as _;
 use proto::{
     grant::ParticipantKind,
     id::{ParticipantSid, RoomName},
     room::LeaveReason,
 };
+use rooms_signal::{
+    livekit::{
+        captions::CaptionReader,
+        signal::{Moment, Output, Profile, Signal, leave_request},
+    },
+    node_api::{
+        Answer, Call, ClientState, Join, Joined, Leave, Message, Migration, Request, SessionEvent,
+    },
+};
 use tokio::{
     sync::mpsc,
     time::{Instant, sleep_until},
 };
 
-use super::signal::{Moment, Output, Profile, Signal, leave_request};
 use crate::{
-    ApiState,
+    GatewayState,
     api::sessions::{Arrival, Handle},
-    auth::{KeySnapshot, Token},
-    node_api::{
-        Answer, Call, ClientState, Join, Joined, Leave, Message, Migration, Request, SessionEvent,
-    },
 };
 
 mod captions;
@@ -48,7 +52,7 @@ pub(crate) struct Entry {
 }
 
 /// Starts a session. Its first socket goes to the sender that is returned.
-pub(crate) fn start(shared: &ApiState, entry: Entry) -> mpsc::Sender<Arrival> {
+pub(crate) fn start(shared: &GatewayState, entry: Entry) -> mpsc::Sender<Arrival> {
     let (arrivals_tx, arrivals) = mpsc::channel(1);
     let handle = Handle {
         room: entry.joined.room.name.clone(),
@@ -86,7 +90,7 @@ pub(crate) async fn reject_unknown(arrival: Arrival, sid: &ParticipantSid) {
 }
 
 struct Session {
-    shared: ApiState,
+    shared: GatewayState,
     registered: RegistryGuard,
     signal: Signal,
     key: String,
@@ -244,7 +248,9 @@ impl Session {
         let Some(join) = self.migration.take() else { return };
         let sid = self.registered.sid.clone();
         let migration = Box::new(Migration { sid, join: *join, client });
-        if let Err(error) = self.shared.ask(|reply| Request::Migrate { migration, reply }).await {
+        if let Err(error) =
+            self.shared.rooms.ask(|reply| Request::Migrate { migration, reply }).await
+        {
             tracing::info!(participant = %self.registered.sid, %error, "migration refused");
             self.signal.fail_migration("refused");
         }
@@ -267,8 +273,8 @@ impl Session {
     /// newer.
     async fn resync(&mut self, room: RoomName) {
         let names = vec![room.clone()];
-        let rooms = self.shared.call(Call::ListRooms { names }).await;
-        let participants = self.shared.call(Call::ListParticipants { room }).await;
+        let rooms = self.shared.rooms.call(Call::ListRooms { names }).await;
+        let participants = self.shared.rooms.call(Call::ListParticipants { room }).await;
         let rooms = if let Ok(Answer::Rooms(rooms)) = rooms { rooms } else { Vec::new() };
         let participants =
             if let Ok(Answer::Participants(all)) = participants { all } else { Vec::new() };
@@ -278,7 +284,7 @@ impl Session {
 
 /// A session's entry in the registry, gone with it.
 struct RegistryGuard {
-    shared: ApiState,
+    shared: GatewayState,
     sid: ParticipantSid,
 }
 
@@ -311,12 +317,12 @@ fn encode(response: Response) -> bytes::Bytes {
     pb::SignalResponse { message: Some(response) }.encode_to_vec().into()
 }
 
-fn moment(shared: &ApiState) -> Moment {
+fn moment(shared: &GatewayState) -> Moment {
     let since = Instant::now().saturating_duration_since(shared.started);
     let micros = u64::try_from(since.as_micros()).unwrap_or(u64::MAX);
     Moment { at: proto::time::Instant(micros), wall: shared.clock.now() }
 }
 
-fn instant(shared: &ApiState, at: proto::time::Instant) -> Instant {
+fn instant(shared: &GatewayState, at: proto::time::Instant) -> Instant {
     shared.started + Duration::from_micros(at.0)
 }

@@ -15,6 +15,8 @@ use futures_util::{
     stream::{SplitSink, SplitStream},
 };
 use livekit_protocol::signal_request::Message as Request;
+use platform_http::rate_limit::{Limits, SocketPermit, TokenBucket};
+use rooms_signal::livekit::signal::decode_frame;
 use tokio::{
     sync::mpsc,
     time::{Instant, sleep_until, timeout, timeout_at},
@@ -22,10 +24,6 @@ use tokio::{
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Arrival;
-use crate::{
-    livekit::signal::decode_frame,
-    rate_limit::{Limits, SocketPermit, TokenBucket},
-};
 
 /// Sockets are pinged this often, below the idle limits of common proxies.
 const PING_EVERY: Duration = Duration::from_secs(10);

@@ -6,13 +6,10 @@ use axum::{
     http::{HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
+use platform_http::{Error, error::status_of};
 use proto::error::{ErrorCode, Retry};
+use rooms_signal::node_api::NodeError;
 use serde::Serialize;
-
-use crate::{
-    error::{Error, status_of},
-    node_api::NodeError,
-};
 
 /// Longest text of a parser that is repeated in a message.
 const DETAIL_BYTES_MAX: usize = 200;

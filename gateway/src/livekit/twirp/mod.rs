@@ -24,10 +24,11 @@ use axum::{
     response::{IntoResponse, Response},
     routing::any,
 };
+use platform_http::{Caller, Error};
 use tokio::time::Instant;
 
 use self::{body::Form, deduplicate::RecentNonces, error::TwirpError, room::Rpc};
-use crate::{ApiState, Caller, error::Error};
+use crate::GatewayState;
 
 /// Services of this API that other programs serve elsewhere in the field, and that are not part of
 /// this one.
@@ -40,12 +41,12 @@ const CALLS_PER_REST_REQUEST: u32 = 10;
 /// What every call needs.
 #[derive(Clone)]
 struct Api {
-    shared: ApiState,
+    shared: GatewayState,
     nonces: Arc<RecentNonces>,
 }
 
 /// Routes of the server API.
-pub(crate) fn router(shared: ApiState) -> Router {
+pub(crate) fn router(shared: GatewayState) -> Router {
     let api = Api { shared, nonces: Arc::default() };
     Router::new().route("/twirp/{*path}", any(serve)).with_state(api)
 }
@@ -91,8 +92,8 @@ impl Api {
         let caller = self.shared.authenticator.authenticate(&parts)?;
         let form = Form::of(&parts.headers)?;
         let limit = self.shared.config.limits.body_bytes_max;
-        let body = crate::body::read(body, limit).await;
-        let body = body.map_err(|crate::body::TooLarge| Error::TooLarge { limit })?;
+        let body = platform_http::body::read(body, limit).await;
+        let body = body.map_err(|platform_http::body::TooLarge| Error::TooLarge { limit })?;
         // Not sooner: an unread body ends the connection, on which the caller sends its next call.
         self.count_call(&caller)?;
         let rpc = Rpc { api: self, caller, form, headers: &parts.headers };

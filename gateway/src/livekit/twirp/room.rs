@@ -5,20 +5,19 @@ use std::{collections::BTreeSet, time::Duration};
 use axum::{http::HeaderMap, response::Response};
 use bytes::Bytes;
 use livekit_protocol as pb;
+use platform_http::{Caller, Error};
 use prost::Message as _;
 use proto::{
     error::{ErrorCode, Retry},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     room::{Participant, RoomSettings, model::NAME_BYTES_MAX},
 };
-
-use super::{Api, body::Form, error::TwirpError, spelling::Shape};
-use crate::{
-    Caller,
-    error::Error,
+use rooms_signal::{
     livekit::{convert, unknown_enums},
     node_api::{Answer, Call, NodeError},
 };
+
+use super::{Api, body::Form, error::TwirpError, spelling::Shape};
 
 /// Larger times since 1970 are milliseconds by mistake: this is the year 5138.
 const SECONDS_MAX: i64 = 100_000_000_000;
@@ -251,7 +250,7 @@ impl Rpc<'_> {
     }
 
     async fn ask(&self, call: Call) -> Result<Answer, TwirpError> {
-        Ok(self.api.shared.call(call).await?)
+        Ok(self.api.shared.rooms.call(call).await?)
     }
 
     /// Makes a call that is answered by nothing but being done.

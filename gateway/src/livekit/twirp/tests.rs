@@ -2,24 +2,22 @@
 
 use axum::http::StatusCode;
 use livekit_protocol as pb;
+use platform_auth::{Token, VideoGrant};
+use platform_http::Error;
 use prost::Message;
 use proto::{
     error::{ErrorCode, Retry},
     id::RoomName,
     media::Source,
 };
+use rooms_signal::node_api::{Answer, Call, NodeError};
 use serde_json::{Value, json};
 
 use super::{
     deduplicate::{NONCES_MAX, RecentNonces},
     error::{TwirpCode, TwirpError},
 };
-use crate::{
-    auth::{Token, VideoGrant},
-    error::Error,
-    node_api::{Answer, Call, NodeError},
-    testing::{self, Calls},
-};
+use crate::{testing, testing::Calls};
 
 fn answer(call: &Call) -> Result<Answer, NodeError> {
     let camera = || testing::publication("TR_VC1", Source::Camera);

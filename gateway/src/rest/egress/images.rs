@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use im_core::wire::pb;
+use platform_http::Error;
 use proto::{
     egress::{
         Canvas, Corner, Logo,
@@ -9,11 +11,11 @@ use proto::{
     },
     error::{ErrorCode, Retry},
 };
+use rooms_signal::node_api::NodeError;
 use serde_json::{Map, Value};
 use tokio::{fs::File, io::AsyncReadExt as _};
 
 use super::spec::small;
-use crate::{error::Error, im::wire::pb, node_api::NodeError};
 
 /// Default logo width, in percent of the canvas.
 const LOGO_PERCENT: u8 = 12;

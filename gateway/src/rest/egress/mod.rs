@@ -16,26 +16,23 @@ use axum::{
     http::{HeaderMap, StatusCode, header},
     response::{IntoResponse as _, Response},
 };
-use gateway_core::im::wire::{normalise, pb};
+use im_core::wire::{normalise, pb};
+use platform_http::{
+    Error, idempotency,
+    rest::{Endpoints, Operation, encode, idempotency_key, query_of, respond},
+};
 use proto::{
     egress::{Egress, EgressSpec, command::StreamNaming},
     id::{RoomName, StreamName},
 };
+use rooms_signal::streams::StreamClient;
 use serde::Deserialize;
 use tokio::time::Instant;
 
-use super::{
-    endpoints::{Endpoints, Operation},
-    query::query_of,
-    request::{RestRequest, idempotency_key},
-    response::{encode, respond},
-};
+use super::request::RestRequest;
 use crate::{
-    ApiState,
+    GatewayState,
     api::egress::{egress_id, stream_name},
-    egress::StreamClient,
-    error::Error,
-    idempotency,
 };
 
 const ONE: &str = "/v1/rooms/{room}/egress";
@@ -94,7 +91,7 @@ const LIST_STREAMS: Operation = Operation {
     )
 };
 
-pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
+pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
     endpoints
         .route(SHOW_NEWEST, show)
         .route(SHOW, show)
@@ -114,7 +111,7 @@ struct EgressPath {
 
 impl EgressPath {
     /// The named egress of the room, or the newest.
-    fn egress(&self, api: &ApiState) -> Result<Egress, Error> {
+    fn egress(&self, api: &GatewayState) -> Result<Egress, Error> {
         let is_meant = |egress: &Egress| self.id.as_ref().is_none_or(|id| egress.id.as_str() == id);
         api.egresses(Some(&self.room)).into_iter().rev().find(is_meant).ok_or(Error::NotFound)
     }
@@ -127,7 +124,7 @@ fn read_spec(request: &mut RestRequest) -> Result<pb::BypassSpec, Error> {
 }
 
 async fn start(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path(room): Path<RoomName>,
     mut request: RestRequest,
 ) -> Result<(StatusCode, Response), Error> {
@@ -167,7 +164,7 @@ async fn start(
 }
 
 async fn show(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path(path): Path<EgressPath>,
     request: RestRequest,
 ) -> Result<Response, Error> {
@@ -176,7 +173,7 @@ async fn show(
 }
 
 async fn change(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path(path): Path<EgressPath>,
     mut request: RestRequest,
 ) -> Result<Response, Error> {
@@ -194,7 +191,7 @@ async fn change(
 }
 
 async fn stop(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path(path): Path<EgressPath>,
     request: RestRequest,
 ) -> Result<Response, Error> {
@@ -203,12 +200,12 @@ async fn stop(
     Ok(with_etag(&api, &request, &egress))
 }
 
-fn to_wire(api: &ApiState, request: &RestRequest, egress: &Egress) -> pb::Bypass {
+fn to_wire(api: &GatewayState, request: &RestRequest, egress: &Egress) -> pb::Bypass {
     spec::to_wire(egress, api.playback(&request.parts.headers, &egress.stream))
 }
 
 /// An egress, with its version as the entity tag.
-fn with_etag(api: &ApiState, request: &RestRequest, egress: &Egress) -> Response {
+fn with_etag(api: &GatewayState, request: &RestRequest, egress: &Egress) -> Response {
     let tag = [(header::ETAG, format!("\"{}\"", egress.version))];
     (tag, Json(to_wire(api, request, egress))).into_response()
 }
@@ -225,7 +222,7 @@ fn version(headers: &HeaderMap) -> Result<Option<u32>, Error> {
 }
 
 async fn list_streams(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     request: RestRequest,
 ) -> Result<Json<pb::Lives>, Error> {
     let RestRequest { caller, parts, .. } = request;

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use im_core::wire::pb;
+use platform_http::Error;
 use proto::{
     egress::{EgressSpec, File, PassthroughSource, Recording, Screenshots, VideoSpec},
     media::Source,
 };
 use serde_json::{Map, Value};
-
-use crate::{error::Error, im::wire::pb};
 
 /// Default screenshot interval.
 const SCREENSHOT_INTERVAL: Duration = Duration::from_secs(10);

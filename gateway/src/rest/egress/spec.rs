@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use im_core::wire::pb;
+use platform_http::Error;
 use proto::{
     egress::{
         AudioSpec, Colour, Egress, EgressSpec, EgressState, Encoder, EndReason, Fit, Layout, Push,
@@ -11,15 +13,11 @@ use proto::{
     media::Source,
     unit::Bitrate,
 };
+use rooms_signal::streams::{Pull, PullState};
 use serde_json::{Map, Value};
 
 use super::{images, recording};
-use crate::{
-    api::egress::PlaybackUrls,
-    egress::{Pull, PullState},
-    error::Error,
-    im::wire::pb,
-};
+use crate::api::egress::PlaybackUrls;
 
 /// Targets that do not answer are tried again this often.
 const RETRY_EVERY: Duration = Duration::from_secs(30);

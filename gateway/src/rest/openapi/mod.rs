@@ -4,19 +4,22 @@ use std::sync::{Arc, LazyLock};
 
 use axum::{Router, routing::get};
 use bytes::Bytes;
-use serde_json::{Map, Value, json};
-
-use self::operation_id::operation_id;
-use super::{
-    chat::{
-        self,
+use im_core::wire::pb::JSON_SCHEMAS;
+use im_server::{
+    rest,
+    rest::{
         fields::{FIELDS, Kind},
         routes::{Acting, ROUTES},
     },
-    endpoints::{Operation, Schemas},
-    response::{encode, respond},
 };
-use crate::{im::wire::pb::JSON_SCHEMAS, path_prefix, route_aliases::ROUTE_ALIASES};
+use platform_http::{
+    path_prefix,
+    rest::{Operation, Schemas, encode, respond},
+};
+use serde_json::{Map, Value, json};
+
+use self::operation_id::operation_id;
+use crate::route_aliases::ROUTE_ALIASES;
 
 mod operation_id;
 #[cfg(test)]
@@ -69,7 +72,7 @@ fn document(operations: &[Operation], more: &[Schemas]) -> Value {
         }
         add(route.method, route.path, operation);
     }
-    for extra in chat::OPERATIONS.into_iter().flatten().chain(operations) {
+    for extra in rest::OPERATIONS.into_iter().flatten().chain(operations) {
         add(extra.method, extra.path, extra_operation(extra));
         for (path, _) in ROUTE_ALIASES.into_iter().filter(|(_, current)| *current == extra.path) {
             add(extra.method, path, deprecated(extra_operation(&Operation { path, ..*extra })));

@@ -11,31 +11,28 @@ use axum::{
     extract::{Path, Request, State},
     http::header,
 };
-use gateway_core::im::wire::pb;
+use im_core::wire::pb;
+use im_server::{Announcer, rest::message::message};
+use platform_auth::{AuthError, SignError, Token, WATCHES_CLAIM};
+use platform_http::{
+    Caller, Error,
+    client_address::address,
+    has_claim,
+    rate_limit::Limits,
+    rest::{Endpoints, Operation},
+};
 use proto::{
     egress::{Egress, EgressState},
     error::ErrorCode,
     id::{RoomName, StreamName},
     room::model::NAME_BYTES_MAX,
 };
+use rooms_signal::streams::StreamClient;
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::{
-    endpoints::{Endpoints, Operation},
-    request::{RestRequest, message},
-};
-use crate::{
-    ApiState,
-    auth::{AuthError, SignError, Token, WATCHES_CLAIM},
-    caller::{Caller, has_claim},
-    client_address::address,
-    egress::StreamClient,
-    error::Error,
-    im::Announcer,
-    rate_limit::Limits,
-    viewer_tokens as tokens,
-};
+use super::request::RestRequest;
+use crate::{GatewayState, viewer_tokens as tokens};
 
 const PASS: &str = "/v1/streams/{stream}/pass";
 const INVITATIONS: &str = "/v1/rooms/{room}/invitations";
@@ -74,7 +71,7 @@ const SHOW_AUDIENCE: Operation = Operation::new(
     "Returns the room's live status, start time and viewer count. Any token for the room.",
 );
 
-pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
+pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
     endpoints
         .route(ISSUE_PASS, chat_token)
         .route(INVITE, invite)
@@ -83,7 +80,7 @@ pub(super) fn endpoints(endpoints: Endpoints) -> Endpoints {
         .route(SHOW_AUDIENCE, audience)
 }
 
-fn sign(api: &ApiState, key: &str, token: &Token) -> Result<String, Error> {
+fn sign(api: &GatewayState, key: &str, token: &Token) -> Result<String, Error> {
     api.config.keys.sign(Some(key), token).map_err(|error| match error {
         SignError::NotPermitted(grant) => {
             AuthError::KeyNotPermitted { key: key.to_owned(), grant }.into()
@@ -102,7 +99,7 @@ fn per_viewer(caller: &Caller, limits: &Limits) -> (String, u32) {
 }
 
 async fn chat_token(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Extension(announcer): Extension<Announcer>,
     Path(stream): Path<String>,
     request: Request,
@@ -135,7 +132,7 @@ async fn chat_token(
 
 /// The egress behind a stream, if the client may play it.
 fn watched(
-    api: &ApiState,
+    api: &GatewayState,
     stream: &StreamName,
     watcher: &StreamClient<'_>,
 ) -> Result<Egress, Error> {
@@ -148,7 +145,7 @@ fn watched(
 }
 
 async fn invite(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Extension(announcer): Extension<Announcer>,
     Path(room): Path<RoomName>,
     request: Request,
@@ -169,7 +166,7 @@ async fn invite(
 }
 
 async fn decline(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Extension(announcer): Extension<Announcer>,
     Path((room, identity)): Path<(RoomName, String)>,
     request: Request,
@@ -181,7 +178,7 @@ async fn decline(
 }
 
 async fn accept(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path(room): Path<RoomName>,
     request: Request,
 ) -> Result<Json<pb::Admission>, Error> {
@@ -195,7 +192,7 @@ async fn accept(
 }
 
 async fn audience(
-    State(api): State<ApiState>,
+    State(api): State<GatewayState>,
     Path(room): Path<RoomName>,
     request: Request,
 ) -> Result<Json<pb::Audience>, Error> {

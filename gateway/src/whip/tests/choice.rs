@@ -7,14 +7,12 @@ use proto::{
     media::{Codec, Source},
     room::{Participant, model::Audience},
 };
+use rooms_whip::offer::parse_offer;
 
 use super::receiving;
 use crate::{
     testing::participant,
-    whip::{
-        offer::parse_offer,
-        track_selection::{Slots, Viewer},
-    },
+    whip::track_selection::{Slots, Viewer},
 };
 
 fn viewer(audio: usize, video: usize) -> Viewer {

@@ -5,6 +5,8 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
+use platform_auth::VideoGrant;
+use platform_http::Clock;
 use proto::{
     error::{ErrorCode, Retry},
     grant::ParticipantKind,
@@ -14,16 +16,15 @@ use proto::{
     time::LogTime,
 };
 use reqwest::{Client, Method, RequestBuilder, Response};
+use rooms_signal::node_api::{
+    Answer, Call, Join, Joined, Leave, Message, NodeError, Pc, Request, Section, SessionEvent,
+};
 use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::{SENDING, receiving};
 use crate::{
-    Clock, IceServer,
-    auth::VideoGrant,
-    node_api::{
-        Answer, Call, Join, Joined, Leave, Message, NodeError, Pc, Request, Section, SessionEvent,
-    },
-    testing::{self, NOW_S, participant},
+    IceServer, testing,
+    testing::{NOW_S, participant},
 };
 
 const ANSWER: &str = "v=0\r\na=ice-lite\r\nm=audio 9 UDP/TLS/RTP/SAVPF 111\r\na=mid:0\r\n\

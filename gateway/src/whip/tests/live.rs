@@ -8,14 +8,14 @@ use proto::{
     id::StreamName,
 };
 use reqwest::{Client, Response};
+use rooms_signal::{
+    node_api::{NodeError, ViewerMessage},
+    streams::{Origin, Stream, StreamClient},
+};
 use tokio::sync::mpsc;
 
 use super::{SENDING, receiving};
-use crate::{
-    egress::{Origin, Stream, StreamClient},
-    node_api::{NodeError, ViewerMessage},
-    testing,
-};
+use crate::testing;
 
 const FRAGMENT: &str = "application/trickle-ice-sdpfrag";
 

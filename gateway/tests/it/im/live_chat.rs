@@ -1,9 +1,10 @@
 //! Tests of live chat over real sockets.
 
-use gateway::{
-    auth::{Keys, Token},
-    im::wire::pb::{self, client_frame, server_frame::Body},
+use im_core::wire::{
+    pb,
+    pb::{client_frame, server_frame::Body},
 };
+use platform_auth::{Keys, Token};
 
 use super::script::{Client, NOW_S, Script, World};
 

@@ -7,16 +7,18 @@ use std::{
 };
 
 use futures_util::{SinkExt as _, StreamExt as _};
-use gateway::{
-    Clock, Config, Gateway,
-    auth::{Keys, Token},
-    im::{
-        self, Chat, Mint, Secret,
-        node_api::{NodeEvent, Request, RequestError},
-        wire::pb::{self, client_frame, server_frame::Body},
+use gateway::{Config, Gateway};
+use im_core::{
+    node_api::{NodeEvent, Request, RequestError},
+    wire::{
+        pb,
+        pb::{client_frame, server_frame::Body},
     },
 };
-use log_client::LogClient;
+use im_server::{Chat, Mint};
+use platform_auth::{Keys, Token, secret::Secret};
+use platform_http::Clock;
+use platform_log::LogClient;
 use proto::{
     id::NodeId,
     im::{
@@ -57,14 +59,14 @@ pub(crate) struct World {
 /// What the script says where it is not the usual.
 #[derive(Clone)]
 pub(crate) struct Script {
-    pub(crate) config: im::Config,
+    pub(crate) config: im_server::Config,
     pub(crate) answer: Answering,
     pub(crate) tell: Telling,
 }
 
 impl Default for Script {
     fn default() -> Self {
-        let mut config = im::Config::new(Secret::from("a secret of chat"));
+        let mut config = im_server::Config::new(Secret::from("a secret of chat"));
         config.sign_up = true;
         Self { config, answer: Arc::new(|_| None), tell: Arc::new(|_| None) }
     }
@@ -91,7 +93,13 @@ impl World {
         let gateway = Gateway::new(config, requests_in, log, Clock::new(now));
         let (asks_in, asks) = mpsc::channel(1024);
         let (notices, notices_out) = mpsc::channel(1024);
-        let chat = Chat::new(gateway.state(), script.config.clone(), asks_in, Mint::system());
+        let chat = Chat::new(
+            &gateway.state().api,
+            gateway.state().rooms.clone(),
+            script.config.clone(),
+            asks_in,
+            Mint::system(),
+        );
         tokio::spawn(chat.clone().run(notices_out));
         let changes = Changes::default();
         tokio::spawn(node(asks, notices.clone(), script, Arc::clone(&changes)));
@@ -330,8 +338,8 @@ pub(crate) fn text(conversation: &str, text: &str) -> client_frame::Body {
 }
 
 /// The rooms' side of the node, where no token is revoked.
-async fn revoke_no_token(mut requests: mpsc::Receiver<gateway::node_api::Request>) {
-    use gateway::node_api::{Answer, Call, Request};
+async fn revoke_no_token(mut requests: mpsc::Receiver<rooms_signal::node_api::Request>) {
+    use rooms_signal::node_api::{Answer, Call, Request};
     while let Some(request) = requests.recv().await {
         if let Request::Api { call: Call::CheckToken { .. }, reply } = request {
             let _ = reply.send(Ok(Answer::Done));

@@ -3,9 +3,12 @@
 use std::{sync::Arc, time::Duration};
 
 use futures_util::SinkExt as _;
-use gateway::im::{
+use im_core::{
     node_api::{NodeEvent, RequestError},
-    wire::pb::{self, client_frame, server_frame::Body},
+    wire::{
+        pb,
+        pb::{client_frame, server_frame::Body},
+    },
 };
 use proto::im::{
     Event, Reject,

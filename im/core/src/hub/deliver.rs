@@ -8,14 +8,11 @@ use proto::im::{
 };
 
 use super::Hub;
-use crate::im::{
+use crate::{
     requests::output,
     resume_buffer::{Close, ResumeBuffer},
     send_queue::Item,
-    wire::{
-        Encoded,
-        pb::{self, server_frame::Body},
-    },
+    wire::{Encoded, pb, pb::server_frame::Body},
 };
 
 /// Names that a push about members holds at most.

@@ -8,12 +8,9 @@ use proto::{id::NodeId, im::id::UserId};
 use tokio::time::Instant;
 
 use super::{Hub, SUBSCRIPTIONS_MAX};
-use crate::im::{
+use crate::{
     send_queue::Item,
-    wire::{
-        Encoded,
-        pb::{self, server_frame::Body},
-    },
+    wire::{Encoded, pb, pb::server_frame::Body},
 };
 
 /// Changes wait for this long, so that several become one.

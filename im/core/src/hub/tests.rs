@@ -24,12 +24,9 @@ use super::{
         COALESCE_FOR, PresenceError, PresenceSetting, REFRESH_EVERY, REMOTE_TTL, STALE_TTL,
     },
 };
-use crate::im::{
+use crate::{
     resume_buffer::{Close, Owner, ResumeBuffer},
-    wire::{
-        Codec,
-        pb::{self, server_frame::Body},
-    },
+    wire::{Codec, pb, pb::server_frame::Body},
 };
 
 const OFFLINE_AFTER: Duration = Duration::from_secs(5);

@@ -1,5 +1,6 @@
 //! Tests of links, and of their way into and out of messages.
 
+use platform_auth::secret::Secrets;
 use proto::{
     im::{
         Action, ClientKey,
@@ -7,12 +8,12 @@ use proto::{
     },
     time::LogTime,
 };
-use state::files::{Address, FileId, Variant};
+use state_machine::files::{Address, FileId, Variant};
 
 use super::{Kind, Links, address_in, pb};
 use crate::{
-    im::requests::{self, RequestActor, output},
-    secret::Secrets,
+    requests,
+    requests::{RequestActor, output},
 };
 
 const DAY_MS: u64 = 86_400_000;

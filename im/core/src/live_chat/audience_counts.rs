@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::{sync::oneshot, time::Instant};
 
 use super::ANSWER_AFTER_MAX;
-use crate::im::{resume_buffer::ResumeBuffer, wire::pb};
+use crate::{resume_buffer::ResumeBuffer, wire::pb};
 
 /// Most back ends waiting for one room's state.
 const READERS_MAX: usize = 64;

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use platform_http::Error;
 use proto::{id::NodeId, im::live_chat::Restriction};
 use tokio::time::Instant;
 
@@ -12,16 +13,10 @@ use super::{
     ring::Ring,
 };
 use crate::{
-    error::Error,
-    im::{
-        requests::output,
-        resume_buffer::{Close, ResumeBuffer},
-        send_queue::{Item, Priority},
-        wire::{
-            Encoded,
-            pb::{self, server_frame::Body},
-        },
-    },
+    requests::output,
+    resume_buffer::{Close, ResumeBuffer},
+    send_queue::{Item, Priority},
+    wire::{Encoded, pb, pb::server_frame::Body},
 };
 
 /// Messages of one room that wait for its holder.

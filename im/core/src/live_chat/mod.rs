@@ -42,6 +42,7 @@ use edge::Edge;
 pub use lease::LeaseRequest;
 use lease::Leases;
 use node_batches::NodeBatches;
+use platform_http::Error;
 use reply::Waiter;
 use sequencer::Sequencer;
 
@@ -50,7 +51,6 @@ use super::{
     resume_buffer::{Close, ResumeBuffer},
     wire::pb,
 };
-use crate::error::Error;
 
 /// Most messages replayed to a joining client.
 pub const RING_MAX: usize = 200;

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, time::Duration};
 use tokio::time::Instant;
 
 use super::LiveChatError;
-use crate::im::wire::pb;
+use crate::wire::pb;
 
 /// Messages a second of one user.
 const USER_PER_SECOND: u32 = 5;

@@ -2,16 +2,14 @@
 
 use std::sync::Arc;
 
+use platform_http::Error;
 use tokio::sync::oneshot;
 
 use super::LiveChatError;
 use crate::{
-    error::Error,
-    im::{
-        requests::output,
-        resume_buffer::ResumeBuffer,
-        wire::pb::{self, server_frame::Body},
-    },
+    requests::output,
+    resume_buffer::ResumeBuffer,
+    wire::{pb, pb::server_frame::Body},
 };
 
 /// The requester waiting for a message's result.

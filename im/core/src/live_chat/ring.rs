@@ -5,7 +5,7 @@ use std::{collections::VecDeque, sync::Arc};
 use prost::Message as _;
 
 use super::{RING_BYTES_MAX, RING_MAX};
-use crate::im::wire::pb;
+use crate::wire::pb;
 
 /// The newest messages of a room, by ascending offset.
 #[derive(Debug, Default)]

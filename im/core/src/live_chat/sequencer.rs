@@ -13,7 +13,7 @@ use super::{
     EMPTY_KEPT, LiveChatError, MESSAGE_BYTES_MAX, NAMES_BYTES_MAX, rate_limits::RoomRateLimits,
     ring::Ring,
 };
-use crate::im::wire::pb;
+use crate::wire::pb;
 
 /// Nodes with an audience of one room.
 const NODES_MAX: usize = 256;

@@ -1,5 +1,6 @@
 //! Account and relationship requests and responses: conversion from and to the wire schema.
 
+use platform_http::Error;
 use proto::im::{
     account::{
         Account, AccountState, Allowed, ContactRules, CustomField, DeviceInfo, FriendRule,
@@ -12,10 +13,7 @@ use proto::im::{
 };
 
 use super::{ChatRequest, Read, RequestActor, known, text, time};
-use crate::{
-    error::Error,
-    im::wire::pb::{self, client_frame::Body},
-};
+use crate::wire::{pb, pb::client_frame::Body};
 
 pub(super) fn relation(body: Body, asker: &RequestActor<'_>) -> Read {
     let user = asker.user.clone();

@@ -1,5 +1,6 @@
 //! Conversion of message content and options to and from the wire schema.
 
+use platform_http::Error;
 use proto::{
     im::{
         group::Role,
@@ -11,15 +12,12 @@ use proto::{
     },
     time::LogTime,
 };
-use state::files::{Address, Thumbnail, Variant};
+use state_machine::files::{Address, Thumbnail, Variant};
 
 use super::{text, time};
 use crate::{
-    error::Error,
-    im::{
-        links::address_in,
-        wire::pb::{self, content::Kind},
-    },
+    links::address_in,
+    wire::{pb, pb::content::Kind},
 };
 
 /// The longest blurhash; one of 7 x 8 components has 116 bytes.

@@ -1,5 +1,6 @@
 //! Group requests and responses: conversion from and to the wire schema.
 
+use platform_http::Error;
 use proto::{
     im::{
         command::{Action, GroupAction, GroupChange, NewGroup},
@@ -14,10 +15,7 @@ use proto::{
 };
 
 use super::{ChatRequest, Read, RequestActor, content::name, known, output::millis, text, time};
-use crate::{
-    error::Error,
-    im::wire::pb::{self, client_frame::Body},
-};
+use crate::wire::{pb, pb::client_frame::Body};
 
 pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
     match body {

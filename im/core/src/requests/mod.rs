@@ -14,14 +14,13 @@ pub use accounts::{profile, read_platform, read_rules, write_account};
 pub use content::{read as read_content, read_options};
 pub use group::{read_kind, read_role, read_rules as read_group_rules, write_plain};
 pub use parse::read;
+use platform_http::Error;
 use proto::im::{
     command::Action,
     id::{ClientKey, UserId},
     query::QueryKind,
 };
 pub use text::{conversation, group as group_id, id, key, session, user};
-
-use crate::error::Error;
 
 /// A parsed request: a command, a query, or a command followed by a query.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -75,8 +74,8 @@ pub type Read = Result<ChatRequest, Error>;
 /// # Errors
 /// [`Error::Malformed`].
 pub fn live_content(
-    content: Option<crate::im::wire::pb::Content>,
-) -> Result<crate::im::wire::pb::Content, Error> {
+    content: Option<crate::wire::pb::Content>,
+) -> Result<crate::wire::pb::Content, Error> {
     // Nothing stores it, so its links stay links.
     content::read(content.clone()).map(|_| content.unwrap_or_default())
 }

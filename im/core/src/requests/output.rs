@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use platform_http::Error;
 use proto::{
     error::{ErrorCode, Retry},
     im::{
@@ -15,10 +16,7 @@ use proto::{
 };
 
 use super::{accounts, content, content::names, group, text};
-use crate::{
-    error::Error,
-    im::wire::pb::{self, server_frame::Body},
-};
+use crate::wire::{pb, pb::server_frame::Body};
 
 /// A duration in whole milliseconds.
 pub fn millis(duration: Duration) -> u64 {

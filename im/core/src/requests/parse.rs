@@ -1,5 +1,6 @@
 //! Request parsing for messages and conversations. Accounts and groups have their own modules.
 
+use platform_http::Error;
 use proto::{
     im::{
         command::{Action, ConversationAction, MessageAction, Send, SettingsChange},
@@ -11,10 +12,7 @@ use proto::{
 };
 
 use super::{ChatRequest, Read, RequestActor, accounts, content, group, known, text, time};
-use crate::{
-    error::Error,
-    im::wire::pb::{self, client_frame::Body},
-};
+use crate::wire::{pb, pb::client_frame::Body};
 
 /// Reads a request that the node answers. Requests about the socket itself, presence, typing and
 /// live chats are not for the node: `None`.

@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, str::FromStr};
 
 use icu_normalizer::ComposingNormalizerBorrowed;
+use platform_http::{Error, json::quoted};
 use proto::{
     im::{
         id::{ClientKey, ConversationId, GroupId, IdError, Sequence, SessionId, UserId},
@@ -13,10 +14,7 @@ use proto::{
     time::LogTime,
 };
 
-use crate::{
-    error::Error,
-    im::wire::{normalise::quoted, pb},
-};
+use crate::wire::pb;
 
 /// Bytes that come of the text of a UUID where base64 is read.
 const UUID_TEXT: usize = 27;

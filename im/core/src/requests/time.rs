@@ -5,9 +5,8 @@
 
 use std::{ops::RangeInclusive, time::Duration};
 
+use platform_http::Error;
 use proto::time::LogTime;
-
-use crate::error::Error;
 
 /// March 1973 in milliseconds, and the year 5138 in seconds.
 const MILLIS_FROM: u64 = 100_000_000_000;

@@ -2,17 +2,15 @@
 
 use std::sync::{Arc, atomic::Ordering};
 
+use platform_http::Error;
 use proto::im::Reply;
 
 use super::ResumeBuffer;
 use crate::{
-    error::Error,
-    im::{
-        node_api::RequestError,
-        requests::output,
-        send_queue::Item,
-        wire::pb::{self, server_frame::Body},
-    },
+    node_api::RequestError,
+    requests::output,
+    send_queue::Item,
+    wire::{pb, pb::server_frame::Body},
 };
 
 /// Reply handle of a session's command: the reply goes into the resume buffer. Dropping it reports
@@ -35,7 +33,7 @@ impl InFlight {
     }
 
     /// Puts the answer in, and wakes the session if nothing else has woken it.
-    pub(in crate::im) fn answer(mut self, reply: Result<Reply, RequestError>) {
+    pub(crate) fn answer(mut self, reply: Result<Reply, RequestError>) {
         self.send_reply(reply);
     }
 

@@ -27,7 +27,7 @@ use super::{
     },
 };
 
-pub(in crate::im) mod in_flight;
+pub(crate) mod in_flight;
 mod probes;
 #[cfg(test)]
 mod tests;

@@ -6,6 +6,8 @@
 use aws_lc_rs::{digest, hmac};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
+use platform_auth::{AuthError, KeyGrant, Keys, LEEWAY_S, TOKEN_BYTES_MAX};
+use platform_http::Error;
 use proto::im::{
     account::RefreshHash,
     command::Actor,
@@ -15,10 +17,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::config::Secret;
-use crate::{
-    auth::{self, AuthError, KeyGrant, Keys, LEEWAY_S, TOKEN_BYTES_MAX},
-    error::Error,
-};
 
 #[cfg(test)]
 mod tests;
@@ -160,7 +158,7 @@ impl Tokens {
         &self,
         token: &str,
         now_s: u64,
-        check_backend: impl FnOnce(&auth::Claims) -> Result<(), Error>,
+        check_backend: impl FnOnce(&platform_auth::Claims) -> Result<(), Error>,
     ) -> Result<Bearer, Error> {
         if token.is_empty() {
             return Err(AuthError::Missing.into());

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use platform_auth::{
+    AuthError, Token,
+    fixtures::{NOW_S, keys},
+};
+use platform_http::Error;
 use proto::im::id::SessionId;
 use serde_json::json;
 
 use super::{Access, Bearer, Tokens, refresh_hash};
-use crate::{
-    auth::{AuthError, Token},
-    error::Error,
-    fixtures::{NOW_S, keys},
-    im::config::Secret,
-};
+use crate::config::Secret;
 
 fn tokens(secret: &str) -> Tokens {
     Tokens::new(&Secret::from(secret), keys())

@@ -1,7 +1,6 @@
-//! Lenient JSON parsing: byte-order marks, lone surrogates, and frames with one invalid field.
+//! Frames in JSON that have an invalid field: the rest of them is still read.
 
-use std::borrow::Cow;
-
+use platform_http::json::parse;
 use serde_json::{Map, Value};
 
 use super::{
@@ -9,49 +8,6 @@ use super::{
     normalise::{self, Transport},
     pb,
 };
-
-/// Windows writes it before UTF-8.
-const BYTE_ORDER_MARK: &[u8] = b"\xEF\xBB\xBF";
-/// U+FFFD as escape digits: what browsers show for a lone surrogate.
-const REPLACEMENT: &[u8] = b"fffd";
-
-/// Reads JSON.
-///
-/// # Errors
-/// The input is not JSON.
-pub fn parse(bytes: &[u8]) -> serde_json::Result<Value> {
-    let bytes = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
-    serde_json::from_slice(bytes).or_else(|error| match replace_lone_surrogates(bytes) {
-        Cow::Owned(mended) => serde_json::from_slice(&mended),
-        Cow::Borrowed(_) => Err(error),
-    })
-}
-
-/// Replaces lone surrogates: UTF-16 programs may cut a string inside a pair, leaving `\ud83d` alone
-/// in the JSON.
-fn replace_lone_surrogates(bytes: &[u8]) -> Cow<'_, [u8]> {
-    let mut mended = Cow::Borrowed(bytes);
-    let mut at = 0;
-    while let Some(found) = bytes.get(at..).and_then(|rest| rest.iter().position(|b| *b == b'\\')) {
-        let place = at + found;
-        at = match (escape(bytes, place), escape(bytes, place + 6)) {
-            (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => place + 12,
-            (Some(0xd800..=0xdfff), _) => {
-                let digits = mended.to_mut().get_mut(place + 2..place + 6);
-                digits.into_iter().for_each(|digits| digits.copy_from_slice(REPLACEMENT));
-                place + 6
-            }
-            _ => place + 2,
-        };
-    }
-    mended
-}
-
-/// The number of an escape such as `\ud83d`.
-fn escape(bytes: &[u8], place: usize) -> Option<u16> {
-    let digits = bytes.get(place..place + 6)?.strip_prefix(b"\\u")?;
-    u16::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok()
-}
 
 /// Reads a frame that the generated types refused.
 pub(super) fn frame(bytes: &[u8]) -> Result<pb::ClientFrame, DecodeError> {

@@ -7,15 +7,14 @@
 use bytes::{BufMut as _, Bytes, BytesMut};
 use prost::{Message as _, encoding};
 
-pub mod json;
+mod json;
 pub mod normalise;
 #[cfg(test)]
 mod tests;
 
 /// Types generated from the schema.
-pub use schema as pb;
-
-pub use crate::error::FieldError;
+pub use im_schema as pb;
+pub use platform_http::error::FieldError;
 
 /// Number of the field `push` in `ServerFrame`.
 const PUSH_TAG: u32 = 2;
@@ -41,7 +40,7 @@ pub struct PartialFrame {
     /// Their numbers, and what is wrong with them.
     pub faults: Vec<(u32, FieldError)>,
     /// The others of a batch.
-    pub rest: Option<pb::ClientFrame>,
+    pub rest: Option<im_schema::ClientFrame>,
 }
 
 /// What is read of a frame in protobuf that is not good as a whole.
@@ -83,9 +82,9 @@ impl Codec {
     ///
     /// # Errors
     /// [`DecodeError`] when it is not a frame of the schema, or requests in it are not.
-    pub fn decode(self, frame: &[u8]) -> Result<pb::ClientFrame, DecodeError> {
+    pub fn decode(self, frame: &[u8]) -> Result<im_schema::ClientFrame, DecodeError> {
         match self {
-            Self::Protobuf => pb::ClientFrame::decode(frame).map_err(|error| {
+            Self::Protobuf => im_schema::ClientFrame::decode(frame).map_err(|error| {
                 let rid = Number::decode(frame).map_or(0, |number| number.rid);
                 if rid == 0 {
                     return DecodeError::Frame;
@@ -100,7 +99,7 @@ impl Codec {
 
     /// Writes a frame.
     #[must_use]
-    pub fn encode(self, frame: &pb::ServerFrame) -> Bytes {
+    pub fn encode(self, frame: &im_schema::ServerFrame) -> Bytes {
         match self {
             Self::Protobuf => frame.encode_to_vec().into(),
             // Nothing in the schema can fail to be written: keys are strings and numbers are
@@ -111,8 +110,8 @@ impl Codec {
 
     /// Encodes a push: a frame without a request id.
     #[must_use]
-    pub fn push(self, body: pb::server_frame::Body) -> Bytes {
-        self.encode(&pb::ServerFrame { rid: 0, push: 0, body: Some(body) })
+    pub fn push(self, body: im_schema::server_frame::Body) -> Bytes {
+        self.encode(&im_schema::ServerFrame { rid: 0, push: 0, body: Some(body) })
     }
 
     /// The frame with a push number. `frame` must have none.
@@ -169,15 +168,15 @@ impl Codec {
 /// A push encoded at most once for each codec, for all recipients.
 #[derive(Debug)]
 pub struct Encoded {
-    body: pb::ServerFrame,
+    body: im_schema::ServerFrame,
     frames: [Option<Bytes>; 2],
 }
 
 impl Encoded {
     /// A push that is not encoded yet.
     #[must_use]
-    pub const fn new(body: pb::server_frame::Body) -> Self {
-        let body = pb::ServerFrame { rid: 0, push: 0, body: Some(body) };
+    pub const fn new(body: im_schema::server_frame::Body) -> Self {
+        let body = im_schema::ServerFrame { rid: 0, push: 0, body: Some(body) };
         Self { body, frames: [None, None] }
     }
 

@@ -9,21 +9,20 @@
 use std::{collections::BTreeMap, fmt, sync::OnceLock};
 
 use pbjson::private::BytesDeserialize;
+use platform_http::{
+    error::FieldError,
+    json::{is_own, is_typo, quoted, type_name},
+};
 use serde::{
     Deserialize as _,
     de::{DeserializeOwned, IntoDeserializer as _, value},
 };
 use serde_json::{Map, Value};
 
-use crate::error::FieldError;
-
 /// Keys without a field in one object that are compared with every field; others are ignored.
 const COMPARED_MAX: usize = 32;
 /// Most ignored keys that are listed in a report.
 const NAMED_MAX: usize = 8;
-/// Longest text of a request that is repeated in an error, in letters.
-const QUOTED_MAX: usize = 40;
-
 /// Messages that have an unintended, often permanent effect when none of these fields is given:
 /// they lift a mute, remove a role, admit all users, or give an old message today's date. An
 /// unknown key may have been meant for one of them.
@@ -298,11 +297,6 @@ fn check_odd(
     Err(no_field(message, key))
 }
 
-/// Whether a key is one that programs add for themselves, such as `_id`, `__typename` and `@type`.
-fn is_own(key: &str) -> bool {
-    !key.starts_with(|letter: char| letter.is_alphanumeric())
-}
-
 impl Kind {
     const fn words(&self) -> &'static str {
         match self {
@@ -352,7 +346,7 @@ fn messages() -> &'static Messages {
     static MESSAGES: OnceLock<Messages> = OnceLock::new();
     MESSAGES.get_or_init(|| {
         let all: Map<String, Value> =
-            serde_json::from_str(schema::JSON_SCHEMAS).unwrap_or_default();
+            serde_json::from_str(im_schema::JSON_SCHEMAS).unwrap_or_default();
         let fields = |schema: &Value| {
             let properties = schema.get("properties")?.as_object()?.iter();
             Some(properties.map(|(name, of)| (name.clone(), Kind::of(&all, of))).collect())
@@ -361,47 +355,8 @@ fn messages() -> &'static Messages {
     })
 }
 
-/// Whether a key looks like a misspelt field. Words differ from others by a letter or two as well:
-/// the shorter a name is, the less may be wrong with it.
-pub fn is_typo(key: &str, field: &str) -> bool {
-    let plain = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
-    // Nothing longer is a typo, and comparing costs the product of both lengths.
-    if is_own(key) || key.len() > field.len() + 4 {
-        return false;
-    }
-    let (key, field) = (plain(key), plain(field));
-    let most = match field.len() {
-        0..=2 => 0,
-        3..=7 => 1,
-        _ => 2,
-    };
-    // `unblocked` for `unblock`.
-    let forms = [Some(&*key), key.strip_suffix("ed")];
-    forms.into_iter().flatten().any(|key| strsim::osa_distance(key, &field) <= most)
-}
-
 fn check_base64(text: &str) -> Result<(), FieldError> {
     let read: Result<BytesDeserialize<Vec<u8>>, value::Error> =
         BytesDeserialize::deserialize(text.into_deserializer());
     read.map(|_| ()).map_err(|_| FieldError::here("this is not base64"))
-}
-
-/// What a request holds, short enough to be repeated.
-pub fn quoted(text: &str) -> String {
-    match text.char_indices().nth(QUOTED_MAX) {
-        Some((end, _)) => format!("{}..", text.split_at(end).0),
-        None => text.to_owned(),
-    }
-}
-
-/// What a value of JSON is.
-pub const fn type_name(value: &Value) -> &'static str {
-    match value {
-        Value::Null => "null",
-        Value::Bool(_) => "true or false",
-        Value::Number(_) => "a number",
-        Value::String(_) => "text",
-        Value::Array(_) => "a list",
-        Value::Object(_) => "an object",
-    }
 }

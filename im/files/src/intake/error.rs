@@ -2,7 +2,7 @@
 
 use std::io;
 
-use file_formats::Damage;
+use storage_formats::Damage;
 
 /// Why an upload cannot be prepared.
 #[derive(Debug, thiserror::Error)]
@@ -18,11 +18,11 @@ pub enum Error {
     Io(#[from] io::Error),
 }
 
-impl From<file_formats::Error> for Error {
-    fn from(error: file_formats::Error) -> Self {
+impl From<storage_formats::Error> for Error {
+    fn from(error: storage_formats::Error) -> Self {
         match error {
-            file_formats::Error::Damaged(damage) => Self::Damaged(damage),
-            file_formats::Error::Io(error) => Self::Io(error),
+            storage_formats::Error::Damaged(damage) => Self::Damaged(damage),
+            storage_formats::Error::Io(error) => Self::Io(error),
         }
     }
 }

@@ -2,8 +2,8 @@
 //! sandboxed worker make thumbnails. It stores nothing and knows no users or limits of size.
 //!
 //! ```no_run
-//! # async fn example() -> Result<(), file_intake::Error> {
-//! let intake = file_intake::Intake::new(Some("/usr/bin/stoa-mixer".into()));
+//! # async fn example() -> Result<(), im_files::intake::Error> {
+//! let intake = im_files::intake::Intake::new(Some("/usr/bin/stoa-mixer".into()));
 //! let prepared = intake.prepare("uploads/1".as_ref(), "uploads/1.parts".as_ref()).await?;
 //! assert_eq!(prepared.media_type.mime(), "image/jpeg");
 //! # Ok(())
@@ -13,17 +13,17 @@
 //! The node never decodes a pixel. The worker, `stoa-mixer thumb`, is one process for one file;
 //! what it answers is checked like any upload, and if it fails the file has no thumbnails.
 //!
-//! Codemap: `intake` the queue and the steps; `prepared` the result; `worker` the process and its
+//! Codemap: `queue` the queue and the steps; `prepared` the result; `worker` the process and its
 //! answer; `disk` the blocking work.
 
 mod disk;
 mod error;
-mod intake;
 mod prepared;
+mod queue;
 #[cfg(test)]
 mod tests;
 mod worker;
 
 pub use error::Error;
-pub use intake::Intake;
 pub use prepared::{Prepared, Thumbnail, Variant};
+pub use queue::Intake;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use file_formats::{MediaType, Size};
+use storage_formats::{MediaType, Size};
 
 /// An upload that is ready to be kept.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,15 +12,15 @@ use std::{
     time::Duration,
 };
 
-use file_formats::{MediaType, Size};
 use serde::Deserialize;
+use storage_formats::{MediaType, Size};
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _},
     process::{Child, Command},
     time::timeout,
 };
 
-use crate::Variant;
+use crate::intake::Variant;
 
 /// How long a worker may live. It limits its processor time itself, to less; this is for one that
 /// hangs, or gets no processor.
@@ -147,7 +147,7 @@ fn parse(output: &[u8]) -> Option<Answer> {
 
 /// Accepts a JPEG or PNG that is no larger than its variant.
 fn check_image(variant: Variant, bytes: &[u8]) -> Option<Image> {
-    let found = file_formats::inspect(&mut Cursor::new(bytes)).ok()?;
+    let found = storage_formats::inspect(&mut Cursor::new(bytes)).ok()?;
     let size = found.size().filter(|size| size.side() <= variant.side())?;
     let media_type = found.media_type;
     matches!(media_type, MediaType::Jpeg | MediaType::Png).then(|| Image {

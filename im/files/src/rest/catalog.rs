@@ -4,13 +4,17 @@ use std::{cmp::Reverse, collections::BTreeMap};
 
 use axum::{Json, extract::State};
 use futures_util::future::join_all;
-use gateway::{
+use im_core::wire::pb;
+use im_server::rest::ChatRestRequest;
+use platform_http::{
     Error,
-    im::wire::pb,
-    rest::{ChatRestRequest, Endpoints, Operation, PathParameters},
+    rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime};
-use state::files::{self, Command, File, Position};
+use state_machine::{
+    files,
+    files::{Command, File, Position},
+};
 use storage_store::FilesRequest;
 
 use super::{Api, file_id, info, is_in_charge};

@@ -6,16 +6,16 @@ use axum::{
     http::{HeaderMap, HeaderValue, Method, Uri, header},
     response::Response,
 };
-use file_formats::MediaType;
 use futures_util::TryStreamExt as _;
-use gateway::{
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use platform_http::{
     Error,
     rest::{Endpoints, Operation},
 };
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use proto::error::ErrorCode;
-use state::files::{File, Stage, Variant};
-use storage::RangeRequest;
+use state_machine::files::{File, Stage, Variant};
+use storage_formats::MediaType;
+use storage_io::RangeRequest;
 use storage_peers::lock;
 use storage_store::FilesRequest;
 

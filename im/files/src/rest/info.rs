@@ -1,12 +1,12 @@
 //! Rows in wire form.
 
-use file_formats::{Kind, MediaType};
-use gateway::im::{requests::output, wire::pb};
+use im_core::{requests::output, wire::pb};
 use proto::im::{
     Content,
     message::{self, Preview},
 };
-use state::files::{Address, File, Part, Stored, Thumbnail, Usage, Variant};
+use state_machine::files::{Address, File, Part, Stored, Thumbnail, Usage, Variant};
+use storage_formats::{Kind, MediaType};
 
 use super::Api;
 use crate::{Limits, service::hex};

@@ -9,16 +9,13 @@ mod uploads;
 use std::{ops::Deref, sync::Arc};
 
 use axum::extract::FromRef;
-use gateway::{
-    Error,
-    im::Chat,
-    rest::{ChatCaller, Endpoints},
-};
+use im_server::{Chat, rest::ChatCaller};
+use platform_http::{Error, rest::Endpoints};
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
-use state::files::{File, FileId};
+use state_machine::files::{File, FileId};
 
 use crate::service::Service;
 

@@ -5,13 +5,17 @@ use axum::{
     http::{Method, StatusCode, header, request::Parts},
     response::{IntoResponse as _, Response},
 };
-use gateway::{
+use im_server::rest::ChatCaller;
+use platform_http::{
     Error,
-    rest::{ChatCaller, Endpoints, Operation},
+    rest::{Endpoints, Operation},
 };
 use proto::error::ErrorCode;
-use state::files::{Command, FileId};
-use storage::tus::{self, Chunk, Creation};
+use state_machine::files::{Command, FileId};
+use storage_io::{
+    tus,
+    tus::{Chunk, Creation},
+};
 use storage_peers::{
     Pieces,
     upload::{authenticate, detached},

@@ -3,22 +3,22 @@
 mod room_closure;
 mod soft_state;
 
-use log_client::{
-    CommandSender, LogClient, Screening, SubmitError, Submitter, Subscription, Update,
+use im_core::node_api::{
+    CommandReply, CompletedCommand, NodeEvent, NodeEvents, Request, RequestError, Requests,
 };
 use mesh::Mesh;
+use platform_log::{
+    CommandSender, LogClient, Screening, SubmitError, Submitter, Subscription, Update,
+};
 use proto::{
     error::ErrorCode,
     id::NodeId,
     im::{Action, Actor, Command, Reject},
 };
-use state::chat::Chat;
+use state_machine::chat::Chat;
 use tokio::sync::mpsc;
 
 pub use self::room_closure::end_live_chats_with_rooms;
-use super::node_api::{
-    CommandReply, CompletedCommand, NodeEvent, NodeEvents, Request, RequestError, Requests,
-};
 
 /// Requests that may wait for the log.
 const REQUESTS_MAX: usize = 16_384;
@@ -58,7 +58,7 @@ async fn serve(
                 let now = log.log_time();
                 let log = log.clone();
                 tokio::spawn(async move {
-                    let read = log.read(move |rows| im::query(rows, now, &query)).await;
+                    let read = log.read(move |rows| state_chat::query(rows, now, &query)).await;
                     let answer =
                         read.map_err(RequestError::from).and_then(|read| Ok(Box::new(read?)));
                     // The caller may be gone.

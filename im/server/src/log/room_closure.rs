@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use log_client::{
+use platform_log::{
     LogClient, Update,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
@@ -11,7 +11,7 @@ use proto::{
     level::Level,
     room::event::EventKind,
 };
-use state::{
+use state_machine::{
     chat::{Chat, EndLiveChat},
     rooms::{RoomEvent, Rooms},
 };

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
+use im_core::node_api::{NodeEvent, PeerMessage};
 use mesh::{Channel, Mesh, Peers};
 use proto::id::NodeId;
 use tokio::sync::mpsc;
-
-use crate::im::node_api::{NodeEvent, PeerMessage};
 
 /// Interval for checking whether the voter set changed.
 const QUORUM_EVERY: Duration = Duration::from_secs(1);
@@ -91,10 +90,10 @@ fn link_events(known: &mut Peers, seen: Peers) -> Vec<NodeEvent> {
 mod tests {
     use std::collections::BTreeMap;
 
+    use im_core::node_api::NodeEvent::{NodeDown, NodeUp};
     use proto::id::NodeId;
 
     use super::{has_quorum, link_events};
-    use crate::im::node_api::NodeEvent::{NodeDown, NodeUp};
 
     #[test]
     fn a_quorum_is_a_majority_of_those_who_vote() {

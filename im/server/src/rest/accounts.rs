@@ -9,6 +9,14 @@ use axum::{
     routing::{get, patch, post, put},
 };
 use bytes::Bytes;
+use im_core::{requests, requests::output, wire::pb};
+use platform_http::{
+    Error,
+    client_address::address,
+    idempotency,
+    rate_limit::network_of,
+    rest::{Operation, encode, idempotency_key, object, query_of, respond},
+};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
@@ -28,22 +36,9 @@ use super::{
     passwords, review_options,
 };
 use crate::{
-    client_address::address,
-    error::Error,
-    idempotency,
-    im::{
-        Chat, PasswordHash, requests,
-        requests::output,
-        review::{SignUp, Subject},
-        wire::pb,
-    },
-    rate_limit::network_of,
-    rest::{
-        endpoints::Operation,
-        query::query_of,
-        request::{idempotency_key, object, read},
-        response::{encode, respond},
-    },
+    Chat, PasswordHash,
+    rest::message::read,
+    review::{SignUp, Subject},
 };
 
 pub(super) const OPERATIONS: &[Operation] = &[

@@ -2,26 +2,29 @@
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
+use im_core::wire::pb::JSON_SCHEMAS;
 use serde_json::{Map, Value};
 
 use super::routes::Route;
-use crate::im::wire::pb::JSON_SCHEMAS;
 
 /// How a field is written in a query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub enum Kind {
+    /// `true` or `false`.
     Flag,
+    /// Values with commas between them.
     List,
+    /// One string or number.
     Text,
 }
 
 type Fields = BTreeMap<String, BTreeMap<String, Kind>>;
 
 /// By message and field.
-pub(crate) static FIELDS: LazyLock<Fields> = LazyLock::new(fields);
+pub static FIELDS: LazyLock<Fields> = LazyLock::new(fields);
 
 /// What kind of field it is; `None`: the message has no such field, or one that no query can hold.
-pub(crate) fn kind(message: &str, field: &str) -> Option<Kind> {
+pub fn kind(message: &str, field: &str) -> Option<Kind> {
     FIELDS.get(message)?.get(field).copied()
 }
 

@@ -7,18 +7,15 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
+use im_core::{requests, requests::output, wire::pb};
+use platform_http::{
+    Error,
+    rest::{Operation, encode, object, respond},
+};
 use proto::im::{Answer, Query, id::GroupId, query::QueryKind};
 
 use super::{accounts::page_of, handle::caller};
-use crate::{
-    error::Error,
-    im::{Chat, requests, requests::output, wire::pb},
-    rest::{
-        endpoints::Operation,
-        request::object,
-        response::{encode, respond},
-    },
-};
+use crate::Chat;
 
 pub(super) const OPERATIONS: &[Operation] = &[Operation {
     method: "GET",

@@ -8,6 +8,23 @@ use axum::{
     routing::{MethodRouter, on},
 };
 use bytes::Bytes;
+use im_core::{
+    requests,
+    requests::{ChatRequest, RequestActor, output},
+    token::{Bearer, User},
+    wire::{
+        FieldError, normalise,
+        normalise::{IgnoredKeys, Transport},
+        pb,
+    },
+};
+use platform_http::{
+    Error, idempotency,
+    idempotency::Name,
+    rest::{
+        PathParameters, encode, idempotency_key, method_filter, object, pairs, query_of, respond,
+    },
+};
 use proto::im::{
     Command, Query,
     command::Actor,
@@ -22,27 +39,7 @@ use super::{
     fields, review_options,
     routes::{Acting, Route},
 };
-use crate::{
-    error::Error,
-    idempotency::{self, Name},
-    im::{
-        Chat,
-        requests::{self, ChatRequest, RequestActor, output},
-        review::ReviewOptions,
-        token::{Bearer, User},
-        wire::{
-            FieldError,
-            normalise::{self, IgnoredKeys, Transport},
-            pb,
-        },
-    },
-    rest::{
-        endpoints::method_filter,
-        query::{pairs, query_of},
-        request::{PathParameters, idempotency_key, object, read},
-        response::{encode, respond},
-    },
-};
+use crate::{Chat, rest::message::read, review::ReviewOptions};
 
 pub(super) fn method(route: &'static Route) -> MethodRouter<Chat> {
     let handler = move |State(chat): State<Chat>, PathParameters(path), request: Request| async move {
@@ -104,7 +101,7 @@ impl ChatCaller {
 pub(super) async fn caller(chat: &Chat, parts: &Parts) -> Result<ChatCaller, Error> {
     let query = parts.uri.query();
     let credentials = chat.shared.authenticator.credentials(&parts.headers, query);
-    let bearer = credentials.verify_for_chat(&chat.tokens.get())?;
+    let bearer = chat.verify(credentials.token().unwrap_or_default())?;
     let (now, limits) = (Instant::now(), chat.limits.get().rest);
     match bearer {
         Bearer::User(user) => {
@@ -191,7 +188,8 @@ pub(super) async fn rows<T: DeserializeOwned>(
         Value::Null => Vec::new(),
         Value::Array(rows) => rows,
         other => {
-            let cause = format!("a list is expected, not {}", normalise::type_name(&other));
+            let cause =
+                format!("a list is expected, not {}", platform_http::json::type_name(&other));
             return Err(Error::field(list, cause));
         }
     };
@@ -205,7 +203,8 @@ pub(super) async fn rows<T: DeserializeOwned>(
             Ok((normalise::typed(fields)?, passed))
         }
         other => {
-            let cause = format!("an object is expected, not {}", normalise::type_name(&other));
+            let cause =
+                format!("an object is expected, not {}", platform_http::json::type_name(&other));
             Err(FieldError::new("", cause))
         }
     };

@@ -6,6 +6,8 @@
 
 use std::collections::BTreeMap;
 
+use im_core::{requests, requests::time, wire::pb};
+use platform_http::Error;
 use proto::{
     im::{
         ConversationId,
@@ -19,14 +21,7 @@ use super::{
     handle::Row,
     import::{STEP, in_batches, outcome, refused},
 };
-use crate::{
-    error::Error,
-    im::{
-        Chat,
-        requests::{self, time},
-        wire::pb,
-    },
-};
+use crate::Chat;
 
 /// Imports messages into a conversation, in order, and returns each row's result.
 pub(super) async fn import_messages(
@@ -168,6 +163,7 @@ impl Rows {
 
 #[cfg(test)]
 mod tests {
+    use im_core::wire::pb;
     use proto::{
         im::{
             Reject,
@@ -178,7 +174,6 @@ mod tests {
     };
 
     use super::{ReplyTarget, Rows, outcome, sent};
-    use crate::im::wire::pb;
 
     const fn key(number: u8) -> ClientKey {
         ClientKey([number; 16])

@@ -8,6 +8,15 @@ use axum::{
     routing::post,
 };
 use bytes::Bytes;
+use im_core::{
+    requests,
+    requests::{output::member_failed, time},
+    wire::{normalise::IgnoredKeys, pb},
+};
+use platform_http::{
+    Error,
+    rest::{Operation, encode, respond},
+};
 use proto::{
     im::{
         Command, Reply,
@@ -24,18 +33,7 @@ use super::{
     handle::{Row, Rows, rows},
     history,
 };
-use crate::{
-    error::Error,
-    im::{
-        Chat,
-        requests::{self, output::member_failed, time},
-        wire::{normalise::IgnoredKeys, pb},
-    },
-    rest::{
-        endpoints::Operation,
-        response::{encode, respond},
-    },
-};
+use crate::Chat;
 
 /// Rows in one command: short enough that those who chat meanwhile do not wait for it.
 pub(super) const STEP: usize = 100;

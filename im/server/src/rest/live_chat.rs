@@ -6,6 +6,11 @@ use axum::{
     response::Response,
     routing::{get, post, put},
 };
+use im_core::{live_chat::LiveChatError, requests, wire::pb};
+use platform_http::{
+    Error,
+    rest::{Operation, encode, object, respond},
+};
 use proto::{
     im::{
         Action, Answer, Command, LiveChatAction, LiveChatId, LiveChatLease, Query, Reply,
@@ -16,15 +21,7 @@ use proto::{
 use tokio::time::Instant;
 
 use super::handle::{backend, caller};
-use crate::{
-    error::Error,
-    im::{Chat, announce, live_chat::LiveChatError, requests, wire::pb},
-    rest::{
-        endpoints::Operation,
-        request::object,
-        response::{encode, respond},
-    },
-};
+use crate::{Chat, announce};
 
 pub(super) const OPERATIONS: &[Operation] = &[
     Operation {

@@ -1,34 +1,35 @@
 //! The chat socket's operations over HTTP, for users, back ends and administrators.
 //!
 //! Most routes are rows of a table ([`routes`]): each maps to one socket frame. Accounts, sessions,
-//! imports, settings and lists for back ends are in [`accounts`], [`sessions`], [`import`],
-//! [`settings`] and [`groups`].
+//! imports, settings and lists for back ends are in `accounts`, `sessions`, `import`,
+//! `settings` and `groups`.
 
 mod accounts;
-pub(super) mod fields;
+pub mod fields;
 mod groups;
 mod handle;
 mod history;
 mod import;
 mod live_chat;
+pub mod message;
 mod passwords;
 mod review_options;
-pub(super) mod routes;
+pub mod routes;
 mod service_request;
 mod sessions;
 mod settings;
 
 use axum::Router;
+use platform_http::rest::Operation;
 
 pub use self::{
     handle::ChatCaller,
     service_request::{ChatRestRequest, OpenRestRequest},
 };
-use super::endpoints::Operation;
-use crate::im::Chat;
+use crate::Chat;
 
 /// The operations that are not in the table.
-pub(super) const OPERATIONS: [&[Operation]; 6] = [
+pub const OPERATIONS: [&[Operation]; 6] = [
     accounts::OPERATIONS,
     groups::OPERATIONS,
     import::OPERATIONS,
@@ -37,7 +38,8 @@ pub(super) const OPERATIONS: [&[Operation]; 6] = [
     settings::OPERATIONS,
 ];
 
-pub(super) fn router(chat: Chat) -> Router {
+/// The routes of [`routes::ROUTES`] and [`OPERATIONS`].
+pub fn router(chat: Chat) -> Router {
     let mut router = Router::new();
     for route in routes::ROUTES {
         router = router.route(route.path, handle::method(route));

@@ -2,6 +2,8 @@
 
 use std::{net::IpAddr, time::Duration};
 
+use im_core::token::User;
+use platform_http::Error;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
@@ -12,13 +14,10 @@ use proto::{
         query::QueryKind,
     },
 };
-use state::sms::phones;
+use state_machine::sms::phones;
 
 use super::sessions::{PasswordUse, check_password};
-use crate::{
-    error::Error,
-    im::{Chat, PasswordHash, token::User},
-};
+use crate::{Chat, PasswordHash};
 
 /// How long a login stands in for the old password of an account that has none. A token that is
 /// stolen later does not get the account for good.

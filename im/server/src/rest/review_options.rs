@@ -1,8 +1,9 @@
 //! The fields `noCallbacks` and `context`, which every change may have in its body or its query.
 
+use platform_http::{Error, rest::pairs};
 use serde_json::{Map, Value};
 
-use crate::{error::Error, im::review::ReviewOptions, rest::query::pairs};
+use crate::review::ReviewOptions;
 
 /// The longest `context`, in characters.
 const CONTEXT_CHARS_MAX: usize = 1_000;

@@ -5,7 +5,7 @@
 
 /// The callers that a route allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Acting {
+pub enum Acting {
     /// A user, or a back end in the name of one (`as`).
     User,
     /// As well a back end on its own.
@@ -14,18 +14,21 @@ pub(crate) enum Acting {
 
 /// One route.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Route {
-    pub(crate) method: &'static str,
-    pub(crate) path: &'static str,
+pub struct Route {
+    /// In capitals.
+    pub method: &'static str,
+    /// With its parameters in braces.
+    pub path: &'static str,
     /// The field of `ClientFrame`, in JSON.
-    pub(crate) frame: &'static str,
+    pub frame: &'static str,
     /// Its message.
-    pub(crate) request: &'static str,
+    pub request: &'static str,
     /// The message of the answer.
-    pub(crate) answer: &'static str,
+    pub answer: &'static str,
     /// A field that the route itself sets to true.
-    pub(crate) fixed: &'static str,
-    pub(crate) acting: Acting,
+    pub fixed: &'static str,
+    /// Who may call it.
+    pub acting: Acting,
 }
 
 const fn route(
@@ -48,7 +51,7 @@ impl Route {
     }
 
     /// Whether it changes nothing.
-    pub(crate) const fn is_query(&self) -> bool {
+    pub const fn is_query(&self) -> bool {
         matches!(self.method.as_bytes(), b"GET")
     }
 }
@@ -72,7 +75,7 @@ const fn done(
 }
 
 /// Every route of this kind.
-pub(crate) const ROUTES: &[Route] = &[
+pub const ROUTES: &[Route] = &[
     // Users.
     get("/v1/account", "accountGet", "AccountGet", "Account"),
     done("PUT", "/v1/account/rules", "contactRulesSet", "ContactRulesSet"),

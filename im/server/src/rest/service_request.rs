@@ -6,19 +6,16 @@ use axum::{
     extract::{FromRef, FromRequest, FromRequestParts, Request},
     http::request::Parts,
 };
+use im_core::wire::pb;
+use platform_http::{
+    Error, client_address,
+    rest::{idempotency_key, object, query_of},
+};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::handle::{ChatCaller, caller};
-use crate::{
-    client_address,
-    error::Error,
-    im::{Chat, wire::pb},
-    rest::{
-        query::query_of,
-        request::{idempotency_key, object, parse},
-    },
-};
+use crate::{Chat, rest::message::parse};
 
 /// A JSON request without a token. The handler limits its rate.
 pub struct OpenRestRequest {

@@ -11,6 +11,17 @@ use axum::{
     routing::{delete, post},
 };
 use bytes::Bytes;
+use im_core::{
+    requests,
+    token::{Access, refresh_hash},
+    wire::pb,
+};
+use platform_http::{
+    Error,
+    client_address::address,
+    rate_limit::network_of,
+    rest::{Operation, encode, object, respond},
+};
 use proto::{
     im::{
         Answer, Command, Platform, Query, Reply,
@@ -25,21 +36,7 @@ use proto::{
 use tokio::time::Instant;
 
 use super::{handle::caller, passwords};
-use crate::{
-    client_address::address,
-    error::Error,
-    im::{
-        Chat, requests,
-        token::{Access, refresh_hash},
-        wire::pb,
-    },
-    rate_limit::network_of,
-    rest::{
-        endpoints::Operation,
-        request::{message, object},
-        response::{encode, respond},
-    },
-};
+use crate::{Chat, rest::message::message};
 
 /// A network may present this many wrong refresh tokens for each wrong password: they cost no hash,
 /// and devices that were logged out present one each.

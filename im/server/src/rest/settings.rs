@@ -9,24 +9,17 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
+use im_core::{requests, requests::output::millis, wire::pb};
+use platform_http::{
+    Error,
+    rest::{Operation, encode, object, respond},
+};
 use proto::im::{
     Answer, Command, Query, Settings, account::DevicePolicy, command::Action, query::QueryKind,
 };
 
 use super::handle::{backend, caller};
-use crate::{
-    error::Error,
-    im::{
-        Chat,
-        requests::{self, output::millis},
-        wire::pb,
-    },
-    rest::{
-        endpoints::Operation,
-        request::object,
-        response::{encode, respond},
-    },
-};
+use crate::Chat;
 
 pub(super) const OPERATIONS: &[Operation] = &[
     Operation {
@@ -138,10 +131,10 @@ fn write(settings: &Settings) -> Result<Bytes, Error> {
 mod tests {
     use std::time::Duration;
 
+    use im_core::wire::pb;
     use proto::im::{Settings, account::DevicePolicy};
 
     use super::apply;
-    use crate::im::wire::pb;
 
     #[test]
     fn what_is_absent_stays() {

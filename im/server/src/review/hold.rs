@@ -3,27 +3,23 @@
 
 use std::sync::Arc;
 
+use im_core::{
+    node_api::RequestError, requests::output, resume_buffer::ResumeBuffer,
+    wire::pb::server_frame::Body,
+};
+use platform_http::Error;
 use proto::{
     error::NodeError,
     im::{Command, Reply},
 };
-use state::callbacks::{self, Callbacks};
+use state_machine::{callbacks, callbacks::Callbacks};
 use tokio::{sync::oneshot, time::Instant};
 
 use super::{
     Kind, LiveMessage, Subject,
     order::{Lane, Turn},
 };
-use crate::{
-    error::Error,
-    im::{
-        chat::{Chat, Pending},
-        node_api::RequestError,
-        requests::output,
-        resume_buffer::ResumeBuffer,
-        wire::pb::server_frame::Body,
-    },
-};
+use crate::chat::{Chat, Pending};
 
 /// Most requests that a node holds back.
 const HELD_MAX: usize = 16_384;
@@ -40,7 +36,7 @@ pub(crate) struct ReviewOptions {
 impl Chat {
     /// Whether a message may have to wait, for its own review or behind another request's.
     pub(crate) fn may_hold_messages(&self) -> bool {
-        self.order.held() > 0 || self.shared.reviewer_of(Kind::Message).is_some()
+        self.order.held() > 0 || self.reviewer_of(Kind::Message).is_some()
     }
 
     /// As [`Self::start_command`], for a client's request. It returns without waiting for a review.
@@ -50,13 +46,13 @@ impl Chat {
         options: ReviewOptions,
     ) -> Result<Pending, Error> {
         let kind = Kind::of(&command.action).filter(|_| !options.is_skipped);
-        let is_reviewed = kind.is_some_and(|kind| self.shared.reviewer_of(kind).is_some());
+        let is_reviewed = kind.is_some_and(|kind| self.reviewer_of(kind).is_some());
         if !is_reviewed && options.context.is_empty() && !self.order.is_busy_for(&command) {
             return self.start_command(command).await;
         }
         let (chat, turn) = (self.clone(), self.hold(Lane::of(&command))?);
         let (back, reply) = oneshot::channel();
-        let parent = traces::Parent::current();
+        let parent = platform_traces::Parent::current();
         tokio::spawn(parent.scope(async move {
             let reply = chat.review_and_submit(command, options, turn).await;
             // The caller may be gone.
@@ -142,7 +138,7 @@ impl Chat {
             return self.change(command).await;
         }
         let command = callbacks::Command::WithContext { command: Box::new(command), context };
-        let patience = self.shared.config.limits.answer_after_max;
+        let patience = self.shared.limits.answer_after_max;
         let submitted = self.shared.log.submit_screened_if_large::<Callbacks>(&command);
         Ok(tokio::time::timeout(patience, submitted).await.map_err(|_| Error::OutcomeUnknown)??)
     }

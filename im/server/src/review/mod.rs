@@ -1,6 +1,6 @@
 //! Review of requests by the application's back end, which may refuse or rewrite them.
 //!
-//! The gateway holds a request back and keeps its place; a [`Reviewer`] in another crate asks.
+//! Chat holds a request back and keeps its place; a [`Reviewer`] in another crate asks.
 //!
 //! Codemap: `subject` what is reviewed; `order` who waits for whom; `hold` a request's way to the
 //! node.
@@ -12,18 +12,18 @@ mod subject;
 use std::{fmt::Debug, sync::Arc};
 
 use futures_util::future::BoxFuture;
-pub use gateway_core::livekit::captions::Caption;
+use platform_http::Error;
 use proto::{
     error::NodeError,
     im::{DeviceId, Profile, UserId},
 };
+pub use rooms_signal::livekit::captions::Caption;
 
 pub use self::subject::{Kind, LiveMessage, SignUp, Subject, Upload};
 pub(crate) use self::{hold::ReviewOptions, order::Order};
 use super::Chat;
-use crate::{ApiState, error::Error};
 
-/// The gateway's way to the application's back end.
+/// Chat's way to the application's back end.
 pub trait Reviewer: Debug + Send + Sync + 'static {
     /// Whether requests of a kind are reviewed. Called for every message.
     fn reviews(&self, kind: Kind) -> bool;
@@ -40,17 +40,16 @@ pub trait Reviewer: Debug + Send + Sync + 'static {
     fn note_presence(&self, user: &UserId, device: &DeviceId, is_online: bool);
 }
 
-impl ApiState {
+impl Chat {
     /// The reviewer, if it reviews a kind.
-    pub(crate) fn reviewer_of(&self, kind: Kind) -> Option<&Arc<dyn Reviewer>> {
+    #[must_use]
+    pub fn reviewer_of(&self, kind: Kind) -> Option<&Arc<dyn Reviewer>> {
         self.reviewer.get().filter(|reviewer| reviewer.reviews(kind))
     }
-}
 
-impl Chat {
     /// Installs the reviewer of chat and calls. Only the first one counts.
     pub fn set_reviewer(&self, reviewer: Arc<dyn Reviewer>) {
-        self.shared.reviewer.get_or_init(|| reviewer);
+        self.reviewer.get_or_init(|| reviewer);
     }
 
     /// Asks the back end about a complete upload, before its link works. Returns the name to store
@@ -78,14 +77,14 @@ impl Chat {
         subject: Subject<'_>,
         context: &str,
     ) -> Result<(), NodeError> {
-        match subject.kind().and_then(|kind| self.shared.reviewer_of(kind)) {
+        match subject.kind().and_then(|kind| self.reviewer_of(kind)) {
             Some(reviewer) => reviewer.review(subject, context).await,
             None => Ok(()),
         }
     }
 
     pub(crate) fn note_presence(&self, user: &UserId, device: &DeviceId, is_online: bool) {
-        if let Some(reviewer) = self.shared.reviewer.get() {
+        if let Some(reviewer) = self.reviewer.get() {
             reviewer.note_presence(user, device, is_online);
         }
     }

@@ -1,12 +1,12 @@
 //! What a back end is asked about.
 
+use im_core::wire::pb;
 use proto::im::{
     Action, Command, LiveChatId, Profile, UserId,
     command::{AccountAction, GroupAction, MessageAction, RelationAction},
 };
 
 use super::Caption;
-use crate::im::wire::pb;
 
 /// A kind of request that a back end can review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

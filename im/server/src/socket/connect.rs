@@ -2,6 +2,16 @@
 
 use std::sync::Arc;
 
+use im_core::{
+    requests::output,
+    resume_buffer::{Close, Owner, ResumeBuffer},
+    token::User,
+    wire::{
+        Codec, pb,
+        pb::{client_frame, server_frame::Body},
+    },
+};
+use platform_http::{Error, rate_limit::SocketPermit};
 use proto::{error::ErrorCode, im::id::DeviceId};
 use tokio::time::{Instant, timeout};
 
@@ -11,20 +21,7 @@ use super::{
     guest::Guest,
     session::ChatConnection,
 };
-use crate::{
-    error::Error,
-    im::{
-        chat::Chat,
-        requests::output,
-        resume_buffer::{Close, Owner, ResumeBuffer},
-        token::User,
-        wire::{
-            Codec,
-            pb::{self, client_frame, server_frame::Body},
-        },
-    },
-    rate_limit::SocketPermit,
-};
+use crate::chat::Chat;
 
 /// Runs a socket to its end.
 pub(super) async fn enter(
@@ -232,7 +229,7 @@ fn connected(
             pulls_per_second: limits.pulls_per_second,
             batch_frames: number(super::session::BATCH_FRAMES_MAX),
             requests_in_flight: number(limits.in_flight_max),
-            presence_subscriptions: number(crate::im::hub::SUBSCRIPTIONS_MAX),
+            presence_subscriptions: number(im_core::hub::SUBSCRIPTIONS_MAX),
         }),
         token_expires_at,
     }

@@ -3,16 +3,12 @@
 use axum::extract::ws::{CloseFrame, Message, WebSocket};
 use bytes::Bytes;
 use futures_util::StreamExt as _;
-use tokio::time::{Duration, timeout};
-
-use crate::im::{
+use im_core::{
     requests::output,
     resume_buffer::Close,
-    wire::{
-        Codec, DecodeError, PartialFrame,
-        pb::{self, server_frame::Body},
-    },
+    wire::{Codec, DecodeError, PartialFrame, pb, pb::server_frame::Body},
 };
+use tokio::time::{Duration, timeout};
 
 /// Timeout of the closing handshake.
 const LINGER_AFTER_MAX: Duration = Duration::from_secs(2);

@@ -4,23 +4,20 @@
 
 use std::sync::Arc;
 
+use im_core::{
+    live_chat::{AccessProof, ChatMember},
+    resume_buffer::{Owner, ResumeBuffer},
+    wire::Codec,
+};
+use platform_auth::WATCHES_CLAIM;
+use platform_http::{Error, has_claim};
 use proto::{
     im::{LiveChatId, id::DeviceId},
     room::command::TokenDates,
 };
+use rooms_signal::node_api::Call;
 
-use crate::{
-    auth::WATCHES_CLAIM,
-    caller::has_claim,
-    error::Error,
-    im::{
-        chat::Chat,
-        live_chat::{AccessProof, ChatMember},
-        resume_buffer::{Owner, ResumeBuffer},
-        wire::Codec,
-    },
-    node_api::Call,
-};
+use crate::chat::Chat;
 
 /// What stands in the place of an account; nothing that needs an account is done with it.
 const PLACEHOLDER_USER: &str = "guest";
@@ -38,7 +35,7 @@ pub(super) struct Guest {
 impl Guest {
     /// The guest that a room token admits; `None` for other kinds of token.
     pub(super) fn read(chat: &Chat, token: &str) -> Option<Result<Self, Error>> {
-        let claims = chat.shared.config.keys.verify(token, chat.now_s()).ok()?;
+        let claims = chat.shared.keys.verify(token, chat.now_s()).ok()?;
         let is_for_chat = has_claim(&claims, "im") || has_claim(&claims, "imAdmin");
         let is_guest = claims.grant.room_join || has_claim(&claims, WATCHES_CLAIM);
         if is_for_chat || !is_guest || !chat.config.live_in_calls {
@@ -85,7 +82,7 @@ impl Guest {
         }
         if let AccessProof::Token(identity) = &self.speaker.proof {
             let (room, identity) = (room.as_str().into(), identity.clone());
-            chat.shared.call(Call::CheckToken { room, identity, token: self.dates }).await?;
+            chat.rooms.call(Call::CheckToken { room, identity, token: self.dates }).await?;
         }
         Ok(ChatMember { at: chat.shared.clock.now().0, ..self.speaker.clone() })
     }

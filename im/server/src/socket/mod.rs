@@ -15,12 +15,13 @@ mod frame_socket;
 mod guest;
 mod session;
 
-use super::{
-    chat::Chat,
+use im_core::{
     token::{Bearer, User},
     wire::Codec,
 };
-use crate::{client_address::address, error::Error};
+use platform_http::{Error, client_address::address};
+
+use super::chat::Chat;
 
 /// Bytes read from a socket at once: one buffer a socket, and most sockets are idle.
 const READ_BYTES: usize = 2 * 1024;
@@ -101,7 +102,7 @@ fn authenticate(chat: &Chat, token: &str) -> Result<Principal, Error> {
 
 /// The user of a token. Back ends have no sockets: they use the REST API.
 fn user_of(chat: &Chat, token: &str) -> Result<User, Error> {
-    match chat.shared.authenticator.verify_for_chat(&chat.tokens.get(), token)? {
+    match chat.verify(token)? {
         Bearer::User(user) => Ok(user),
         Bearer::Backend => Err(Error::GrantMissing("im")),
     }

@@ -4,11 +4,9 @@ use std::time::Duration;
 
 use proto::{
     id::{Identity, TrackKey},
-    media::{MediaKind, Source},
+    media::{MediaKind, Source, TrackInfo},
     time::Instant,
 };
-
-use crate::worker_protocol::TrackInfo;
 
 /// Most participants that are kept; a room that is mixed has far fewer who send anything.
 const PARTICIPANTS_MAX: usize = 10_000;

@@ -12,14 +12,14 @@ use std::{
 use proto::{
     egress::{EgressSpec, Layout, PassthroughSource},
     id::{Identity, TrackKey},
-    media::{MediaKind, Quality, Source},
+    media::{MediaKind, Quality, Source, TrackInfo},
     time::Instant,
 };
 
 use crate::{
     media::{Time, Unit},
     rtp::{Receiver, ReceiverEvent, SenderClocks, opus_config},
-    worker_protocol::{FromMixer, Packet, ToMixer, TrackInfo},
+    worker_protocol::{FromMixer, Packet, ToMixer},
 };
 
 /// Audio waits this long for the first video frame: a stream that starts without video has a

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use proto::{
     egress::{EgressSpec, Layout, PassthroughSource},
     id::TrackKey,
-    media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source},
+    media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source, TrackInfo},
     time::Instant,
 };
 
@@ -12,7 +12,7 @@ use super::PassthroughEgress;
 use crate::{
     media::{Unit, VideoCodec},
     mp4::{InterleavedUnit, Interleaver},
-    worker_protocol::{FromMixer, Packet, ToMixer, TrackInfo},
+    worker_protocol::{FromMixer, Packet, ToMixer},
 };
 
 const CAMERA: TrackKey = TrackKey(1);

@@ -2,6 +2,9 @@
 
 use std::fmt::Write as _;
 
+pub use proto::recorded_file::is_name;
+use proto::recorded_file::is_name_byte;
+
 use crate::{mp4::Tracks, utc::Utc};
 
 /// Names by default: `show_20261217-055737_20261217-072737.mp4`.
@@ -81,7 +84,7 @@ impl Template {
         let (mut pieces, mut rest) = (Vec::new(), template);
         while !rest.is_empty() {
             let (text, after) = rest.split_once('{').unwrap_or((rest, ""));
-            if !text.bytes().all(is_plain) {
+            if !text.bytes().all(is_name_byte) {
                 return Err(NameError::Character);
             }
             if !text.is_empty() {
@@ -185,14 +188,6 @@ pub fn finished(growing: &str, end_ms: u64) -> Option<String> {
     Some(name.replace(END, &Utc::from_unix_ms(end_ms).compact())).filter(|name| is_name(name))
 }
 
-/// Whether this is a valid name for a finished recording or screenshot. No other name is ever
-/// looked up on disk.
-#[must_use]
-pub fn is_name(name: &str) -> bool {
-    let is_media = [".mp4", ".m4a", ".jpg"].iter().any(|ending| name.ends_with(ending));
-    is_media && name.len() <= 255 && !name.starts_with('.') && name.bytes().all(is_plain)
-}
-
 /// When a file of this stream began, as its name says it; `None`: it is another stream's, or is not
 /// called as [`TEMPLATE`] says.
 #[must_use]
@@ -212,11 +207,7 @@ pub fn started<'a>(stream: &str, name: &'a str) -> Option<&'a str> {
     (is_time(start) && is_end && !end.contains('_')).then_some(start)
 }
 
-const fn is_plain(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.')
-}
-
 fn push_plain(name: &mut String, value: &str) {
-    let plain = |c: char| if u8::try_from(c).is_ok_and(is_plain) { c } else { '_' };
+    let plain = |c: char| if u8::try_from(c).is_ok_and(is_name_byte) { c } else { '_' };
     name.extend(value.chars().take(VALUE_BYTES_MAX).map(plain));
 }

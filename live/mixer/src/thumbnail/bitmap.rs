@@ -6,7 +6,7 @@ use ffmpeg_next::{
     software::scaling::{Context as Scaler, Flags},
     util::format::Pixel,
 };
-use file_formats::{CodePoints, Orientation, Size};
+use storage_formats::{CodePoints, Orientation, Size};
 
 use super::colour;
 

@@ -45,8 +45,8 @@ use proto::{
     id::{EgressId, RoomName, StreamName},
     recorded_file::{RecordedFile, RecordingSource},
 };
-use storage::Bucket;
-pub use storage::S3;
+use storage_io::Bucket;
+pub use storage_io::S3;
 use tokio::{
     sync::{Notify, Semaphore, broadcast, mpsc, watch},
     task::JoinHandle,

@@ -9,7 +9,7 @@ use std::{
 };
 
 use live_core::record::is_name;
-use storage::Bucket;
+use storage_io::Bucket;
 
 use crate::clock::unix_ms;
 

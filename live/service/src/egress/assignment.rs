@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use log_client::{LogClient, Update, jobs::LeaseKeeper};
+use platform_log::{LogClient, Update, jobs::LeaseKeeper};
 use proto::{
     egress::{Egress, Event},
     id::EgressId,
 };
-use state::{State, egress::Egresses};
+use state_machine::{State, egress::Egresses};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 

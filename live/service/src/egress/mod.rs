@@ -26,13 +26,13 @@ use std::{
     },
 };
 
-use gateway::auth::Keys;
 use live_origin::{Dialer, StreamRegistry, record::Recordings, rtmp::Pusher};
-use log_client::LogClient;
+use platform_auth::Keys;
+use platform_log::LogClient;
 use proto::{egress::Egress, id::EgressId};
-use sfu_control::TapRequest;
+use rooms_control::TapRequest;
 use sfu_shard::api::TapId;
-use state::egress::Egresses;
+use state_machine::egress::Egresses;
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,

@@ -3,10 +3,10 @@
 use std::{io, net::SocketAddr, sync::Arc};
 
 use futures_util::future::BoxFuture;
-use gateway::{Reloadable, auth::Keys, stream_keys};
 use live_core::rtmp;
 use live_origin::rtmp::{Push, PushGuard, PushState as Doing, Pusher};
-use notify::ResolveError;
+use platform_auth::{Keys, Reloadable, stream_keys};
+use platform_outbound::ResolveError;
 use proto::egress::{Egress, PushState, Target};
 use tokio::sync::Notify;
 
@@ -22,7 +22,7 @@ impl TargetGuard {
     pub(crate) async fn refuses(&self, url: &str) -> bool {
         let target = url.parse::<rtmp::Target>().ok();
         let Some(target) = target.filter(|_| !*self.allows_private.get()) else { return false };
-        let found = notify::resolve(&target.host, target.port, |_| false).await;
+        let found = platform_outbound::resolve(&target.host, target.port, |_| false).await;
         matches!(found, Err(ResolveError::Private(_)))
     }
 }
@@ -35,12 +35,14 @@ impl PushGuard for TargetGuard {
     ) -> BoxFuture<'a, io::Result<Vec<SocketAddr>>> {
         let allows_private = *self.allows_private.get();
         Box::pin(async move {
-            notify::resolve(host, port, |_| allows_private).await.map_err(|error| match error {
-                ResolveError::Private(_) => {
-                    let message = format!("{error}; egress.private_networks allows it");
-                    io::Error::new(io::ErrorKind::PermissionDenied, message)
+            platform_outbound::resolve(host, port, |_| allows_private).await.map_err(|error| {
+                match error {
+                    ResolveError::Private(_) => {
+                        let message = format!("{error}; egress.private_networks allows it");
+                        io::Error::new(io::ErrorKind::PermissionDenied, message)
+                    }
+                    ResolveError::Unknown(_) => io::Error::other(error),
                 }
-                ResolveError::Unknown(_) => io::Error::other(error),
             })
         })
     }

@@ -15,7 +15,7 @@ use proto::{
     id::EgressId,
     lease::Lease,
 };
-use sfu_control::{Scene, TapRequest};
+use rooms_control::{Scene, TapRequest};
 use sfu_shard::api::{TapBurst, TapId};
 use tokio::{
     sync::{mpsc, watch},

@@ -3,30 +3,31 @@
 use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, sync::Arc};
 
 use bytes::{Bytes, BytesMut};
-use gateway::auth::Keys;
 use live_core::{
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
-    worker_protocol::{self, FromMixer, ToMixer, TrackInfo},
+    worker_protocol,
+    worker_protocol::{FromMixer, ToMixer},
 };
 use live_origin::{
     StreamRegistry,
     record::{self, Recordings},
     registry,
 };
-use log_client::{LogClient, MemoryLog, Subscription};
+use platform_auth::Keys;
+use platform_log::{LogClient, MemoryLog, Subscription};
 use proto::{
     egress::{
         Command, Egress, EgressSpec, EgressState, EndReason, Recording,
         command::{Action, EgressHealth, Quota, Start, StreamNaming},
     },
     id::TrackKey,
-    media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source},
+    media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source, TrackInfo},
     room,
     time::Instant,
 };
-use sfu_control::{Scene, TapRequest};
+use rooms_control::{Scene, TapRequest};
 use sfu_shard::api::{TapBurst, TapPacket};
-use state::{egress::Egresses, rooms::Rooms};
+use state_machine::{egress::Egresses, rooms::Rooms};
 use tempfile::TempDir;
 use tokio::{sync::mpsc, time::timeout};
 

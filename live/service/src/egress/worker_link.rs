@@ -9,7 +9,7 @@ use proto::{
     egress::{Egress, EgressSpec},
     media::MediaKind,
 };
-use sfu_control::Scene;
+use rooms_control::Scene;
 use sfu_shard::api::{TapBurst, TapPacket};
 
 use super::passthrough::PassthroughWorker;

@@ -12,13 +12,13 @@ mod worker;
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use gateway::stream_keys;
 use live_origin::StreamRegistry;
-use log_client::LogClient;
+use platform_auth::stream_keys;
+use platform_log::LogClient;
 use proto::id::{IngressId, StreamName};
-use sfu_control::IngressRequest;
+use rooms_control::IngressRequest;
 use sfu_shard::ShardHandle;
-use state::ingress::Ingresses;
+use state_machine::ingress::Ingresses;
 use tokio::{
     sync::{Notify, mpsc, watch},
     task::JoinHandle,

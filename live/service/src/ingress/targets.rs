@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use log_client::{Subscription, Update};
+use platform_log::{Subscription, Update};
 use proto::{
     id::{IngressId, StreamName},
     ingress::{Event, EventKind, Ingress, IngressParticipant, StreamKey},
 };
-use state::{State, ingress::Ingresses};
+use state_machine::{State, ingress::Ingresses};
 use tokio::sync::watch;
 
 /// Every enabled ingress.

@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use gateway::node_api::{Joined, Leave, Message, SessionEvent};
 use live_core::media::{Frame, Time, Unit, VideoCodec, VideoConfig};
 use live_origin::{
     StreamRegistry,
     registry::{self, Publisher},
 };
-use log_client::LogClient;
+use platform_log::LogClient;
 use proto::{
     id::ParticipantSid,
     ingress::{Action, Command, IngressFault, IngressParticipant, Input, State},
@@ -17,8 +16,9 @@ use proto::{
     room::{LeaveReason, Participant, Publication, Room, RoomSettings},
     time::LogTime,
 };
-use sfu_control::IngressRequest;
-use state::ingress::Ingresses;
+use rooms_control::IngressRequest;
+use rooms_signal::node_api::{Joined, Leave, Message, SessionEvent};
+use state_machine::ingress::Ingresses;
 use tokio::{sync::mpsc, time::timeout};
 
 use super::start;

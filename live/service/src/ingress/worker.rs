@@ -2,7 +2,6 @@
 
 use std::{sync::Arc, time::Duration};
 
-use gateway::node_api::{Join, Joined, Leave, Message, NodeError, PublishIntent, SessionEvent};
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, ParticipantSid},
@@ -11,9 +10,12 @@ use proto::{
     room::{LeaveReason, Publication},
     unit::Bitrate,
 };
-use sfu_control::{IngressRequest, InjectedTrack, track_name};
+use rooms_control::{IngressRequest, InjectedTrack, track_name};
+use rooms_signal::node_api::{
+    Join, Joined, Leave, Message, NodeError, PublishIntent, SessionEvent,
+};
 use sfu_shard::api::InjectedPacket;
-use state::ingress::Ingresses;
+use state_machine::ingress::Ingresses;
 use tokio::{
     sync::{mpsc, oneshot, watch},
     time::{Instant, timeout},

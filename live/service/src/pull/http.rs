@@ -7,8 +7,9 @@ use axum::{
     routing::{delete, post},
 };
 use bytes::Bytes;
-use gateway::{Authenticator, Caller, Error, node_api::NodeError};
+use platform_http::{Authenticator, Caller, Error};
 use proto::error::{ErrorCode, Retry};
+use rooms_signal::node_api::NodeError;
 use serde::Deserialize;
 
 use super::{PullUrl, Pulls, StartResult};

@@ -13,11 +13,15 @@ mod worker;
 
 use std::{collections::BTreeMap, fmt, io, path::Path, sync::Arc};
 
-use gateway::{Error, egress::Pull};
 use live_origin::StreamRegistry;
-use log_client::{LogClient, jobs::JobQueue};
+use platform_http::Error;
+use platform_log::{LogClient, jobs::JobQueue};
 use proto::id::{NodeId, StreamName};
-use state::jobs::{self, Job, Policy};
+use rooms_signal::streams::Pull;
+use state_machine::{
+    jobs,
+    jobs::{Job, Policy},
+};
 
 pub(crate) use self::http::router;
 pub use self::source::{PullError, PullReader, PullUrl};

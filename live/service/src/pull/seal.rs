@@ -9,7 +9,7 @@ use aws_lc_rs::{
     aead::{AES_256_GCM, Aad, NONCE_LEN, Nonce, RandomizedNonceKey},
     hkdf::{HKDF_SHA256, Salt},
 };
-use gateway::Reloadable;
+use platform_auth::Reloadable;
 use serde::{Deserialize, Serialize};
 
 /// Separates these keys from every other use of the secrets. Stored values depend on it.

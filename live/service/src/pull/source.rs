@@ -15,7 +15,7 @@ use live_origin::{
     rtmp::{self, PlayError},
     rtsp::{self, RtspError},
 };
-use notify::ResolveError;
+use platform_outbound::ResolveError;
 use reqwest::{Client, Response, StatusCode, Url, header, redirect::Policy};
 
 use super::segments::Segments;
@@ -250,7 +250,7 @@ async fn resolve_url(url: &Url, inside: bool) -> Result<Vec<SocketAddr>, PullErr
 
 /// The addresses of a host, if one may fetch from there.
 async fn resolve(host: &str, port: u16, inside: bool) -> Result<Vec<SocketAddr>, PullError> {
-    notify::resolve(host, port, |_| inside).await.map_err(|error| match error {
+    platform_outbound::resolve(host, port, |_| inside).await.map_err(|error| match error {
         ResolveError::Private(_) => PullError::PrivateAddress,
         ResolveError::Unknown(error) => PullError::Name(error),
     })

@@ -2,11 +2,11 @@
 
 use std::{fs, net::SocketAddr, path::Path};
 
-use gateway::egress::PullState;
 use live_core::url_signing::{AccessRules, StreamAccess};
 use live_origin::{Hls, StreamRegistry, hls, http, registry, rtmp};
-use log_client::{LogClient, jobs::Worker as _};
+use platform_log::{LogClient, jobs::Worker as _};
 use proto::level::Level;
+use rooms_signal::streams::PullState;
 use tokio::net::TcpListener;
 
 use super::{Pulls, SealingKeys, StartResult};

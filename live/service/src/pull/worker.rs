@@ -7,19 +7,17 @@ use std::{
     time::Duration,
 };
 
-use gateway::{
-    Reloadable,
-    egress::{Pull, PullState},
-};
 use live_origin::{
     Dialer, StreamRegistry,
     registry::{Publisher, StreamError},
     supervisor::{Backoff, Supervisor},
 };
-use log_client::jobs::{Attempt, AttemptEnd, Worker};
+use platform_auth::Reloadable;
+use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::id::StreamName;
+use rooms_signal::streams::{Pull, PullState};
 use serde::{Deserialize, Serialize};
-use state::jobs::{JOBS_OF_KIND_MAX, Job, JobId, JobKind};
+use state_machine::jobs::{JOBS_OF_KIND_MAX, Job, JobId, JobKind};
 use tokio::{
     sync::{Semaphore, watch},
     time::{Instant, sleep},

@@ -11,12 +11,12 @@ use axum::{
     routing::{delete, get, put},
 };
 use bytes::Bytes;
-use gateway::Error;
 use live_core::record::is_name;
 use live_origin::{
     Error as FileError,
     record::{FileJson, Recordings},
 };
+use platform_http::Error;
 use proto::error::ErrorCode;
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -7,17 +7,20 @@
 use std::{collections::BTreeMap, io, path::Path, sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
-use gateway::Error;
 use live_origin::{
     StreamRegistry,
     record::{Recording, Recordings},
 };
-use log_client::{
+use platform_http::Error;
+use platform_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, JobQueue, Worker},
 };
 use proto::{id::StreamName, recorded_file::RecordingSource};
-use state::jobs::{self, Job, JobKind, Jobs, Policy};
+use state_machine::{
+    jobs,
+    jobs::{Job, JobKind, Jobs, Policy},
+};
 use tokio::{sync::Mutex, time::timeout};
 
 use super::{

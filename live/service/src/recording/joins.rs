@@ -3,9 +3,9 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use gateway::Error;
 use live_origin::record::{FilePlace, Recordings};
-use log_client::{
+use platform_http::Error;
+use platform_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, JobQueue, Worker},
 };
@@ -15,7 +15,10 @@ use proto::{
     recorded_file::RecordedFile,
 };
 use serde::{Deserialize, Serialize};
-use state::jobs::{self, Job, JobKind, Jobs, Policy};
+use state_machine::{
+    jobs,
+    jobs::{Job, JobKind, Jobs, Policy},
+};
 use tokio::time::timeout;
 
 use crate::mint;

@@ -4,14 +4,14 @@
 use std::sync::Arc;
 
 use live_origin::record::Event;
-use log_client::LogClient;
-use notify::{WebhookKind, Webhooks};
+use platform_log::LogClient;
 use proto::{
     egress::{Command, File, command::Action},
     level::Level,
     recorded_file::{RecordedFile, RecordingSource},
 };
-use state::egress::Egresses;
+use rooms_webhooks::{WebhookKind, Webhooks};
+use state_machine::egress::Egresses;
 use tokio::sync::{mpsc, oneshot};
 
 use super::PublicAddress;

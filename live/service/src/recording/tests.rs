@@ -6,7 +6,7 @@ use live_origin::{
     StreamRegistry,
     record::{Config, Event, Recordings},
 };
-use log_client::LogClient;
+use platform_log::LogClient;
 use proto::{level::Level, recorded_file::RecordedFile};
 use tempfile::TempDir;
 use tokio::sync::mpsc;

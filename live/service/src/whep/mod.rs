@@ -22,13 +22,13 @@ use std::{
     },
 };
 
-use gateway::node_api::{NodeError, ViewerMessage};
 use live_core::url_signing::AccessRequest;
 use live_origin::{StreamRegistry, registry::StreamError};
 use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId, StreamName},
 };
+use rooms_signal::node_api::{NodeError, ViewerMessage};
 use sfu_shard::{
     Events, ShardHandle,
     api::{Command, Event},

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use gateway::node_api::ViewerMessage;
 use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
 use live_origin::{StreamRegistry, registry};
 use proto::{
@@ -11,6 +10,7 @@ use proto::{
     id::{PeerId, ShardId, TrackKey},
     media::MediaKind,
 };
+use rooms_signal::node_api::ViewerMessage;
 use sfu_shard::api::{Command, Event, ShardConfig, Timeouts};
 use tokio::sync::{mpsc, oneshot};
 

@@ -2,13 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
-use gateway::node_api::{NodeError, Reply, ViewerMessage};
 use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId},
     ingress::IngressFault,
     media::Codec,
 };
+use rooms_signal::node_api::{NodeError, Reply, ViewerMessage};
 use sfu_shard::api::{Command, Event, Pc, PeerConfig, PeerMode, TrackNames};
 use tokio::{
     sync::{mpsc, watch},

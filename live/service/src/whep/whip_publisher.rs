@@ -2,7 +2,6 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use gateway::node_api::{NodeError, Reply, ViewerMessage};
 use live_core::{
     media::Unit,
     rtp::{Receiver, ReceiverEvent, SenderClocks, opus_config},
@@ -14,6 +13,7 @@ use proto::{
     media::{Codec, Encoding, MediaKind, Mid, Quality, Source},
     unit::Bitrate,
 };
+use rooms_signal::node_api::{NodeError, Reply, ViewerMessage};
 use sfu_shard::api::{
     Command, Event, Pc, PeerConfig, PeerMode, Section, TapBurst, TapId, TrackSpec,
 };

@@ -14,12 +14,13 @@ use axum::{
     routing::any,
 };
 use bytes::Bytes;
-use gateway::{Gateway, auth::KeyGrant, handoff, rest};
 use media_api::{Endpoints, MediaContext, Scope, id};
 use media_live::LiveTasks;
 use media_pages::Pages;
 use media_sources::Sources;
 use media_tasks::{CallbackEvent, Tasks};
+use platform_auth::KeyGrant;
+use platform_http::handoff;
 use serde_json::{Value, json};
 
 use crate::{
@@ -77,7 +78,7 @@ impl Compat {
 
     /// Its route outside the REST API.
     pub fn routes(&self) -> Router {
-        Router::new().route(Gateway::ACTIONS_PATH, any(serve)).with_state(self.clone())
+        Router::new().route(platform_http::rest::ACTIONS_PATH, any(serve)).with_state(self.clone())
     }
 
     async fn answer(&self, request: Request) -> Result<Value, Failure> {
@@ -94,7 +95,7 @@ impl Compat {
         let body = body
             .map_err(|rejection| Failure::new("RequestSizeLimitExceeded", rejection.body_text()))?;
         authorization.verify(&secret, &body, self.context.now(), handoff::is_tls(&headers))?;
-        rest::admit_key(&self.context.api, authorization.key)?;
+        platform_http::rest::admit_key(&self.context.api, authorization.key)?;
         let name =
             header(&headers, "x-tc-action").ok_or_else(|| Failure::missing("X-TC-Action"))?;
         let scope = &self.context.scope(authorization.key);
@@ -193,5 +194,5 @@ async fn serve(State(compat): State<Compat>, request: Request) -> Response {
 fn origin(headers: &HeaderMap) -> String {
     let scheme = if handoff::is_tls(headers) { "https" } else { "http" };
     let host = header(headers, "host").unwrap_or_default();
-    format!("{scheme}://{host}{}", gateway::path_prefix::current())
+    format!("{scheme}://{host}{}", platform_http::path_prefix::current())
 }

@@ -1,11 +1,11 @@
 //! A request as the action that it asks for.
 
-use gateway::auth::KeyGrant;
 use media_library::AssetEdit;
 use media_model::{
     asset::NewAsset,
     json::{self, is_same_name},
 };
+use platform_auth::KeyGrant;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 

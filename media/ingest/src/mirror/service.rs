@@ -14,7 +14,6 @@ use axum::{
     routing::get,
 };
 use media_api::{Error, MediaContext};
-use media_ingest::Ingest;
 use media_library::{AssetRecord, Library};
 use media_model::{
     Fault,
@@ -25,7 +24,10 @@ use media_playback::Playback;
 use media_sources::{Sources, fault_of};
 use proto::error::{ErrorCode, NodeError};
 
-use crate::{Config, MirrorPath, path::Form};
+use crate::{
+    Ingest,
+    mirror::{Config, MirrorPath, path::Form},
+};
 
 const PREFIX: &str = "/mirror/";
 /// Films that a node looks for at the old server at once. Another waits for its next viewer.

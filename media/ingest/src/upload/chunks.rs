@@ -8,8 +8,14 @@ use media_model::asset::{AssetSource, AssetState, FileRole};
 use mesh::Channel;
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
-use state::blobs::{self as rows, Blobs, Command, Upload};
-use storage::tus::{self, Chunk, Creation, Metadata, Progress, Writer};
+use state_machine::{
+    blobs as rows,
+    blobs::{Blobs, Command, Upload},
+};
+use storage_io::{
+    tus,
+    tus::{Chunk, Creation, Metadata, Progress, Writer},
+};
 use storage_peers::{Exchange, Pieces, lock};
 
 use super::metadata::asset_of;

@@ -6,7 +6,7 @@ use media_model::{
     json::{is_same_name, read},
 };
 use serde_json::{Map, Value};
-use storage::tus::Metadata;
+use storage_io::tus::Metadata;
 
 /// What tus clients send by themselves. A media type is never taken from the client.
 const OF_CLIENTS: [&str; 4] = ["filename", "filetype", "type", "relativePath"];

@@ -6,7 +6,10 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use media_api::{Endpoints, Error, LibraryCaller, Operation, Right, Scope};
-use storage::tus::{self, Chunk, Creation};
+use storage_io::{
+    tus,
+    tus::{Chunk, Creation},
+};
 use storage_peers::{
     Pieces,
     upload::{authenticate, detached},

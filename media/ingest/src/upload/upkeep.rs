@@ -2,12 +2,13 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use log_client::{Subscription, Update};
 use media_api::Error;
-use state::{
-    Domain,
-    blobs::{self as rows, Blobs, Command, Upload},
-    library::{self, Library, Stage},
+use platform_log::{Subscription, Update};
+use state_machine::{
+    Domain, blobs as rows,
+    blobs::{Blobs, Command, Upload},
+    library,
+    library::{Library, Stage},
 };
 use storage_peers::lock;
 use tokio::time::sleep;

@@ -7,7 +7,7 @@ use std::{
 
 use media_model::FieldError;
 use serde::{Deserialize, Serialize};
-use storage::{Bucket, S3};
+use storage_io::{Bucket, S3};
 use storage_store::{Collection, VolumeSettings};
 
 /// Most copies of a blob.

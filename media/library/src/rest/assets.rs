@@ -1,11 +1,11 @@
 //! `/v1/assets`: search, reading, editing and deleting; and the usage by API key.
 
 use axum::{extract::State, http::HeaderMap, response::Response};
-use gateway::rest::query_of;
 use media_api::{
     Endpoints, Error, LibraryRequest, Operation, PathParameters, Right, invalid, json, schemas,
 };
 use media_model::{asset::Asset, unit::Seconds};
+use platform_http::rest::query_of;
 use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -64,7 +64,7 @@ pub(super) async fn change(
     let guard = |version| Change::RequireVersion { asset: asset.id.clone(), version };
     let guard = required_version(headers, asset.version)?.map(guard);
     let command = library.command(guard.into_iter().chain(changes).collect())?;
-    library.context.submit::<state::library::Library>(&command).await
+    library.context.submit::<state_machine::library::Library>(&command).await
 }
 
 async fn list(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
@@ -120,7 +120,7 @@ async fn delete(
 
 async fn usage(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
     let name = request.caller.require(Right::Read)?.library.clone();
-    let rows = library.read(move |view| state::library::usage(view, &name)).await?;
+    let rows = library.read(move |view| state_machine::library::usage(view, &name)).await?;
     let keys = rows.into_iter().map(|row| LibraryKeyUsage {
         key: row.key,
         assets: row.assets,

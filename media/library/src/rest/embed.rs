@@ -7,8 +7,8 @@ use axum::{
     http::{HeaderMap, Uri, header},
     response::{IntoResponse as _, Response},
 };
-use gateway::rest::query_of;
 use media_api::{Endpoints, Error, Operation, json, schemas};
+use platform_http::rest::query_of;
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::{Url, form_urlencoded};
@@ -69,7 +69,7 @@ async fn page(library: &Library, embedded: Embedded, uri: &Uri, headers: &Header
     let link = format!(
         "<{origin}/v1/oembed?url={url}>; rel=\"alternate\"; type=\"application/json+oembed\""
     );
-    ([(header::LINK, link)], gateway::embed_page(uri, headers, &hosts).await).into_response()
+    ([(header::LINK, link)], (library.embed_page)(uri, headers, &hosts).await).into_response()
 }
 
 /// `library.public_url`, or else what the request says of this node.
@@ -78,7 +78,7 @@ fn origin(library: &Library, uri: &Uri, headers: &HeaderMap) -> String {
     let scheme =
         forwarded.or_else(|| uri.scheme_str()).filter(|it| *it == "https").unwrap_or("http");
     match library.context.access.get().public_url.as_str() {
-        "" => format!("{scheme}://{}{}", host(headers, uri), gateway::path_prefix::current()),
+        "" => format!("{scheme}://{}{}", host(headers, uri), platform_http::path_prefix::current()),
         public => public.to_owned(),
     }
 }

@@ -3,13 +3,16 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use axum::{extract::State, response::Response};
-use log_client::{Subscription, Update};
 use media_api::{Endpoints, Error, LibraryRequest, Operation, Right, invalid, json, schemas};
 use media_model::unit::{Seconds, Timestamp};
+use platform_log::{Subscription, Update};
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
-use state::library::{self as rows, Event, RecordedEvent};
+use state_machine::{
+    library as rows,
+    library::{Event, RecordedEvent},
+};
 use tokio::time::{Instant, timeout_at};
 
 use crate::Library;

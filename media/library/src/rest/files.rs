@@ -8,7 +8,6 @@ use axum::{
     http::{HeaderMap, header},
     response::Response,
 };
-use file_formats::MediaType;
 use media_api::{
     Endpoints, Error, LibraryCaller, Operation, PathParameters, Right, id, json, schemas,
 };
@@ -20,6 +19,7 @@ use media_model::{
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde::Serialize;
+use storage_formats::MediaType;
 
 use super::assets::change;
 use crate::{AssetEdit, AssetRecord, Change, EncodingHints, Library, StoredFile, to_webvtt};
@@ -105,7 +105,8 @@ async fn put_cover(
 fn clean_image(upload: &[u8]) -> Result<(&'static str, Vec<u8>), Error> {
     use MediaType::{Avif, Gif, Jpeg, Png, Webp};
     let (mut upload, mut clean) = (Cursor::new(upload), Vec::new());
-    let found = file_formats::inspect(&mut upload).map_err(|error| Error::field("cover", error))?;
+    let found =
+        storage_formats::inspect(&mut upload).map_err(|error| Error::field("cover", error))?;
     if !matches!(found.media_type, Jpeg | Png | Webp | Gif | Avif) {
         return Err(Error::field("cover", "the body must be a JPEG, PNG, WebP, GIF or AVIF image"));
     }

@@ -6,7 +6,7 @@ use std::{
 };
 
 use proto::{error::NodeError, store::View, time::LogTime};
-use state::library::{self as rows, Stage};
+use state_machine::{library as rows, library::Stage};
 
 use super::{
     AssetList, Search,

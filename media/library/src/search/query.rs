@@ -8,7 +8,7 @@ use media_model::{
     unit::{Seconds, Timestamp},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use state::library::Stage;
+use state_machine::library::Stage;
 
 use super::Term;
 use crate::change::stage;

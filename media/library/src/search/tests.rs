@@ -5,7 +5,7 @@ use proto::{
     store::{Batch, Memory},
     time::LogTime,
 };
-use state::{
+use state_machine::{
     Machine,
     library::{Action, Change, Command, Details, Library, NewAsset},
 };
@@ -26,7 +26,8 @@ struct Node {
 impl Node {
     fn change(&mut self, at: u64, id: &str, actions: Vec<Action>) {
         let changes = actions.into_iter().map(|action| Change { asset: id.into(), action });
-        let command = state::encode::<Library>(&Command::Change(changes.collect())).unwrap();
+        let command =
+            state_machine::encode::<Library>(&Command::Change(changes.collect())).unwrap();
         let mut batch = Batch::new();
         self.machine.apply(&self.rows, LogTime(at), Level::MAX, &command, &mut batch).unwrap();
         self.rows.write(batch);

@@ -5,9 +5,12 @@ use std::{
     time::Duration,
 };
 
-use log_client::LogClient;
+use platform_log::LogClient;
 use proto::error::{ErrorCode, NodeError};
-use state::library::{self as rows, Command, PlayReport, Plays};
+use state_machine::{
+    library as rows,
+    library::{Command, PlayReport, Plays},
+};
 use tokio::time::{sleep, timeout};
 
 use super::tally::Tally;

@@ -28,7 +28,7 @@ use live_core::{
     url_signing::is_name,
 };
 use live_origin::{Error, Hls, hls::Captions};
-use state::jobs::{Job, JobId, JobKind as _};
+use state_machine::jobs::{Job, JobId, JobKind as _};
 use tokio::time::Instant;
 
 use super::{

@@ -8,7 +8,6 @@ use axum::{
 };
 use live_origin::record::DiskReserve;
 use live_service::LiveService;
-use log_client::jobs::{Attempt, AttemptEnd, Worker};
 use media_api::{
     Endpoints, Error, LibraryRequest, MediaContext, Operation, PathParameters, Right, Scope,
     created, id, invalid, schemas,
@@ -19,15 +18,19 @@ use media_model::{
     asset::{AssetFile, AssetSource, NewAsset},
     unit::{Seconds, Timestamp},
 };
+use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use state::jobs::{self, JobId, JobKind, Jobs, Policy, Status};
+use state_machine::{
+    jobs,
+    jobs::{JobId, JobKind, Jobs, Policy, Status},
+};
 
-use crate::rules;
+use crate::recorded_assets::rules;
 
 /// The longest clip.
 const SPAN_MAX: Duration = Duration::from_hours(6);

@@ -11,9 +11,10 @@ use proto::{level::Level, recorded_file::RecordingSource};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::{
+use crate::recorded_assets::{
     pieces::{OPEN_MAX, Pieces, closing},
-    rules::{self, Recorder, Sequel},
+    rules,
+    rules::{Recorder, Sequel},
 };
 
 /// How often a node looks whether a recording of its own is over.

@@ -20,7 +20,7 @@ use tokio::{
     task::JoinSet,
 };
 
-use crate::{pieces::Pieces, rules};
+use crate::recorded_assets::{pieces::Pieces, rules};
 
 /// An encoder that reconnects at once costs no copy.
 const RECONNECT_WITHIN: Duration = Duration::from_secs(1);

@@ -2,9 +2,8 @@
 
 use std::{path::Path, time::Duration};
 
-use blobs::Blob;
 use media_api::{MediaContext, Scope, id};
-use media_library::{AssetRecord, Change, Library, StoredFile};
+use media_library::{AssetRecord, Change, Library, StoredFile, blobs::Blob};
 use media_model::{
     Fault,
     asset::{AssetFile, AssetSource, AssetState, FileRole, NewAsset},
@@ -16,7 +15,7 @@ use proto::{
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use crate::{Config, rules};
+use crate::recorded_assets::{Config, rules};
 
 /// Open recordings that one look covers.
 pub(crate) const OPEN_MAX: usize = 4_096;

@@ -3,19 +3,15 @@
 use std::{io, sync::Arc, time::Duration};
 
 use live_service::LiveService;
-use log_client::jobs::Runner;
 use media_api::{Endpoints, MediaContext};
 use media_library::{Embedded, Library};
 use media_sandbox::Sandbox;
+use platform_log::jobs::Runner;
 use tokio::sync::Mutex;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use crate::{
-    Config,
-    clips::{self, Clips},
-    collector::Collector,
-    interruptions::Interruptions,
-    pieces::Pieces,
+use crate::recorded_assets::{
+    Config, clips, clips::Clips, collector::Collector, interruptions::Interruptions, pieces::Pieces,
 };
 
 /// How long a node that stops goes on taking in its last files. The next start does the rest.

@@ -12,9 +12,9 @@ mod session;
 
 use std::time::Duration;
 
-use log_client::jobs::{Attempt, AttemptEnd, Worker};
 use media_model::{Fault, FaultKind};
-use state::jobs::Status;
+use platform_log::jobs::{Attempt, AttemptEnd, Worker};
+use state_machine::jobs::Status;
 use tokio::sync::mpsc;
 
 use self::session::Session;

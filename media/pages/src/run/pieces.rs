@@ -2,10 +2,9 @@
 
 use std::{io::SeekFrom, path::PathBuf, time::Duration};
 
-use blobs::Blobs;
 use live_core::record::Step;
 use media_api::id;
-use media_library::{Change, Library};
+use media_library::{Change, Library, blobs::Blobs};
 use media_model::{
     Fault, FaultKind,
     asset::{AssetFile, FileRole},

@@ -13,7 +13,7 @@ use media_api::Error;
 use media_library::StoredFile;
 use media_model::asset::FileRole;
 use proto::error::{ErrorCode, NodeError};
-use storage::RangeRequest;
+use storage_io::RangeRequest;
 
 use super::Viewer;
 use crate::{

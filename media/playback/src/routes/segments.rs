@@ -15,7 +15,7 @@ use media_package::{
     Protection, Stream,
     manifest::{self, Rendition, SegmentUrls},
 };
-use storage::RangeRequest;
+use storage_io::RangeRequest;
 
 use super::Viewer;
 use crate::{

@@ -12,7 +12,7 @@ use std::{
 };
 
 use media_model::{Fault, FaultKind};
-use notify::{PrivateAddress, PublicResolver, ResolveError, has_private_host};
+use platform_outbound::{PrivateAddress, PublicResolver, ResolveError, has_private_host};
 use reqwest::{Method, RequestBuilder, Url, redirect::Policy};
 
 /// The longest URL. Signed ones of object stores have up to 2 KiB.
@@ -93,7 +93,7 @@ pub(crate) async fn check(text: &str, allows_private: bool) -> Result<(), Fault>
     let url = parse(text)?;
     check_written(&url, allows_private)?;
     let Some(name) = url.domain().filter(|_| !allows_private) else { return Ok(()) };
-    match notify::resolve(name, 0, |_| false).await {
+    match platform_outbound::resolve(name, 0, |_| false).await {
         Err(ResolveError::Private(_)) => Err(private()),
         Ok(_) | Err(ResolveError::Unknown(_)) => Ok(()),
     }

@@ -8,7 +8,7 @@ use std::{
 };
 
 use futures_util::{StreamExt as _, stream::BoxStream};
-use storage::{Bucket, disk};
+use storage_io::{Bucket, disk};
 use tokio::task::spawn_blocking;
 
 use super::{

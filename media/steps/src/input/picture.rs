@@ -1,7 +1,7 @@
 //! What a probe finds about the picture of the first video. Pure.
 
-use file_formats::Orientation;
 use serde_json::Value;
+use storage_formats::Orientation;
 
 use super::json::{list, number, ratio, text};
 

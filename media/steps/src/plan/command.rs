@@ -2,9 +2,9 @@
 
 use std::{fmt, ops::Range};
 
-use file_formats::Orientation;
 use media_model::unit::Seconds;
 use media_sandbox::Program;
+use storage_formats::Orientation;
 
 use super::frame::Size;
 use crate::input::Source;

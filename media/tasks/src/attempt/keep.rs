@@ -1,9 +1,8 @@
 //! A step's results into the library: their bytes first, then one commit with the step's end.
 
-use blobs::Blob;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use media_api::id;
-use media_library::{AssetRecord, Change};
+use media_library::{AssetRecord, Change, blobs::Blob};
 use media_model::{
     Fault, FaultKind,
     asset::{AssetFile, AssetSource, AssetState, FileRole, NewAsset},

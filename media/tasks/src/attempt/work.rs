@@ -2,7 +2,6 @@
 
 use std::{collections::BTreeMap, future::pending};
 
-use log_client::Update;
 use media_api::id;
 use media_inspect::HlsSource;
 use media_model::{
@@ -18,7 +17,8 @@ use media_sandbox::Workspace;
 use media_sources::Outline;
 use media_speech::{TextWork, Words};
 use media_steps::{ExportNames, StepOutcome, StepWork};
-use state::library::{Event, Library};
+use platform_log::Update;
+use state_machine::library::{Event, Library};
 
 use super::{
     Attempt, export,

@@ -7,7 +7,7 @@ use std::{
 
 use media_sources::Object;
 use proto::time::LogTime;
-use state::tasks::Mark;
+use state_machine::tasks::Mark;
 
 use super::names;
 

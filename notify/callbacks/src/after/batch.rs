@@ -6,7 +6,10 @@ use proto::{
     time::LogTime,
 };
 use serde_json::{Value, json};
-use state::callbacks::{self, Ack, Entry, Front, SubscriptionId};
+use state_machine::{
+    callbacks,
+    callbacks::{Ack, Entry, Front, SubscriptionId},
+};
 
 use crate::{
     client::{Request, fields_of},
@@ -75,7 +78,7 @@ impl Reader<'_> {
     /// The message as it stands, unless it is gone with its conversation or by retention.
     fn message(&self, conversation: &ConversationId, seq: Sequence) -> Option<Value> {
         let query = Query { viewer: None, kind: QueryKind::Message(conversation.clone(), seq) };
-        let Ok(Answer::Message(message)) = im::query(self.rows, self.now, &query) else {
+        let Ok(Answer::Message(message)) = state_chat::query(self.rows, self.now, &query) else {
             return None;
         };
         Some(json!(self.wire.message(&message)))

@@ -1,5 +1,5 @@
 //! After-callbacks: one node at a time delivers a subscription's events from the replicated outbox
-//! of [`state::callbacks`], at least once and in order for each conversation.
+//! of [`state_machine::callbacks`], at least once and in order for each conversation.
 //!
 //! Codemap: `subscriber` from configuration to subscriptions; `worker` the job of one; `batch` the
 //! body; `receivers` the request; `presence` events of this node's sockets.
@@ -12,9 +12,10 @@ mod worker;
 
 use std::sync::{Arc, OnceLock};
 
-use gateway::{Reloadable, im::wire::pb};
-use log_client::jobs::Runner;
-use state::callbacks::PresenceChange;
+use im_core::wire::pb;
+use platform_auth::Reloadable;
+use platform_log::jobs::Runner;
+use state_machine::callbacks::PresenceChange;
 use tokio::task::JoinHandle;
 
 use self::{presence::Presence, receivers::Receivers};

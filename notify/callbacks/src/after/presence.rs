@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use log_client::LogClient;
-use state::callbacks::{Callbacks, Command, PresenceChange};
+use platform_log::LogClient;
+use state_machine::callbacks::{Callbacks, Command, PresenceChange};
 use tokio::{sync::mpsc, time::sleep};
 
 use super::Outcome;

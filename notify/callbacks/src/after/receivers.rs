@@ -2,7 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use gateway::{Reloadable, im::wire::pb};
+use im_core::wire::pb;
+use platform_auth::Reloadable;
 use reqwest::StatusCode;
 use tokio::time::timeout;
 use url::Url;

@@ -6,9 +6,12 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use log_client::LogClient;
+use platform_log::LogClient;
 use proto::level::Level;
-use state::callbacks::{self, Callbacks, Command, Terms};
+use state_machine::{
+    callbacks,
+    callbacks::{Callbacks, Command, Terms},
+};
 use tokio::time::{Instant, sleep};
 
 use super::{oldest_gauge, receivers::Receivers};

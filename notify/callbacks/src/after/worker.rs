@@ -2,14 +2,15 @@
 
 use std::{sync::Arc, time::Duration};
 
-use log_client::{
+use platform_log::{
     LogClient, Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
-use notify::schedule::{Schedule, Turn, TurnEnd};
+use platform_outbound::schedule::{Schedule, Turn, TurnEnd};
 use proto::error::NodeError;
-use state::callbacks::{
-    self, Ack, BATCH_EVENTS_MAX, Callbacks, Command, Delivery, Event, SubscriptionId,
+use state_machine::{
+    callbacks,
+    callbacks::{Ack, BATCH_EVENTS_MAX, Callbacks, Command, Delivery, Event, SubscriptionId},
 };
 use tokio::{
     sync::{mpsc, oneshot},

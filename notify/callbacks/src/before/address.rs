@@ -5,7 +5,8 @@ use std::{
     time::Duration,
 };
 
-use gateway::im::{review::Subject, wire::pb};
+use im_core::wire::pb;
+use im_server::review::Subject;
 use proto::error::{ErrorCode, NodeError, Retry};
 use reqwest::StatusCode;
 use tokio::{

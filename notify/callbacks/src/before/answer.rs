@@ -1,9 +1,6 @@
 //! A back end's answer to a before-callback. Pure.
 
-use gateway::im::wire::{
-    normalise::{self, Transport},
-    pb::{self, Json as _},
-};
+use im_core::wire::{normalise, normalise::Transport, pb, pb::Json as _};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Map, Value};
@@ -143,7 +140,7 @@ fn refusal(fields: &Map<String, Value>) -> NodeError {
     }
 }
 
-fn changes(mut fields: Map<String, Value>) -> Result<Changes, gateway::error::FieldError> {
+fn changes(mut fields: Map<String, Value>) -> Result<Changes, platform_http::error::FieldError> {
     let name = pb::CallbackAnswer::NAME;
     let ignored = normalise::normalise_fields(name, &mut fields, Transport::Rest)?;
     // Without `allow`, an unknown key may be another product's way to refuse.

@@ -15,13 +15,9 @@ use std::sync::{
     atomic::{AtomicU32, Ordering},
 };
 
-use gateway::{
-    Reloadable,
-    im::{
-        review::{Kind, Subject},
-        wire::pb,
-    },
-};
+use im_core::wire::pb;
+use im_server::review::{Kind, Subject};
+use platform_auth::Reloadable;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{Action, Command},

@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use gateway::im::{
-    review::{Caption, LiveMessage, SignUp, Subject, Upload},
-    wire::pb,
-};
+use im_core::wire::pb;
+use im_server::review::{Caption, LiveMessage, SignUp, Subject, Upload};
 use proto::im::{
     Action, Actor, Command, MessageOptions, Profile,
     command::{AccountAction, GroupAction, MessageAction, ProfileChange, RelationAction},

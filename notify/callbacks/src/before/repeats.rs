@@ -7,7 +7,7 @@ use std::{
 };
 
 use aws_lc_rs::digest::{SHA256, digest};
-use log_client::LogClient;
+use platform_log::LogClient;
 use proto::{
     error::NodeError,
     im::{Action, Actor, Command, Content, Reply, command::Send},
@@ -69,7 +69,8 @@ pub(super) async fn repetition(log: &LogClient, actor: &Actor, send: &Send) -> O
     let now = log.log_time();
     let level = log.level();
     let stored = log.read(move |rows| {
-        let output = im::apply_at_level(rows, now, level, &command, &mut Batch::new()).ok()?;
+        let output =
+            state_chat::apply_at_level(rows, now, level, &command, &mut Batch::new()).ok()?;
         matches!(output.reply, Reply::Sent { duplicate: true, .. }).then_some(command)
     });
     stored.await.ok()?

@@ -5,14 +5,12 @@
 
 use std::{collections::BTreeSet, mem::discriminant};
 
-use gateway::{
-    Error,
-    im::{
-        requests,
-        review::Subject,
-        wire::{normalise, pb},
-    },
+use im_core::{
+    requests,
+    wire::{normalise, pb},
 };
+use im_server::review::Subject;
+use platform_http::Error;
 use proto::im::{
     Action, Content, UserId,
     command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},

@@ -6,8 +6,8 @@ use std::{
     time::Duration,
 };
 
-use gateway_core::secret::Secret;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use platform_auth::secret::Secret;
 use proto::time::LogTime;
 use serde_json::json;
 

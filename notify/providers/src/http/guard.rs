@@ -1,6 +1,6 @@
 //! The guard against server-side request forgery, for the endpoints that clients register.
 
-use notify::has_private_host;
+use platform_outbound::has_private_host;
 use url::Url;
 
 pub(super) const PRIVATE: &str =

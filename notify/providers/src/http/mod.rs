@@ -10,7 +10,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use notify::{PrivateAddress, PublicResolver};
+use platform_outbound::{PrivateAddress, PublicResolver};
 use proto::time::LogTime;
 use reqwest::{
     Certificate, ClientBuilder,

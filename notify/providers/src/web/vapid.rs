@@ -7,8 +7,8 @@ use aws_lc_rs::{
     encoding::{AsDer, Pkcs8V1Der},
 };
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use gateway_core::secret::Secret;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use platform_auth::secret::Secret;
 use proto::time::LogTime;
 use serde_json::json;
 use url::Url;

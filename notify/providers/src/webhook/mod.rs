@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use gateway_core::auth::Keys;
+use platform_auth::Keys;
 use proto::time::LogTime;
 use serde_json::Value;
 use tokio::sync::oneshot;
@@ -113,7 +113,7 @@ impl Webhook {
         let mut id = [0; 8];
         aws_lc_rs::rand::fill(&mut id).map_err(|_| Failure::Invalid)?;
         let body = payload::body(u64::from_be_bytes(id), &entries, now);
-        let signature = notify::sign(&self.keys, self.api_key.as_deref(), &body, now);
+        let signature = platform_outbound::sign(&self.keys, self.api_key.as_deref(), &body, now);
         let headers = vec![
             ("content-type", "application/webhook+json".to_owned()),
             ("authorization", signature.map_err(|_| Failure::Invalid)?),

@@ -1,6 +1,6 @@
 //! Uploaded avatars in notifications.
 
-use push_providers::{Action, Notification};
+use notify_providers::{Action, Notification};
 
 use super::Dispatcher;
 

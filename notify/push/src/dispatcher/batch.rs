@@ -11,7 +11,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
-use state::push::{ClaimedPage, HolderAction, Kind};
+use state_machine::push::{ClaimedPage, HolderAction, Kind};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::{Dispatcher, Tasks};

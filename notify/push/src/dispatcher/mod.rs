@@ -16,8 +16,8 @@ use std::{
     time::Duration,
 };
 
-use gateway::Reloadable;
-use log_client::{
+use platform_auth::Reloadable;
+use platform_log::{
     LogClient, Subscription, Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
@@ -26,10 +26,11 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state::{
+use state_machine::{
     chat::Chat,
     jobs::Job,
-    push::{self, Command, Dispatch, HolderAction, Push},
+    push,
+    push::{Command, Dispatch, HolderAction, Push},
 };
 use tokio::{
     sync::Semaphore,

@@ -1,8 +1,11 @@
 //! The cluster's one APNs token. Apple refuses a team that signs new ones too often.
 
+use notify_providers::ApnsToken;
 use proto::error::{ErrorCode, NodeError};
-use push_providers::ApnsToken;
-use state::push::{self, HolderAction, SealedToken};
+use state_machine::{
+    push,
+    push::{HolderAction, SealedToken},
+};
 
 use super::Dispatcher;
 use crate::service::Clients;

@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use notify_providers::{Outcome, Report};
 use proto::time::LogTime;
-use push_providers::{Outcome, Report};
 
 use super::shown::make_room;
 

@@ -2,10 +2,10 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use gateway::im::ConnectedDevice;
+use im_server::ConnectedDevice;
+use notify_providers::{Environment, Outcome, Report};
 use proto::{im::ConversationId, time::LogTime};
-use push_providers::{Environment, Outcome, Report};
-use state::push::{ClaimedPage, Failure, Kind, TargetId};
+use state_machine::push::{ClaimedPage, Failure, Kind, TargetId};
 
 use super::{
     Holder, Record,

@@ -5,10 +5,10 @@ use std::{
     time::Duration,
 };
 
+use notify_providers::{Outcome, Report};
 use proto::time::LogTime;
-use push_providers::{Outcome, Report};
 use serde::{Deserialize, Serialize};
-use state::push::{Kind, TargetId};
+use state_machine::push::{Kind, TargetId};
 
 use super::shown::make_room;
 use crate::{compose::Composed, counters};

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use notify_providers::Action;
 use proto::{
     im::{Sequence, UserId},
     time::LogTime,
 };
-use push_providers::Action;
-use state::push::TargetId;
+use state_machine::push::TargetId;
 
 use super::{
     Delivery, Holder,

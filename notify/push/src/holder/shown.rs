@@ -7,12 +7,12 @@ use std::{
     time::Duration,
 };
 
+use notify_providers::CLOSED_MAX;
 use proto::{
     im::{Sequence, UserId},
     time::LogTime,
 };
-use push_providers::CLOSED_MAX;
-use state::push::TargetId;
+use state_machine::push::TargetId;
 
 use crate::model::{Class, Topic};
 

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use im::ChatRows;
 use proto::{
     im::{Body, ConversationId, Head, Message, Sequence, UserId, message::Priority},
     time::LogTime,
 };
+use state_chat::ChatRows;
 
 /// Most messages that are read for one digest, newest first.
 const MESSAGES_MAX: usize = 1_000;

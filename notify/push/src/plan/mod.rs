@@ -12,13 +12,13 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use im::ChatRows;
 use proto::{
     im::{ConversationId, Head, Sequence, UserId},
     store::View,
     time::LogTime,
 };
-use state::push::{self, Target};
+use state_chat::ChatRows;
+use state_machine::{push, push::Target};
 
 pub(crate) use self::digest::is_pushed;
 use self::{digest::Digest, recovery::Scan, rules::Recipient};

@@ -6,7 +6,7 @@ use proto::{
     im::{ConversationId, UserId},
     time::LogTime,
 };
-use state::push;
+use state_machine::push;
 
 use super::{PAGE_ROWS, Pass, Step};
 use crate::{

@@ -1,7 +1,7 @@
 //! Reads what devices should show after a change that is no news.
 
 use proto::im::{ConversationId, Sequence, UserId};
-use state::push::{self, Target};
+use state_machine::{push, push::Target};
 
 use super::Pass;
 use crate::{

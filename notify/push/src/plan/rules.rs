@@ -1,11 +1,11 @@
 //! What one member is told of a conversation: cursors, mentions, mute and invitations.
 
-use im::ChatRows;
 use proto::{
     im::{ConversationId, Member, UserId},
     time::LogTime,
 };
-use state::push::Settings;
+use state_chat::ChatRows;
+use state_machine::push::Settings;
 
 use super::digest::{Digest, Item};
 use crate::{

@@ -1,19 +1,17 @@
 //! Tests and calls.
 
 use axum::{Json, extract::State};
-use gateway::{
-    Error,
-    im::{requests, wire::pb},
-    rest::{ChatCaller, ChatRestRequest},
-};
-use im::ChatRows;
+use im_core::{requests, wire::pb};
+use im_server::rest::{ChatCaller, ChatRestRequest};
+use notify_providers::Outcome;
+use platform_http::Error;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{AccountState, UserId},
     store::View,
 };
-use push_providers::Outcome;
-use state::push;
+use state_chat::ChatRows;
+use state_machine::push;
 
 use super::{acting_user, check_length, read, status::delivery};
 use crate::{

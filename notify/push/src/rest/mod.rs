@@ -6,10 +6,11 @@ mod status;
 mod targets;
 
 use axum::extract::FromRef;
-use gateway::{
+use im_core::wire::pb;
+use im_server::{Chat, rest::ChatCaller};
+use platform_http::{
     Error,
-    im::{Chat, wire::pb},
-    rest::{ChatCaller, Endpoints, Operation},
+    rest::{Endpoints, Operation},
 };
 use proto::{
     error::{ErrorCode, NodeError},
@@ -17,7 +18,7 @@ use proto::{
     level::Level,
     store::View,
 };
-use state::push::Kind;
+use state_machine::push::Kind;
 
 use crate::{dispatcher::DispatchWorker, service::Service};
 

@@ -1,10 +1,13 @@
 //! A user's settings, and quiet hours as people write them.
 
 use axum::{Json, extract::State};
-use gateway::{Error, im::wire::pb, rest::ChatRestRequest};
+use im_core::wire::pb;
+use im_server::rest::ChatRestRequest;
 use jiff::tz::TimeZone;
-use state::push::{
-    self, Command, Preview, Push, QuietHours, QuietPeriod, Settings, SettingsChange,
+use platform_http::Error;
+use state_machine::{
+    push,
+    push::{Command, Preview, Push, QuietHours, QuietPeriod, Settings, SettingsChange},
 };
 
 use super::{acting_user, read};

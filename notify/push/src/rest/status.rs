@@ -1,10 +1,13 @@
 //! The operator's view of push.
 
 use axum::{Json, extract::State};
-use gateway::{Error, im::wire::pb, rest::ChatRestRequest};
-use state::{
+use im_core::wire::pb;
+use im_server::rest::ChatRestRequest;
+use platform_http::Error;
+use state_machine::{
     jobs::Job,
-    push::{self, Dispatch, Kind},
+    push,
+    push::{Dispatch, Kind},
 };
 
 use super::{read, targets::is_served, wire_kind};

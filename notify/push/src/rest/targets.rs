@@ -1,17 +1,18 @@
 //! Registering, reading and removing targets.
 
 use axum::{Json, extract::State};
-use gateway::{
-    Error,
-    im::{requests, wire::pb},
-    rest::{ChatRestRequest, PathParameters},
-};
+use im_core::{requests, wire::pb};
+use im_server::rest::ChatRestRequest;
+use notify_providers::{Providers, Registration, TargetError, Vendor};
+use platform_http::{Error, rest::PathParameters};
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
-use push_providers::{Providers, Registration, TargetError, Vendor};
-use state::push::{self, Address, Command, Kind, Push, Target, TargetId};
+use state_machine::{
+    push,
+    push::{Address, Command, Kind, Push, Target, TargetId},
+};
 
 use super::{acting_user, read, wire_kind};
 use crate::{address, service::Service};

@@ -2,7 +2,6 @@
 
 use std::{cell::Cell, time::Duration};
 
-use im::ChatRows;
 use proto::{
     im::{
         Action, Actor, Answer, Command, Content, GroupKind, MessageOptions, Query, QueryKind,
@@ -15,7 +14,8 @@ use proto::{
     time::LogTime,
 };
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
-use state::{chat::Chat, push::Kind};
+use state_chat::ChatRows;
+use state_machine::{chat::Chat, push::Kind};
 
 use super::{
     rules::{NONE, PRIVATE, TEAM, connect, mentioning, with_group},
@@ -56,7 +56,7 @@ fn head(world: &World, conversation: &str) -> u64 {
 /// The next pushes, each with the count of its notification and its badge.
 fn pushes(world: &mut World, seconds: u64) -> Vec<String> {
     let lines = world.pass(seconds).into_iter().zip(&world.accepted);
-    let with_numbers = |(line, push): (String, &push_providers::Notification)| {
+    let with_numbers = |(line, push): (String, &notify_providers::Notification)| {
         let count = push.action.alert().map_or(0, |alert| alert.count);
         format!("{line} {count}/{}", push.badge.unwrap())
     };
@@ -278,7 +278,8 @@ fn after_random_changes_the_last_badge_is_the_unread_total() {
             badge = world.accepted.last().map_or(badge, |push| push.badge);
 
             let query = Query { viewer: None, kind: QueryKind::Unread(user("bob")) };
-            let Ok(Answer::Unread(total)) = im::query(&world.rows, world.now, &query) else {
+            let Ok(Answer::Unread(total)) = state_chat::query(&world.rows, world.now, &query)
+            else {
                 panic!("no total");
             };
             assert_eq!(badge.map(u64::from), Some(total.badge), "seed {seed}, step {step}");

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use gateway::im::ConnectedDevice;
+use im_server::ConnectedDevice;
 use proto::{
     im::{
         Action, GroupKind, MessageOptions, Sequence,
@@ -11,7 +11,7 @@ use proto::{
     },
     time::LogTime,
 };
-use state::push::{Kind, SettingsChange};
+use state_machine::push::{Kind, SettingsChange};
 
 use super::world::{World, user};
 
@@ -116,7 +116,8 @@ fn a_group_sounds_once_and_is_updated_silently_every_five_minutes_until_it_is_re
 fn only_mentions_by_name_and_replies_break_through_a_mute_unless_the_user_says_no() {
     let mut world = with_group(GroupKind::Private);
     world.send("bob", TEAM, "a question");
-    let reply_to = im::ChatRows(&world.rows).head(&TEAM.parse().unwrap()).map(|head| head.head);
+    let reply_to =
+        state_chat::ChatRows(&world.rows).head(&TEAM.parse().unwrap()).map(|head| head.head);
     mute(&mut world, TEAM);
     let mentions = Mentions { all: true, ..Mentions::default() };
     world.send_with("ada", TEAM, "all", MessageOptions { mentions, ..MessageOptions::default() });

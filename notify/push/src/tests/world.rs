@@ -2,7 +2,9 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use gateway::{im::ConnectedDevice, secret::Secret};
+use im_server::ConnectedDevice;
+use notify_providers::{Notification, Outcome, Report};
+use platform_auth::secret::Secret;
 use proto::{
     id::NodeId,
     im::{
@@ -16,13 +18,13 @@ use proto::{
     store::{Batch, Memory},
     time::LogTime,
 };
-use push_providers::{Notification, Outcome, Report};
-use state::{
+use state_machine::{
     Domain, Machine,
     chat::Chat,
     jobs::{Jobs, Leased as _},
+    push,
     push::{
-        self, Address, ApnsAddress, Command, Dispatch, HolderAction, Kind, Push, SettingsChange,
+        Address, ApnsAddress, Command, Dispatch, HolderAction, Kind, Push, SettingsChange,
         Subscription, TargetId,
     },
 };
@@ -95,14 +97,14 @@ impl World {
     }
 
     pub(super) fn apply<D: Domain>(&mut self, command: &D::Command) {
-        let (bytes, mut batch) = (state::encode::<D>(command).unwrap(), Batch::new());
+        let (bytes, mut batch) = (state_machine::encode::<D>(command).unwrap(), Batch::new());
         let applied = self.machine.apply(&self.rows, self.now, Level::MAX, &bytes, &mut batch);
         self.rows.write(batch);
         let applied = applied.unwrap();
         if let Err(reject) = *applied.result.downcast::<Result<D::Output, D::Reject>>().unwrap() {
             panic!("{:?}", reject.into());
         }
-        for state::Events { events, .. } in applied.events {
+        for state_machine::Events { events, .. } in applied.events {
             for event in events.downcast_ref::<Vec<chat::Event>>().into_iter().flatten() {
                 self.holder.handle_chat(event.clone(), self.now);
             }
@@ -195,7 +197,7 @@ impl World {
     }
 
     pub(super) fn read_all(&mut self, name: &str, conversation: &str) {
-        let head = im::ChatRows(&self.rows).head(&conversation.parse().unwrap());
+        let head = state_chat::ChatRows(&self.rows).head(&conversation.parse().unwrap());
         let seq = head.map_or(Sequence(0), |head| head.head);
         self.change(name, conversation, ConversationAction::Read { seq });
     }

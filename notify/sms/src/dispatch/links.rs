@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use sms_carriers::{Link, LinkStatus, Outcome, Protocol, Reports};
-use state::sms::{AttemptId, Receipt, Report, carriers};
+use notify_carriers::{Link, LinkStatus, Outcome, Protocol, Reports};
+use state_machine::sms::{AttemptId, Receipt, Report, carriers};
 use tokio::task::JoinSet;
 
 use super::{

@@ -11,12 +11,12 @@ mod recorder;
 
 use std::{sync::Arc, time::Duration};
 
-use log_client::{
+use platform_log::{
     LogClient, Subscription, Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
 use proto::{error::NodeError, time::LogTime};
-use state::sms::{Command, Dispatch, Event, Output, Sms as Domain, Status};
+use state_machine::sms::{Command, Dispatch, Event, Output, Sms as Domain, Status};
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 

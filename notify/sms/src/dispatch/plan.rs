@@ -8,9 +8,9 @@ use std::{
     time::Duration,
 };
 
+use notify_carriers::{Carrier, Submission};
 use proto::{store::View, time::LogTime};
-use sms_carriers::{Carrier, Submission};
-use state::sms::{
+use state_machine::sms::{
     AttemptId, Cause, Claim, Decision, Fallback, Kind, Message, carriers, messages, queue,
 };
 
@@ -202,7 +202,7 @@ mod tests {
         time::LogTime,
     };
     use serde_json::json;
-    use state::{
+    use state_machine::{
         Machine,
         sms::{Cause, Command, Decision, Kind, MessageId, Sms, queue::Batch},
     };
@@ -226,7 +226,7 @@ mod tests {
         let messages = messages.iter().flat_map(copies).collect();
         let batch =
             Batch { key: None, messages, repeat_after: Duration::ZERO, code_windows: Vec::new() };
-        let command = state::encode::<Sms>(&Command::Send(batch)).unwrap();
+        let command = state_machine::encode::<Sms>(&Command::Send(batch)).unwrap();
         let (mut rows, mut changes) = (Memory::default(), store::Batch::new());
         Machine::default().apply(&rows, MORNING, Level::MAX, &command, &mut changes).unwrap();
         rows.write(changes);
@@ -282,7 +282,7 @@ mod tests {
         let setup = setup(&json!({}));
         let mut rows = queued(&setup, &[(Kind::Notice, "+541123456789", 1)]);
         let number = setup.keys.number(&PhoneNumber::parse("+5491123456789").unwrap());
-        let opt_out = state::encode::<Sms>(&Command::OptOut { number, sealed: Vec::new() });
+        let opt_out = state_machine::encode::<Sms>(&Command::OptOut { number, sealed: Vec::new() });
         let mut changes = store::Batch::new();
         Machine::default()
             .apply(&rows, MORNING, Level::MAX, &opt_out.unwrap(), &mut changes)

@@ -1,8 +1,8 @@
 //! Reports on their way to the log, in batches.
 
-use log_client::LogClient;
-use sms_carriers::Ack;
-use state::sms::{Command, Report, Sms};
+use notify_carriers::Ack;
+use platform_log::LogClient;
+use state_machine::sms::{Command, Report, Sms};
 use tokio::sync::mpsc;
 
 /// Most reports in one command. Their senders wait when as many are queued.

@@ -7,14 +7,14 @@ use axum::{
     http::header::CONTENT_TYPE,
     response::{IntoResponse as _, Response},
 };
-use gateway::{
+use im_core::wire::pb;
+use notify_carriers::{CallbackError, CallbackRequest, Protocol, Report};
+use platform_http::{
     Error,
-    im::wire::pb,
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::error::{ErrorCode, NodeError};
-use sms_carriers::{CallbackError, CallbackRequest, Protocol, Report};
-use state::sms::Command;
+use state_machine::sms::Command;
 
 use super::open;
 use crate::{Sms, reports};

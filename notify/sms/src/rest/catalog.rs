@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 
 use axum::{Json, extract::State};
-use gateway::{
+use im_core::wire::pb;
+use im_server::rest::ChatRestRequest;
+use platform_http::{
     Error,
-    im::wire::pb,
-    rest::{ChatRestRequest, Endpoints, Operation, PathParameters},
+    rest::{Endpoints, Operation, PathParameters},
 };
 use proto::error::NodeError;
 use serde::{Deserialize, Serialize};
-use state::sms::{
-    Command, Kind,
-    catalog::{self, Catalog, Edit, Entry, Review, Spec},
+use state_machine::sms::{
+    Command, Kind, catalog,
+    catalog::{Catalog, Edit, Entry, Review, Spec},
 };
 
 use super::{Answer, check_length, name, named};
@@ -109,7 +110,7 @@ impl Listed for pb::SmsTemplate {
     fn write(Entry { id, spec, review, updated_at }: Entry) -> Self {
         let ((status, reason), Spec { text, kind, carrier_ids }) = (write_review(review), spec);
         let literal = text::literal_text(&text);
-        let non_gsm_characters = sms_carriers::non_gsm_characters(&literal);
+        let non_gsm_characters = notify_carriers::non_gsm_characters(&literal);
         Self {
             id,
             kind: name(kind),
@@ -119,7 +120,7 @@ impl Listed for pb::SmsTemplate {
             reason,
             updated_at: updated_at.0,
             alphabet: if non_gsm_characters.is_empty() { "gsm" } else { "ucs2" }.to_owned(),
-            parts: u32::try_from(sms_carriers::count_parts(&literal)).unwrap_or(u32::MAX),
+            parts: u32::try_from(notify_carriers::count_parts(&literal)).unwrap_or(u32::MAX),
             non_gsm_characters,
         }
     }

@@ -14,16 +14,21 @@ use axum::{
     extract::{FromRequestParts as _, State},
     http::header::AUTHORIZATION,
 };
-use gateway::{
+use im_core::{requests, wire::pb};
+use im_server::{
+    Mint,
+    rest::{ChatCaller, OpenRestRequest},
+    review,
+};
+use platform_http::{
     Error,
-    im::{Mint, requests, review, wire::pb},
-    rest::{ChatCaller, Endpoints, OpenRestRequest, Operation},
+    rest::{Endpoints, Operation},
 };
 use proto::{
     error::{ErrorCode, NodeError},
     im::{DeviceId, UserId, limit::NAME_BYTES_MAX},
 };
-use state::sms::{
+use state_machine::sms::{
     Command, Output,
     codes::{CodeRequest, LogIn, Proof, Purpose, SignUp},
     phones,

@@ -3,17 +3,18 @@
 use std::{sync::Arc, time::Duration};
 
 use axum::{Json, extract::State};
-use gateway::{
+use im_core::{requests::time::timestamp, wire::pb};
+use im_server::rest::ChatRestRequest;
+use platform_http::{
     Error,
-    im::{requests::time::timestamp, wire::pb},
-    rest::{ChatRestRequest, Endpoints, Operation, PathParameters},
+    rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state::sms::{
+use state_machine::sms::{
     Attempt, Command, Digest, Kind, Message, MessageId, Output, Status, messages,
     queue::{BATCH_MAX, Batch},
 };

@@ -11,7 +11,7 @@ mod status;
 use std::collections::BTreeMap;
 
 use axum::Json;
-use gateway::{
+use platform_http::{
     Error,
     rest::{Endpoints, Operation},
 };

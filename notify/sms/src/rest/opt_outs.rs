@@ -3,15 +3,13 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use axum::{Json, extract::State};
-use gateway::{
+use im_core::wire::pb;
+use im_server::rest::ChatRestRequest;
+use platform_http::{
     Error,
-    im::wire::pb,
-    rest::{ChatRestRequest, Endpoints, Operation, PathParameters},
+    rest::{Endpoints, Operation, PathParameters},
 };
-use state::sms::{
-    Command,
-    opt_outs::{self, OptOut},
-};
+use state_machine::sms::{Command, opt_outs, opt_outs::OptOut};
 
 use super::{Answer, limit, masked, name, number, number_in, parameter, with_query};
 use crate::{Sms, setup::Setup, stored_number};

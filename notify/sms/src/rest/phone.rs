@@ -1,16 +1,18 @@
 //! The number of an account.
 
 use axum::{Json, extract::State};
-use gateway::{
+use im_core::wire::pb;
+use im_server::rest::{ChatCaller, ChatRestRequest};
+use platform_http::{
     Error,
-    im::wire::pb,
-    rest::{ChatCaller, ChatRestRequest, Endpoints, Operation},
+    rest::{Endpoints, Operation},
 };
 use proto::im::UserId;
-use state::sms::{
+use state_machine::sms::{
     Command, Digest,
     codes::{Proof, Purpose},
-    phones::{self, Authority, Binding, Phone},
+    phones,
+    phones::{Authority, Binding, Phone},
 };
 
 use super::{Answer, codes::typed_code, masked, number, with_query};

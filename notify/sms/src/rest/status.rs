@@ -1,17 +1,19 @@
 //! The state of carriers, budgets and statistics.
 
 use axum::{Json, extract::State};
-use gateway::{
-    Error,
-    im::wire::pb,
-    rest::{ChatRestRequest, Endpoints, Operation},
-};
+use im_core::wire::pb;
+use im_server::rest::ChatRestRequest;
 use jiff::{civil::Date, tz::TimeZone};
+use platform_http::{
+    Error,
+    rest::{Endpoints, Operation},
+};
 use proto::{store::View, time::LogTime};
-use state::sms::{
-    Dispatch,
-    carriers::{self, Link},
-    counters::{self, Day, Row},
+use state_machine::sms::{
+    Dispatch, carriers,
+    carriers::Link,
+    counters,
+    counters::{Day, Row},
     queue,
 };
 
@@ -63,7 +65,11 @@ fn write_carriers(rows: &dyn View, now: LogTime, setup: &Setup) -> Vec<pb::SmsCa
     setup.carriers.iter().map(|carrier| write_carrier(rows, now, carrier)).collect()
 }
 
-fn write_carrier(rows: &dyn View, now: LogTime, carrier: &sms_carriers::Carrier) -> pb::SmsCarrier {
+fn write_carrier(
+    rows: &dyn View,
+    now: LogTime,
+    carrier: &notify_carriers::Carrier,
+) -> pb::SmsCarrier {
     let state = carriers::get(rows, now, carrier.name());
     let demoted_in = carriers::demoted_in(rows, now, carrier.name());
     let (link, error) = match state.link {

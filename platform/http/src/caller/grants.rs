@@ -1,16 +1,13 @@
 //! Grant checks: what a caller's token allows.
 
+use platform_auth::{Claims, INVITED_CLAIM, KeyGrant, WATCHES_CLAIM};
 use proto::id::RoomName;
 use serde_json::Value;
 
-use super::Caller;
-use crate::{
-    auth::{Claims, INVITED_CLAIM, KeyGrant, WATCHES_CLAIM},
-    error::Error,
-};
+use crate::{Caller, Error};
 
 /// Whether a top-level claim of a token is `true`.
-pub(crate) fn has_claim(claims: &Claims, claim: &str) -> bool {
+pub fn has_claim(claims: &Claims, claim: &str) -> bool {
     claims.token.flag(claim)
 }
 
@@ -67,35 +64,56 @@ impl Caller {
     }
 
     /// A token that names this room, whatever it grants there.
-    pub(crate) fn require_room(&self, room: &RoomName) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// It names another room, or none.
+    pub fn require_room(&self, room: &RoomName) -> Result<(), Error> {
         if self.grant.room.as_ref() == Some(room) { Ok(()) } else { Err(Error::WrongRoom) }
     }
 
-    pub(crate) fn require_room_join(&self) -> Result<(), Error> {
+    /// May join a room.
+    ///
+    /// # Errors
+    /// The token lacks `roomJoin`.
+    pub fn require_room_join(&self) -> Result<(), Error> {
         require(self.grant.room_join, "roomJoin")
     }
 
-    pub(crate) fn require_room_create(&self) -> Result<(), Error> {
+    /// May open and close rooms.
+    ///
+    /// # Errors
+    /// The token lacks `roomCreate`.
+    pub fn require_room_create(&self) -> Result<(), Error> {
         require(self.grant.room_create, "roomCreate")
     }
 
-    pub(crate) fn require_room_list(&self) -> Result<(), Error> {
+    /// May list rooms.
+    ///
+    /// # Errors
+    /// The token lacks `roomList`.
+    pub fn require_room_list(&self) -> Result<(), Error> {
         require(self.grant.room_list, "roomList")
     }
 
     /// The room of a participant's token, to which its `roomCreate` and `roomList` are confined. A
     /// back end's token names a room only for `roomAdmin`.
-    pub(crate) fn participant_room(&self) -> Option<&RoomName> {
+    pub fn participant_room(&self) -> Option<&RoomName> {
         self.grant.room.as_ref().filter(|_| self.grant.room_join)
     }
 
     /// Refuses a participant's token for another room.
-    pub(crate) fn require_reach(&self, room: &RoomName) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The token is such a one.
+    pub fn require_reach(&self, room: &RoomName) -> Result<(), Error> {
         self.participant_room().map_or(Ok(()), |_| self.require_room(room))
     }
 
     /// May move participants into a room.
-    pub(crate) fn require_destination(&self, room: &RoomName) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// Its `destinationRoom` is missing, or is another.
+    pub fn require_destination(&self, room: &RoomName) -> Result<(), Error> {
         match &self.grant.destination_room {
             Some(granted) if granted == room => Ok(()),
             Some(_) => Err(Error::WrongRoom),
@@ -104,7 +122,10 @@ impl Caller {
     }
 
     /// May invite viewers: `roomAdmin`, in a token that names the room.
-    pub(crate) fn require_host(&self, room: &RoomName) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The token lacks those grants, or is for another room.
+    pub fn require_host(&self, room: &RoomName) -> Result<(), Error> {
         require(self.grant.room_admin, "roomAdmin")?;
         self.grant.room.as_ref().ok_or(Error::RoomMissing)?;
         self.require_room(room)
@@ -112,7 +133,10 @@ impl Caller {
 
     /// May manage the egresses of a room: `roomRecord` or `roomAdmin` for it, or `roomRecord`
     /// without a room, as back ends have it.
-    pub(crate) fn require_egress(&self, room: &RoomName) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The token lacks those grants, or is for another room.
+    pub fn require_egress(&self, room: &RoomName) -> Result<(), Error> {
         require(self.grant.room_record || self.grant.room_admin, "roomRecord")?;
         match self.grant.room {
             Some(_) => self.require_room(room),
@@ -122,7 +146,10 @@ impl Caller {
 
     /// May manage the ingresses of a room, or of all rooms: `roomAdmin` or `ingressAdmin` for the
     /// room; `ingressAdmin` or `roomRecord` without one.
-    pub(crate) fn require_ingress(&self, room: Option<&RoomName>) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The token lacks those grants, or is for another room.
+    pub fn require_ingress(&self, room: Option<&RoomName>) -> Result<(), Error> {
         let claim = self.token.video.as_ref().and_then(|video| video.other.get("ingressAdmin"));
         let is_ingress_admin = claim.and_then(Value::as_bool) == Some(true);
         if self.grant.room.is_none() {

@@ -5,8 +5,6 @@
 //! rate first, or also accept chat tokens or stream keys, start from `Credentials`.
 
 mod grants;
-#[cfg(test)]
-mod tests;
 
 use std::{ops::Deref, sync::Arc};
 
@@ -14,17 +12,13 @@ use axum::{
     extract::{FromRef, FromRequestParts, MatchedPath},
     http::{HeaderMap, header, request::Parts},
 };
-use gateway_core::im::token::{Bearer, Tokens};
-use log_client::LogClient;
 use percent_encoding::percent_decode_str;
+use platform_auth::{AuthError, Claims, Keys};
+use platform_log::LogClient;
 use proto::time::LogTime;
 
-pub(crate) use self::grants::has_claim;
-use crate::{
-    auth::{AuthError, Claims, Keys},
-    clock::Clock,
-    error::Error,
-};
+pub use self::grants::has_claim;
+use crate::{Clock, Error};
 
 /// What a router's state provides for [`Caller`]. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -52,7 +46,7 @@ impl Authenticator {
     }
 
     /// Finds the token of a request.
-    pub(crate) fn credentials(&self, headers: &HeaderMap, query: Option<&str>) -> Credentials<'_> {
+    pub fn credentials(&self, headers: &HeaderMap, query: Option<&str>) -> Credentials<'_> {
         let header = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let token = match header.and_then(|value| value.split_once(' ')) {
             Some((scheme, token))
@@ -68,7 +62,10 @@ impl Authenticator {
 
     /// Finds the token of a request and verifies it. A token that names a room is refused on the
     /// paths of other rooms.
-    pub(crate) fn authenticate(&self, parts: &Parts) -> Result<Caller, Error> {
+    ///
+    /// # Errors
+    /// The token is missing, invalid, revoked, or for another room.
+    pub fn authenticate(&self, parts: &Parts) -> Result<Caller, Error> {
         let caller = self.credentials(&parts.headers, parts.uri.query()).verify()?;
         if let Some(granted) = &caller.grant.room
             && let Some(segment) = room_segment(parts)
@@ -80,7 +77,10 @@ impl Authenticator {
     }
 
     /// Verifies a token of an API key, also one that came in a frame or a body.
-    pub(crate) fn verify(&self, token: &str) -> Result<Caller, Error> {
+    ///
+    /// # Errors
+    /// The token is missing, invalid or revoked.
+    pub fn verify(&self, token: &str) -> Result<Caller, Error> {
         self.verify_at(token, self.clock.now())
     }
 
@@ -90,16 +90,11 @@ impl Authenticator {
         Ok(Caller(claims))
     }
 
-    /// Verifies a chat token: a login's, or an API key's with `im` or `imAdmin`. An account's token
-    /// outlasts a removal from a room, whose host has no say over accounts; `Chat::check_access`
-    /// knows whether it is revoked.
-    pub(crate) fn verify_for_chat(&self, tokens: &Tokens, token: &str) -> Result<Bearer, Error> {
-        let now_s = self.clock.now().as_secs();
-        tokens.verify_with(token, now_s, |claims| self.check_not_revoked(claims))
-    }
-
     /// Refuses the token of a participant who was removed from its room.
-    pub(crate) fn check_not_revoked(&self, claims: &Claims) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The token is revoked.
+    pub fn check_not_revoked(&self, claims: &Claims) -> Result<(), Error> {
         let (Some(room), Some(identity)) = (&claims.grant.room, &claims.identity) else {
             return Ok(());
         };
@@ -125,36 +120,38 @@ fn access_token(query: &str) -> Option<String> {
 }
 
 /// The unverified token of a request, if it has one.
-pub(crate) struct Credentials<'a> {
+pub struct Credentials<'a> {
     authenticator: &'a Authenticator,
     token: Option<String>,
 }
 
 impl Credentials<'_> {
-    pub(crate) fn token(&self) -> Option<&str> {
+    /// The token as it was sent.
+    pub fn token(&self) -> Option<&str> {
         self.token.as_deref()
     }
 
     /// Verifies a token of an API key.
-    pub(crate) fn verify(&self) -> Result<Caller, Error> {
+    ///
+    /// # Errors
+    /// The token is missing, invalid or revoked.
+    pub fn verify(&self) -> Result<Caller, Error> {
         self.verify_at(self.authenticator.clock.now())
     }
 
     /// As [`Self::verify`], at another time.
-    pub(crate) fn verify_at(&self, at: LogTime) -> Result<Caller, Error> {
+    ///
+    /// # Errors
+    /// The token is missing, invalid or revoked.
+    pub fn verify_at(&self, at: LogTime) -> Result<Caller, Error> {
         self.authenticator.verify_at(self.token().unwrap_or_default(), at)
-    }
-
-    /// As [`Authenticator::verify_for_chat`].
-    pub(crate) fn verify_for_chat(&self, tokens: &Tokens) -> Result<Bearer, Error> {
-        self.authenticator.verify_for_chat(tokens, self.token().unwrap_or_default())
     }
 }
 
 /// The authenticated sender of a request. An extractor for every router whose state provides an
 /// [`Authenticator`]; it rejects with 401. Dereferences to the token's [`Claims`].
 #[derive(Clone)]
-pub struct Caller(pub(crate) Claims);
+pub struct Caller(pub Claims);
 
 impl Caller {
     /// A name for the log: the identity, or else the API key.
@@ -165,7 +162,7 @@ impl Caller {
 
     /// The owner of its rate limits and idempotency keys: the API key, and the room if the token
     /// names one, so that one room cannot use up those of another.
-    pub(crate) fn namespace(&self) -> String {
+    pub fn namespace(&self) -> String {
         match &self.grant.room {
             Some(room) => format!("{} in {:?}", self.key, room.as_str()),
             None => self.key.clone(),

@@ -12,11 +12,11 @@ use std::{
     time::Duration,
 };
 
-use gateway_core::Reloadable;
+use platform_auth::Reloadable;
 use tokio::time::Instant;
 
-pub(crate) use self::requests::RequestLimits;
-use crate::error::Error;
+pub use self::requests::RequestLimits;
+use crate::Error;
 
 /// Most addresses whose joins are counted at once; beyond it the fullest buckets are forgotten
 /// first.
@@ -134,7 +134,7 @@ impl TokenBucket {
     }
 
     /// Takes tokens for work that is done already. A debt delays the next [`Self::take`].
-    pub(crate) fn charge(&mut self, tokens: u32) {
+    pub fn charge(&mut self, tokens: u32) {
         self.level -= f64::from(tokens);
     }
 }
@@ -185,8 +185,9 @@ impl<K: Ord> TokenBuckets<K> {
 
 /// Enforces the process-wide limits.
 #[derive(Debug)]
-pub(crate) struct RequestLimiter {
-    pub(crate) limits: Reloadable<Limits>,
+pub struct RequestLimiter {
+    /// The limits in force.
+    pub limits: Reloadable<Limits>,
     sockets: Arc<AtomicUsize>,
     joins: Mutex<TokenBuckets<IpAddr>>,
 }
@@ -201,7 +202,10 @@ impl RequestLimiter {
     }
 
     /// Room for one more socket, given back when the permit is dropped.
-    pub(crate) fn socket(&self) -> Result<SocketPermit, Error> {
+    ///
+    /// # Errors
+    /// There are too many.
+    pub fn socket(&self) -> Result<SocketPermit, Error> {
         let most = self.limits.get().sockets_max;
         let taken =
             self.sockets.fetch_update(Relaxed, Relaxed, |open| (open < most).then_some(open + 1));
@@ -212,7 +216,10 @@ impl RequestLimiter {
     }
 
     /// Counts a join from `address`.
-    pub(crate) fn join(&self, now: Instant, address: IpAddr) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The limit is reached.
+    pub fn join(&self, now: Instant, address: IpAddr) -> Result<(), Error> {
         let Rate { per_second, burst } = self.limits.get().joins;
         let address = network_of(address);
         let mut joins = self.joins.lock().unwrap_or_else(PoisonError::into_inner);
@@ -226,7 +233,7 @@ impl RequestLimiter {
 
 /// Counts as one open socket until it is dropped.
 #[derive(Debug)]
-pub(crate) struct SocketPermit(Arc<AtomicUsize>);
+pub struct SocketPermit(Arc<AtomicUsize>);
 
 impl Drop for SocketPermit {
     fn drop(&mut self) {
@@ -235,7 +242,7 @@ impl Drop for SocketPermit {
 }
 
 /// One subscriber of an access network holds a whole /64 of IPv6 addresses.
-pub(crate) const fn network_of(address: IpAddr) -> IpAddr {
+pub const fn network_of(address: IpAddr) -> IpAddr {
     match address {
         IpAddr::V4(_) => address,
         IpAddr::V6(address) => match address.to_ipv4_mapped() {

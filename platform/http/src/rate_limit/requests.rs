@@ -10,14 +10,14 @@ use std::{
 
 use tokio::time::Instant;
 
-use crate::{error::Error, rate_limit::TokenBuckets};
+use crate::{Error, rate_limit::TokenBuckets};
 
 /// Most that are counted at once.
 const COUNTED_MAX: usize = 65_536;
 
 /// Token buckets by caller and operation.
 #[derive(Debug)]
-pub(crate) struct RequestLimits(Mutex<TokenBuckets<String>>);
+pub struct RequestLimits(Mutex<TokenBuckets<String>>);
 
 impl Default for RequestLimits {
     fn default() -> Self {
@@ -27,19 +27,28 @@ impl Default for RequestLimits {
 
 impl RequestLimits {
     /// Counts one try, of `per_minute` on average and at once.
-    pub(crate) fn minute(&self, now: Instant, who: String, per_minute: u32) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The limit is reached.
+    pub fn minute(&self, now: Instant, who: String, per_minute: u32) -> Result<(), Error> {
         // A bucket knows seconds: time passes sixty times slower for those that know minutes.
         self.take(now, who, per_minute, 60)
     }
 
     /// Counts one request, of `per_second` on average and some seconds' worth at once.
-    pub(crate) fn second(&self, now: Instant, who: String, per_second: u32) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The limit is reached.
+    pub fn second(&self, now: Instant, who: String, per_second: u32) -> Result<(), Error> {
         self.take(now, who, per_second.saturating_mul(4), 4)
     }
 
     /// Runs an attempt that counts against `per_minute` only if `is_failure` holds for its error.
     /// It counts while it runs, and if it is cancelled: a client that hangs up gains nothing.
-    pub(crate) async fn count_failure<T>(
+    ///
+    /// # Errors
+    /// The limit is reached, or the attempt fails.
+    pub async fn count_failure<T>(
         &self,
         who: String,
         per_minute: u32,
@@ -71,7 +80,7 @@ mod tests {
     use tokio::time::Instant;
 
     use super::RequestLimits;
-    use crate::error::Error;
+    use crate::Error;
 
     #[test]
     fn tries_are_counted_by_the_minute_for_each_alone() {

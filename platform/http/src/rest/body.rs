@@ -7,10 +7,7 @@ use bytes::Bytes;
 use flate2::read::MultiGzDecoder;
 use serde_json::{Map, Value};
 
-use crate::{
-    error::Error,
-    im::wire::{json, normalise},
-};
+use crate::Error;
 
 /// Largest body of a request, in bytes, also of what was compressed: bulk imports are the largest.
 pub(super) const BYTES_MAX: usize = 1024 * 1024;
@@ -33,8 +30,10 @@ pub(super) fn unpacked(headers: &HeaderMap, body: Bytes) -> Result<Bytes, Error>
             Ok(unpacked.into())
         }
         Some(other) => {
-            let cause =
-                format!("{} is not supported; send gzip or no encoding", normalise::quoted(other));
+            let cause = format!(
+                "{} is not supported; send gzip or no encoding",
+                crate::json::quoted(other)
+            );
             Err(Error::field("Content-Encoding", cause))
         }
     }
@@ -42,9 +41,9 @@ pub(super) fn unpacked(headers: &HeaderMap, body: Bytes) -> Result<Bytes, Error>
 
 /// A body as a JSON object.
 pub(super) fn object(headers: &HeaderMap, body: &[u8]) -> Result<Map<String, Value>, Error> {
-    let cause = match json::parse(body) {
+    let cause = match crate::json::parse(body) {
         Ok(Value::Object(fields)) => return Ok(fields),
-        Ok(other) => format!("an object is expected, not {}", normalise::type_name(&other)),
+        Ok(other) => format!("an object is expected, not {}", crate::json::type_name(&other)),
         Err(error) => no_json(headers, body).unwrap_or_else(|| error.to_string()),
     };
     Err(Error::field("the body is not a JSON object", cause))
@@ -73,7 +72,7 @@ mod tests {
     use flate2::{Compression, write::GzEncoder};
 
     use super::{BYTES_MAX, object, unpacked};
-    use crate::error::Error;
+    use crate::Error;
 
     fn with(name: header::HeaderName, value: &'static str) -> HeaderMap {
         HeaderMap::from_iter([(name, HeaderValue::from_static(value))])

@@ -10,18 +10,20 @@ use axum::{
 };
 use serde_json::{Map, Value};
 
-use crate::ApiState;
-
 /// Makes JSON schemas by name.
-pub(super) type Schemas = fn() -> Map<String, Value>;
+pub type Schemas = fn() -> Map<String, Value>;
 
 /// Operations and their handlers, which still lack the state `S`.
 #[derive(Clone, Debug)]
-pub struct Endpoints<S = ApiState> {
-    pub(super) router: Router<S>,
-    pub(super) operations: Vec<Operation>,
-    pub(super) schemas: Vec<Schemas>,
-    pub(crate) uploads: Vec<UploadPath>,
+pub struct Endpoints<S> {
+    /// The handlers.
+    pub router: Router<S>,
+    /// Their descriptions.
+    pub operations: Vec<Operation>,
+    /// The schemas of their bodies that are no messages of the chat schema.
+    pub schemas: Vec<Schemas>,
+    /// The paths that take uploads.
+    pub uploads: Vec<UploadPath>,
 }
 
 impl<S: Clone + Send + Sync + 'static> Endpoints<S> {
@@ -84,13 +86,15 @@ impl<S: Clone + Send + Sync + 'static> Default for Endpoints<S> {
 
 /// What [`Endpoints::with_uploads`] declares.
 #[derive(Clone)]
-pub(crate) struct UploadPath {
+pub struct UploadPath {
     path: &'static str,
-    pub(crate) describe: Arc<dyn Fn() -> HeaderMap + Send + Sync>,
+    /// Makes the headers of the answer to `OPTIONS`.
+    pub describe: Arc<dyn Fn() -> HeaderMap + Send + Sync>,
 }
 
 impl UploadPath {
-    pub(crate) fn covers(&self, path: &str) -> bool {
+    /// Whether a path is this one, or below it.
+    pub fn covers(&self, path: &str) -> bool {
         let mut segments = path.split('/');
         self.path.split('/').all(|wanted| {
             segments.next().is_some_and(|segment| segment == wanted || wanted.starts_with('{'))
@@ -105,7 +109,7 @@ impl fmt::Debug for UploadPath {
 }
 
 /// A method by its name in capitals.
-pub(super) fn method_filter(name: &str) -> MethodFilter {
+pub fn method_filter(name: &str) -> MethodFilter {
     let method = Method::try_from(name).ok();
     method.and_then(|method| method.try_into().ok()).unwrap_or(MethodFilter::GET)
 }

@@ -1,8 +1,6 @@
 //! Query strings of REST requests.
 
-use gateway_core::im::wire::normalise;
-
-use crate::error::Error;
+use crate::Error;
 
 /// Pagination parameters of this and other APIs.
 const PAGINATION_PARAMETERS: &[&str] =
@@ -11,7 +9,11 @@ const PAGINATION_PARAMETERS: &[&str] =
 /// The query of a request, in order.
 type Pairs = Vec<(String, String)>;
 
-pub(super) fn pairs(query: Option<&str>) -> Result<Pairs, Error> {
+/// The parameters of a query.
+///
+/// # Errors
+/// The query cannot be read.
+pub fn pairs(query: Option<&str>) -> Result<Pairs, Error> {
     let read = serde_urlencoded::from_str(query.unwrap_or_default());
     read.map_err(|_| Error::Malformed("the query cannot be read"))
 }
@@ -39,7 +41,7 @@ fn check_parameter(
         return Ok(());
     }
     let is_given = |other: &str| given.iter().any(|(name, _)| name == other);
-    let meant = known.iter().find(|other| !is_given(other) && normalise::is_typo(name, other));
+    let meant = known.iter().find(|other| !is_given(other) && crate::json::is_typo(name, other));
     let is_first = matches!((name, value), (_, "" | "0") | ("page", "1"));
     let goes_on = PAGINATION_PARAMETERS.contains(&name) && !is_first && known.contains(&"limit");
     let cause = match meant {
@@ -49,5 +51,5 @@ fn check_parameter(
         }
         None => return Ok(()),
     };
-    Err(Error::field(&normalise::quoted(name), cause))
+    Err(Error::field(&crate::json::quoted(name), cause))
 }

@@ -6,10 +6,10 @@ use axum::{
 };
 use bytes::Bytes;
 
-use crate::error::Error;
+use crate::Error;
 
 /// An answer in JSON, or a problem.
-pub(super) fn respond(answer: Result<Bytes, Error>) -> Response {
+pub fn respond(answer: Result<Bytes, Error>) -> Response {
     match answer {
         Ok(json) => {
             let kind = [(header::CONTENT_TYPE, "application/json")];
@@ -20,6 +20,9 @@ pub(super) fn respond(answer: Result<Bytes, Error>) -> Response {
 }
 
 /// A message as it stands.
-pub(super) fn encode(message: &impl serde::Serialize) -> Result<Bytes, Error> {
+///
+/// # Errors
+/// It cannot be written as JSON.
+pub fn encode(message: &impl serde::Serialize) -> Result<Bytes, Error> {
     serde_json::to_vec(message).map(Bytes::from).map_err(|_| Error::Internal)
 }

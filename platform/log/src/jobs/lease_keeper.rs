@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use proto::lease::Lease;
-use state::jobs::Leased;
+use state_machine::jobs::Leased;
 use tokio::time::Interval;
 
 use crate::{LogClient, timers};

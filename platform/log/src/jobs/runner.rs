@@ -9,7 +9,9 @@ use std::{
 
 use futures_util::FutureExt as _;
 use proto::error::{ErrorCode, NodeError};
-use state::jobs::{Action, Command, Job, JobId, JobKind, Jobs, Leased as _, Report, Status};
+use state_machine::jobs::{
+    Action, Command, Job, JobId, JobKind, Jobs, Leased as _, Report, Status,
+};
 use tokio::{sync::Notify, task::JoinSet};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -239,7 +241,7 @@ async fn attempt_and_report<W: Worker>(worker: Arc<W>, attempt: Attempt<W::Kind>
     let (kind, job) = (W::Kind::KIND, JobId::of::<W::Kind>(&attempt.name));
     let (log, epoch, cancel) = (attempt.log.clone(), attempt.epoch, attempt.cancel.clone());
     // The work is outside the span's scope: an attempt may propose for weeks.
-    let mut span = traces::Span::root("job");
+    let mut span = platform_traces::Span::root("job");
     span.set("stoa.job.kind", kind);
     span.set_number("stoa.job.epoch", epoch);
     let (outcome, report) = match AssertUnwindSafe(worker.run(attempt)).catch_unwind().await {

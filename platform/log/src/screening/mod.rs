@@ -15,7 +15,7 @@ use std::{
 };
 
 use proto::error::{ErrorCode, NodeError};
-use state::Domain;
+use state_machine::Domain;
 
 pub use self::senders::{CommandSender, Screening};
 pub(crate) use self::senders::{HeldCommand, SenderQueues};
@@ -102,7 +102,7 @@ impl LogClient {
         let log = self.clone();
         let command = command.to_vec();
         let result = self.read_with(permit, move |rows| {
-            state::rehearse(log.state(), rows, log.log_time(), log.level(), &command)
+            state_machine::rehearse(log.state(), rows, log.log_time(), log.level(), &command)
         });
         match result.await {
             Ok(result) => result.filter(|result| is_rejection(&**result)).map(Ok),
@@ -120,7 +120,13 @@ impl LogClient {
     pub(crate) fn check_for_panic(&self, command: &[u8]) -> Result<(), NodeError> {
         let rehearsed = catch_unwind(AssertUnwindSafe(|| {
             self.view(&mut |rows| {
-                drop(state::rehearse(self.state(), rows, self.log_time(), self.level(), command));
+                drop(state_machine::rehearse(
+                    self.state(),
+                    rows,
+                    self.log_time(),
+                    self.level(),
+                    command,
+                ));
             })
         }));
         rehearsed.unwrap_or_else(|_| {

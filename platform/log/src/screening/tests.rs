@@ -19,7 +19,7 @@ use proto::{
     store::{Batch, Direction, Memory, ScanControl, View},
     time::LogTime,
 };
-use state::{chat::Chat, rooms::Rooms};
+use state_machine::{chat::Chat, rooms::Rooms};
 
 use super::{
     CommandSender, Screening,
@@ -191,7 +191,7 @@ async fn a_rejected_command_does_not_enter_the_log() {
 #[tokio::test]
 async fn what_another_node_has_just_allowed_is_not_refused() {
     let (node, log) = LaggingLog::start();
-    let elsewhere = state::encode::<Rooms>(&create()).unwrap();
+    let elsewhere = state_machine::encode::<Rooms>(&create()).unwrap();
     node.unapplied.lock().unwrap().push((None, elsewhere.into()));
     node.drive(log.submit_screened::<Rooms>(&set_metadata(1))).await.unwrap();
 }

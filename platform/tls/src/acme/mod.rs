@@ -15,13 +15,15 @@ mod schedule;
 use std::{path::PathBuf, sync::Arc};
 
 use anyhow::{Result, bail};
-use log_client::{LogClient, jobs::Runner};
 use mesh::Mesh;
+use platform_log::{LogClient, jobs::Runner};
 use proto::time::LogTime;
 use rcgen::KeyPair;
-use state::{
-    certificates::{self, AcmeOrder, Certificate, KeyId, Subject},
-    jobs::{self, Job, JobId, Jobs},
+use state_machine::{
+    certificates,
+    certificates::{AcmeOrder, Certificate, KeyId, Subject},
+    jobs,
+    jobs::{Job, JobId, Jobs},
 };
 use tokio::sync::watch;
 

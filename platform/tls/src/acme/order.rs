@@ -9,10 +9,11 @@ use anyhow::{Context as _, Result};
 use instant_acme::{
     AuthorizationStatus, ChallengeStatus, ChallengeType, Order, OrderStatus, RetryPolicy,
 };
-use log_client::jobs::{Attempt, AttemptEnd, Worker};
+use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
-use state::certificates::{
-    self, AcmeOrder, Certificate, Certificates, Challenge, Command, KeyId, Progress,
+use state_machine::{
+    certificates,
+    certificates::{AcmeOrder, Certificate, Certificates, Challenge, Command, KeyId, Progress},
 };
 use tokio::{sync::watch, time::timeout};
 

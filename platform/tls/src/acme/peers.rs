@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
-use log_client::LogClient;
 use mesh::{Channel, Mesh, NodeStream};
+use platform_log::LogClient;
 use proto::id::NodeId;
 use rcgen::KeyPair;
 use serde::{Deserialize, Serialize};
-use state::{certificates::KeyId, jobs::Jobs};
+use state_machine::{certificates::KeyId, jobs::Jobs};
 use tokio::{sync::mpsc, task::JoinSet, time::timeout};
 
 use super::keys::{self, KeyFiles};

@@ -3,7 +3,7 @@
 use std::{cmp::Reverse, time::Duration};
 
 use proto::time::LogTime;
-use state::{
+use state_machine::{
     certificates::{Certificate, KeyId, Subject},
     jobs::Policy,
 };

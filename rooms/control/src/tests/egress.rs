@@ -1,6 +1,5 @@
 //! Tests of egress in the control loop: the recording flag and scenes.
 
-use gateway_core::node_api::{Call, Message, SessionEvent};
 use proto::{
     egress::{
         self, EgressSpec,
@@ -9,8 +8,9 @@ use proto::{
     id::ShardId,
     media::{MediaKind, Mid, Quality, Source},
 };
+use rooms_signal::node_api::{Call, Message, SessionEvent};
 use sfu_shard::api::{Event, TapId};
-use state::egress::Egresses;
+use state_machine::egress::Egresses;
 use tokio::{
     sync::{mpsc, watch},
     time::timeout,

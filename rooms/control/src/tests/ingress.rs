@@ -1,6 +1,5 @@
 //! Tests of ingress in the control loop.
 
-use gateway_core::node_api::{Join, Joined, Message, PublishIntent, SessionEvent};
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::ParticipantSid,
@@ -8,7 +7,8 @@ use proto::{
     media::{Codec, MediaKind, Source},
     room::{ParticipantState, Publication},
 };
-use state::ingress::Ingresses;
+use rooms_signal::node_api::{Join, Joined, Message, PublishIntent, SessionEvent};
+use state_machine::ingress::Ingresses;
 use tokio::{
     sync::{mpsc, oneshot},
     time::timeout,

@@ -8,16 +8,9 @@ mod relay;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use gateway_core::{
-    auth::Keys,
-    im::open_rooms::OpenRooms,
-    node_api::{
-        Answer, Call, Join, Joined, Leave, Message, NodeError, PublishIntent, Request, SessionEvent,
-    },
-};
-use log_client::{LogClient, MemoryLog};
 use mesh::{MemoryNetwork, Mesh, Peers};
-use notify::Webhooks;
+use platform_auth::Keys;
+use platform_log::{LogClient, MemoryLog};
 use proto::{
     error::ErrorCode,
     grant::{Grant, Permission},
@@ -30,8 +23,15 @@ use proto::{
     },
     time::LogTime,
 };
+use rooms_signal::{
+    node_api::{
+        Answer, Call, Join, Joined, Leave, Message, NodeError, PublishIntent, Request, SessionEvent,
+    },
+    open_rooms::OpenRooms,
+};
+use rooms_webhooks::Webhooks;
 use sfu_shard::api::{Event, ShardConfig, Timeouts};
-use state::rooms::Rooms;
+use state_machine::rooms::Rooms;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
@@ -122,7 +122,8 @@ fn house_in(network: &MemoryNetwork, (memory, log): (Arc<MemoryLog>, LogClient))
     let (peers, seen) = watch::channel(Peers::new());
     let (out, relayed) = mpsc::channel(64);
     let (frames, incoming) = mpsc::channel(64);
-    let webhooks = Webhooks::start(notify::Config::default(), Keys::default(), &log).unwrap();
+    let webhooks =
+        Webhooks::start(rooms_webhooks::Config::default(), Keys::default(), &log).unwrap();
     drop(super::start(Parts {
         log: log.clone(),
         shards: shards.handles,
@@ -130,7 +131,7 @@ fn house_in(network: &MemoryNetwork, (memory, log): (Arc<MemoryLog>, LogClient))
         requests,
         webhooks,
         calls: OpenRooms::default(),
-        room_policy: gateway_core::Reloadable::default(),
+        room_policy: platform_auth::Reloadable::default(),
         node_lost_s: 10,
         gauges,
         node_channels: NodeChannels { peers: seen, out, incoming },
@@ -384,7 +385,7 @@ async fn a_time_that_is_named_decides_also_for_those_who_are_not_there() {
 #[tokio::test]
 async fn a_revocation_beyond_the_limit_is_refused_and_a_participant_is_still_removed() {
     let house = house();
-    for number in 0..rooms::REVOCATIONS_OF_ROOM_MAX / 2 {
+    for number in 0..state_rooms::REVOCATIONS_OF_ROOM_MAX / 2 {
         house.call(remove(&format!("guest {number}"), Some(1_000))).await.unwrap();
     }
     let refusal = house.call(remove("ada", Some(1_000))).await.unwrap_err();

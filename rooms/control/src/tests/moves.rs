@@ -1,7 +1,7 @@
 //! Tests of moving participants between rooms.
 
-use gateway_core::node_api::{Call, SessionEvent};
 use proto::{error::ErrorCode, level::Level, room::RoomSettings};
+use rooms_signal::node_api::{Call, SessionEvent};
 
 use super::{ELSEWHERE, house, house_with, room, with_somebody_elsewhere};
 

@@ -1,9 +1,9 @@
 //! LiveKit signalling, wire protocol 17.
 //!
-//! Codemap: [`signal`] the state machine of a session; [`negotiate`] and [`sdp`] SDP inspection;
-//! [`data`] data packet rewriting; [`captions`] their correction; [`client`] browser detection;
-//! [`convert`], [`egress`] and [`ingress`] type conversions; [`unknown_enums`] what JSON cannot
-//! carry.
+//! Codemap: [`join_params`] the query of a join; [`signal`] the state machine of a session;
+//! [`negotiate`] and [`sdp`] SDP inspection; [`data`] data packet rewriting; [`captions`] their
+//! correction; [`client`] browser detection; [`convert`], [`egress`] and [`ingress`] type
+//! conversions; [`unknown_enums`] what JSON cannot carry.
 
 pub mod captions;
 pub mod client;
@@ -11,6 +11,7 @@ pub mod convert;
 pub mod data;
 pub mod egress;
 pub mod ingress;
+pub mod join_params;
 pub mod negotiate;
 pub mod sdp;
 pub mod signal;

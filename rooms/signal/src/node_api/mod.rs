@@ -24,12 +24,14 @@ use proto::{
 use tokio::sync::{mpsc, oneshot};
 
 mod call;
+mod client;
 mod migration;
 mod room_policy;
 mod viewer;
 
 pub use self::{
     call::{Answer, Call},
+    client::RoomsClient,
     migration::{ClientState, Migration},
     room_policy::RoomPolicy,
     viewer::ViewerMessage,
@@ -104,7 +106,7 @@ pub enum Request {
     /// A request that is part of a sampled trace.
     Traced {
         /// The parent of its proposals' spans.
-        parent: traces::Parent,
+        parent: platform_traces::Parent,
         /// The request.
         request: Box<Self>,
     },
@@ -114,7 +116,7 @@ impl Request {
     /// Carries the caller's trace through the queue, if it is sampled.
     #[must_use]
     pub fn in_current_trace(self) -> Self {
-        let parent = traces::Parent::current();
+        let parent = platform_traces::Parent::current();
         if parent.is_sampled() { Self::Traced { parent, request: Box::new(self) } } else { self }
     }
 }

@@ -2,11 +2,11 @@
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
-use im::ChatRows;
 use proto::im::{
     Action, Event, GroupId, UserId,
     command::{AccountAction, GroupAction},
 };
+use state_chat::ChatRows;
 
 use super::{FileId, Files, rows, scan};
 use crate::{Table, Transaction, chat::ChatChange, key};

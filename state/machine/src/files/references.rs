@@ -208,7 +208,7 @@ fn queue(tx: &mut Transaction<'_>, release: &Release) {
 fn is_deleted(tx: &Transaction<'_>, user: &UserId) -> bool {
     let kind =
         QueryKind::Access { user: user.clone(), session: None, epoch: None, issued_at_s: None };
-    let answer = im::query(tx, tx.at, &Query { viewer: None, kind });
+    let answer = state_chat::query(tx, tx.at, &Query { viewer: None, kind });
     matches!(answer, Ok(Answer::Access(access)) if access.state == Some(AccountState::Deleted))
 }
 

@@ -18,7 +18,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use rooms::shared::SharedMap;
+use state_rooms::shared::SharedMap;
 
 pub use self::model::{
     Action, Command, Job, JobId, JobKind, Policy, Report, Status, create, put, remove,

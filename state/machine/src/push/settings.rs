@@ -2,13 +2,13 @@
 
 use alloc::{format, string::String, vec, vec::Vec};
 
-use im::ChatRows;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{AccountState, UserId},
     store::View,
 };
 use serde::{Deserialize, Serialize};
+use state_chat::ChatRows;
 
 use super::{Event, Push, id_key, key_after};
 use crate::{Table, Transaction};

@@ -3,7 +3,6 @@
 use alloc::{string::String, vec, vec::Vec};
 use core::fmt;
 
-use im::ChatRows;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{AccountState, Actor, DeviceId, UserId, limit::SESSIONS_MAX},
@@ -11,6 +10,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_chat::ChatRows;
 
 use super::{Dispatch, Event, Push, id_key, progress, settings};
 use crate::{

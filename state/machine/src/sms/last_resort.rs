@@ -6,13 +6,13 @@
 use alloc::{boxed::Box, string::ToString as _, vec, vec::Vec};
 use core::time::Duration;
 
-use im::ChatRows;
 use proto::{
     im::{Body, ConversationId, Message, Sequence, UserId},
     store::View,
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_chat::ChatRows;
 
 use super::{
     Dispatch, Event, NewMessage, Origin, Sms,

@@ -185,7 +185,7 @@ fn verify(
 
 fn check_account(tx: &Transaction<'_>, user: &UserId) -> Result<(), NodeError> {
     let query = Query { viewer: None, kind: QueryKind::Account(user.clone()) };
-    match im::query(tx, tx.at, &query)? {
+    match state_chat::query(tx, tx.at, &query)? {
         Answer::Account(account) if account.state != AccountState::Deleted => Ok(()),
         _ => Err(Reject::AccountNotFound { user: user.clone() }.into()),
     }

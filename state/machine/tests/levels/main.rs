@@ -11,7 +11,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state::{
+use state_machine::{
     Applied, Domain, Machine, chat::Chat, egress::Egresses, ingress::Ingresses, rooms::Rooms,
 };
 
@@ -95,7 +95,7 @@ fn decode<D: Domain>(bytes: &[u8]) -> D::Command {
     assert_eq!(D::level(&command), Level::BASE);
     // Older encodings of egress specs are only read. The rows pin the one that is written.
     if D::TAG != Egresses::TAG {
-        assert_eq!(state::encode::<D>(&command).unwrap(), bytes);
+        assert_eq!(state_machine::encode::<D>(&command).unwrap(), bytes);
     }
     command
 }

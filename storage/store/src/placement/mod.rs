@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use proto::id::NodeId;
-use state::{blobs::Place, objects::Object};
+use state_machine::{blobs::Place, objects::Object};
 
 /// The cluster as one node sees it, for one collection.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use state::objects::ObjectId;
+use state_machine::objects::ObjectId;
 use storage_peers::lock;
 use tokio::{sync::Notify, time::Instant};
 

@@ -12,10 +12,10 @@ mod trash;
 
 use std::{sync::Arc, time::Duration};
 
-use log_client::{Subscription, Update};
-use state::{
-    Domain, blobs, files,
-    objects::{self, ObjectId, Record},
+use platform_log::{Subscription, Update};
+use state_machine::{
+    Domain, blobs, files, objects,
+    objects::{ObjectId, Record},
 };
 
 pub(crate) use self::{agenda::Agenda, scrub::ScrubProgress};

@@ -9,8 +9,11 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use state::objects::{self, Object, ObjectId, Record};
-use storage::disk;
+use state_machine::{
+    objects,
+    objects::{Object, ObjectId, Record},
+};
+use storage_io::disk;
 use tokio::fs;
 
 use crate::{Volume, stems_in};

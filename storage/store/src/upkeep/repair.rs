@@ -3,10 +3,11 @@
 use std::{io, sync::Arc};
 
 use proto::{error::NodeError, id::NodeId, level::Level};
-use state::{
+use state_machine::{
     blobs, files,
     library::OwnerSearch,
-    objects::{self, Collection, Object, ObjectId, Objects, Record},
+    objects,
+    objects::{Collection, Object, ObjectId, Objects, Record},
 };
 
 use crate::{

@@ -6,8 +6,11 @@ use std::{io, os::unix::fs::MetadataExt as _, path::Path, sync::Mutex, time::Dur
 use futures_util::TryStreamExt as _;
 use proto::{error::NodeError, time::LogTime};
 use serde::{Deserialize, Serialize};
-use state::objects::{self, Collection, Object, ObjectId, Part, Record};
-use storage::disk;
+use state_machine::{
+    objects,
+    objects::{Collection, Object, ObjectId, Part, Record},
+};
+use storage_io::disk;
 use storage_peers::lock;
 use tokio::{
     fs::{self, File},

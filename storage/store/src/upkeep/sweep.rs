@@ -4,7 +4,10 @@ use std::{collections::BTreeSet, future::ready, io, pin::pin, sync::Arc, time::D
 
 use futures_util::{StreamExt as _, stream};
 use proto::level::Level;
-use state::objects::{self, ObjectId, Record};
+use state_machine::{
+    objects,
+    objects::{ObjectId, Record},
+};
 use tokio::time::{Instant, sleep};
 
 use super::{

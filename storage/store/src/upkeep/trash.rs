@@ -4,9 +4,9 @@ use std::{io, time::Duration};
 
 use futures_util::future::join_all;
 use proto::error::NodeError;
-use state::{
-    blobs, files,
-    objects::{self, Collection, ObjectId},
+use state_machine::{
+    blobs, files, objects,
+    objects::{Collection, ObjectId},
 };
 use tokio::time::sleep;
 

@@ -8,23 +8,20 @@ mod web;
 use std::time::Duration;
 
 use livekit_protocol as pb;
+use platform_http::Error;
 use proto::{
     egress::{Egress, EgressSpec, Target, VideoSpec, command::StreamNaming},
     error::{ErrorCode, Retry},
     id::RoomName,
     unit::Bitrate,
 };
+use rooms_signal::{livekit::egress, node_api::NodeError};
 
 use super::{
     error::TwirpError,
     room::{Outcome, Rpc, room_name},
 };
-use crate::{
-    api::egress::{egress_id, stream_name},
-    error::Error,
-    livekit::egress,
-    node_api::NodeError,
-};
+use crate::api::egress::{egress_id, stream_name};
 
 impl Rpc<'_> {
     /// Reads the body for `method` and does it.

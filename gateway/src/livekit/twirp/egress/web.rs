@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use livekit_protocol as pb;
+use rooms_signal::web_egress::{WebEgress, WebEgresses};
 
 use super::{Outcome, Rpc, TwirpError, advanced, file, preset_of, rtmp_urls};
-use crate::web_egress::{WebEgress, WebEgresses};
 
 impl Rpc<'_> {
     pub(super) async fn start_web_egress(&self, request: pb::WebEgressRequest) -> Outcome {

@@ -8,15 +8,13 @@ use proto::{
     id::RoomName,
     ingress::{Action, Ingress, IngressParticipant, Input},
 };
+use rooms_signal::livekit::ingress;
 
 use super::{
     error::TwirpError,
     room::{Outcome, Rpc, room_name},
 };
-use crate::{
-    api::ingress::{IngestUrl, ingress_id, stream_key},
-    livekit::ingress,
-};
+use crate::api::ingress::{IngestUrl, ingress_id, stream_key};
 
 impl Rpc<'_> {
     /// Reads the body for `method` and does it.
@@ -76,7 +74,7 @@ impl Rpc<'_> {
         self.caller.require_ingress(Some(&guest.room))?;
         let update = Action::Update { guest: Box::new(guest) };
         let changed = shared.change_ingress(before.id, update).await?;
-        self.show(&changed.ok_or(crate::Error::NotFound)?)
+        self.show(&changed.ok_or(platform_http::Error::NotFound)?)
     }
 
     fn list_ingress(&self, request: pb::ListIngressRequest) -> Outcome {

@@ -8,7 +8,10 @@ use super::{
     super::{LiveChatError, TAKE_AFTER},
     world::{TestClient, World, id, room, said},
 };
-use crate::im::wire::pb::{self, live_frame::What, server_frame::Body};
+use crate::wire::{
+    pb,
+    pb::{live_frame::What, server_frame::Body},
+};
 
 const SECOND: Duration = Duration::from_secs(1);
 

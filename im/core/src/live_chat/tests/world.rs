@@ -16,12 +16,9 @@ use proto::{
 use tokio::time::Instant;
 
 use super::super::{ChatMember, LeaseRequest, LiveChatError, LiveChats};
-use crate::im::{
+use crate::{
     resume_buffer::{Owner, ResumeBuffer},
-    wire::{
-        Codec,
-        pb::{self, server_frame::Body},
-    },
+    wire::{Codec, pb, pb::server_frame::Body},
 };
 
 /// How far the clock goes at once.

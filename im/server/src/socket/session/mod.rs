@@ -3,14 +3,25 @@
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
+use platform_http::rate_limit::SocketPermit;
 use proto::error::ErrorCode;
 use rand::RngExt as _;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::rate_limit::SocketPermit;
-
 mod node_request;
 mod soft_state;
+
+use im_core::{
+    node_api::InFlight,
+    requests,
+    requests::output,
+    resume_buffer::{Close, ResumeBuffer},
+    wire::{
+        PartialFrame, pb,
+        pb::{client_frame::Body, server_frame::Body as ServerBody},
+    },
+};
+use platform_http::{Error, rate_limit::TokenBucket};
 
 use self::node_request::{NodeRequest, ResponseFuture, answering, asking};
 use super::{
@@ -19,22 +30,7 @@ use super::{
     guest::Guest,
     user_of,
 };
-use crate::{
-    error::Error,
-    im::{
-        Limits,
-        chat::Chat,
-        node_api::InFlight,
-        requests::{self, output},
-        resume_buffer::{Close, ResumeBuffer},
-        review::ReviewOptions,
-        wire::{
-            PartialFrame,
-            pb::{self, client_frame::Body, server_frame::Body as ServerBody},
-        },
-    },
-    rate_limit::TokenBucket,
-};
+use crate::{Limits, chat::Chat, review::ReviewOptions};
 
 /// Frames in one batch of a client.
 pub(super) const BATCH_FRAMES_MAX: usize = 64;

@@ -1,17 +1,16 @@
 //! A session's requests as commands and queries, and the node's replies as responses.
 
 use futures_util::future::BoxFuture;
+use im_core::{
+    requests,
+    requests::{ChatRequest, RequestActor, output},
+    resume_buffer::ResumeBuffer,
+    wire::pb::{client_frame::Body, server_frame::Body as ServerBody},
+};
+use platform_http::Error;
 use proto::im::{Command, Query, command::Actor};
 
-use crate::{
-    error::Error,
-    im::{
-        chat::{Chat, Pending},
-        requests::{self, ChatRequest, RequestActor, output},
-        resume_buffer::ResumeBuffer,
-        wire::pb::{client_frame::Body, server_frame::Body as ServerBody},
-    },
-};
+use crate::chat::{Chat, Pending};
 
 pub(super) type ResponseFuture = BoxFuture<'static, (u32, ServerBody)>;
 

@@ -2,24 +2,24 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
+use im_core::{
+    hub::{
+        SUBSCRIPTIONS_MAX,
+        presence::{PresenceError, PresenceSetting},
+    },
+    live_chat::{AccessProof, ChatMember, LiveChatError},
+    requests,
+    resume_buffer::ResumeBuffer,
+    wire::pb,
+};
+use platform_http::Error;
 use proto::im::{id::UserId, live_chat::LiveChatId};
 use tokio::time::Instant;
 
 use super::{Body, ChatConnection, Guest, ServerBody};
 use crate::{
-    error::Error,
-    im::{
-        chat::Chat,
-        hub::{
-            SUBSCRIPTIONS_MAX,
-            presence::{PresenceError, PresenceSetting},
-        },
-        live_chat::{AccessProof, ChatMember, LiveChatError},
-        requests,
-        resume_buffer::ResumeBuffer,
-        review::{Kind, LiveMessage},
-        wire::pb,
-    },
+    chat::Chat,
+    review::{Kind, LiveMessage},
 };
 
 impl ChatConnection {
@@ -48,7 +48,7 @@ impl ChatConnection {
                     content: Some(requests::live_content(send.content)?),
                     ..pb::LiveMessage::default()
                 };
-                if self.chat.shared.reviewer_of(Kind::LiveMessage).is_some() {
+                if self.chat.reviewer_of(Kind::LiveMessage).is_some() {
                     self.chat.send_live_reviewed(
                         &self.mailbox,
                         rid,

@@ -8,11 +8,10 @@ pub use boxes::{Area, even};
 use proto::{
     egress::{Fit, Layout, layout::REGIONS_MAX},
     id::{Identity, TrackKey},
-    media::{Encoding, Quality, Source},
+    media::{Encoding, Quality, Source, TrackInfo},
 };
 
 use super::{Crop, MixParticipant, MixParticipants};
-use crate::worker_protocol::TrackInfo;
 
 /// Most participants beside a large tile; more would be too small to recognise.
 const STRIP_MAX: usize = 5;

@@ -9,11 +9,10 @@ mod sync;
 
 use proto::{
     id::{Identity, TrackKey},
-    media::{MediaKind, Source},
+    media::{MediaKind, Source, TrackInfo},
 };
 
 use super::MixParticipants;
-use crate::worker_protocol::TrackInfo;
 
 /// A track that is not muted, of the participant `who`.
 fn track(who: &str, key: u64, source: Source) -> TrackInfo {

@@ -5,10 +5,10 @@ use ffmpeg_next::{
     Dictionary, Packet as Coded, Rational, codec, encoder, frame::Video as RawFrame, picture::Type,
     util::format::Pixel,
 };
-use live_core::worker_protocol::{Packet, SenderClock, ToMixer, TrackInfo};
+use live_core::worker_protocol::{Packet, SenderClock, ToMixer};
 use proto::{
     id::{Identity, TrackKey},
-    media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source},
+    media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source, TrackInfo},
 };
 
 /// Bytes of VP8 in one packet.

@@ -7,13 +7,13 @@ use futures_util::{FutureExt as _, future::BoxFuture};
 use live_origin::record::{
     Catalog, Guard, Label, OpenFile, Outline, Pieces, QueuedFile, RemoteFile, StoredFile,
 };
-use notify::WebhookKind;
 use proto::{level::Level, recorded_file::RecordedFile, store::View};
-use state::{
-    objects,
-    recordings::{self, CatalogEntry, Command, FileKind, NewFile, Outcome, PartHeader, Upload},
+use rooms_webhooks::WebhookKind;
+use state_machine::{
+    objects, recordings,
+    recordings::{CatalogEntry, Command, FileKind, NewFile, Outcome, PartHeader, Upload},
 };
-use storage::disk;
+use storage_io::disk;
 use storage_store::Redundancy;
 
 use super::{ClusterCatalog, io_error, peers::Request};

@@ -16,7 +16,10 @@ use std::{
 use bytes::Bytes;
 use live_origin::record::{OpenFile, Progress};
 use proto::{id::NodeId, level::Level};
-use state::recordings::{self, Command, PartHeader, PartState};
+use state_machine::{
+    recordings,
+    recordings::{Command, PartHeader, PartState},
+};
 use storage_peers::lock;
 use tokio::{
     sync::watch,

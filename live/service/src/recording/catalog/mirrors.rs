@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use storage::disk;
+use storage_io::disk;
 use storage_peers::lock;
 use tokio::{
     sync::{RwLock, RwLockWriteGuard},

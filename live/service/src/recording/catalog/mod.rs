@@ -1,4 +1,5 @@
-//! The recordings of all nodes: rows of `state::recordings`, and blobs of the replicated store.
+//! The recordings of all nodes: rows of `state_machine::recordings`, and blobs of the replicated
+//! store.
 //!
 //! Codemap: `files` adding and reading finished files; `growing` the files that this node writes,
 //! and the sending of their fragments; `mirrors` the fragments of other nodes; `recovery` what
@@ -16,17 +17,18 @@ mod uploads;
 use std::{fmt, io, sync::Arc, time::Duration};
 
 use live_origin::record::Recordings;
-use log_client::LogClient;
 use mesh::{Channel, Mesh};
-use notify::Webhooks;
+use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
     store::View,
 };
-use state::{
+use rooms_webhooks::Webhooks;
+use state_machine::{
     objects::Collection,
-    recordings::{self, Command, Outcome},
+    recordings,
+    recordings::{Command, Outcome},
 };
 use storage_peers::Peers;
 use storage_store::{BlobStore, Store};

@@ -7,15 +7,16 @@
 use std::{collections::BTreeMap, io, time::Duration};
 
 use live_origin::record::{Label, Recordings};
-use notify::WebhookKind;
 use proto::{
     egress::{self, Thumbnails, command::Action},
     id::NodeId,
     recorded_file::RecordedFile,
 };
-use state::{
+use rooms_webhooks::WebhookKind;
+use state_machine::{
     egress::Egresses,
-    recordings::{self, Command, Outcome, PartHeader, PartState},
+    recordings,
+    recordings::{Command, Outcome, PartHeader, PartState},
 };
 use storage_store::RemovalHold;
 use tokio::time::{Instant, sleep};

@@ -4,7 +4,10 @@ use std::{io, time::Duration};
 
 use live_origin::record::FileRetention;
 use proto::time::LogTime;
-use state::recordings::{self, Command, FileKind};
+use state_machine::{
+    recordings,
+    recordings::{Command, FileKind},
+};
 use tokio::time::sleep;
 
 use super::ClusterCatalog;

@@ -8,14 +8,14 @@ use aws_lc_rs::digest::{Context, SHA256};
 use futures_util::TryStreamExt as _;
 use live_core::utc::Utc;
 use live_origin::record::Recordings;
-use log_client::Update;
-use notify::WebhookKind;
+use platform_log::Update;
 use proto::recorded_file::RecordedFile;
-use state::{
-    blobs, objects,
-    recordings::{self, CatalogEntry, Command, Event, FileKind, Outcome, Upload},
+use rooms_webhooks::WebhookKind;
+use state_machine::{
+    blobs, objects, recordings,
+    recordings::{CatalogEntry, Command, Event, FileKind, Outcome, Upload},
 };
-use storage::Bucket;
+use storage_io::Bucket;
 use tokio::{sync::Notify, time::timeout};
 
 use super::ClusterCatalog;

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, ops::RangeInclusive};
 
 use media_model::{FieldError, json};
 use proto::time::LogTime;
-use state::library::{DAYS_MAX, day_of};
+use state_machine::library::{DAYS_MAX, day_of};
 
 use crate::search;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use media_model::{location::MediaInput, step::Step};
 use proto::{id::NodeId, time::LogTime};
-use state::tasks::QueuedCallback;
+use state_machine::tasks::QueuedCallback;
 
 use crate::rules::{
     outbox::{Outbox, SENDING_OF_KEY_MAX},

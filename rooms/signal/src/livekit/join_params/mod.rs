@@ -5,10 +5,9 @@ use std::{collections::BTreeMap, io::Read as _};
 use base64::{Engine as _, alphabet, engine};
 use livekit_protocol as pb;
 use pb::signal_request::Message as Request;
+use platform_http::Error;
 use prost::Message as _;
 use proto::id::ParticipantSid;
-
-use crate::error::Error;
 
 /// Largest `join_request` before decoding, in bytes. Offers inside make it some kilobytes.
 pub const JOIN_REQUEST_BYTES_MAX: usize = 64 * 1024;
@@ -197,3 +196,6 @@ fn sdk(name: &str) -> pb::client_info::Sdk {
 fn capability(name: &str) -> Option<i32> {
     pb::client_info::Capability::from_str_name(name.trim()).map(i32::from)
 }
+
+#[cfg(test)]
+mod tests;

@@ -8,11 +8,11 @@ use base64::{
 };
 use livekit_protocol as pb;
 use pb::signal_request::Message as Request;
+use platform_http::Error;
 use proptest::prelude::*;
 use prost::Message as _;
 
-use super::params::*;
-use crate::error::Error;
+use super::*;
 
 const LIMIT: usize = 64 * 1024;
 

@@ -6,6 +6,7 @@ use pb::{
     request_response::{Reason, Request as Echo},
     signal_response::Message as Response,
 };
+use platform_auth::Description;
 use proto::{
     error::ErrorCode,
     id::{ParticipantSid, TrackSid},
@@ -15,7 +16,6 @@ use proto::{
 
 use super::{DEPARTED_MAX, Moment, Output, SelfInfo, Signal, SocketState, request::reason_of};
 use crate::{
-    auth::Description,
     livekit::{convert, data, sdp},
     node_api::{Leave, Message, Moved, NodeError, Section, SessionEvent, Speaker},
 };

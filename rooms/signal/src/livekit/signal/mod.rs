@@ -13,6 +13,7 @@ use std::{
 
 use livekit_protocol as pb;
 use pb::signal_response::Message as Response;
+use platform_auth::{Description, Token};
 use prost::Message as _;
 use proto::{
     grant::{ParticipantKind, Permission},
@@ -28,10 +29,7 @@ use self::{
     missed::MissedEvents,
 };
 use super::{convert, negotiate::Uplink};
-use crate::{
-    auth::{Description, Token},
-    node_api::{ClientState, Joined, Message},
-};
+use crate::node_api::{ClientState, Joined, Message};
 
 mod event;
 mod migration;

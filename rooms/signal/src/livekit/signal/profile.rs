@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use livekit_protocol as pb;
+use platform_auth::Token;
 use proto::media::Codec;
 
 use super::{PING_AFTER_MAX_S, PING_EVERY_S};
-use crate::auth::Token;
 
 /// Ping interval and timeout in a cluster, in seconds. A client must notice a hung node before the
 /// log removes that node's participants. Hidden tabs in a call still run timers once a second, and

@@ -47,7 +47,7 @@ impl Bench {
             dev: true,
             data_bytes_max: 1024,
             codecs: vec![Codec::Opus, Codec::Vp8],
-            token: Token::join("ada", "standup", fixtures::NOW_S + 60),
+            token: Token::join("ada", "standup", platform_auth::fixtures::NOW_S + 60),
             ..Profile::default()
         };
         change(&mut profile);
@@ -56,7 +56,7 @@ impl Bench {
             room: fixtures::room("standup"),
             others: vec![fixtures::participant("bob", &[("TR_bob", Source::Camera)])],
         };
-        let now = Moment { at: Instant(1), wall: LogTime(fixtures::NOW_S * 1000) };
+        let now = Moment { at: Instant(1), wall: LogTime(platform_auth::fixtures::NOW_S * 1000) };
         let signal = Signal::new(now, profile, joined, opening);
         let (sent, reported, fresh, rest) = Default::default();
         Self { signal, now, sent, reported, fresh, rest }
@@ -174,7 +174,7 @@ fn join_is_first_and_a_fresh_token_follows() {
     let video = bench.fresh[0].video.as_ref().unwrap();
     assert_eq!(
         (video.room.as_deref(), bench.fresh[0].exp),
-        (Some("standup"), Some(fixtures::NOW_S + 600))
+        (Some("standup"), Some(platform_auth::fixtures::NOW_S + 600))
     );
 }
 
@@ -470,7 +470,7 @@ fn changes_under_way_have_a_limit() {
 #[test]
 fn pings_are_answered_with_the_time() {
     let mut bench = Bench::up(|_| ());
-    let now = i64::try_from(fixtures::NOW_S * 1000).unwrap();
+    let now = i64::try_from(platform_auth::fixtures::NOW_S * 1000).unwrap();
     assert!(matches!(bench.request(Request::Ping(5)).said(), Response::Pong(t) if *t == now));
     bench.request(Request::PingReq(pb::Ping { timestamp: 5, rtt: 1 }));
     let Response::PongResp(pong) = bench.said() else { panic!() };
@@ -563,12 +563,15 @@ fn new_rights_and_descriptions_are_told_with_a_fresh_token() {
 
 #[test]
 fn a_fresh_token_lives_as_long_as_the_first_and_counts_as_old_as_that() {
-    let day = fixtures::NOW_S + 86_400;
+    let day = platform_auth::fixtures::NOW_S + 86_400;
     let mut bench = Bench::up(|profile| profile.token = Token::join("ada", "standup", day));
-    assert_eq!((bench.fresh[0].exp, bench.fresh[0].nbf), (Some(day), Some(fixtures::NOW_S)));
+    assert_eq!(
+        (bench.fresh[0].exp, bench.fresh[0].nbf),
+        (Some(day), Some(platform_auth::fixtures::NOW_S))
+    );
     let later = Duration::from_secs(86_400);
     let fresh = &bench.pass(later).fresh[0];
-    assert_eq!((fresh.exp, fresh.nbf), (Some(day + 600), Some(fixtures::NOW_S)));
+    assert_eq!((fresh.exp, fresh.nbf), (Some(day + 600), Some(platform_auth::fixtures::NOW_S)));
 }
 
 #[test]

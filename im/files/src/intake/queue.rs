@@ -8,10 +8,10 @@ use std::{
     thread,
 };
 
-use file_formats::Kind;
+use storage_formats::Kind;
 use tokio::{sync::Semaphore, task};
 
-use crate::{Error, Prepared, disk, worker};
+use crate::intake::{Error, Prepared, disk, worker};
 
 /// Uploads that are being prepared or wait for it.
 pub(crate) const QUEUE_MAX: usize = 128;

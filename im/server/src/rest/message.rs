@@ -1,0 +1,39 @@
+//! Request bodies as messages of the schema.
+
+use axum::{extract::Request, http::request::Parts};
+use im_core::wire::normalise::{self, Transport};
+use platform_http::{Error, rest::object};
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
+
+/// The body of an unauthenticated request, as a message of the schema: `name`.
+///
+/// # Errors
+/// The body is missing, too large, or not that message.
+pub async fn message<T: DeserializeOwned>(
+    request: Request,
+    name: &str,
+) -> Result<(Parts, T), Error> {
+    let (parts, fields, bytes) = object(request).await?;
+    Ok((parts, read(name, fields, &bytes)?))
+}
+
+/// A message of the schema, from a body that must not be missing.
+pub(super) fn read<T: DeserializeOwned>(
+    name: &str,
+    fields: Map<String, Value>,
+    bytes: &[u8],
+) -> Result<T, Error> {
+    if bytes.is_empty() {
+        return Err(Error::Malformed("the body is missing"));
+    }
+    parse(name, fields)
+}
+
+/// A message of the schema.
+///
+/// # Errors
+/// A field has the wrong type, or looks misspelt.
+pub fn parse<T: DeserializeOwned>(name: &str, fields: Map<String, Value>) -> Result<T, Error> {
+    normalise::read(name, fields, Transport::Rest).map_err(Error::Field)
+}

@@ -1,0 +1,33 @@
+//! What every HTTP service uses: errors, authentication, limits, and routes that describe
+//! themselves.
+//!
+//! It listens on no port and knows no product. A service returns [`rest::Endpoints`], and the
+//! gateway serves them.
+//!
+//! Codemap: [`ApiState`] what handlers share; [`Caller`] authentication and grants; [`error`]
+//! errors in each protocol's form; [`rest`] routes and requests; [`json`] lenient reading;
+//! [`rate_limit`]; [`idempotency`] cached responses; [`client_address`]; [`path_prefix`] serving
+//! under a path; [`handoff`] connections from other listeners; [`files`] hot files.
+
+pub mod body;
+mod caller;
+pub mod client_address;
+mod clock;
+pub mod error;
+mod field_error;
+pub mod files;
+pub mod handoff;
+pub mod idempotency;
+pub mod json;
+pub mod path_prefix;
+pub mod rate_limit;
+pub mod rest;
+mod state;
+mod status;
+
+pub use self::{
+    caller::{Authenticator, Caller, Credentials, has_claim},
+    clock::Clock,
+    error::Error,
+    state::{ApiParts, ApiState, overloaded},
+};

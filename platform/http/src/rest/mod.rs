@@ -1,0 +1,25 @@
+//! What the endpoints under `/v1/` share: routes with their descriptions, and the reading of their
+//! requests.
+//!
+//! A service makes [`Endpoints`], which give both its routes and its part of the OpenAPI document.
+//! Its handlers fail with an [`Error`](crate::Error), which becomes problem details.
+
+mod body;
+mod endpoints;
+mod query;
+mod request;
+mod response;
+
+pub use self::{
+    endpoints::{Endpoints, Operation, Schemas, UploadPath, method_filter},
+    query::{pairs, query_of},
+    request::{
+        PathParameters, RateLimit, admit, admit_key, admit_within, idempotency_key, object,
+        per_identity,
+    },
+    response::{encode, respond},
+};
+
+/// Where requests for `/` with the header `X-TC-Action` are routed: their clients know no other
+/// path.
+pub const ACTIONS_PATH: &str = "/tc3";

@@ -1,0 +1,10 @@
+//! The bodies of WHIP and WHEP (RFC 9725): offers, and the fragments of trickle ICE.
+//!
+//! Both parsers are pure and bounded. The endpoints are the gateway's.
+
+#[cfg(any(test, feature = "fixtures"))]
+pub mod fixtures;
+pub mod offer;
+pub mod sdpfrag;
+#[cfg(test)]
+mod tests;
