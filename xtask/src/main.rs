@@ -85,7 +85,7 @@ enum Task {
     /// Proves the rules of the workspace: dependency edges, purity, budgets, dead files, generated
     /// documents.
     Tidy,
-    /// Writes docs/reference/errors.md and docs/reference/metrics.md from the tables in proto.
+    /// Writes docs/reference/errors.md and docs/reference/metrics.md from their tables.
     #[command(alias = "errors")]
     Reference,
     /// Formats everything, imports included.

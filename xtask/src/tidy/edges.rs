@@ -1,8 +1,9 @@
-//! Dependency lints: the codemap and the accepted licences, held against `cargo metadata`.
+//! Dependency lints: what a package reaches, and the accepted licences, held against `cargo
+//! metadata`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use serde::Deserialize;
@@ -20,6 +21,7 @@ struct Package {
     id: String,
     name: String,
     license: Option<String>,
+    manifest_path: PathBuf,
     targets: Vec<Target>,
 }
 
@@ -55,8 +57,8 @@ struct Kind {
 pub(crate) struct Graph {
     /// Name and licence of every package by id.
     pub(crate) packages: BTreeMap<String, (String, String)>,
-    /// Ids of the packages of the workspace.
-    pub(crate) members: BTreeSet<String>,
+    /// The folder of each package of the workspace by id, from the root of the clone.
+    pub(crate) members: BTreeMap<String, String>,
     /// Normal dependencies by id.
     pub(crate) normal: BTreeMap<String, BTreeSet<String>>,
     /// Dependencies of every kind by id.
@@ -68,13 +70,18 @@ pub(crate) struct Graph {
 impl Graph {
     /// Reads the answer of `cargo metadata`.
     pub(crate) fn new(metadata: &Metadata, root: &Path) -> Self {
-        let mut graph = Self { members: metadata.workspace_members.clone(), ..Self::default() };
+        let mut graph = Self::default();
         for package in &metadata.packages {
             let licence = package.license.clone().unwrap_or_default();
             graph.packages.insert(package.id.clone(), (package.name.clone(), licence));
-            if !graph.members.contains(&package.id) {
+            if !metadata.workspace_members.contains(&package.id) {
                 continue;
             }
+
+            let folder = package.manifest_path.parent().unwrap_or(root);
+            let folder = folder.strip_prefix(root).unwrap_or(folder);
+            graph.members.insert(package.id.clone(), folder.to_string_lossy().into_owned());
+
             let paths = package.targets.iter().map(|target| Path::new(&target.src_path));
             let inside = paths.filter_map(|path| path.strip_prefix(root).ok());
             graph.roots.extend(inside.map(|path| path.to_string_lossy().into_owned()));
@@ -89,39 +96,20 @@ impl Graph {
         graph
     }
 
-    fn name<'a>(&'a self, id: &'a str) -> &'a str {
+    /// The name of a package.
+    pub(crate) fn name<'a>(&'a self, id: &'a str) -> &'a str {
         self.packages.get(id).map_or(id, |(name, _)| name)
     }
 
     fn members_with_name(&self, name: &str) -> impl Iterator<Item = &String> {
-        self.members.iter().filter(move |id| self.name(id) == name)
+        self.members.keys().filter(move |id| self.name(id) == name)
     }
 }
 
-/// Edges between packages of the workspace, of any kind, that the table does not allow.
-pub(crate) fn unlisted(graph: &Graph, allowed: &[(&str, &[&str])]) -> Vec<String> {
+/// Those of `packages` that reach a forbidden one, with the way there.
+pub(crate) fn reaching(graph: &Graph, packages: &[&str], forbidden: &[&str]) -> Vec<String> {
     let mut broken = Vec::new();
-    for id in &graph.members {
-        let name = graph.name(id);
-        let Some((_, allowed)) = allowed.iter().find(|(package, _)| *package == name) else {
-            broken.push(format!("package {name} is not in the table of allowed dependencies"));
-            continue;
-        };
-        let deps =
-            graph.all.get(id).into_iter().flatten().filter(|dep| graph.members.contains(*dep));
-        for dep in deps.map(|dep| graph.name(dep)).filter(|dep| *dep != name) {
-            if !allowed.contains(&dep) {
-                broken.push(format!("{name} may not depend on {dep}"));
-            }
-        }
-    }
-    broken
-}
-
-/// Pure packages that reach an impure one, with the way there.
-pub(crate) fn impure(graph: &Graph, pure: &[&str], impure: &[&str]) -> Vec<String> {
-    let mut broken = Vec::new();
-    for start in pure.iter().flat_map(|name| graph.members_with_name(name)) {
+    for start in packages.iter().flat_map(|name| graph.members_with_name(name)) {
         let mut came_from: BTreeMap<&str, &str> = BTreeMap::new();
         let mut open = vec![start.as_str()];
         while let Some(id) = open.pop() {
@@ -132,7 +120,7 @@ pub(crate) fn impure(graph: &Graph, pure: &[&str], impure: &[&str]) -> Vec<Strin
                 }
             }
         }
-        for id in came_from.keys().filter(|id| impure.contains(&graph.name(id))) {
+        for id in came_from.keys().filter(|id| forbidden.contains(&graph.name(id))) {
             let mut way = vec![graph.name(id)];
             let mut at = *id;
             while let Some(from) = came_from.get(at) {
@@ -140,7 +128,7 @@ pub(crate) fn impure(graph: &Graph, pure: &[&str], impure: &[&str]) -> Vec<Strin
                 at = from;
             }
             way.reverse();
-            broken.push(format!("pure package reaches what it may not: {}", way.join(" -> ")));
+            broken.push(format!("a package reaches what it may not: {}", way.join(" -> ")));
         }
     }
     broken
@@ -149,7 +137,7 @@ pub(crate) fn impure(graph: &Graph, pure: &[&str], impure: &[&str]) -> Vec<Strin
 /// Packages from elsewhere whose licence is not on the list. `A OR B` needs one of them, `A AND B`
 /// both.
 pub(crate) fn unlicensed(graph: &Graph, accepted: &[String]) -> Vec<String> {
-    let outside = graph.packages.iter().filter(|(id, _)| !graph.members.contains(*id));
+    let outside = graph.packages.iter().filter(|(id, _)| !graph.members.contains_key(*id));
     let refused = outside.filter(|(_, (_, licence))| !is_accepted(licence, accepted));
     refused
         .map(|(_, (name, licence))| format!("licence of {name} is not accepted: {licence:?}"))

@@ -1,8 +1,9 @@
 //! Repository lints. Each rule takes data and returns what breaks it, so that each
 //! can be shown to fail.
 //!
-//! - [`codemap`]: who may depend on whom, and what no pure crate may reach
-//! - [`edges`]: dependencies against the codemap and the accepted licences
+//! - [`layers`]: the order of the folders, and what no pure crate may reach
+//! - [`edges`]: the graph of dependencies, and the accepted licences
+//! - [`links`]: links between pages
 //! - [`budget`]: sizes of files (clippy counts lines of functions and arguments)
 //! - [`text`]: trailing spaces, long lines, left-over work, sleeps in tests, addresses in lock
 //!   files
@@ -11,10 +12,11 @@
 //! - [`dead`]: Rust files that no module names
 
 mod budget;
-mod codemap;
 mod cycles;
 mod dead;
 mod edges;
+mod layers;
+mod links;
 mod names;
 mod text;
 
@@ -49,13 +51,18 @@ pub(crate) fn tidy() -> Result<()> {
     let graph = graph()?;
     let deny = fs::read_to_string(at("deny.toml")).context("cannot read deny.toml")?;
     let mut broken = Vec::new();
-    broken.extend(edges::unlisted(&graph, codemap::ALLOWED));
-    broken.extend(edges::impure(&graph, codemap::PURE, codemap::IMPURE));
+    broken.extend(layers::against_order(&graph, layers::ORDER));
+    broken.extend(layers::misplaced(&graph));
+    broken.extend(layers::unmapped(&graph, &files, "ARCHITECTURE.md"));
+    broken.extend(edges::reaching(&graph, layers::PURE, layers::IMPURE));
+    broken.extend(edges::reaching(&graph, layers::RAFT, layers::STATE));
     broken.extend(edges::unlicensed(&graph, &edges::strings_of(&deny, "allow")));
     broken.extend(edges::banned(&graph, &edges::strings_of(&deny, "deny")));
     broken.extend(budget::files(&files));
     broken.extend(cycles::across_folders(&files));
     broken.extend(text::check(&files));
+    broken.extend(links::dangling(&files));
+    broken.extend(links::unreachable(&files));
     broken.extend(dead::unreachable(&files, &graph.roots));
     broken.extend(names::missing_terms(&files, names::TERMS));
     broken.extend(names::unmatched_metrics(&files, &Metric::all().map(|one| one.name).collect()));

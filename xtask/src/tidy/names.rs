@@ -24,22 +24,9 @@ pub(crate) const TERMS: &[&str] = &[
     "metrics",
 ];
 
-/// The sources that record metrics.
-const RECORDING: &[&str] = &[
-    "cluster/",
-    "gateway/",
-    "live/origin/",
-    "live/renditions/",
-    "live/service/",
-    "media/",
-    "mesh/",
-    "node/",
-    "notify/",
-    "sfu/control/",
-    "sfu/shard/",
-    "sfu/turn/",
-    "storage/",
-];
+/// Sources that name metrics or programs without recording any.
+const NOT_RECORDING: &[&str] =
+    &["chaos/", "live/mixer/", "loadgen/", "platform/metrics/", "xtask/"];
 /// Released names, which are in no table.
 const ALIASES: &str = "node/src/telemetry/aliases.rs";
 
@@ -53,11 +40,13 @@ pub(crate) fn missing_terms(files: &[File], terms: &[&str]) -> Vec<String> {
 
 /// Metrics that are recorded but not in the table, so that `/metrics` lacks them, and the reverse.
 pub(crate) fn unmatched_metrics(files: &[File], table: &BTreeSet<&str>) -> Vec<String> {
-    let records = |path: &str| path != ALIASES && RECORDING.iter().any(|at| path.starts_with(at));
+    let records =
+        |path: &str| path != ALIASES && !NOT_RECORDING.iter().any(|at| path.starts_with(at));
     let texts = sources(files).filter(|(path, _)| records(path));
     let recorded: BTreeSet<&str> =
         texts.flat_map(|(_, text)| text.split('"')).filter(|text| is_metric(text)).collect();
-    let unlisted = recorded.difference(table).map(|name| format!("{name} is not in proto::metric"));
+    let unlisted =
+        recorded.difference(table).map(|name| format!("{name} is not in platform/metrics"));
     let unused = table.difference(&recorded).map(|name| format!("{name} is recorded nowhere"));
     unlisted.chain(unused).collect()
 }

@@ -1,27 +1,27 @@
 //! Tests of the lints: each gets input that passes and input that fails.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::{
-    File, budget, codemap, cycles, dead,
+    File, budget, cycles, dead,
     edges::{self, Graph},
-    names, stale_page, text,
+    layers, links, names, stale_page, text,
 };
 
 fn file(path: &str, text: &str) -> File {
     File { path: path.into(), text: Some(text.into()) }
 }
 
-/// `a -> b c` per line; members are `proto`, `rooms`, `gateway` and `mystery`.
+/// `a -> b c` per line; members are the names of [`FOLDERS`] and `mystery`, with or without a
+/// second part, such as `rooms-signal`.
 fn graph(edges: &[(&str, &[&str])]) -> Graph {
     let mut graph = Graph::default();
-    let members = ["proto", "rooms", "gateway", "mystery"];
     for (from, to) in edges {
         let to: BTreeSet<String> = to.iter().map(|name| (*name).to_owned()).collect();
         for name in to.iter().map(String::as_str).chain([*from]) {
             graph.packages.insert(name.into(), (name.into(), String::from("MIT OR Apache-2.0")));
-            if members.contains(&name) {
-                graph.members.insert(name.into());
+            if name == "mystery" || FOLDERS.contains(&name.split('-').next().unwrap()) {
+                graph.members.insert(name.into(), name.replace('-', "/"));
             }
         }
         graph.normal.insert((*from).into(), to.clone());
@@ -30,32 +30,76 @@ fn graph(edges: &[(&str, &[&str])]) -> Graph {
     graph
 }
 
-const TABLE: &[(&str, &[&str])] = &[("proto", &[]), ("rooms", &["proto"]), ("gateway", &["proto"])];
+const FOLDERS: &[&str] = &["proto", "rooms", "gateway", "node", "fuzz"];
 
 #[test]
-fn an_edge_outside_the_table_is_reported() {
-    let kept = graph(&[("rooms", &["proto"]), ("gateway", &["proto", "axum"])]);
-    assert_eq!(edges::unlisted(&kept, TABLE), Vec::<String>::new());
-    let broken = graph(&[("gateway", &["proto", "rooms"])]);
-    assert_eq!(edges::unlisted(&broken, TABLE), ["gateway may not depend on rooms"]);
+fn an_edge_against_the_order_of_the_folders_is_reported() {
+    let broken = |edges: &[(&str, &[&str])]| layers::against_order(&graph(edges), FOLDERS);
+    assert!(
+        broken(&[("rooms-control", &["proto", "rooms-signal"]), ("node", &["gateway", "axum"])])
+            .is_empty()
+    );
+    assert_eq!(
+        broken(&[("proto", &["rooms-signal"])]),
+        ["proto may not use rooms/signal, whose folder comes later"]
+    );
+    assert_eq!(broken(&[("fuzz", &["gateway"])]), ["fuzz may not use gateway: only node does"]);
+    assert_eq!(
+        broken(&[("mystery", &["proto"])]),
+        ["mystery is in none of the folders proto, rooms, gateway, node, fuzz"]
+    );
 }
 
 #[test]
-fn a_package_outside_the_table_is_reported() {
-    let broken = edges::unlisted(&graph(&[("mystery", &["proto"])]), TABLE);
-    assert_eq!(broken, ["package mystery is not in the table of allowed dependencies"]);
+fn a_crate_inside_a_crate_or_with_another_name_than_its_path_is_reported() {
+    let mut nested = graph(&[("gateway", &["gateway-core", "rooms-signal"])]);
+    assert_eq!(layers::misplaced(&nested), ["gateway/core is a crate inside the crate gateway"]);
+
+    nested.members.insert("gateway-core".into(), "rooms/core".into());
+    assert_eq!(layers::misplaced(&nested), ["the package in rooms/core must be named rooms-core"]);
+}
+
+#[test]
+fn a_crate_that_the_codemap_lacks_is_reported() {
+    let graph = graph(&[("gateway", &["proto", "rooms-signal", "rooms-whip"])]);
+    let page = [file("A.md", "| `proto/` | ids, `whip` |\n| `rooms/` | `signal` |\n")];
+    assert_eq!(
+        layers::unmapped(&graph, &page, "A.md"),
+        ["gateway is not in the codemap of A.md", "rooms/whip is not in the codemap of A.md"]
+    );
+}
+
+#[test]
+fn a_link_that_leads_nowhere_and_a_page_without_a_link_are_reported() {
+    let files = [
+        file(
+            "README.md",
+            "[a](docs/a.md#from-020) [web](https://example.org) `[code](x)` [all](docs/more)\n",
+        ),
+        file("docs/a.md", "## From 0.2.0\n```sh\n# Comment\n```\n[b](#comment) [`c`](../c.md)\n"),
+        file("docs/more/b.md", "[back](../a.md)\n"),
+        file("docs/lost.md", ""),
+    ];
+    assert_eq!(
+        links::dangling(&files),
+        [
+            "docs/a.md: the link to #comment leads nowhere",
+            "docs/a.md: the link to ../c.md leads nowhere"
+        ]
+    );
+    assert_eq!(links::unreachable(&files), ["docs/lost.md cannot be reached from README.md"]);
 }
 
 #[test]
 fn a_pure_package_that_reaches_a_runtime_is_reported_with_the_way_there() {
     let kept = graph(&[("rooms", &["proto", "serde"]), ("gateway", &["tokio"])]);
-    assert_eq!(edges::impure(&kept, &["rooms"], &["tokio"]), Vec::<String>::new());
+    assert_eq!(edges::reaching(&kept, &["rooms"], &["tokio"]), Vec::<String>::new());
     let broken =
         graph(&[("rooms", &["proto"]), ("proto", &["bytes-util"]), ("bytes-util", &["tokio"])]);
-    let reported = edges::impure(&broken, &["rooms"], &["tokio"]);
+    let reported = edges::reaching(&broken, &["rooms"], &["tokio"]);
     assert_eq!(
         reported,
-        ["pure package reaches what it may not: rooms -> proto -> bytes-util -> tokio"]
+        ["a package reaches what it may not: rooms -> proto -> bytes-util -> tokio"]
     );
 }
 
@@ -93,31 +137,34 @@ fn arrays_are_read_from_toml_that_spreads_them_over_lines() {
 #[test]
 fn metadata_is_read_with_the_kinds_of_its_edges() {
     let json = r#"{"packages":[
-        {"id":"a","name":"rooms","license":"MIT","targets":[{"src_path":"/members/rooms/src/lib.rs"}]},
-        {"id":"b","name":"tokio","license":null,"targets":[{"src_path":"/elsewhere/lib.rs"}]}],
+        {"id":"a","name":"rooms","license":"MIT","manifest_path":"/members/rooms/Cargo.toml","targets":[{"src_path":"/members/rooms/src/lib.rs"}]},
+        {"id":"b","name":"tokio","license":null,"manifest_path":"/elsewhere/Cargo.toml","targets":[{"src_path":"/elsewhere/lib.rs"}]}],
         "resolve":{"nodes":[{"id":"a","deps":[{"pkg":"b","dep_kinds":[{"kind":"dev"}]}]},{"id":"b","deps":[]}]},
         "workspace_members":["a"]}"#;
     let metadata = serde_json::from_str(json).expect("metadata");
     let graph = Graph::new(&metadata, std::path::Path::new("/members"));
     assert_eq!(graph.roots, BTreeSet::from([String::from("rooms/src/lib.rs")]));
+    assert_eq!(Vec::from_iter(graph.members.values()), ["rooms"]);
     assert_eq!(graph.all["a"].len(), 1);
     assert_eq!(graph.normal["a"].len(), 0);
 }
 
 #[test]
-fn a_long_file_is_reported_and_its_tests_do_not_count() {
+fn a_long_file_is_reported_and_its_tests_comments_and_blank_lines_do_not_count() {
     let long = "x\n".repeat(budget::FILE_LINES_MAX + 1);
     let half = "x\n".repeat(budget::FILE_LINES_SOFT + 1);
-    let tested = format!("x\n#[cfg(test)]\n{long}");
+    let tested = format!("x\n#[cfg(test)]\nmod tests {{\n{long}");
+    let airy = "x\n\n    // why\n".repeat(budget::FILE_LINES_SOFT);
     let kept = [
         file("a.rs", &half),
         file("b.rs", &tested),
+        file("f.rs", &airy),
         file("c/tests/d.rs", &long),
         file("e.md", &long),
     ];
     assert_eq!(budget::files(&kept), Vec::<String>::new());
-    assert_eq!(budget::long_files(&kept), ["a.rs has 501 lines without tests"]);
-    assert_eq!(budget::files(&[file("a.rs", &long)]), ["a.rs has 801 lines without tests"]);
+    assert_eq!(budget::long_files(&kept), ["a.rs has 501 lines of code without tests"]);
+    assert_eq!(budget::files(&[file("a.rs", &long)]), ["a.rs has 801 lines of code without tests"]);
 }
 
 #[test]
@@ -183,23 +230,8 @@ fn recorded_metrics_are_those_of_the_table() {
     let files = [file("node/src/a.rs", r#"gauge!("stoa_a"); gauge!("stoa_b");"#)];
     assert_eq!(
         names::unmatched_metrics(&files, &["stoa_b", "stoa_c"].into()),
-        ["stoa_a is not in proto::metric", "stoa_c is recorded nowhere"]
+        ["stoa_a is not in platform/metrics", "stoa_c is recorded nowhere"]
     );
-}
-
-#[test]
-fn the_table_allows_no_circle() {
-    let table: BTreeMap<&str, &[&str]> = codemap::ALLOWED.iter().copied().collect();
-    for (name, allowed) in &table {
-        let mut open = allowed.to_vec();
-        let mut seen = BTreeSet::new();
-        while let Some(next) = open.pop() {
-            assert_ne!(next, *name, "a circle through {name}");
-            if seen.insert(next) {
-                open.extend(table.get(next).copied().unwrap_or_default());
-            }
-        }
-    }
 }
 
 #[test]

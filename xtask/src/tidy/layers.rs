@@ -1,0 +1,113 @@
+//! The layout of ARCHITECTURE.md: the order of the folders, the names of packages, and purity.
+
+use super::{File, edges::Graph};
+
+/// A crate may use those of its own folder, and of the folders before it.
+pub(crate) const ORDER: &[&str] = &[
+    "proto", "sfu", "mesh", "state", "platform", "storage", "cluster", "rooms", "live", "im",
+    "notify", "media", "gateway", "node", "loadgen", "chaos", "fuzz", "xtask",
+];
+
+/// Packages that decide and do nothing else.
+pub(crate) const PURE: &[&str] = &[
+    "proto",
+    "sfu-rtp",
+    "sfu-core",
+    "sfu-relay",
+    "state-rooms",
+    "state-chat",
+    "state-machine",
+    "storage-formats",
+    "rooms-whip",
+    "live-core",
+    "media-subtitles",
+];
+
+/// What a pure package may not reach by any path of normal dependencies: runtimes, sockets, disks,
+/// consensus, randomness.
+pub(crate) const IMPURE: &[&str] = &[
+    "tokio",
+    "mio",
+    "socket2",
+    "sled",
+    "openraft",
+    "str0m",
+    "getrandom",
+    "rand",
+    "quinn",
+    "axum",
+    "chrono",
+    "time",
+];
+
+/// Raft knows nothing of what it replicates.
+pub(crate) const RAFT: &[&str] = &["cluster-raft"];
+/// What it replicates.
+pub(crate) const STATE: &[&str] = &["state-rooms", "state-chat", "state-machine"];
+
+/// The program's folder. Its package is named after the program, and it alone uses the gateway.
+const NODE: &str = "node";
+const GATEWAY: &str = "gateway";
+
+/// Dependencies of any kind that point against `order`, and folders that are not in it.
+pub(crate) fn against_order(graph: &Graph, order: &[&str]) -> Vec<String> {
+    let rank = |path: &str| order.iter().position(|folder| *folder == top_folder(path));
+    let mut broken = Vec::new();
+
+    for (id, path) in &graph.members {
+        if rank(path).is_none() {
+            broken.push(format!("{path} is in none of the folders {}", order.join(", ")));
+            continue;
+        }
+
+        let used = graph.all.get(id).into_iter().flatten();
+        for used in used.filter_map(|id| graph.members.get(id)) {
+            if rank(used) > rank(path) {
+                broken.push(format!("{path} may not use {used}, whose folder comes later"));
+            } else if used == GATEWAY && ![NODE, GATEWAY].contains(&path.as_str()) {
+                broken.push(format!("{path} may not use {GATEWAY}: only {NODE} does"));
+            }
+        }
+    }
+    broken
+}
+
+/// Crates inside crates, and packages that are not named after their path.
+pub(crate) fn misplaced(graph: &Graph) -> Vec<String> {
+    let mut broken = Vec::new();
+
+    for (id, path) in &graph.members {
+        let is_inside = |outer: &&String| path.starts_with(&format!("{outer}/"));
+        if let Some(outer) = graph.members.values().find(is_inside) {
+            broken.push(format!("{path} is a crate inside the crate {outer}"));
+        }
+
+        let name = path.replace('/', "-");
+        if path != NODE && graph.name(id) != name {
+            broken.push(format!("the package in {path} must be named {name}"));
+        }
+    }
+    broken
+}
+
+/// Crates that the codemap of `page` does not name in the row of their folder.
+pub(crate) fn unmapped(graph: &Graph, files: &[File], page: &str) -> Vec<String> {
+    let text = files.iter().find(|file| file.path == page).and_then(|file| file.text.as_deref());
+    let rows = text.into_iter().flat_map(str::lines);
+    let rows: Vec<(&str, &str)> =
+        rows.filter_map(|row| row.strip_prefix("| `")?.split_once("/` |")).collect();
+
+    let is_mapped = |path: &str| {
+        let mut own_rows = rows.iter().filter(|(folder, _)| *folder == top_folder(path));
+        match path.split_once('/') {
+            Some((_, name)) => own_rows.any(|(_, row)| row.contains(&format!("`{name}`"))),
+            None => own_rows.next().is_some(),
+        }
+    };
+    let missing = graph.members.values().filter(|path| !is_mapped(path));
+    missing.map(|path| format!("{path} is not in the codemap of {page}")).collect()
+}
+
+fn top_folder(path: &str) -> &str {
+    path.split_once('/').map_or(path, |(folder, _)| folder)
+}
