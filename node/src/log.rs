@@ -1,4 +1,4 @@
-//! The replicated log of this node: raft from `cluster` below, the typed client above.
+//! The replicated log of this node: raft from `cluster-raft` below, the typed client above.
 
 use std::{
     collections::BTreeSet,

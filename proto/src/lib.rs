@@ -1,7 +1,8 @@
 //! Shared types: ids, units, time, media types, error codes, and the commands and events of rooms.
 //!
-//! This crate is not a protocol implementation: wire dialects live in `gateway`, state machines in
-//! `rooms`, packet decisions in `sfu-core`. It has no IO, clock, randomness or threads, and no std.
+//! This crate is not a protocol implementation: wire dialects live in `rooms-signal`, state
+//! machines in `state-rooms`, packet decisions in `sfu-core`. It has no IO, clock, randomness or
+//! threads, and no std.
 //!
 //! ```
 //! use proto::id::{Identity, RoomName};

@@ -11,11 +11,11 @@ use core::ops::Bound;
 pub mod space {
     /// The cluster's own rows: applied index, membership, nodes.
     pub const CLUSTER: u8 = b'c';
-    /// Tables of the domains in `state`; the domain's tag follows.
+    /// Tables of the domains in `state-machine`; the domain's tag follows.
     pub const DOMAINS: u8 = b'd';
-    /// Rows of `im`.
+    /// Rows of `state-chat`.
     pub const IM: u8 = b'i';
-    /// Rows of `rooms`.
+    /// Rows of `state-rooms`.
     pub const ROOMS: u8 = b'r';
 }
 

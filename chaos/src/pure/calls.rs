@@ -35,7 +35,7 @@ const BACK_MS: u64 = 1_000;
 const QUIET_COMMANDS: u64 = 40;
 const QUIET_PERMILLE: u64 = 8;
 
-/// `rooms`.
+/// `state-rooms`.
 #[derive(Clone, Debug, Default)]
 pub struct Calls {
     rooms: Rooms,

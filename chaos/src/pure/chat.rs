@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{fault::Fault, rng::Rng};
 
-/// `im` and its rows.
+/// `state-chat` and its rows.
 #[derive(Clone, Debug, Default)]
 pub struct Chat {
     /// Its rows.

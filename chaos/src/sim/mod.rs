@@ -1,7 +1,7 @@
-//! Cluster simulation in one thread: real nodes of `cluster` with their logs and rows in files,
-//! over links with delay and failures, in simulated time. Nodes are partitioned, killed, lose their
-//! power, are added and removed while clients write and read; in the end everything is healed, and
-//! the client history is compared with what every node holds.
+//! Cluster simulation in one thread: real nodes of `cluster-raft` with their logs and rows in
+//! files, over links with delay and failures, in simulated time. Nodes are partitioned, killed,
+//! lose their power, are added and removed while clients write and read; in the end everything is
+//! healed, and the client history is compared with what every node holds.
 //!
 //! From the seed follow the faults, the links' delays and what clients do. Not from the seed: when
 //! the threads that write logs and rows are done (simulated time waits for them a moment, see

@@ -1,5 +1,5 @@
 //! Offline push: decides which devices to notify, and sends for the whole cluster. The protocols of
-//! the push services are in `push-providers`, and the rows in [`state_machine::push`].
+//! the push services are in `notify-providers`, and the rows in [`state_machine::push`].
 //!
 //! # The way of a message
 //! 1. One node holds the job [`state_machine::push::Dispatch`]. A message makes a *round* of its

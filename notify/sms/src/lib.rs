@@ -1,7 +1,7 @@
 //! SMS: templates, routing between carriers, budgets and verification codes.
 //!
 //! Any node turns requests into commands of [`state_machine::sms`]. One node holds the dispatch
-//! job: it claims what is due, submits it through `sms-carriers`, and records what the carriers
+//! job: it claims what is due, submits it through `notify-carriers`, and records what the carriers
 //! say. Numbers, texts and codes are readable only here, in memory, and are never logged.
 //!
 //! | module | job |

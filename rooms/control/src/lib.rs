@@ -1,8 +1,8 @@
 //! The control loop: one task that turns gateway requests into log commands, applied events into
 //! shard commands and session notifications, and shard events into both.
 //!
-//! Room logic is in `rooms`, packet logic in `sfu-core`. The loop holds only state that can be
-//! rebuilt: each session's peer, each track's key, and the notifications sent.
+//! Room logic is in `state-rooms`, packet logic in `sfu-core`. The loop holds only state that can
+//! be rebuilt: each session's peer, each track's key, and the notifications sent.
 //!
 //! Codemap: `session` local participants; `requests` gateway requests; `applied` log events;
 //! `shards` media thread events; `media` media thread commands; `calls` the server API;

@@ -1,4 +1,4 @@
-//! The chat domain. Its rules are in the crate `im`.
+//! The chat domain. Its rules are in the crate `state-chat`.
 
 use alloc::{vec, vec::Vec};
 use core::time::Duration;

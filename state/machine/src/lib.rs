@@ -1,8 +1,9 @@
 //! The replicated state machine: one [`Domain`] for each capability, under one applied index.
 //!
 //! A domain states its commands, outputs and events, and applies a command within a
-//! [`Transaction`]. This crate has no I/O, clock or randomness and does not know raft: `log-client`
-//! submits commands and delivers the results. docs/capabilities.md shows how to add a domain.
+//! [`Transaction`]. This crate has no I/O, clock or randomness and does not know raft:
+//! `platform-log` submits commands and delivers the results. docs/capabilities.md shows how to add
+//! a domain.
 //!
 //! Codemap: `domain` the trait and the command encoding; `machine` dispatch by tag; `transaction`;
 //! `table` typed rows; `snapshot` the state kept in memory; then one module for each domain.

@@ -1,4 +1,4 @@
-//! The room domain. Its rules are in the crate `rooms`.
+//! The room domain. Its rules are in the crate `state-rooms`.
 
 use alloc::{string::String, vec, vec::Vec};
 

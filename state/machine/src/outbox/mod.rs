@@ -1,8 +1,8 @@
 //! The transactional outbox of webhooks.
 //!
 //! A webhook is stored for every registered receiver in the transaction of its cause, and stays
-//! until the receiver has answered. Each receiver has a [`Delivery`] job, which the crate `notify`
-//! runs. Registration needs [`Level::JOBS`], so no row is written below it.
+//! until the receiver has answered. Each receiver has a [`Delivery`] job, which the crate
+//! `rooms-webhooks` runs. Registration needs [`Level::JOBS`], so no row is written below it.
 //!
 //! Codemap: `model` types; `kind` event names; `payloads` which event gives which webhook; `queues`
 //! rows and their limits.

@@ -335,7 +335,7 @@ impl World {
         self.nodes.len() > 1 && others.clone().all(|other| self.cut.contains(&(node, other)))
     }
 
-    /// Mimics the `im` crate's handling of leases.
+    /// Mimics the `state-chat` crate's handling of leases.
     fn answer(&mut self, node: usize, ask: &LeaseRequest) {
         self.log.asked += 1;
         let now = self.now;
