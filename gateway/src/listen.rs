@@ -215,10 +215,9 @@ async fn on_accept_error(error: &io::Error) {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Mutex;
-
     use axum::routing::get;
     use futures_util::stream;
+    use parking_lot::Mutex;
     use tokio::{io::AsyncWriteExt as _, sync::mpsc};
 
     use super::*;
@@ -232,7 +231,7 @@ mod tests {
         let held = Mutex::new(Some(held));
         // Gives the sender away with the one answer: it is dropped with it.
         let endless = move || {
-            let held = held.lock().unwrap().take();
+            let held = held.lock().take();
             let pieces = stream::unfold(held, |held| async {
                 Some((Ok::<_, io::Error>(Bytes::from_static(&[7; 4096])), held))
             });

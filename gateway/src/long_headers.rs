@@ -7,14 +7,16 @@
 
 use std::{
     collections::BTreeMap,
-    io::{self, IoSlice},
+    io,
+    io::IoSlice,
     pin::Pin,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     task::{Context, Poll, ready},
 };
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use bytes::{Buf as _, BytesMut};
+use parking_lot::Mutex;
 use platform_auth::TOKEN_BYTES_MAX;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
@@ -46,14 +48,14 @@ impl ExtractedTokens {
     pub(crate) fn restore(&self, headers: &mut HeaderMap) -> Option<Arc<Permit>> {
         let ticket = headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix(TICKET)?;
         let ticket = ticket.parse().ok()?;
-        let mut tokens = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tokens = self.0.lock();
         let (bearer, permit) = tokens.remove(&ticket)?;
         headers.insert(header::AUTHORIZATION, bearer);
         Some(Arc::new(permit))
     }
 
     fn keep(&self, bearer: HeaderValue, permit: Permit) -> usize {
-        let mut tokens = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tokens = self.0.lock();
         let ticket = tokens.last_key_value().map_or(0, |(last, _)| last + 1);
         tokens.insert(ticket, (bearer, permit));
         ticket

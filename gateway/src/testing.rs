@@ -1,8 +1,9 @@
 //! Test fixtures: a gateway on a loopback port, tokens, a log in memory, and a fake node.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use im_server::{Chat, Mint};
+use parking_lot::Mutex;
 pub(crate) use platform_auth::fixtures::{KEY, NOW_S, keys};
 use platform_auth::{Token, VideoGrant, secret::Secret};
 use platform_http::Clock;
@@ -72,7 +73,7 @@ pub(crate) struct Calls(Arc<Mutex<Vec<String>>>);
 
 impl Calls {
     pub(crate) fn take(&self) -> Vec<String> {
-        std::mem::take(&mut self.0.lock().unwrap())
+        std::mem::take(&mut self.0.lock())
     }
 }
 
@@ -86,7 +87,7 @@ pub(crate) fn answer_calls(
     tokio::spawn(async move {
         while let Some(request) = requests.recv().await {
             let Request::Api { call, reply } = request else { panic!("{request:?}") };
-            seen.0.lock().unwrap().push(format!("{call:?}"));
+            seen.0.lock().push(format!("{call:?}"));
             let _ = reply.send(answer(&call));
         }
     });

@@ -1,10 +1,8 @@
 //! Self-monitoring of the generator: its CPU time and timer lag.
 
-use std::{
-    fs,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{fs, sync::Arc};
 
+use parking_lot::Mutex;
 use tokio::{
     task::JoinHandle,
     time::{Duration, Instant, sleep_until},
@@ -46,7 +44,7 @@ impl SelfMonitor {
                 let due = clock::now() + EVERY;
                 sleep_until(due).await;
                 let lateness = clock::now().saturating_duration_since(due);
-                sees.lock().unwrap_or_else(PoisonError::into_inner).record(lateness);
+                sees.lock().record(lateness);
             }
         });
         Self { late, task, began: clock::now(), cpu_s: cpu_s("self") }
@@ -56,7 +54,7 @@ impl SelfMonitor {
     pub(crate) fn end(self) -> GeneratorLoad {
         self.task.abort();
         let seconds = clock::now().saturating_duration_since(self.began).as_secs_f64();
-        let late = self.late.lock().unwrap_or_else(PoisonError::into_inner);
+        let late = self.late.lock();
         GeneratorLoad {
             cores: (cpu_s("self") - self.cpu_s) / seconds.max(0.001),
             late_p99_ms: late.ms(990),

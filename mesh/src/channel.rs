@@ -4,12 +4,13 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
 };
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use proto::id::NodeId;
 use tokio::sync::{mpsc, watch};
 
@@ -59,7 +60,7 @@ impl Channels {
     }
 
     fn ends(&self) -> MutexGuard<'_, ChannelQueues> {
-        self.ends.lock().unwrap_or_else(PoisonError::into_inner)
+        self.ends.lock()
     }
 
     /// Messages dropped here: no subscriber, a full queue, or an unreachable node.

@@ -5,7 +5,7 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
 };
@@ -14,6 +14,7 @@ use bytes::Bytes;
 use cluster_raft::{
     ClusterHandle, Config, Event, LogEvents, ProposeError, StateMachine, Unreadable, start,
 };
+use parking_lot::{Mutex, MutexGuard};
 use proto::{
     level::Level,
     store::{Batch, Direction, ScanControl, View, space},
@@ -82,7 +83,7 @@ struct EventState {
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 /// One incarnation of a node. Cheap to clone.

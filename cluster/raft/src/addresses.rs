@@ -6,12 +6,13 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
 use futures_util::future::join_all;
 use mesh::{Peers, QuicTransport, RpcClient, Service, Transport as _};
+use parking_lot::{Mutex, MutexGuard};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
@@ -58,7 +59,7 @@ pub(crate) struct AddressBook(Mutex<Findings>);
 
 impl AddressBook {
     fn lock(&self) -> MutexGuard<'_, Findings> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn advertise(&self, advertised: Advertised) {

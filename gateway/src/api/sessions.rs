@@ -1,12 +1,10 @@
 //! The registry of signalling sessions, in which a client that resumes finds its own.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-};
+use std::collections::BTreeMap;
 
 use axum::extract::ws::WebSocket;
 use livekit_protocol as pb;
+use parking_lot::Mutex;
 use platform_http::rate_limit::SocketPermit;
 use proto::id::{Identity, ParticipantSid, RoomName};
 use tokio::sync::mpsc;
@@ -39,18 +37,18 @@ impl Registry {
         room: &RoomName,
         identity: &Identity,
     ) -> Option<mpsc::Sender<Arrival>> {
-        let sessions = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let sessions = self.0.lock();
         let handle = sessions.get(sid)?;
         (handle.room == *room && handle.identity == *identity).then(|| handle.arrivals.clone())
     }
 
     pub(crate) fn insert(&self, sid: ParticipantSid, handle: Handle) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(sid, handle);
+        self.0.lock().insert(sid, handle);
     }
 
     /// Follows a participant to its new id, and to its new room if it has one.
     pub(crate) fn rename(&self, old: &ParticipantSid, new: ParticipantSid, room: Option<RoomName>) {
-        let mut sessions = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sessions = self.0.lock();
         if let Some(mut handle) = sessions.remove(old) {
             handle.room = room.unwrap_or(handle.room);
             sessions.insert(new, handle);
@@ -58,6 +56,6 @@ impl Registry {
     }
 
     pub(crate) fn remove(&self, sid: &ParticipantSid) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(sid);
+        self.0.lock().remove(sid);
     }
 }

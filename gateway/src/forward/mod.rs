@@ -12,12 +12,13 @@ use std::{
     collections::BTreeMap,
     fmt,
     net::SocketAddr,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
 use axum::http::Extensions;
 use mesh::{Channel, Mesh, NodeStream};
+use parking_lot::Mutex;
 use platform_http::{
     client_address,
     handoff::{Handoff, Origin},
@@ -133,7 +134,7 @@ impl Forwarder {
     }
 
     fn permit(&self, node: NodeId) -> Option<OwnedSemaphorePermit> {
-        let mut permits = self.permits.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut permits = self.permits.lock();
         let permits = permits.entry(node).or_insert_with(|| Arc::new(Semaphore::new(STREAMS_MAX)));
         Arc::clone(permits).try_acquire_owned().ok()
     }

@@ -3,16 +3,14 @@
 //! Publishers and viewers are not room participants. The stream's URL signature authorizes them, as
 //! for its other protocols; after that the secret resource id is enough.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use axum::{
     extract::{Path, Request, State},
     http::{StatusCode, header},
     response::{IntoResponse, Response},
 };
+use parking_lot::{Mutex, MutexGuard};
 use platform_http::{Error, client_address};
 use proto::{
     error::{ErrorCode, Retry},
@@ -234,6 +232,6 @@ impl Viewers {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Viewer>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -1,10 +1,8 @@
 //! Registry of WHIP and WHEP sessions by secret resource id.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
+use parking_lot::Mutex;
 use platform_http::Error;
 use proto::{
     id::{Identity, NodeId, RoomName},
@@ -78,7 +76,7 @@ impl SessionTable {
         self.lock().get(id).cloned()
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, Handle>> {
-        self.sessions.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> parking_lot::MutexGuard<'_, BTreeMap<String, Handle>> {
+        self.sessions.lock()
     }
 }

@@ -4,12 +4,11 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     io,
     path::{Path, PathBuf},
-    sync::Mutex,
 };
 
+use parking_lot::Mutex;
 use state_machine::files::{Address, FileId, Variant};
 use storage_io::disk;
-use storage_peers::lock;
 use storage_store::ObjectId;
 use tokio::fs::{self, File};
 
@@ -36,11 +35,11 @@ impl Cache {
     }
 
     pub(crate) fn bytes(&self) -> u64 {
-        lock(&self.index).bytes
+        self.index.lock().bytes
     }
 
     pub(crate) async fn open(&self, address: Address) -> Option<File> {
-        let is_cached = lock(&self.index).touch(address);
+        let is_cached = self.index.lock().touch(address);
         if is_cached { File::open(self.path(address)).await.ok() } else { None }
     }
 
@@ -52,7 +51,7 @@ impl Cache {
         bytes: u64,
         download: impl Future<Output = io::Result<PathBuf>>,
     ) -> io::Result<()> {
-        let Some(evicted) = lock(&self.index).begin(address, bytes) else { return Ok(()) };
+        let Some(evicted) = self.index.lock().begin(address, bytes) else { return Ok(()) };
         let filled = async {
             for old in evicted {
                 disk::remove(&self.path(old)).await?;
@@ -61,13 +60,13 @@ impl Cache {
             fs::rename(download.await?, self.path(address)).await
         };
         let filled = filled.await;
-        lock(&self.index).end(address, filled.is_ok());
+        self.index.lock().end(address, filled.is_ok());
         filled
     }
 
     pub(crate) async fn remove(&self, file: FileId) -> io::Result<()> {
         for address in Variant::ALL.map(|variant| Address { file, variant }) {
-            lock(&self.index).remove(address);
+            self.index.lock().remove(address);
             disk::remove(&self.path(address)).await?;
         }
         Ok(())

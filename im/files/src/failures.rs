@@ -1,7 +1,8 @@
 //! Recent failures of this node for the console, and the metrics.
 
-use std::{collections::VecDeque, fmt::Display, io, sync::Mutex};
+use std::{collections::VecDeque, fmt::Display, io};
 
+use parking_lot::Mutex;
 use platform_http::Error;
 use platform_log::LogClient;
 use proto::{
@@ -11,7 +12,6 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_machine::files::FileId;
 use storage_io::tus;
-use storage_peers::lock;
 use storage_store::Operation;
 
 /// Failures that a node remembers.
@@ -85,7 +85,7 @@ impl Failures {
         } else {
             tracing::warn!(%file, step = step.name(), reason, "a file failed");
         }
-        let mut latest = lock(&self.latest);
+        let mut latest = self.latest.lock();
         if latest.len() == FAILURES_MAX {
             latest.pop_front();
         }
@@ -99,7 +99,7 @@ impl Failures {
     }
 
     pub(crate) fn latest(&self) -> Vec<Failure> {
-        lock(&self.latest).iter().cloned().collect()
+        self.latest.lock().iter().cloned().collect()
     }
 }
 

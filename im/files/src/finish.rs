@@ -10,7 +10,6 @@ use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
 use state_machine::files::{Address, Command, File, FileId, Media, Part, Stored, Variant};
 use storage_io::{disk, tus::Writer};
-use storage_peers::lock;
 use storage_store::{ObjectId, Placement, Redundancy};
 use tokio::fs;
 
@@ -132,9 +131,9 @@ impl Service {
             sha256: hex(&original.sha256),
             url: chat.links.sign(Address::original(id), &self.review_name(id)),
         };
-        lock(&self.in_review).insert(id, original.clone());
+        self.in_review.lock().insert(id, original.clone());
         let name = chat.review_upload(question).await;
-        lock(&self.in_review).remove(&id);
+        self.in_review.lock().remove(&id);
         Ok(shortened(&name?))
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use mesh::{Channel, LinkError};
 use serde::{Deserialize, Serialize};
 use storage_io::disk;
-use storage_peers::{Exchange, lock};
+use storage_peers::Exchange;
 use storage_store::{FilesRequest, ObjectId};
 
 use crate::{
@@ -48,7 +48,7 @@ async fn answer(
             service.volume.answer_copy(file.into(), parts, exchange).await
         }
         FilesRequest::InReview { file } => {
-            let original = lock(&service.in_review).get(&file).cloned();
+            let original = service.in_review.lock().get(&file).cloned();
             exchange.reply(&original).await
         }
         FilesRequest::Status => exchange.reply(&NodeStatus::of(&service).await).await,

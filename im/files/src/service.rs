@@ -1,14 +1,10 @@
 //! What the routes and the tasks of a node share.
 
-use std::{
-    collections::BTreeMap,
-    fmt::Write as _,
-    path::PathBuf,
-    sync::{Arc, Mutex},
-};
+use std::{collections::BTreeMap, fmt::Write as _, path::PathBuf, sync::Arc};
 
 use im_server::ServiceContext;
 use mesh::Channel;
+use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::Error;
 use proto::{error::ErrorCode, id::NodeId};

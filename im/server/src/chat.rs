@@ -2,7 +2,7 @@
 
 use std::{
     ops::Deref,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
 };
 
 use im_core::{
@@ -18,6 +18,7 @@ use im_core::{
     token::{Bearer, Tokens, User},
     wire::pb,
 };
+use parking_lot::Mutex;
 use platform_auth::{Reloadable, secret::Secrets};
 use platform_http::{ApiState, Error, idempotency::IdempotencyCache, rate_limit::RequestLimits};
 use proto::{
@@ -145,8 +146,8 @@ impl Chat {
     pub async fn run(self, mut notices: NodeEvents) {
         let mut taken = Vec::with_capacity(EVENTS_PER_BATCH);
         loop {
-            let hub_at = self.hub.lock().unwrap_or_else(PoisonError::into_inner).poll_timeout();
-            let live_at = self.live.lock().unwrap_or_else(PoisonError::into_inner).poll_timeout();
+            let hub_at = self.hub.lock().poll_timeout();
+            let live_at = self.live.lock().poll_timeout();
             let due = hub_at.into_iter().chain(live_at).min();
             tokio::select! {
                 count = notices.recv_many(&mut taken, EVENTS_PER_BATCH) => {
@@ -175,7 +176,7 @@ impl Chat {
     /// Users and sessions that are connected here.
     #[must_use]
     pub fn counts(&self) -> (usize, usize) {
-        self.hub.lock().unwrap_or_else(PoisonError::into_inner).counts()
+        self.hub.lock().counts()
     }
 
     fn on_calls(&self, news: Vec<OpenRoomEvent>) {
@@ -258,7 +259,7 @@ impl Chat {
 
     /// As [`Self::hub`], but returns the sessions to wake.
     fn hub_quietly<T>(&self, ask: impl FnOnce(&mut Hub) -> T) -> (T, Vec<Arc<ResumeBuffer>>) {
-        let mut hub = self.hub.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut hub = self.hub.lock();
         let before = hub.poll_timeout();
         let answer = ask(&mut hub);
         let (relays, after) = (hub.drain_peer_messages(), hub.poll_timeout());
@@ -271,7 +272,7 @@ impl Chat {
 
     /// Runs `ask` on the live chats and sends the resulting peer messages and lease requests.
     pub(crate) fn live<T>(&self, ask: impl FnOnce(&mut LiveChats) -> T) -> T {
-        let mut live = self.live.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut live = self.live.lock();
         let before = live.poll_timeout();
         let answer = ask(&mut live);
         let (relays, leases) = live.drain(Instant::now());

@@ -5,13 +5,16 @@
 
 use std::{
     collections::BTreeMap,
-    fs::{self, OpenOptions},
-    io::{self, Write as _},
+    fs,
+    fs::OpenOptions,
+    io,
+    io::Write as _,
     os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
+use parking_lot::Mutex;
 use platform_http::Error;
 use platform_log::jobs::JobQueue;
 use serde::{Serialize, de::DeserializeOwned};
@@ -59,7 +62,7 @@ impl<T: Serialize + 'static> SavedJobs<T> {
 
     async fn save(self: Arc<Self>) -> Result<(), Error> {
         let saved = tokio::task::spawn_blocking(move || {
-            let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+            let file = self.file.lock();
             let is_replicated = *self.queue.is_replicated().borrow();
             let saved = if is_replicated { remove(&file) } else { self.write(&file) };
             saved.map_err(|error| {

@@ -2,13 +2,14 @@
 
 use std::{
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
 
 use anyhow::{Result, bail};
+use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::{
     task::JoinSet,
@@ -130,7 +131,7 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     let messages = heard.messages.load(Ordering::Relaxed);
     let frames = heard.frames.load(Ordering::Relaxed);
     audience.shutdown().await;
-    let delay = heard.delay.lock().unwrap_or_else(PoisonError::into_inner);
+    let delay = heard.delay.lock();
     // Speakers hear themselves and each other, but are not counted.
     let offered = float(said) * float(plan.audience as u64);
     Ok(Outcome {
@@ -182,7 +183,7 @@ async fn listen(mut socket: Socket, heard: Arc<DeliveryStats>, looks: bool) {
             // What was said within the window counts, whenever it arrives.
             let said = batch.messages.iter().filter_map(said_at).filter(|said| within(*said));
             let count = if looks {
-                let mut delay = heard.delay.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut delay = heard.delay.lock();
                 let late = |said: u64| Duration::from_nanos(stamp.saturating_sub(said));
                 said.inspect(|said| delay.record(late(*said))).count()
             } else {

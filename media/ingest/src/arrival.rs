@@ -1,12 +1,13 @@
 //! An upload as it arrives: its checksum, its room on the disk and its progress. The checksum is
 //! made on the way, so that a complete upload need not be read again.
 
-use std::{collections::BTreeMap, io, path::Path, pin::pin, sync::Mutex};
+use std::{collections::BTreeMap, io, path::Path, pin::pin};
 
 use aws_lc_rs::digest::{Context, SHA256};
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use media_api::Error;
 use media_library::blobs::{Blobs, Reservation};
+use parking_lot::Mutex;
 use proto::error::NodeError;
 use storage_io::{
     disk,

@@ -1,16 +1,12 @@
 //! The progress of uploads and fetches, shown at every node. It is not in the log: each node tells
 //! the others about its own, and forgets theirs when they fall silent.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use media_library::Library;
 use mesh::{Channel, Mesh};
+use parking_lot::Mutex;
 use proto::id::NodeId;
-use storage_peers::lock;
 use tokio::{
     sync::{Notify, watch},
     time::{Instant, MissedTickBehavior, interval},
@@ -33,7 +29,7 @@ impl Board {
     /// Shows an asset's progress until the sender is dropped.
     pub(crate) fn track(&self, asset: &str) -> watch::Sender<f64> {
         let (sender, receiver) = watch::channel(0.0);
-        lock(&self.own).insert(asset.to_owned(), receiver);
+        self.own.lock().insert(asset.to_owned(), receiver);
         self.has_news.notify_one();
         sender
     }
@@ -72,7 +68,7 @@ impl Board {
 
     /// Sends this node's report to the others, and returns it.
     fn tell(&self, mesh: &Mesh) -> Report {
-        let mut own = lock(&self.own);
+        let mut own = self.own.lock();
         let had_any = !own.is_empty();
         own.retain(|_, progress| progress.has_changed().is_ok());
         let report: Report =

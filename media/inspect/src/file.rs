@@ -1,10 +1,6 @@
 //! The step `inspect`: runs `ffprobe` and `ffmpeg` over a file, and writes the report.
 
-use std::{
-    cmp::Reverse,
-    collections::VecDeque,
-    sync::{Mutex, PoisonError},
-};
+use std::{cmp::Reverse, collections::VecDeque};
 
 use media_model::{
     Fault, FaultKind,
@@ -14,6 +10,7 @@ use media_model::{
 };
 use media_sandbox::Program;
 use media_steps::{MadeFile, StepOutcome, StepWork};
+use parking_lot::Mutex;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 
 use crate::{
@@ -187,7 +184,7 @@ impl Inspection {
         let codes = self.detector.code_search().and_then(|it| Some((it, child.take_stdout()?)));
         let shared = Mutex::new(self);
         let with = |change: &dyn Fn(&mut Detector)| {
-            let mut inspection = shared.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut inspection = shared.lock();
             change(&mut inspection.detector);
             inspection.collect();
         };

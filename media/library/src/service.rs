@@ -1,12 +1,6 @@
 //! The library as the other services of a node use it.
 
-use std::{
-    collections::BTreeMap,
-    io,
-    path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, io, path::PathBuf, sync::Arc, time::Duration};
 
 use axum::{
     extract::FromRef,
@@ -16,6 +10,7 @@ use axum::{
 use futures_util::future::BoxFuture;
 use media_api::{MediaContext, Scope};
 use media_model::asset::{Asset, AssetState};
+use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
@@ -231,7 +226,7 @@ impl Library {
 
     /// How far this node is with the upload or fetch of an asset; `None` when it has ended.
     pub fn set_progress(&self, asset: &str, progress: Option<f64>) {
-        let mut all = lock(&self.progress);
+        let mut all = self.progress.lock();
         all.remove(asset);
         if let Some(progress) = progress.filter(|_| all.len() < PROGRESS_MAX) {
             all.insert(asset.to_owned(), progress);
@@ -244,7 +239,7 @@ impl Library {
         embedded: Embedded,
         hosts: impl Fn() -> Vec<String> + Send + 'static,
     ) {
-        lock(&self.frame_hosts).insert(embedded, Box::new(hosts));
+        self.frame_hosts.lock().insert(embedded, Box::new(hosts));
     }
 
     /// As [`Self::find`], without its encryption.
@@ -319,7 +314,7 @@ impl Library {
 
     fn add_progress(&self, asset: &mut Asset) {
         if asset.state == AssetState::Uploading {
-            asset.progress = lock(&self.progress).get(&asset.id).copied();
+            asset.progress = self.progress.lock().get(&asset.id).copied();
         }
     }
 }
@@ -337,8 +332,4 @@ fn current(view: &dyn View, id: &str, now: LogTime) -> Option<rows::Asset> {
 
 fn with_files(view: &dyn View, id: &str, now: LogTime) -> Option<Rows> {
     current(view, id, now).map(|row| (row, rows::files(view, id)))
-}
-
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

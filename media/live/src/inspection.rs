@@ -1,14 +1,12 @@
 //! The inspection of one connection to a stream: feeds the detector and its sandboxed worker.
 
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use live_core::media::{Frame, Time, Unit, VideoConfig};
 use media_inspect::{Detector, Packet};
 use media_model::Fault;
 use media_sandbox::{Program, Workspace};
+use parking_lot::Mutex;
 use proto::media::MediaKind;
 
 use crate::{
@@ -64,7 +62,7 @@ impl<'a> Inspection<'a> {
 
     /// Uses the detector, and passes on what it finds.
     pub(crate) fn with<T>(&self, work: impl FnOnce(&mut Detector) -> T) -> T {
-        let mut detector = self.detector.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut detector = self.detector.lock();
         let result = work(&mut detector);
         while let Some(finding) = detector.poll() {
             self.notes.offer(Note::Finding(Box::new(finding)));
@@ -75,7 +73,7 @@ impl<'a> Inspection<'a> {
     /// The task's time of a time in the stream. The first that is asked for is at `now`.
     fn seconds(&self, time: Time, now: impl FnOnce() -> f64) -> f64 {
         let seconds = Duration::from_micros(time.0).as_secs_f64();
-        let mut shift = self.shift.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shift = self.shift.lock();
         seconds + *shift.get_or_insert_with(|| now() - seconds)
     }
 

@@ -1,9 +1,6 @@
 //! What a node has for recording pages, and the recordings that run on it.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use live_origin::{StreamRegistry, rtmp::PushGuard};
 use media_api::MediaContext;
@@ -11,6 +8,7 @@ use media_library::{Library, blobs::Blobs};
 use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_tasks::Tasks;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{Job, JobId, JobKind as _, Status};
 use tokio::sync::{Semaphore, mpsc, mpsc::error::TrySendError, oneshot};
@@ -91,7 +89,7 @@ impl Host {
     }
 
     pub(crate) fn running(&self) -> MutexGuard<'_, BTreeMap<String, Calls>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+        self.running.lock()
     }
 
     /// Places that no new recording is on its way to.

@@ -3,12 +3,13 @@
 use std::{
     io,
     net::SocketAddr,
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 
 use media_api::{Endpoints, Error, MediaContext, Scope};
 use mesh::Channel;
+use parking_lot::Mutex;
 use platform_log::jobs::Runner;
 use proto::error::ErrorCode;
 use rooms_signal::web_egress::WebEgresses;

@@ -1,12 +1,10 @@
 //! Values that are costly to make: each is made once for all who wait for it, and the least
 //! recently used ones give way.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use media_api::Error;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 /// Values being made at once.
@@ -97,7 +95,7 @@ impl<V: Clone + Send + Sync + 'static> Cache<V> {
     }
 
     fn lock(&self) -> MutexGuard<'_, Entries<V>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

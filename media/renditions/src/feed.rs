@@ -2,10 +2,11 @@
 
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
 use live_core::media::{Frame, Time, Unit, VideoConfig};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
@@ -63,7 +64,7 @@ impl Feed {
     }
 
     pub(crate) fn send(&self, message: Message) {
-        let mut past = self.past.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut past = self.past.lock();
         match &message {
             Message::Video(height, Unit::Video(config)) => {
                 past.configs.insert(*height, Arc::clone(config));
@@ -84,7 +85,7 @@ impl Feed {
     }
 
     pub(crate) fn subscribe(&self) -> Subscription {
-        let past = self.past.lock().unwrap_or_else(PoisonError::into_inner);
+        let past = self.past.lock();
         let config =
             |(height, config): (&u32, _)| Message::Video(*height, Unit::Video(Arc::clone(config)));
         let messages = past.messages.iter().map(|(_, message)| message.clone());

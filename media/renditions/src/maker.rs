@@ -1,10 +1,6 @@
 //! The workers of the streams that are sent to this node: one for each, while a node watches.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use futures_util::future::try_join_all;
 use live_core::{
@@ -16,6 +12,7 @@ use live_core::{
 use live_origin::{StreamRegistry, registry::Viewer};
 use media_model::{Fault, FaultKind};
 use media_sandbox::{Sandbox, Workspace};
+use parking_lot::{Mutex, MutexGuard};
 use proto::{id::StreamName, media::MediaKind};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -157,7 +154,7 @@ impl Makers {
     }
 
     fn streams(&self) -> MutexGuard<'_, BTreeMap<StreamName, Making>> {
-        self.streams.lock().unwrap_or_else(PoisonError::into_inner)
+        self.streams.lock()
     }
 }
 
@@ -205,7 +202,7 @@ async fn write_input(
         }
         let Some(fragmenter) = &mut fragmenter else { continue };
         for timing in timings {
-            timing.lock().unwrap_or_else(PoisonError::into_inner).on_input(&frame);
+            timing.lock().on_input(&frame);
         }
         fragmenter.push(&frame);
         bytes = fragmenter.cut(None).map(|fragment| fragment.bytes);
@@ -227,7 +224,7 @@ async fn read_output(
         while let Some(unit) = demuxer.poll_unit().map_err(damaged)? {
             let unit = match unit {
                 Unit::Frame(frame) => {
-                    let mut timing = timing.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut timing = timing.lock();
                     let Some(frame) = timing.on_output(frame) else { continue };
                     Unit::Frame(frame)
                 }

@@ -2,7 +2,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -14,6 +14,7 @@ use live_origin::{
     registry::Viewer,
 };
 use mesh::Mesh;
+use parking_lot::{Mutex, MutexGuard};
 use proto::id::{NodeId, StreamName};
 use tokio::{
     sync::mpsc,
@@ -165,13 +166,13 @@ impl Viewings {
     }
 
     fn streams(&self) -> MutexGuard<'_, BTreeMap<StreamName, Arc<Viewing>>> {
-        self.streams.lock().unwrap_or_else(PoisonError::into_inner)
+        self.streams.lock()
     }
 }
 
 impl Viewing {
     fn ends_at(&self) -> MutexGuard<'_, Instant> {
-        self.ends_at.lock().unwrap_or_else(PoisonError::into_inner)
+        self.ends_at.lock()
     }
 
     async fn idle(&self) {

@@ -4,10 +4,10 @@ use std::{
     fs,
     path::{Path, PathBuf},
     process::Stdio,
-    sync::{Mutex, PoisonError},
 };
 
 use media_model::{Fault, FaultKind, task::WaitReason};
+use parking_lot::Mutex;
 use tokio::{io::AsyncReadExt as _, process::Command, sync::watch};
 use tokio_util::sync::CancellationToken;
 
@@ -80,7 +80,7 @@ impl Workspace {
     pub fn admit(&self, file: &Path, name: &str) -> Result<(), Fault> {
         let file = file.canonicalize()?;
         std::os::unix::fs::symlink(&file, self.path(name))?;
-        self.admitted.lock().unwrap_or_else(PoisonError::into_inner).push(file);
+        self.admitted.lock().push(file);
         Ok(())
     }
 
@@ -165,7 +165,7 @@ impl Workspace {
     }
 
     fn confinement(&self, program: &Program, path: &Path) -> Result<Confinement, Fault> {
-        let mut readable = self.admitted.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut readable = self.admitted.lock().clone();
         readable.extend(program.readable.iter().cloned());
         // A program in `PREFIX/bin` has its libraries in `PREFIX/lib`.
         if let Ok(path) = path.canonicalize() {

@@ -2,19 +2,16 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Mutex, MutexGuard},
     time::Duration,
 };
 
 use media_model::{Fault, FaultKind, task::WaitReason};
+use parking_lot::{Mutex, MutexGuard};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::{
-    rules::spec::{Need, Needs},
-    service::lock,
-};
+use crate::rules::spec::{Need, Needs};
 
 /// A node that has been silent for so long has nothing to report.
 const REPORT_LIFETIME: Duration = Duration::from_secs(5);
@@ -61,11 +58,11 @@ impl Board {
     }
 
     pub(crate) fn set_preparing(&self, assets: BTreeSet<String>) {
-        *lock(&self.preparing) = assets;
+        *self.preparing.lock() = assets;
     }
 
     pub(crate) fn is_preparing(&self, asset: &str) -> bool {
-        lock(&self.preparing).contains(asset)
+        self.preparing.lock().contains(asset)
     }
 
     /// Whether all nodes that could run a step leave their processors to calls.
@@ -89,7 +86,7 @@ impl Board {
     }
 
     fn reports(&self) -> MutexGuard<'_, BTreeMap<NodeId, (Instant, Report)>> {
-        let mut reports = lock(&self.reports);
+        let mut reports = self.reports.lock();
         reports.retain(|_, (at, _)| at.elapsed() < REPORT_LIFETIME);
         reports
     }

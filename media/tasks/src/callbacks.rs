@@ -22,8 +22,9 @@ use state_machine::{
 
 use crate::{
     rules::outbox::Outbox,
-    service::{CallbackEvent, Tasks, lock},
-    store::{self, CallbackRequest},
+    service::{CallbackEvent, Tasks},
+    store,
+    store::CallbackRequest,
 };
 
 /// How long a callback is tried.
@@ -200,7 +201,7 @@ impl Courier {
         event: CallbackEvent,
     ) -> Option<(Value, &'static str)> {
         if callback.format == CallbackFormat::Mps {
-            let writer = lock(&self.0.mps_writer).clone()?;
+            let writer = self.0.mps_writer.lock().clone()?;
             return Some((writer(&event, callback.key.as_deref())?, "application/json"));
         }
         let (CallbackEvent { name, field, body }, at) = (event, queued.created_at.as_secs());

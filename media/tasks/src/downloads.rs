@@ -1,14 +1,11 @@
 //! The inputs of open tasks on this node, so that the steps of a task fetch each only once.
 
-use std::{
-    collections::VecDeque,
-    path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::VecDeque, path::PathBuf, sync::Arc};
 
 use media_model::{Fault, location::ObjectPath};
 use media_sandbox::{Sandbox, Workspace};
 use media_sources::Outline;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
@@ -76,6 +73,6 @@ impl Downloads {
     }
 
     fn slots(&self) -> MutexGuard<'_, VecDeque<(String, Origin, Slot)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

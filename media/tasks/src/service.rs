@@ -1,6 +1,6 @@
 //! What the parts of the service share.
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use axum::extract::FromRef;
 use media_api::MediaContext;
@@ -9,6 +9,7 @@ use media_playback::Playback;
 use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_speech::Speech;
+use parking_lot::Mutex;
 use platform_log::jobs::Runner;
 use proto::{
     error::{ErrorCode, NodeError},
@@ -71,7 +72,7 @@ pub struct Tasks {
 impl Tasks {
     /// Sets what writes callbacks in the format `mps`.
     pub fn set_mps_writer(&self, writer: MpsWriter) {
-        *lock(&self.mps_writer) = Some(writer);
+        *self.mps_writer.lock() = Some(writer);
     }
 
     /// Ends when this node knows all that was acknowledged anywhere.
@@ -101,9 +102,4 @@ impl FromRef<Tasks> for MediaContext {
     fn from_ref(tasks: &Tasks) -> Self {
         tasks.context.clone()
     }
-}
-
-/// Locks a mutex whose contents are valid after any panic.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -12,7 +12,7 @@ use super::{
     Bound, HELLO_TIMEOUT, Links, QuicTransport,
     config::{ANY_NODE, is_certified},
     failures::reason,
-    hello, lock,
+    hello,
 };
 use crate::{pki, transport::ConnectionClass};
 
@@ -77,7 +77,7 @@ impl Links {
 
     /// At least one address.
     async fn addresses_of(&self, node: NodeId, listed: &str) -> Result<Vec<SocketAddr>, String> {
-        let last_seen = lock(&self.last_seen).get(&node).copied();
+        let last_seen = self.last_seen.lock().get(&node).copied();
         let Some(last_seen) = last_seen else {
             return Ok(resolve(listed).await?.into_iter().take(DIALLED_MAX).collect());
         };
@@ -92,7 +92,7 @@ impl Links {
     }
 
     async fn probe(&self, address: SocketAddr) -> Option<NodeId> {
-        let members: Vec<NodeId> = lock(&self.nodes).keys().copied().collect();
+        let members: Vec<NodeId> = self.nodes.lock().keys().copied().collect();
         let is_linked_there = |node: &&NodeId| self.remote_address(**node) == Some(address);
         if let Some(node) = members.iter().find(is_linked_there) {
             return Some(*node);
@@ -104,7 +104,7 @@ impl Links {
         let _hung_up = timeout(HELLO_TIMEOUT, greet(&connection, &[])).await;
 
         let node = members.into_iter().find(|node| is_certified(&connection, *node))?;
-        lock(&self.last_seen).insert(node, address);
+        self.last_seen.lock().insert(node, address);
         Some(node)
     }
 
@@ -116,7 +116,7 @@ impl Links {
     ) -> Result<Connection, String> {
         let dial =
             |bound: &Bound| bound.endpoint.connect_with(config(bound).clone(), address, name);
-        let dialled = lock(&self.bound).as_ref().map(dial).ok_or("this node's port is closed")?;
+        let dialled = self.bound.lock().as_ref().map(dial).ok_or("this node's port is closed")?;
         let dialled = dialled.map_err(|error| error.to_string())?;
         dialled.await.map_err(|error| reason(&error))
     }

@@ -14,11 +14,12 @@ use std::{
     collections::BTreeMap,
     net::{IpAddr, SocketAddr},
     ops::RangeInclusive,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak},
+    sync::{Arc, OnceLock, Weak},
     time::Duration,
 };
 
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use proto::{id::NodeId, level::Level};
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, ReadExactError, VarInt};
 use tokio::{
@@ -92,10 +93,6 @@ pub struct QuicTransport {
     links: Arc<Links>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl QuicTransport {
     /// Listens on an address and accepts members of the cluster that know one of `levels`.
     ///
@@ -146,7 +143,7 @@ impl QuicTransport {
         let endpoint = Endpoint::server(server, address).map_err(bind)?;
         tokio::spawn(Arc::clone(&self.links).accept(endpoint.clone()));
         let identity = identity.clone();
-        *lock(&self.links.bound) = Some(Bound { endpoint, client, prober, identity });
+        *self.links.bound.lock() = Some(Bound { endpoint, client, prober, identity });
         tokio::spawn(maintain_mesh(Arc::downgrade(&self.links)));
         Ok(())
     }
@@ -159,7 +156,7 @@ impl QuicTransport {
     /// Where it listens, if it does.
     #[must_use]
     pub fn address(&self) -> Option<SocketAddr> {
-        lock(&self.links.bound).as_ref()?.endpoint.local_addr().ok()
+        self.links.bound.lock().as_ref()?.endpoint.local_addr().ok()
     }
 }
 
@@ -169,11 +166,11 @@ async fn maintain_mesh(links: Weak<Links>) {
     loop {
         sleep(MESH_EVERY).await;
         let Some(links) = links.upgrade() else { return };
-        if lock(&links.bound).is_none() {
+        if links.bound.lock().is_none() {
             return;
         }
         let missing: Vec<NodeId> = {
-            let (nodes, up) = (lock(&links.nodes), links.up.borrow());
+            let (nodes, up) = (links.nodes.lock(), links.up.borrow());
             // The smaller id dials; the other one helps if that does not get through.
             nodes
                 .keys()
@@ -219,7 +216,7 @@ impl Links {
                     Err(_) => ("node connection timed out".to_owned(), true),
                 };
                 let now = clock::instant();
-                let tries = lock(&links.refusals).count(now, remote.ip(), &reason, may_pass);
+                let tries = links.refusals.lock().count(now, remote.ip(), &reason, may_pass);
                 if let Some(tries) = tries {
                     tracing::warn!(%remote, reason, tries, "a node link was refused");
                 }
@@ -252,7 +249,7 @@ impl Links {
         if !is_certified(&connection, node) {
             return Err(refuse("its certificate is another node's"));
         }
-        let is_known = self.admits(&lock(&self.nodes), node);
+        let is_known = self.admits(&self.nodes.lock(), node);
         if is_known { Ok(Some((node, lane, connection))) } else { Err(refuse(NOT_A_MEMBER)) }
     }
 
@@ -264,9 +261,9 @@ impl Links {
 
     /// Takes streams of a connection until it ends. The newest connection is the one used.
     async fn serve(self: Arc<Self>, node: NodeId, lane: ConnectionClass, connection: Connection) {
-        lock(&self.connections).insert((node, lane), connection.clone());
+        self.connections.lock().insert((node, lane), connection.clone());
         if lane == ConnectionClass::Main {
-            lock(&self.last_seen).insert(node, canonical(connection.remote_address()));
+            self.last_seen.lock().insert(node, canonical(connection.remote_address()));
             self.count(node, true);
         }
         let (level, mut levels) = (negotiated_level(&connection), self.levels.subscribe());
@@ -293,7 +290,7 @@ impl Links {
 
     /// A connection began or ended.
     fn count(&self, node: NodeId, began: bool) {
-        let mut lives = lock(&self.lives);
+        let mut lives = self.lives.lock();
         let of = lives.of.entry(node).or_default();
         *of = if began { *of + 1 } else { of.saturating_sub(1) };
         let is_up = *of > 0;
@@ -309,7 +306,7 @@ impl Links {
     }
 
     fn alive(&self, key: (NodeId, ConnectionClass)) -> Option<Connection> {
-        let mut connections = lock(&self.connections);
+        let mut connections = self.connections.lock();
         let connection = connections.get(&key)?;
         if connection.close_reason().is_none() {
             return Some(connection.clone());
@@ -326,24 +323,24 @@ impl Links {
         if let Some(connection) = self.alive((node, lane)) {
             return Ok(connection);
         }
-        let dialling = Arc::clone(lock(&self.dialling).entry((node, lane)).or_default());
+        let dialling = Arc::clone(self.dialling.lock().entry((node, lane)).or_default());
         let dialling = dialling.lock().await;
         if let Some(connection) = self.alive((node, lane)) {
             return Ok(connection);
         }
-        let address = lock(&self.nodes).get(&node).cloned();
+        let address = self.nodes.lock().get(&node).cloned();
         let address = address.ok_or(LinkError::UnknownNode(node))?;
         let unreachable = |reason: String| LinkError::Unreachable { node, reason };
-        if let Some(reason) = lock(&self.troubles).fresh(clock::instant(), node) {
+        if let Some(reason) = self.troubles.lock().fresh(clock::instant(), node) {
             return Err(unreachable(reason));
         }
         let dialled = timeout(HELLO_TIMEOUT, self.dial(node, lane, &address)).await;
         let dialled = dialled.unwrap_or_else(|_| Err("no answer".to_owned()));
         let connection = dialled.map_err(|reason| {
-            lock(&self.troubles).note(clock::instant(), node, reason.clone());
+            self.troubles.lock().note(clock::instant(), node, reason.clone());
             unreachable(reason)
         })?;
-        lock(&self.connections).insert((node, lane), connection.clone());
+        self.connections.lock().insert((node, lane), connection.clone());
         drop(dialling);
         tokio::spawn(Arc::clone(self).serve_dialled(node, lane, connection.clone()));
         Ok(connection)
@@ -357,7 +354,7 @@ impl Links {
         connection: Connection,
     ) {
         let began = clock::instant();
-        let was_refused = lock(&self.troubles).is_refused(node);
+        let was_refused = self.troubles.lock().is_refused(node);
         // It would count as a link for a moment each time it is refused again.
         let is_refused = was_refused && timeout(REFUSED_WITHIN, connection.closed()).await.is_ok();
         if !is_refused {
@@ -366,9 +363,9 @@ impl Links {
         let now = clock::instant();
         match connection.close_reason() {
             Some(error @ ConnectionError::ApplicationClosed(_)) if now < began + REFUSED_WITHIN => {
-                lock(&self.troubles).refused(now, node, reason(&error));
+                self.troubles.lock().refused(now, node, reason(&error));
             }
-            Some(_) | None => lock(&self.troubles).clear(node),
+            Some(_) | None => self.troubles.lock().clear(node),
         }
     }
 }
@@ -396,7 +393,7 @@ impl Transport for QuicTransport {
 
     fn set_nodes(&self, nodes: BTreeMap<NodeId, String>) {
         // A removed node is disconnected, but first receives the responses to its requests.
-        lock(&self.links.connections).retain(|(node, _), connection| {
+        self.links.connections.lock().retain(|(node, _), connection| {
             let stays = self.links.admits(&nodes, *node);
             if !stays {
                 let connection = connection.clone();
@@ -407,8 +404,8 @@ impl Transport for QuicTransport {
             }
             stays
         });
-        lock(&self.links.last_seen).retain(|node, _| self.links.admits(&nodes, *node));
-        *lock(&self.links.nodes) = nodes;
+        self.links.last_seen.lock().retain(|node, _| self.links.admits(&nodes, *node));
+        *self.links.nodes.lock() = nodes;
     }
 
     fn require_level(&self, level: Level) {
@@ -419,7 +416,7 @@ impl Transport for QuicTransport {
             }
             *levels = level..=*levels.end();
             // This identity was accepted when the endpoint was made.
-            if let Some(bound) = &mut *lock(&links.bound)
+            if let Some(bound) = &mut *links.bound.lock()
                 && let Ok(Configs { server, client, prober }) = configs(&bound.identity, levels)
             {
                 bound.client = client;
@@ -435,7 +432,7 @@ impl Transport for QuicTransport {
     }
 
     fn last_error(&self, node: NodeId) -> Option<String> {
-        lock(&self.links.troubles).last(node)
+        self.links.troubles.lock().last(node)
     }
 
     fn remote_ip(&self, node: NodeId) -> Option<IpAddr> {
@@ -448,8 +445,8 @@ impl Transport for QuicTransport {
 
     fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            let bound = lock(&self.links.bound).take();
-            lock(&self.links.connections).clear();
+            let bound = self.links.bound.lock().take();
+            self.links.connections.lock().clear();
             if let Some(Bound { endpoint, .. }) = bound {
                 endpoint.close(VarInt::from_u32(0), b"stopping");
                 endpoint.wait_idle().await;

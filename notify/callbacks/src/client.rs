@@ -1,13 +1,9 @@
 //! Signed requests to a back end, and the record of the latest ones.
 
-use std::{
-    collections::VecDeque,
-    error::Error as _,
-    sync::{Mutex, OnceLock, PoisonError},
-    time::Duration,
-};
+use std::{collections::VecDeque, error::Error as _, sync::OnceLock, time::Duration};
 
 use im_core::wire::pb;
+use parking_lot::Mutex;
 use platform_auth::{Keys, Reloadable};
 use platform_log::LogClient;
 use reqwest::{
@@ -133,9 +129,7 @@ impl Client {
 
     /// The latest calls.
     pub(crate) fn calls(&self) -> Vec<pb::CallbackCall> {
-        let all = |calls: &Mutex<VecDeque<_>>| {
-            calls.lock().unwrap_or_else(PoisonError::into_inner).clone()
-        };
+        let all = |calls: &Mutex<VecDeque<_>>| calls.lock().clone();
         [&self.succeeded, &self.failed].into_iter().flat_map(all).collect()
     }
 
@@ -154,7 +148,7 @@ impl Client {
             cause: cause.to_owned(),
             ..call.record
         };
-        let mut calls = calls.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut calls = calls.lock();
         calls.truncate(CALLS_MAX - 1);
         calls.push_front(record.clone());
         record

@@ -1,9 +1,10 @@
 //! Words a push from the rows as they are just before its request.
 
-use std::{sync::Mutex, time::Duration};
+use std::time::Duration;
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use notify_providers::{Action, Alert, Event, Notification, Preview};
+use parking_lot::Mutex;
 use platform_auth::secret::Secret;
 use proto::{
     im::{
@@ -22,7 +23,6 @@ use state_machine::{
 use crate::{
     address,
     config::Policy,
-    lock,
     model::{Candidate, Class, Subject, Topic, UnreadMessage},
     unread::{Badge, UnreadCounts},
 };
@@ -72,7 +72,7 @@ impl Composer<'_> {
             return Err(Obsolete::Removed);
         }
 
-        let badge = self.badge(&candidate.subject, &mut lock(unread));
+        let badge = self.badge(&candidate.subject, &mut unread.lock());
         let push = self.with_badge(candidate, is_silent, closed, badge.count);
         Ok((push.ok_or(Obsolete::Needless)?, badge))
     }

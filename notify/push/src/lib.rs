@@ -37,10 +37,7 @@ mod service;
 mod tests;
 mod unread;
 
-use std::{
-    fmt,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{fmt, sync::Arc};
 
 use im_server::ServiceContext;
 use platform_http::rest::Endpoints;
@@ -98,9 +95,4 @@ impl fmt::Debug for Push {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Push").finish_non_exhaustive()
     }
-}
-
-/// Locks a mutex whose contents are valid after any panic.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -5,12 +5,12 @@
 
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::{Mutex, PoisonError},
     time::Duration,
 };
 
 use aws_lc_rs::digest;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use proto::im::id::ClientKey;
 use tokio::time::Instant;
 
@@ -61,7 +61,7 @@ impl IdempotencyCache {
     /// # Errors
     /// The key was used for another request.
     pub fn find(&self, now: Instant, name: &Name, request: &Name) -> Result<Option<Bytes>, Error> {
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.0.lock();
         kept.forget(now);
         match kept.answers.get(name) {
             None => Ok(None),
@@ -75,7 +75,7 @@ impl IdempotencyCache {
         if answer.len() > ANSWER_BYTES_MAX {
             return;
         }
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.0.lock();
         if kept.answers.insert(name, (request, answer)).is_none() {
             kept.order.push_back((now, name));
         }
@@ -126,7 +126,7 @@ mod tests {
         }
         let first = name(&[&0_usize.to_be_bytes()]);
         assert_eq!(replays.find(now, &first, &first), Ok(None));
-        assert_eq!(replays.0.lock().unwrap().answers.len(), KEPT_MAX);
+        assert_eq!(replays.0.lock().answers.len(), KEPT_MAX);
     }
 
     #[test]

@@ -3,14 +3,15 @@
 use std::{
     any::Any,
     collections::{BTreeMap, VecDeque},
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Weak},
 };
 
+use parking_lot::Mutex;
 use proto::error::{ErrorCode, NodeError};
 use state_machine::{Events, State};
 use tokio::sync::{Notify, oneshot};
 
-use crate::{Outcome, Replica, lock, replica::Versioned};
+use crate::{Outcome, Replica, replica::Versioned};
 
 /// What comes out of the log.
 #[derive(Debug)]
@@ -87,7 +88,7 @@ impl Dispatcher {
 
     /// Dispatches a round of events. It never waits for a consumer, and wakes each once.
     pub fn dispatch(&self, round: impl IntoIterator<Item = LogEvent>) {
-        let mut stream = lock(&self.stream);
+        let mut stream = self.stream.lock();
         let subscribers: Vec<_> = stream.subscribers.iter().filter_map(Weak::upgrade).collect();
         let current = &mut stream.current;
         for event in round {
@@ -108,7 +109,7 @@ impl Dispatcher {
                 }
                 LogEvent::Refused { id, error } => self.complete(id, Err(error), None),
                 LogEvent::Restored => {
-                    current.clone_from(&lock(&self.latest));
+                    current.clone_from(&self.latest.lock());
                     subscribers.iter().for_each(|subscriber| subscriber.gap(&current.state));
                 }
             }
@@ -119,7 +120,7 @@ impl Dispatcher {
 
     /// Ends the commands that have no outcome, because the log has stopped.
     pub fn close(&self) {
-        let mut pending = lock(&self.pending);
+        let mut pending = self.pending.lock();
         let waiters = std::mem::take(&mut pending.waiters);
         pending.release_barriers();
         drop(pending);
@@ -129,12 +130,12 @@ impl Dispatcher {
     }
 
     pub(crate) fn state(&self) -> Arc<State> {
-        Arc::clone(&lock(&self.latest).state)
+        Arc::clone(&self.latest.lock().state)
     }
 
     /// Adds a subscriber, and returns the state before its first event.
     pub(crate) fn subscribe(&self, subscriber: Weak<dyn Subscriber>) -> Arc<State> {
-        let mut stream = lock(&self.stream);
+        let mut stream = self.stream.lock();
         stream.subscribers.retain(|subscriber| subscriber.strong_count() > 0);
         stream.subscribers.push(subscriber);
         Arc::clone(&stream.current.state)
@@ -142,7 +143,7 @@ impl Dispatcher {
 
     /// Registers a waiter, and returns the id to propose under.
     pub(crate) fn register(&self, waiter: Waiter) -> u64 {
-        let mut pending = lock(&self.pending);
+        let mut pending = self.pending.lock();
         let id = pending.next;
         pending.next += 1;
         pending.waiters.insert(id, waiter);
@@ -153,7 +154,7 @@ impl Dispatcher {
     pub(crate) async fn until_settled(&self) {
         let (barrier, released) = oneshot::channel();
         {
-            let mut pending = lock(&self.pending);
+            let mut pending = self.pending.lock();
             let next = pending.next;
             pending.barriers.push_back((next, barrier));
             pending.release_barriers();
@@ -162,7 +163,7 @@ impl Dispatcher {
     }
 
     pub(crate) fn complete(&self, id: u64, completion: Completion, state: Option<&Arc<State>>) {
-        let mut pending = lock(&self.pending);
+        let mut pending = self.pending.lock();
         let waiter = pending.waiters.remove(&id);
         pending.release_barriers();
         drop(pending);

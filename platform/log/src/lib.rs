@@ -45,8 +45,3 @@ pub use self::{
     screening::{CommandSender, Screening},
     subscription::{Submitter, Subscription, Update},
 };
-
-/// Locks a mutex whose contents are valid after any panic.
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
-}

@@ -3,13 +3,14 @@
 use std::{
     collections::BTreeSet,
     sync::{
-        Arc, Mutex,
+        Arc,
         atomic::{AtomicBool, AtomicU16, Ordering},
     },
 };
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
@@ -18,7 +19,7 @@ use proto::{
     time::LogTime,
 };
 
-use crate::{Dispatcher, Log, LogClient, LogEvent, Replica, lock, timers::TICK};
+use crate::{Dispatcher, Log, LogClient, LogEvent, Replica, timers::TICK};
 
 /// A log that is neither replicated nor durable, for node-local work and for tests.
 pub struct MemoryLog {
@@ -68,7 +69,7 @@ impl MemoryLog {
 impl Log for MemoryLog {
     fn propose(&self, id: u64, command: Bytes) -> Result<(), NodeError> {
         self.check_leader()?;
-        let (replica, rows, at) = &mut *lock(&self.applied);
+        let (replica, rows, at) = &mut *self.applied.lock();
         *at = self.now().max(*at);
         let mut batch = Batch::new();
         let outcome = replica.apply(rows, *at, self.level(), &command, &mut batch);
@@ -79,7 +80,7 @@ impl Log for MemoryLog {
     }
 
     fn view(&self, look: &mut dyn FnMut(&dyn View)) -> Result<(), NodeError> {
-        look(&lock(&self.applied).1);
+        look(&self.applied.lock().1);
         Ok(())
     }
 

@@ -1,15 +1,14 @@
 //! The state machine as the apply thread runs it.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use proto::{
     level::Level,
     store::{Batch, View},
     time::LogTime,
 };
 use state_machine::{Applied, Machine, RestoreError, State, Unreadable};
-
-use crate::lock;
 
 /// A snapshot of the state, numbered so that readers never step back.
 #[derive(Clone, Debug, Default)]
@@ -66,6 +65,6 @@ impl Replica {
     fn publish(&mut self) {
         self.version += 1;
         let state = Arc::clone(self.machine.state());
-        *lock(&self.latest) = Versioned { version: self.version, state };
+        *self.latest.lock() = Versioned { version: self.version, state };
     }
 }

@@ -1,12 +1,8 @@
 //! Subscriptions: the events of a domain in log order, each with the state after it.
 
-use std::{
-    any::Any,
-    collections::VecDeque,
-    convert::Infallible,
-    sync::{Arc, Mutex},
-};
+use std::{any::Any, collections::VecDeque, convert::Infallible, sync::Arc};
 
+use parking_lot::Mutex;
 use state_machine::{Domain, State};
 use tokio::sync::Notify;
 
@@ -14,7 +10,6 @@ use crate::{
     CommandSender, LogClient, SubmitError, Submitted,
     client::{finish, proposal_span},
     dispatch::{Subscriber, Waiter},
-    lock,
     screening::{HeldCommand, SenderQueues, is_rejection},
 };
 
@@ -83,7 +78,7 @@ impl<D: Domain, T: Send + 'static> Subscription<D, T> {
 
     /// The next update, if one is ready.
     pub fn try_next(&mut self) -> Option<Update<D, T>> {
-        let (update, state) = lock(&self.submitter.queue.items).pop_front()?;
+        let (update, state) = self.submitter.queue.items.lock().pop_front()?;
         if let Some(state) = state {
             self.state = state;
         }
@@ -136,7 +131,7 @@ impl<D: Domain, T: Send + 'static> Submitter<D, T> {
             if let (Some(sender), Err(SubmitError::Rejected(_))) = (sender, &submitted) {
                 queue.senders.note_rejection(sender);
             }
-            lock(&queue.items).push_back((Update::Done(context, submitted), state.cloned()));
+            queue.items.lock().push_back((Update::Done(context, submitted), state.cloned()));
             // An applied command is part of a round, at whose end the consumer is woken.
             if state.is_none() {
                 queue.filled.notify_one();
@@ -159,7 +154,7 @@ impl<D: Domain, T: Send> Subscriber for Queue<D, T> {
     fn push(&self, events: &mut dyn Any, is_last: bool, is_local: bool, state: &Arc<State>) {
         let Some(events) = events.downcast_mut::<Vec<D::Event>>() else { return };
         let events = if is_last { std::mem::take(events) } else { events.clone() };
-        let mut items = lock(&self.items);
+        let mut items = self.items.lock();
         let update = if items.len() < BACKLOG_MAX {
             Update::Events { events, is_local }
         } else {
@@ -171,11 +166,11 @@ impl<D: Domain, T: Send> Subscriber for Queue<D, T> {
     }
 
     fn gap(&self, state: &Arc<State>) {
-        lock(&self.items).push_back((Update::Gap, Some(Arc::clone(state))));
+        self.items.lock().push_back((Update::Gap, Some(Arc::clone(state))));
     }
 
     fn wake(&self) {
-        if !lock(&self.items).is_empty() {
+        if !self.items.lock().is_empty() {
             self.filled.notify_one();
         }
     }

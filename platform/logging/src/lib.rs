@@ -14,11 +14,12 @@ use std::{
     collections::BTreeMap,
     io::{IsTerminal as _, Write as _},
     panic::PanicHookInfo,
-    sync::{Mutex, OnceLock, PoisonError},
+    sync::OnceLock,
     time::{Duration, Instant},
 };
 
 use metrics::counter;
+use parking_lot::Mutex;
 use tracing::{Event, Level, Metadata, Subscriber, field::Field};
 use tracing_subscriber::{
     EnvFilter, Layer, Registry,
@@ -107,7 +108,7 @@ impl Throttle {
     fn lets_pass(&self, metadata: &Metadata<'_>, callsite: Callsite, now: Instant) -> bool {
         let is_consensus = metadata.target().starts_with(CONSENSUS);
         let most = if is_consensus { CONSENSUS_LINES_MAX } else { LINES_MAX };
-        let mut callsites = self.callsites.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut callsites = self.callsites.lock();
         let (began, lines) = callsites.entry(callsite).or_insert((now, 0));
         if now.saturating_duration_since(*began) >= WINDOW {
             (*began, *lines) = (now, 0);
@@ -146,11 +147,9 @@ fn is_refusal(event: &Event<'_>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::{
-        io,
-        sync::{Arc, Mutex},
-    };
+    use std::{io, sync::Arc};
 
+    use parking_lot::Mutex;
     use tracing::subscriber::with_default;
     use tracing_subscriber::{Registry, layer::SubscriberExt as _};
 
@@ -169,7 +168,7 @@ mod tests {
 
     impl io::Write for Lines {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-            self.0.lock().unwrap().extend(bytes);
+            self.0.lock().extend(bytes);
             Ok(bytes.len())
         }
 
@@ -188,7 +187,7 @@ mod tests {
         let format = format::lines(is_json, false, move || out.clone());
         let subscriber = Registry::default().with(filter(level).unwrap()).with(format);
         with_default(subscriber.with(Throttle::default()), say);
-        let bytes = lines.0.lock().unwrap().clone();
+        let bytes = lines.0.lock().clone();
         String::from_utf8(bytes).unwrap()
     }
 

@@ -2,11 +2,9 @@
 //!
 //! The control loop updates it and never blocks.
 
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeSet, sync::Arc};
 
+use parking_lot::{Mutex, MutexGuard};
 use proto::{
     id::{Identity, RoomName},
     im::LiveChatId,
@@ -41,7 +39,7 @@ struct State {
 
 impl OpenRooms {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.state.lock()
     }
 
     /// A call was opened.

@@ -3,12 +3,14 @@
 use std::{
     collections::VecDeque,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicBool, Ordering::SeqCst},
-        mpsc::{self, SyncSender, TryRecvError, TrySendError, sync_channel},
+        mpsc,
+        mpsc::{SyncSender, TryRecvError, TrySendError, sync_channel},
     },
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use proto::media::Delivery;
 
 use crate::api::Command;
@@ -102,7 +104,7 @@ impl Receiver {
 
 impl Overflow {
     fn messages(&self) -> MutexGuard<'_, VecDeque<Command>> {
-        self.messages.lock().unwrap_or_else(PoisonError::into_inner)
+        self.messages.lock()
     }
 }
 

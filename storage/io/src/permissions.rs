@@ -4,13 +4,14 @@
 //! and holds in libraries and child processes too.
 
 use std::{
-    fs::{self, Permissions},
+    fs,
+    fs::Permissions,
     io,
     os::unix::fs::{MetadataExt as _, PermissionsExt as _},
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
 };
 
+use parking_lot::Mutex;
 use rustix::{
     fs::Mode,
     process::{geteuid, umask},
@@ -24,7 +25,7 @@ static INHERITED_UMASK: Mutex<Option<Mode>> = Mutex::new(None);
 
 /// Makes all that this process and its children create from now on private to its owner.
 pub fn restrict_umask() {
-    let mut inherited = INHERITED_UMASK.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut inherited = INHERITED_UMASK.lock();
     inherited.get_or_insert_with(|| umask(NOT_OWNER));
 }
 
@@ -36,7 +37,7 @@ pub fn restrict_umask() {
 /// that [`close_folder`] has closed.
 pub fn with_inherited_umask<T>(create: impl FnOnce() -> T) -> T {
     // Held to the end, so that no other export takes the inherited umask for the program's own.
-    let guard = INHERITED_UMASK.lock().unwrap_or_else(PoisonError::into_inner);
+    let guard = INHERITED_UMASK.lock();
     let Some(inherited) = *guard else { return create() };
 
     let own = umask(inherited);

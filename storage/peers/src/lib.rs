@@ -8,14 +8,12 @@
 //! requests with a body.
 
 mod client;
-mod lock;
 mod server;
 pub mod upload;
 mod wire;
 
 pub use self::{
     client::{Peers, others},
-    lock::lock,
     server::{Exchange, serve},
     wire::{Pieces, RETRY_AFTER, passing},
 };

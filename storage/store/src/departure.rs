@@ -7,12 +7,12 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use proto::{error::NodeError, id::NodeId, level::Level};
-use storage_peers::lock;
 use tokio::{
     sync::watch,
     time::{Instant, timeout},
@@ -68,7 +68,7 @@ pub enum HandOver {
 
 impl Departures {
     pub(crate) fn leaving(&self) -> BTreeSet<NodeId> {
-        let mut notices = lock(&self.notices);
+        let mut notices = self.notices.lock();
         notices.retain(|_, until| *until > Instant::now());
         notices.keys().copied().collect()
     }
@@ -203,7 +203,7 @@ impl Store {
     pub(crate) fn on_leaving(&self, node: NodeId) {
         let departures = &self.0.node.departures;
         let is_new = !departures.leaving().contains(&node);
-        lock(&departures.notices).insert(node, Instant::now() + NOTICE_FOR);
+        departures.notices.lock().insert(node, Instant::now() + NOTICE_FOR);
 
         // The remaining copies must be there before the leaving ones are given up.
         if is_new {

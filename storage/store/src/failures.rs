@@ -1,14 +1,15 @@
 //! Recent failures of this node's store, for operators, and its counters.
 
-use std::{collections::VecDeque, fmt::Display, io, sync::Mutex};
+use std::{collections::VecDeque, fmt::Display, io};
 
+use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 use state_machine::objects::{Collection, ObjectId};
-use storage_peers::{RETRY_AFTER, lock};
+use storage_peers::RETRY_AFTER;
 
 /// Failures that a node remembers of each collection.
 const FAILURES_MAX: usize = 100;
@@ -61,7 +62,7 @@ impl Failures {
             count_copy_failures(object.collection(), 1);
         }
 
-        let mut latest = lock(&self.0);
+        let mut latest = self.0.lock();
         if latest.len() == FAILURES_MAX {
             latest.pop_front();
         }
@@ -69,7 +70,7 @@ impl Failures {
     }
 
     pub(crate) fn latest(&self) -> Vec<Failure> {
-        lock(&self.0).iter().cloned().collect()
+        self.0.lock().iter().cloned().collect()
     }
 }
 

@@ -2,9 +2,10 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Weak},
 };
 
+use parking_lot::Mutex;
 use state_machine::objects::ObjectId;
 use storage_peers::lock;
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
@@ -16,7 +17,7 @@ pub(crate) struct ObjectLocks(Mutex<BTreeMap<ObjectId, Weak<AsyncMutex<()>>>>);
 impl ObjectLocks {
     pub(crate) async fn lock(&self, id: &ObjectId) -> OwnedMutexGuard<()> {
         let mutex = {
-            let mut locks = lock(&self.0);
+            let mut locks = self.0.lock();
             locks.retain(|_, mutex| mutex.strong_count() > 0);
 
             let mutex = locks.get(id).and_then(Weak::upgrade).unwrap_or_default();

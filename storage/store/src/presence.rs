@@ -1,10 +1,10 @@
 //! For how long other nodes have been out of reach.
 
-use std::{collections::BTreeMap, sync::Mutex, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
 use mesh::Mesh;
+use parking_lot::Mutex;
 use proto::id::NodeId;
-use storage_peers::lock;
 use tokio::time::Instant;
 
 /// This node's view. A node that it has never seen is absent since this one started.
@@ -25,7 +25,7 @@ impl Presence {
         peers.mark_changed();
         while peers.changed().await.is_ok() {
             let linked = peers.borrow_and_update();
-            let mut left_at = lock(&self.left_at);
+            let mut left_at = self.left_at.lock();
             for left_at in left_at.values_mut() {
                 left_at.get_or_insert_with(Instant::now);
             }
@@ -35,7 +35,7 @@ impl Presence {
 
     /// Zero while another node is linked.
     pub(crate) fn absence(&self, node: NodeId) -> Duration {
-        let left_at = lock(&self.left_at).get(&node).copied().unwrap_or(Some(self.started_at));
+        let left_at = self.left_at.lock().get(&node).copied().unwrap_or(Some(self.started_at));
         left_at.map_or(Duration::ZERO, |left_at| left_at.elapsed())
     }
 }

@@ -5,15 +5,15 @@ use std::{
     os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use proto::error::{ErrorCode, NodeError, Retry};
 use storage_io::disk;
-use storage_peers::lock;
 
 use crate::failures::count_refusal;
 
@@ -65,7 +65,7 @@ impl Space {
 
     /// The bytes that may still be written.
     pub(crate) fn room(&self) -> u64 {
-        self.free().saturating_sub(self.reserve_bytes()).saturating_sub(*lock(&self.promised))
+        self.free().saturating_sub(self.reserve_bytes()).saturating_sub(*self.promised.lock())
     }
 
     pub(crate) fn reserve(&self, bytes: u64) -> Result<Reservation, NodeError> {
@@ -78,7 +78,7 @@ impl Space {
     }
 
     fn reserve_of(&self, free: u64, bytes: u64) -> Result<Reservation, NodeError> {
-        let mut promised = lock(&self.promised);
+        let mut promised = self.promised.lock();
         let left = free.checked_sub(self.reserve_bytes().saturating_add(*promised));
         if left.is_none_or(|left| left < bytes) {
             let message = format!(
@@ -100,7 +100,7 @@ impl Reservation {
     pub fn spend(&mut self, bytes: u64) {
         let bytes = bytes.min(self.bytes);
         self.bytes -= bytes;
-        *lock(&self.promised) -= bytes;
+        *self.promised.lock() -= bytes;
     }
 
     /// The room that it still holds.

@@ -5,12 +5,13 @@ use std::{
     path::Path,
     process::Command,
     sync::{
-        Arc, Mutex,
+        Arc,
         mpsc::{Receiver, sync_channel},
     },
 };
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use proptest::prelude::*;
 use tempfile::TempDir;
 
@@ -330,14 +331,14 @@ fn callbacks_come_in_the_order_of_the_requests_and_share_syncs() {
             let order = Arc::clone(&order);
             let done: DurableCallback = Box::new(move |outcome| {
                 outcome.unwrap();
-                order.lock().unwrap().push(index);
+                order.lock().push(index);
             });
             log.append(vec![entry(1, index, 100)], done).await.unwrap();
         }
         log.save_vote(Vote { term: 1, node: 1, committed: true }, last).await.unwrap();
     });
     outcome.recv().unwrap().unwrap();
-    assert_eq!(*order.lock().unwrap(), (0..500).collect::<Vec<u64>>());
+    assert_eq!(*order.lock(), (0..500).collect::<Vec<u64>>());
     let metrics = log.stats();
     assert_eq!(metrics.entries, 500);
     assert!(metrics.syncs < 400, "{metrics:?}");

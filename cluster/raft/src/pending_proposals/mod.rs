@@ -8,12 +8,10 @@ mod latency;
 #[cfg(test)]
 mod tests;
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Notify, Semaphore},
@@ -83,7 +81,7 @@ impl PendingProposals {
     }
 
     fn get(&self) -> MutexGuard<'_, BTreeMap<u64, Proposal>> {
-        self.proposals.lock().unwrap_or_else(PoisonError::into_inner)
+        self.proposals.lock()
     }
 
     pub(crate) fn insert(&self, number: u64, proposal: Proposal) {

@@ -2,12 +2,14 @@
 
 use std::{
     fs::File,
-    io::{self, BufReader},
+    io,
+    io::BufReader,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
-    thread::{self, JoinHandle},
+    thread,
+    thread::JoinHandle,
 };
 
 use futures_util::{FutureExt, Stream, StreamExt};
@@ -16,6 +18,7 @@ use openraft::{
     storage::{EntryResponder, RaftStateMachine},
     vote::leader_id_adv::LeaderId,
 };
+use parking_lot::{Mutex, MutexGuard};
 use proto::{
     id::NodeId,
     level::Level,
@@ -119,7 +122,7 @@ struct Position {
 
 impl Position {
     fn get(&self) -> MutexGuard<'_, Header> {
-        self.header.lock().unwrap_or_else(PoisonError::into_inner)
+        self.header.lock()
     }
 }
 

@@ -5,10 +5,12 @@ use std::{
     collections::HashMap,
     hash::{BuildHasher, BuildHasherDefault, Hasher, RandomState},
     sync::{
-        LazyLock, Mutex, MutexGuard, PoisonError,
+        LazyLock,
         atomic::{AtomicBool, Ordering},
     },
 };
+
+use parking_lot::{Mutex, MutexGuard};
 
 const SHARDS: usize = 16;
 /// Larger values are not worth their place.
@@ -179,14 +181,14 @@ impl Cache {
 
     pub(super) fn clear(&self) {
         for shard in &self.shards {
-            *shard.lock().unwrap_or_else(PoisonError::into_inner) = Shard::default();
+            *shard.lock() = Shard::default();
         }
     }
 
     fn shard(&self, key: Key<'_>) -> Option<MutexGuard<'_, Shard>> {
         // Maps go by the lowest and the highest bits.
         let shard = usize::try_from((key.hash >> 32) % SHARDS as u64).ok()?;
-        Some(self.shards.get(shard)?.lock().unwrap_or_else(PoisonError::into_inner))
+        Some(self.shards.get(shard)?.lock())
     }
 }
 
@@ -226,7 +228,7 @@ mod tests {
             assert_eq!(cache.get(key), Some(None));
         }
         for shard in &cache.shards {
-            let shard = shard.lock().unwrap();
+            let shard = shard.lock();
             for generation in [&shard.young, &shard.old] {
                 let held: usize =
                     generation.values().map(|row| row.bytes.capacity() + ROW_OVERHEAD).sum();

@@ -3,7 +3,7 @@
 use std::{
     fs,
     io::{Read, Write},
-    sync::{Arc, PoisonError, atomic::Ordering},
+    sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
@@ -58,8 +58,7 @@ impl Store {
         into: W,
         header: impl FnOnce(&dyn View) -> H,
     ) -> Result<(W, H), StoreError> {
-        let rows =
-            Arc::clone(&self.inner.tables.read().unwrap_or_else(PoisonError::into_inner).rows);
+        let rows = Arc::clone(&self.inner.tables.read().rows);
         let header = caught(|| header(&RowsView(&*rows)))?;
         let level = caught(|| LevelRow::read(&RowsView(&*rows)))?.level;
         let mut writer = FrameWriter::begin(into, level, &header)?;
@@ -113,7 +112,7 @@ impl Store {
         if let Some(dir) = &disk.dir {
             set_current(dir, next)?;
         }
-        let mut tables = self.inner.tables.write().unwrap_or_else(PoisonError::into_inner);
+        let mut tables = self.inner.tables.write();
         self.inner.cache.clear();
         *tables = Memtables::new(rows);
         drop(tables);

@@ -1,10 +1,8 @@
 //! Flush scheduling: triggers, and pacing of a flush over time.
 
-use std::{
-    sync::{Condvar, Mutex, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
+use parking_lot::{Condvar, Mutex};
 use tokio::time::Instant;
 
 use crate::clock;
@@ -51,7 +49,6 @@ impl<'a> FlushPauses<'a> {
         }
         let (pace, changed) = self.pace;
         let goes_on = |pace: &mut FlushState| !pace.stop && !pace.is_full && pace.hurried_by == 0;
-        let pace = pace.lock().unwrap_or_else(PoisonError::into_inner);
-        let _waited = changed.wait_timeout_while(pace, wait, goes_on);
+        changed.wait_while_for(&mut pace.lock(), goes_on, wait);
     }
 }

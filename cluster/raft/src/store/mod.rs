@@ -25,13 +25,15 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     path::{Path, PathBuf},
     sync::{
-        Arc, Condvar, Mutex, MutexGuard, PoisonError, RwLock,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
-    thread::{self, JoinHandle},
+    thread,
+    thread::JoinHandle,
     time::Duration,
 };
 
+use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use proto::store::{Batch, View, space};
 
 pub(crate) use self::memtable::WriteBatch;
@@ -147,10 +149,6 @@ pub(crate) struct Flusher {
     thread: JoinHandle<()>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Store {
     /// A store that keeps nothing.
     #[must_use]
@@ -228,7 +226,7 @@ impl Store {
 
     fn look<T>(&self, look: impl FnOnce(MemtablesView<'_>) -> T) -> Result<T, StoreError> {
         self.check()?;
-        let tables = self.inner.tables.read().unwrap_or_else(PoisonError::into_inner);
+        let tables = self.inner.tables.read();
         // Again with the tables in hand: those of a store that was closed meanwhile are empty.
         self.check()?;
         let view = MemtablesView { tables: &tables, cache: &self.inner.cache };
@@ -256,7 +254,7 @@ impl Store {
         &self,
         work: impl FnOnce(&mut WriteBatch<'_>) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
-        let spare = std::mem::take(&mut *lock(&self.inner.spare));
+        let spare = std::mem::take(&mut *self.inner.spare.lock());
         let (mut changes, done) = self.look(|view| {
             let mut draft = WriteBatch::new(view, spare);
             let done = work(&mut draft);
@@ -265,20 +263,20 @@ impl Store {
         let done = done?;
         self.merge(&changes)?;
         changes.clear();
-        *lock(&self.inner.spare) = changes;
+        *self.inner.spare.lock() = changes;
         Ok(done)
     }
 
     /// Waits when far more was applied than the disk has taken.
     fn merge(&self, changes: &Memtable) -> Result<(), StoreError> {
         let bytes = {
-            let mut tables = self.inner.tables.write().unwrap_or_else(PoisonError::into_inner);
+            let mut tables = self.inner.tables.write();
             tables.merge(changes, &self.inner.cache)
         };
         if bytes < self.inner.options.table_bytes {
             return self.check();
         }
-        let mut pace = lock(&self.inner.pace);
+        let mut pace = self.inner.pace.lock();
         let is_full = bytes >= self.inner.options.table_bytes_max / 2;
         if !pace.wanted || pace.is_full != is_full {
             pace.wanted = true;
@@ -287,7 +285,7 @@ impl Store {
         }
         let flushes = pace.flushes;
         while bytes >= self.inner.options.table_bytes_max && pace.flushes == flushes && !pace.stop {
-            pace = self.inner.paced.wait(pace).unwrap_or_else(PoisonError::into_inner);
+            self.inner.paced.wait(&mut pace);
         }
         drop(pace);
         self.check()
@@ -309,24 +307,24 @@ impl Store {
     /// The disk, of which a flush in the background lets go as soon as it can.
     fn disk(&self) -> MutexGuard<'_, Disk> {
         let hurry = |by: fn(usize) -> usize| {
-            let mut pace = lock(&self.inner.pace);
+            let mut pace = self.inner.pace.lock();
             pace.hurried_by = by(pace.hurried_by);
             self.inner.paced.notify_all();
         };
         hurry(|count| count.saturating_add(1));
-        let disk = lock(&self.inner.disk);
+        let disk = self.inner.disk.lock();
         hurry(|count| count.saturating_sub(1));
         disk
     }
 
     /// Flushes and spreads the work over some time.
     fn flush_over(&self, time: Duration) -> Result<(), StoreError> {
-        let disk = if time.is_zero() { self.disk() } else { lock(&self.inner.disk) };
+        let disk = if time.is_zero() { self.disk() } else { self.inner.disk.lock() };
         let outcome = self.flush_held(&disk, time);
         if outcome.is_err() {
             self.inner.failed.store(true, Ordering::Release);
         }
-        let mut pace = lock(&self.inner.pace);
+        let mut pace = self.inner.pace.lock();
         pace.flushes = pace.flushes.saturating_add(1);
         pace.is_full = false;
         pace.stop |= outcome.is_err();
@@ -338,7 +336,7 @@ impl Store {
     fn flush_held(&self, disk: &Disk, time: Duration) -> Result<(), StoreError> {
         self.check()?;
         let (frozen, rows) = {
-            let mut tables = self.inner.tables.write().unwrap_or_else(PoisonError::into_inner);
+            let mut tables = self.inner.tables.write();
             let Some(frozen) = tables.freeze() else { return Ok(()) };
             (frozen, Arc::clone(&tables.rows))
         };
@@ -365,7 +363,7 @@ impl Store {
         if let Some(redo) = &redo {
             fs::remove_file(redo)?;
         }
-        self.inner.tables.write().unwrap_or_else(PoisonError::into_inner).thaw();
+        self.inner.tables.write().thaw();
         for piece in Arc::into_inner(frozen).into_iter().flat_map(Memtable::into_pieces) {
             drop(piece);
             breaks.take();
@@ -375,13 +373,9 @@ impl Store {
 
     fn flush_until_stopped(&self) -> Result<(), StoreError> {
         loop {
-            let pace = lock(&self.inner.pace);
+            let mut pace = self.inner.pace.lock();
             let wait = self.inner.options.flush_after;
-            let (mut pace, _) = self
-                .inner
-                .paced
-                .wait_timeout_while(pace, wait, |pace| !pace.wanted && !pace.stop)
-                .unwrap_or_else(PoisonError::into_inner);
+            self.inner.paced.wait_while_for(&mut pace, |pace| !pace.wanted && !pace.stop, wait);
             pace.wanted = false;
             let stop = pace.stop;
             drop(pace);
@@ -395,13 +389,13 @@ impl Store {
     /// Bytes in memory that the disk does not have.
     #[must_use]
     pub fn table_bytes(&self) -> usize {
-        self.inner.tables.read().unwrap_or_else(PoisonError::into_inner).bytes()
+        self.inner.tables.read().bytes()
     }
 
     /// Bytes on disk.
     #[must_use]
     pub fn disk_bytes(&self) -> u64 {
-        let tables = self.inner.tables.read().unwrap_or_else(PoisonError::into_inner);
+        let tables = self.inner.tables.read();
         tables.rows.disk_bytes()
     }
 
@@ -409,14 +403,13 @@ impl Store {
     pub(crate) fn close(&self) {
         self.inner.failed.store(true, Ordering::Release);
         let nothing: Arc<dyn Rows> = Arc::new(MemoryRows::default());
-        *self.inner.tables.write().unwrap_or_else(PoisonError::into_inner) =
-            Memtables::new(nothing);
+        *self.inner.tables.write() = Memtables::new(nothing);
     }
 
     /// Notes that the rows must be rebuilt at the next start.
     fn suspect(&self) {
         self.inner.failed.store(true, Ordering::Release);
-        if let Some(dir) = &lock(&self.inner.disk).dir
+        if let Some(dir) = &self.inner.disk.lock().dir
             && let Err(error) = write_durably(&dir.join("SUSPECT"), &[])
         {
             tracing::error!(%error, "the damaged store could not be marked");
@@ -427,7 +420,7 @@ impl Store {
 impl Flusher {
     /// Flushes what is left and ends the thread.
     pub(crate) fn stop(self) {
-        lock(&self.store.inner.pace).stop = true;
+        self.store.inner.pace.lock().stop = true;
         self.store.inner.paced.notify_all();
         let _panicked = self.thread.join();
     }

@@ -5,15 +5,18 @@ mod readiness;
 
 use std::{
     collections::BTreeMap,
-    fs::{self, File},
-    io::{self, BufWriter, IntoInnerError},
+    fs,
+    fs::File,
+    io,
+    io::{BufWriter, IntoInnerError},
     path::Path,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
 use futures_util::future::join_all;
 use mesh::{Mesh, Peers};
+use parking_lot::Mutex;
 use proto::{id::NodeId, level::Level};
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
@@ -54,10 +57,6 @@ pub(crate) struct Upgrader {
     clock: Arc<ClusterClock>,
     readiness: Mutex<Readiness>,
     backup_error: Mutex<Option<String>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Upgrader {
@@ -104,7 +103,7 @@ impl Upgrader {
     pub(crate) async fn poll(&self) -> BTreeMap<NodeId, Hello> {
         let (before, rpc) = (self.links(), self.mesh.rpc());
         let answers = join_all(before.keys().map(|node| hello::ask(&rpc, *node))).await;
-        let mut readiness = lock(&self.readiness);
+        let mut readiness = self.readiness.lock();
         let after = self.links();
         let hellos: BTreeMap<NodeId, Hello> = before
             .into_iter()
@@ -120,13 +119,15 @@ impl Upgrader {
     }
 
     fn next(&self, wait: Duration) -> Result<Level, Obstacle> {
-        lock(&self.readiness).next(clock::instant(), self.local.get(), wait)
+        self.readiness.lock().next(clock::instant(), self.local.get(), wait)
     }
 
     /// What the next level waits for, as of the last poll.
     pub(crate) fn obstacle(&self) -> String {
         match self.next(self.local.options.raise_after) {
-            Ok(to) => lock(&self.backup_error)
+            Ok(to) => self
+                .backup_error
+                .lock()
                 .clone()
                 .unwrap_or_else(|| format!("level {to} is due and waits for the leader")),
             Err(obstacle) => obstacle.to_string(),
@@ -147,7 +148,7 @@ impl Upgrader {
             {
                 tracing::debug!(%error, "the feature level was not raised");
             }
-            let has_failed = lock(&self.backup_error).is_some();
+            let has_failed = self.backup_error.lock().is_some();
             sleep(if has_failed { BACKUP_AGAIN_AFTER } else { POLL_EVERY }).await;
         }
     }
@@ -207,7 +208,7 @@ impl Upgrader {
             tracing::warn!(error, "the feature level stays: its backup failed");
             format!("the backup before level {to} failed: {error}")
         });
-        *lock(&self.backup_error) = kept.clone().err();
+        *self.backup_error.lock() = kept.clone().err();
         kept.map_err(ChangeError::Refused)
     }
 }

@@ -1,10 +1,8 @@
 //! Idempotency of `SendData`: deduplication by recent nonces, so that a back end can retry safely.
 
-use std::{
-    collections::{BTreeSet, VecDeque},
-    sync::{Mutex, PoisonError},
-};
+use std::collections::{BTreeSet, VecDeque};
 
+use parking_lot::Mutex;
 use proto::id::RoomName;
 
 /// Length of a nonce that is looked at, in bytes; others are not remembered.
@@ -31,7 +29,7 @@ impl RecentNonces {
     pub(super) fn claim(&self, room: &RoomName, nonce: &[u8]) -> bool {
         let Ok(nonce) = <[u8; NONCE_BYTES]>::try_from(nonce) else { return true };
         let key = (room.clone(), nonce);
-        let mut window = self.window.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut window = self.window.lock();
         if !window.seen.insert(key.clone()) {
             return false;
         }
@@ -49,7 +47,7 @@ impl RecentNonces {
     pub(super) fn release(&self, room: &RoomName, nonce: &[u8]) {
         let Ok(nonce) = <[u8; NONCE_BYTES]>::try_from(nonce) else { return };
         let key = (room.clone(), nonce);
-        let mut window = self.window.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut window = self.window.lock();
         if window.seen.remove(&key) {
             window.order.retain(|other| *other != key);
         }

@@ -1,8 +1,9 @@
 //! Tests of viewer chat tokens and invitations.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use platform_auth::{Claims, Token, VideoGrant};
 use platform_http::Error;
 use platform_log::LogClient;
@@ -31,7 +32,7 @@ impl Origin for FakeOrigin {
 
     fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
         let StreamClient { query, referer, address } = watcher;
-        self.0.lock().unwrap().push(format!("{stream} {referer:?} {address}"));
+        self.0.lock().push(format!("{stream} {referer:?} {address}"));
         *query == "word=friend"
     }
 
@@ -115,7 +116,7 @@ async fn whoever_may_watch_gets_a_pass_for_the_rooms_chat_and_nothing_else() {
     };
     let (status, refused) = ask("", String::new()).await;
     assert_eq!((status, &refused["name"]), (403, &json!("StreamDenied")));
-    assert_eq!(api.endpoint.0.lock().unwrap()[0], "show Some(\"https://a.example/\") 127.0.0.1");
+    assert_eq!(api.endpoint.0.lock()[0], "show Some(\"https://a.example/\") 127.0.0.1");
     let (status, pass) = ask("?word=friend", String::new()).await;
     assert_eq!((status, &pass["room"]), (200, &json!("hall")), "{pass}");
 

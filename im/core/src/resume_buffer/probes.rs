@@ -1,13 +1,11 @@
 //! Probes of a session: whether its client answers a ping now.
 
 use std::{
-    sync::{
-        Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::{AtomicBool, Ordering},
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
 /// The probes that wait for a session's next pong.
@@ -43,6 +41,6 @@ impl Probes {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<oneshot::Sender<Duration>>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock()
     }
 }

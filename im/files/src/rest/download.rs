@@ -16,7 +16,6 @@ use proto::error::ErrorCode;
 use state_machine::files::{File, Stage, Variant};
 use storage_formats::MediaType;
 use storage_io::RangeRequest;
-use storage_peers::lock;
 use storage_store::FilesRequest;
 
 use super::Api;
@@ -89,7 +88,7 @@ async fn source(api: &Api, file: &File, variant: Variant, uri: &Uri) -> Option<S
         Stage::Stored(stored) => (stored.part(variant)?.clone(), stored.nodes.clone()),
         Stage::Uploading(_) if !uri.path().ends_with(&api.review_name(file.id)) => return None,
         Stage::Uploading(upload) if upload.node == api.node => {
-            (lock(&api.in_review).get(&file.id)?.clone(), vec![upload.node])
+            (api.in_review.lock().get(&file.id)?.clone(), vec![upload.node])
         }
         Stage::Uploading(upload) => {
             let request = FilesRequest::InReview { file: file.id };

@@ -4,11 +4,12 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicUsize, Ordering},
     },
 };
 
+use parking_lot::Mutex;
 use proto::im::{Action, Actor, Command, ConversationId, UserId};
 use tokio::sync::oneshot;
 
@@ -85,7 +86,7 @@ impl Order {
         &self,
         visit: impl FnOnce(&mut BTreeMap<Lane, oneshot::Receiver<()>>) -> T,
     ) -> T {
-        visit(&mut self.0.tails.lock().unwrap_or_else(PoisonError::into_inner))
+        visit(&mut self.0.tails.lock())
     }
 }
 

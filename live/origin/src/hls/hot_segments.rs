@@ -1,13 +1,9 @@
 //! Hot HLS segments as in-memory files, which the kernel sends to any number of viewers zero-copy.
 
-use std::{
-    collections::VecDeque,
-    fs::File,
-    io::{self, Write as _},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::VecDeque, fs::File, io, io::Write as _, sync::Arc};
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use rustix::fs::{MemfdFlags, memfd_create};
 
 /// Files of one stream that are remembered, those last asked for. Each that becomes one takes a
@@ -68,7 +64,7 @@ impl HotSegments {
     }
 
     fn locked(&self) -> MutexGuard<'_, VecDeque<SegmentDemand>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -16,13 +16,14 @@ use std::{
     collections::BTreeMap,
     fmt,
     fs::File,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak, atomic::AtomicUsize},
+    sync::{Arc, OnceLock, Weak, atomic::AtomicUsize},
     time::Duration,
 };
 
 use axum::http::{Request, Response};
 use bytes::Bytes;
 use live_core::hls::Settings;
+use parking_lot::{Mutex, MutexGuard};
 use proto::id::StreamName;
 
 pub(crate) use self::serve::{
@@ -199,12 +200,8 @@ impl Hls {
     }
 
     fn streams_locked(&self) -> MutexGuard<'_, BTreeMap<StreamName, Arc<StreamSegmenter>>> {
-        lock(&self.shared.streams)
+        self.shared.streams.lock()
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Starts segmenting every stream soon after it begins, until the last [`Hls`] is dropped.

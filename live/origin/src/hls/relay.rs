@@ -24,9 +24,10 @@ use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
 use super::{
-    Hls, HlsResponse, PATH_PREFIX, lock,
+    Hls, HlsResponse, PATH_PREFIX,
     relay_cache::RelayCache,
-    serve::{self, CACHE_ASKED, CACHE_FILE, CACHE_LATEST, HlsResource, PlaylistWaitPermit},
+    serve,
+    serve::{CACHE_ASKED, CACHE_FILE, CACHE_LATEST, HlsResource, PlaylistWaitPermit},
 };
 use crate::{
     Error,
@@ -222,7 +223,7 @@ impl Hls {
     }
 
     fn relay_cache(&self, stream: &str) -> Result<Arc<RelayCache>, StreamError> {
-        let mut caches = lock(&self.shared.relay_caches);
+        let mut caches = self.shared.relay_caches.lock();
         if let Some(cache) = caches.get(stream) {
             return Ok(Arc::clone(cache));
         }
@@ -242,7 +243,7 @@ impl Hls {
         loop {
             sleep(SWEEP_EVERY).await;
             let is_empty = cache.upgrade().is_none_or(|cache| cache.sweep());
-            let mut caches = lock(&self.shared.relay_caches);
+            let mut caches = self.shared.relay_caches.lock();
             if is_empty && cache.strong_count() <= 1 {
                 caches.remove(&stream);
                 return;

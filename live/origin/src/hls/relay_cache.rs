@@ -1,15 +1,12 @@
 //! The relayed playlists and files of one stream, each fetched once for all viewers of this node.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::{sync::OnceCell, time::Instant};
 
-use super::{hot_segments::HotSegments, lock, relay::RelayedFile};
+use super::{hot_segments::HotSegments, relay::RelayedFile};
 
 /// Most answers that are kept or awaited. Beyond it a request is relayed by itself.
 const ENTRIES_MAX: usize = 1_024;
@@ -52,7 +49,7 @@ impl RelayCache {
 
     /// Notes whether a node has answered.
     pub(super) fn on_answer(&self, node: NodeId, has_answered: bool) {
-        let mut origin = lock(&self.origin);
+        let mut origin = self.origin.lock();
         if has_answered {
             *origin = Some((node, None));
         } else if let Some((_, lost_at)) = origin.as_mut().filter(|(last, _)| *last == node) {
@@ -62,19 +59,19 @@ impl RelayCache {
 
     /// For how long a node has not answered; `None`: it never did.
     pub(super) fn lost_for(&self, node: NodeId) -> Option<Duration> {
-        let (_, lost_at) = lock(&self.origin).filter(|(last, _)| *last == node)?;
+        let (_, lost_at) = self.origin.lock().filter(|(last, _)| *last == node)?;
         Some(lost_at.map_or(Duration::ZERO, |lost_at| lost_at.elapsed()))
     }
 
     /// Frees what has expired. Returns whether nothing is left.
     pub(super) fn sweep(&self) -> bool {
-        let mut entries = lock(&self.entries);
+        let mut entries = self.entries.lock();
         evict(&mut entries, self.bytes_max);
         entries.is_empty()
     }
 
     fn entry(&self, target: &str) -> Arc<OnceCell<Fetched>> {
-        let mut entries = lock(&self.entries);
+        let mut entries = self.entries.lock();
         let now = Instant::now();
         if let Some(entry) = entries.get(target)
             && entry.get().is_none_or(|fetched| now < fetched.expires_at)

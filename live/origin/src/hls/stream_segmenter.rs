@@ -1,10 +1,7 @@
 //! HLS segmenter of one stream, shared between its writer task and request handlers.
 
 use std::{
-    sync::{
-        Mutex, PoisonError, RwLock,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::atomic::{AtomicU64, Ordering},
     time::Duration,
 };
 
@@ -15,6 +12,7 @@ use live_core::{
     media::Unit,
     mp4::Mp4Error,
 };
+use parking_lot::{Mutex, RwLock};
 use proto::time::Instant;
 use tokio::sync::watch;
 
@@ -69,7 +67,7 @@ impl StreamSegmenter {
         window: Duration,
     ) -> Option<Mp4Error> {
         let wall_ms = unix_ms_before(behind);
-        let mut segmenter = self.segmenter.write().unwrap_or_else(PoisonError::into_inner);
+        let mut segmenter = self.segmenter.write();
         segmenter.set_window(window);
         let mut is_new = false;
         for unit in chunk.units() {
@@ -85,8 +83,8 @@ impl StreamSegmenter {
 
     /// Takes in what comes next of a rendition of `source`.
     pub(super) fn follow(&self, source: &Self, follower: &mut Follower, unit: Unit) {
-        let mut segmenter = self.segmenter.write().unwrap_or_else(PoisonError::into_inner);
-        let source = source.segmenter.read().unwrap_or_else(PoisonError::into_inner);
+        let mut segmenter = self.segmenter.write();
+        let source = source.segmenter.read();
         let is_new = follower.push(&mut segmenter, &source, unit, unix_ms());
         let edge = segmenter.edge();
         drop((source, segmenter));
@@ -97,11 +95,11 @@ impl StreamSegmenter {
 
     /// Why the stream cannot be segmented, if it cannot.
     pub(super) fn fault(&self) -> Option<Mp4Error> {
-        self.segmenter.read().unwrap_or_else(PoisonError::into_inner).fault()
+        self.segmenter.read().fault()
     }
 
     pub(super) fn end(&self) {
-        let mut segmenter = self.segmenter.write().unwrap_or_else(PoisonError::into_inner);
+        let mut segmenter = self.segmenter.write();
         segmenter.end(unix_ms());
         let edge = segmenter.edge();
         drop(segmenter);
@@ -109,29 +107,29 @@ impl StreamSegmenter {
     }
 
     pub(super) fn file(&self, name: &str) -> File {
-        self.segmenter.read().unwrap_or_else(PoisonError::into_inner).file(name)
+        self.segmenter.read().file(name)
     }
 
     pub(super) fn main_playlist(&self, stream: &str, carried: &str) -> Option<String> {
-        let segmenter = self.segmenter.read().unwrap_or_else(PoisonError::into_inner);
+        let segmenter = self.segmenter.read();
         segmenter.main_playlist(stream, carried)
     }
 
     pub(super) fn renditions_playlist(&self, all: &[Variant], carried: &str) -> Option<String> {
-        let segmenter = self.segmenter.read().unwrap_or_else(PoisonError::into_inner);
+        let segmenter = self.segmenter.read();
         segmenter.renditions_playlist(all, carried)
     }
 
     pub(super) fn playlist(&self, carried: &str) -> Option<Bytes> {
         let edge = self.edge();
-        let mut text = self.text.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut text = self.text.lock();
         if let Some((at, for_whom, text)) = text.as_ref()
             && *at == edge
             && for_whom == carried
         {
             return Some(text.clone());
         }
-        let segmenter = self.segmenter.read().unwrap_or_else(PoisonError::into_inner);
+        let segmenter = self.segmenter.read();
         // What is written may be newer than the edge that was announced: it is kept under its own.
         let (edge, new) = (segmenter.edge(), Bytes::from(segmenter.playlist(carried)?));
         drop(segmenter);

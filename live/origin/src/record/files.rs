@@ -1,11 +1,11 @@
 //! Recording files on disk: listing, repair and screenshots.
 
 use std::{
-    fs::{self, File, OpenOptions},
+    fs,
+    fs::{File, OpenOptions},
     io,
     os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
-    sync::PoisonError,
     time::UNIX_EPOCH,
 };
 
@@ -62,7 +62,7 @@ impl Recordings {
     pub async fn has_file(&self, id: u64) -> io::Result<bool> {
         self.blocking(move |shared| {
             // With it, no label changes its name during the search.
-            let _naming = shared.naming.lock().unwrap_or_else(PoisonError::into_inner);
+            let _naming = shared.naming.lock();
             for entry in fs::read_dir(&shared.config.folder)? {
                 let name = entry?.file_name();
                 let name = name.to_str().and_then(|name| name.strip_suffix(SIDECAR_SUFFIX));

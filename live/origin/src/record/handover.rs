@@ -6,11 +6,13 @@
 //! catalog takes stays in the folder under a hidden name.
 
 use std::{
-    fs::{self, File},
-    io::{self, Write as _},
+    fs,
+    fs::File,
+    io,
+    io::Write as _,
     os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
-    sync::{Arc, PoisonError},
+    sync::Arc,
 };
 
 use serde::{Deserialize, Serialize};
@@ -104,7 +106,7 @@ impl Recordings {
     /// Whether this node has an unfinished file of a source. Its handover precedes `false`.
     #[must_use]
     pub fn is_writing(&self, source: &RecordingSource) -> bool {
-        let writing = self.shared.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let writing = self.shared.writing.lock();
         writing.iter().any(|open| open.upgrade().is_some_and(|open| *open == *source))
     }
 }
@@ -113,7 +115,7 @@ impl RecordingsInner {
     /// The source counts as being written while the result lives.
     pub(super) fn begin_writing(&self, source: &RecordingSource) -> Arc<RecordingSource> {
         let source = Arc::new(source.clone());
-        let mut writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut writing = self.writing.lock();
         writing.retain(|open| open.strong_count() > 0);
         writing.push(Arc::downgrade(&source));
         source
@@ -150,7 +152,7 @@ impl RecordingsInner {
             return Ok(Vec::new());
         };
         // With it, no note is ahead of its file's name.
-        let _naming = self.naming.lock().unwrap_or_else(PoisonError::into_inner);
+        let _naming = self.naming.lock();
         let mut all = Vec::new();
         for entry in fs::read_dir(folder)? {
             let note = entry?.path();

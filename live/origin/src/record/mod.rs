@@ -34,12 +34,13 @@ use std::{
     collections::BTreeMap,
     io,
     path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 
 use bytes::Bytes;
 use live_core::record::{Naming, Recorder, Rules, Template, VodSegmentIndex};
+use parking_lot::{Mutex, MutexGuard};
 use proto::{
     egress::Thumbnails,
     id::{EgressId, RoomName, StreamName},
@@ -360,7 +361,7 @@ impl RecordingsInner {
     }
 
     fn unstored(&self) -> MutexGuard<'_, BTreeMap<String, RecordedFile>> {
-        self.unstored.lock().unwrap_or_else(PoisonError::into_inner)
+        self.unstored.lock()
     }
 
     /// Gives a growing file its last name, or one like it if there is such a file, and claims it.
@@ -371,7 +372,7 @@ impl RecordingsInner {
         name: &str,
         announce: impl FnOnce(&str),
     ) -> io::Result<Claim> {
-        let _one_at_a_time = self.naming.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one_at_a_time = self.naming.lock();
         let (stem, ending) = name.rsplit_once('.').unwrap_or((name, "mp4"));
         let mut free = name.to_owned();
         let mut number = 2;

@@ -1,11 +1,6 @@
 //! Where the segments of a recording begin, for time shift.
 
-use std::{
-    fs::File,
-    io,
-    os::unix::fs::FileExt as _,
-    sync::{Arc, PoisonError},
-};
+use std::{fs::File, io, os::unix::fs::FileExt as _, sync::Arc};
 
 use live_core::{
     mp4::{
@@ -106,7 +101,7 @@ impl RecordingsInner {
             Location::Remote(remote) => format!("remote {}", remote.id),
             Location::Bucket(name) => format!("bucket {name}"),
         };
-        let known = self.chapters.lock().unwrap_or_else(PoisonError::into_inner).get(&key).cloned();
+        let known = self.chapters.lock().get(&key).cloned();
 
         let index = match (location, known) {
             (Location::Folder(name), known) => {
@@ -118,7 +113,7 @@ impl RecordingsInner {
             (Location::Stored(_) | Location::Bucket(_), None) => self.read_index(location).await?,
         };
 
-        let mut all = self.chapters.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.chapters.lock();
         if all.len() >= KNOWN_MAX && !all.contains_key(&key) {
             all.clear();
         }

@@ -3,12 +3,13 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
 };
 
 use live_core::record::is_name;
+use parking_lot::Mutex;
 use storage_io::Bucket;
 
 use crate::clock::unix_ms;
@@ -74,7 +75,7 @@ impl StoreListingCache {
     }
 
     fn answer(&self, question: [String; 2]) -> Arc<tokio::sync::Mutex<Answer>> {
-        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut answers = self.answers.lock();
         if answers.len() >= QUERIES_MAX && !answers.contains_key(&question) {
             answers.clear();
         }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use live_core::url_signing::{self, AccessRequest, Action, StreamAccess};
 use proto::id::StreamName;
 
-use super::{Publisher, StreamError, StreamRegistry, read, write};
+use super::{Publisher, StreamError, StreamRegistry};
 use crate::clock::unix_s;
 
 /// A key's own signature need not last longer than the request it is made for.
@@ -36,7 +36,7 @@ impl StreamRegistry {
 
     async fn admit(&self, visit: &AccessRequest<'_>) -> Result<Publisher, StreamError> {
         let digest = (self.shared.config.key_digest)(visit.stream);
-        let keyed = read(&self.shared.keys).get(&digest).cloned();
+        let keyed = self.shared.keys.read().get(&digest).cloned();
         let Some(name) = keyed else {
             self.check(visit)?;
             return self.acquire(&visit.stream.into()).await;
@@ -52,18 +52,18 @@ impl StreamRegistry {
 
     /// Changes the access rules. Connected publishers and viewers stay.
     pub fn set_access(&self, access: StreamAccess) {
-        *write(&self.shared.access) = Arc::new(access);
+        *self.shared.access.write() = Arc::new(access);
     }
 
     fn access(&self) -> Arc<StreamAccess> {
-        Arc::clone(&read(&self.shared.access))
+        Arc::clone(&self.shared.access.read())
     }
 
     /// Sets the digests of stream keys, and their streams. Publishers whose key was removed are
     /// ended.
     pub fn set_keys(&self, keys: BTreeMap<String, StreamName>) {
-        let before = std::mem::replace(&mut *write(&self.shared.keys), keys);
-        let gone = |key: &String| !read(&self.shared.keys).contains_key(key);
+        let before = std::mem::replace(&mut *self.shared.keys.write(), keys);
+        let gone = |key: &String| !self.shared.keys.read().contains_key(key);
         for (_, name) in before.into_iter().filter(|(key, _)| gone(key)) {
             self.end(&name);
         }

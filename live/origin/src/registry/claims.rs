@@ -10,7 +10,7 @@ use futures_util::future::BoxFuture;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 
-use super::{Publisher, StreamError, StreamRegistry, read, write};
+use super::{Publisher, StreamError, StreamRegistry};
 
 /// How firmly a publisher holds its name. The lesser of two wins: the active one, then the earlier.
 /// Clocks that differ may change the winner, but all nodes agree on it.
@@ -51,8 +51,8 @@ impl StreamRegistry {
     /// The claim of this node's publisher of a stream, if it has one.
     #[must_use]
     pub fn claim(&self, name: &StreamName) -> Option<Claim> {
-        let stream = read(&self.shared.streams).get(name).cloned()?;
-        let log = read(&stream.log);
+        let stream = self.shared.streams.read().get(name).cloned()?;
+        let log = stream.log.read();
         stream.claim(&log, self.shared.clock.now())
     }
 
@@ -78,9 +78,9 @@ impl StreamRegistry {
 
     /// Says whether this node had a publisher of the stream whose claim `loses`.
     fn drop_publisher(&self, name: &StreamName, loses: impl FnOnce(Claim) -> bool) -> bool {
-        let Some(stream) = read(&self.shared.streams).get(name).cloned() else { return false };
+        let Some(stream) = self.shared.streams.read().get(name).cloned() else { return false };
         let now = self.shared.clock.now();
-        let mut log = write(&stream.log);
+        let mut log = stream.log.write();
         if !stream.claim(&log, now).is_some_and(loses) {
             return false;
         }

@@ -19,7 +19,7 @@ use std::{
     collections::BTreeMap,
     fmt,
     sync::{
-        Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard,
+        Arc, OnceLock,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
@@ -31,6 +31,7 @@ use live_core::{
     media::{AudioCodec, VideoCodec},
     url_signing::{AccessDenied, AccessRequest, StreamAccess, is_name},
 };
+use parking_lot::RwLock;
 use proto::id::StreamName;
 use tokio::sync::{broadcast, watch};
 
@@ -174,8 +175,8 @@ impl StreamRegistry {
 
     /// Ends a stream, regardless of its publisher.
     fn end(&self, name: &StreamName) {
-        let Some(stream) = read(&self.shared.streams).get(name).cloned() else { return };
-        let mut log = write(&stream.log);
+        let Some(stream) = self.shared.streams.read().get(name).cloned() else { return };
+        let mut log = stream.log.write();
         if log.is_live() {
             stream.owner.fetch_add(1, Ordering::Relaxed);
             log.on_ended(self.shared.clock.now());
@@ -199,14 +200,14 @@ impl StreamRegistry {
     /// there is none.
     #[must_use]
     pub fn publisher_of(&self, name: &StreamName) -> Option<usize> {
-        let stream = read(&self.shared.streams).get(name).cloned()?;
+        let stream = self.shared.streams.read().get(name).cloned()?;
         stream.is_published().then(|| stream.owner.load(Ordering::Relaxed))
     }
 
     /// All streams currently published to this node, in order.
     #[must_use]
     pub fn published(&self) -> Vec<StreamName> {
-        let streams = read(&self.shared.streams);
+        let streams = self.shared.streams.read();
         let published = streams.values().filter(|stream| stream.is_published());
         published.map(|stream| stream.name.clone()).collect()
     }
@@ -229,7 +230,7 @@ impl StreamRegistry {
             return Err(AccessDenied::Name.into());
         }
         let now = self.shared.clock.now();
-        let mut streams = write(&self.shared.streams);
+        let mut streams = self.shared.streams.write();
         let Some(stream) = streams.get(name).cloned() else {
             let stream = self.insert(&mut streams, name)?;
             let ticket = stream.pass_to(place.is_some());
@@ -237,7 +238,7 @@ impl StreamRegistry {
             return Ok(self.publisher(stream, ticket, place));
         };
         drop(streams);
-        let mut log = write(&stream.log);
+        let mut log = stream.log.write();
         let gives_way = match place {
             None => log.is_free(now) || stream.is_copy(),
             Some(_) => !log.is_live(),
@@ -347,14 +348,14 @@ impl StreamRegistry {
 
     /// Counts a connectionless (HLS) viewer for some seconds. `who` is a stable hash of the viewer.
     pub(crate) fn record_hls_viewer(&self, name: &StreamName, who: u64) {
-        if let Some(stream) = read(&self.shared.streams).get(name) {
+        if let Some(stream) = self.shared.streams.read().get(name) {
             stream.hls_viewers().record(self.shared.clock.now(), who);
         }
     }
 
     fn running(&self, name: &StreamName) -> Result<Arc<Stream>, StreamError> {
-        let stream = read(&self.shared.streams).get(name).cloned().ok_or(StreamError::NotFound)?;
-        let is_over = read(&stream.log).is_over(self.shared.clock.now());
+        let stream = self.shared.streams.read().get(name).cloned().ok_or(StreamError::NotFound)?;
+        let is_over = stream.log.read().is_over(self.shared.clock.now());
         if is_over { Err(StreamError::Ended) } else { Ok(stream) }
     }
 
@@ -365,7 +366,7 @@ impl StreamRegistry {
 
     /// Records why a stage loses media, for status queries; `None` clears the fault.
     pub fn set_fault(&self, name: &StreamName, stage: FaultStage, fault: Option<String>) {
-        if let Some(stream) = read(&self.shared.streams).get(name) {
+        if let Some(stream) = self.shared.streams.read().get(name) {
             self.report_fault(stream, stage, fault);
         }
     }
@@ -389,14 +390,14 @@ impl StreamRegistry {
     /// What is known of a stream.
     #[must_use]
     pub fn info(&self, name: &StreamName) -> Option<StreamInfo> {
-        read(&self.shared.streams).get(name).map(|stream| stream.info(self.shared.clock.now()))
+        self.shared.streams.read().get(name).map(|stream| stream.info(self.shared.clock.now()))
     }
 
     /// Every stream, by name.
     #[must_use]
     pub fn list(&self) -> Vec<StreamInfo> {
         let now = self.shared.clock.now();
-        read(&self.shared.streams).values().map(|stream| stream.info(now)).collect()
+        self.shared.streams.read().values().map(|stream| stream.info(now)).collect()
     }
 
     /// See [`Config::write_timeout`].
@@ -407,18 +408,8 @@ impl StreamRegistry {
 
 impl fmt::Debug for StreamRegistry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Hub").field("streams", &read(&self.shared.streams).len()).finish()
+        f.debug_struct("Hub").field("streams", &self.shared.streams.read().len()).finish()
     }
-}
-
-/// A panic while a lock was held left whole values behind: every change under these locks is one
-/// call.
-fn read<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
-    lock.read().unwrap_or_else(PoisonError::into_inner)
-}
-
-fn write<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
-    lock.write().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -15,7 +15,6 @@ use super::{
     StreamRegistry,
     remote_streams::PullPermit,
     stream::{FaultStage, Stream},
-    write,
 };
 
 /// A publisher's hold on a stream. Dropping it means that the push was interrupted;
@@ -34,7 +33,7 @@ pub struct Publisher {
 impl Publisher {
     /// Publishes a unit. Never blocks. `false`: another publisher has taken the stream over.
     pub fn push(&self, unit: Unit) -> bool {
-        let mut log = write(&self.stream.log);
+        let mut log = self.stream.log.write();
         if self.stream.owner.load(Ordering::Relaxed) != self.ticket {
             return false;
         }
@@ -65,7 +64,7 @@ impl Publisher {
 
     /// Publishes a frame of the Opus rendition of the audio to frame readers.
     pub fn push_opus(&self, frame: Frame) {
-        let mut log = write(&self.stream.log);
+        let mut log = self.stream.log.write();
         if self.stream.owner.load(Ordering::Relaxed) == self.ticket {
             log.push_opus(frame);
             drop(log);
@@ -105,7 +104,7 @@ impl Publisher {
 impl Drop for Publisher {
     fn drop(&mut self) {
         let now = self.registry.shared.clock.now();
-        let mut log = write(&self.stream.log);
+        let mut log = self.stream.log.write();
         if self.stream.owner.load(Ordering::Relaxed) != self.ticket {
             return;
         }

@@ -11,7 +11,7 @@ use proto::{
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use super::{Publisher, StreamError, StreamRegistry, read, stream::Stream, write};
+use super::{Publisher, StreamError, StreamRegistry, stream::Stream};
 
 /// Streams that are wanted and whose fetching has not begun.
 const FETCHES_MAX: usize = 64;
@@ -70,14 +70,14 @@ impl StreamRegistry {
     #[must_use]
     pub fn remote_pulls(&self) -> mpsc::Receiver<RemotePull> {
         let (sender, fetches) = mpsc::channel(FETCHES_MAX);
-        write(&self.shared.remote).fetches = Some(sender);
+        self.shared.remote.write().fetches = Some(sender);
         fetches
     }
 
     /// Sets which streams other nodes have, and where.
     pub fn set_remote_streams(&self, streams: BTreeMap<StreamName, NodeId>) {
         let now = self.shared.clock.now();
-        let mut remote = write(&self.shared.remote);
+        let mut remote = self.shared.remote.write();
         let RemoteStreams { streams: current, former, .. } = &mut *remote;
         let before = std::mem::replace(current, streams);
 
@@ -92,35 +92,35 @@ impl StreamRegistry {
 
     /// The other node that announces a stream.
     pub(super) fn announced_by(&self, name: &StreamName) -> Option<NodeId> {
-        read(&self.shared.remote).streams.get(name).copied()
+        self.shared.remote.read().streams.get(name).copied()
     }
 
     /// The node that has a stream's publisher, or had its last one, if that is another node.
     pub(crate) fn remote_origin(&self, name: &str) -> Option<NodeId> {
-        let remote = read(&self.shared.remote);
+        let remote = self.shared.remote.read();
         let is_recent = |(_, until): &&(_, _)| self.shared.clock.now().since(*until) < FORMER_FOR;
         let former = || remote.former.get(name).filter(is_recent).map(|(node, _)| node);
         let node = *remote.streams.get(name).or_else(former)?;
         drop(remote);
 
-        let is_here = read(&self.shared.streams).get(name).is_some_and(|it| it.is_published());
+        let is_here = self.shared.streams.read().get(name).is_some_and(|it| it.is_published());
         (!is_here).then_some(node)
     }
 
     pub(super) fn forget_former_origin(&self, name: &StreamName) {
-        write(&self.shared.remote).former.remove(name);
+        self.shared.remote.write().former.remove(name);
     }
 
     /// Counts a viewer of HLS that is relayed from another node, which needs no copy here.
     pub(crate) fn record_relayed_viewer(&self, name: &StreamName, who: u64) {
-        let is_known = read(&self.shared.streams).contains_key(name);
+        let is_known = self.shared.streams.read().contains_key(name);
         if !is_known {
-            let mut streams = write(&self.shared.streams);
+            let mut streams = self.shared.streams.write();
             if !streams.contains_key(name)
                 && let Ok(stream) = self.insert(&mut streams, name)
             {
                 stream.pass_to(true);
-                write(&stream.log).on_ended(self.shared.clock.now());
+                stream.log.write().on_ended(self.shared.clock.now());
             }
         }
         self.record_hls_viewer(name, who);
@@ -129,7 +129,7 @@ impl StreamRegistry {
     /// Which streams other nodes have, and where.
     #[must_use]
     pub fn remote_streams(&self) -> BTreeMap<StreamName, NodeId> {
-        read(&self.shared.remote).streams.clone()
+        self.shared.remote.read().streams.clone()
     }
 
     /// Pulls streams that were interrupted here and continue on another node, if viewers still
@@ -137,10 +137,10 @@ impl StreamRegistry {
     pub fn pull_interrupted(&self) {
         let now = self.shared.clock.now();
         let is_broken = |stream: &&Arc<Stream>| {
-            let log = read(&stream.log);
+            let log = stream.log.read();
             !log.is_live() && !log.is_over(now)
         };
-        let streams = read(&self.shared.streams);
+        let streams = self.shared.streams.read();
         let broken = streams.values().filter(is_broken).filter(|stream| stream.is_watched(now));
         let names: Vec<StreamName> = broken.map(|stream| stream.name.clone()).collect();
         drop(streams);
@@ -165,7 +165,7 @@ impl StreamRegistry {
     }
 
     fn fetch(&self, name: &StreamName) -> Result<(), StreamError> {
-        let remote = read(&self.shared.remote);
+        let remote = self.shared.remote.read();
         let from = remote.streams.get(name).copied().ok_or(StreamError::NotFound)?;
         let fetches = remote.fetches.clone().ok_or(StreamError::NotFound)?;
         let place = remote.acquire_permit();

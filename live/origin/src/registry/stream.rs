@@ -2,17 +2,15 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{
-        Mutex, MutexGuard, PoisonError, RwLock,
-        atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
-    },
+    sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
 };
 
 use live_core::{gop_cache::GopCache, hls::ViewerEstimate};
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::watch;
 
-use super::{Claim, StreamInfo, read};
+use super::{Claim, StreamInfo};
 use crate::clock::unix_ms;
 
 /// The stage at which a stream loses media.
@@ -86,7 +84,7 @@ impl Stream {
     }
 
     pub(super) fn info(&self, now: Instant) -> StreamInfo {
-        let log = read(&self.log);
+        let log = self.log.read();
         let (video, audio) = log.configs();
         StreamInfo {
             name: self.name.clone(),
@@ -124,13 +122,13 @@ impl Stream {
 
     /// Whether it is currently published to this node.
     pub(super) fn is_published(&self) -> bool {
-        !self.is_copy() && read(&self.log).is_live()
+        !self.is_copy() && self.log.read().is_live()
     }
 
     /// Whether the entry can be removed. The name of a pulled copy is not reserved, but its
     /// entry counts the viewers of relayed HLS.
     pub(super) fn is_expired(&self, now: Instant) -> bool {
-        let log = read(&self.log);
+        let log = self.log.read();
         if self.is_copy() { log.is_over(now) && !self.is_watched(now) } else { log.is_expired(now) }
     }
 
@@ -144,7 +142,7 @@ impl Stream {
     }
 
     pub(super) fn hls_viewers(&self) -> MutexGuard<'_, ViewerEstimate> {
-        self.hls_viewers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.hls_viewers.lock()
     }
 
     /// Records a fault, or clears it with `None`. Returns it if it is new.
@@ -162,7 +160,7 @@ impl Stream {
     }
 
     fn faults(&self) -> MutexGuard<'_, BTreeMap<FaultStage, String>> {
-        self.faults.lock().unwrap_or_else(PoisonError::into_inner)
+        self.faults.lock()
     }
 
     pub(super) fn announce(&self) {

@@ -9,7 +9,7 @@ use std::{
 use live_core::gop_cache::{BROKEN_FOR_MAX, Chunk, Cursor, NewUnits, Read, UnitReader};
 use tokio::{sync::watch, time::timeout};
 
-use super::{StreamRegistry, read, stream::Stream};
+use super::{StreamRegistry, stream::Stream};
 
 /// What a stream is read for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +50,7 @@ impl Viewer {
     /// Leaves nothing out that comes from now on. Call it before anything is read, as the next.
     #[must_use]
     pub fn from_now(mut self) -> Self {
-        self.cursor = read(&self.stream.log).from_now();
+        self.cursor = self.stream.log.read().from_now();
         self
     }
 
@@ -96,7 +96,7 @@ impl Viewer {
             return (Read::Ended, false);
         }
         let now = self.registry.shared.clock.now();
-        let log = read(&self.stream.log);
+        let log = self.stream.log.read();
         let (found, is_live) = (log.read(now, &mut self.cursor), log.is_live());
         if let Read::Chunk { chunk, .. } = &found {
             self.behind = log.since(chunk);
@@ -166,7 +166,7 @@ impl FrameReader {
                 return None;
             }
             let now = self.registry.shared.clock.now();
-            let fresh = read(&self.stream.log).follow(now, &mut self.tail)?;
+            let fresh = self.stream.log.read().follow(now, &mut self.tail)?;
             if !fresh.is_empty() {
                 return Some(fresh);
             }

@@ -1,13 +1,9 @@
 //! Per-address RTMP connection limit.
 
-use std::{
-    collections::BTreeMap,
-    mem,
-    net::IpAddr,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, mem, net::IpAddr, sync::Arc};
 
 use live_core::url_signing::Network;
+use parking_lot::{Mutex, MutexGuard};
 
 /// Limits the connections of each address.
 #[derive(Debug)]
@@ -42,7 +38,7 @@ impl ConnectionLimit {
     /// Acquires a permit; `None`: the address is at its limit.
     pub(super) fn take(&self, address: IpAddr) -> Option<ConnectionPermit> {
         let of = Network::of_subscriber(address);
-        let mut taken = lock(&self.taken);
+        let mut taken = self.taken.lock();
         let holder = taken.entry(of).or_default();
         if self.each_max > 0 && holder.count >= self.each_max {
             metrics::counter!("stoa_rtmp_address_limited_total").increment(1);
@@ -59,7 +55,7 @@ impl ConnectionLimit {
 
 impl Drop for ConnectionPermit {
     fn drop(&mut self) {
-        let mut taken = lock(&self.taken);
+        let mut taken = self.taken.lock();
         if let Some(holder) = taken.get_mut(&self.of) {
             holder.count -= 1;
             if holder.count == 0 {
@@ -70,7 +66,7 @@ impl Drop for ConnectionPermit {
 }
 
 fn lock(taken: &Taken) -> MutexGuard<'_, BTreeMap<Network, AddressUsage>> {
-    taken.lock().unwrap_or_else(PoisonError::into_inner)
+    taken.lock()
 }
 
 #[cfg(test)]
@@ -95,6 +91,6 @@ mod tests {
         let address = "2001:db8::1".parse().unwrap();
         let all: Vec<ConnectionPermit> = (0..100).map(|_| places.take(address).unwrap()).collect();
         drop(all);
-        assert!(lock(&places.taken).is_empty());
+        assert!(places.taken.lock().is_empty());
     }
 }

@@ -1,17 +1,13 @@
 //! The pull job, and the worker that runs it on the node that holds its lease.
 
-use std::{
-    collections::BTreeSet,
-    future::pending,
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeSet, future::pending, time::Duration};
 
 use live_origin::{
     Dialer, StreamRegistry,
     registry::{Publisher, StreamError},
     supervisor::{Backoff, Supervisor},
 };
+use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::id::StreamName;
@@ -193,7 +189,7 @@ impl Worker for PullWorker {
         if self.open(stream, spec).is_some() {
             return self.slots.available_permits() > 0;
         }
-        let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut warned = self.warned.lock();
         if warned.len() > JOBS_OF_KIND_MAX {
             warned.clear();
         }

@@ -17,13 +17,14 @@ use std::{
     collections::BTreeMap,
     fmt,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
 };
 
 use live_core::url_signing::AccessRequest;
 use live_origin::{StreamRegistry, registry::StreamError};
+use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId, StreamName},
@@ -98,7 +99,7 @@ impl Whep {
         let seat = self.0.registry.watch_as(stream).map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());
         let (events_out, events) = mpsc::channel(MESSAGES_MAX);
-        lock(&self.0.viewers).insert(peer, events_out);
+        self.0.viewers.lock().insert(peer, events_out);
         let (messages_out, messages) = mpsc::channel(MESSAGES_MAX);
         let viewer = Viewer::new(Arc::clone(&self.0), peer, feed, state);
         tokio::spawn(async move {
@@ -120,7 +121,7 @@ impl Whep {
         let publisher = self.0.registry.publish(visit).await.map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());
         let (events_out, events) = mpsc::channel(MESSAGES_MAX);
-        lock(&self.0.viewers).insert(peer, events_out);
+        self.0.viewers.lock().insert(peer, events_out);
         let (messages_out, messages) = mpsc::channel(MESSAGES_MAX);
         let encoder = WhipPublisher::new(Arc::clone(&self.0), peer, publisher);
         tokio::spawn(encoder.run(messages, events));
@@ -130,7 +131,7 @@ impl Whep {
 
 impl fmt::Debug for Whep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Whep").field("viewers", &lock(&self.0.viewers).len()).finish()
+        f.debug_struct("Whep").field("viewers", &self.0.viewers.lock().len()).finish()
     }
 }
 
@@ -160,7 +161,7 @@ impl WhepInner {
         self: &Arc<Self>,
         stream: &StreamName,
     ) -> Result<(Arc<RtpFeed>, watch::Receiver<State>), StreamError> {
-        let mut feeds = lock(&self.feeds);
+        let mut feeds = self.feeds.lock();
         if let Some(feed) = feeds.get(stream) {
             return Ok((Arc::clone(feed), feed.state.subscribe()));
         }
@@ -174,7 +175,7 @@ impl WhepInner {
 
     /// Forgets a feed: in any case, or only if it has no viewers. Whether it is forgotten.
     fn leave(&self, feed: &RtpFeed, in_any_case: bool) -> bool {
-        let mut feeds = lock(&self.feeds);
+        let mut feeds = self.feeds.lock();
         let ends = in_any_case || feed.state.receiver_count() == 0;
         // A feed that was forgotten may have a successor by now.
         if ends && feeds.get(&feed.stream).is_some_and(|known| std::ptr::eq(&**known, feed)) {
@@ -214,7 +215,7 @@ async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Ev
                 return;
             }
         } else if viewer::is_of_use(&event) {
-            let viewer = lock(&whep.0.viewers).get(&peer).cloned();
+            let viewer = whep.0.viewers.lock().get(&peer).cloned();
             // One whose queue is full has asked more than it waits for.
             if viewer.is_some_and(|viewer| viewer.try_send(event).is_err()) {
                 metrics::counter!("stoa_live_viewer_events_dropped_total").increment(1);
@@ -232,10 +233,4 @@ fn refusal_of(refused: StreamError) -> NodeError {
         StreamError::Full => (ErrorCode::NodeOverloaded, Retry::After(FULL_RETRY_AFTER)),
     };
     NodeError { code, message: refused.to_string(), retry }
-}
-
-/// A panic while a lock was held left whole values behind: every change under these locks is one
-/// call.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -15,7 +15,7 @@ use tokio::{
     time::{Instant, sleep_until, timeout},
 };
 
-use super::{WhepInner, lock, refusal_of, rtp_feed::RtpFeed};
+use super::{WhepInner, refusal_of, rtp_feed::RtpFeed};
 use crate::live_to_rtp::State;
 
 /// What streams are sent in.
@@ -104,7 +104,7 @@ impl Viewer {
                 () = sleep_until(until), if away_until.is_some() => break,
             }
         }
-        lock(&self.shared.viewers).remove(&self.peer);
+        self.shared.viewers.lock().remove(&self.peer);
         if self.request > 0 {
             self.shared.send_command(self.shard, Command::Close { peer: self.peer });
         }

@@ -22,7 +22,7 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use super::{WhepInner, lock, refusal_of, viewer::AWAY_MAX};
+use super::{WhepInner, refusal_of, viewer::AWAY_MAX};
 use crate::egress::packet_of;
 
 /// What streams may come in.
@@ -132,7 +132,7 @@ impl WhipPublisher {
                 break;
             }
         }
-        lock(&self.shared.viewers).remove(&self.peer);
+        self.shared.viewers.lock().remove(&self.peer);
         self.shared.send_command(self.shard, Command::Untap { tap: self.tap });
         self.shared.send_command(self.shard, Command::Close { peer: self.peer });
         if has_ended {

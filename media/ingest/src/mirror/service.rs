@@ -1,10 +1,6 @@
 //! The route, and the fetch of a film that has no asset yet.
 
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use axum::{
     Router,
@@ -22,6 +18,7 @@ use media_model::{
 };
 use media_playback::Playback;
 use media_sources::{Sources, fault_of};
+use parking_lot::Mutex;
 use proto::error::{ErrorCode, NodeError};
 
 use crate::{
@@ -128,7 +125,7 @@ impl Mirror {
 impl Lookup {
     /// `None`: it is under way already, or there is no place.
     fn begin(mirror: &Arc<Mirror>, path: &MirrorPath) -> Option<Self> {
-        let mut lookups = mirror.lookups.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lookups = mirror.lookups.lock();
         if lookups.len() >= LOOKUPS_MAX {
             refusals().increment(1);
             return None;
@@ -147,7 +144,7 @@ impl Lookup {
 
 impl Drop for Lookup {
     fn drop(&mut self) {
-        let mut lookups = self.mirror.lookups.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lookups = self.mirror.lookups.lock();
         lookups.remove(self.path.as_str());
     }
 }

@@ -16,7 +16,7 @@ use storage_io::{
     tus,
     tus::{Chunk, Creation, Metadata, Progress, Writer},
 };
-use storage_peers::{Exchange, Pieces, lock};
+use storage_peers::{Exchange, Pieces};
 
 use super::metadata::asset_of;
 use crate::{
@@ -86,7 +86,7 @@ impl Service {
             let _ = self.delete_incomplete(&asset).await;
             return Err(error);
         }
-        lock(&self.arrivals).insert(asset, arrival);
+        self.arrivals.lock().insert(asset, arrival);
         Ok(upload)
     }
 
@@ -137,7 +137,7 @@ impl Service {
             Stage::Incomplete(upload) if upload.node == self.context.log.node() => upload,
             Stage::Incomplete(_) => return Err(from_tus(tus::Error::Locked)),
         };
-        let known = lock(&self.arrivals).remove(asset);
+        let known = self.arrivals.lock().remove(asset);
         let mut arrival = known.unwrap_or_else(|| Arrival::new(self.progress.track(asset)));
         let advanced = self
             .write(upload, &writer, &mut arrival, chunk.as_ref().map(|chunk| (chunk, body)))
@@ -148,7 +148,7 @@ impl Service {
             drop(self.context.log.submit::<Blobs>(&Command::EndUpload { asset: asset.into() }));
             let _ = writer.remove().await;
         } else {
-            lock(&self.arrivals).insert(asset.into(), arrival);
+            self.arrivals.lock().insert(asset.into(), arrival);
         }
         advanced
     }

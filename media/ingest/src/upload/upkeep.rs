@@ -10,7 +10,6 @@ use state_machine::{
     library,
     library::{Library, Stage},
 };
-use storage_peers::lock;
 use tokio::time::sleep;
 
 use crate::{
@@ -61,7 +60,7 @@ async fn sweep(service: &Service) -> Result<Option<Duration>, Error> {
     // Listed before the rows are read, since a row comes before its bytes.
     let files = storage_store::stems_in(service.uploads.folder().into()).await;
     let mut leftovers: BTreeSet<String> = files.map_err(from_tus)?.into_iter().collect();
-    leftovers.extend(lock(&service.arrivals).keys().cloned());
+    leftovers.extend(service.arrivals.lock().keys().cloned());
     log.linearizable().await?;
     let with_stage = |view: &dyn proto::store::View| -> Vec<(Option<Stage>, Upload)> {
         let stage = |upload: &Upload| library::asset(view, &upload.asset).map(|asset| asset.stage);
@@ -81,7 +80,7 @@ async fn sweep(service: &Service) -> Result<Option<Duration>, Error> {
     }
     for asset in leftovers.iter().filter(|name| name.starts_with("AS_")) {
         let writer = service.uploads.take_over(asset).await.map_err(from_tus)?;
-        lock(&service.arrivals).remove(asset);
+        service.arrivals.lock().remove(asset);
         writer.remove().await.map_err(from_tus)?;
     }
     Ok(pause)

@@ -13,7 +13,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use url::{Url, form_urlencoded};
 
-use crate::{Embedded, Library, service::lock};
+use crate::{Embedded, Library};
 
 const PARAMETERS: &[&str] = &["url", "maxwidth", "maxheight", "format"];
 /// Of the frame, which is 16:9.
@@ -61,7 +61,7 @@ pub(super) fn endpoints() -> Endpoints<Library> {
 }
 
 async fn page(library: &Library, embedded: Embedded, uri: &Uri, headers: &HeaderMap) -> Response {
-    let hosts = lock(&library.frame_hosts).get(&embedded).map(|hosts| hosts()).unwrap_or_default();
+    let hosts = library.frame_hosts.lock().get(&embedded).map(|hosts| hosts()).unwrap_or_default();
     let (origin, own) =
         (origin(library, uri, headers), uri.path_and_query().map_or("", |it| it.as_str()));
     let url: String =

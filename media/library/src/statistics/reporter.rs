@@ -1,10 +1,8 @@
 //! The way of a node's counts into the log.
 
-use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use platform_log::LogClient;
 use proto::error::{ErrorCode, NodeError};
 use state_machine::{
@@ -62,7 +60,7 @@ impl Reporter {
     }
 
     fn tally(&self) -> MutexGuard<'_, Tally> {
-        self.tally.lock().unwrap_or_else(PoisonError::into_inner)
+        self.tally.lock()
     }
 
     fn take_reports(&self) -> Vec<Command> {

@@ -7,7 +7,7 @@
 use std::{
     collections::BTreeMap,
     ops::Range,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 
@@ -28,6 +28,7 @@ use live_core::{
     url_signing::is_name,
 };
 use live_origin::{Error, Hls, hls::Captions};
+use parking_lot::{Mutex, MutexGuard};
 use state_machine::jobs::{Job, JobId, JobKind as _};
 use tokio::time::Instant;
 
@@ -181,7 +182,7 @@ impl Tracks {
     }
 
     fn streams(&self) -> MutexGuard<'_, BTreeMap<String, Watched>> {
-        self.streams.lock().unwrap_or_else(PoisonError::into_inner)
+        self.streams.lock()
     }
 }
 

@@ -1,12 +1,10 @@
 //! One address of before-callbacks on this node: its calls, its breaker and its counts.
 
-use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
 use im_core::wire::pb;
 use im_server::review::Subject;
+use parking_lot::Mutex;
 use proto::error::{ErrorCode, NodeError, Retry};
 use reqwest::StatusCode;
 use tokio::{
@@ -102,7 +100,7 @@ impl Address {
         let Ok(_pending) = self.pending.try_acquire() else {
             return self.unreviewed(Outcome::Overloaded, RETRY_AFTER);
         };
-        let admission = lock(&self.breaker).admit(Instant::now());
+        let admission = self.breaker.lock().admit(Instant::now());
         if let Err(until_trial) = admission {
             return self.unreviewed(Outcome::Skipped, until_trial);
         }
@@ -145,7 +143,7 @@ impl Address {
 
     pub(super) fn status(&self, node: u32) -> pb::CallbackBefore {
         let BeforeAddress { name, url, kinds, timeout, on_failure } = &self.config;
-        let breaker = *lock(&self.breaker);
+        let breaker = *self.breaker.lock();
         pb::CallbackBefore {
             name: name.clone(),
             node,
@@ -190,13 +188,13 @@ impl Address {
 
     fn on_answer(&self, outcome: Outcome) {
         self.count(outcome);
-        if lock(&self.breaker).succeed() {
+        if self.breaker.lock().succeed() {
             tracing::info!(address = self.config.name, "a before-callback answers again");
         }
     }
 
     fn on_failure(&self, failure: &Failure) -> Result<(), NodeError> {
-        let opened = lock(&self.breaker).fail(Instant::now());
+        let opened = self.breaker.lock().fail(Instant::now());
         if opened {
             let (address, on_failure) = (&self.config.name, self.config.on_failure.name());
             tracing::warn!(address, on_failure, %failure, "a before-callback keeps failing; breaker open");
@@ -217,7 +215,7 @@ impl Address {
 
     fn count(&self, outcome: Outcome) {
         outcome.counter().increment(1);
-        let counts = &mut *lock(&self.counts);
+        let counts = &mut *self.counts.lock();
         *match outcome {
             Outcome::Allowed => &mut counts.allowed,
             Outcome::Rewritten => &mut counts.rewritten,
@@ -226,8 +224,4 @@ impl Address {
             Outcome::Skipped | Outcome::Overloaded => &mut counts.skipped,
         } += 1;
     }
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -11,12 +11,13 @@ mod repeats;
 mod rewrite;
 
 use std::sync::{
-    Arc, Mutex,
+    Arc,
     atomic::{AtomicU32, Ordering},
 };
 
 use im_core::wire::pb;
 use im_server::review::{Kind, Subject};
+use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use proto::{
     error::{ErrorCode, NodeError},
@@ -26,7 +27,7 @@ use tokio::time::Instant;
 
 pub use self::answer::{Answer, Changes};
 use self::{
-    address::{Address, Outcome, lock},
+    address::{Address, Outcome},
     repeats::{Verdict, Verdicts},
 };
 use crate::{
@@ -97,7 +98,7 @@ impl Before {
             return Ok(());
         }
         let digest = repeats::digest_of(&command.actor, send);
-        let slot = lock(&self.verdicts).slot(Instant::now(), digest);
+        let slot = self.verdicts.lock().slot(Instant::now(), digest);
         let verdict = slot.get_or_try_init(|| self.verdict(command, context)).await?;
         if let Some(rewritten) = verdict.clone()? {
             command.action = rewritten;

@@ -4,8 +4,7 @@ pub(crate) mod answer;
 pub(crate) mod payload;
 pub(crate) mod token;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
+use parking_lot::{Mutex, MutexGuard};
 use proto::time::LogTime;
 use url::Url;
 
@@ -161,7 +160,7 @@ impl Service {
     }
 
     fn alarm(&self) -> MutexGuard<'_, Option<(LogTime, Report)>> {
-        self.alarm.lock().unwrap_or_else(PoisonError::into_inner)
+        self.alarm.lock()
     }
 }
 

@@ -1,12 +1,10 @@
 //! The provider token. Apple refuses one that is an hour old, and a new one within 20 minutes of
 //! the team's last.
 
-use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use parking_lot::{Mutex, MutexGuard};
 use platform_auth::secret::Secret;
 use proto::time::LogTime;
 use serde_json::json;
@@ -95,7 +93,7 @@ impl Tokens {
     }
 
     fn current(&self) -> MutexGuard<'_, Option<Signed>> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock()
     }
 }
 

@@ -2,12 +2,9 @@
 //! HTTP/2, every request of a burst would open its own; and APNs allows one stream until it has
 //! seen a token.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use proto::time::LogTime;
 use tokio::sync::{OwnedRwLockWriteGuard, RwLock};
 
@@ -41,7 +38,7 @@ impl FirstRequests {
     }
 
     fn enter(&self, host: &str, now: LogTime) -> Turn {
-        let mut hosts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut hosts = self.0.lock();
         if let Some(warm) = hosts.get_mut(host).filter(|it| now.since(it.asked_at) < COLD_AFTER) {
             warm.asked_at = now.max(warm.asked_at);
             return Turn::After(Arc::clone(&warm.first));

@@ -5,12 +5,9 @@ pub(crate) mod encrypt;
 pub(crate) mod payload;
 mod vapid;
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
+use parking_lot::{Mutex, MutexGuard};
 use proto::time::LogTime;
 use url::Url;
 
@@ -131,6 +128,6 @@ impl WebPush {
     }
 
     fn services(&self) -> MutexGuard<'_, BTreeMap<Audience, Service>> {
-        self.services.lock().unwrap_or_else(PoisonError::into_inner)
+        self.services.lock()
     }
 }

@@ -3,12 +3,9 @@
 pub(crate) mod answer;
 mod payload;
 
-use std::{
-    mem,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{mem, sync::Arc, time::Duration};
 
+use parking_lot::{Mutex, MutexGuard};
 use platform_auth::Keys;
 use proto::time::LogTime;
 use serde_json::Value;
@@ -122,6 +119,6 @@ impl Webhook {
     }
 
     fn waiting(&self) -> MutexGuard<'_, Vec<Waiting>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock()
     }
 }

@@ -2,11 +2,12 @@
 
 use std::{
     collections::BTreeSet,
-    sync::{Arc, Mutex, atomic::Ordering},
+    sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
 use futures_util::{TryStreamExt as _, stream::FuturesUnordered};
+use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
@@ -18,7 +19,6 @@ use super::{Dispatcher, Tasks};
 use crate::{
     compose::Composer,
     holder::{Batch, Delivery, claimed_pages},
-    lock,
     plan::Planner,
     service::Clients,
 };
@@ -39,9 +39,9 @@ impl Dispatcher {
         let (mut admitted, mut pages, mut is_planned) = (Vec::new(), Tasks::new(), false);
         while !is_planned {
             let (shared, now) = (Arc::clone(&planner), self.log.now());
-            let plan = self.read(move |rows| lock(&shared).step(rows, now)).await?;
+            let plan = self.read(move |rows| shared.lock().step(rows, now)).await?;
             admitted.extend(self.holder().admit(plan, now));
-            is_planned = lock(&planner).is_done();
+            is_planned = planner.lock().is_done();
             while admitted.len() >= PAGE_PUSHES_MAX || (is_planned && !admitted.is_empty()) {
                 let page: Vec<_> = admitted.drain(..admitted.len().min(PAGE_PUSHES_MAX)).collect();
                 let count = u32::try_from(page.len()).map_err(|_| ErrorCode::Internal)?;
@@ -76,7 +76,7 @@ impl Dispatcher {
         let sends: FuturesUnordered<_> = page.into_iter().map(send).collect();
         drop(room);
         sends.try_collect::<()>().await?;
-        lock(&self.lanes).retain(|_, lane| Arc::strong_count(lane) > 1);
+        self.lanes.lock().retain(|_, lane| Arc::strong_count(lane) > 1);
         // Apple may have asked for a new token meanwhile.
         if has_apns { self.share_apns_token(&clients).await } else { Ok(()) }
     }
@@ -152,6 +152,6 @@ impl Dispatcher {
 
     fn lane(&self, service: &str) -> Arc<Semaphore> {
         let new = || Arc::new(Semaphore::new(LANE_REQUESTS_MAX));
-        Arc::clone(lock(&self.lanes).entry(service.to_owned()).or_insert_with(new))
+        Arc::clone(self.lanes.lock().entry(service.to_owned()).or_insert_with(new))
     }
 }

@@ -10,12 +10,13 @@ mod token;
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard, Weak,
+        Arc, Weak,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use platform_auth::Reloadable;
 use platform_log::{
     LogClient, Subscription, Update,
@@ -42,7 +43,6 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     counters,
     holder::Holder,
-    lock,
     service::{Clients, Service},
 };
 
@@ -238,7 +238,7 @@ impl Dispatcher {
     }
 
     pub(crate) fn holder(&self) -> MutexGuard<'_, Holder> {
-        lock(&self.holder)
+        self.holder.lock()
     }
 
     async fn clients(&self) -> Result<Arc<Clients>, NodeError> {

@@ -10,7 +10,6 @@ use state_machine::push;
 
 use super::{Holder, schedule::WAITING_MAX};
 use crate::{
-    lock,
     model::{Task, Topic, Work, earlier},
     plan::is_pushed,
 };
@@ -21,7 +20,7 @@ const EVENT_AGE_MAX: Duration = Duration::from_mins(1);
 impl Holder {
     /// Handles an event of chat. It reads no rows: this runs for every message of the cluster.
     pub(crate) fn handle_chat(&mut self, event: Event, now: LogTime) {
-        lock(&self.unread).handle_event(&event);
+        self.unread.lock().handle_event(&event);
         match event {
             Event::Message { conversation, message } => {
                 self.on_message(conversation, &message, now);

@@ -19,12 +19,9 @@ mod schedule;
 mod shown;
 mod timetable;
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use proto::{
     im::{ConversationId, UserId},
     time::LogTime,
@@ -43,7 +40,7 @@ pub(crate) use self::{
 };
 use crate::{
     config::Policy,
-    counters, lock,
+    counters,
     model::{Task, Work, earlier},
     unread::UnreadCounts,
 };
@@ -146,7 +143,7 @@ impl Holder {
 
     /// Searches the rows for all that is not settled, because events were missed.
     pub(crate) fn recover(&mut self, now: LogTime) {
-        lock(&self.unread).clear();
+        self.unread.lock().clear();
         self.schedule.recover(self.settled.max(earlier(now, self.policy.ttl)), now);
     }
 

@@ -9,9 +9,10 @@ mod rules;
 
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 
+use parking_lot::Mutex;
 use proto::{
     im::{ConversationId, Head, Sequence, UserId},
     store::View,

@@ -5,7 +5,6 @@ use state_machine::{push, push::Target};
 
 use super::Pass;
 use crate::{
-    lock,
     model::{Candidate, ReadState, Review, Subject, Task},
     quiet,
 };
@@ -60,7 +59,7 @@ impl Pass<'_> {
         }
 
         self.cost += BADGE_ROWS;
-        let badge = lock(&self.planner.unread).badge(self.chat(), user, self.now);
+        let badge = self.planner.unread.lock().badge(self.chat(), user, self.now);
         let may_raise = may_raise && quiet::interval(&settings.quiet_hours, self.now).is_none();
         self.plan.reviews.extend(targets.iter().map(|target| Review {
             candidate: Candidate::new(target, Subject::Badge, task.since),

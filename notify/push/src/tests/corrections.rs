@@ -21,7 +21,6 @@ use super::{
     rules::{NONE, PRIVATE, TEAM, connect, mentioning, with_group},
     world::{World, user},
 };
-use crate::lock;
 
 const RECALL: MessageAction = MessageAction::Withdraw { how: RemovalReason::Recalled };
 
@@ -245,7 +244,7 @@ fn a_badge_reads_only_the_conversations_that_changed() {
     world.send("ada", TEAM, "two");
 
     let rows = CountingView(&world.rows, Cell::new(0));
-    let badge = lock(&world.holder.unread).badge(ChatRows(&rows), &user("bob"), world.now);
+    let badge = world.holder.unread.lock().badge(ChatRows(&rows), &user("bob"), world.now);
     assert_eq!((badge.count, rows.1.get()), (302, 6));
 }
 

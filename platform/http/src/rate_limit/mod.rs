@@ -6,12 +6,13 @@ use std::{
     collections::BTreeMap,
     net::{IpAddr, Ipv6Addr},
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicUsize, Ordering::Relaxed},
     },
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use tokio::time::Instant;
 
@@ -222,7 +223,7 @@ impl RequestLimiter {
     pub fn join(&self, now: Instant, address: IpAddr) -> Result<(), Error> {
         let Rate { per_second, burst } = self.limits.get().joins;
         let address = network_of(address);
-        let mut joins = self.joins.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut joins = self.joins.lock();
         let rate = f64::from(per_second.max(1));
         joins.take(now, address, rate, burst).map_err(|after| {
             metrics::counter!("stoa_gateway_joins_limited_total").increment(1);

@@ -3,11 +3,9 @@
 //! Each kind has its own [`RequestLimits`], so that a flood of one cannot evict the buckets of
 //! another.
 
-use std::{
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::{Error, rate_limit::TokenBuckets};
@@ -58,13 +56,13 @@ impl RequestLimits {
         self.minute(Instant::now(), who.clone(), per_minute)?;
         let result = attempt.await;
         if !result.as_ref().is_err_and(is_failure) {
-            self.0.lock().unwrap_or_else(PoisonError::into_inner).refund(&who);
+            self.0.lock().refund(&who);
         }
         result
     }
 
     fn take(&self, now: Instant, who: String, burst: u32, seconds: u32) -> Result<(), Error> {
-        let mut buckets = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut buckets = self.0.lock();
         let rate = f64::from(burst) / f64::from(seconds);
         buckets.take(now, who, rate, burst).map_err(|after| {
             metrics::counter!("stoa_rest_requests_limited_total").increment(1);

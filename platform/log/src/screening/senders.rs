@@ -3,15 +3,16 @@
 use std::{
     collections::BTreeMap,
     hash::{DefaultHasher, Hash, Hasher as _},
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use proto::error::{ErrorCode, NodeError, Retry};
 use tokio::time::Instant;
 
 use super::{RejectionTest, UNSCREENED_BYTES_MAX};
-use crate::{LogClient, dispatch::Waiter, lock, timers::TICK};
+use crate::{LogClient, dispatch::Waiter, timers::TICK};
 
 /// A sender's commands are screened for this long after one was rejected.
 pub(super) const SCREENED_FOR: Duration = Duration::from_secs(30);
@@ -84,7 +85,7 @@ impl SenderQueues {
     /// Proposes a command at once, unless it is to be screened or waits behind one that is.
     pub(crate) fn submit(&self, log: &LogClient, sender: CommandSender, held: HeldCommand) {
         let bytes = held.command.len();
-        let mut senders = lock(&self.0);
+        let mut senders = self.0.lock();
         let has_queue = senders.queues.contains_key(&sender.key);
         // The lock is released before a waiter can run, because that notes rejections.
         if !has_queue && !senders.is_screened(sender, bytes) {
@@ -116,7 +117,7 @@ impl SenderQueues {
         if sender.screening != Screening::AfterRejection {
             return;
         }
-        let rejected_at = &mut lock(&self.0).rejected_at;
+        let rejected_at = &mut self.0.lock().rejected_at;
         let now = Instant::now();
         if rejected_at.len() >= REJECTED_MAX {
             rejected_at.retain(|_, at| now.duration_since(*at) < SCREENED_FOR);
@@ -148,7 +149,7 @@ impl SenderQueues {
 
     /// Takes the commands that wait in a queue, or removes the queue if there are none.
     fn next_batch(&self, key: u64, done_bytes: usize) -> Option<Vec<HeldCommand>> {
-        let mut senders = lock(&self.0);
+        let mut senders = self.0.lock();
         senders.bytes -= done_bytes;
         let queue = senders.queues.get_mut(&key)?;
         queue.bytes -= done_bytes;

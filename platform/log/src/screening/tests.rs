@@ -3,13 +3,14 @@
 use std::{
     collections::BTreeSet,
     sync::{
-        Arc, Mutex,
+        Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed},
     },
 };
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -71,8 +72,8 @@ impl LaggingLog {
     }
 
     fn apply_all(&self) {
-        let (replica, rows) = &mut *self.replica.lock().unwrap();
-        for (id, command) in std::mem::take(&mut *self.unapplied.lock().unwrap()) {
+        let (replica, rows) = &mut *self.replica.lock();
+        for (id, command) in std::mem::take(&mut *self.unapplied.lock()) {
             let mut batch = Batch::new();
             let outcome = replica.apply(rows, self.now(), self.level(), &command, &mut batch);
             rows.write(batch);
@@ -90,7 +91,7 @@ impl LaggingLog {
                 () = tokio::task::yield_now() => {}
             }
             // Entries of other nodes stay behind until one of this node follows them.
-            if self.unapplied.lock().unwrap().iter().any(|(id, _)| id.is_some()) {
+            if self.unapplied.lock().iter().any(|(id, _)| id.is_some()) {
                 self.apply_all();
             }
         }
@@ -100,7 +101,7 @@ impl LaggingLog {
 impl Log for LaggingLog {
     fn propose(&self, id: u64, command: Bytes) -> Result<(), NodeError> {
         self.proposed.fetch_add(1, Relaxed);
-        self.unapplied.lock().unwrap().push((Some(id), command));
+        self.unapplied.lock().push((Some(id), command));
         Ok(())
     }
 
@@ -108,14 +109,14 @@ impl Log for LaggingLog {
         if self.is_damaged.load(Relaxed) {
             look(&Garbage);
         } else {
-            look(&self.replica.lock().unwrap().1);
+            look(&self.replica.lock().1);
         }
         Ok(())
     }
 
     /// This node's own proposals are not acknowledged yet, so it does not wait for them.
     fn linearizable(&self) -> BoxFuture<'_, Result<(), NodeError>> {
-        if self.unapplied.lock().unwrap().iter().all(|(id, _)| id.is_none()) {
+        if self.unapplied.lock().iter().all(|(id, _)| id.is_none()) {
             self.apply_all();
         }
         Box::pin(std::future::ready(Ok(())))
@@ -192,7 +193,7 @@ async fn a_rejected_command_does_not_enter_the_log() {
 async fn what_another_node_has_just_allowed_is_not_refused() {
     let (node, log) = LaggingLog::start();
     let elsewhere = state_machine::encode::<Rooms>(&create()).unwrap();
-    node.unapplied.lock().unwrap().push((None, elsewhere.into()));
+    node.unapplied.lock().push((None, elsewhere.into()));
     node.drive(log.submit_screened::<Rooms>(&set_metadata(1))).await.unwrap();
 }
 

@@ -5,15 +5,11 @@
 //! never block on a slow receiver. A node of an earlier version opens no streams; it gets
 //! best-effort messages.
 
-use std::{
-    collections::BTreeMap,
-    mem,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, mem, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
+use parking_lot::Mutex;
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc};
@@ -151,7 +147,7 @@ async fn send_messages(
             },
             // A node that is still starting closes the stream. Nothing else ever comes back.
             _ = stream.receive::<()>() => return Ok(()),
-            () = arrived.is_new.notified() => DataStreamMessage::Arrived(mem::take(&mut lock(&arrived.numbers))),
+            () = arrived.is_new.notified() => DataStreamMessage::Arrived(mem::take(&mut arrived.numbers.lock())),
         };
         stream.send(&said).await?;
     }
@@ -174,7 +170,7 @@ async fn receive_messages(
     (routes, taken): (Routes, mpsc::Sender<(NodeId, Bytes)>),
 ) {
     let arrived = routes.arrived(node);
-    *lock(&routes.0).heard.entry(node).or_default() += 1;
+    *routes.0.lock().heard.entry(node).or_default() += 1;
     while let Ok(Some(said)) = stream.receive::<DataStreamMessage>().await {
         match said {
             DataStreamMessage::Arrived(numbers) => routes.on_arrived(node, &numbers),
@@ -187,7 +183,7 @@ async fn receive_messages(
             }
         }
     }
-    if let Some(streams) = lock(&routes.0).heard.get_mut(&node) {
+    if let Some(streams) = routes.0.lock().heard.get_mut(&node) {
         *streams -= 1;
     }
     // No more acknowledgements can arrive.
@@ -209,7 +205,7 @@ impl AsRef<[u8]> for Receipt {
 
 impl Drop for Receipt {
     fn drop(&mut self) {
-        lock(&self.arrived.numbers).push(self.number);
+        self.arrived.numbers.lock().push(self.number);
         self.arrived.is_new.notify_one();
     }
 }
@@ -218,7 +214,7 @@ impl Routes {
     /// Queues a frame for a node and returns whether it fit; `None`: the node does not support
     /// streams.
     fn send(&self, node: NodeId, frame: &Bytes) -> Option<bool> {
-        let state = &mut *lock(&self.0);
+        let state = &mut *self.0.lock();
         state.heard.get(&node).filter(|streams| **streams > 0)?;
         let route = state.routes.get_mut(&node)?;
         state.last += 1;
@@ -231,25 +227,25 @@ impl Routes {
 
     /// Handles another node's acknowledgements.
     fn on_arrived(&self, node: NodeId, numbers: &[u64]) {
-        if let Some(route) = lock(&self.0).routes.get_mut(&node) {
+        if let Some(route) = self.0.lock().routes.get_mut(&node) {
             numbers.iter().for_each(|number| drop(route.sent.remove(number)));
         }
     }
 
     fn forget_sent(&self, node: NodeId) {
-        if let Some(route) = lock(&self.0).routes.get_mut(&node) {
+        if let Some(route) = self.0.lock().routes.get_mut(&node) {
             route.sent.clear();
         }
     }
 
     fn arrived(&self, node: NodeId) -> Arc<PendingAcks> {
-        Arc::clone(lock(&self.0).arrived.entry(node).or_default())
+        Arc::clone(self.0.lock().arrived.entry(node).or_default())
     }
 
     /// Drops the routes whose link is gone or replaced, with their messages. Returns the new
     /// routes.
     fn renew(&self, seen: &Peers) -> Vec<(NodeId, mpsc::Receiver<(u64, Bytes)>)> {
-        let routes = &mut lock(&self.0).routes;
+        let routes = &mut self.0.lock().routes;
         routes.retain(|node, route| seen.get(node) == Some(&route.link));
         let mut begun = Vec::new();
         for (node, link) in seen {
@@ -262,8 +258,4 @@ impl Routes {
         }
         begun
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,13 +1,11 @@
 //! Stateless credentials (draft-uberti-behave-turn-rest) and nonces, which any node can check.
 
-use std::{
-    net::SocketAddr,
-    sync::{Arc, PoisonError, RwLock, RwLockReadGuard},
-};
+use std::{net::SocketAddr, sync::Arc};
 
 use aws_lc_rs::{constant_time::verify_slices_are_equal, hmac};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use md5::{Digest as _, Md5};
+use parking_lot::{RwLock, RwLockReadGuard};
 use proto::time::LogTime;
 
 use super::{
@@ -99,8 +97,7 @@ impl Authenticator {
     pub fn rotate(&self, secrets: &[String]) {
         let valid: Vec<_> = secrets.iter().map(|text| DerivedKeys::new(text.as_bytes())).collect();
         let Some(next) = valid.first() else { return };
-        let KeyRing { current, earlier } =
-            &mut *self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let KeyRing { current, earlier } = &mut *self.0.write();
         earlier.insert(0, std::mem::replace(current, next.clone()));
         earlier.retain(|keys| !keys.is_same(next));
         earlier.truncate(EARLIER_SECRETS_MAX);
@@ -148,7 +145,7 @@ impl Authenticator {
     }
 
     fn ring(&self) -> RwLockReadGuard<'_, KeyRing> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner)
+        self.0.read()
     }
 
     /// The key that signed a request, and whether its secret is revoked.

@@ -1,9 +1,8 @@
 //! Allocation quotas per participant and per node.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
+
+use parking_lot::Mutex;
 
 use super::refusal::Refusal;
 
@@ -36,7 +35,7 @@ impl Quotas {
     }
 
     pub(super) fn acquire(&self, participant: &str) -> Result<Permit, Refusal> {
-        let mut usage = self.usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut usage = self.usage.lock();
         let held = usage.by_participant.get(participant).copied().unwrap_or(0);
         if held >= self.per_participant {
             return Err(Refusal::ParticipantQuota);
@@ -52,7 +51,7 @@ impl Quotas {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let mut usage = self.usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut usage = self.usage.lock();
         usage.total -= 1;
         match usage.by_participant.get_mut(&self.participant) {
             Some(held @ 2..) => *held -= 1,

@@ -4,7 +4,6 @@ use std::{
     collections::BTreeSet,
     io,
     pin::Pin,
-    sync::{Mutex, PoisonError},
     task::{Context, Poll, ready},
     time::Duration,
 };
@@ -20,6 +19,7 @@ use object_store::{
         HttpResponseBody, HttpService, ReqwestConnector,
     },
 };
+use parking_lot::Mutex;
 use tokio::time::{Sleep, sleep, timeout};
 
 use super::listing::ListingPage;
@@ -99,7 +99,7 @@ impl Transport {
         }
 
         let page = ListingPage::filter(&String::from_utf8_lossy(&xml));
-        let mut logged_keys = self.logged_keys.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged_keys = self.logged_keys.lock();
         for key in &page.skipped_keys {
             let key: String = key.chars().take(KEY_CHARS_MAX).collect();
             if logged_keys.len() < LOGGED_KEYS_MAX && logged_keys.insert(key.clone()) {

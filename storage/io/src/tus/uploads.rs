@@ -7,13 +7,14 @@ use std::{
     collections::BTreeMap,
     io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 
 use aws_lc_rs::digest::{self, Context};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
+use parking_lot::Mutex;
 use tokio::{
     fs::{self, File},
     io::AsyncWriteExt as _,
@@ -100,7 +101,7 @@ impl Uploads {
         name: &str,
         latest: CancellationToken,
     ) -> Result<Arc<tokio::sync::Mutex<()>>, Error> {
-        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut turns = self.turns.lock();
         if turns.len() >= WRITERS_MAX {
             turns.retain(|_, turn| turn.lock.strong_count() > 0);
         }

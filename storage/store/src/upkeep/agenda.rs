@@ -3,12 +3,11 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
-    sync::Mutex,
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use state_machine::objects::ObjectId;
-use storage_peers::lock;
 use tokio::{sync::Notify, time::Instant};
 
 /// Objects that wait for a check of their own. With more, all are swept.
@@ -52,19 +51,19 @@ impl Agenda {
     }
 
     pub(crate) fn request_sweep(&self) {
-        lock(&self.work).requests += 1;
+        self.work.lock().requests += 1;
     }
 
     /// Asks for the first sweep. Until it has compared disk and rows, the node is checking.
     pub(super) fn begin(&self) {
-        let mut work = lock(&self.work);
+        let mut work = self.work.lock();
         work.requests += 1;
         work.awaited = work.requests;
     }
 
     /// As [`Self::begin`], for a collection that has begun.
     pub(crate) fn request_check(&self) {
-        let has_begun = lock(&self.work).awaited > 0;
+        let has_begun = self.work.lock().awaited > 0;
         if has_begun {
             self.begin();
         }
@@ -72,7 +71,7 @@ impl Agenda {
 
     /// Asks for a check of this node's copy of one object, by its checksums.
     pub(crate) fn suspect(&self, id: &ObjectId) {
-        let mut work = lock(&self.work);
+        let mut work = self.work.lock();
         if work.suspects.len() < SUSPECTS_MAX {
             work.suspects.insert(id.clone());
         } else {
@@ -82,24 +81,24 @@ impl Agenda {
 
     /// Asks for a sweep when other nodes come into reach.
     pub(super) fn wait_for_nodes(&self) {
-        lock(&self.work).wants_nodes = true;
+        self.work.lock().wants_nodes = true;
     }
 
     pub(super) fn wants_nodes(&self) -> bool {
-        lock(&self.work).wants_nodes
+        self.work.lock().wants_nodes
     }
 
     pub(super) fn requests(&self) -> u64 {
-        lock(&self.work).requests
+        self.work.lock().requests
     }
 
     pub(super) fn take_suspects(&self) -> BTreeSet<ObjectId> {
-        mem::take(&mut lock(&self.work).suspects)
+        mem::take(&mut self.work.lock().suspects)
     }
 
     /// A sweep begins, and finds out afresh whether nodes are wanted.
     pub(super) fn on_sweep(&self) {
-        lock(&self.work).wants_nodes = false;
+        self.work.lock().wants_nodes = false;
     }
 
     /// A sweep that began after `request` has compared disk and rows.
@@ -109,14 +108,14 @@ impl Agenda {
         missing: BTreeSet<ObjectId>,
         spares: &BTreeSet<ObjectId>,
     ) {
-        let mut work = lock(&self.work);
+        let mut work = self.work.lock();
         work.compared = request;
         work.missing = missing;
         work.spares.retain(|id, _| spares.contains(id));
     }
 
     pub(super) fn set_missing(&self, id: &ObjectId, is_missing: bool) {
-        let mut work = lock(&self.work);
+        let mut work = self.work.lock();
         if is_missing {
             work.missing.insert(id.clone());
         } else {
@@ -126,7 +125,7 @@ impl Agenda {
 
     /// Notes what the bucket said of an object.
     pub(crate) fn set_in_bucket(&self, id: &ObjectId, is_there: bool) {
-        let mut work = lock(&self.work);
+        let mut work = self.work.lock();
         if is_there {
             work.not_in_bucket.remove(id);
         } else if work.not_in_bucket.len() < SUSPECTS_MAX {
@@ -135,26 +134,26 @@ impl Agenda {
     }
 
     pub(crate) fn not_in_bucket(&self) -> BTreeSet<ObjectId> {
-        lock(&self.work).not_in_bucket.clone()
+        self.work.lock().not_in_bucket.clone()
     }
 
     /// For how long this node's copy of an object has been spare.
     pub(super) fn spare_for(&self, id: &ObjectId) -> Duration {
-        lock(&self.work).spares.entry(id.clone()).or_insert_with(Instant::now).elapsed()
+        self.work.lock().spares.entry(id.clone()).or_insert_with(Instant::now).elapsed()
     }
 
     pub(crate) fn forget_spare(&self, id: &ObjectId) {
-        lock(&self.work).spares.remove(id);
+        self.work.lock().spares.remove(id);
     }
 
     /// Whether the rows may list copies of this node that it has not looked for yet.
     pub(crate) fn is_checking(&self) -> bool {
-        let work = lock(&self.work);
+        let work = self.work.lock();
         work.compared < work.awaited
     }
 
     /// The number of listed copies that this node knows it lacks.
     pub(crate) fn missing(&self) -> u64 {
-        lock(&self.work).missing.len() as u64
+        self.work.lock().missing.len() as u64
     }
 }

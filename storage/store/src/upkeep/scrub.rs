@@ -1,9 +1,10 @@
 //! Checking this node's copies against their checksums. A damaged one is set aside, and replaced
 //! like a missing one.
 
-use std::{io, os::unix::fs::MetadataExt as _, path::Path, sync::Mutex, time::Duration};
+use std::{io, os::unix::fs::MetadataExt as _, path::Path, time::Duration};
 
 use futures_util::TryStreamExt as _;
+use parking_lot::Mutex;
 use proto::{error::NodeError, time::LogTime};
 use serde::{Deserialize, Serialize};
 use state_machine::{
@@ -11,7 +12,6 @@ use state_machine::{
     objects::{Collection, Object, ObjectId, Part, Record},
 };
 use storage_io::disk;
-use storage_peers::lock;
 use tokio::{
     fs::{self, File},
     sync::Notify,
@@ -57,22 +57,22 @@ struct Position {
 impl ScrubProgress {
     /// Asks for a scrub from the first object on.
     pub(crate) fn request(&self) {
-        lock(&self.state).is_requested = true;
+        self.state.lock().is_requested = true;
         self.requested.notify_one();
     }
 
     pub(crate) fn is_scrubbing(&self) -> bool {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         state.is_running || state.is_requested
     }
 
     pub(crate) fn finished_at(&self) -> Option<LogTime> {
-        lock(&self.state).position.finished_at
+        self.state.lock().position.finished_at
     }
 
     /// Says whether a scrub is to run now.
     fn begin(&self, now: LogTime, every: Option<Duration>) -> bool {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         if std::mem::take(&mut state.is_requested) {
             state.position.after = None;
             state.is_running = true;
@@ -86,7 +86,7 @@ impl ScrubProgress {
 
     /// A position that is not saved costs only some reading.
     async fn save(&self, path: &Path) {
-        let Ok(json) = serde_json::to_vec(&lock(&self.state).position) else { return };
+        let Ok(json) = serde_json::to_vec(&self.state.lock().position) else { return };
         if let Err(error) = fs::write(path, json).await {
             tracing::debug!(%error, "the position of the scrub was not saved");
         }
@@ -100,7 +100,7 @@ pub(super) async fn run(store: Store) {
     if let Some(saved) =
         fs::read(&path).await.ok().and_then(|json| serde_json::from_slice(&json).ok())
     {
-        lock(&progress.state).position = saved;
+        progress.state.lock().position = saved;
     }
 
     loop {
@@ -115,7 +115,7 @@ pub(super) async fn run(store: Store) {
             continue;
         }
         {
-            let mut state = lock(&progress.state);
+            let mut state = progress.state.lock();
             state.position = Position { finished_at: Some(store.0.node.log.now()), after: None };
             state.is_running = false;
         }
@@ -125,7 +125,7 @@ pub(super) async fn run(store: Store) {
 
 async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
     let progress = &store.0.scrub_progress;
-    let mut after = lock(&progress.state).position.after.clone();
+    let mut after = progress.state.lock().position.after.clone();
     let first = after.as_ref().map_or(Collection::Files, ObjectId::collection);
     let mut saved_at = Instant::now();
 
@@ -150,7 +150,7 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
                     volume.agenda.suspect(&object.id);
                 }
 
-                lock(&progress.state).position.after = Some(object.id.clone());
+                progress.state.lock().position.after = Some(object.id.clone());
                 if saved_at.elapsed() >= SAVE_EVERY {
                     saved_at = Instant::now();
                     progress.save(path).await;

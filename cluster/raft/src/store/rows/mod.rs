@@ -2,19 +2,22 @@
 
 use std::{
     collections::BTreeMap,
-    fs::{self, File},
+    fs,
+    fs::File,
     io,
     ops::Bound,
     panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     sync::{
-        Arc, PoisonError, RwLock,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
-    thread::{self, JoinHandle},
+    thread,
+    thread::JoinHandle,
     time::Duration,
 };
 
+use parking_lot::RwLock;
 use proto::store::{Batch, Direction, Memory, ScanControl, View};
 
 use super::{
@@ -370,7 +373,7 @@ pub(super) struct MemoryRows {
 
 impl Rows for MemoryRows {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
-        Ok(self.rows.read().unwrap_or_else(PoisonError::into_inner).get(key))
+        Ok(self.rows.read().get(key))
     }
 
     fn expect(&self, _key: Key<'_>) {}
@@ -385,7 +388,7 @@ impl Rows for MemoryRows {
         direction: Direction,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) -> Result<(), StoreError> {
-        let rows = self.rows.read().unwrap_or_else(PoisonError::into_inner);
+        let rows = self.rows.read();
         rows.scan(from, to, direction, visit);
         Ok(())
     }
@@ -398,7 +401,7 @@ impl Rows for MemoryRows {
                 None => batch.remove(key.to_vec()),
             }
         }
-        self.rows.write().unwrap_or_else(PoisonError::into_inner).write(batch);
+        self.rows.write().write(batch);
         Ok(())
     }
 

@@ -4,23 +4,18 @@
 //! nothing, and a new one catches up from the beginning.
 
 use std::{
-    collections::BTreeMap,
-    fs::File,
-    io,
-    ops::Range,
-    os::unix::fs::FileExt as _,
-    sync::{Arc, Mutex},
+    collections::BTreeMap, fs::File, io, ops::Range, os::unix::fs::FileExt as _, sync::Arc,
     time::Duration,
 };
 
 use bytes::Bytes;
 use live_origin::record::{OpenFile, Progress};
+use parking_lot::Mutex;
 use proto::{id::NodeId, level::Level};
 use state_machine::{
     recordings,
     recordings::{Command, PartHeader, PartState},
 };
-use storage_peers::lock;
 use tokio::{
     sync::watch,
     time::{sleep, timeout},
@@ -45,7 +40,7 @@ pub(super) struct GrowingFiles(Mutex<BTreeMap<u64, GrowingFile>>);
 impl GrowingFiles {
     /// A file, and the end of its last whole fragment.
     pub(super) fn get(&self, id: u64) -> Option<(Arc<File>, u64)> {
-        let files = lock(&self.0);
+        let files = self.0.lock();
         let (file, progress) = files.get(&id)?;
         Some((Arc::clone(file), progress.borrow().bytes))
     }
@@ -64,7 +59,7 @@ impl ClusterCatalog {
     /// Serves and mirrors a file until it has left the folder.
     pub(super) async fn follow(self: Arc<Self>, open: OpenFile) {
         let OpenFile { id, name, source, began_at, file, mut progress } = open;
-        lock(&self.growing.0).insert(id, (file, progress.clone()));
+        self.growing.0.lock().insert(id, (file, progress.clone()));
 
         let writer = self.log.node();
         let sender = FragmentSender {
@@ -79,7 +74,7 @@ impl ClusterCatalog {
             () = sender.run() => {}
             () = async { while progress.changed().await.is_ok() {} } => {}
         }
-        lock(&self.growing.0).remove(&id);
+        self.growing.0.lock().remove(&id);
     }
 }
 

@@ -2,16 +2,16 @@
 
 use std::{
     collections::BTreeMap,
-    fs::{self, File, OpenOptions},
+    fs,
+    fs::{File, OpenOptions},
     io,
     os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
-    sync::Mutex,
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use storage_io::disk;
-use storage_peers::lock;
 use tokio::{
     sync::{RwLock, RwLockWriteGuard},
     time::Instant,
@@ -48,7 +48,7 @@ impl Mirrors {
         } else if !tokio::fs::try_exists(&path).await? {
             return Ok(0);
         }
-        lock(&self.appended_at).insert(append.id, Instant::now());
+        self.appended_at.lock().insert(append.id, Instant::now());
 
         let write = move || {
             let file = OpenOptions::new().write(true).create(true).truncate(false).open(&path)?;
@@ -83,7 +83,7 @@ impl Mirrors {
 
     /// Whether a mirror has not grown for so long.
     pub(super) fn is_idle(&self, id: u64, for_at_least: Duration) -> bool {
-        lock(&self.appended_at).get(&id).is_none_or(|at| at.elapsed() >= for_at_least)
+        self.appended_at.lock().get(&id).is_none_or(|at| at.elapsed() >= for_at_least)
     }
 
     /// Whether a mirror has its file's last fragment.
@@ -98,7 +98,7 @@ impl Mirrors {
 
     /// Deletes what is left of a mirror.
     pub(super) async fn remove(&self, id: u64) -> io::Result<()> {
-        lock(&self.appended_at).remove(&id);
+        self.appended_at.lock().remove(&id);
         disk::remove(&self.path(id).with_extension(WHOLE)).await?;
         disk::remove(&self.path(id)).await
     }

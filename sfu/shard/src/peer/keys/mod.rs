@@ -11,11 +11,12 @@
 
 use std::{
     cell::{Cell, RefCell},
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 
 use dimpl::{Config, Dtls};
+use parking_lot::{Mutex, MutexGuard};
 use sfu_rtp::srtp::{self, Opener, Profile, Sealer};
 use str0m::crypto::{
     CryptoError, CryptoProvider,
@@ -56,12 +57,12 @@ impl std::fmt::Debug for Material {
 
 impl Keys {
     fn put(&self, material: Material) {
-        *self.material.lock().unwrap_or_else(PoisonError::into_inner) = Some(material);
+        *self.material.lock() = Some(material);
     }
 
     /// The keys of both directions, once.
     pub(super) fn take(&self) -> Option<(Opener, Sealer)> {
-        let material = self.material.lock().unwrap_or_else(PoisonError::into_inner).take()?;
+        let material = self.material.lock().take()?;
         let profile = match material.profile {
             SrtpProfile::AES128_CM_SHA1_80 => Profile::Aes128CmSha1_80,
             SrtpProfile::AEAD_AES_128_GCM => Profile::AeadAes128Gcm,
@@ -73,7 +74,7 @@ impl Keys {
 
     /// SCTP acknowledgement state.
     pub(super) fn acks(&self) -> MutexGuard<'_, Acks> {
-        self.acks.lock().unwrap_or_else(PoisonError::into_inner)
+        self.acks.lock()
     }
 }
 
