@@ -39,7 +39,7 @@ pub mod tasks;
 mod tests;
 mod transaction;
 
-pub use ::rooms::RestoreError;
+pub use state_rooms::RestoreError;
 
 use self::machine::Registration;
 pub use self::{

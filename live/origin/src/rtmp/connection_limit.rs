@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, mem, net::IpAddr, sync::Arc};
 
 use live_core::url_signing::Network;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 /// Limits the connections of each address.
 #[derive(Debug)]
@@ -63,10 +63,6 @@ impl Drop for ConnectionPermit {
             }
         }
     }
-}
-
-fn lock(taken: &Taken) -> MutexGuard<'_, BTreeMap<Network, AddressUsage>> {
-    taken.lock()
 }
 
 #[cfg(test)]

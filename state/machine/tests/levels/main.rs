@@ -194,6 +194,6 @@ fn a_restored_replica_keeps_step_across_a_raise() {
             });
             assert_eq!(one, other, "entry {index}, raised at {raise}");
         }
-        assert_eq!(::im::check_invariants(&running.rows), Ok(()));
+        assert_eq!(state_chat::check_invariants(&running.rows), Ok(()));
     }
 }
