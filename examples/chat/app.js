@@ -39,9 +39,9 @@ async function openConversation(id) {
 
 async function createGroup(name, members) {
   const id = await client.createGroup(name, members);
-  await openConversation(id);
-
   const { failed = [] } = client.group(client.conversation(id).group);
+
+  await openConversation(id);
   if (failed.length > 0) throw new Error(`Not added: ${failed.map(({ user }) => user).join(", ")}`);
 }
 
