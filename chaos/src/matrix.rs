@@ -1,16 +1,14 @@
-//! Command that prints the result tables of `crate::media`.
+//! Command that prints the result tables of `chaos::media`.
 
 use anyhow::Result;
+use chaos::media::{
+    bandwidth_limits::{shares, steady, steps},
+    downlink, matrix, uplink,
+};
 use clap::{Args, ValueEnum};
 use proto::unit::Bitrate;
 
-use crate::{
-    media::{
-        bandwidth_limits::{shares, steady, steps},
-        downlink, matrix, uplink,
-    },
-    say,
-};
+use crate::say;
 
 /// A table.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]

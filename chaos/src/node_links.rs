@@ -1,12 +1,10 @@
 //! Command that prints how calls fare across impaired links between nodes.
 
 use anyhow::{Context, Result};
+use chaos::media::node_link::{Outcome, Scenario};
 use clap::Args;
 
-use crate::{
-    media::node_link::{Outcome, Scenario},
-    say,
-};
+use crate::say;
 
 /// How thoroughly.
 #[derive(Args)]

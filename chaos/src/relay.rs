@@ -1,19 +1,17 @@
-//! Command that runs the `crate::shape` proxy, controlled from standard input.
+//! Command that runs the `chaos::shape` proxy, controlled from standard input.
 
 use core::net::SocketAddr;
 use std::{io, thread};
 
 use anyhow::Result;
+use chaos::shape::{LinkConditions, Shaper, ShaperCommand};
 use clap::Args;
 use tokio::{
     runtime,
     sync::{mpsc, oneshot},
 };
 
-use crate::{
-    say,
-    shape::{LinkConditions, Shaper, ShaperCommand},
-};
+use crate::say;
 
 /// Where, and what is to happen.
 #[derive(Args)]

@@ -3,14 +3,14 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
+use chaos::{
+    fault::Fault,
+    pure::{self, Calls, Chat, StateMachine},
+    sim,
+};
 use clap::{Args, ValueEnum};
 
-use crate::{
-    fault::Fault,
-    pure,
-    pure::{Calls, Chat, StateMachine},
-    say, sim,
-};
+use crate::say;
 
 /// Commands of a run of a pure machine.
 const COMMANDS: usize = 4_000;

@@ -2,8 +2,7 @@
 
 use bytes::Bytes;
 use im_core::{
-    requests,
-    requests::RequestActor,
+    requests::{self, RequestActor},
     wire::{Codec, pb},
 };
 use proto::im::id::{ClientKey, UserId};

@@ -16,8 +16,7 @@ use platform_http::{
     Clock,
     client_address::ClientAddress,
     files::Files,
-    handoff,
-    handoff::{Handoff, Origin, Stream, Transport},
+    handoff::{self, Handoff, Origin, Stream, Transport},
     rate_limit::Limits,
 };
 use socket2::SockRef;

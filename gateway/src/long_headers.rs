@@ -7,8 +7,7 @@
 
 use std::{
     collections::BTreeMap,
-    io,
-    io::IoSlice,
+    io::{self, IoSlice},
     pin::Pin,
     sync::Arc,
     task::{Context, Poll, ready},

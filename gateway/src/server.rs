@@ -16,8 +16,13 @@ use futures_util::future::BoxFuture;
 use im_server::Chat;
 use mesh::Mesh;
 use platform_http::{
-    Clock, Error, error::Problem, files::Files, handoff::Origin, path_prefix,
-    path_prefix::with_path, rate_limit::Limits, rest::UploadPath,
+    Clock, Error,
+    error::Problem,
+    files::Files,
+    handoff::Origin,
+    path_prefix::{self, with_path},
+    rate_limit::Limits,
+    rest::UploadPath,
 };
 use platform_log::LogClient;
 use rooms_signal::node_api;

@@ -14,10 +14,7 @@ use serde_json::{Value, json};
 use state_machine::rooms::Rooms;
 use tower::ServiceExt as _;
 
-use crate::{
-    testing,
-    testing::{KEY, NOW_S},
-};
+use crate::testing::{self, KEY, NOW_S};
 
 /// Statuses for the tokens of [`tokens`]. An accepted request may still fail: here with 404, 415
 /// or, since the node has stopped, 503.

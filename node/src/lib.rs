@@ -101,8 +101,8 @@ enum Command {
 #[must_use]
 pub fn run_program() -> ExitCode {
     storage_io::permissions::restrict_umask();
-    if crate::library::launcher::is_requested() {
-        return crate::library::launcher::launch();
+    if library::launcher::is_requested() {
+        return library::launcher::launch();
     }
     match run(Cli::parse().command) {
         Ok(()) => ExitCode::SUCCESS,

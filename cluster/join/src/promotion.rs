@@ -14,10 +14,7 @@ use anyhow::ensure;
 use cluster_raft::{ChangeError, ClusterHandle, Member, Nodes, Role};
 use platform_log::LogClient;
 use proto::id::NodeId;
-use state_machine::{
-    joins,
-    joins::{Admission, Command, Joins},
-};
+use state_machine::joins::{self, Admission, Command, Joins};
 use tokio::{task::JoinHandle, time::sleep};
 
 use crate::address::is_same;

@@ -16,10 +16,7 @@ use proto::{
     level::Level,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::{
-    joins,
-    joins::{Command, Joins, TokenDigest},
-};
+use state_machine::joins::{self, Command, Joins, TokenDigest};
 
 use crate::{
     credential::{Token, hex, random, sha256, unhex},

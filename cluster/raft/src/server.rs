@@ -11,7 +11,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use futures_util::{StreamExt, stream, stream::FuturesOrdered};
+use futures_util::{
+    StreamExt,
+    stream::{self, FuturesOrdered},
+};
 use mesh::{FrameReceiver, FrameSender, LinkError, Mesh, Service};
 use openraft::{
     ReadPolicy, Snapshot,

@@ -2,7 +2,7 @@
 
 use axum::http::HeaderMap;
 use platform_auth::{AuthError, Claims, Token, stream_keys};
-use platform_http::{Caller, Error, caller::Credentials};
+use platform_http::{Caller, Credentials, Error};
 use proto::{
     error::ErrorCode,
     grant::{Grant, ParticipantKind, Permission},

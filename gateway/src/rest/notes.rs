@@ -7,10 +7,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::id::RoomName;
-use state_machine::{
-    notes,
-    notes::{Action, Command, Note, Notes},
-};
+use state_machine::notes::{self, Action, Command, Note, Notes};
 
 use super::request::RestRequest;
 use crate::GatewayState;

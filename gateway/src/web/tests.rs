@@ -10,10 +10,7 @@ use super::{
     encoding::{Encoding, accepted},
     page::has_hash,
 };
-use crate::{
-    testing,
-    testing::{NOW_S, Served},
-};
+use crate::testing::{self, NOW_S, Served};
 
 fn answering()
 -> impl Fn(&rooms_signal::node_api::Call) -> Result<Answer, rooms_signal::node_api::NodeError> {

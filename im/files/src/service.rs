@@ -9,8 +9,7 @@ use platform_auth::Reloadable;
 use platform_http::Error;
 use proto::{error::ErrorCode, id::NodeId};
 use state_machine::{
-    files,
-    files::{Command, File, FileId, Part, Tombstone},
+    files::{self, Command, File, FileId, Part, Tombstone},
     objects,
 };
 use storage_io::tus::Uploads;

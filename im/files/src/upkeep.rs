@@ -4,10 +4,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use platform_log::{Subscription, Update};
-use state_machine::{
-    files,
-    files::{Event, FileId, Files, Tombstone},
-};
+use state_machine::files::{self, Event, FileId, Files, Tombstone};
 use storage_store::stems_in;
 use tokio::{sync::Notify, time::timeout};
 

@@ -9,8 +9,8 @@ use state_machine::files::{
     Command, File, FileId, NAME_BYTES_MAX, NewFile, Stage, Tombstone, Upload,
 };
 use storage_io::{
-    disk, tus,
-    tus::{Bounds, Chunk, Creation, Progress, Writer},
+    disk,
+    tus::{self, Bounds, Chunk, Creation, Progress, Writer},
 };
 use storage_peers::Pieces;
 use storage_store::FilesRequest;

@@ -5,10 +5,8 @@
 
 use std::{
     collections::BTreeMap,
-    fs,
-    fs::OpenOptions,
-    io,
-    io::Write as _,
+    fs::{self, OpenOptions},
+    io::{self, Write as _},
     os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
     sync::Arc,

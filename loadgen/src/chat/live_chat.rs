@@ -27,7 +27,8 @@ use crate::{
     wire::{ClientBody, ServerBody, pb, text},
 };
 
-/// Messages a second that one user may say in a live chat, by docs/chat/protocol.md, less a little.
+/// Messages a second that one user may say in a live chat, by docs/chat/live-chat.md, less a
+/// little.
 const PER_SPEAKER: f64 = 4.0;
 /// Of these, in ten, so many are of high priority; the rest is normal. The room takes 40 and 30 a
 /// second.

@@ -15,10 +15,7 @@ use percent_encoding::percent_decode_str;
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
-use state_machine::{
-    jobs,
-    jobs::{JobKind, Jobs, Policy},
-};
+use state_machine::jobs::{self, JobKind, Jobs, Policy};
 use storage_io::disk;
 use tokio::{sync::Semaphore, time::sleep};
 use tokio_util::sync::CancellationToken;

@@ -12,7 +12,7 @@ use media_library::{Library, blobs::Blobs};
 use media_sources::Sources;
 use mesh::Channel;
 use proto::error::{ErrorCode, NodeError};
-use storage_io::{tus, tus::Uploads};
+use storage_io::tus::{self, Uploads};
 use storage_peers::Peers;
 use tokio_util::sync::CancellationToken;
 

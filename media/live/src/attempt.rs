@@ -7,10 +7,7 @@ use live_origin::Dialer;
 use media_inspect::Detector;
 use media_model::{Fault, FaultKind, inspection::Inspect, unit::Timestamp};
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
-use state_machine::{
-    jobs,
-    jobs::{JobId, Jobs},
-};
+use state_machine::jobs::{self, JobId, Jobs};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 

@@ -15,10 +15,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
-use state_machine::{
-    jobs,
-    jobs::{JOBS_OF_KIND_MAX, Job, JobId, JobKind as _, Jobs, Policy, Status},
-};
+use state_machine::jobs::{self, JOBS_OF_KIND_MAX, Job, JobId, JobKind as _, Jobs, Policy, Status};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{

@@ -15,10 +15,7 @@ use proto::{
     id::NodeId,
     level::Level,
 };
-use state_machine::{
-    jobs,
-    jobs::{JOBS_OF_KIND_MAX, Job, JobKind as _, Jobs, Policy},
-};
+use state_machine::jobs::{self, JOBS_OF_KIND_MAX, Job, JobKind as _, Jobs, Policy};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{

@@ -11,7 +11,11 @@ use media_tasks::Tasks;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{Job, JobId, JobKind as _, Status};
-use tokio::sync::{Semaphore, mpsc, mpsc::error::TrySendError, oneshot};
+use tokio::sync::{
+    Semaphore,
+    mpsc::{self, error::TrySendError},
+    oneshot,
+};
 use tokio_util::task::TaskTracker;
 
 use crate::{Config, PageAction, browser::Programs, guard::Guard, job::PageJob, refusals::Limit};

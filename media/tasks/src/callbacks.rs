@@ -23,8 +23,7 @@ use state_machine::{
 use crate::{
     rules::outbox::Outbox,
     service::{CallbackEvent, Tasks},
-    store,
-    store::CallbackRequest,
+    store::{self, CallbackRequest},
 };
 
 /// How long a callback is tried.

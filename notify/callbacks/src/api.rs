@@ -15,10 +15,7 @@ use proto::{
     level::Level,
 };
 use serde_json::json;
-use state_machine::{
-    callbacks,
-    callbacks::{Command, SubscriptionId},
-};
+use state_machine::callbacks::{self, Command, SubscriptionId};
 
 use crate::{
     Callbacks,

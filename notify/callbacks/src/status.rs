@@ -3,11 +3,11 @@
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
-use im_core::wire::{pb, pb::Json as _};
+use im_core::wire::pb::{self, Json as _};
 use mesh::{Channel, Mesh, NodeStream};
 use platform_log::LogClient;
 use proto::{error::NodeError, id::NodeId};
-use state_machine::{callbacks, callbacks::Subscription};
+use state_machine::callbacks::{self, Subscription};
 use tokio::{sync::mpsc, time::timeout};
 
 use crate::{client::CALLS_MAX, service::Service};

@@ -1,6 +1,5 @@
 //! Conversion between the stored form of an address and the providers' form.
 
-use notify_providers as providers;
 use notify_providers::{ApnsTarget, Environment, Target, Vendor};
 use state_machine::push::{Address, ApnsAddress, Kind, Subscription};
 

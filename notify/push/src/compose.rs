@@ -15,10 +15,7 @@ use proto::{
     time::LogTime,
 };
 use state_chat::ChatRows;
-use state_machine::{
-    push,
-    push::{Kind, TargetId},
-};
+use state_machine::push::{self, Kind, TargetId};
 
 use crate::{
     address,

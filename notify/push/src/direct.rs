@@ -9,7 +9,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
-use state_machine::{push, push::Target};
+use state_machine::push::{self, Target};
 
 use crate::{
     compose::{Composed, Composer},

@@ -8,8 +8,8 @@ use proto::{
     time::LogTime,
 };
 use state_machine::sms::{
-    Digest, Kind, NewMessage, catalog,
-    catalog::{Catalog, Entry},
+    Digest, Kind, NewMessage,
+    catalog::{self, Catalog, Entry},
 };
 
 use crate::{keys::Content, language, number::PhoneNumber, routing, setup::Setup, text};

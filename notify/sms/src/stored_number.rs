@@ -55,8 +55,8 @@ mod tests {
         Domain, Machine,
         chat::Chat,
         sms::{
-            Command, Sms, phones,
-            phones::{Authority, Binding},
+            Command, Sms,
+            phones::{self, Authority, Binding},
         },
     };
 

@@ -9,10 +9,7 @@ use std::{collections::VecDeque, ops::ControlFlow, sync::Arc, time::Duration};
 
 use platform_log::{LogClient, Subscription, Update, jobs::Runner};
 use proto::level::Level;
-use state_machine::{
-    outbox,
-    outbox::{Ack, Command, Entry, Event, Outbox, ReceiverId, Webhook},
-};
+use state_machine::outbox::{self, Ack, Command, Entry, Event, Outbox, ReceiverId, Webhook};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 

@@ -31,8 +31,7 @@ use proto::{
 pub use state_machine::outbox::WebhookKind;
 use state_machine::{
     jobs::JobKind as _,
-    outbox,
-    outbox::{Delivery, Payload, ReceiverId, Subject},
+    outbox::{self, Delivery, Payload, ReceiverId, Subject},
 };
 use tokio::{
     sync::{mpsc, oneshot},

@@ -10,8 +10,7 @@ use platform_outbound::schedule::{Schedule, Turn, TurnEnd};
 use proto::id::RoomName;
 use state_machine::{
     jobs::Job,
-    outbox,
-    outbox::{Ack, Command, Delivery, Entry, Event, Outbox, ReceiverId},
+    outbox::{self, Ack, Command, Delivery, Entry, Event, Outbox, ReceiverId},
 };
 use tokio::{
     sync::{mpsc, oneshot},

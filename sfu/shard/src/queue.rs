@@ -5,8 +5,7 @@ use std::{
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering::SeqCst},
-        mpsc,
-        mpsc::{SyncSender, TryRecvError, TrySendError, sync_channel},
+        mpsc::{self, SyncSender, TryRecvError, TrySendError, sync_channel},
     },
 };
 

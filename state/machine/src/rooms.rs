@@ -1,6 +1,9 @@
 //! The room domain. Its rules are in the crate `state-rooms`.
 
-use alloc::{string::String, vec, vec::Vec};
+use alloc::{
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     id::{ParticipantSid, RoomName},

@@ -1,6 +1,11 @@
 //! Tests of dispatch, strict decoding and restoring, and the replica that the domains' tests use.
 
-use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    collections::BTreeSet,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     egress::{

@@ -83,8 +83,7 @@ mod subscription;
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
-    vec,
-    vec::Vec,
+    vec::{self, Vec},
 };
 
 use proto::{

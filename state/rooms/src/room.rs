@@ -3,8 +3,7 @@
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     string::String,
-    vec,
-    vec::Vec,
+    vec::{self, Vec},
 };
 
 use proto::{

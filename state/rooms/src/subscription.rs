@@ -1,7 +1,10 @@
 //! Track subscriptions. A subscription is not stored: it follows from permission, audience,
 //! `auto_subscribe` and the exceptions a participant asked for.
 
-use alloc::{collections::BTreeSet, vec, vec::Vec};
+use alloc::{
+    collections::BTreeSet,
+    vec::{self, Vec},
+};
 
 use proto::{
     id::{Identity, TrackSid},

@@ -4,8 +4,7 @@
 //! and holds in libraries and child processes too.
 
 use std::{
-    fs,
-    fs::Permissions,
+    fs::{self, Permissions},
     io,
     os::unix::fs::{MetadataExt as _, PermissionsExt as _},
     path::{Path, PathBuf},

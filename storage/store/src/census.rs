@@ -14,10 +14,7 @@ use std::{
 
 use platform_log::LogClient;
 use proto::{error::NodeError, id::NodeId};
-use state_machine::{
-    objects,
-    objects::{Collection, Object},
-};
+use state_machine::objects::{self, Collection, Object};
 use tokio::{
     sync::Mutex,
     time::{Instant, sleep},

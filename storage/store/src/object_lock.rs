@@ -7,7 +7,6 @@ use std::{
 
 use parking_lot::Mutex;
 use state_machine::objects::ObjectId;
-use storage_peers::lock;
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 
 /// The locks that are held or awaited. Their number is bounded by that of requests and repairs.

@@ -11,8 +11,7 @@ use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use state_machine::{
     blobs::Place,
-    files,
-    files::{Address, FileId, Variant},
+    files::{self, Address, FileId, Variant},
     objects::{Collection, Object, ObjectId, Part, PartName},
 };
 use storage_io::tus::Chunk;

@@ -14,8 +14,8 @@ use proto::{
     id::NodeId,
 };
 use state_machine::{
-    Domain, objects,
-    objects::{Collection, ObjectId, PartName, Record},
+    Domain,
+    objects::{self, Collection, ObjectId, PartName, Record},
 };
 use storage_io::Bucket;
 use storage_peers::Peers;

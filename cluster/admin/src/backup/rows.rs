@@ -4,10 +4,7 @@ use std::{fmt, fs::File, io::Write as _, path::Path};
 
 use anyhow::Context as _;
 use reqwest::Method;
-use state_machine::{
-    objects,
-    objects::{Collection, Object, Part, PartName},
-};
+use state_machine::objects::{self, Collection, Object, Part, PartName};
 
 use crate::{
     client::Client,

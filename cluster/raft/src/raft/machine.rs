@@ -2,14 +2,12 @@
 
 use std::{
     fs::File,
-    io,
-    io::BufReader,
+    io::{self, BufReader},
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
-    thread,
-    thread::JoinHandle,
+    thread::{self, JoinHandle},
 };
 
 use futures_util::{FutureExt, Stream, StreamExt};

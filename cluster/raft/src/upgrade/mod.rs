@@ -5,10 +5,8 @@ mod readiness;
 
 use std::{
     collections::BTreeMap,
-    fs,
-    fs::File,
-    io,
-    io::{BufWriter, IntoInnerError},
+    fs::{self, File},
+    io::{self, BufWriter, IntoInnerError},
     path::Path,
     sync::Arc,
     time::Duration,

@@ -24,12 +24,11 @@ use rooms_signal::{
         client, convert, sdp,
         signal::{DIALECT_VERSION, Failover, PROTOCOL, Profile},
     },
-    node_api,
-    node_api::Joined,
+    node_api::{self, Joined},
 };
 use tokio::sync::mpsc;
 
-use super::{session, session::Entry};
+use super::session::{self, Entry};
 use crate::{GatewayState, api::sessions::Arrival};
 
 mod resume;

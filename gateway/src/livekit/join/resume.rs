@@ -20,8 +20,7 @@ use rooms_signal::{
         client,
         signal::{Failover, Profile},
     },
-    node_api,
-    node_api::Joined,
+    node_api::{self, Joined},
 };
 use tokio::sync::mpsc;
 
@@ -30,7 +29,7 @@ use crate::{
     GatewayState,
     api::sessions::Arrival,
     forward::is_forwarded,
-    livekit::{session, session::Entry},
+    livekit::session::{self, Entry},
 };
 
 /// On a forwarded resume: the forwarding node is stopping too, and cannot take the session.

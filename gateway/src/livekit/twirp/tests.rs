@@ -17,7 +17,7 @@ use super::{
     deduplicate::{NONCES_MAX, RecentNonces},
     error::{TwirpCode, TwirpError},
 };
-use crate::{testing, testing::Calls};
+use crate::testing::{self, Calls};
 
 fn answer(call: &Call) -> Result<Answer, NodeError> {
     let camera = || testing::publication("TR_VC1", Source::Camera);

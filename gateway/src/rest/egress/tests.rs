@@ -66,22 +66,20 @@ async fn an_egress_begins_is_changed_and_ends() {
 
     let path = format!("/rooms/hall/egress/{}", begun["id"].as_str().unwrap());
     testing::report_live(&api.log).await;
-    let (_, _, shown) = api.rooms.ask((Method::GET, &path), &token, &[], Value::Null).await;
+    let (_, _, shown) = api.ask((Method::GET, &path), &token, &[], Value::Null).await;
     assert_eq!(shown["targets"][0]["fault"]["knownAs"], 6012);
     let change = json!({"layout": "single", "identity": "ada", "names": true});
-    let (status, headers, changed) = api
-        .rooms
-        .ask((Method::PATCH, &path), &token, &[("if-match", "\"1\"")], change.clone())
-        .await;
+    let (status, headers, changed) =
+        api.ask((Method::PATCH, &path), &token, &[("if-match", "\"1\"")], change.clone()).await;
     assert_eq!((status, headers["etag"].to_str().unwrap()), (200, "\"2\""), "{changed}");
     assert_eq!(changed["spec"]["identity"], "ada");
     assert_eq!(changed["targets"][0]["url"], "rtmp://a.example/live/***", "what is left out stays");
     let (status, _, refused) =
-        api.rooms.ask((Method::PATCH, &path), &token, &[("if-match", "\"1\"")], change).await;
+        api.ask((Method::PATCH, &path), &token, &[("if-match", "\"1\"")], change).await;
     assert_eq!((status, &refused["name"]), (412, &json!("MixChanged")));
 
     let newest = (Method::DELETE, "/rooms/hall/egress");
-    let (status, _, ended) = api.rooms.ask(newest, &token, &[], Value::Null).await;
+    let (status, _, ended) = api.ask(newest, &token, &[], Value::Null).await;
     assert_eq!(
         (status, &ended["state"], &ended["reason"]),
         (200, &json!("ended"), &json!("stopped"))
@@ -96,7 +94,7 @@ async fn a_recording_begins_and_ends_with_a_change_and_stays_with_others() {
     assert_eq!(begun["spec"]["recording"]["fileMinutes"], 90, "{begun}");
     let change = async |body: Value| {
         let path = (Method::PATCH, "/rooms/hall/egress");
-        let (status, _, changed) = api.rooms.ask(path, &token, &[], body).await;
+        let (status, _, changed) = api.ask(path, &token, &[], body).await;
         assert_eq!(status, 200, "{changed}");
         changed["spec"].clone()
     };
@@ -130,7 +128,7 @@ async fn pictures_of_the_nodes_folder_are_shown_and_others_refused() {
     assert_eq!(begun["spec"]["logo"]["opacity"], 100);
     let change = async |body: Value| {
         let path = (Method::PATCH, "/rooms/hall/egress");
-        let (status, _, changed) = api.rooms.ask(path, &token, &[], body).await;
+        let (status, _, changed) = api.ask(path, &token, &[], body).await;
         (status, changed)
     };
     let (_, changed) = change(json!({"names": true})).await;
@@ -221,12 +219,12 @@ async fn the_same_key_makes_one_egress() {
     let key = [("idempotency-key", "one")];
     let post =
         |room| (Method::POST, if room == 1 { "/rooms/hall/egress" } else { "/rooms/yard/egress" });
-    let (_, _, first) = api.rooms.ask(post(1), &token, &key, json!({})).await;
-    let (status, _, second) = api.rooms.ask(post(1), &token, &key, json!({})).await;
+    let (_, _, first) = api.ask(post(1), &token, &key, json!({})).await;
+    let (status, _, second) = api.ask(post(1), &token, &key, json!({})).await;
     assert_eq!((status, &second), (201, &first));
-    let (status, _, other) = api.rooms.ask(post(2), &token, &key, json!({})).await;
+    let (status, _, other) = api.ask(post(2), &token, &key, json!({})).await;
     assert_eq!((status, &other["name"]), (409, &json!("KeyReused")));
-    let (_, _, lives) = api.rooms.ask((Method::GET, "/streams"), &token, &[], Value::Null).await;
+    let (_, _, lives) = api.ask((Method::GET, "/streams"), &token, &[], Value::Null).await;
     assert_eq!(lives["lives"].as_array().unwrap().len(), 1, "{lives}");
     assert_eq!(lives["lives"][0]["bypass"], first["id"]);
 }
@@ -279,7 +277,7 @@ async fn a_rooms_token_cannot_fill_the_table_with_ended_egresses() {
     for number in 0..200 {
         let (_, begun) = api.post("hall", &host, named(number)).await;
         let path = format!("/rooms/hall/egress/{}", begun["id"].as_str().unwrap());
-        api.rooms.ask((Method::DELETE, &path), &host, &[], Value::Null).await;
+        api.ask((Method::DELETE, &path), &host, &[], Value::Null).await;
     }
 
     let (_, refused) = api.post("hall", &host, named(200)).await;

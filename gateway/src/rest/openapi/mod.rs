@@ -5,12 +5,10 @@ use std::sync::{Arc, LazyLock};
 use axum::{Router, routing::get};
 use bytes::Bytes;
 use im_core::wire::pb::JSON_SCHEMAS;
-use im_server::{
-    rest,
-    rest::{
-        fields::{FIELDS, Kind},
-        routes::{Acting, ROUTES},
-    },
+use im_server::rest::{
+    self,
+    fields::{FIELDS, Kind},
+    routes::{Acting, ROUTES},
 };
 use platform_http::{
     path_prefix,

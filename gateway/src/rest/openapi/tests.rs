@@ -2,10 +2,10 @@
 
 use im_core::wire::pb;
 use im_server::rest::fields::kind;
-use platform_http::rest::endpoints;
 use serde_json::Value;
 
 use super::{Kind, ROUTES, document, operation_id, words};
+use crate::rest::endpoints;
 
 #[test]
 fn the_document_names_only_what_it_defines() {

@@ -19,7 +19,10 @@ use rooms_signal::{
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use crate::{testing, testing::NOW_S, viewer_tokens as tokens};
+use crate::{
+    testing::{self, NOW_S},
+    viewer_tokens as tokens,
+};
 
 /// An origin that admits clients with a secret word and records their other details.
 #[derive(Debug, Default)]
@@ -112,7 +115,7 @@ async fn whoever_may_watch_gets_a_pass_for_the_rooms_chat_and_nothing_else() {
     let ask = |query: &'static str, token: String| {
         let path = format!("/streams/show/pass{query}");
         let api = &api;
-        async move { api.rooms.ask(Method::POST, &path, &token, json!({"name": "Eve"})).await }
+        async move { api.ask(Method::POST, &path, &token, json!({"name": "Eve"})).await }
     };
     let (status, refused) = ask("", String::new()).await;
     assert_eq!((status, &refused["name"]), (403, &json!("StreamDenied")));
@@ -129,8 +132,7 @@ async fn whoever_may_watch_gets_a_pass_for_the_rooms_chat_and_nothing_else() {
     assert_eq!(again["identity"], pass["identity"], "who comes back is known");
     let (_, another) = ask("?word=friend", String::new()).await;
     assert_ne!(another["identity"], pass["identity"]);
-    let nothing =
-        api.rooms.ask(Method::POST, "/streams/other/pass?word=friend", "", json!({})).await;
+    let nothing = api.ask(Method::POST, "/streams/other/pass?word=friend", "", json!({})).await;
     assert_eq!(nothing.0, 404);
 }
 
@@ -139,7 +141,7 @@ async fn everybody_in_a_room_may_know_that_it_is_watched() {
     let api = Api::new().await;
     let ask = |token: String| {
         let api = &api;
-        async move { api.rooms.ask(Method::GET, "/rooms/hall/audience", &token, json!({})).await }
+        async move { api.ask(Method::GET, "/rooms/hall/audience", &token, json!({})).await }
     };
     let ada = testing::joiner("ada", "hall");
     assert_eq!(ask(ada.clone()).await, (200, json!({})));
@@ -159,10 +161,10 @@ async fn only_a_host_of_the_room_lets_viewers_in() {
     let recorder = testing::recorder(Some("hall"));
     for token in [testing::joiner("ada", "hall"), recorder, testing::administrator("other")] {
         let (status, _) =
-            api.rooms.ask(Method::POST, "/rooms/hall/invitations", &token, eve.clone()).await;
+            api.ask(Method::POST, "/rooms/hall/invitations", &token, eve.clone()).await;
         assert_eq!(status, 403);
         let path = "/rooms/hall/invitations/viewer-1";
-        assert_eq!(api.rooms.ask(Method::DELETE, path, &token, json!({})).await.0, 403);
+        assert_eq!(api.ask(Method::DELETE, path, &token, json!({})).await.0, 403);
     }
 }
 

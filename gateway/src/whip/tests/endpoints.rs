@@ -23,8 +23,8 @@ use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::{SENDING, receiving};
 use crate::{
-    IceServer, testing,
-    testing::{NOW_S, participant},
+    IceServer,
+    testing::{self, NOW_S, participant},
 };
 
 const ANSWER: &str = "v=0\r\na=ice-lite\r\nm=audio 9 UDP/TLS/RTP/SAVPF 111\r\na=mid:0\r\n\

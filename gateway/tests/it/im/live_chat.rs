@@ -1,9 +1,6 @@
 //! Tests of live chat over real sockets.
 
-use im_core::wire::{
-    pb,
-    pb::{client_frame, server_frame::Body},
-};
+use im_core::wire::pb::{self, client_frame, server_frame::Body};
 use platform_auth::{Keys, Token};
 
 use super::script::{Client, NOW_S, Script, World};

@@ -10,10 +10,7 @@ use futures_util::{SinkExt as _, StreamExt as _};
 use gateway::{Config, Gateway};
 use im_core::{
     node_api::{NodeEvent, Request, RequestError},
-    wire::{
-        pb,
-        pb::{client_frame, server_frame::Body},
-    },
+    wire::pb::{self, client_frame, server_frame::Body},
 };
 use im_server::{Chat, Mint};
 use platform_auth::{Keys, Token, secret::Secret};

@@ -5,10 +5,7 @@ use std::{sync::Arc, time::Duration};
 use futures_util::SinkExt as _;
 use im_core::{
     node_api::{NodeEvent, RequestError},
-    wire::{
-        pb,
-        pb::{client_frame, server_frame::Body},
-    },
+    wire::pb::{self, client_frame, server_frame::Body},
 };
 use proto::im::{
     Event, Reject,

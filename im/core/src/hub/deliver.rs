@@ -12,7 +12,10 @@ use crate::{
     requests::output,
     resume_buffer::{Close, ResumeBuffer},
     send_queue::Item,
-    wire::{Encoded, pb, pb::server_frame::Body},
+    wire::{
+        Encoded,
+        pb::{self, server_frame::Body},
+    },
 };
 
 /// Names that a push about members holds at most.

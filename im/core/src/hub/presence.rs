@@ -10,7 +10,10 @@ use tokio::time::Instant;
 use super::{Hub, SUBSCRIPTIONS_MAX};
 use crate::{
     send_queue::Item,
-    wire::{Encoded, pb, pb::server_frame::Body},
+    wire::{
+        Encoded,
+        pb::{self, server_frame::Body},
+    },
 };
 
 /// Changes wait for this long, so that several become one.

@@ -26,7 +26,10 @@ use super::{
 };
 use crate::{
     resume_buffer::{Close, Owner, ResumeBuffer},
-    wire::{Codec, pb, pb::server_frame::Body},
+    wire::{
+        Codec,
+        pb::{self, server_frame::Body},
+    },
 };
 
 const OFFLINE_AFTER: Duration = Duration::from_secs(5);

@@ -11,10 +11,7 @@ use proto::{
 use state_machine::files::{Address, FileId, Variant};
 
 use super::{Kind, Links, address_in, pb};
-use crate::{
-    requests,
-    requests::{RequestActor, output},
-};
+use crate::requests::{self, RequestActor, output};
 
 const DAY_MS: u64 = 86_400_000;
 const SMALL: Address = Address { file: FileId([0xab; 16]), variant: Variant::Small };

@@ -16,7 +16,10 @@ use crate::{
     requests::output,
     resume_buffer::{Close, ResumeBuffer},
     send_queue::{Item, Priority},
-    wire::{Encoded, pb, pb::server_frame::Body},
+    wire::{
+        Encoded,
+        pb::{self, server_frame::Body},
+    },
 };
 
 /// Messages of one room that wait for its holder.

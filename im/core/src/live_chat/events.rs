@@ -10,7 +10,7 @@ use super::{
     FRAMES_MAX, LeaseRequest, LiveChatError, LiveChats, SEEK_EVERY, Sequencer,
     sequencer::SequencerAction,
 };
-use crate::wire::{pb, pb::live_frame::What};
+use crate::wire::pb::{self, live_frame::What};
 
 impl LiveChats {
     /// The log answered: the lease as it is, if there is one; `None`: it could not be asked.

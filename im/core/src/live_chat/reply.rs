@@ -9,7 +9,7 @@ use super::LiveChatError;
 use crate::{
     requests::output,
     resume_buffer::ResumeBuffer,
-    wire::{pb, pb::server_frame::Body},
+    wire::pb::{self, server_frame::Body},
 };
 
 /// The requester waiting for a message's result.

@@ -13,7 +13,7 @@ use proto::im::{
 };
 
 use super::{ChatRequest, Read, RequestActor, known, text, time};
-use crate::wire::{pb, pb::client_frame::Body};
+use crate::wire::pb::{self, client_frame::Body};
 
 pub(super) fn relation(body: Body, asker: &RequestActor<'_>) -> Read {
     let user = asker.user.clone();

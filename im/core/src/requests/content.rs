@@ -17,7 +17,7 @@ use state_machine::files::{Address, Thumbnail, Variant};
 use super::{text, time};
 use crate::{
     links::address_in,
-    wire::{pb, pb::content::Kind},
+    wire::pb::{self, content::Kind},
 };
 
 /// The longest blurhash; one of 7 x 8 components has 116 bytes.

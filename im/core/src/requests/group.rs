@@ -15,7 +15,7 @@ use proto::{
 };
 
 use super::{ChatRequest, Read, RequestActor, content::name, known, output::millis, text, time};
-use crate::wire::{pb, pb::client_frame::Body};
+use crate::wire::pb::{self, client_frame::Body};
 
 pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
     match body {

@@ -15,8 +15,12 @@ use proto::{
     level::Level,
 };
 
-use super::{accounts, content, content::names, group, text};
-use crate::wire::{pb, pb::server_frame::Body};
+use super::{
+    accounts,
+    content::{self, names},
+    group, text,
+};
+use crate::wire::pb::{self, server_frame::Body};
 
 /// A duration in whole milliseconds.
 pub fn millis(duration: Duration) -> u64 {

@@ -12,7 +12,7 @@ use proto::{
 };
 
 use super::{ChatRequest, Read, RequestActor, accounts, content, group, known, text, time};
-use crate::wire::{pb, pb::client_frame::Body};
+use crate::wire::pb::{self, client_frame::Body};
 
 /// Reads a request that the node answers. Requests about the socket itself, presence, typing and
 /// live chats are not for the node: `None`.

@@ -10,7 +10,7 @@ use crate::{
     node_api::RequestError,
     requests::output,
     send_queue::Item,
-    wire::{pb, pb::server_frame::Body},
+    wire::pb::{self, server_frame::Body},
 };
 
 /// Reply handle of a session's command: the reply goes into the resume buffer. Dropping it reports

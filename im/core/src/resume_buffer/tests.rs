@@ -10,7 +10,10 @@ use tokio::time::Instant;
 use super::{Close, Owner, RING_FRAMES_MAX, RING_KEPT, ResumeBuffer};
 use crate::{
     send_queue::{FRAMES_MAX, Item},
-    wire::{Codec, pb, pb::server_frame::Body},
+    wire::{
+        Codec,
+        pb::{self, server_frame::Body},
+    },
 };
 
 fn mailbox() -> ResumeBuffer {

@@ -11,10 +11,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime};
-use state_machine::{
-    files,
-    files::{Command, File, Position},
-};
+use state_machine::files::{self, Command, File, Position};
 use storage_store::FilesRequest;
 
 use super::{Api, file_id, info, is_in_charge};

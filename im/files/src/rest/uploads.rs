@@ -12,10 +12,7 @@ use platform_http::{
 };
 use proto::error::ErrorCode;
 use state_machine::files::{Command, FileId};
-use storage_io::{
-    tus,
-    tus::{Chunk, Creation},
-};
+use storage_io::tus::{self, Chunk, Creation};
 use storage_peers::{
     Pieces,
     upload::{authenticate, detached},

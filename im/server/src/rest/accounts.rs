@@ -9,7 +9,10 @@ use axum::{
     routing::{get, patch, post, put},
 };
 use bytes::Bytes;
-use im_core::{requests, requests::output, wire::pb};
+use im_core::{
+    requests::{self, output},
+    wire::pb,
+};
 use platform_http::{
     Error,
     client_address::address,

@@ -7,7 +7,10 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
-use im_core::{requests, requests::output, wire::pb};
+use im_core::{
+    requests::{self, output},
+    wire::pb,
+};
 use platform_http::{
     Error,
     rest::{Operation, encode, object, respond},

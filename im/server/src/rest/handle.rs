@@ -9,18 +9,17 @@ use axum::{
 };
 use bytes::Bytes;
 use im_core::{
-    requests,
-    requests::{ChatRequest, RequestActor, output},
+    requests::{self, ChatRequest, RequestActor, output},
     token::{Bearer, User},
     wire::{
-        FieldError, normalise,
-        normalise::{IgnoredKeys, Transport},
+        FieldError,
+        normalise::{self, IgnoredKeys, Transport},
         pb,
     },
 };
 use platform_http::{
-    Error, idempotency,
-    idempotency::Name,
+    Error,
+    idempotency::{self, Name},
     rest::{
         PathParameters, encode, idempotency_key, method_filter, object, pairs, query_of, respond,
     },

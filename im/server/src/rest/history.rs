@@ -6,7 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use im_core::{requests, requests::time, wire::pb};
+use im_core::{
+    requests::{self, time},
+    wire::pb,
+};
 use platform_http::Error;
 use proto::{
     im::{

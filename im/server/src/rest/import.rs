@@ -9,8 +9,7 @@ use axum::{
 };
 use bytes::Bytes;
 use im_core::{
-    requests,
-    requests::{output::member_failed, time},
+    requests::{self, output::member_failed, time},
     wire::{normalise::IgnoredKeys, pb},
 };
 use platform_http::{

@@ -9,7 +9,10 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
-use im_core::{requests, requests::output::millis, wire::pb};
+use im_core::{
+    requests::{self, output::millis},
+    wire::pb,
+};
 use platform_http::{
     Error,
     rest::{Operation, encode, object, respond},

@@ -12,7 +12,7 @@ use proto::{
     error::NodeError,
     im::{Command, Reply},
 };
-use state_machine::{callbacks, callbacks::Callbacks};
+use state_machine::callbacks::{self, Callbacks};
 use tokio::{sync::oneshot, time::Instant};
 
 use super::{

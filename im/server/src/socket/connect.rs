@@ -7,8 +7,8 @@ use im_core::{
     resume_buffer::{Close, Owner, ResumeBuffer},
     token::User,
     wire::{
-        Codec, pb,
-        pb::{client_frame, server_frame::Body},
+        Codec,
+        pb::{self, client_frame, server_frame::Body},
     },
 };
 use platform_http::{Error, rate_limit::SocketPermit};

@@ -6,7 +6,10 @@ use futures_util::StreamExt as _;
 use im_core::{
     requests::output,
     resume_buffer::Close,
-    wire::{Codec, DecodeError, PartialFrame, pb, pb::server_frame::Body},
+    wire::{
+        Codec, DecodeError, PartialFrame,
+        pb::{self, server_frame::Body},
+    },
 };
 use tokio::time::{Duration, timeout};
 

@@ -30,7 +30,8 @@ const WRITE_BYTES: usize = 0;
 /// Largest message that is written, in bytes: a page of the largest messages.
 const WRITE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-pub(crate) fn router(chat: Chat) -> Router {
+/// The route of the socket.
+pub fn router(chat: Chat) -> Router {
     Router::new().route("/im/v1/ws", get(open)).with_state(chat)
 }
 

@@ -1,6 +1,11 @@
 //! Hot HLS segments as in-memory files, which the kernel sends to any number of viewers zero-copy.
 
-use std::{collections::VecDeque, fs::File, io, io::Write as _, sync::Arc};
+use std::{
+    collections::VecDeque,
+    fs::File,
+    io::{self, Write as _},
+    sync::Arc,
+};
 
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};

@@ -26,8 +26,7 @@ use tokio::time::sleep;
 use super::{
     Hls, HlsResponse, PATH_PREFIX,
     relay_cache::RelayCache,
-    serve,
-    serve::{CACHE_ASKED, CACHE_FILE, CACHE_LATEST, HlsResource, PlaylistWaitPermit},
+    serve::{self, CACHE_ASKED, CACHE_FILE, CACHE_LATEST, HlsResource, PlaylistWaitPermit},
 };
 use crate::{
     Error,

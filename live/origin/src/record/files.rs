@@ -1,8 +1,7 @@
 //! Recording files on disk: listing, repair and screenshots.
 
 use std::{
-    fs,
-    fs::{File, OpenOptions},
+    fs::{self, File, OpenOptions},
     io,
     os::unix::fs::FileExt as _,
     path::{Path, PathBuf},

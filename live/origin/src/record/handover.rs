@@ -6,10 +6,8 @@
 //! catalog takes stays in the folder under a hidden name.
 
 use std::{
-    fs,
-    fs::File,
-    io,
-    io::Write as _,
+    fs::{self, File},
+    io::{self, Write as _},
     os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
     sync::Arc,

@@ -5,8 +5,7 @@ use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, sync::Arc};
 use bytes::{Bytes, BytesMut};
 use live_core::{
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
-    worker_protocol,
-    worker_protocol::{FromMixer, ToMixer},
+    worker_protocol::{self, FromMixer, ToMixer},
 };
 use live_origin::{
     StreamRegistry,

@@ -18,10 +18,7 @@ use platform_http::Error;
 use platform_log::{LogClient, jobs::JobQueue};
 use proto::id::{NodeId, StreamName};
 use rooms_signal::streams::Pull;
-use state_machine::{
-    jobs,
-    jobs::{Job, Policy},
-};
+use state_machine::jobs::{self, Job, Policy};
 
 pub(crate) use self::http::router;
 pub use self::source::{PullError, PullReader, PullUrl};

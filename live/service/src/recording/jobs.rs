@@ -17,10 +17,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, JobQueue, Worker},
 };
 use proto::{id::StreamName, recorded_file::RecordingSource};
-use state_machine::{
-    jobs,
-    jobs::{Job, JobKind, Jobs, Policy},
-};
+use state_machine::jobs::{self, Job, JobKind, Jobs, Policy};
 use tokio::{sync::Mutex, time::timeout};
 
 use super::{

@@ -15,10 +15,7 @@ use proto::{
     recorded_file::RecordedFile,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::{
-    jobs,
-    jobs::{Job, JobKind, Jobs, Policy},
-};
+use state_machine::jobs::{self, Job, JobKind, Jobs, Policy};
 use tokio::time::timeout;
 
 use crate::mint;

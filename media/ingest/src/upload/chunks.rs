@@ -12,10 +12,7 @@ use state_machine::{
     blobs as rows,
     blobs::{Blobs, Command, Upload},
 };
-use storage_io::{
-    tus,
-    tus::{Chunk, Creation, Metadata, Progress, Writer},
-};
+use storage_io::tus::{self, Chunk, Creation, Metadata, Progress, Writer};
 use storage_peers::{Exchange, Pieces};
 
 use super::metadata::asset_of;

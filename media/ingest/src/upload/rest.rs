@@ -6,10 +6,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use media_api::{Endpoints, Error, LibraryCaller, Operation, Right, Scope};
-use storage_io::{
-    tus,
-    tus::{Chunk, Creation},
-};
+use storage_io::tus::{self, Chunk, Creation};
 use storage_peers::{
     Pieces,
     upload::{authenticate, detached},

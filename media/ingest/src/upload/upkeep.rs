@@ -7,8 +7,7 @@ use platform_log::{Subscription, Update};
 use state_machine::{
     Domain, blobs as rows,
     blobs::{Blobs, Command, Upload},
-    library,
-    library::{Library, Stage},
+    library::{self, Library, Stage},
 };
 use tokio::time::sleep;
 

@@ -25,10 +25,7 @@ use proto::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use state_machine::{
-    jobs,
-    jobs::{JobId, JobKind, Jobs, Policy, Status},
-};
+use state_machine::jobs::{self, JobId, JobKind, Jobs, Policy, Status};
 
 use crate::recorded_assets::rules;
 

@@ -13,8 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::recorded_assets::{
     pieces::{OPEN_MAX, Pieces, closing},
-    rules,
-    rules::{Recorder, Sequel},
+    rules::{self, Recorder, Sequel},
 };
 
 /// How often a node looks whether a recording of its own is over.

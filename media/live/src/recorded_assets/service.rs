@@ -11,7 +11,11 @@ use tokio::sync::Mutex;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::recorded_assets::{
-    Config, clips, clips::Clips, collector::Collector, interruptions::Interruptions, pieces::Pieces,
+    Config,
+    clips::{self, Clips},
+    collector::Collector,
+    interruptions::Interruptions,
+    pieces::Pieces,
 };
 
 /// How long a node that stops goes on taking in its last files. The next start does the rest.

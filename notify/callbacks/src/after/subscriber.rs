@@ -8,10 +8,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use platform_log::LogClient;
 use proto::level::Level;
-use state_machine::{
-    callbacks,
-    callbacks::{Callbacks, Command, Terms},
-};
+use state_machine::callbacks::{self, Callbacks, Command, Terms};
 use tokio::time::{Instant, sleep};
 
 use super::{oldest_gauge, receivers::Receivers};

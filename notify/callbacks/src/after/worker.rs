@@ -8,9 +8,8 @@ use platform_log::{
 };
 use platform_outbound::schedule::{Schedule, Turn, TurnEnd};
 use proto::error::NodeError;
-use state_machine::{
-    callbacks,
-    callbacks::{Ack, BATCH_EVENTS_MAX, Callbacks, Command, Delivery, Event, SubscriptionId},
+use state_machine::callbacks::{
+    self, Ack, BATCH_EVENTS_MAX, Callbacks, Command, Delivery, Event, SubscriptionId,
 };
 use tokio::{
     sync::{mpsc, oneshot},

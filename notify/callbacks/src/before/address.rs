@@ -152,7 +152,7 @@ impl Address {
             timeout_ms: u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX),
             on_failure: on_failure.name().to_owned(),
             breaker: breaker.name(Instant::now()).to_owned(),
-            ..lock(&self.counts).clone()
+            ..self.counts.lock().clone()
         }
     }
 

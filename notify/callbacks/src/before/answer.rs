@@ -1,6 +1,9 @@
 //! A back end's answer to a before-callback. Pure.
 
-use im_core::wire::{normalise, normalise::Transport, pb, pb::Json as _};
+use im_core::wire::{
+    normalise::{self, Transport},
+    pb::{self, Json as _},
+};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Map, Value};

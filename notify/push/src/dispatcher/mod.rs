@@ -30,8 +30,7 @@ use proto::{
 use state_machine::{
     chat::Chat,
     jobs::Job,
-    push,
-    push::{Command, Dispatch, HolderAction, Push},
+    push::{self, Command, Dispatch, HolderAction, Push},
 };
 use tokio::{
     sync::Semaphore,

@@ -2,10 +2,7 @@
 
 use notify_providers::ApnsToken;
 use proto::error::{ErrorCode, NodeError};
-use state_machine::{
-    push,
-    push::{HolderAction, SealedToken},
-};
+use state_machine::push::{self, HolderAction, SealedToken};
 
 use super::Dispatcher;
 use crate::service::Clients;

@@ -5,9 +5,8 @@ use im_core::wire::pb;
 use im_server::rest::ChatRestRequest;
 use jiff::tz::TimeZone;
 use platform_http::Error;
-use state_machine::{
-    push,
-    push::{Command, Preview, Push, QuietHours, QuietPeriod, Settings, SettingsChange},
+use state_machine::push::{
+    self, Command, Preview, Push, QuietHours, QuietPeriod, Settings, SettingsChange,
 };
 
 use super::{acting_user, read};

@@ -6,8 +6,7 @@ use im_server::rest::ChatRestRequest;
 use platform_http::Error;
 use state_machine::{
     jobs::Job,
-    push,
-    push::{Dispatch, Kind},
+    push::{self, Dispatch, Kind},
 };
 
 use super::{read, targets::is_served, wire_kind};

@@ -9,10 +9,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
-use state_machine::{
-    push,
-    push::{Address, Command, Kind, Push, Target, TargetId},
-};
+use state_machine::push::{self, Address, Command, Kind, Push, Target, TargetId};
 
 use super::{acting_user, read, wire_kind};
 use crate::{address, service::Service};

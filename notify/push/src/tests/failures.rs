@@ -1,7 +1,7 @@
 //! Services that are down, changes of holder, and overload.
 
 use proto::im::{Event, GroupKind};
-use state_machine::{push, push::Kind};
+use state_machine::push::{self, Kind};
 
 use super::{
     rules::{NONE, PRIVATE, TEAM},

@@ -22,9 +22,8 @@ use state_machine::{
     Domain, Machine,
     chat::Chat,
     jobs::{Jobs, Leased as _},
-    push,
     push::{
-        Address, ApnsAddress, Command, Dispatch, HolderAction, Kind, Push, SettingsChange,
+        self, Address, ApnsAddress, Command, Dispatch, HolderAction, Kind, Push, SettingsChange,
         Subscription, TargetId,
     },
 };

@@ -1,10 +1,7 @@
 //! The holder's verdicts on chat messages that have stayed unread.
 
 use proto::{store::View, time::LogTime};
-use state_machine::sms::{
-    last_resort,
-    last_resort::{Unread, Verdict},
-};
+use state_machine::sms::last_resort::{self, Unread, Verdict};
 
 use super::Now;
 use crate::{draft::Draft, setup::Setup};

@@ -12,8 +12,8 @@ use platform_http::{
 use proto::error::NodeError;
 use serde::{Deserialize, Serialize};
 use state_machine::sms::{
-    Command, Kind, catalog,
-    catalog::{Catalog, Edit, Entry, Review, Spec},
+    Command, Kind,
+    catalog::{self, Catalog, Edit, Entry, Review, Spec},
 };
 
 use super::{Answer, check_length, name, named};

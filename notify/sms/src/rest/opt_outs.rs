@@ -9,7 +9,10 @@ use platform_http::{
     Error,
     rest::{Endpoints, Operation, PathParameters},
 };
-use state_machine::sms::{Command, opt_outs, opt_outs::OptOut};
+use state_machine::sms::{
+    Command,
+    opt_outs::{self, OptOut},
+};
 
 use super::{Answer, limit, masked, name, number, number_in, parameter, with_query};
 use crate::{Sms, setup::Setup, stored_number};

@@ -11,8 +11,7 @@ use proto::im::UserId;
 use state_machine::sms::{
     Command, Digest,
     codes::{Proof, Purpose},
-    phones,
-    phones::{Authority, Binding, Phone},
+    phones::{self, Authority, Binding, Phone},
 };
 
 use super::{Answer, codes::typed_code, masked, number, with_query};

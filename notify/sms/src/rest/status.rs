@@ -10,10 +10,9 @@ use platform_http::{
 };
 use proto::{store::View, time::LogTime};
 use state_machine::sms::{
-    Dispatch, carriers,
-    carriers::Link,
-    counters,
-    counters::{Day, Row},
+    Dispatch,
+    carriers::{self, Link},
+    counters::{self, Day, Row},
     queue,
 };
 

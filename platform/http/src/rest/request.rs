@@ -1,7 +1,7 @@
 //! REST requests: caller, rate limit, path parameters, JSON body and idempotency key.
 
 use axum::{
-    extract::{FromRequest, FromRequestParts, Path, Request},
+    extract::{FromRequestParts, Path, Request},
     http::{HeaderMap, request::Parts},
 };
 use bytes::Bytes;
@@ -10,7 +10,11 @@ use serde_json::{Map, Value};
 use tokio::time::Instant;
 
 use super::{body, encode};
-use crate::{ApiState, Caller, Error, idempotency, idempotency::Name, rate_limit::Limits};
+use crate::{
+    ApiState, Caller, Error,
+    idempotency::{self, Name},
+    rate_limit::Limits,
+};
 
 /// Longest idempotency key, in bytes.
 const KEY_BYTES_MAX: usize = 128;

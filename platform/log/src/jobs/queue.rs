@@ -6,10 +6,7 @@ use proto::{
     error::{ErrorCode, NodeError, Retry},
     level::Level,
 };
-use state_machine::{
-    jobs,
-    jobs::{Command, Job, JobId, JobKind, Jobs, Policy},
-};
+use state_machine::jobs::{self, Command, Job, JobId, JobKind, Jobs, Policy};
 use tokio::sync::{RwLock, watch};
 use tokio_util::task::TaskTracker;
 

@@ -3,10 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use proto::{id::NodeId, level::Level};
-use state_machine::{
-    jobs,
-    jobs::{Job, JobId, JobKind, Jobs, Leased as _, Policy},
-};
+use state_machine::jobs::{self, Job, JobId, JobKind, Jobs, Leased as _, Policy};
 use tokio::sync::{mpsc, oneshot};
 
 use super::{Attempt, AttemptEnd, JobQueue, Runner, Worker};

@@ -20,10 +20,8 @@ use platform_log::{LogClient, jobs::Runner};
 use proto::time::LogTime;
 use rcgen::KeyPair;
 use state_machine::{
-    certificates,
-    certificates::{AcmeOrder, Certificate, KeyId, Subject},
-    jobs,
-    jobs::{Job, JobId, Jobs},
+    certificates::{self, AcmeOrder, Certificate, KeyId, Subject},
+    jobs::{self, Job, JobId, Jobs},
 };
 use tokio::sync::watch;
 

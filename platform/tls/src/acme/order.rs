@@ -11,9 +11,8 @@ use instant_acme::{
 };
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
-use state_machine::{
-    certificates,
-    certificates::{AcmeOrder, Certificate, Certificates, Challenge, Command, KeyId, Progress},
+use state_machine::certificates::{
+    self, AcmeOrder, Certificate, Certificates, Challenge, Command, KeyId, Progress,
 };
 use tokio::{sync::watch, time::timeout};
 

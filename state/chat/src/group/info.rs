@@ -19,8 +19,8 @@ use super::GroupContext;
 use crate::{
     check,
     expiry::{self, ExpiryTask},
-    key, message, tx,
-    tx::Tx,
+    key, message,
+    tx::{self, Tx},
 };
 
 /// Refuses what is too long.

@@ -1,6 +1,10 @@
 //! Group joins: direct, by approval and by invitation.
 
-use alloc::{collections::BTreeSet, string::String, vec, vec::Vec};
+use alloc::{
+    collections::BTreeSet,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     im::{

@@ -1,6 +1,10 @@
 //! Tests of accounts, logins and tokens.
 
-use alloc::{boxed::Box, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    string::String,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{

@@ -1,6 +1,11 @@
 //! Tests of imports.
 
-use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    collections::BTreeSet,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     im::{

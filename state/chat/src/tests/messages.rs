@@ -1,6 +1,10 @@
 //! Tests of sending and changing messages.
 
-use alloc::{boxed::Box, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    string::String,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::im::{

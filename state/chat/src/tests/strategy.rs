@@ -4,8 +4,7 @@ use alloc::{
     boxed::Box,
     collections::{BTreeMap, BTreeSet},
     string::{String, ToString},
-    vec,
-    vec::Vec,
+    vec::{self, Vec},
 };
 use core::time::Duration;
 use std::format;

@@ -11,7 +11,11 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{

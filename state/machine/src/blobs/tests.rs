@@ -1,6 +1,9 @@
 //! Tests of references, expiry and uploads.
 
-use alloc::{string::String, vec, vec::Vec};
+use alloc::{
+    string::String,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{error::ErrorCode, id::NodeId, time::LogTime};

@@ -1,6 +1,11 @@
 //! Tests of subscriptions and the outbox.
 
-use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 use core::{cell::Cell, time::Duration};
 
 use proptest::prelude::*;

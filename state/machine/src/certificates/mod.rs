@@ -5,7 +5,11 @@
 #[cfg(test)]
 mod tests;
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     error::{ErrorCode, NodeError},

@@ -21,8 +21,7 @@ use alloc::{
     boxed::Box,
     format,
     string::{String, ToString as _},
-    vec,
-    vec::Vec,
+    vec::{self, Vec},
 };
 use core::time::Duration;
 

@@ -8,7 +8,12 @@ mod model;
 #[cfg(test)]
 mod tests;
 
-use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     error::{ErrorCode, NodeError},

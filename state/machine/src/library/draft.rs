@@ -4,8 +4,7 @@ use alloc::{
     collections::BTreeMap,
     format,
     string::{String, ToString as _},
-    vec,
-    vec::Vec,
+    vec::{self, Vec},
 };
 
 use proto::{

@@ -5,8 +5,7 @@ use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
     string::{String, ToString as _},
-    vec,
-    vec::Vec,
+    vec::{self, Vec},
 };
 
 use proto::store::View;

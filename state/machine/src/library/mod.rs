@@ -19,7 +19,7 @@ mod statistics;
 #[cfg(test)]
 mod tests;
 
-use alloc::{vec, vec::Vec};
+use alloc::vec::{self, Vec};
 use core::time::Duration;
 
 use proto::{error::NodeError, level::Level};

@@ -14,7 +14,10 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use alloc::{string::String, vec, vec::Vec};
+use alloc::{
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{error::NodeError, id::NodeId, level::Level};
 

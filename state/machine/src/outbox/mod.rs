@@ -14,7 +14,11 @@ mod queues;
 #[cfg(test)]
 mod tests;
 
-use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    sync::Arc,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{egress, error::NodeError, id::RoomName, ingress, level::Level, room, time::LogTime};

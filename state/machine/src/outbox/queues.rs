@@ -1,6 +1,9 @@
 //! The rows of the outbox: a bounded queue for each pair of receiver and room.
 
-use alloc::{collections::BTreeSet, vec, vec::Vec};
+use alloc::{
+    collections::BTreeSet,
+    vec::{self, Vec},
+};
 
 use proto::{id::RoomName, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,10 @@
 //! What a user wishes of push, on all devices.
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     error::{ErrorCode, NodeError},

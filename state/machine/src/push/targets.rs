@@ -1,6 +1,9 @@
 //! Push targets: one for each device, which ends with the device's login.
 
-use alloc::{string::String, vec, vec::Vec};
+use alloc::{
+    string::String,
+    vec::{self, Vec},
+};
 use core::fmt;
 
 use proto::{

@@ -1,6 +1,11 @@
 //! Tests of targets, settings and the holder's commands.
 
-use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     error::ErrorCode,

@@ -15,7 +15,11 @@ mod rows;
 mod tests;
 mod uploads;
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{error::NodeError, level::Level, store::View};
 

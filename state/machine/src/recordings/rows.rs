@@ -1,6 +1,10 @@
 //! The tables of recordings, and their queries.
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     error::{ErrorCode, NodeError},

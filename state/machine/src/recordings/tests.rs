@@ -1,6 +1,11 @@
 //! Tests of names, versions, uploads, limits and the results of egresses.
 
-use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{

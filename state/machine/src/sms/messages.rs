@@ -1,7 +1,10 @@
 //! The rows of messages. Every change goes through one function, which keeps the queue, the index
 //! of claims and the timers in step with them.
 
-use alloc::{string::ToString as _, vec, vec::Vec};
+use alloc::{
+    string::ToString as _,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{store::View, time::LogTime};

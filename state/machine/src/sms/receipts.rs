@@ -7,8 +7,7 @@
 use alloc::{
     format,
     string::{String, ToString as _},
-    vec,
-    vec::Vec,
+    vec::{self, Vec},
 };
 use core::time::Duration;
 

@@ -1,6 +1,9 @@
 //! The queue of callbacks to callers' URLs.
 
-use alloc::{format, vec, vec::Vec};
+use alloc::{
+    format,
+    vec::{self, Vec},
+};
 
 use proto::{
     error::{ErrorCode, NodeError},

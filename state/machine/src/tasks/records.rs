@@ -1,6 +1,10 @@
 //! The rows of tasks, and their indexes.
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{

@@ -1,6 +1,10 @@
 //! Tests of versions, indexes, limits and expiry.
 
-use alloc::{boxed::Box, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     error::{ErrorCode, NodeError},

@@ -16,7 +16,11 @@ mod snapshot;
 mod tests;
 mod usage;
 
-use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
+use alloc::{
+    collections::BTreeMap,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     egress::{

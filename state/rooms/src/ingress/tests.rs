@@ -1,6 +1,10 @@
 //! Tests of the ingress state machine.
 
-use alloc::{boxed::Box, string::ToString as _, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    string::ToString as _,
+    vec::{self, Vec},
+};
 
 use proto::{
     error::ErrorCode,

@@ -5,8 +5,7 @@ use alloc::{
     boxed::Box,
     collections::{BTreeMap, BTreeSet},
     string::String,
-    vec,
-    vec::Vec,
+    vec::{self, Vec},
 };
 use core::time::Duration;
 use std::format;

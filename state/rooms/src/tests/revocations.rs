@@ -1,6 +1,10 @@
 //! Tests of token revocation.
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{
+    format,
+    string::String,
+    vec::{self, Vec},
+};
 
 use proto::{
     id::Identity,

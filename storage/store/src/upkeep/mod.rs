@@ -14,8 +14,8 @@ use std::{sync::Arc, time::Duration};
 
 use platform_log::{Subscription, Update};
 use state_machine::{
-    Domain, blobs, files, objects,
-    objects::{ObjectId, Record},
+    Domain, blobs, files,
+    objects::{self, ObjectId, Record},
 };
 
 pub(crate) use self::{agenda::Agenda, scrub::ScrubProgress};

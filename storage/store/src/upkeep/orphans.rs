@@ -9,10 +9,7 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use state_machine::{
-    objects,
-    objects::{Object, ObjectId, Record},
-};
+use state_machine::objects::{self, Object, ObjectId, Record};
 use storage_io::disk;
 use tokio::fs;
 

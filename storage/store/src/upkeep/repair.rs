@@ -6,8 +6,7 @@ use proto::{error::NodeError, id::NodeId, level::Level};
 use state_machine::{
     blobs, files,
     library::OwnerSearch,
-    objects,
-    objects::{Collection, Object, ObjectId, Objects, Record},
+    objects::{self, Collection, Object, ObjectId, Objects, Record},
 };
 
 use crate::{

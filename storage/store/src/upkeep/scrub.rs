@@ -7,10 +7,7 @@ use futures_util::TryStreamExt as _;
 use parking_lot::Mutex;
 use proto::{error::NodeError, time::LogTime};
 use serde::{Deserialize, Serialize};
-use state_machine::{
-    objects,
-    objects::{Collection, Object, ObjectId, Part, Record},
-};
+use state_machine::objects::{self, Collection, Object, ObjectId, Part, Record};
 use storage_io::disk;
 use tokio::{
     fs::{self, File},

@@ -4,10 +4,7 @@ use std::{collections::BTreeSet, future::ready, io, pin::pin, sync::Arc, time::D
 
 use futures_util::{StreamExt as _, stream};
 use proto::level::Level;
-use state_machine::{
-    objects,
-    objects::{ObjectId, Record},
-};
+use state_machine::objects::{self, ObjectId, Record};
 use tokio::time::{Instant, sleep};
 
 use super::{

@@ -5,8 +5,8 @@ use std::{io, time::Duration};
 use futures_util::future::join_all;
 use proto::error::NodeError;
 use state_machine::{
-    blobs, files, objects,
-    objects::{Collection, ObjectId},
+    blobs, files,
+    objects::{self, Collection, ObjectId},
 };
 use tokio::time::sleep;
 

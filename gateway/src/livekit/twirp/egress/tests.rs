@@ -55,7 +55,7 @@ async fn a_room_composite_is_an_egress_that_the_other_calls_change() {
     assert_eq!(changed["streamResults"][0]["url"], "rtmp://b.example/live/***");
     let ended = api.done("StopEgress", json!({"egressId": id})).await;
     assert_eq!(ended["status"], "EGRESS_COMPLETE");
-    let (status, again) = api.rooms.call("StopEgress", json!({"egressId": id})).await;
+    let (status, again) = api.call("StopEgress", json!({"egressId": id})).await;
     assert_eq!((status, &again["code"]), (412, &json!("failed_precondition")));
     let all = api.done("ListEgress", json!({"roomName": "hall"})).await;
     assert_eq!(all["items"].as_array().unwrap().len(), 1);
@@ -98,7 +98,7 @@ async fn what_is_not_supported_or_allowed_is_said() {
         ("MakeCoffee", json!({}), "bad_route"),
     ];
     for (method, body, code) in rows {
-        let (_, answer) = api.rooms.call(method, body).await;
+        let (_, answer) = api.call(method, body).await;
         assert_eq!(answer["code"], code, "{method}: {answer}");
     }
     let joiner = Api::new(testing::joiner("ada", "hall")).await;

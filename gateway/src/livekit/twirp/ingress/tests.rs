@@ -60,7 +60,7 @@ async fn an_ingress_is_made_changed_listed_and_deleted() {
     let all = api.done("ListIngress", json!({"roomName": "hall"})).await;
     assert_eq!(all["items"], json!([changed]));
     api.done("DeleteIngress", json!({"ingressId": id})).await;
-    let (status, again) = api.rooms.call("DeleteIngress", json!({"ingressId": id})).await;
+    let (status, again) = api.call("DeleteIngress", json!({"ingressId": id})).await;
     assert_eq!((status, &again["meta"]["name"]), (404, &json!("IngressNotFound")));
 }
 
@@ -69,10 +69,10 @@ async fn who_may_manage_one_room_does_not_see_the_others() {
     let api = Api::new(testing::administrator("hall")).await;
     let create = |room| json!({"roomName": room, "participantIdentity": "stage"});
     api.done("CreateIngress", create("hall")).await;
-    assert_eq!(api.rooms.call("CreateIngress", create("yard")).await.0, 401);
+    assert_eq!(api.call("CreateIngress", create("yard")).await.0, 401);
     let joiner = Api { token: testing::joiner("ada", "hall"), ..api };
     assert_eq!(joiner.call("ListIngress", json!({})).await.0, 401);
     let url = json!({"inputType": "URL_INPUT", "roomName": "hall", "participantIdentity": "x"});
     let api = Api { token: administrator(), ..joiner };
-    assert_eq!(api.rooms.call("CreateIngress", url).await.0, 501);
+    assert_eq!(api.call("CreateIngress", url).await.0, 501);
 }

@@ -10,7 +10,7 @@ use super::{
     },
     world::{World, room, said},
 };
-use crate::wire::{pb, pb::server_frame::Body};
+use crate::wire::pb::{self, server_frame::Body};
 
 fn throttled(body: &Body) -> Option<u32> {
     match body {

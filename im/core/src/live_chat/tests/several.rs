@@ -8,10 +8,7 @@ use super::{
     super::{LiveChatError, TAKE_AFTER},
     world::{TestClient, World, id, room, said},
 };
-use crate::wire::{
-    pb,
-    pb::{live_frame::What, server_frame::Body},
-};
+use crate::wire::pb::{self, live_frame::What, server_frame::Body};
 
 const SECOND: Duration = Duration::from_secs(1);
 

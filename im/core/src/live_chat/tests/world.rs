@@ -18,7 +18,10 @@ use tokio::time::Instant;
 use super::super::{ChatMember, LeaseRequest, LiveChatError, LiveChats};
 use crate::{
     resume_buffer::{Owner, ResumeBuffer},
-    wire::{Codec, pb, pb::server_frame::Body},
+    wire::{
+        Codec,
+        pb::{self, server_frame::Body},
+    },
 };
 
 /// How far the clock goes at once.
@@ -41,7 +44,7 @@ fn text_of(message: &pb::LiveMessage) -> String {
     }
 }
 
-/// A client that does what docs/chat/protocol.md says.
+/// A client that does what docs/chat/live-chat.md says.
 pub(super) struct TestClient {
     pub(super) at: usize,
     pub(super) mailbox: Arc<ResumeBuffer>,

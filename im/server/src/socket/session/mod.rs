@@ -13,12 +13,11 @@ mod soft_state;
 
 use im_core::{
     node_api::InFlight,
-    requests,
-    requests::output,
+    requests::{self, output},
     resume_buffer::{Close, ResumeBuffer},
     wire::{
-        PartialFrame, pb,
-        pb::{client_frame::Body, server_frame::Body as ServerBody},
+        PartialFrame,
+        pb::{self, client_frame::Body, server_frame::Body as ServerBody},
     },
 };
 use platform_http::{Error, rate_limit::TokenBucket};

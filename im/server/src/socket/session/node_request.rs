@@ -2,8 +2,7 @@
 
 use futures_util::future::BoxFuture;
 use im_core::{
-    requests,
-    requests::{ChatRequest, RequestActor, output},
+    requests::{self, ChatRequest, RequestActor, output},
     resume_buffer::ResumeBuffer,
     wire::pb::{client_frame::Body, server_frame::Body as ServerBody},
 };

@@ -10,8 +10,8 @@ use live_origin::record::{
 use proto::{level::Level, recorded_file::RecordedFile, store::View};
 use rooms_webhooks::WebhookKind;
 use state_machine::{
-    objects, recordings,
-    recordings::{CatalogEntry, Command, FileKind, NewFile, Outcome, PartHeader, Upload},
+    objects,
+    recordings::{self, CatalogEntry, Command, FileKind, NewFile, Outcome, PartHeader, Upload},
 };
 use storage_io::disk;
 use storage_store::Redundancy;

@@ -27,8 +27,7 @@ use proto::{
 use rooms_webhooks::Webhooks;
 use state_machine::{
     objects::Collection,
-    recordings,
-    recordings::{Command, Outcome},
+    recordings::{self, Command, Outcome},
 };
 use storage_peers::Peers;
 use storage_store::{BlobStore, Store};

@@ -15,8 +15,7 @@ use proto::{
 use rooms_webhooks::WebhookKind;
 use state_machine::{
     egress::Egresses,
-    recordings,
-    recordings::{Command, Outcome, PartHeader, PartState},
+    recordings::{self, Command, Outcome, PartHeader, PartState},
 };
 use storage_store::RemovalHold;
 use tokio::time::{Instant, sleep};

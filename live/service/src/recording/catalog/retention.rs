@@ -4,10 +4,7 @@ use std::{io, time::Duration};
 
 use live_origin::record::FileRetention;
 use proto::time::LogTime;
-use state_machine::{
-    recordings,
-    recordings::{Command, FileKind},
-};
+use state_machine::recordings::{self, Command, FileKind};
 use tokio::time::sleep;
 
 use super::ClusterCatalog;

@@ -12,8 +12,8 @@ use platform_log::Update;
 use proto::recorded_file::RecordedFile;
 use rooms_webhooks::WebhookKind;
 use state_machine::{
-    blobs, objects, recordings,
-    recordings::{CatalogEntry, Command, Event, FileKind, Outcome, Upload},
+    blobs, objects,
+    recordings::{self, CatalogEntry, Command, Event, FileKind, Outcome, Upload},
 };
 use storage_io::Bucket;
 use tokio::{sync::Notify, time::timeout};

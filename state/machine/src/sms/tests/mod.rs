@@ -5,7 +5,11 @@ mod last_resort;
 mod receipts;
 mod sending;
 
-use alloc::{boxed::Box, string::String, vec, vec::Vec};
+use alloc::{
+    boxed::Box,
+    string::String,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{

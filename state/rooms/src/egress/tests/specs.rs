@@ -1,6 +1,9 @@
 //! Tests of egress specs and their versioned encoding.
 
-use alloc::{string::String, vec, vec::Vec};
+use alloc::{
+    string::String,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{

@@ -1,6 +1,9 @@
 //! Tests of the egress lifecycle.
 
-use alloc::{collections::BTreeSet, vec, vec::Vec};
+use alloc::{
+    collections::BTreeSet,
+    vec::{self, Vec},
+};
 use core::time::Duration;
 
 use proto::{
