@@ -1,6 +1,6 @@
 //! The chat domain. Its rules are in the crate `state-chat`.
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

@@ -2,10 +2,7 @@
 //!
 //! An egress is a job whose lease is part of its own row, where level 0 keeps it.
 
-use alloc::{
-    boxed::Box,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, vec, vec::Vec};
 
 use proto::{
     egress::{

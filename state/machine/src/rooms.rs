@@ -1,9 +1,6 @@
 //! The room domain. Its rules are in the crate `state-rooms`.
 
-use alloc::{
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{string::String, vec, vec::Vec};
 
 use proto::{
     id::{ParticipantSid, RoomName},

@@ -1,11 +1,6 @@
 //! Tests of dispatch, strict decoding and restoring, and the replica that the domains' tests use.
 
-use alloc::{
-    boxed::Box,
-    collections::BTreeSet,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
 
 use proto::{
     egress::{

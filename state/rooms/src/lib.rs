@@ -83,7 +83,8 @@ mod subscription;
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
-    vec::{self, Vec},
+    vec,
+    vec::Vec,
 };
 
 use proto::{

@@ -1,6 +1,6 @@
 //! Track publications: publish, update and unpublish.
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 
 use proto::{
     id::{Identity, TrackSid},

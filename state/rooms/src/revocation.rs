@@ -1,7 +1,7 @@
 //! Token revocation. Stored apart from open rooms: a participant removed from a room that has since
 //! closed must not reopen it.
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

@@ -3,7 +3,8 @@
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     string::String,
-    vec::{self, Vec},
+    vec,
+    vec::Vec,
 };
 
 use proto::{

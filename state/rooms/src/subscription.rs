@@ -1,10 +1,7 @@
 //! Track subscriptions. A subscription is not stored: it follows from permission, audience,
 //! `auto_subscribe` and the exceptions a participant asked for.
 
-use alloc::{
-    collections::BTreeSet,
-    vec::{self, Vec},
-};
+use alloc::{collections::BTreeSet, vec, vec::Vec};
 
 use proto::{
     id::{Identity, TrackSid},

@@ -1,10 +1,6 @@
 //! Group joins: direct, by approval and by invitation.
 
-use alloc::{
-    collections::BTreeSet,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{collections::BTreeSet, string::String, vec, vec::Vec};
 
 use proto::{
     im::{

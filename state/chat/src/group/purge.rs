@@ -1,6 +1,6 @@
 //! Incremental purge of dismissed groups and deleted accounts.
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 
 use proto::{
     im::{ConversationId, Entity, GroupId, Member, Role, UserConversation, UserId},

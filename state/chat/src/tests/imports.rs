@@ -1,11 +1,6 @@
 //! Tests of imports.
 
-use alloc::{
-    boxed::Box,
-    collections::BTreeSet,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
 
 use proto::{
     im::{

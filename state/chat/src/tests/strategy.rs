@@ -4,7 +4,8 @@ use alloc::{
     boxed::Box,
     collections::{BTreeMap, BTreeSet},
     string::{String, ToString},
-    vec::{self, Vec},
+    vec,
+    vec::Vec,
 };
 use core::time::Duration;
 use std::format;

@@ -11,11 +11,7 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use alloc::{
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

@@ -1,9 +1,6 @@
 //! Tests of references, expiry and uploads.
 
-use alloc::{
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{error::ErrorCode, id::NodeId, time::LogTime};

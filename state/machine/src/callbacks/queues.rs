@@ -3,10 +3,7 @@
 //! Entries leave a queue at its front only, so the missing ones are those between the last that was
 //! acknowledged and the first that is left.
 
-use alloc::{
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{string::String, vec, vec::Vec};
 
 use proto::{
     im::{ConversationId, Sequence},

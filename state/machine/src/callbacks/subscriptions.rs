@@ -1,12 +1,6 @@
 //! Subscriptions. They are kept in memory, so that an event without one reads no row.
 
-use alloc::{
-    collections::BTreeSet,
-    format,
-    string::String,
-    sync::Arc,
-    vec::{self, Vec},
-};
+use alloc::{collections::BTreeSet, format, string::String, sync::Arc, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

@@ -1,11 +1,6 @@
 //! Tests of subscriptions and the outbox.
 
-use alloc::{
-    boxed::Box,
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 use core::{cell::Cell, time::Duration};
 
 use proptest::prelude::*;

@@ -5,11 +5,7 @@
 #[cfg(test)]
 mod tests;
 
-use alloc::{
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},

@@ -21,7 +21,8 @@ use alloc::{
     boxed::Box,
     format,
     string::{String, ToString as _},
-    vec::{self, Vec},
+    vec,
+    vec::Vec,
 };
 use core::time::Duration;
 

@@ -1,12 +1,6 @@
 //! Tests of the quota, expiry, and the references that chat's commands make and end.
 
-use alloc::{
-    boxed::Box,
-    collections::BTreeSet,
-    format,
-    string::ToString as _,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, collections::BTreeSet, format, string::ToString as _, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

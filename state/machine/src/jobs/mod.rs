@@ -8,12 +8,7 @@ mod model;
 #[cfg(test)]
 mod tests;
 
-use alloc::{
-    boxed::Box,
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},

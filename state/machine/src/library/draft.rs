@@ -4,7 +4,8 @@ use alloc::{
     collections::BTreeMap,
     format,
     string::{String, ToString as _},
-    vec::{self, Vec},
+    vec,
+    vec::Vec,
 };
 
 use proto::{

@@ -1,9 +1,6 @@
 //! The recent events of each library, for back ends that fetch them.
 
-use alloc::{
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{store::View, time::LogTime};

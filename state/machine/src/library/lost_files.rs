@@ -5,7 +5,8 @@ use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
     string::{String, ToString as _},
-    vec::{self, Vec},
+    vec,
+    vec::Vec,
 };
 
 use proto::store::View;

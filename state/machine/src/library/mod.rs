@@ -19,7 +19,7 @@ mod statistics;
 #[cfg(test)]
 mod tests;
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{error::NodeError, level::Level};

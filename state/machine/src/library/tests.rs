@@ -1,11 +1,6 @@
 //! Tests of lists of changes, expiry, categories and events.
 
-use alloc::{
-    boxed::Box,
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{error::ErrorCode, time::LogTime};

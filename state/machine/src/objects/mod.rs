@@ -14,10 +14,7 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use alloc::{
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{string::String, vec, vec::Vec};
 
 use proto::{error::NodeError, id::NodeId, level::Level};
 

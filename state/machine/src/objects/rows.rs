@@ -1,6 +1,6 @@
 //! The rows of files and blobs, read as objects.
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 
 use proto::store::View;
 

@@ -14,11 +14,7 @@ mod queues;
 #[cfg(test)]
 mod tests;
 
-use alloc::{
-    boxed::Box,
-    sync::Arc,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{egress, error::NodeError, id::RoomName, ingress, level::Level, room, time::LogTime};

@@ -1,9 +1,6 @@
 //! The rows of the outbox: a bounded queue for each pair of receiver and room.
 
-use alloc::{
-    collections::BTreeSet,
-    vec::{self, Vec},
-};
+use alloc::{collections::BTreeSet, vec, vec::Vec};
 
 use proto::{id::RoomName, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};

@@ -1,10 +1,6 @@
 //! What a user wishes of push, on all devices.
 
-use alloc::{
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},

@@ -1,9 +1,6 @@
 //! Push targets: one for each device, which ends with the device's login.
 
-use alloc::{
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{string::String, vec, vec::Vec};
 use core::fmt;
 
 use proto::{

@@ -1,11 +1,6 @@
 //! Tests of targets, settings and the holder's commands.
 
-use alloc::{
-    boxed::Box,
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 
 use proto::{
     error::ErrorCode,

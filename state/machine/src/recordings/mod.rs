@@ -15,11 +15,7 @@ mod rows;
 mod tests;
 mod uploads;
 
-use alloc::{
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{error::NodeError, level::Level, store::View};
 

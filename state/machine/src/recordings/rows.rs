@@ -1,10 +1,6 @@
 //! The tables of recordings, and their queries.
 
-use alloc::{
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},

@@ -1,11 +1,6 @@
 //! Tests of names, versions, uploads, limits and the results of egresses.
 
-use alloc::{
-    boxed::Box,
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

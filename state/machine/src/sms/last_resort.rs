@@ -3,11 +3,7 @@
 //! Only private messages and mentions by name are noted, and only for users who have a number and
 //! asked for this. The holder judges them later, because quiet hours need a table of time zones.
 
-use alloc::{
-    boxed::Box,
-    string::ToString as _,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, string::ToString as _, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

@@ -1,10 +1,7 @@
 //! The rows of messages. Every change goes through one function, which keeps the queue, the index
 //! of claims and the timers in step with them.
 
-use alloc::{
-    string::ToString as _,
-    vec::{self, Vec},
-};
+use alloc::{string::ToString as _, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{store::View, time::LogTime};

@@ -29,7 +29,7 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},

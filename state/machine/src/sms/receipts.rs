@@ -7,7 +7,8 @@
 use alloc::{
     format,
     string::{String, ToString as _},
-    vec::{self, Vec},
+    vec,
+    vec::Vec,
 };
 use core::time::Duration;
 

@@ -1,9 +1,6 @@
 //! The queue of callbacks to callers' URLs.
 
-use alloc::{
-    format,
-    vec::{self, Vec},
-};
+use alloc::{format, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},

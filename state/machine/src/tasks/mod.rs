@@ -16,7 +16,7 @@ mod records;
 mod tests;
 mod watches;
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 
 use proto::{error::NodeError, level::Level};
 

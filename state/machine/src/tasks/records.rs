@@ -1,10 +1,6 @@
 //! The rows of tasks, and their indexes.
 
-use alloc::{
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

@@ -1,10 +1,6 @@
 //! Tests of versions, indexes, limits and expiry.
 
-use alloc::{
-    boxed::Box,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},

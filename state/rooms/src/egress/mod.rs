@@ -16,11 +16,7 @@ mod snapshot;
 mod tests;
 mod usage;
 
-use alloc::{
-    collections::BTreeMap,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{
     egress::{

@@ -7,7 +7,7 @@
 #[cfg(test)]
 mod tests;
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 
 use proto::{
     grant::ParticipantKind,

@@ -1,10 +1,6 @@
 //! Tests of the ingress state machine.
 
-use alloc::{
-    boxed::Box,
-    string::ToString as _,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, string::ToString as _, vec, vec::Vec};
 
 use proto::{
     error::ErrorCode,

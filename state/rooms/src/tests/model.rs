@@ -5,7 +5,8 @@ use alloc::{
     boxed::Box,
     collections::{BTreeMap, BTreeSet},
     string::String,
-    vec::{self, Vec},
+    vec,
+    vec::Vec,
 };
 use core::time::Duration;
 use std::format;

@@ -1,10 +1,6 @@
 //! Tests of token revocation.
 
-use alloc::{
-    format,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{
     id::Identity,

@@ -1,6 +1,6 @@
 //! Tests of room snapshots.
 
-use alloc::vec::{self, Vec};
+use alloc::{vec, vec::Vec};
 
 use proto::{media::Source, time::LogTime};
 

@@ -5,11 +5,7 @@ mod last_resort;
 mod receipts;
 mod sending;
 
-use alloc::{
-    boxed::Box,
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{boxed::Box, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

@@ -1,9 +1,6 @@
 //! Tests of egress specs and their versioned encoding.
 
-use alloc::{
-    string::String,
-    vec::{self, Vec},
-};
+use alloc::{string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{

@@ -1,9 +1,6 @@
 //! Tests of the egress lifecycle.
 
-use alloc::{
-    collections::BTreeSet,
-    vec::{self, Vec},
-};
+use alloc::{collections::BTreeSet, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
