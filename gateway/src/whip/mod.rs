@@ -339,9 +339,8 @@ fn entitled(
     let room = RoomName::from(room);
     let grant = &caller.grant;
     caller.require_room_join()?;
-    if grant.room.as_ref().is_some_and(|granted| *granted != room) {
-        return Err(Error::WrongRoom);
-    }
+    grant.room.as_ref().ok_or(Error::RoomMissing)?;
+    caller.require_room(&room)?;
     match direction {
         MediaDirection::Whip if !grant.permission.can_publish => {
             return Err(Error::GrantMissing("canPublish"));

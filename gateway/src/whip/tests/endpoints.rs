@@ -236,7 +236,10 @@ async fn what_cannot_be_admitted_is_refused_before_the_node_hears_of_it() {
     let receiving = receiving();
     let large = "v".repeat(64 * 1024 + 1);
     let strange = SENDING.replace("VP8", "H265").replace("opus/48000/2", "PCMU/8000");
+    let roomless = testing::token("ada", VideoGrant { room: None, ..video(yes, None, None) });
     let table = [
+        ("/whip/a", roomless.clone(), SENDING, 400, "MalformedRequest"),
+        ("/whep/a", roomless, &receiving, 400, "MalformedRequest"),
         ("/whip/a", "".to_owned(), SENDING, 401, "TokenMalformed"),
         ("/whip/a", "x.y.z".to_owned(), SENDING, 401, "TokenMalformed"),
         ("/whip/b", ada.clone(), SENDING, 403, "WrongRoom"),
