@@ -31,6 +31,7 @@ use tokio::{
 use crate::{
     chat_services::ChatServices,
     config::Config,
+    library::MediaService,
     media::Media,
     reload::{Reloader, SharedSettings},
     systemd,
@@ -79,7 +80,6 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = gateway.with_files(live.files()).with_mesh(cluster.mesh());
     let library =
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
-    gateway.state().set_web_egresses(library.web_egresses());
     let gateway = gateway.with_endpoints(library.endpoints());
     let listener = listen(config.http()).await?;
     announce(&config, &addresses, &metrics);
@@ -273,7 +273,7 @@ fn start_library(
     live: &Arc<LiveService>,
     shards: &[sfu_shard::ShardHandle],
     shared: &SharedSettings,
-) -> anyhow::Result<crate::library::MediaService> {
+) -> anyhow::Result<MediaService> {
     let parts = crate::library::Parts {
         log: log.clone(),
         mesh: cluster.mesh(),
@@ -283,7 +283,9 @@ fn start_library(
         live: Arc::clone(live),
         shards: shards.to_vec(),
     };
-    crate::library::MediaService::start(&config.library_settings(), parts)
+    let library = MediaService::start(&config.library_settings(), parts)?;
+    gateway.state().set_web_egresses(library.web_egresses());
+    Ok(library)
 }
 
 fn chat_config(

@@ -56,7 +56,7 @@ macro_rules! codes {
 
 codes! {
     1001 TokenMissing "no access token was sent" "Send the token in the access_token query parameter or as a bearer token.";
-    1002 TokenMalformed "the access token is not a signed JWT of at most 16 KiB" "Make the token with a server SDK or `stoa token`.";
+    1002 TokenMalformed "the access token is not a signed JWT of at most 1 MiB" "Make the token with a server SDK or `stoa token`.";
     1003 TokenUnknownKey "the access token was issued by an unknown API key" "Use one of the keys configured on the node.";
     1004 TokenForged "the access token's signature does not match its key" "Sign with the secret that belongs to the API key.";
     1005 TokenExpired "the access token has expired or is not valid yet" "Ask your back end for a new token; compare clocks.";

@@ -109,6 +109,7 @@ const PACKAGES: &[Package] = &[
     Package("chromium-sandbox", For::Test, "its browser's sandbox, where user namespaces are off"),
     Package("tesseract-ocr", For::Test, "reads the numbers in sprites, and burnt-in subtitles"),
     Package("procps", For::Test, "pgrep, which finds the workers of a node"),
+    Package("jq", For::Test, "reads JSON in the commands of the manual"),
     Package("zzuf", For::Test, "damages films"),
     Package("espeak-ng", For::Test, "speaks what subtitles are made of"),
     Package("xz-utils", For::Test, "unpacks the data that a released version stored"),

@@ -18,7 +18,10 @@ use platform_http::{Error, rest::Endpoints};
 
 use crate::GatewayState;
 
-const CAPABILITIES: &[fn(Endpoints<GatewayState>) -> Endpoints<GatewayState>] = &[
+/// Adds the endpoints of one capability.
+type Capability = fn(Endpoints<GatewayState>) -> Endpoints<GatewayState>;
+
+const CAPABILITIES: &[Capability] = &[
     config::endpoints,
     egress::endpoints,
     ingress::endpoints,
