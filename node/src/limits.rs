@@ -8,31 +8,34 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ChatLimits {
-    /// Largest frame of a client, in bytes.
+    /// The largest frame that a client may send, from 4096 to 1048576 bytes.
     pub(crate) frame_bytes: Option<usize>,
-    /// Frames a second of one socket, on average.
+    /// How many frames one socket may send in a second, on average.
     pub(crate) frames_per_second: Option<u32>,
-    /// Frames of one socket at once.
+    /// How many frames one socket may send at once.
     pub(crate) frames_burst: Option<u32>,
-    /// Messages a second of one socket, on average.
+    /// How many messages one socket may send in a second, on average.
     pub(crate) sends_per_second: Option<u32>,
-    /// Messages of one socket at once.
+    /// How many messages one socket may send at once.
     pub(crate) sends_burst: Option<u32>,
-    /// Queries a second of one socket, on average.
+    /// How many queries and searches one socket may make in a second, on average.
     pub(crate) pulls_per_second: Option<u32>,
-    /// Queries of one socket at once.
+    /// How many queries and searches one socket may make at once.
     pub(crate) pulls_burst: Option<u32>,
-    /// Requests of one socket that wait for the node.
+    /// How many requests of one socket may await their answer, from 1 to 1024.
     pub(crate) requests_in_flight: Option<usize>,
-    /// REST requests a second of one user.
+    /// How many REST requests one user may make in a second.
     pub(crate) rest_per_second: Option<u32>,
-    /// REST requests a second of all back ends.
+    /// How many REST requests all back ends together may make in a second.
     pub(crate) backend_per_second: Option<u32>,
-    /// Log-ins tried a minute for one account.
+    /// How many log-ins may be tried for one account in a minute, and as many changes of its
+    /// password.
     pub(crate) logins_per_minute: Option<u32>,
-    /// Wrong passwords a minute from one address.
+    /// How many wrong passwords may come from one address in a minute, and ten times as many wrong
+    /// refresh tokens. Beyond that, the address gets status 429 for right ones too. Right
+    /// passwords and a back end's log-ins are not counted.
     pub(crate) failed_logins_per_minute: Option<u32>,
-    /// Accounts made a minute from one address.
+    /// How many accounts may be created from one address in a minute.
     pub(crate) sign_ups_per_minute: Option<u32>,
 }
 

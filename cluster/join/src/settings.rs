@@ -27,28 +27,39 @@ const REPLACE_AFTER_S: u32 = 45;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Settings {
-    /// This node's id; none: the one on its disk, one that the cluster assigns, or 1.
+    /// The node's id, which must never be used for another node. Unset means the id on its disk,
+    /// or else one that the cluster assigns, or 1 for a first node.
     pub node: Option<u16>,
-    /// Folder with this node's certificate, made by `stoa cluster init`.
+    /// The folder with this node's certificate, as made by `stoa cluster init`. It does not go
+    /// with a token or a secret, which get the certificate from the cluster.
     pub certificates: PathBuf,
-    /// Where other nodes reach this one, `host:port` (UDP).
+    /// Where other nodes reach this one over UDP, as `host:port`. Empty means the address that it
+    /// listens on.
     pub address: String,
-    /// Where clients of other nodes are sent, such as `https://b.example.org`.
+    /// The URL at which clients reach this node when another one sends them here, such as
+    /// `https://b.example.org`. Empty means the address that it listens on.
     pub http: String,
-    /// A new node with `certificates` waits for `stoa cluster add` instead of founding a cluster.
+    /// Whether a new node waits for `stoa cluster add` instead of founding a cluster. It needs
+    /// `cluster.certificates`.
     pub join: bool,
-    /// Hours for which all nodes must have known a feature level before it is raised; none: 24, or
-    /// 0 in development mode.
+    /// The hours for which all nodes must have known a feature level before the cluster raises it.
+    /// Unset means 24, or 0 in development mode.
     pub level_after_h: Option<u32>,
-    /// Seconds for which a member may come back elsewhere after a new node has taken its address;
-    /// none: 45.
+    /// The seconds for which a member may come back elsewhere after an empty node has taken its
+    /// address. Unset means 45.
     replace_after_s: Option<u32>,
-    /// Mesh addresses: of any members with a token, of all nodes with the shared secret. A node
-    /// that has joined searches there for members that have moved.
+    /// The `host:port` addresses of other nodes: of any members when joining with a token, and of
+    /// all nodes with the shared secret. A node that has joined searches there for members that
+    /// have moved. The flag is `--join`.
     peers: Vec<String>,
+    /// A join token from `stoa cluster token`. It needs `cluster.peers`.
     token: Redacted,
+    /// A file that holds the join token. The flag is `--token-file`.
     token_file: PathBuf,
+    /// A secret of at least 32 bytes that all of `cluster.peers` share, with which they form a
+    /// cluster without a token.
     secret: Redacted,
+    /// A file that holds the shared secret.
     secret_file: PathBuf,
 }
 

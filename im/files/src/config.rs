@@ -20,16 +20,18 @@ const TIME_S_MAX: u64 = 366 * DAY_S;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// Where this node alone keeps files; empty: `files` in the data folder.
+    /// The folder of this node's files. It must not be shared: a node refuses to start on
+    /// another's. Empty means `files` in the data folder.
     pub folder: PathBuf,
-    /// Disk space for files that other nodes or S3 keep; 0: none.
+    /// The disk space for caching files that other nodes or S3 keep. One file may take a quarter
+    /// of it. 0 turns the cache off.
     pub cache_bytes: u64,
-    /// Seconds after which the copies of an unreachable node are replaced; `None`:
-    /// `storage.node_lost_after_s`.
+    /// The seconds after which an unreachable node's copies of these files are replaced, up to 366
+    /// days. Unset means `storage.node_lost_after_s`.
     pub node_lost_after_s: Option<u64>,
-    /// Where new files go, if a bucket is named.
+    /// The S3 bucket that new files go to instead of the nodes' disks.
     pub store: S3,
-    /// What a reload changes.
+    /// The sizes and lifetimes of files. A reload applies changes to new requests.
     pub limits: Limits,
 }
 
@@ -37,17 +39,18 @@ pub struct Config {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Limits {
-    /// The largest file; 0 refuses every upload.
+    /// The size of the largest file. 0 turns uploads off.
     pub file_bytes_max: u64,
-    /// The largest image or voice message; larger ones travel as plain files.
+    /// The size of the largest image or voice message. Larger ones travel as plain files.
     pub media_bytes_max: u64,
-    /// What an account may keep.
+    /// How much one account may keep.
     pub quota_bytes: u64,
-    /// Disk space that files leave free, so that the log goes on.
+    /// The disk space that files leave free, so that the node can still write its state.
     pub reserve_bytes: u64,
-    /// Seconds to complete an upload, and again to send the file.
+    /// The seconds that a user has to complete an upload, and again to send the file, from 1
+    /// second to 366 days.
     pub unused_s: u64,
-    /// Seconds for which a file outlasts its last message.
+    /// The seconds for which a file outlasts its last message, up to 366 days.
     pub unreferenced_s: u64,
 }
 

@@ -12,12 +12,12 @@ const IDLE_S_MAX: u64 = state_machine::library::UPLOAD_IDLE_MAX.as_secs() / 2;
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The largest upload.
+    /// The size of the largest upload. A larger one gets status 413.
     pub bytes_max: u64,
-    /// Seconds without a chunk after which a resumable upload is deleted, and that a `PUT` may
-    /// take.
+    /// The seconds without a chunk after which a resumable upload is deleted with its asset, from
+    /// 1 to 86400. It is also the longest time that a `PUT` may take.
     pub idle_s: u64,
-    /// Fetches at once on this node; 0 leaves them to other nodes.
+    /// How many files this node fetches at once. 0 leaves fetching to other nodes.
     pub fetches_max: u16,
 }
 

@@ -13,19 +13,21 @@ use crate::guard::AllowedHost;
 pub struct Config {
     /// Whether this node runs browsers.
     pub enabled: bool,
-    /// Pages that it records at once; 0: one for every two processors.
+    /// How many pages this node records at once, at most 1000. 0 means one for every two
+    /// processors.
     pub recordings_max: usize,
-    /// Chromium or Chrome: a path, or a name to find in `PATH`.
+    /// The program of Chromium or Chrome, as a path or a name to find in `PATH`.
     pub browser: String,
-    /// The user of the browser, if the node runs as root.
+    /// The user that the browser runs as if the node runs as root.
     pub user: String,
-    /// Private hosts that pages may reach: `host`, `host:port` or `*.domain`.
+    /// The private hosts that pages may reach, each as `host`, `host:port` or `*.domain`.
     pub allowed_hosts: Vec<String>,
-    /// The time that a page has to load, and then to give its start signal.
+    /// The seconds that a page has to load, and again to give its start signal, from 1 to 3600.
     pub load_timeout_s: u64,
-    /// A longer pause ends the recording.
+    /// The longest pause in seconds, from 1 to 86400. A longer one ends the recording.
     pub pause_max_s: u64,
-    /// The length of the pieces that are stored, and so what the death of a node can cost.
+    /// The length in seconds of the pieces that are stored, from 1 to 3600, and so what the death
+    /// of a node can cost. A piece is at least 1/200 of the request's `maxDuration`.
     pub piece_s: u64,
 }
 

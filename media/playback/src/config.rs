@@ -15,21 +15,25 @@ const CACHE_MIB_MAX: usize = 1 << 16;
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The first signs, and all verify. Empty: one is derived from the library's secret.
+    /// The keys for signed URLs, each of at least 16 bytes. The first signs and all verify. If the
+    /// list is empty, a key is derived from `library.secret`.
     pub keys: Vec<String>,
-    /// Whether URLs need no signature. Always with `--dev`.
+    /// Whether URLs work without a signature. In development mode they always do.
     pub open: bool,
-    /// Hosts whose pages may play, with `*.` for all below; empty: all.
+    /// The hosts whose pages may play assets or frame the player; `*.example.org` stands for all
+    /// hosts below that one. Empty allows all.
     pub referers: Vec<String>,
-    /// The networks that may play; empty: all.
+    /// The addresses and networks that may play, such as `192.0.2.0/24`. Empty allows all.
     pub addresses: Vec<Network>,
-    /// The networks that may not.
+    /// The addresses and networks that may not play.
     pub addresses_denied: Vec<Network>,
-    /// The duration of segments, where key frames allow it.
+    /// The length of HLS and DASH segments, from 1 to 10 seconds. Segments begin at key frames, so
+    /// they may be longer.
     pub segment_s: u32,
-    /// Memory for the indexes of files.
+    /// The memory for the indexes of files, from 1 to 65536 MiB. An hour of video with audio takes
+    /// 9 MiB.
     pub index_cache_mib: usize,
-    /// Memory for recently made segments; 0: each request makes its own.
+    /// The memory for recently made segments, at most 512 MiB. With 0, each request makes its own.
     pub segment_cache_mib: usize,
 }
 

@@ -13,11 +13,12 @@ const RUNGS_MAX: usize = 8;
 pub struct Config {
     /// Whether this node makes renditions of the streams that are sent to it.
     pub enabled: bool,
-    /// A stream gets those that are smaller than it is.
+    /// The renditions, at most 8. A stream gets those that are smaller than it is.
     pub ladder: Vec<Rung>,
-    /// They end this long after the last request.
+    /// The seconds for which renditions outlast their last request, from 15 to 3600.
     pub idle_s: u64,
-    /// Streams whose renditions this node makes at once; 0: one for every two processors.
+    /// For how many streams this node makes renditions at once. 0 means one for every two
+    /// processors.
     pub streams_max: usize,
 }
 
@@ -25,9 +26,10 @@ pub struct Config {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Rung {
-    /// The short side in pixels, and its name.
+    /// The length of the short side in pixels, which also names the rendition. It is an even
+    /// number from 64 to 2160.
     pub height: u32,
-    /// The most for its video.
+    /// The highest bit rate of the video, from 20 to 50000 kbit/s.
     pub bitrate_kbps: u32,
 }
 

@@ -15,15 +15,16 @@ const SETTLE_S_MAX: u64 = 900;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The largest file that is read from a URL, a bucket or a folder.
+    /// The size of the largest file that is read from a URL, a bucket or a folder.
     pub bytes_max: u64,
-    /// The longest download of a URL, in seconds.
+    /// The longest time that the download of a URL may take, from 1 to 86400 seconds.
     pub fetch_s_max: u64,
-    /// Seconds for which a folder's file must not have changed before it is listed.
+    /// The seconds for which a folder's file must be unchanged before it is listed, at most 900.
     pub settle_s: u64,
-    /// The folders that callers may name.
+    /// The folders that tasks may read, write and watch. Every node that names a folder must see
+    /// the same files there.
     pub folders: Vec<FolderConfig>,
-    /// The buckets that callers may name.
+    /// The S3 buckets that tasks may read, write and watch.
     pub buckets: Vec<BucketConfig>,
 }
 
@@ -31,13 +32,14 @@ pub struct Config {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct FolderConfig {
-    /// What callers call it.
+    /// The name that requests use, of 1 to 64 letters, digits, `-`, `_` or `.`. It is required,
+    /// and unique among folders and buckets.
     pub name: String,
-    /// Where it is.
+    /// The folder's absolute path. It is required.
     pub path: PathBuf,
-    /// The API keys that may use it; empty: all.
+    /// The API keys that may use the folder. Empty allows all.
     pub keys: Vec<String>,
-    /// Whether nothing may be written there.
+    /// Whether writing to the folder is refused.
     pub read_only: bool,
 }
 
@@ -45,25 +47,29 @@ pub struct FolderConfig {
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct BucketConfig {
-    /// What callers call it.
+    /// The name that requests use, of 1 to 64 letters, digits, `-`, `_` or `.`. It is required,
+    /// and unique among folders and buckets.
     pub name: String,
-    /// As [`S3::endpoint`].
+    /// The store's URL, such as `https://s3.example.org`. Empty means Amazon's for the region.
     pub endpoint: String,
-    /// As [`S3::addressing`].
+    /// Where requests name the bucket: `path`, `host` or `auto`, as in
+    /// `library.storage.store.addressing`.
     pub addressing: Addressing,
-    /// As [`S3::region`].
+    /// The bucket's region. Many stores take any.
     pub region: String,
-    /// The bucket; empty: it is called `name`.
+    /// The bucket's name in the store. Empty means the same as `name`.
     pub bucket: String,
-    /// The folder in it that callers see; may be empty.
+    /// The folder in the bucket outside of which callers see nothing. Empty means the whole
+    /// bucket.
     pub folder: String,
-    /// As [`S3::access_key`].
+    /// The id of the access key. Empty means the key of the `AWS_` variables, or the role of the
+    /// pod, container or machine.
     pub access_key: String,
-    /// As [`S3::secret_key`].
+    /// The secret of the access key. Set both or neither.
     pub secret_key: String,
-    /// The API keys that may use it; empty: all.
+    /// The API keys that may use the bucket. Empty allows all.
     pub keys: Vec<String>,
-    /// Whether nothing may be written there.
+    /// Whether writing to the bucket is refused.
     pub read_only: bool,
 }
 

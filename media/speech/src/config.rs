@@ -13,21 +13,22 @@ const TEXT_BYTES: RangeInclusive<usize> = 1_000..=1_000_000;
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// `tiny`, `base`, `small`, or any name for which the folder has `ggml-NAME.bin`.
+    /// The model: `tiny`, `base`, `small`, or any name for which the folder has `ggml-NAME.bin`.
     pub model: String,
-    /// Where models are kept; empty: `models` in the data folder.
+    /// The folder of models. Empty means `models` in the data folder.
     pub folder: String,
-    /// The model hub, or a mirror of it; empty: nothing is downloaded.
+    /// The model hub that missing models are downloaded from, or a mirror of it. If it is empty,
+    /// nothing is downloaded.
     pub source: String,
-    /// whisper.cpp's program: a path, or a name to find in `PATH`.
+    /// The program of whisper.cpp, as a path or a name to find in `PATH`.
     pub program: String,
-    /// Of the program; 0: its default, at most 4.
+    /// How many threads the program uses, at most 64. 0 means one for each core, up to 4.
     pub threads: u32,
     /// A transcription server to use instead of the program, such as `http://gpu:8000/v1`.
     pub server_url: String,
-    /// Its bearer token.
+    /// The bearer token for that server.
     pub server_key: String,
-    /// The model to ask it for.
+    /// The model that the server is asked for.
     pub server_model: String,
 }
 
@@ -77,13 +78,15 @@ impl fmt::Debug for Config {
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LanguageConfig {
-    /// A server with the common chat API, such as `http://gpu:8080/v1`; empty: there is none.
+    /// A server with the common chat completions API, such as `http://gpu:8080/v1`. Empty means
+    /// that there is none.
     pub server_url: String,
-    /// Its bearer token.
+    /// The bearer token for that server.
     pub server_key: String,
-    /// The model to ask it for; empty: none is named.
+    /// The model that the server is asked for. If it is empty, requests name none.
     pub server_model: String,
-    /// How much of a transcript one request holds. A token is about three bytes.
+    /// How much of a transcript one request holds, from 1000 to 1000000 bytes; a translation takes
+    /// a third of that. A token is about three bytes.
     pub text_bytes: usize,
 }
 

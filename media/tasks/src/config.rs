@@ -11,11 +11,12 @@ const SLOTS_MAX: usize = 256;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// Whether this node runs steps.
+    /// Whether this node runs the steps of tasks.
     pub run_steps: bool,
-    /// How many it runs at once, beside short ones; 0: half its processors, from 2 to 8.
+    /// How many steps this node runs at once beside short ones, at most 256. 0 means half its
+    /// processors, but from 2 to 8.
     pub slots: usize,
-    /// How long a step waits while no node can run it, before it fails.
+    /// The seconds after which a step fails if no node can run it.
     pub wait_for_node_s: u64,
 }
 

@@ -21,68 +21,87 @@ use crate::limits::ChatLimits;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Config {
-    /// Development mode: known key, loopback, faults on request, tokens for the demo page.
+    /// Development mode, also set by `--dev`. It adds the API key `devkey` with the secret
+    /// `secret`, binds HTTP to loopback, gives the demo page tokens, and lets clients provoke
+    /// faults with `simulateScenario`. Never use it on a node that others can reach.
     pub(crate) dev: bool,
-    /// Where the node keeps its files.
+    /// The folder in which the node keeps its state and files. The flag is `--data`.
     pub(crate) data: PathBuf,
-    /// HTTP port; every other port keeps its distance to it.
+    /// The HTTP port, from 1 to 65503. The ports for media and for other nodes keep their distance
+    /// to it. The flag is `--port-base`.
     pub(crate) port_base: u16,
-    /// Address the HTTP and media ports listen on.
+    /// The address that the node listens on; `::` means IPv4 and IPv6. The flag is `--bind`;
+    /// without it, development mode always takes `127.0.0.1`.
     pub(crate) bind: IpAddr,
-    /// Whether a proxy stands in front of the HTTP port and says in `X-Forwarded-For` where
-    /// requests come from.
+    /// Whether the node trusts the last entry of `X-Forwarded-For`, and `X-Forwarded-Prefix`, on
+    /// its HTTP port. Only the proxy may then be able to reach that port.
     pub(crate) behind_proxy: bool,
-    /// The path under which clients reach the node, such as `/stoa`; empty: the root.
+    /// The path under which clients reach the node, such as `/stoa`. It must not begin like one of
+    /// the node's own paths. Empty means the root.
     pub(crate) path_prefix: String,
-    /// API keys and their secrets.
+    /// The API keys, as `name = "secret"`. A node needs at least one, and all nodes need the same.
+    /// An empty secret is refused, and one below 32 bytes causes a warning. `STOA_KEYS` adds keys
+    /// as lines of `name: secret`.
     pub(crate) keys: BTreeMap<String, String>,
-    /// A file with more of them, relative to the configuration file.
+    /// A file with more API keys, as lines of `name = "secret"` or `name: secret`. The path is
+    /// relative to the configuration file.
     pub(crate) keys_file: PathBuf,
-    /// The grants that API keys may sign, for those that are limited.
+    /// The grants that an API key may sign, as `name = ["roomJoin", "im"]`. A key that is not
+    /// listed may sign all of them, unless it is in `library.separate_keys`.
     pub(crate) key_grants: BTreeMap<String, Vec<String>>,
-    /// Media.
+    /// The media of [calls](../calls/rooms.md): threads, addresses, codecs and timeouts.
     pub(crate) rtc: Rtc,
-    /// HTTPS and certificates.
+    /// [HTTPS](../operating/tls.md) is on if a certificate or domains are given. A reload applies
+    /// changes to new connections, but turning HTTPS on or off needs a restart.
     pub(crate) tls: platform_tls::Config,
-    /// The embedded TURN server.
+    /// The embedded [TURN server](../operating/turn.md) is on if one of its ports is set.
     pub(crate) turn: sfu_turn::Config,
-    /// Defaults of rooms.
+    /// The defaults of [rooms](../calls/rooms.md). A reload applies them to new requests and
+    /// rooms.
     pub(crate) room: Room,
-    /// Chat.
+    /// [Accounts](../chat/accounts.md) and the chat of calls.
     pub(crate) chat: Chat,
-    /// Offline push.
+    /// [Push notifications](../chat/push.md) for users who are away. Give all nodes the same
+    /// section.
     pub(crate) push: notify_push::Config,
-    /// Callbacks of chat.
+    /// [Callbacks](../chat/callbacks.md) from chat to your back end. Give all nodes the same
+    /// section: a node without it asks nobody.
     pub(crate) callbacks: notify_callbacks::Config,
-    /// Files in chat.
+    /// The [files](../chat/files.md) that users send in chat.
     pub(crate) files: im_files::Config,
-    /// Copies of stored files, assets and recordings.
+    /// How a cluster [keeps copies](../operating/storage.md) of chat's files, assets and
+    /// recordings.
     pub(crate) storage: storage_store::Config,
-    /// SMS.
+    /// [SMS](../chat/sms.md). Give all nodes the same section. Prices and budgets share one unit
+    /// of your choice.
     pub(crate) sms: notify_sms::Config,
-    /// The media library.
+    /// The [media library](../library/assets.md).
     pub(crate) library: crate::library::LibraryConfig,
-    /// Media processing.
+    /// The workers that [process media](../library/processing.md) on this node.
     pub(crate) media: crate::library::MediaConfig,
-    /// Live streams.
+    /// [Live streams](../streaming/streams.md) and their [recordings](../streaming/recording.md).
     pub(crate) live: Live,
-    /// Rooms sent out as streams.
+    /// [Egress](../calls/egress.md) sends a room out as a live stream.
     pub(crate) egress: EgressConfig,
-    /// Webhook receivers.
+    /// [Webhooks](../calls/webhooks.md) report the events of rooms and streams.
     pub(crate) webhook: Webhook,
-    /// The nodes that keep the state together.
+    /// How the node takes part in a [cluster](../operating/cluster.md). A single node needs none
+    /// of these keys.
     pub(crate) cluster: cluster_join::Settings,
-    /// Limits of the HTTP endpoints.
+    /// Limits of the HTTP port. A reload applies them to new requests and connections.
     pub(crate) limit: Limit,
-    /// Timeouts for nodes, clients and viewers.
+    /// How long the node waits before it takes a peer for gone. Each timeout is from 1 to 600
+    /// seconds.
     pub(crate) timeouts: TimeoutsConfig,
-    /// Logging.
+    /// What the node logs.
     pub(crate) log: Log,
-    /// Traces.
+    /// The export of [traces](../operating/monitoring.md) to an OpenTelemetry collector.
     pub(crate) otlp: platform_traces::Config,
-    /// How long a stopping node waits for its participants to leave or change nodes, in seconds.
+    /// The longest time, in seconds, that a stopping node waits for its participants to leave or
+    /// to move to another node. In development mode it does not wait.
     pub(crate) drain_s: u64,
-    /// Makes the node act as a program that knows no higher feature level. For tests.
+    /// The highest feature level that the node admits to knowing. Lower it only to test a node as
+    /// if it were an older program.
     pub(crate) level_max: Level,
     /// Where it was read from; not a key.
     #[serde(skip)]
@@ -105,29 +124,34 @@ pub(crate) struct Config {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Rtc {
-    /// Media threads; 0: one per core.
+    /// The number of media threads, at most 8. Each has its own UDP port. 0 means one for each
+    /// core.
     pub(crate) shards: u8,
-    /// Address the media ports listen on, if not `bind`. In development mode media listens on
-    /// every address, because a browser with a network does not pair its addresses with
-    /// loopback alone.
+    /// The address that the media ports listen on. Unset means the top-level `bind`. In
+    /// development mode it means every address, because a browser with a network does not pair
+    /// its addresses with loopback alone.
     pub(crate) bind: Option<IpAddr>,
-    /// Addresses announced to clients as ICE candidates; empty: the bound address, or the
-    /// machine's own.
+    /// The addresses that clients are told to send media to. Set them behind NAT. Empty means the
+    /// bound address, or the machine's own.
     pub(crate) node_ips: Vec<IpAddr>,
     /// Whether media over TCP is turned off.
     pub(crate) tcp_disabled: bool,
-    /// STUN and TURN servers for clients, such as `turn:turn.example.org`.
+    /// Other STUN and TURN servers that clients are told about.
     pub(crate) ice_servers: Vec<IceServer>,
-    /// Codecs offered, by media type; empty: all that are forwarded.
+    /// The codecs that are offered, out of `audio/opus`, `video/VP8`, `video/H264`, `video/VP9`
+    /// and `video/AV1`. Empty means all of them.
     pub(crate) codecs: Vec<String>,
-    /// Seconds without media after which a track counts as interrupted.
+    /// The seconds without media after which a track appears muted. It must be positive; below 10,
+    /// ordinary pauses trigger it.
     pub(crate) track_timeout_s: u64,
-    /// Seconds without any packet after which a participant is removed.
+    /// The seconds without any packet after which a participant is removed. It must be larger than
+    /// `rtc.track_timeout_s`.
     pub(crate) participant_timeout_s: u64,
-    /// Bits a second; reliable data broadcasts do not wait for a client that takes
-    /// less. 0: they wait for each.
+    /// Broadcasts of reliable data do not wait for a receiver that takes fewer bits a second than
+    /// this for 5 seconds, so it misses messages. With 0 they wait for every receiver.
     pub(crate) slow_data_bps: u32,
-    /// Where other nodes send media, one address for each shard; empty: the media ports.
+    /// Where other nodes send media to this one, with one address for each media thread. Empty
+    /// means the media ports.
     pub(crate) relay_addresses: Vec<std::net::SocketAddr>,
 }
 
@@ -135,11 +159,11 @@ pub(crate) struct Rtc {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct IceServer {
-    /// Its URLs.
+    /// The server's URLs with their scheme, such as `turn:turn.example.org`.
     pub(crate) urls: Vec<String>,
-    /// User name.
+    /// The user name that clients give the server.
     pub(crate) username: String,
-    /// Password.
+    /// The password that clients give the server.
     pub(crate) credential: String,
     /// Other keys. They cause a warning and no error, because released versions accept them.
     #[serde(flatten)]
@@ -150,13 +174,13 @@ pub(crate) struct IceServer {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Room {
-    /// Whether a join opens a room that does not exist.
+    /// Whether joining a room that does not exist creates it.
     pub(crate) auto_create: bool,
-    /// Seconds after which a room closes that was never joined.
+    /// The seconds after which a room closes if it was never joined.
     pub(crate) empty_timeout_s: u64,
-    /// Seconds after which a room closes that its last participant left.
+    /// The seconds after which a room closes once its last participant has left.
     pub(crate) departure_timeout_s: u64,
-    /// Most participants; 0: no limit of its own.
+    /// The most participants in a room. 0 means the maximum, which is 10000.
     pub(crate) max_participants: u32,
     /// Whether moderators may unmute another participant's track.
     pub(crate) enable_remote_unmute: bool,
@@ -166,16 +190,19 @@ pub(crate) struct Room {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Chat {
-    /// Whether users may make accounts by themselves. Always in development mode.
+    /// Whether users may create their own accounts. In development mode they always may.
     pub(crate) sign_up: bool,
-    /// Signs access tokens of chat, the same on every node; empty: derived from the API keys, so
-    /// that changing those ends every access token (log-ins go on with their refresh tokens).
+    /// The secret that signs chat's access tokens. It must be the same on all nodes. If it is
+    /// empty, it is derived from the API keys, so changing those ends every access token; log-ins
+    /// go on with their refresh tokens.
     pub(crate) secret: String,
-    /// Whether calls have no live chat of their name.
+    /// Whether calls go without a live chat. Their tokens then open no chat socket.
     pub(crate) live_in_calls_disabled: bool,
     /// Whether any account may join a call's live chat without the call's token.
     pub(crate) live_in_calls_open: bool,
-    /// Bounds of what clients may use.
+    /// What clients of chat may use. Each node counts for itself, and a reload applies changes to
+    /// new requests and connections. Rates and bursts are from 1 to 1000000. An address is an IPv4
+    /// address or an IPv6 /64; set `behind_proxy` behind a proxy, or all users share one.
     pub(crate) limits: ChatLimits,
 }
 
@@ -183,31 +210,36 @@ pub(crate) struct Chat {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Live {
-    /// Access rules for publishers.
+    /// Who may publish a stream. A reload applies changes to new connections.
     pub(crate) push: AccessConfig,
-    /// Access rules for viewers.
+    /// Who may watch a stream. A reload applies changes to new requests and connections.
     pub(crate) play: AccessConfig,
-    /// RTMP connections that one address may have at once; 0: any number.
+    /// The most RTMP connections from one IPv4 address or IPv6 /64. Raise it behind a proxy or a
+    /// large NAT. 0 means no limit.
     pub(crate) rtmp_per_address: usize,
-    /// Seconds that viewers of HLS can go back; 10 to 3600. Held in memory for each stream that is
-    /// watched so.
+    /// How many seconds HLS viewers can go back, from 10 to 3600. The window is held in memory for
+    /// each stream that has HLS viewers.
     pub(crate) hls_window_s: u64,
-    /// The same of streams without HLS viewers; 0: three segments.
+    /// The window of a stream without HLS viewers, in seconds and at most `live.hls_window_s`. 0
+    /// means three segments.
     pub(crate) hls_unwatched_s: u64,
-    /// Whether streams may be pulled from this machine and private networks. Always in
-    /// development mode.
+    /// Whether streams may be pulled from this machine and from private networks. In development
+    /// mode they always may.
     pub(crate) pull_private_networks: bool,
-    /// Where recordings are; empty: `recordings` in the data folder.
+    /// The folder of recordings and screenshots. Empty means `recordings` in the data folder.
     pub(crate) recordings: PathBuf,
-    /// Disk space that they leave free, so that the log goes on.
+    /// The disk space that recordings and screenshots leave free, so that the node can still write
+    /// its state.
     pub(crate) reserve_bytes: u64,
-    /// The pattern for their names; empty: `{streamId}_{startTime}_{endTime}`.
+    /// The template for the names of recordings. Empty means `{streamId}_{startTime}_{endTime}`.
     pub(crate) recording_names: String,
-    /// Days for which finished recordings stay on this node; 0: for good.
+    /// The days after which finished recordings are deleted from the disks of all nodes, so give
+    /// all nodes the same value. 0 keeps them forever.
     pub(crate) recordings_days: u32,
-    /// The same of screenshots.
+    /// The days after which screenshots are deleted from the disks of all nodes, so give all nodes
+    /// the same value. 0 keeps them forever.
     pub(crate) screenshots_days: u32,
-    /// Where finished recordings are copied to, if a bucket is named.
+    /// The S3 bucket that finished recordings are uploaded to.
     pub(crate) store: S3,
 }
 
@@ -215,15 +247,16 @@ pub(crate) struct Live {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct EgressConfig {
-    /// The program that mixes rooms; empty: `stoa-mixer` beside this one, if it is there.
+    /// The program that mixes rooms. Empty means `stoa-mixer` beside `stoa`, if it is there.
     pub(crate) worker: PathBuf,
-    /// Egresses that each API key may run at once.
+    /// The most egresses that one API key may run at once.
     pub(crate) active_per_key: u32,
-    /// Minutes of egress that each API key may use in 30 days; 0: any number.
+    /// The minutes of egress that one API key may use in 30 days. 0 means no limit.
     pub(crate) minutes_per_key: u32,
-    /// Whether targets may be on this machine and in private networks. Always in development mode.
+    /// Whether an egress may push to this machine and to private networks. In development mode it
+    /// always may.
     pub(crate) private_networks: bool,
-    /// The folder of backgrounds and logos; empty: `images` in the data folder.
+    /// The folder of backgrounds and logos. Empty means `images` in the data folder.
     pub(crate) images: PathBuf,
 }
 
@@ -231,9 +264,9 @@ pub(crate) struct EgressConfig {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Webhook {
-    /// Where events are posted.
+    /// The URLs that events are posted to, at most 64.
     pub(crate) urls: Vec<String>,
-    /// The API key whose secret signs them.
+    /// The name of the API key whose secret signs the events. It is required if there are URLs.
     pub(crate) api_key: String,
 }
 
@@ -241,17 +274,19 @@ pub(crate) struct Webhook {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct AccessConfig {
-    /// Keys that sign URLs, the first one those of this node; a second one lets old URLs live on
-    /// while keys change. Empty: derived from the API keys, so that nothing is open and `stoa
-    /// sign` makes URLs.
+    /// The keys for signed URLs. The first signs and all verify, so a second one keeps old URLs
+    /// valid while you change keys. If the list is empty, a key is derived from the API keys, and
+    /// `stoa sign` makes URLs with it.
     pub(crate) keys: Vec<String>,
-    /// Whether URLs need no signature. Always in development mode.
+    /// Whether URLs work without a signature. In development mode they always do.
     pub(crate) open: bool,
-    /// Hosts whose pages may show streams, `*.example.org` for all below; empty: all.
+    /// The hosts whose pages are allowed; `*.example.org` stands for all hosts below that one.
+    /// Empty allows all.
     pub(crate) referers: Vec<String>,
-    /// Addresses and networks that are let in, such as `192.0.2.0/24`; empty: all.
+    /// The addresses and networks that are allowed, such as `192.0.2.0/24` or `2001:db8::/32`.
+    /// Empty allows all.
     pub(crate) addresses: Vec<Network>,
-    /// Those that are not.
+    /// The addresses and networks that are refused.
     pub(crate) addresses_denied: Vec<Network>,
 }
 
@@ -259,9 +294,9 @@ pub(crate) struct AccessConfig {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Limit {
-    /// Most WebSockets at once.
+    /// The most WebSockets that the node holds at once.
     pub(crate) sockets_max: usize,
-    /// Joins a second from one address.
+    /// The most joins a second from one address.
     pub(crate) joins_per_second: u32,
 }
 
@@ -269,9 +304,11 @@ pub(crate) struct Limit {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Log {
-    /// A filter such as `info` or `info,sfu_shard=debug`.
+    /// One of `off`, `error`, `warn`, `info`, `debug` and `trace`, or levels by module, such as
+    /// `info,sfu_shard=debug`. An unknown level means `info`, with a warning; for a module it is
+    /// an error. `STOA_LOG` sets it too.
     pub(crate) level: String,
-    /// One JSON object a line instead of text.
+    /// Whether each line is a JSON object instead of text.
     pub(crate) json: bool,
 }
 

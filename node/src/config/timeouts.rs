@@ -12,15 +12,16 @@ const TIMEOUT_S_MAX: u32 = 600;
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct TimeoutsConfig {
-    /// Until the leader removes the participants of an unreachable node. The default is generous:
-    /// clients of a dead node reconnect much sooner, and those of a partitioned one continue.
+    /// The seconds until the participants of an unreachable node are removed. The default is
+    /// generous: clients of a dead node reconnect much sooner, and those of a partitioned one
+    /// continue.
     pub(crate) node_lost_s: u32,
-    /// Until a client that reads nothing is disconnected: HTTP, WebSocket and RTMP.
+    /// The seconds until an HTTP, WebSocket or RTMP client that reads nothing is disconnected.
     write_s: u32,
-    /// Until an HLS viewer without requests stops being counted, or up to twice as long. Players
-    /// reload the playlist every few seconds.
+    /// The seconds until an HLS viewer without requests is no longer counted; it can take up to
+    /// twice as long. Players reload the playlist every few seconds.
     hls_viewer_s: u32,
-    /// Until a chat user whose last socket broke is offline: most reconnect at once.
+    /// The seconds until a chat user whose last socket broke is offline. Most reconnect at once.
     offline_s: u32,
 }
 

@@ -17,27 +17,32 @@ const SECRET_BYTES_MIN: usize = 32;
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct LibraryConfig {
-    /// Derives content keys and signs URLs, and seals the secrets of requests; empty: chat's.
+    /// The secret that signs URLs, derives content keys and seals the secrets of requests. It
+    /// needs at least 32 bytes, and must be the same on all nodes. Empty means `chat.secret`.
     pub(crate) secret: String,
-    /// The API keys that have a library of their own.
+    /// The API keys that each have a library of their own; all others share one. Unless
+    /// `key_grants` lists such a key or it is the only one, it may not sign `nodeAdmin` and
+    /// `imAdmin`.
     pub(crate) separate_keys: Vec<String>,
-    /// What the URLs in answers begin with; empty: they are paths.
+    /// What the URLs in answers begin with, such as the address of a CDN. If it is empty, they are
+    /// paths.
     pub(crate) public_url: String,
-    /// Whether URLs that callers give may lead to private addresses. Always with `--dev`.
+    /// Whether URLs that callers give may lead to private addresses. In development mode they
+    /// always may.
     pub(crate) private_networks: bool,
-    /// Whether an original stays after it was converted for playback.
+    /// Whether an original is kept after it was converted for playback.
     pub(crate) keep_original: bool,
-    /// Where the bytes are.
+    /// Where the library keeps its files.
     pub(crate) storage: media_library::blobs::Config,
-    /// Uploads and fetches.
+    /// Limits of [uploads](../library/uploads.md) and of files that the node fetches.
     pub(crate) ingest: media_ingest::Config,
-    /// Buckets and folders of tasks.
+    /// The URLs, folders and buckets that [tasks](../library/tasks.md) work with.
     pub(crate) sources: media_sources::Config,
-    /// Recordings as assets.
+    /// Recordings of live streams as assets.
     pub(crate) recordings: media_live::recorded_assets::Config,
-    /// An old server whose films move over.
+    /// The mirror moves videos from an old server into the library when they are first asked for.
     pub(crate) mirror: media_ingest::mirror::Config,
-    /// Who may play.
+    /// Who may [play](../library/playback.md) assets, and how they are cut into segments.
     pub(crate) play: media_playback::Config,
 }
 
@@ -45,21 +50,24 @@ pub(crate) struct LibraryConfig {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct MediaConfig {
-    /// Whether workers must not run on a kernel without Landlock.
+    /// Whether workers refuse to run on a kernel without Landlock. With `false` they run there,
+    /// and can read the node's files.
     pub(crate) sandbox: bool,
-    /// Whether workers run at the idle priority, and are suspended while calls suffer.
+    /// Whether workers run at idle priority, and are suspended while calls suffer. With `false`
+    /// they run at normal priority.
     pub(crate) calls_first: bool,
-    /// The face detector's model; empty: in `models` of the data folder.
+    /// The file of the face detector's model. Empty means `models/seeta_fd_frontal_v1.0.bin` in
+    /// the data folder.
     pub(crate) face_model: String,
-    /// Tasks.
+    /// How this node takes part in [tasks](../library/tasks.md).
     pub(crate) tasks: media_tasks::Config,
-    /// Speech recognition.
+    /// Speech recognition for [subtitles](../library/subtitles.md) and captions.
     pub(crate) speech: media_speech::Config,
-    /// The language model for translations and summaries.
+    /// The language model for translations and [summaries](../library/summaries.md).
     pub(crate) language: media_speech::LanguageConfig,
-    /// Recording of web pages.
+    /// The [recording of web pages](../library/page-recording.md).
     pub(crate) pages: media_pages::Config,
-    /// Renditions of live streams.
+    /// Smaller [renditions](../streaming/renditions.md) of live streams.
     pub(crate) renditions: media_renditions::Config,
 }
 

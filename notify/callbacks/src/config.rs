@@ -15,9 +15,11 @@ const NAME_BYTES_MAX: usize = 64;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The API key whose secret signs requests. Empty: the first by name.
+    /// The name of the API key whose secret signs the requests. Empty means the first by name.
     pub api_key: String,
+    /// The addresses that are asked before a request, and may refuse or rewrite it.
     before: Vec<BeforeSection>,
+    /// The addresses that are told after an event, at most 8.
     after: Vec<AfterSection>,
 }
 
@@ -25,10 +27,18 @@ pub struct Config {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct BeforeSection {
+    /// A name of 1 to 64 letters, digits, `-` or `_` that is unique in this list.
     name: String,
+    /// The HTTP or HTTPS URL, which is required. Redirects are not followed.
     url: HiddenUrl,
+    /// The kinds of request that it is asked about, out of `message`, `edit`, `live_message`,
+    /// `group`, `friend`, `account`, `file` and `caption`. At least one is required, and each kind
+    /// has one address at most.
     kinds: Vec<String>,
+    /// How long the node waits for the answer, from 100 to 5000 milliseconds.
     timeout_ms: u32,
+    /// What happens without an answer: `open` lets the request pass, and `closed` refuses it with
+    /// `CallbackUnavailable` and a time to retry.
     on_failure: String,
 }
 
@@ -48,10 +58,17 @@ impl Default for BeforeSection {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct AfterSection {
+    /// A name of 1 to 64 letters, digits, `-` or `_` that is unique in this list. The backlog of
+    /// undelivered events belongs to the name.
     name: String,
+    /// The HTTP or HTTPS URL, which is required. Redirects are not followed.
     url: HiddenUrl,
+    /// The names of the events that it gets. Empty means all but the frequent ones, and `["*"]`
+    /// means all.
     events: Vec<String>,
+    /// The seconds after which an undelivered event is dropped, from 1 to 604800.
     keep_s: u32,
+    /// The most undelivered events, from 1 to 1000000. Beyond that the oldest are dropped.
     keep_events: u32,
 }
 

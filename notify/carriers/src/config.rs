@@ -8,31 +8,36 @@ use serde::{Deserialize, Deserializer, Serialize};
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CarrierConfig {
-    /// The name in routes, statistics and the callback's path: 1 to 32 letters, digits, `-`, `_`.
+    /// The carrier's name in routes, statistics and the path of its callback. It is required, and
+    /// has 1 to 32 letters, digits, `-` or `_`.
     pub name: String,
-    /// The protocol or preset; required.
+    /// One of `smpp`, `cmpp2`, `cmpp3`, `twilio`, `kannel` and `http`. It is required.
     pub protocol: Option<Protocol>,
-    /// `smpp://HOST:PORT`, `smpps://`, `cmpp://` or `cmpps://`; the base address for `twilio` and
-    /// `kannel`; a template for `http`. There is no default.
+    /// The carrier's address, which is required. It is `smpp://HOST:PORT`, `smpps://`, `cmpp://`
+    /// or `cmpps://` for those protocols, the base URL for `twilio` and `kannel`, and a
+    /// template for `http`.
     pub url: String,
-    /// SMPP's system id, CMPP's source address, Twilio's account SID.
+    /// The system id of SMPP, the source address of CMPP, Twilio's account SID, or a user name.
     #[serde(deserialize_with = "text")]
     pub username: String,
     /// The password, shared secret or auth token.
     #[serde(deserialize_with = "text")]
     pub password: String,
-    /// The sender: a number, a short code or a name of at most 11 characters.
+    /// The sender that phones show: a number, a short code or a name of at most 11 characters.
+    /// Twilio also takes the SID of a messaging service.
     #[serde(deserialize_with = "text")]
     pub sender: String,
-    /// Parts a second, `1..=100_000`.
+    /// How many parts are sent in a second, from 1 to 100000.
     pub rate: u32,
-    /// Submissions that await their answer at a time, `1..=256`.
+    /// How many submissions may await their answer at once, from 1 to 256.
     pub window: u16,
-    /// Seconds to wait for a connection or an answer, `1..=120`.
+    /// The seconds to wait for a connection or an answer, from 1 to 120.
     pub timeout_s: u32,
-    /// Seconds of silence before `enquire_link` or `ACTIVE_TEST`, `1..=600`.
+    /// The seconds of silence before the link is probed with `enquire_link` or `ACTIVE_TEST`, from
+    /// 1 to 600.
     pub keepalive_s: u32,
-    /// Seconds until a bind with refused credentials is tried again, `1..=600`; it doubles.
+    /// The back-off after refused credentials, from 1 to 600 seconds. It doubles up to 10 minutes.
+    /// After other failures the back-off is 1 to 30 seconds.
     pub rebind_s: u32,
     /// A PEM file with the certificate authorities to trust instead of the system's.
     pub ca_file: String,
@@ -42,18 +47,19 @@ pub struct CarrierConfig {
     /// More of the carrier's error codes that mean "slow down".
     #[serde(deserialize_with = "texts")]
     pub retry_errors: Vec<String>,
-    /// The public address of this carrier's callback route, without a query. HTTP carriers send no
-    /// receipts without it.
+    /// The public URL for receipts and replies, `https://HOST/v1/sms/carriers/NAME/callback`,
+    /// without a query. HTTP carriers send no receipts without it.
     pub callback_url: String,
-    /// What callbacks carry as `token` in their query: at least 16 letters, digits, `-`, `_`.
-    /// `twilio` signs with the password instead.
+    /// What callbacks must carry as `token` in their query: at least 16 letters, digits, `-` or
+    /// `_`. Twilio signs with the password instead.
     #[serde(deserialize_with = "text")]
     pub callback_secret: String,
-    /// For `smpp`.
+    /// Settings of a carrier with the protocol `smpp`.
     pub smpp: SmppConfig,
-    /// For `cmpp2` and `cmpp3`.
+    /// Settings of a carrier with the protocol `cmpp2` or `cmpp3`.
     pub cmpp: CmppConfig,
-    /// For `http`.
+    /// Settings of a carrier with the protocol `http`. A *field* is a JSON pointer such as
+    /// `/data/id`, or the name of a top-level JSON member, a form field or a query parameter.
     pub http: HttpConfig,
 }
 
@@ -127,12 +133,15 @@ impl Protocol {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SmppConfig {
-    /// The bind's `system_type`, at most 12 characters.
+    /// The `system_type` that the carrier has assigned, of at most 12 characters.
     #[serde(deserialize_with = "text")]
     pub system_type: String,
-    /// How long texts travel.
+    /// How a text of several parts is submitted: `udh` gives each part a user data header, `sar`
+    /// gives it the three `sar_*` TLVs, and `payload` sends the text whole for the carrier to
+    /// split.
     pub long_texts: LongTexts,
-    /// How texts within the GSM alphabet are encoded.
+    /// How texts within the GSM alphabet are encoded: `gsm`, `latin1` or `ucs2`. Try another if
+    /// `@` or `_` arrive wrong. All other texts are UCS-2.
     pub alphabet: Alphabet,
 }
 
@@ -166,10 +175,10 @@ pub enum Alphabet {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CmppConfig {
-    /// `Service_Id`, at most 10 characters.
+    /// The `Service_Id` that the carrier has assigned, of at most 10 characters.
     #[serde(deserialize_with = "text")]
     pub service_id: String,
-    /// `Msg_src`, the enterprise code, if it differs from the username.
+    /// The enterprise code (`Msg_src`), if it differs from the user name.
     #[serde(deserialize_with = "text")]
     pub enterprise_code: String,
 }
@@ -179,21 +188,23 @@ pub struct CmppConfig {
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct HttpConfig {
-    /// `GET`, `POST` or `PUT`; by default `POST` if there is a body.
+    /// One of `GET`, `POST` and `PUT`. Empty means `POST` if there is a body, and otherwise `GET`.
     pub method: String,
-    /// Templates of the form `Name: value`.
+    /// The request's headers, as templates of the form `Name: value`.
     pub headers: Vec<String>,
     /// Whether username and password are sent as Basic authentication.
     pub basic_auth: bool,
-    /// The body's template.
+    /// The template of the request's body. Like the URL and the headers, it takes `{to}`,
+    /// `{to_digits}`, `{from}`, `{text}`, `{id}`, `{callback}`, `{username}`, `{password}`,
+    /// `{template}`, `{signature}`, `{param.1}` and `{coding}`, each escaped for its place.
     pub body: String,
-    /// The body's content type and escaping.
+    /// The body's content type and escaping: `json` or `form`.
     pub body_format: BodyFormat,
     /// The response's field with the carrier's id.
     pub id_field: String,
     /// The response's field with the error code.
     pub error_field: String,
-    /// Values of the error field that mean success, for APIs that refuse with status 200.
+    /// The values of the error field that mean success, for APIs that refuse with status 200.
     #[serde(deserialize_with = "texts")]
     pub success_codes: Vec<String>,
     /// A pointer to the array in a callback that holds several reports.
@@ -204,17 +215,18 @@ pub struct HttpConfig {
     pub receipt_state_field: String,
     /// A receipt's field with the error code.
     pub receipt_error_field: String,
-    /// States that mean delivered.
+    /// The states that mean that the message was delivered.
     #[serde(deserialize_with = "texts")]
     pub delivered_states: Vec<String>,
-    /// States that mean failed; those in neither list are pending.
+    /// The states that mean that the message has failed. A state in neither list means that it is
+    /// pending.
     #[serde(deserialize_with = "texts")]
     pub failed_states: Vec<String>,
     /// A callback's field with the recipient.
     pub to_field: String,
-    /// An inbound text's field with the phone's number.
+    /// A reply's field with the number of the phone that sent it.
     pub from_field: String,
-    /// An inbound text's field with the text.
+    /// A reply's field with the text.
     pub text_field: String,
 }
 

@@ -9,17 +9,18 @@ use url::Url;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// Allows Web Push endpoints on this machine and in private networks, and without TLS.
+    /// Whether Web Push endpoints may be on this machine, in private networks or without TLS. In
+    /// development mode they always may.
     pub private_networks: bool,
     /// A PEM file of certificate authorities that are trusted beside the system's.
     pub ca_file: String,
-    /// Web Push and UnifiedPush.
+    /// Web Push, for browsers and UnifiedPush.
     pub web: WebConfig,
-    /// Apple's service.
+    /// Apple's push service. It is in use once the key's file, id and team are set.
     pub apns: ApnsConfig,
-    /// Google's service.
+    /// Google's Firebase Cloud Messaging. It is in use once a service account is named.
     pub fcm: FcmConfig,
-    /// The operator's own sender.
+    /// A sender of your own, which gets notifications by HTTP. It is in use once it has a URL.
     pub webhook: WebhookConfig,
 }
 
@@ -27,13 +28,13 @@ pub struct Config {
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WebConfig {
-    /// Whether such targets are accepted.
+    /// Whether devices may subscribe by Web Push and UnifiedPush.
     pub enabled: bool,
-    /// The private VAPID key: 32 bytes in base64url. Empty: made from
-    /// [`crate::Setup::vapid_seed`].
+    /// The private VAPID key, as 32 bytes in base64url. If it is empty, the cluster makes one and
+    /// keeps it unsealed in its state. A new key ends all subscriptions.
     pub vapid_key: String,
-    /// How push services reach the operator: an e-mail address or an https URL (RFC 8292, 2.1).
-    /// Empty: the origin of the page that subscribed.
+    /// An e-mail address or https URL at which push services reach you (RFC 8292, 2.1). Empty
+    /// means the origin of the page that subscribed.
     pub contact: String,
 }
 
@@ -41,19 +42,21 @@ pub struct WebConfig {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ApnsConfig {
-    /// The signing key, as Apple hands it out: `AuthKey_KEYID.p8`.
+    /// The file of the signing key, as Apple hands it out: `AuthKey_KEYID.p8`. The nodes of a
+    /// cluster share one token that is signed with it.
     pub key_file: String,
-    /// The key's id.
+    /// The id of the signing key.
     pub key_id: String,
-    /// The developer team's id.
+    /// The id of your developer team.
     pub team_id: String,
-    /// The apps. The first is the default topic.
+    /// The bundle ids of your apps. The first is the default `topic`.
     pub bundle_ids: Vec<String>,
-    /// Sends `loc-key` in place of English phrases. The app must have the strings.
+    /// Whether notifications carry a `loc-key` such as `STOA_MESSAGE_TEXT`, with sender, text and
+    /// count, in place of English phrases. The app must have the strings.
     pub localize: bool,
-    /// The production service.
+    /// The URL of the production service. Change it only for a proxy or a test.
     pub url: String,
-    /// The development service.
+    /// The URL of the development service. Change it only for a proxy or a test.
     pub sandbox_url: String,
 }
 
@@ -61,9 +64,9 @@ pub struct ApnsConfig {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FcmConfig {
-    /// The JSON key of a service account.
+    /// The file with the JSON key of a service account.
     pub service_account_file: String,
-    /// The service.
+    /// The URL of the service. Change it only for a proxy or a test.
     pub url: String,
 }
 
@@ -71,9 +74,9 @@ pub struct FcmConfig {
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WebhookConfig {
-    /// The receiver. It may hold credentials.
+    /// The URL that notifications are posted to. It may hold credentials.
     pub url: String,
-    /// The API key whose secret signs the requests. Empty: the node's first.
+    /// The name of the API key whose secret signs the requests. Empty means the node's first.
     pub api_key: String,
 }
 

@@ -9,15 +9,18 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The most that a notification reveals. Users may choose less.
+    /// The most that a notification reveals: `full` shows the text, `sender` only who wrote, and
+    /// `none` only that something came. Users may choose less.
     pub preview: Preview,
-    /// How long a message may be read before it is pushed, in milliseconds.
+    /// The milliseconds that a user has to read a message before it is pushed, at most 60000.
     pub delay_ms: u64,
-    /// The same in seconds, for a user who is active on another device.
+    /// The seconds that a user has to read a message if another device was used within the last
+    /// minute, at most 600.
     pub active_delay_s: u64,
-    /// The least time between two updates of a group's unread notification, in seconds.
+    /// The least time between two updates of a group's unread notification, at most 3600 seconds.
     pub group_interval_s: u64,
-    /// How long a push is kept for a device that is away, in seconds.
+    /// How long a notification is kept and retried for a device that is away, from 60 seconds to
+    /// 28 days.
     pub ttl_s: u64,
     /// The push services.
     #[serde(flatten)]

@@ -12,29 +12,37 @@ use crate::setup::Setup;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// Protects numbers, texts and codes; at least 32 bytes. It must never change.
+    /// The secret that protects stored numbers, texts and codes, of at least 32 bytes. It is
+    /// required with a carrier, except in development mode. Back it up and never change it: while
+    /// accounts have numbers, another secret gets no codes.
     pub secret: SecretText,
-    /// The countries that may be sent to, by ISO 3166-1 alpha-2; `*` stands for all.
+    /// The countries that may be sent to, as ISO 3166-1 alpha-2 codes, or `["*"]` for all. They
+    /// are required with a carrier. `US` is not all of +1, nor `RU` all of +7.
     pub countries: Vec<String>,
     /// The country of numbers that are written without a country code.
     pub default_country: String,
-    /// What all countries together may cost in a day.
+    /// What all countries together may cost in a UTC day. The log warns when half of it is spent.
     pub daily_budget: f64,
-    /// Budgets of single countries.
+    /// The daily budgets of single countries.
     pub budgets: Vec<BudgetConfig>,
-    /// The same text goes to a number once in this many seconds; 0 for no limit.
+    /// The seconds before the same text may go to the same number again. 0 means no limit.
     pub repeat_after_s: u32,
-    /// Words that no text may contain, in any case.
+    /// Words that no text may contain, in upper or lower case.
     pub forbidden_words: Vec<String>,
-    /// Marketing leaves from the first hour until the second, in the recipient's country.
+    /// The two hours of the day between which marketing may leave. A message waits until they hold
+    /// in all of the recipient's country.
     pub marketing_hours: [u8; 2],
-    /// Seconds that a chat message stays unread before an SMS tells of it; 0 for never.
+    /// The seconds that a chat message stays unread before an SMS tells of it, for users who have
+    /// asked for that and have no working push target. 0 means never.
     pub last_resort_after_s: u32,
-    /// Verification codes.
+    /// Verification codes. Each limit on their number is from 1 to 10000, and the limits of an
+    /// address do not apply to back ends. An address is an IPv4 address or an IPv6 /64; set
+    /// `behind_proxy` behind a proxy, or all users share one.
     pub codes: CodesConfig,
-    /// The carriers.
+    /// The [carriers](../chat/sms-carriers.md) that deliver the messages, at most 32.
     pub carriers: Vec<CarrierConfig>,
-    /// What each carrier takes, and its prices. One without a route takes everything at price 1.
+    /// What each carrier takes, and at what price. A carrier's first matching route applies, and a
+    /// carrier without routes takes everything at a price of one.
     pub routes: Vec<RouteConfig>,
 }
 
@@ -91,25 +99,26 @@ impl fmt::Debug for SecretText {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CodesConfig {
-    /// Whether anybody may request codes.
+    /// Whether anybody may request a code.
     pub enabled: bool,
-    /// The host of the login page, for the last line that lets browsers fill a code in (WebOTP).
+    /// The host of your login page. It adds the line `@HOST #CODE` to the text, by which browsers
+    /// fill the code in (WebOTP).
     pub host: String,
-    /// Seconds that a code is valid, `1..=3600`.
+    /// The seconds for which a code is valid, from 1 to 3600.
     pub valid_s: u32,
-    /// Seconds without a receipt after which a code is sent once more, `1..=3600`.
+    /// The seconds without a receipt after which a code is sent once more, from 1 to 3600.
     pub fallback_after_s: u32,
-    /// Seconds between two codes for a number; 0 for no limit.
+    /// The least time between two codes for one number, at most 86400 seconds. 0 means no limit.
     pub resend_after_s: u32,
-    /// Codes for a number in an hour.
+    /// The most codes for one number in an hour.
     pub number_per_hour: u32,
-    /// Codes for a number in a day.
+    /// The most codes for one number in a day.
     pub number_per_day: u32,
-    /// Codes requested from an IPv4 address or an IPv6 /64 in ten minutes.
+    /// The most codes that one address may request in ten minutes.
     pub address_per_10_minutes: u32,
-    /// The same in a day.
+    /// The most codes that one address may request in a day.
     pub address_per_day: u32,
-    /// Codes in an hour for numbers that differ only in their last four digits.
+    /// The most codes in an hour for numbers that differ only in their last four digits.
     pub prefix_per_hour: u32,
 }
 
@@ -134,9 +143,9 @@ impl Default for CodesConfig {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BudgetConfig {
-    /// The country.
+    /// The country's ISO 3166-1 alpha-2 code.
     pub country: String,
-    /// What it may cost in a day.
+    /// What messages to that country may cost in a UTC day.
     pub daily: f64,
 }
 
@@ -144,15 +153,17 @@ pub struct BudgetConfig {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RouteConfig {
-    /// The carrier's name.
+    /// The name of the carrier. It is required.
     pub carrier: String,
-    /// The countries; none for all.
+    /// The countries that the route takes. Empty means all.
     pub countries: Vec<String>,
-    /// The kinds of message; none for all.
+    /// The kinds of message that the route takes, out of `code`, `notice` and `marketing`. Empty
+    /// means all.
     pub kinds: Vec<Kind>,
-    /// The lowest is tried first; among equals the cheapest, then the first carrier in the list.
+    /// The route with the lowest priority is tried first. Among equals it is the cheapest, and
+    /// then the first carrier in the list.
     pub priority: i32,
-    /// What one part costs.
+    /// What one part of a message costs.
     pub price: f64,
 }
 

@@ -19,28 +19,30 @@ const HTTPS_PORT: u16 = 443;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// PEM certificate chain, the leaf first.
+    /// The PEM file with the certificate chain, the leaf first. Set it together with `tls.key`.
     pub certificate: PathBuf,
-    /// Its PEM private key.
+    /// The PEM file with the certificate's private key.
     pub key: PathBuf,
-    /// Names to order a certificate for, instead of files.
+    /// The names to order a certificate for by ACME, instead of using files. There may be 100 at
+    /// most, and no wildcards.
     pub domains: Vec<String>,
-    /// Contact address of the ACME account.
+    /// The contact address of the ACME account.
     pub email: String,
-    /// URL of the ACME directory.
+    /// The https URL of the ACME directory. The default is Let's Encrypt.
     pub directory: String,
-    /// PEM root certificate of that URL; empty: the system's roots.
+    /// The PEM file with the root certificate of that URL. Empty means the system's roots.
     pub directory_ca: PathBuf,
-    /// Seconds after the first failed order. The default keeps within Let's Encrypt's five failed
-    /// validations an hour.
+    /// The back-off after the first failed order, from 1 to 3600 seconds. The default keeps within
+    /// Let's Encrypt's five failed validations an hour.
     pub retry_s: u32,
-    /// Address of both ports; `None`: that of the media ports.
+    /// The address that both ports listen on. Unset means `rtc.bind`.
     pub bind: Option<IpAddr>,
-    /// Port for HTTPS; 0: none.
+    /// The port for HTTPS. 0 turns it off.
     pub port: u16,
-    /// Port for redirects and HTTP-01 challenges; 0: none.
+    /// The port for redirects to HTTPS and for HTTP-01 challenges. 0 turns it off.
     pub redirect_port: u16,
-    /// `max-age` of `Strict-Transport-Security`; 0: no such header.
+    /// The `max-age` of the header `Strict-Transport-Security`, in seconds. 0 leaves the header
+    /// out.
     pub hsts_s: u32,
 }
 

@@ -10,12 +10,13 @@ const TRACES_PATH: &str = "/v1/traces";
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The collector's OTLP/HTTP URL, with or without `/v1/traces`; empty: no traces. It may hold
-    /// credentials.
+    /// The collector's OTLP/HTTP URL, with or without `/v1/traces`. It may hold credentials. Empty
+    /// turns traces off.
     pub endpoint: String,
-    /// The share of traces that is recorded, 0 to 1. A caller's `traceparent` overrides it.
+    /// The share of traces that is recorded, where 0 is none and 1 is all. A caller's
+    /// `traceparent` overrides it.
     pub sample_ratio: f64,
-    /// The resource attribute `service.name`.
+    /// The value of the resource attribute `service.name`.
     pub service_name: String,
 }
 

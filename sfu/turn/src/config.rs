@@ -14,32 +14,37 @@ const CREDENTIAL_TTL_MAX_S: u64 = 12 * 3_600;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// Port for TURN over UDP; 0: none.
+    /// The port for TURN over UDP, on `rtc.bind`. 0 turns it off.
     pub udp_port: u16,
-    /// Port shared by TURN over TCP and TLS, ICE-TCP and HTTP; 0: none.
+    /// The port that TURN over TCP and TLS shares with media over TCP, on `rtc.bind`. 0 turns it
+    /// off.
     pub tcp_port: u16,
-    /// Host name in the URLs that clients get; empty: the announced addresses.
+    /// The host name in the URLs that clients get, without scheme or port. Empty means the
+    /// addresses of `rtc.node_ips`.
     pub domain: String,
-    /// PEM certificate chain, for a node without a `[tls]` section.
+    /// The PEM file with a certificate chain. It acts like `tls.certificate`, but opens neither
+    /// the HTTPS port nor the redirect port. Set it together with `turn.key_file`.
     pub cert_file: PathBuf,
-    /// Its PEM private key.
+    /// The PEM file with that certificate's private key.
     pub key_file: PathBuf,
     /// Whether the TCP port also serves HTTP and HTTPS.
     pub http: bool,
-    /// Whether every TCP connection starts with a PROXY protocol header.
+    /// Whether every TCP connection must start with a PROXY protocol header of version 1 or 2.
+    /// Only the load balancer may then be able to reach the TCP port.
     pub proxy_protocol: bool,
-    /// First port of relay sockets; 0: the system's ephemeral ports.
+    /// The first port of the range for relays, of which each allocation takes one UDP port. If
+    /// both ends are 0, the system's ephemeral ports are used.
     pub relay_port_min: u16,
-    /// Last port of relay sockets.
+    /// The last port of the range for relays.
     pub relay_port_max: u16,
-    /// Addresses and CIDR blocks that are refused even if they are media addresses.
+    /// The addresses and networks that nothing is relayed to, even if they are media addresses.
     pub peers_denied: Vec<String>,
-    /// Seconds for which credentials can create allocations.
+    /// The seconds for which credentials can create allocations, from 1 to 43200.
     pub credential_ttl_s: u64,
-    /// Most allocations of one participant. A browser makes one per URL, network interface and
-    /// peer connection, and as many again during an ICE restart.
+    /// The most allocations of one participant on this node. A browser makes one for each URL,
+    /// network interface and peer connection, and as many again during an ICE restart.
     pub allocations_per_participant: u32,
-    /// Most allocations of the node.
+    /// The most allocations on this node.
     pub allocations_max: u32,
 }
 

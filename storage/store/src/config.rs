@@ -18,13 +18,14 @@ const SCRUB_BYTES_PER_S_MIN: u64 = 100_000;
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// On how many nodes an object is, if the cluster has so many.
+    /// How many nodes keep an object if the cluster has so many, from 1 to 4.
     pub copies: usize,
-    /// Seconds after which the copies of an unreachable node are replaced.
+    /// The seconds after which an unreachable node's copies are replaced, from 1 to 604800.
     pub node_lost_after_s: u64,
-    /// Days between two checks of a copy against its checksum; 0: only on request.
+    /// The days between two checks of a node's copies against their checksums, at most 366. With 0
+    /// they are checked only on request.
     pub scrub_days: u32,
-    /// How fast a node reads for those checks.
+    /// How many bytes a node reads in a second for those checks, at least 100000.
     pub scrub_bytes_per_s: u64,
 }
 

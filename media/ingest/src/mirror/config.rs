@@ -8,13 +8,15 @@ use url::Url;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The old server's folder that paths are below; empty: there is no mirror.
+    /// The old server's folder, such as `https://old.example.org/vod`. Viewers see it, so it must
+    /// have no password or query. A private address needs `library.private_networks`. Empty turns
+    /// the mirror off.
     pub url: String,
-    /// The API key whose assets the films become; empty: the shared library's.
+    /// The API key whose library gets the videos. Empty means the shared library.
     pub key: String,
-    /// The id of their category; empty: none.
+    /// The id of the category that the videos go into. Empty means none.
     pub category: String,
-    /// The orchestration that starts when one is ready; 0: none.
+    /// The id of the orchestration that starts when a video is ready. 0 means none.
     pub orchestration: u32,
 }
 

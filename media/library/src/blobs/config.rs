@@ -19,16 +19,18 @@ const LOST_AFTER_S_MAX: u64 = 7 * 86_400;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// Where this node alone keeps files; empty: `library` in the data folder.
+    /// The folder of this node's files. It must not be shared with another node. Empty means
+    /// `library` in the data folder.
     pub folder: PathBuf,
-    /// On how many nodes a file is, if the cluster has so many; `None`: `storage.copies`.
+    /// How many nodes keep a file if the cluster has so many, from 1 to 5. Give all nodes the same
+    /// value. Unset means `storage.copies`.
     pub copies: Option<usize>,
-    /// Seconds after which the copies of an unreachable node are replaced; `None`:
-    /// `storage.node_lost_after_s`.
+    /// The seconds after which an unreachable node's copies are replaced, from 1 to 604800. Unset
+    /// means `storage.node_lost_after_s`.
     pub node_lost_after_s: Option<u64>,
-    /// Disk space that the library leaves free, so that the log goes on.
+    /// The disk space that the library leaves free, so that the node can still write its state.
     pub reserve_bytes: u64,
-    /// Where new files go instead, if a bucket is named.
+    /// The S3 bucket that new files go to instead of the nodes' disks.
     pub store: S3,
 }
 

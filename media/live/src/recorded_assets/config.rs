@@ -11,9 +11,10 @@ const HOURS_MAX: u32 = 24;
 pub struct Config {
     /// Whether recordings become assets.
     pub enabled: bool,
-    /// The orchestration that starts when one is ready; 0: none.
+    /// The id of the orchestration that starts when such an asset is ready. 0 means none.
     pub orchestration: u32,
-    /// A file that begins this many hours after its asset starts the next asset.
+    /// The hours after which a recording goes on in another asset, from its next file. It is from
+    /// 1 to 24.
     pub hours: u32,
 }
 

@@ -38,21 +38,25 @@ const TRIED_FOR: Duration = Duration::from_secs(20);
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct S3 {
-    /// The store's URL, such as `https://s3.example.org`; empty: Amazon's of the region.
+    /// The store's URL, such as `https://s3.example.org`. Empty means Amazon's for the region.
     pub endpoint: String,
-    /// Whether requests name the bucket in their host or in their path.
+    /// Where requests name the bucket: `path` is `ENDPOINT/BUCKET/KEY`, and `host` is
+    /// `BUCKET.ENDPOINT/KEY`. `auto` takes the host for Tencent's COS, Alibaba's OSS and an
+    /// endpoint that is plainly the bucket's own, and otherwise the path.
     pub addressing: Addressing,
-    /// The region; many stores take any.
+    /// The bucket's region. Many stores take any.
     pub region: String,
-    /// The bucket; empty: files stay where they are.
+    /// The bucket's name. If it is empty, S3 is not used.
     pub bucket: String,
-    /// The folder in it; may be empty.
+    /// The folder in the bucket. Empty means its root.
     pub folder: String,
-    /// The access key's id; empty: that of the `AWS_` variables, or of the machine's role.
+    /// The id of the access key. Empty means the key of `AWS_ACCESS_KEY_ID` and its companions, or
+    /// the role of the pod, container or machine. If it is set, the environment's session token
+    /// and endpoint are ignored.
     pub access_key: String,
-    /// Its secret.
+    /// The secret of the access key.
     pub secret_key: String,
-    /// Whether the local file stays.
+    /// Whether the local file is kept after its upload. Only `live.store` accepts `true`.
     pub keep: bool,
 }
 
