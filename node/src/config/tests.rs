@@ -40,7 +40,7 @@ fn a_webhook_key_that_is_not_configured_is_refused() {
 #[test]
 fn limits_of_chat_are_read_and_checked() {
     let config = load("[chat.limits]\nframe_bytes = 8192\n").unwrap();
-    assert_eq!(config.chat.limits.frame_bytes, Some(8_192));
+    assert_eq!(config.chat.limits.frame_bytes, 8_192);
     let error = load("[chat.limits]\nsends_per_second = 0\n").unwrap_err().to_string();
     assert!(error.contains("chat.limits.sends_per_second"), "{error}");
     let error = load("[chat.limits]\nsend_per_second = 1\n").unwrap_err().to_string();
