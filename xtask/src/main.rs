@@ -12,7 +12,7 @@
 //! - [`release`]: the programs as they are given out
 //! - [`package`]: Debian packages, archives and images of them
 //! - [`released`]: programs of earlier releases
-//! - [`reference`](mod@reference): the generated pages of errors and metrics
+//! - [`reference`](mod@reference): the generated pages of errors, metrics and keys
 //! - [`mod@bench`]: benchmarks, with machine and commit beside the figures
 //! - [`fuzz`]: searches for inputs that break a reader of bytes
 //! - [`sweep`]: simulations from many seeds
@@ -87,7 +87,11 @@ enum Task {
     Tidy,
     /// Writes docs/reference/errors.md and docs/reference/metrics.md from their tables.
     #[command(alias = "errors")]
-    Reference,
+    Reference {
+        /// Also writes docs/reference/keys.md, for which the tests have to be compiled.
+        #[arg(long)]
+        keys: bool,
+    },
     /// Formats everything, imports included.
     Fmt {
         /// Only tells whether something would change.
@@ -129,7 +133,7 @@ fn main() -> ExitCode {
         Task::Test { only, all } => check::check(&only, all),
         Task::Ci => check::check(&[], false),
         Task::Tidy => tidy::tidy(),
-        Task::Reference => reference::write(),
+        Task::Reference { keys } => reference::write(keys),
         Task::Fmt { check } => run::run(&mut run::fmt(check)),
         Task::Doc => run::run(&mut run::doc()),
         Task::Fuzz { target, seconds } => fuzz::fuzz(&target, seconds),

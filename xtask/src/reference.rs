@@ -1,5 +1,6 @@
 //! Generated reference pages: docs/reference/errors.md and docs/reference/metrics.md, from the
-//! tables in proto and platform/metrics.
+//! tables in proto and platform/metrics. docs/reference/keys.md needs the program's defaults, so a
+//! test of the node generates and checks it.
 
 use std::{fmt::Write as _, fs};
 
@@ -7,13 +8,20 @@ use anyhow::{Context, Result};
 use platform_metrics::{Metric, MetricKind, SECTIONS};
 use proto::error::ErrorCode;
 
-use crate::run::{at, say};
+use crate::run::{at, cargo, run, say};
 
-/// Writes the pages.
-pub(crate) fn write() -> Result<()> {
+/// Writes the pages, that of the configuration only `with_keys`.
+pub(crate) fn write(with_keys: bool) -> Result<()> {
     for (path, text) in pages() {
         fs::write(at(path), text).with_context(|| format!("cannot write {path}"))?;
         say(&format!("wrote {path}"));
+    }
+
+    if with_keys {
+        // With the whole workspace, cargo reuses what `cargo xtask test` has compiled.
+        let mut test = cargo(&["test", "--workspace", "--lib", "--locked", "--quiet"]);
+        run(test.arg("the_reference_of_keys_is_up_to_date").env("WRITE_REFERENCE", "1"))?;
+        say("wrote docs/reference/keys.md");
     }
     Ok(())
 }

@@ -10,6 +10,8 @@ mod environment;
 mod files;
 mod filter;
 mod log_targets;
+#[cfg(test)]
+mod reference;
 mod secrets;
 mod services;
 mod settings;

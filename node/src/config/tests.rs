@@ -166,26 +166,6 @@ fn both_names_of_a_key_must_agree() {
     assert!(error.contains("live.mixes_per_key and egress.active_per_key"), "{error}");
 }
 
-fn key_paths(section: &Dict, prefix: &str) -> Vec<String> {
-    let paths = section.iter().flat_map(|(key, value)| match value.as_dict() {
-        Some(inner) if !inner.is_empty() => key_paths(inner, &format!("{prefix}{key}.")),
-        _ => vec![format!("{prefix}{key}")],
-    });
-    paths.collect()
-}
-
-#[test]
-fn the_manual_lists_every_key() {
-    let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs");
-    let pages = std::fs::read_dir(docs).unwrap().map(|entry| entry.unwrap().path());
-    let manual: String = pages.filter_map(|page| std::fs::read_to_string(page).ok()).collect();
-    let known = Figment::from(Serialized::defaults(Config::default())).extract().unwrap();
-    let mut keys = key_paths(&known, "");
-    assert!(keys.contains(&"live.store.bucket".to_owned()), "{keys:?}");
-    keys.retain(|key| !manual.contains(&format!("`{key}`")));
-    assert_eq!(keys, [""; 0]);
-}
-
 #[test]
 fn a_timeout_in_milliseconds_or_of_zero_is_refused() {
     assert_eq!(load("timeouts.write_s = 2").unwrap().timeouts.write(), Duration::from_secs(2));
