@@ -22,6 +22,7 @@ const PAGE = { name: "page", template: "index.html", entry: "src/main.ts", style
 const CONSOLE = { name: "console", template: "console.html", entry: "src/console/main.ts", style: "src/style/console-page.css", scriptBytesMax: 110_000 };
 const WATCH = { name: "watch", template: "watch.html", entry: "src/watch/main.ts", style: "src/style/watch-page.css", split: true, scriptBytesMax: 60_000 };
 const EMBED = { name: "embed", template: "embed.html", roots: { "embed.html": "../", "embed-live.html": "../../" }, entry: "src/player/embed.ts", style: "src/style/embed-page.css", scriptBytesMax: 5_000 };
+const REFERENCE = { name: "reference", template: "reference.html", entry: "src/reference/main.ts", style: "src/style/reference-page.css", scriptBytesMax: 15_000 };
 /** The player for other pages. Its name has no hash, because they keep the address; hls.js is a part of its own. */
 const PLAYER = { entryPoints: { player: "src/player/main.ts" }, chunkNames: "assets/part-[hash]", splitting: true, loader: { ".css": "text" } };
 /** The service worker. Its name has no hash: browsers keep the address, and its folder is its scope. */
@@ -33,7 +34,7 @@ if (process.argv.includes("--tests")) {
 } else if (process.argv.includes("--harness")) {
   await buildPages("build/harness", [{ ...PAGE, entry: "src/harness.ts" }], false);
 } else {
-  await buildPages("build/pages", [PAGE, CONSOLE, WATCH, EMBED], true);
+  await buildPages("build/pages", [PAGE, CONSOLE, WATCH, EMBED, REFERENCE], true);
   const changes = changesOf(await readAll(COMMITTED), await readAll(join(here, "build/pages")));
   if (!process.argv.includes("--check")) {
     await mkdir(join(COMMITTED, "assets"), { recursive: true });

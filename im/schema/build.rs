@@ -17,7 +17,8 @@ const PACKAGE: &str = ".stoa.im.v1";
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=stoa");
-    let descriptors = protox::compile(files()?, [FOLDER])?;
+    let files = files()?;
+    let descriptors = protox::compile(&files, [FOLDER])?;
     let encoded = descriptors.encode_to_vec();
     let schemas = schemas(&descriptors);
     prost_build::Config::new().bytes([PACKAGE]).btree_map([PACKAGE]).compile_fds(descriptors)?;
@@ -28,6 +29,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let out = env::var("OUT_DIR")?;
     fs::write(Path::new(&out).join("schemas.json"), serde_json::to_vec(&schemas)?)?;
     fs::write(Path::new(&out).join("json.rs"), json_of(&schemas))?;
+    fs::write(Path::new(&out).join("sources.rs"), sources(&files)?)?;
     Ok(())
 }
 
@@ -38,6 +40,13 @@ fn files() -> io::Result<Vec<PathBuf>> {
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "proto"));
     paths.sort();
     Ok(paths)
+}
+
+/// The path and the text of each file, as a Rust expression.
+fn sources(files: &[PathBuf]) -> io::Result<String> {
+    let texts = files.iter().map(|path| Ok((path, fs::read_to_string(path)?)));
+    let texts = texts.collect::<io::Result<Vec<_>>>()?;
+    Ok(format!("&{texts:?}"))
 }
 
 /// Has the JSON of every message compiled in this crate: what is generic would else be compiled

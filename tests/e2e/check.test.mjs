@@ -39,6 +39,7 @@ test("what cannot work is refused before a node starts", async () => {
     ['live.recordings = "stoa.toml"', /live.recordings stoa.toml is no folder/],
     ['path_prefix = "stoa"', /path_prefix must be a path/],
     ['path_prefix = "/live"', /path_prefix must not begin/],
+    ['path_prefix = "/docs"', /path_prefix must not begin/],
     [peer, /needs a token/],
     [`${peer}\ncluster.token_file = "missing"`, /cluster.token_file missing/],
     [`${peer}\ncluster.secret = "${"s".repeat(32)}"\ncluster.address = "127.0.0.1:${base + 10}"`, /is not in cluster.peers/],

@@ -18,6 +18,7 @@ const LIMITED = { key: "website", secret: "the secret of a key that may sign lit
 /** The routes that take no token, by what protects them. */
 const PUBLIC = {
   "nothing: pages": /^\S+ \/(|\{\*path\}|console|watch\/\{stream\}|embed\/\{asset\}|embed\/live\/\{stream\})$/,
+  "nothing: the API reference and the schema": /^GET \/docs(\/(|api\/?|proto\/(\{\*path\})?))?$/,
   "nothing: probes and descriptions": /^GET \/(healthz|readyz|v1\/openapi\.json|v1\/sms\/codes)$/,
   "nothing: they show what an endpoint accepts, and that a session exists": /^GET \/wh[ie]p\/\{room\}(\/\{session\})?$/,
   "a port that is not public": /^GET \/metrics$/,

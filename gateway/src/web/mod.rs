@@ -1,8 +1,9 @@
-//! Static web pages, health checks, and demo tokens for `--dev`.
+//! Static web pages, the API reference, health checks, and demo tokens for `--dev`.
 //!
 //! `cargo xtask pages` builds `web/` into `gateway/pages`, which is embedded. Files with a hash
 //! in their name are immutable and may be cached forever; all others are revalidated by ETag.
 
+mod docs;
 mod encoding;
 mod page;
 #[cfg(test)]
@@ -49,6 +50,7 @@ pub(crate) fn router(shared: GatewayState) -> Router {
     let pages = Router::new()
         .route("/", any(index))
         .route("/{*path}", any(asset))
+        .merge(docs::router())
         .layer(map_response(guard));
     let console = Router::new().route("/console", any(console)).layer(map_response(guard_console));
     let watch = Router::new().route("/watch/{stream}", any(watch)).layer(map_response(guard_watch));

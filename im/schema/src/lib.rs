@@ -19,6 +19,9 @@ include!(concat!(env!("OUT_DIR"), "/stoa.im.v1.serde.rs"));
 /// JSON schemas of every message and enumeration, by name, as a JSON object.
 pub const JSON_SCHEMAS: &str = include_str!(concat!(env!("OUT_DIR"), "/schemas.json"));
 
+/// The `.proto` files: the path by which they import each other, and the text.
+pub const PROTO_FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sources.rs"));
+
 /// A message that is read from JSON and written as such.
 pub trait Json: Sized {
     /// Its name in [`JSON_SCHEMAS`].

@@ -18,9 +18,10 @@ const HEADER: HeaderName = HeaderName::from_static("x-forwarded-prefix");
 const PREFIX_BYTES_MAX: usize = 256;
 /// The first segments of the node's own paths. Under one of them, a request whose prefix the proxy
 /// has removed would lose it a second time.
-const RESERVED: [&str; 18] = [
+const RESERVED: [&str; 19] = [
     "assets",
     "console",
+    "docs",
     "embed",
     "healthz",
     "im",

@@ -1,0 +1,167 @@
+// The references: the API page and the .proto files that a node serves, and the manual's page of configuration keys.
+
+import { strict as assert } from "node:assert";
+import { spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+import protobuf from "protobufjs";
+
+import { codeBlocks } from "../harness/guide.mjs";
+import { KEY, ROOT, SECRET, STOA } from "../harness/node.mjs";
+import { scenario, stage } from "../harness/scenario.mjs";
+import { WITHIN_MS, until } from "../harness/wait.mjs";
+
+const PREFIX = "/apps/stoa";
+const KEYS_PAGE = "docs/reference/keys.md";
+
+const shared = stage({
+  node: { dev: false, config: `bind = "127.0.0.1"\npath_prefix = "${PREFIX}"\nkeys = { ${KEY} = "${SECRET}" }` },
+  chromium: true,
+});
+
+const url = (path) => shared.node.http + PREFIX + path;
+const shownIds = (page) => page.$$eval(".entry:not([hidden])", (entries) => entries.map(({ id }) => id));
+
+async function openReference(later, path = "/docs/api") {
+  const page = await shared.chromium.open(url(path));
+  later({ page, identity: path, close: () => page.close() });
+  await page.waitForSelector(".entry");
+  await page.waitForSelector("#proto-files a");
+  return page;
+}
+
+/** The text of an entry, once it is open. */
+async function openedText(page, id) {
+  const body = await page.waitForSelector(`#${id}[open] > .body`, { visible: true });
+  return body.evaluate((element) => element.textContent);
+}
+
+scenario("the page draws every operation and schema, and needs nothing outside the prefix", shared, async ({ later }) => {
+  const { paths, components } = await (await fetch(url("/v1/openapi.json"))).json();
+  const operations = Object.values(paths).flatMap(Object.values).map(({ operationId }) => operationId);
+  const ids = [...operations, ...Object.keys(components.schemas).map((name) => `schema-${name}`)];
+
+  const page = await openReference(later, "/docs");
+  assert.equal(page.url(), url("/docs/api"));
+  assert.deepEqual((await shownIds(page)).sort(), ids.sort());
+
+  await page.$$eval(".entry", (entries) => {
+    for (const entry of entries) entry.open = true;
+  });
+  await until("every entry to be drawn", () => page.evaluate(() => !document.querySelector(".entry:not(:has(> .body))")));
+  const fragments = await page.$$eval("main a[href^='#']", (links) => links.map(({ hash }) => hash.slice(1)));
+  assert.deepEqual([...new Set(fragments)].sort(), ids);
+
+  const loaded = await page.evaluate(() => performance.getEntriesByType("resource").map(({ name }) => name));
+  assert.deepEqual(loaded.filter((name) => !name.startsWith(url("/"))), []);
+  // Chromium reports there what the Content Security Policy has blocked.
+  assert.deepEqual(page.lines, []);
+  assert.match((await fetch(page.url())).headers.get("content-security-policy"), /default-src 'self'/);
+});
+
+scenario("a link opens an operation with its parameters, its body and its responses", shared, async ({ later }) => {
+  const page = await openReference(later, "/docs/api#createAsset");
+  const text = await openedText(page, "createAsset");
+  for (const expected of [`curl -X POST ${url("/v1/assets")}`, "Idempotency-Key", "AssetCreation", "category", "Response 201, 2XX", "Problem"]) {
+    assert.ok(text.includes(expected), `${expected} is not in:\n${text}`);
+  }
+
+  await page.click("#createAsset .row summary");
+  await page.waitForSelector("#createAsset .row .schema", { visible: true });
+});
+
+scenario("a search narrows the list, and a link leads out of it", shared, async ({ later }) => {
+  const page = await openReference(later);
+  await page.type("#search", "PATCH tus asset");
+  assert.deepEqual(await shownIds(page), ["appendToAssetUpload"]);
+
+  await page.click("#appendToAssetUpload > summary");
+  assert.match(await openedText(page, "appendToAssetUpload"), /Upload-Offset/);
+  await page.click("#appendToAssetUpload a[href='#schema-Problem']");
+  assert.match(await openedText(page, "schema-Problem"), /request_id/);
+
+  await page.type("#search", "no such thing");
+  assert.match(await page.$eval("#status", (status) => status.textContent), /^No operation/);
+});
+
+scenario("the .proto files that the page links to are the whole schema, and protobufjs loads them", shared, async ({ later }) => {
+  const page = await openReference(later);
+  const links = await page.$$eval("#proto-files a", (anchors) => anchors.map(({ href }) => href));
+  const paths = readdirSync(join(ROOT, "im/schema/stoa/im/v1")).sort().map((name) => `stoa/im/v1/${name}`);
+  assert.deepEqual(links, paths.map((path) => url(`/docs/proto/${path}`)));
+
+  const folder = join(shared.node.data, "proto");
+  for (const path of paths) {
+    const response = await fetch(url(`/docs/proto/${path}`));
+    assert.equal(response.headers.get("content-type"), "text/plain; charset=utf-8");
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), await response.text());
+  }
+
+  const root = new protobuf.Root();
+  root.resolvePath = (_, path) => join(folder, path);
+  root.loadSync(paths).resolveAll();
+  assert.ok(root.lookupType("stoa.im.v1.Account").fields.user);
+
+  assert.equal((await fetch(url("/docs/proto/stoa/im/v1/missing.proto"))).status, 404);
+});
+
+/** Runs `stoa check` on a file with this text. */
+function check(text) {
+  const file = join(shared.node.data, "checked.toml");
+  writeFileSync(file, text);
+  return spawnSync(STOA, ["check", "--config", file], { cwd: shared.node.data, encoding: "utf8", timeout: WITHIN_MS });
+}
+
+/** Values for the keys whose default is missing or not valid. */
+const SAMPLES = {
+  keys: `{ ${KEY} = "${SECRET}" }`,
+  "rtc.bind": '"127.0.0.1"',
+  "rtc.ice_servers.urls": '["stun:stun.example.org"]',
+  "tls.bind": '"127.0.0.1"',
+  "callbacks.before.url": '"https://backend.example.org"',
+  "callbacks.before.kinds": '["message"]',
+  "callbacks.after.url": '"https://backend.example.org"',
+  "sms.secret": `"${"0123456789abcdef".repeat(2)}"`,
+  "sms.countries": '["DE"]',
+  "sms.budgets.country": '"DE"',
+  "sms.carriers.name": '"main"',
+  "sms.carriers.protocol": '"smpp"',
+  "sms.carriers.url": '"smpp://smsc.example.org:2775"',
+  "sms.carriers.username": '"stoa"',
+  "sms.carriers.sender": '"Stoa"',
+  "sms.routes.carrier": '"main"',
+  "library.sources.folders.name": '"inbox"',
+  "library.sources.folders.path": JSON.stringify(join(ROOT, "docs")),
+  "library.sources.buckets.name": '"videos"',
+  "media.renditions.ladder.height": "360",
+  "media.renditions.ladder.bitrate_kbps": "700",
+};
+
+scenario("the program accepts every key of the reference, with the default that it names", shared, async () => {
+  const page = readFileSync(join(ROOT, KEYS_PAGE), "utf8").replaceAll("\n  ", " ");
+  const lines = page.split("\n").flatMap((line) => {
+    const header = /^#+ `(\[.*\])`$/.exec(line);
+    if (header) return [header[1]];
+
+    const [, key, facts] = /^- \*\*`(.*?)`\*\* \((.*?)\): /.exec(line) ?? [];
+    if (!key) return [];
+    return [`${key.split(".").at(-1)} = ${SAMPLES[key] ?? /default `(.*?)`/.exec(facts)?.[1] ?? 1}`];
+  });
+  assert.ok(lines.length > 300, `only ${lines.length} lines were understood`);
+
+  const { status, stderr } = check(lines.join("\n"));
+  assert.equal(status, 0, stderr);
+});
+
+scenario("the examples of the reference of keys are valid", shared, async () => {
+  const [file] = codeBlocks(KEYS_PAGE, "toml");
+  const checked = check(file);
+  assert.equal(checked.status, 0, checked.stderr);
+
+  const [commands] = codeBlocks(KEYS_PAGE, "sh");
+  const env = { PATH: `${dirname(STOA)}:${process.env.PATH}` };
+  const ran = spawnSync("bash", ["-ec", commands], { cwd: shared.node.data, env, encoding: "utf8", timeout: WITHIN_MS });
+  assert.match(ran.stdout, /is valid/, ran.stderr);
+});
