@@ -12,10 +12,10 @@
 //! segments, backups; [`turn`] TURN; [`relay`] links between nodes; [`join`] joining a cluster;
 //! [`push_targets`] their registration; [`callbacks`] back ends' answers, captions; [`files`]
 //! tus and links; [`uploads`] their content; [`sms`] numbers and templates; [`carriers`] SMPP,
-//! CMPP and receipts; [`packaging`] MP4 files and CPIX; [`sources`] fetched HLS; [`export_names`]
-//! patterns of file names; [`subtitle_upload`] subtitles; [`inspection`] what ffmpeg reports;
-//! [`dash`] fetched DASH; [`mps`] the compatibility endpoint; [`pages`] recorded pages; [`mirror`]
-//! paths at an old server; [`mutate`] seeded mutations.
+//! CMPP and receipts; [`mp4`] boxes; [`packaging`] MP4 files and CPIX; [`sources`] fetched HLS;
+//! [`export_names`] patterns of file names; [`subtitle_upload`] subtitles; [`inspection`] what
+//! ffmpeg reports; [`dash`] fetched DASH; [`mps`] the compatibility endpoint; [`pages`] recorded
+//! pages; [`mirror`] paths at an old server; [`mutate`] seeded mutations.
 
 pub mod callbacks;
 pub mod carriers;
@@ -31,6 +31,7 @@ pub mod live;
 pub mod live_rtp;
 pub mod media;
 pub mod mirror;
+pub mod mp4;
 pub mod mps;
 pub mod mutate;
 pub mod packaging;
@@ -113,6 +114,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "sms_texts", run: sms::texts },
     Target { name: "sms_pdus", run: carriers::pdus },
     Target { name: "sms_callback", run: carriers::callback },
+    Target { name: "mp4_boxes", run: mp4::boxes },
     Target { name: "package_mp4", run: packaging::mp4 },
     Target { name: "cpix", run: packaging::cpix },
     Target { name: "source_playlist", run: sources::playlist },

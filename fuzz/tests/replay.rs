@@ -124,6 +124,7 @@ replays! {
     any_number_and_template_is_read_or_refused "sms_texts";
     any_pdu_of_a_carrier_is_read_or_refused "sms_pdus";
     any_callback_of_a_carrier_is_read_or_refused "sms_callback";
+    any_boxes_stay_within_their_container "mp4_boxes";
     any_mp4_is_packaged_or_refused "package_mp4";
     any_answer_of_a_key_server_is_read_or_refused "cpix";
     any_playlist_of_a_source_is_read_or_refused "source_playlist";

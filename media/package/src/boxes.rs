@@ -1,5 +1,7 @@
 //! Reading and writing boxes in memory (ISO/IEC 14496-12 section 4.2).
 
+use storage_formats::mp4::boxes;
+
 /// The type of a box.
 pub(crate) type Name = [u8; 4];
 
@@ -48,40 +50,9 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// The header of a box.
-pub(crate) struct Header {
-    pub(crate) name: Name,
-    /// Of the header.
-    pub(crate) bytes: usize,
-    /// Of the whole box; at least `bytes`.
-    pub(crate) size: u64,
-}
-
-impl Header {
-    /// The longest header.
-    pub(crate) const BYTES_MAX: usize = 16;
-
-    /// Reads the header of a box that has `left` bytes up to the end of its container.
-    pub(crate) fn read(start: &[u8], left: u64) -> Option<Self> {
-        let mut fields = Fields(start);
-        let (size, name) = (fields.u32()?, fields.array()?);
-        let (bytes, size) = match size {
-            0 => (8, left),
-            1 => (16, fields.u64()?),
-            size => (8, size.into()),
-        };
-        (size >= bytes as u64).then_some(Self { name, bytes, size })
-    }
-}
-
 /// Names and bodies of the boxes in `body`, up to the first that is not whole.
-pub(crate) fn children(mut body: &[u8]) -> impl Iterator<Item = (Name, &[u8])> {
-    std::iter::from_fn(move || {
-        let header = Header::read(body, body.len() as u64)?;
-        let (whole, rest) = body.split_at_checked(usize::try_from(header.size).ok()?)?;
-        body = rest;
-        Some((header.name, whole.get(header.bytes..)?))
-    })
+pub(crate) fn children(body: &[u8]) -> impl Iterator<Item = (Name, &[u8])> {
+    boxes(body).map(|child| (child.header.name, child.body))
 }
 
 /// The bodies of the children with this name.

@@ -19,7 +19,7 @@
 //!
 //! Codemap: `sniff` picks the format. `jpeg`, `png`, `gif`, `webp`, `webm` and `iso` (MP4,
 //! QuickTime, HEIF) read a `source` and plan `edits`; `exif` reads and writes the orientation;
-//! `audio` only recognises.
+//! `audio` only recognises. [`mp4`] reads boxes, for streams and the media library too.
 
 mod audio;
 mod edits;
@@ -31,6 +31,7 @@ mod inspection;
 mod iso;
 mod jpeg;
 mod media_type;
+pub mod mp4;
 mod png;
 mod sniff;
 mod source;

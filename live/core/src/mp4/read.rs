@@ -3,13 +3,13 @@
 //! [`BoxWalker`] requests byte ranges, at most [`BOX_BYTES_MAX`] at once, and returns headers and
 //! fragments. Media data is skipped.
 
+use storage_formats::mp4::{BoxHeader, Mp4Box, boxes};
+
 use super::{AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK};
 use crate::media::Time;
 
 /// Longest box that is read as a whole, in bytes: a fragment of 10 s has a `moof` of 20 kB.
 pub const BOX_BYTES_MAX: usize = 1024 * 1024;
-/// Longest front of a box: length, name, long length.
-const FRONT_BYTES_MAX: u64 = 16;
 
 /// Why a file cannot be parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -130,7 +130,7 @@ impl BoxWalker {
         let left = self.len.saturating_sub(self.at);
         let len = match &self.state {
             State::Done => return None,
-            State::Front | State::Media { .. } => left.min(FRONT_BYTES_MAX),
+            State::Front | State::Media { .. } => left.min(BoxHeader::BYTES_MAX.into()),
             State::Box { len, .. } => *len,
         };
         usize::try_from(len).ok().filter(|len| *len > 0).map(|len| (self.at, len))
@@ -223,12 +223,14 @@ impl BoxWalker {
 
 impl FileHeader {
     /// Reads the `moov` that begins at `moov_at`.
-    fn parse(moov: &[u8], moov_at: u64) -> Result<Self, ReadError> {
+    fn parse(bytes: &[u8], moov_at: u64) -> Result<Self, ReadError> {
+        let moov = boxes(bytes).next().ok_or(ReadError::Foreign)?;
         let (mut made_s, mut audio_hz, mut has_video, mut coding) = (0, None, false, Vec::new());
-        for (name, at, body) in children(moov, 0) {
-            match &name {
+        for child in children(moov) {
+            match &child.header.name {
                 // Version 0 has the time in 4 bytes; since 1904.
                 b"mvhd" => {
+                    let (_, body) = fields(child).ok_or(ReadError::Malformed)?;
                     let made = if body.first() == Some(&0) {
                         number(body, 4).map(u64::from)
                     } else {
@@ -237,8 +239,8 @@ impl FileHeader {
                     made_s = made.ok_or(ReadError::Malformed)?.saturating_sub(2_082_844_800);
                 }
                 b"trak" => {
-                    let track = find(moov, at, &[*b"tkhd"]).and_then(|(_, tkhd)| track_of(tkhd));
-                    let mdhd = find(moov, at, &[*b"mdia", *b"mdhd"]).map(|(_, mdhd)| mdhd);
+                    let track = find(child, &[*b"tkhd"]).and_then(|(_, tkhd)| track_of(tkhd));
+                    let mdhd = find(child, &[*b"mdia", *b"mdhd"]).map(|(_, mdhd)| mdhd);
                     let hz = mdhd.and_then(|mdhd| {
                         number(mdhd, if mdhd.first() == Some(&0) { 12 } else { 20 })
                     });
@@ -248,7 +250,7 @@ impl FileHeader {
                         _ => return Err(ReadError::Foreign),
                     }
                     let path = [*b"mdia", *b"minf", *b"stbl", *b"stsd"];
-                    let (_, stsd) = find(moov, at, &path).ok_or(ReadError::Malformed)?;
+                    let (_, stsd) = find(child, &path).ok_or(ReadError::Malformed)?;
                     coding.extend_from_slice(stsd);
                 }
                 _ => {}
@@ -257,9 +259,9 @@ impl FileHeader {
         if !has_video && audio_hz.is_none() {
             return Err(ReadError::Foreign);
         }
-        let (mehd_at, mehd) = find(moov, 0, &[*b"mvex", *b"mehd"]).ok_or(ReadError::Foreign)?;
+        let (mehd_at, mehd) = find(moov, &[*b"mvex", *b"mehd"]).ok_or(ReadError::Foreign)?;
         let lasts_ms = number(mehd, 4).ok_or(ReadError::Malformed)?;
-        let (len, lasts_at) = (moov_at + moov.len() as u64, moov_at + mehd_at as u64 + 4);
+        let (len, lasts_at) = (moov_at + bytes.len() as u64, moov_at + mehd_at as u64 + 4);
         Ok(Self { len, made_s, lasts_ms, lasts_at, audio_hz, has_video, coding })
     }
 
@@ -272,11 +274,10 @@ impl FileHeader {
 
 impl Moof {
     fn parse(bytes: &[u8]) -> Result<Self, ReadError> {
-        let (sequence_at, _) = find(bytes, 0, &[*b"mfhd"]).ok_or(ReadError::Malformed)?;
-        let mut tracks = Vec::new();
-        for (_, at, _) in children(bytes, 0).filter(|(name, ..)| name == b"traf") {
-            tracks.push(TrackFragment::parse(bytes, at)?);
-        }
+        let moof = boxes(bytes).next().ok_or(ReadError::Malformed)?;
+        let (sequence_at, _) = find(moof, &[*b"mfhd"]).ok_or(ReadError::Malformed)?;
+        let tracks = children(moof).filter(|child| child.is(b"traf")).map(TrackFragment::parse);
+        let tracks = tracks.collect::<Result<_, _>>()?;
         // The number of the fragment is behind version and flags.
         Ok(Self { bytes: bytes.to_vec(), sequence_at: sequence_at + 4, tracks })
     }
@@ -303,21 +304,28 @@ impl Moof {
 
     /// The same fragment as the `sequence`th of another file, `later` than it was.
     #[must_use]
-    pub fn moved(mut self, sequence: u32, later: Time, head: &FileHeader) -> Vec<u8> {
+    pub fn moved(self, sequence: u32, later: Time, head: &FileHeader) -> Vec<u8> {
+        self.retimed(sequence, |part| {
+            part.begins.saturating_add(later.as_ticks(head.hz(part.track)))
+        })
+    }
+
+    /// The same fragment as the `sequence`th of another file, where each track `begins` anew.
+    #[must_use]
+    pub fn retimed(mut self, sequence: u32, begins: impl Fn(&TrackFragment) -> u64) -> Vec<u8> {
         put(&mut self.bytes, self.sequence_at, &sequence.to_be_bytes());
         for part in &self.tracks {
-            let begins = part.begins.saturating_add(later.as_ticks(head.hz(part.track)));
-            put(&mut self.bytes, part.begins_at, &begins.to_be_bytes());
+            put(&mut self.bytes, part.begins_at, &begins(part).to_be_bytes());
         }
         self.bytes
     }
 }
 
 impl TrackFragment {
-    fn parse(moof: &[u8], traf: usize) -> Result<Self, ReadError> {
-        let (_, tfhd) = find(moof, traf, &[*b"tfhd"]).ok_or(ReadError::Malformed)?;
-        let (tfdt_at, tfdt) = find(moof, traf, &[*b"tfdt"]).ok_or(ReadError::Foreign)?;
-        let (_, trun) = find(moof, traf, &[*b"trun"]).ok_or(ReadError::Foreign)?;
+    fn parse(traf: Mp4Box<'_>) -> Result<Self, ReadError> {
+        let (_, tfhd) = find(traf, &[*b"tfhd"]).ok_or(ReadError::Malformed)?;
+        let (tfdt_at, tfdt) = find(traf, &[*b"tfdt"]).ok_or(ReadError::Foreign)?;
+        let (_, trun) = find(traf, &[*b"trun"]).ok_or(ReadError::Foreign)?;
         let track = number(tfhd, 4).ok_or(ReadError::Malformed)?;
         let begins = long_number(tfdt, 4).ok_or(ReadError::Foreign)?;
         let samples = number(trun, 4).ok_or(ReadError::Malformed)?;
@@ -342,49 +350,35 @@ impl TrackFragment {
 
 /// Where the head has room for the length of the whole: the number in `mehd`.
 pub(super) fn duration_at(head: &[u8]) -> Option<u64> {
-    let mut at = 0;
-    loop {
-        let rest = head.get(at..)?;
-        let (name, len) = front(rest).ok()??;
-        if name == *b"moov" {
-            let (mehd, _) = find(head, at, &[*b"mvex", *b"mehd"])?;
-            return u64::try_from(mehd + 4).ok();
-        }
-        at = at.checked_add(usize::try_from(len).ok()?)?;
-    }
+    let moov = boxes(head).find(|found| found.is(b"moov"))?;
+    let (mehd_at, _) = find(moov, &[*b"mvex", *b"mehd"])?;
+    u64::try_from(mehd_at + 4).ok()
 }
 
 /// Name and length of a box. `None`: there is not enough to tell.
 fn front(bytes: &[u8]) -> Result<Option<([u8; 4], u64)>, ReadError> {
-    let Some([l0, l1, l2, l3, name @ ..]) = bytes.first_chunk::<8>() else { return Ok(None) };
-    let (len, least) = match u32::from_be_bytes([*l0, *l1, *l2, *l3]) {
-        1 => match long_number(bytes, 8) {
-            Some(len) => (len, 16),
-            None => return Ok(None),
-        },
-        len => (u64::from(len), 8),
-    };
-    if len < least { Err(ReadError::Malformed) } else { Ok(Some((*name, len))) }
+    let Some(header) = BoxHeader::read(bytes) else { return Ok(None) };
+    // A recorder states every length, so a box without one gets no room.
+    let len = header.checked_size(0).ok_or(ReadError::Malformed)?;
+    Ok(Some((header.name, len)))
 }
 
-/// The boxes in the box that begins at `parent`: name, where it begins, and its body.
-fn children(bytes: &[u8], parent: usize) -> impl Iterator<Item = ([u8; 4], usize, &[u8])> {
-    let end = number(bytes, parent).and_then(|len| parent.checked_add(usize::try_from(len).ok()?));
-    let bytes = end.and_then(|end| bytes.get(..end)).unwrap_or_default();
-    let mut at = parent + 8;
-    std::iter::from_fn(move || {
-        let (name, len) = front(bytes.get(at..)?).ok()??;
-        let begins = at;
-        at = at.checked_add(usize::try_from(len).ok()?)?;
-        Some((name, begins, bytes.get(begins + 8..at)?))
-    })
+/// The boxes in `parent`, as far as a recorder could have written them: it states every length,
+/// and that of a container in 32 bits.
+fn children(parent: Mp4Box<'_>) -> impl Iterator<Item = Mp4Box<'_>> {
+    let is_short = parent.header.bytes < BoxHeader::BYTES_MAX;
+    parent.children().take_while(move |child| is_short && child.header.size.is_some())
 }
 
-/// The first box on a path below `parent`: where its body begins, and the body.
-fn find<'a>(bytes: &'a [u8], parent: usize, path: &[[u8; 4]]) -> Option<(usize, &'a [u8])> {
-    let (first, rest) = path.split_first()?;
-    let (_, at, body) = children(bytes, parent).find(|(name, ..)| name == first)?;
-    if rest.is_empty() { Some((at + 8, body)) } else { find(bytes, at, rest) }
+/// The [`fields`] of the first box on a path below `parent`.
+fn find<'a>(parent: Mp4Box<'a>, path: &[[u8; 4]]) -> Option<(usize, &'a [u8])> {
+    let child = |parent: Mp4Box<'a>, name| children(parent).find(|child| child.is(name));
+    fields(path.iter().try_fold(parent, child)?)
+}
+
+/// The offset and the bytes of a box's fields, which a recorder writes behind a header of 8 bytes.
+fn fields(leaf: Mp4Box<'_>) -> Option<(usize, &[u8])> {
+    Some((leaf.start + 8, leaf.whole.get(8..)?))
 }
 
 fn track_of(tkhd: &[u8]) -> Option<u32> {

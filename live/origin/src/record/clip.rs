@@ -20,9 +20,6 @@ use live_core::{
 
 use super::{DiskReserve, Recordings, files::walk, join::copy};
 
-/// Its length and its name.
-const BOX_HEAD_BYTES: usize = 8;
-
 impl Recordings {
     /// Writes what was recorded of a stream in a span of Unix milliseconds to `path`, from the key
     /// frame before it to the end of its last fragment. It reads the files that time shift plays,
@@ -133,35 +130,8 @@ fn select(file: &File, span: &Range<u64>) -> io::Result<Option<(FileHeader, Vec<
 
 /// A `moof` as the `sequence`th of the clip, with its file's time `from` at the clip's time `to`.
 fn rebased(moof: Moof, sequence: u32, from: Time, to: Time, head: &FileHeader) -> Vec<u8> {
-    let times = moof.tracks().iter().map(|track| {
+    moof.retimed(sequence, |track| {
         let [from, to] = [from, to].map(|time| time.as_ticks(head.hz(track.track)));
         track.begins.saturating_add(to).saturating_sub(from)
-    });
-    let times: Vec<u64> = times.collect();
-    let mut bytes = moof.moved(sequence, Time(0), head);
-    let tracks = children(&bytes, 0..bytes.len(), *b"traf");
-    let boxes: Vec<_> = tracks.flat_map(|traf| children(&bytes, traf, *b"tfdt")).collect();
-    for (tfdt, time) in boxes.into_iter().zip(times) {
-        // The recorder writes version 1, which ends with a time of 64 bits.
-        if let Some(field) = bytes.get_mut(tfdt).and_then(|tfdt| tfdt.last_chunk_mut()) {
-            *field = time.to_be_bytes();
-        }
-    }
-    bytes
-}
-
-/// Where the boxes of a name are within the box at `parent`.
-fn children(
-    bytes: &[u8],
-    parent: Range<usize>,
-    name: [u8; 4],
-) -> impl Iterator<Item = Range<usize>> {
-    let box_at = move |at: usize| {
-        let len = u32::from_be_bytes(*bytes.get(at..parent.end)?.first_chunk()?) as usize;
-        Some(at..at + len.max(BOX_HEAD_BYTES))
-    };
-    std::iter::successors(box_at(parent.start + BOX_HEAD_BYTES), move |last| box_at(last.end))
-        .filter(move |found| {
-            bytes.get(found.start + 4..found.start + BOX_HEAD_BYTES) == Some(&name)
-        })
+    })
 }

@@ -10,11 +10,12 @@ mod track;
 use std::ops::Range;
 
 use bytes::Bytes;
+use storage_formats::mp4::BoxHeader;
 
 use self::movie::Movie;
 pub(crate) use self::track::Sample;
 pub use self::track::{Media, Track};
-use crate::{PackageError, RangeReader, boxes::Header};
+use crate::{PackageError, RangeReader};
 
 /// The largest `moov` or `moof`: about a day of video with audio.
 const INDEX_BYTES_MAX: u64 = 96 << 20;
@@ -59,15 +60,17 @@ impl Indexer {
         let (mut at, done) = (self.wanted.start, (self.file_bytes, 0));
         loop {
             let left = self.file_bytes - at;
-            let header = Header::read(window, left).filter(|header| header.size <= left);
-            let Some(header) = header else { return Ok(done) };
-            let size = usize::try_from(header.size).unwrap_or(usize::MAX);
+            let Some(header) = BoxHeader::read(window) else { return Ok(done) };
+            let Some(size) = header.checked_size(left).filter(|size| *size <= left) else {
+                return Ok(done);
+            };
+            let end = usize::try_from(size).unwrap_or(usize::MAX);
             if matches!(&header.name, b"moov" | b"moof") {
-                if header.size > INDEX_BYTES_MAX {
+                if size > INDEX_BYTES_MAX {
                     return Err(PackageError::TooLarge("the size of its index"));
                 }
-                let Some(body) = window.get(header.bytes..size) else {
-                    return Ok((at, header.size + WINDOW_BYTES));
+                let Some(body) = window.get(usize::from(header.bytes)..end) else {
+                    return Ok((at, size + WINDOW_BYTES));
                 };
                 match (&mut self.movie, &header.name) {
                     (None, b"moov") => self.movie = Some(Movie::read(body)?),
@@ -82,10 +85,10 @@ impl Indexer {
             if self.movie.as_ref().is_some_and(|movie| !movie.is_fragmented) {
                 return Ok(done);
             }
-            at += header.size;
-            window = window.get(size..).unwrap_or_default();
-            if window.len() < Header::BYTES_MAX {
-                let is_small = header.size < SMALL_BOX_BYTES;
+            at += size;
+            window = window.get(end..).unwrap_or_default();
+            if window.len() < usize::from(BoxHeader::BYTES_MAX) {
+                let is_small = size < SMALL_BOX_BYTES;
                 return Ok((at, if is_small { SCAN_BYTES } else { WINDOW_BYTES }));
             }
         }

@@ -3,6 +3,7 @@
 
 use std::{io, path::Path};
 
+use storage_formats::mp4::BoxHeader;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _};
 
 /// The boxes that are looked at: those of a day in fragments of a second.
@@ -63,14 +64,13 @@ impl Layout {
     }
 
     /// Takes the start of a box, and returns the distance to the next, if one may follow.
-    fn read(&mut self, header: &[u8], bytes_left: u64) -> Option<u64> {
-        let (size, rest) = header.split_first_chunk::<4>()?;
-        let (kind, rest) = rest.split_first_chunk::<4>()?;
-        let has_long_size = u32::from_be_bytes(*size) == 1;
-        let size = match u32::from_be_bytes(*size) {
-            1 => u64::from_be_bytes(*rest.first_chunk()?),
-            size => size.into(),
-        };
+    fn read(&mut self, start: &[u8], bytes_left: u64) -> Option<u64> {
+        let header = BoxHeader::read(start)?;
+        let kind = &header.name;
+        let rest = start.get(8..)?;
+        // A box that extends to the end of the file is the last, and is not entered.
+        let size = header.size.unwrap_or(0);
+
         self.is_fragmented |= kind == b"moof";
         // Cameras append trailers that are no boxes.
         self.is_cut = size > bytes_left && matches!(kind, b"mdat" | b"moof");
@@ -85,7 +85,7 @@ impl Layout {
         self.is_edited |= track.is_played && track.is_edited;
         self.read_content(kind, rest);
         let first_child = match (kind, rest.first()) {
-            _ if has_long_size => None,
+            _ if header.bytes == BoxHeader::BYTES_MAX => None,
             (b"meta", _) if !self.has_movie => Some(12),
             (b"iinf", Some(0)) => Some(14),
             (b"iinf", _) => Some(16),

@@ -5,6 +5,7 @@ use std::ops::Range;
 use crate::{
     Damage, Error,
     edits::Edits,
+    mp4::BoxHeader,
     source::{Source, big_endian},
 };
 
@@ -23,23 +24,20 @@ pub(super) struct IsoBox {
 
 /// The boxes in `range`, up to the first bytes that are none. The last may be cut off.
 pub(super) fn children(source: &mut Source<'_>, range: Range<u64>) -> Result<Vec<IsoBox>, Error> {
-    let (mut boxes, mut start) = (Vec::new(), range.start);
+    let mut boxes = Vec::new();
+    let mut start = range.start;
     while start + 8 <= range.end {
-        let (header, size) = match source.u32(start)? {
-            0 => (8, range.end - start),
-            1 => (16, source.peek(start + 8)?.map_or(0, u64::from_be_bytes)),
-            size => (8, u64::from(size)),
-        };
-        let body = start + header..range.end.min(start.saturating_add(size));
-        if body.start > body.end {
-            break;
-        }
+        let header_end = range.end.min(start + u64::from(BoxHeader::BYTES_MAX));
+        let Some(header) = BoxHeader::read(source.start_of(start..header_end)?) else { break };
+        let Some(size) = header.checked_size(range.end - start) else { break };
         if boxes.len() >= CHILDREN_MAX {
             return Err(Damage::TooManyParts.into());
         }
-        let name = source.array(start + 4)?;
-        boxes.push(IsoBox { name, start, body: body.clone(), is_cut: size > body.end - start });
-        start = body.end;
+
+        let end = range.end.min(start.saturating_add(size));
+        let body = start + u64::from(header.bytes)..end;
+        boxes.push(IsoBox { name: header.name, start, body, is_cut: size > end - start });
+        start = end;
     }
     Ok(boxes)
 }
