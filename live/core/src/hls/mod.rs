@@ -4,7 +4,8 @@
 //! name is never reused for other bytes, even after a restart, so any cache may keep a file; a
 //! playlist is a pure function of the state. [`LiveEdge::availability`] decides whether a playlist
 //! request must block. [`ViewerEstimate`] counts viewers. [`read_playlist`] and [`PlaylistReader`]
-//! are for pulling from other servers. A [`Follower`] keeps a rendition in step with its source.
+//! are for pulling from other servers, and [`Tag`] is for every reader of playlists. A [`Follower`]
+//! keeps a rendition in step with its source.
 //!
 //! Segments start with key frames as long as these arrive in time. Parts are offered while a frame
 //! arrives at least every [`STEP_US_MAX`] microseconds; sparser frames cannot be cut into
@@ -18,6 +19,7 @@ mod query;
 mod read;
 mod segment;
 mod segmenter;
+mod tag;
 mod viewer_estimate;
 
 use std::time::Duration;
@@ -29,6 +31,7 @@ pub use self::{
     query::{Availability, BlockingReload, LiveEdge, PROPAGATED_BYTES_MAX, Query, QueryError},
     read::{MediaPlaylist, PLAYLIST_BYTES_MAX, Playlist, PlaylistError, read_playlist},
     segmenter::{File, Segmenter},
+    tag::Tag,
     viewer_estimate::ViewerEstimate,
 };
 

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use super::Tag;
+
 /// Longest playlist, in bytes: a day of segments.
 pub const PLAYLIST_BYTES_MAX: usize = 1024 * 1024;
 /// Longest segment that is believed.
@@ -59,65 +61,61 @@ pub fn read_playlist(text: &str) -> Result<Playlist, PlaylistError> {
     }
     let mut media =
         MediaPlaylist { target: Duration::ZERO, first: 0, segments: Vec::new(), ended: false };
-    let (mut best, mut offered): (Option<(&str, &str)>, _) = (None, None);
+    let mut offered = None;
+    let mut variants = Vec::new();
     let mut renditions = Vec::new();
+
     for line in lines {
-        let (tag, value) = line.split_once(':').unwrap_or((line, ""));
-        match tag {
-            "#EXT-X-STREAM-INF" => offered = Some(value),
-            "#EXT-X-MEDIA" if attribute(value, "TYPE") == Some("AUDIO") => renditions.push(value),
-            "#EXT-X-TARGETDURATION" => {
+        let Some(tag) = Tag::read(line) else {
+            if line.starts_with('#') {
+                continue;
+            }
+            match offered.take() {
+                Some(variant) => variants.push((variant, line)),
+                None => media.segments.push(line.to_owned()),
+            }
+            continue;
+        };
+        match tag.name {
+            "EXT-X-STREAM-INF" => offered = Some(tag),
+            "EXT-X-MEDIA" if attribute(tag, "TYPE") == Some("AUDIO") => renditions.push(tag),
+            "EXT-X-TARGETDURATION" => {
                 let seconds =
-                    value.parse::<f64>().ok().filter(|s| (0.0..=SEGMENT_S_MAX).contains(s));
+                    tag.value.parse::<f64>().ok().filter(|s| (0.0..=SEGMENT_S_MAX).contains(s));
                 media.target = Duration::from_secs_f64(seconds.ok_or(PlaylistError::NotHls)?);
             }
-            "#EXT-X-MEDIA-SEQUENCE" => {
-                media.first = value.parse().map_err(|_| PlaylistError::NotHls)?;
+            "EXT-X-MEDIA-SEQUENCE" => {
+                media.first = tag.value.parse().map_err(|_| PlaylistError::NotHls)?;
             }
-            "#EXT-X-KEY" if !value.starts_with("METHOD=NONE") => {
+            "EXT-X-KEY" if !tag.value.starts_with("METHOD=NONE") => {
                 return Err(PlaylistError::Encrypted);
             }
-            "#EXT-X-MAP" => return Err(PlaylistError::Mp4),
-            "#EXT-X-ENDLIST" => media.ended = true,
-            _ if line.starts_with('#') => {}
-            _ => match offered.take() {
-                Some(said) => {
-                    if best.is_none_or(|(known, _)| bandwidth(said) > bandwidth(known)) {
-                        best = Some((said, line));
-                    }
-                }
-                None => media.segments.push(line.to_owned()),
-            },
+            "EXT-X-MAP" => return Err(PlaylistError::Mp4),
+            "EXT-X-ENDLIST" => media.ended = true,
+            _ => {}
         }
     }
-    let Some((said, address)) = best else { return Ok(Playlist::Media(media)) };
-    let audio = attribute(said, "AUDIO").and_then(|group| audio_of(group, &renditions));
+
+    // Reversed, so that the first of equal variants wins.
+    let best = variants.into_iter().rev().max_by_key(|(variant, _)| bandwidth(*variant));
+    let Some((variant, address)) = best else { return Ok(Playlist::Media(media)) };
+    let audio = attribute(variant, "AUDIO").and_then(|group| audio_of(group, &renditions));
     Ok(Playlist::Multivariant { stream: address.to_owned(), audio: audio.map(str::to_owned) })
 }
 
 /// Where the audio of a group is (4.3.4.1): its default, or else its first. `None`: with the video.
-fn audio_of<'a>(group: &str, renditions: &[&'a str]) -> Option<&'a str> {
-    let ours = || renditions.iter().filter(|said| attribute(said, "GROUP-ID") == Some(group));
-    let is_default = |said: &&&str| attribute(said, "DEFAULT") == Some("YES");
-    attribute(ours().find(is_default).or_else(|| ours().next())?, "URI")
+fn audio_of<'a>(group: &str, renditions: &[Tag<'a>]) -> Option<&'a str> {
+    let ours = || renditions.iter().filter(|tag| attribute(**tag, "GROUP-ID") == Some(group));
+    let default = ours().find(|tag| attribute(**tag, "DEFAULT") == Some("YES"));
+    attribute(*default.or_else(|| ours().next())?, "URI")
 }
 
-/// Bits a second, 0 where that is not said.
-fn bandwidth(attributes: &str) -> u64 {
-    attribute(attributes, "BANDWIDTH").and_then(|said| said.parse().ok()).unwrap_or(0)
+/// The bits a second of a variant, 0 if it states none.
+fn bandwidth(variant: Tag<'_>) -> u64 {
+    attribute(variant, "BANDWIDTH").and_then(|rate| rate.parse().ok()).unwrap_or(0)
 }
 
-/// The value of an attribute (4.2), without its quotes.
-fn attribute<'a>(mut attributes: &'a str, wanted: &str) -> Option<&'a str> {
-    loop {
-        let (name, rest) = attributes.split_once('=')?;
-        let (value, rest) = match rest.strip_prefix('"') {
-            Some(quoted) => quoted.split_once('"')?,
-            None => rest.split_at(rest.find(',').unwrap_or(rest.len())),
-        };
-        if name.trim() == wanted {
-            return Some(value.trim());
-        }
-        attributes = rest.strip_prefix(',')?;
-    }
+/// The value of an attribute, without spaces even within its quotes.
+fn attribute<'a>(tag: Tag<'a>, name: &str) -> Option<&'a str> {
+    tag.attribute(name).map(str::trim)
 }

@@ -56,8 +56,7 @@ fn segments(lines: &[Line<'_>], target: f64, violations: &mut Violations) -> Vec
         let mut invalid = |cause: &str| violations.add(INVALID, Some(line), cause);
         match line.tag {
             "EXTINF" => {
-                let seconds = line.value.split(',').next().and_then(|it| it.trim().parse().ok());
-                duration = seconds.filter(|seconds: &f64| seconds.is_finite() && *seconds >= 0.0);
+                duration = line.as_tag().duration_s().filter(|seconds| *seconds >= 0.0);
                 if duration.is_some_and(|seconds| seconds.round() > target) {
                     invalid("the segment is longer than EXT-X-TARGETDURATION");
                 }

@@ -1,5 +1,7 @@
 //! The lines of a playlist and their attribute lists (RFC 8216, 4.1 and 4.2).
 
+use live_core::hls::Tag;
+
 use super::Violations;
 use crate::catalogue::Kind;
 
@@ -33,21 +35,16 @@ impl<'a> Line<'a> {
 
     /// The value of an attribute, without its quotes.
     pub(super) fn attribute(&self, wanted: &str) -> Option<&'a str> {
-        let mut pairs = self.pairs().filter_map(|pair| pair.split_once('='));
-        Some(pairs.find(|(name, _)| name.trim() == wanted)?.1.trim().trim_matches('"'))
+        self.as_tag().attribute(wanted)
     }
 
-    fn pairs(&self) -> impl Iterator<Item = &'a str> + use<'a> {
-        let mut is_quoted = false;
-        self.value.split(move |letter| {
-            is_quoted ^= letter == '"';
-            letter == ',' && !is_quoted
-        })
+    pub(super) const fn as_tag(&self) -> Tag<'a> {
+        Tag { name: self.tag, value: self.value }
     }
 
     fn has_attribute_list(&self) -> bool {
         let is_in_name = |it: char| it.is_ascii_uppercase() || it.is_ascii_digit() || it == '-';
-        self.pairs().all(|pair| {
+        self.as_tag().items().all(|pair| {
             let Some((name, value)) = pair.split_once('=') else { return false };
             let is_value = match value.strip_prefix('"').and_then(|it| it.strip_suffix('"')) {
                 Some(quoted) => !quoted.contains('"'),
@@ -70,10 +67,10 @@ pub(super) fn read<'a>(text: &'a str, violations: &mut Violations) -> Vec<Line<'
     }
     let mut lines = Vec::new();
     for (number, whole) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
-        let (tag, value) = match whole.trim().strip_prefix('#') {
-            Some(tag) if tag.starts_with("EXT") => tag.split_once(':').unwrap_or((tag, "")),
-            None if !whole.trim().is_empty() => ("", whole.trim()),
-            Some(_) | None => continue,
+        let (tag, value) = match Tag::read(whole.trim()) {
+            Some(Tag { name, value }) => (name, value),
+            None if whole.trim().is_empty() || whole.trim().starts_with('#') => continue,
+            None => ("", whole.trim()),
         };
         let line = Line { number, tag, value };
         if whole.contains(|it: char| it.is_control() || it == char::REPLACEMENT_CHARACTER) {

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use live_core::hls::Tag;
+
 const VARIANT: &str = "#EXT-X-STREAM-INF:";
 const END: &str = "#EXT-X-ENDLIST";
 /// The tags that only video has.
@@ -57,10 +59,11 @@ pub(super) fn media(source: &str) -> String {
 pub(super) fn segments(source: &str) -> Vec<Segment<'_>> {
     let (mut segments, mut init, mut duration) = (Vec::new(), "", Duration::ZERO);
     for line in source.lines() {
-        if let Some(rest) = line.strip_prefix("#EXT-X-MAP:URI=\"") {
-            init = rest.split(['?', '"']).next().unwrap_or_default();
-        } else if let Some(rest) = line.strip_prefix("#EXTINF:") {
-            let seconds = rest.trim_end_matches(',').parse().unwrap_or_default();
+        let tag = Tag::read(line);
+        if let Some(map) = tag.filter(|tag| tag.name == "EXT-X-MAP") {
+            init = map.attribute("URI").and_then(|uri| uri.split('?').next()).unwrap_or_default();
+        } else if let Some(info) = tag.filter(|tag| tag.name == "EXTINF") {
+            let seconds = info.duration_s().unwrap_or_default();
             duration = Duration::try_from_secs_f64(seconds).unwrap_or_default();
         } else if let Some((name, _)) = line.split_once(".m4s").filter(|_| !line.starts_with('#')) {
             segments.push(Segment { name, init, duration });

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use live_core::hls::Tag;
 use media_model::{Fault, FaultKind};
 
 use crate::segments::{Resource, Segments};
@@ -28,10 +29,9 @@ struct Reader<'a> {
 pub fn read_segments(text: &str) -> Result<Segments<'_>, Fault> {
     let mut reader = Reader::default();
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
-        if line.starts_with('#') {
-            let (tag, value) = line.split_once(':').unwrap_or((line, ""));
-            reader.take_tag(tag, value)?;
-        } else {
+        if let Some(tag) = Tag::read(line) {
+            reader.take_tag(tag)?;
+        } else if !line.starts_with('#') {
             reader.take_segment(line);
         }
     }
@@ -46,35 +46,30 @@ pub fn read_segments(text: &str) -> Result<Segments<'_>, Fault> {
 }
 
 impl<'a> Reader<'a> {
-    fn take_tag(&mut self, tag: &str, value: &'a str) -> Result<(), Fault> {
+    fn take_tag(&mut self, tag: Tag<'a>) -> Result<(), Fault> {
+        let Tag { name, value } = tag;
         let damaged =
-            || Fault::new(FaultKind::Truncated, format!("the HLS playlist has an invalid {tag}"));
-        match tag {
-            "#EXTINF" => {
-                let seconds =
-                    value.split(',').next().and_then(|seconds| seconds.trim().parse().ok());
-                self.duration =
-                    seconds.filter(|seconds: &f64| seconds.is_finite()).ok_or_else(damaged)?;
-            }
-            "#EXT-X-MEDIA-SEQUENCE" => {
+            || Fault::new(FaultKind::Truncated, format!("the HLS playlist has an invalid #{name}"));
+        match name {
+            "EXTINF" => self.duration = tag.duration_s().ok_or_else(damaged)?,
+            "EXT-X-MEDIA-SEQUENCE" => {
                 self.sequence = value.trim().parse().map_err(|_| damaged())?;
             }
-            "#EXT-X-BYTERANGE" => self.range = Some(range(value, self.offset).ok_or_else(damaged)?),
-            "#EXT-X-KEY" => match attribute(value, "METHOD") {
+            "EXT-X-BYTERANGE" => self.range = Some(range(value, self.offset).ok_or_else(damaged)?),
+            "EXT-X-KEY" => match tag.attribute("METHOD") {
                 Some("NONE") => self.key = None,
                 Some("AES-128")
-                    if matches!(attribute(value, "KEYFORMAT"), None | Some("identity")) =>
+                    if matches!(tag.attribute("KEYFORMAT"), None | Some("identity")) =>
                 {
-                    let iv = attribute(value, "IV").map(|text| iv(text).ok_or_else(damaged));
-                    self.key =
-                        Some((attribute(value, "URI").ok_or_else(damaged)?, iv.transpose()?));
+                    let iv = tag.attribute("IV").map(|text| iv(text).ok_or_else(damaged));
+                    self.key = Some((tag.attribute("URI").ok_or_else(damaged)?, iv.transpose()?));
                 }
                 _ => return Err(unsupported("is protected by DRM")),
             },
-            "#EXT-X-MAP" => {
+            "EXT-X-MAP" => {
                 let part =
-                    attribute(value, "BYTERANGE").map(|text| range(text, 0).ok_or_else(damaged));
-                let uri = attribute(value, "URI").ok_or_else(damaged)?;
+                    tag.attribute("BYTERANGE").map(|text| range(text, 0).ok_or_else(damaged));
+                let uri = tag.attribute("URI").ok_or_else(damaged)?;
                 let map = self.resource(uri, part.transpose()?);
                 let is_same =
                     |known: &Resource<'_>| known.uri == map.uri && known.range == map.range;
@@ -84,10 +79,10 @@ impl<'a> Reader<'a> {
                     return Err(unsupported("changes its initialization segment"));
                 }
             }
-            "#EXT-X-STREAM-INF" => return Err(damaged()),
-            "#EXT-X-GAP" => self.is_gap = true,
-            "#EXT-X-ENDLIST" => self.has_end = true,
-            "#EXT-X-PLAYLIST-TYPE" => self.has_end |= value.trim() == "VOD",
+            "EXT-X-STREAM-INF" => return Err(damaged()),
+            "EXT-X-GAP" => self.is_gap = true,
+            "EXT-X-ENDLIST" => self.has_end = true,
+            "EXT-X-PLAYLIST-TYPE" => self.has_end |= value.trim() == "VOD",
             _ => {}
         }
         Ok(())
@@ -126,18 +121,6 @@ fn range(text: &str, next: u64) -> Option<Range<u64>> {
 fn iv(text: &str) -> Option<[u8; 16]> {
     let digits = text.strip_prefix("0x").or_else(|| text.strip_prefix("0X"))?;
     u128::from_str_radix(digits, 16).ok().map(u128::to_be_bytes)
-}
-
-/// The value of an attribute, without its quotes.
-fn attribute<'a>(list: &'a str, wanted: &str) -> Option<&'a str> {
-    let mut is_quoted = false;
-    let pairs = list.split(|letter| {
-        is_quoted ^= letter == '"';
-        letter == ',' && !is_quoted
-    });
-    let (_, value) =
-        pairs.filter_map(|pair| pair.split_once('=')).find(|(name, _)| name.trim() == wanted)?;
-    Some(value.trim().trim_matches('"'))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use aws_lc_rs::cipher::{AES_128, EncryptionContext, PaddedBlockEncryptingKey, UnboundCipherKey};
+use live_core::hls::Tag;
 use media_model::{Fault, FaultKind};
 
 use crate::number::whole;
@@ -17,8 +18,8 @@ pub(crate) struct Playlist(pub(crate) String);
 impl Playlist {
     /// The seconds of each segment.
     pub(crate) fn durations(&self) -> Vec<f64> {
-        let durations = self.0.lines().filter_map(|line| line.strip_prefix("#EXTINF:"));
-        durations.map(|text| text.trim_end_matches(',').parse().unwrap_or_default()).collect()
+        let tags = self.0.lines().filter_map(Tag::read).filter(|tag| tag.name == "EXTINF");
+        tags.map(|tag| tag.duration_s().unwrap_or_default()).collect()
     }
 
     /// With this URI for its init segment. A key follows that, which leaves it clear.
