@@ -145,6 +145,8 @@ fn a_network_has_the_addresses_that_begin_like_it() {
         assert_eq!(network.to_string().parse::<Network>(), Ok(network), "{text}");
     }
     assert_eq!(network("192.0.2.7/32").to_string(), "192.0.2.7");
+    assert_eq!(network("::ffff:192.0.2.7").to_string(), "192.0.2.7");
+    assert_eq!(network("192.0.2.7/0024").to_string(), "192.0.2.0/24");
 }
 
 #[test]
@@ -156,7 +158,9 @@ fn what_names_no_network_is_refused() {
         "192.0.2.0/33",
         "192.0.2.0/",
         "192.0.2.0/+8",
+        "192.0.02.0/24",
         "::/129",
+        "::ffff:192.0.2.0/129",
         "::ffff:192.0.2.0/24",
     ] {
         assert_eq!(text.parse::<Network>(), Err(NetworkError), "{text}");
