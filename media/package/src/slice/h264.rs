@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use live_core::h264::{IDR, PPS, SLICE, SPS, nal_type};
+use live_core::h264::{IDR, PPS, Rbsp, SLICE, SPS, nal_type};
 
-use super::{Unit, rbsp::Rbsp};
+use super::Unit;
 use crate::boxes::Fields;
 
 /// Slice types, modulo 5.

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use live_core::h264::Rbsp;
+
 use super::{
     Unit,
     hevc_sets::{self, Picture, Sequence, index_bits, reference_set},
-    rbsp::Rbsp,
 };
 use crate::boxes::Fields;
 

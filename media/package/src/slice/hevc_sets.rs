@@ -1,6 +1,6 @@
 //! The parameter sets of HEVC (ITU-T H.265 section 7.3.2), as far as slice headers depend on them.
 
-use super::rbsp::Rbsp;
+use live_core::h264::Rbsp;
 
 /// A short-term reference picture set: differences of order counts, the negative ones first and
 /// each kind from near to far, with whether the current picture uses them.

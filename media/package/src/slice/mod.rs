@@ -4,7 +4,6 @@
 mod h264;
 mod hevc;
 mod hevc_sets;
-mod rbsp;
 
 use std::ops::Range;
 

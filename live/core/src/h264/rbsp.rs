@@ -1,8 +1,10 @@
-//! The bits of a NAL unit, read past its emulation prevention bytes (ITU-T H.264 section 7.4.1).
+//! The bits of a NAL unit of H.264 or HEVC, read past its emulation prevention bytes (ITU-T H.264
+//! section 7.4.1).
 
 /// A bit reader that knows its position in the escaped bytes. `None`: the bytes have ended, or a
 /// value is out of range.
-pub(super) struct Rbsp<'a> {
+#[derive(Debug)]
+pub struct Rbsp<'a> {
     unit: &'a [u8],
     /// The bytes that were touched.
     at: usize,
@@ -13,16 +15,17 @@ pub(super) struct Rbsp<'a> {
 
 impl<'a> Rbsp<'a> {
     /// Begins behind a NAL unit header of this length.
-    pub(super) const fn new(unit: &'a [u8], header_bytes: usize) -> Self {
+    pub const fn new(unit: &'a [u8], header_bytes: usize) -> Self {
         Self { unit, at: header_bytes, current: 0, bits_left: 0, zeros: 0 }
     }
 
     /// The length of the NAL unit up to and including the byte with the last bit that was read.
-    pub(super) const fn bytes_read(&self) -> usize {
+    pub const fn bytes_read(&self) -> usize {
         self.at
     }
 
-    pub(super) fn flag(&mut self) -> Option<bool> {
+    /// One bit.
+    pub fn flag(&mut self) -> Option<bool> {
         if self.bits_left == 0 {
             if self.zeros >= 2 && self.unit.get(self.at) == Some(&3) {
                 (self.at, self.zeros) = (self.at + 1, 0);
@@ -36,21 +39,22 @@ impl<'a> Rbsp<'a> {
     }
 
     /// A flag that is there on a condition, and false otherwise.
-    pub(super) fn flag_if(&mut self, is_present: bool) -> Option<bool> {
+    pub fn flag_if(&mut self, is_present: bool) -> Option<bool> {
         if is_present { self.flag() } else { Some(false) }
     }
 
     /// A number of up to 32 bits.
-    pub(super) fn bits(&mut self, count: u32) -> Option<u32> {
+    pub fn bits(&mut self, count: u32) -> Option<u32> {
         (0..count).try_fold(0, |value, _| Some(value << 1 | u32::from(self.flag()?)))
     }
 
-    pub(super) fn skip(&mut self, count: u32) -> Option<()> {
+    /// Passes over any number of bits.
+    pub fn skip(&mut self, count: u32) -> Option<()> {
         self.bits(count).map(drop)
     }
 
     /// An unsigned Exp-Golomb code.
-    pub(super) fn ue(&mut self) -> Option<u32> {
+    pub fn ue(&mut self) -> Option<u32> {
         let mut zeros = 0;
         while !self.flag()? {
             zeros = Some(zeros + 1).filter(|zeros| *zeros < 32)?;
@@ -59,28 +63,28 @@ impl<'a> Rbsp<'a> {
     }
 
     /// The same, up to `max`.
-    pub(super) fn ue_max(&mut self, max: u32) -> Option<u32> {
+    pub fn ue_max(&mut self, max: u32) -> Option<u32> {
         self.ue().filter(|value| *value <= max)
     }
 
     /// Passes over Exp-Golomb codes, signed or not.
-    pub(super) fn skip_codes(&mut self, count: u32) -> Option<()> {
+    pub fn skip_codes(&mut self, count: u32) -> Option<()> {
         (0..count).try_for_each(|_| self.ue().map(drop))
     }
 
     /// The same, if a flag in front of them is set.
-    pub(super) fn skip_flagged_codes(&mut self, count: u32) -> Option<()> {
+    pub fn skip_flagged_codes(&mut self, count: u32) -> Option<()> {
         if self.flag()? { self.skip_codes(count) } else { Some(()) }
     }
 
     /// The same, on a condition.
-    pub(super) fn skip_codes_if(&mut self, is_present: bool, count: u32) -> Option<()> {
+    pub fn skip_codes_if(&mut self, is_present: bool, count: u32) -> Option<()> {
         self.skip_codes(if is_present { count } else { 0 })
     }
 
     /// The transfer characteristics in the video usability information, which begins alike in H.264
     /// and HEVC (section E.1.1), from the flag of its presence on. `None`: it states none.
-    pub(super) fn transfer_characteristics(&mut self) -> Option<u32> {
+    pub fn transfer_characteristics(&mut self) -> Option<u32> {
         const EXTENDED_ASPECT_RATIO: u32 = 255;
         self.flag()?.then_some(())?;
         if self.flag()? && self.bits(8)? == EXTENDED_ASPECT_RATIO {
@@ -98,11 +102,7 @@ impl<'a> Rbsp<'a> {
     }
 
     /// The active references of each list: the `defaults`, unless the slice overrides them.
-    pub(super) fn reference_counts(
-        &mut self,
-        defaults: [u32; 2],
-        lists: usize,
-    ) -> Option<Vec<u32>> {
+    pub fn reference_counts(&mut self, defaults: [u32; 2], lists: usize) -> Option<Vec<u32>> {
         let is_overridden = self.flag_if(lists > 0)?;
         let count =
             |default| if is_overridden { Some(self.ue_max(31)? + 1) } else { Some(default) };
