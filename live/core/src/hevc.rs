@@ -1,8 +1,6 @@
 //! Minimal HEVC parsing (ITU-T H.265) for passthrough: resolution and key frame detection.
 
-use proto::bits::Bits;
-
-use crate::h264::unescape;
+use crate::h264::Rbsp;
 
 /// Sequence parameter set (table 7-1).
 const SPS: u8 = 33;
@@ -35,18 +33,17 @@ pub fn size(record: &[u8]) -> Option<(u32, u32)> {
 
 /// Reads a sequence parameter set up to its size (7.3.2.2.1).
 fn sps_size(set: &[u8]) -> Option<(u32, u32)> {
-    let set = unescape(set.get(2..).filter(|set| set.len() <= SPS_BYTES_MAX)?);
-    let mut bits = Bits::new(&set);
+    let mut bits = Rbsp::new(set.get(2..).filter(|set| set.len() <= SPS_BYTES_MAX)?, 0);
     bits.skip(4)?;
     let layers = bits.byte(3)?;
     bits.skip(1)?;
     skip_profile(&mut bits, layers)?;
     bits.ue()?;
     let chroma = bits.ue()?;
-    let planes_apart = chroma == 3 && bits.bit()?;
-    let side = |bits: &mut Bits<'_>| bits.ue().filter(|side| (1..=SIDE_MAX).contains(side));
+    let planes_apart = chroma == 3 && bits.flag()?;
+    let side = |bits: &mut Rbsp<'_>| bits.ue().filter(|side| (1..=SIDE_MAX).contains(side));
     let (mut width, mut height) = (side(&mut bits)?, side(&mut bits)?);
-    if bits.bit()? {
+    if bits.flag()? {
         let (left, right, top, bottom) = (bits.ue()?, bits.ue()?, bits.ue()?, bits.ue()?);
         let halved = |when: bool| if when && !planes_apart { 2 } else { 1 };
         let (x, y) = (halved(matches!(chroma, 1 | 2)), halved(chroma == 1));
@@ -58,17 +55,17 @@ fn sps_size(set: &[u8]) -> Option<(u32, u32)> {
 
 /// Passes over `profile_tier_level` (7.3.3) of a stream with so many temporal layers above the
 /// first.
-fn skip_profile(bits: &mut Bits<'_>, layers: u8) -> Option<()> {
+fn skip_profile(bits: &mut Rbsp<'_>, layers: u8) -> Option<()> {
     bits.skip(96)?;
     if layers == 0 {
         return Some(());
     }
     let mut more = 0;
     for _ in 0..layers {
-        more += if bits.bit()? { 88 } else { 0 };
-        more += if bits.bit()? { 8 } else { 0 };
+        more += if bits.flag()? { 88 } else { 0 };
+        more += if bits.flag()? { 8 } else { 0 };
     }
-    bits.skip(usize::from(8 - layers) * 2)?;
+    bits.skip(u32::from(8 - layers) * 2)?;
     bits.skip(more)
 }
 

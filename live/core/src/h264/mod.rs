@@ -12,8 +12,7 @@ mod sps;
 pub use config::{Config, read_config, video_config};
 pub use nal::{AUD, IDR, PPS, SEI, SLICE, SPS, annex_b, nal_type, nals, push, relength};
 pub use rbsp::Rbsp;
-pub use sps::Sps;
-pub(crate) use sps::unescape;
+pub use sps::{OrderCount, Sps, SpsStart};
 
 #[cfg(test)]
 mod tests;

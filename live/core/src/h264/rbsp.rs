@@ -48,6 +48,11 @@ impl<'a> Rbsp<'a> {
         (0..count).try_fold(0, |value, _| Some(value << 1 | u32::from(self.flag()?)))
     }
 
+    /// A number of up to 8 bits.
+    pub fn byte(&mut self, count: u32) -> Option<u8> {
+        u8::try_from(self.bits(count)?).ok()
+    }
+
     /// Passes over any number of bits.
     pub fn skip(&mut self, count: u32) -> Option<()> {
         self.bits(count).map(drop)
@@ -85,8 +90,13 @@ impl<'a> Rbsp<'a> {
     /// The transfer characteristics in the video usability information, which begins alike in H.264
     /// and HEVC (section E.1.1), from the flag of its presence on. `None`: it states none.
     pub fn transfer_characteristics(&mut self) -> Option<u32> {
+        if self.flag()? { self.usability_until_transfer()? } else { None }
+    }
+
+    /// Reads the video usability information as far as the transfer characteristics, which it
+    /// returns if they are stated. Then the matrix coefficients follow.
+    pub(super) fn usability_until_transfer(&mut self) -> Option<Option<u32>> {
         const EXTENDED_ASPECT_RATIO: u32 = 255;
-        self.flag()?.then_some(())?;
         if self.flag()? && self.bits(8)? == EXTENDED_ASPECT_RATIO {
             self.skip(32)?;
         }
@@ -95,10 +105,12 @@ impl<'a> Rbsp<'a> {
 
         // The signal type with its format and range, and in it the colours with their primaries.
         for skipped in [4, 8] {
-            self.flag()?.then_some(())?;
+            if !self.flag()? {
+                return Some(None);
+            }
             self.skip(skipped)?;
         }
-        self.bits(8)
+        self.bits(8).map(Some)
     }
 
     /// The active references of each list: the `defaults`, unless the slice overrides them.
@@ -121,5 +133,15 @@ mod tests {
         assert_eq!((bits.bits(8), bits.bytes_read()), (Some(1), 5));
         assert_eq!((bits.ue(), bits.bytes_read()), (Some(0), 6));
         assert_eq!(bits.ue(), None);
+    }
+
+    #[test]
+    fn only_the_guarding_threes_are_taken_out() {
+        let unescape = |unit: &[u8]| {
+            let mut bits = Rbsp::new(unit, 0);
+            std::iter::from_fn(|| bits.byte(8)).collect::<Vec<u8>>()
+        };
+        assert_eq!(unescape(&[0, 0, 3, 1, 0, 0, 3, 0, 0, 3, 3]), [0, 0, 1, 0, 0, 0, 0, 3]);
+        assert_eq!(unescape(&[0, 3, 0, 3]), [0, 3, 0, 3]);
     }
 }

@@ -1,11 +1,16 @@
 //! Sequence parameter set (SPS) parser (ITU-T H.264 7.3.2.1.1 and annex E).
+//!
+//! It is more lenient than the crate `h264-reader`, which refuses a set for stray bytes at its end,
+//! or for usability information that is cut off or out of range. Cameras send such sets.
 
-use proto::bits::Bits;
+use super::Rbsp;
 
 /// Largest accepted width or height: level 6.2 ends at 16 864 pixels.
 const SIDE_MAX: u32 = 16_864;
 /// Longest sequence parameter set that is read; real ones have 10 to 100 bytes.
 const SPS_BYTES_MAX: usize = 1_024;
+/// The profiles that state a chroma format, bit depths and scaling lists.
+const HIGH_PROFILES: [u8; 13] = [100, 110, 122, 244, 44, 83, 86, 118, 128, 138, 139, 134, 135];
 
 /// A sequence parameter set, as far as a server must know it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,24 +44,20 @@ impl Sps {
         if super::nal_type(nal) != super::SPS || nal.len() > SPS_BYTES_MAX {
             return None;
         }
-        let payload = unescape(nal.get(1..)?);
-        let mut bits = Bits::new(&payload);
-        let (profile, constraints, level) = (bits.byte(8)?, bits.byte(8)?, bits.byte(8)?);
-        bits.ue()?;
-        let format = Format::read(&mut bits, profile)?;
-        bits.ue()?;
-        let shown_as_decoded = order_count(&mut bits)?;
-        bits.ue()?;
-        bits.bit()?;
-        let (width, height) = size(&mut bits, &format)?;
-        let reorder_max = if shown_as_decoded || profile == 66 {
+        let mut bits = Rbsp::new(nal, 1);
+        let start = SpsStart::read(&mut bits)?;
+        let (width, height) = start.cropped_size(&mut bits)?;
+        let reorder_max = if start.order == OrderCount::AsDecoded || start.profile == 66 {
             Some(0)
-        } else if bits.bit()? {
+        } else if bits.flag()? {
             reorder_max(&mut bits)
         } else {
             None
         };
-        let Format { chroma, luma_bits, chroma_bits, .. } = format;
+
+        let SpsStart { profile, constraints, level, chroma, .. } = start;
+        let depth = |code: u32| u8::try_from(code).ok().filter(|more| *more <= 6).map(|n| n + 8);
+        let [luma_bits, chroma_bits] = start.depth_codes.map(depth);
         Some(Self {
             profile,
             constraints,
@@ -64,170 +65,168 @@ impl Sps {
             width,
             height,
             chroma,
-            luma_bits,
-            chroma_bits,
+            luma_bits: luma_bits?,
+            chroma_bits: chroma_bits?,
             reorder_max,
         })
     }
 }
 
-/// How samples are laid out.
-struct Format {
-    chroma: u8,
-    planes_apart: bool,
-    luma_bits: u8,
-    chroma_bits: u8,
+/// A sequence parameter set up to `frame_mbs_only_flag`: all that slice headers depend on. Only
+/// the fields that decide what follows them are checked for their range.
+#[derive(Clone, Copy, Debug)]
+pub struct SpsStart {
+    /// seq_parameter_set_id.
+    pub id: u32,
+    /// chroma_format_idc, 0..=3.
+    pub chroma: u8,
+    /// Whether the three colour planes of 4:4:4 are coded apart.
+    pub has_separate_planes: bool,
+    /// The length of a slice's frame_num.
+    pub frame_number_bits: u32,
+    /// How slices code their picture order count.
+    pub order: OrderCount,
+    /// Whether pictures may be fields.
+    pub has_fields: bool,
+    profile: u8,
+    constraints: u8,
+    level: u8,
+    /// The bit depths of luma and chroma, less 8.
+    depth_codes: [u32; 2],
+    /// Width and height in macroblocks, less 1.
+    size_codes: [u32; 2],
 }
 
-impl Format {
-    fn read(bits: &mut Bits<'_>, profile: u8) -> Option<Self> {
-        let mut format = Self { chroma: 1, planes_apart: false, luma_bits: 8, chroma_bits: 8 };
-        let high = [100, 110, 122, 244, 44, 83, 86, 118, 128, 138, 139, 134, 135];
-        if !high.contains(&profile) {
-            return Some(format);
+/// How slices code their picture order count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OrderCount {
+    /// Type 0: by so many of its low bits.
+    LowBits(u32),
+    /// Type 1: by their distance from a cycle.
+    Deltas,
+    /// Type 1 with distances that are always zero, and left out.
+    Cycle,
+    /// Type 2: pictures are shown in the order of their decoding.
+    AsDecoded,
+}
+
+impl SpsStart {
+    /// Reads from behind the header of the NAL unit. `None`: it is damaged.
+    pub fn read(bits: &mut Rbsp<'_>) -> Option<Self> {
+        let [_, profile, constraints, level] = bits.bits(24)?.to_be_bytes();
+        let id = bits.ue()?;
+
+        let is_high = HIGH_PROFILES.contains(&profile);
+        let chroma = if is_high { u8::try_from(bits.ue_max(3)?).ok()? } else { 1 };
+        let has_separate_planes = bits.flag_if(chroma == 3)?;
+        let depth_codes = if is_high { [bits.ue()?, bits.ue()?] } else { [0, 0] };
+        bits.flag_if(is_high)?;
+        if bits.flag_if(is_high)? {
+            skip_scaling_matrix(bits, if chroma == 3 { 12 } else { 8 })?;
         }
-        format.chroma = u8::try_from(bits.ue()?).ok().filter(|chroma| *chroma <= 3)?;
-        format.planes_apart = format.chroma == 3 && bits.bit()?;
-        let depth = |code: u32| u8::try_from(code).ok().filter(|more| *more <= 6).map(|n| n + 8);
-        format.luma_bits = depth(bits.ue()?)?;
-        format.chroma_bits = depth(bits.ue()?)?;
-        bits.bit()?;
-        if bits.bit()? {
-            for list in 0..if format.chroma == 3 { 12 } else { 8 } {
-                if bits.bit()? {
-                    skip_scaling_list(bits, if list < 6 { 16 } else { 64 })?;
-                }
-            }
+
+        let frame_number_bits = bits.ue()?.saturating_add(4);
+        let order = order_count(bits)?;
+        bits.ue()?;
+        bits.flag()?;
+        let size_codes = [bits.ue()?, bits.ue()?];
+        let has_fields = !bits.flag()?;
+        Some(Self {
+            id,
+            chroma,
+            has_separate_planes,
+            frame_number_bits,
+            order,
+            has_fields,
+            profile,
+            constraints,
+            level,
+            depth_codes,
+            size_codes,
+        })
+    }
+
+    /// Reads on through the cropping, and returns width and height in pixels.
+    fn cropped_size(&self, bits: &mut Rbsp<'_>) -> Option<(u32, u32)> {
+        let pixels = |code: u32| (code < SIDE_MAX / 16).then(|| (code + 1) * 16);
+        let fields = if self.has_fields { 2 } else { 1 };
+        let mut width = pixels(self.size_codes[0])?;
+        let mut height = pixels(self.size_codes[1])? * fields;
+
+        bits.skip(u32::from(self.has_fields) + 1)?;
+        if bits.flag()? {
+            let [left, right, top, bottom] = [bits.ue()?, bits.ue()?, bits.ue()?, bits.ue()?];
+            let step_x = if matches!(self.chroma, 1 | 2) { 2 } else { 1 };
+            let step_y = if self.chroma == 1 { 2 * fields } else { fields };
+            width = width.checked_sub(left.checked_add(right)?.checked_mul(step_x)?)?;
+            height = height.checked_sub(top.checked_add(bottom)?.checked_mul(step_y)?)?;
         }
-        Some(format)
+        (width > 0 && height > 0 && height <= SIDE_MAX).then_some((width, height))
     }
 }
 
-/// 7.3.2.1.1.1.
-fn skip_scaling_list(bits: &mut Bits<'_>, len: u8) -> Option<()> {
-    let (mut last, mut next) = (8, 8);
-    for _ in 0..len {
-        if next != 0 {
-            next = (last + bits.se()?).rem_euclid(256);
+/// Section 7.3.2.1.1.1. Each list ends early when its running value reaches 0.
+fn skip_scaling_matrix(bits: &mut Rbsp<'_>, lists: u32) -> Option<()> {
+    for list in 0..lists {
+        let mut left = if list < 6 { 16 } else { 64 };
+        let mut scale: u32 = if bits.flag()? { 8 } else { 0 };
+        while left > 0 && scale != 0 {
+            // A signed code, modulo 256.
+            let code = bits.ue()?;
+            let delta = if code % 2 == 1 { code.div_ceil(2) } else { (code / 2).wrapping_neg() };
+            scale = scale.wrapping_add(delta) % 256;
+            left -= 1;
         }
-        last = if next == 0 { last } else { next };
     }
     Some(())
 }
 
-/// Skips the picture order count fields; returns whether output order equals decoding order.
-fn order_count(bits: &mut Bits<'_>) -> Option<bool> {
-    match bits.ue()? {
-        0 => bits.ue().map(|_| false),
+fn order_count(bits: &mut Rbsp<'_>) -> Option<OrderCount> {
+    match bits.ue_max(2)? {
+        0 => Some(OrderCount::LowBits(bits.ue()?.saturating_add(4))),
         1 => {
-            bits.bit()?;
-            bits.se()?;
-            bits.se()?;
-            for _ in 0..bits.ue().filter(|frames| *frames <= 255)? {
-                bits.se()?;
-            }
-            Some(false)
+            let is_always_zero = bits.flag()?;
+            bits.skip_codes(2)?;
+            let cycle = bits.ue_max(255)?;
+            bits.skip_codes(cycle)?;
+            Some(if is_always_zero { OrderCount::Cycle } else { OrderCount::Deltas })
         }
-        2 => Some(true),
-        _ => None,
+        _ => Some(OrderCount::AsDecoded),
     }
-}
-
-/// Width and height in pixels.
-fn size(bits: &mut Bits<'_>, format: &Format) -> Option<(u32, u32)> {
-    let blocks = |code: u32| code.checked_add(1).filter(|count| *count <= SIDE_MAX / 16);
-    let (across, down) = (blocks(bits.ue()?)?, blocks(bits.ue()?)?);
-    let fields = if bits.bit()? { 1 } else { 2 };
-    if fields == 2 {
-        bits.bit()?;
-    }
-    bits.bit()?;
-    let (mut width, mut height) = (across * 16, down * 16 * fields);
-    if bits.bit()? {
-        let (left, right, top, bottom) = (bits.ue()?, bits.ue()?, bits.ue()?, bits.ue()?);
-        let halved = |when: bool| if when && !format.planes_apart { 2 } else { 1 };
-        let (x, y) = (halved(matches!(format.chroma, 1 | 2)), halved(format.chroma == 1) * fields);
-        width = width.checked_sub(left.checked_add(right)?.checked_mul(x)?)?;
-        height = height.checked_sub(top.checked_add(bottom)?.checked_mul(y)?)?;
-    }
-    (width > 0 && height > 0 && height <= SIDE_MAX).then_some((width, height))
 }
 
 /// max_num_reorder_frames, which stands at the end of the usability information (E.1.1).
-fn reorder_max(bits: &mut Bits<'_>) -> Option<u8> {
-    if bits.bit()? && bits.bits(8)? == 255 {
-        bits.skip(32)?;
+fn reorder_max(bits: &mut Rbsp<'_>) -> Option<u8> {
+    if bits.usability_until_transfer()?.is_some() {
+        bits.skip(8)?;
     }
-    if bits.bit()? {
-        bits.bit()?;
-    }
-    if bits.bit()? {
-        bits.skip(4)?;
-        if bits.bit()? {
-            bits.skip(24)?;
-        }
-    }
-    if bits.bit()? {
-        bits.ue()?;
-        bits.ue()?;
-    }
-    if bits.bit()? {
+
+    // The place of chroma samples, the timing, and the models of the decoder's buffers.
+    bits.skip_flagged_codes(2)?;
+    if bits.flag()? {
         bits.skip(65)?;
     }
     let buffers = [skip_buffer_model(bits)?, skip_buffer_model(bits)?];
-    if buffers.contains(&true) {
-        bits.bit()?;
-    }
-    bits.bit()?;
-    if !bits.bit()? {
-        return None;
-    }
-    bits.bit()?;
-    for _ in 0..4 {
-        bits.ue()?;
-    }
-    bits.ue().and_then(|frames| u8::try_from(frames).ok()).filter(|frames| *frames <= 16)
+    bits.skip(u32::from(buffers.contains(&true)) + 1)?;
+
+    let has_restrictions = bits.flag()?;
+    has_restrictions.then_some(())?;
+    bits.flag()?;
+    bits.skip_codes(4)?;
+    u8::try_from(bits.ue_max(16)?).ok()
 }
 
 /// Skips the HRD parameters (E.1.2); returns whether they were present.
-fn skip_buffer_model(bits: &mut Bits<'_>) -> Option<bool> {
-    if !bits.bit()? {
+fn skip_buffer_model(bits: &mut Rbsp<'_>) -> Option<bool> {
+    if !bits.flag()? {
         return Some(false);
     }
-    let buffers = bits.ue().filter(|last| *last <= 31)? + 1;
+    let buffers = bits.ue_max(31)? + 1;
     bits.skip(8)?;
     for _ in 0..buffers {
-        bits.ue()?;
-        bits.ue()?;
-        bits.bit()?;
+        bits.skip_codes(2)?;
+        bits.flag()?;
     }
     bits.skip(20)?;
     Some(true)
-}
-
-/// The payload of a NAL unit of H.264 or HEVC without emulation prevention bytes (ITU-T H.264
-/// 7.4.1).
-pub(crate) fn unescape(nal: &[u8]) -> Vec<u8> {
-    let mut zeros = 0_u8;
-    let mut out = Vec::with_capacity(nal.len());
-    for &byte in nal {
-        if zeros >= 2 && byte == 3 {
-            zeros = 0;
-            continue;
-        }
-        zeros = if byte == 0 { zeros.saturating_add(1) } else { 0 };
-        out.push(byte);
-    }
-    out
-}
-
-#[cfg(test)]
-mod tests {
-    use super::unescape;
-
-    #[test]
-    fn only_the_guarding_threes_are_taken_out() {
-        assert_eq!(unescape(&[0, 0, 3, 1, 0, 0, 3, 0, 0, 3, 3]), [0, 0, 1, 0, 0, 0, 0, 3]);
-        assert_eq!(unescape(&[0, 3, 0, 3]), [0, 3, 0, 3]);
-    }
 }

@@ -47,6 +47,28 @@ fn the_size_is_read_from_what_x264_writes() {
 }
 
 #[test]
+fn scaling_lists_order_cycles_and_every_part_of_the_usability_information_are_passed_over() {
+    // Put together field by field, since x264 writes neither such lists nor a cycle.
+    let set = bytes(
+        "6764001fad84628148e0afffffffffffffffea323214802802ddff80020001fa848804\
+         d3800000030080000019690c01f4007d400fa003eabdef83b42c590b",
+    );
+    let sps = Sps::read(&set).unwrap();
+    assert_eq!((sps.width, sps.height, sps.reorder_max), (1280, 720, Some(3)));
+}
+
+#[test]
+fn a_flaw_behind_the_size_loses_no_stream() {
+    let (sps, _) = sets(HIGH);
+    let with_stray_byte = [&sps[..], &[0x55]].concat();
+    let cut_in_its_timing = &sps[..16];
+    for (flawed, reorder_max) in [(&with_stray_byte[..], Some(2)), (cut_in_its_timing, None)] {
+        let read = Sps::read(flawed).unwrap();
+        assert_eq!((read.width, read.height, read.reorder_max), (642, 358, reorder_max));
+    }
+}
+
+#[test]
 fn the_record_is_the_one_ffmpeg_writes() {
     for (head, record) in [
         (

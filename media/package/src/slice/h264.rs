@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use live_core::h264::{IDR, PPS, Rbsp, SLICE, SPS, nal_type};
+use live_core::h264::{IDR, OrderCount, PPS, Rbsp, SLICE, SPS, SpsStart, nal_type};
 
 use super::Unit;
 use crate::boxes::Fields;
@@ -13,8 +13,6 @@ const P: u32 = 0;
 const B: u32 = 1;
 const SP: u32 = 3;
 const SI: u32 = 4;
-/// Profiles whose sequence parameter sets have no chroma format: baseline, main and extended.
-const PLAIN_PROFILES: [u32; 3] = [66, 77, 88];
 
 #[derive(Default)]
 pub(super) struct Parser {
@@ -23,20 +21,9 @@ pub(super) struct Parser {
 }
 
 struct Sequence {
-    has_separate_planes: bool,
-    has_chroma: bool,
-    frame_number_bits: u32,
-    order: OrderCount,
-    has_fields: bool,
+    start: SpsStart,
     /// By ITU-T H.273.
     transfer: Option<u32>,
-}
-
-/// How slices code their picture order count.
-enum OrderCount {
-    LowBits(u32),
-    Deltas,
-    Implied,
 }
 
 struct Picture {
@@ -90,7 +77,7 @@ impl Parser {
         bits.ue()?;
         let kind = bits.ue_max(9)? % 5;
         let picture = self.pictures.get(&bits.ue()?)?;
-        let sequence = self.sequences.get(&picture.sequence)?;
+        let sequence = &self.sequences.get(&picture.sequence)?.start;
         bits.skip(2 * u32::from(sequence.has_separate_planes) + sequence.frame_number_bits)?;
         let is_field = bits.flag_if(sequence.has_fields)?;
         bits.flag_if(is_field)?;
@@ -102,7 +89,7 @@ impl Parser {
                 bits.skip_codes(bottom)?;
             }
             OrderCount::Deltas => bits.skip_codes(1 + bottom)?,
-            OrderCount::Implied => {}
+            OrderCount::Cycle | OrderCount::AsDecoded => {}
         }
         bits.skip_codes_if(picture.has_redundant_count, 1)?;
         bits.flag_if(kind == B)?;
@@ -114,10 +101,11 @@ impl Parser {
         let references = bits.reference_counts(picture.references, lists)?;
         (0..lists).try_for_each(|_| skip_list_modification(bits))?;
         if is_weighted {
-            bits.skip_codes(1 + u32::from(sequence.has_chroma))?;
+            let has_chroma = sequence.chroma != 0 && !sequence.has_separate_planes;
+            bits.skip_codes(1 + u32::from(has_chroma))?;
             for _ in 0..references.iter().sum() {
                 bits.skip_flagged_codes(2)?;
-                let has_chroma_weights = bits.flag_if(sequence.has_chroma)?;
+                let has_chroma_weights = bits.flag_if(has_chroma)?;
                 bits.skip_codes_if(has_chroma_weights, 4)?;
             }
         }
@@ -159,67 +147,17 @@ fn skip_marking(bits: &mut Rbsp<'_>) -> Option<()> {
 
 /// Section 7.3.2.1.1, with its id.
 fn sequence(bits: &mut Rbsp<'_>) -> Option<(u32, Sequence)> {
-    let profile = bits.bits(24)? >> 16;
-    let id = bits.ue_max(31)?;
-    let (mut chroma, mut has_separate_planes) = (1, false);
-    if !PLAIN_PROFILES.contains(&profile) {
-        chroma = bits.ue_max(3)?;
-        has_separate_planes = bits.flag_if(chroma == 3)?;
-        bits.skip_codes(2)?;
-        bits.flag()?;
-        if bits.flag()? {
-            skip_scaling_matrix(bits, if chroma == 3 { 12 } else { 8 })?;
-        }
+    let start = SpsStart::read(bits)?;
+    let is_order_too_long = matches!(start.order, OrderCount::LowBits(17..));
+    if start.id > 31 || start.frame_number_bits > 16 || is_order_too_long {
+        return None;
     }
-    let frame_number_bits = bits.ue_max(12)? + 4;
-    let order = match bits.ue_max(2)? {
-        0 => OrderCount::LowBits(bits.ue_max(12)? + 4),
-        1 => {
-            let is_always_zero = bits.flag()?;
-            bits.skip_codes(2)?;
-            let cycle = bits.ue_max(255)?;
-            bits.skip_codes(cycle)?;
-            if is_always_zero { OrderCount::Implied } else { OrderCount::Deltas }
-        }
-        _ => OrderCount::Implied,
-    };
-    bits.ue()?;
-    bits.flag()?;
-    bits.skip_codes(2)?;
-    let (has_chroma, has_fields) = (chroma != 0 && !has_separate_planes, !bits.flag()?);
+
     let transfer = bits
-        .skip(u32::from(has_fields) + 1)
+        .skip(u32::from(start.has_fields) + 1)
         .and_then(|()| bits.skip_flagged_codes(4))
         .and_then(|()| bits.transfer_characteristics());
-    let sequence = Sequence {
-        has_separate_planes,
-        has_chroma,
-        frame_number_bits,
-        order,
-        has_fields,
-        transfer,
-    };
-    Some((id, sequence))
-}
-
-/// Each list ends early when its running value reaches 0.
-fn skip_scaling_matrix(bits: &mut Rbsp<'_>, lists: u32) -> Option<()> {
-    for list in 0..lists {
-        let mut left = if !bits.flag()? {
-            0
-        } else if list < 6 {
-            16
-        } else {
-            64
-        };
-        let mut scale = 8;
-        while left > 0 && scale != 0 {
-            let code = bits.ue_max(256)?;
-            scale = (scale + if code % 2 == 1 { code.div_ceil(2) } else { 256 - code / 2 }) % 256;
-            left -= 1;
-        }
-    }
-    Some(())
+    Some((start.id, Sequence { start, transfer }))
 }
 
 /// Section 7.3.2.2, with its id. Slice groups, which no browser decodes, are not read.
