@@ -22,7 +22,7 @@ use live_origin::{
     registry::{self, Publisher},
 };
 use media_model::{Fault, FaultKind};
-use proto::{id::StreamName, recorded_file::RecordedFile};
+use proto::{backoff::Backoff, id::StreamName, recorded_file::RecordedFile};
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::mpsc,
@@ -51,9 +51,8 @@ const FILE_FOR: Duration = Duration::from_hours(1);
 const EVENTS_MAX: usize = 64;
 /// How far a source may be ahead of the recorder's pace before it has to wait.
 const BURST: Duration = Duration::from_secs(1);
-/// The pause after a delivery that failed. It doubles up to the second.
-const RETRY_AFTER: Duration = Duration::from_secs(1);
-const RETRY_AFTER_MAX: Duration = Duration::from_mins(5);
+/// The delay after a delivery that failed.
+const RETRIES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_mins(5));
 
 /// What a folder's files are for.
 #[derive(Serialize, Deserialize)]
@@ -226,7 +225,7 @@ impl Folder {
         closed: CancellationToken,
         notes: Option<Notes>,
     ) -> Result<(), Fault> {
-        let mut pause = RETRY_AFTER;
+        let mut pause = Duration::ZERO;
         loop {
             let is_last = closed.is_cancelled();
             if is_last {
@@ -235,12 +234,12 @@ impl Folder {
             if let Err(fault) = self.deliver_finished(&node, notes.as_ref()).await {
                 let task = &self.label.spec.task.id;
                 tracing::warn!(task, %fault, "a recorded file is not delivered yet");
+                pause = RETRIES.after(pause);
                 sleep(pause).await;
-                pause = RETRY_AFTER_MAX.min(pause * 2);
             } else if is_last {
                 break;
             } else {
-                pause = RETRY_AFTER;
+                pause = Duration::ZERO;
                 tokio::select! {
                     () = closed.cancelled() => {}
                     Some(event) = self.events.recv() => self.note(event),

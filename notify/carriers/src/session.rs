@@ -9,6 +9,7 @@ use std::{
 };
 
 use bytes::{Bytes, BytesMut};
+use proto::backoff::Backoff;
 
 use crate::{
     CarrierConfig, LinkStatus, Outcome, Report, Submission,
@@ -16,9 +17,8 @@ use crate::{
     wire::{Codec, Incoming, PDU_BYTES_MAX, Reader, Replies, Request},
 };
 
-/// The first pause before connecting again. It doubles with each failure.
-const RECONNECT_AFTER: Duration = Duration::from_secs(1);
-const RECONNECT_AFTER_MAX: Duration = Duration::from_secs(30);
+/// The delay before connecting again.
+const RECONNECTS: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(30));
 const REBIND_AFTER_MAX: Duration = Duration::from_secs(600);
 /// How long texts under way may take once the link is to close.
 pub(crate) const DRAIN_WITHIN: Duration = Duration::from_secs(2);
@@ -160,7 +160,7 @@ impl Session {
 
     /// The connection, or the attempt at one, has failed.
     pub(crate) fn handle_lost(&mut self, now: Duration, cause: &str) {
-        self.disconnect(now, cause, RECONNECT_AFTER, RECONNECT_AFTER_MAX);
+        self.disconnect(now, cause, RECONNECTS);
     }
 
     /// Replies to a report, unless its connection is gone: then the carrier repeats it.
@@ -245,7 +245,7 @@ impl Session {
                 (self.status, self.failures) = (LinkStatus::Up, 0);
             }
             Incoming::BindRefused { cause, blames_account: true } if is_binding => {
-                self.disconnect(now, &cause, self.rebind_after, REBIND_AFTER_MAX);
+                self.disconnect(now, &cause, Backoff::new(self.rebind_after, REBIND_AFTER_MAX));
             }
             Incoming::BindRefused { cause, .. } if is_binding => self.handle_lost(now, &cause),
             Incoming::Bound | Incoming::BindRefused { .. } => {
@@ -292,7 +292,7 @@ impl Session {
         self.unanswered.len() < before
     }
 
-    fn disconnect(&mut self, now: Duration, cause: &str, pause: Duration, pause_max: Duration) {
+    fn disconnect(&mut self, now: Duration, cause: &str, backoff: Backoff) {
         self.outputs.push_back(Output::Disconnect);
         self.received.clear();
         self.unacked.clear();
@@ -303,7 +303,7 @@ impl Session {
             return;
         }
         self.fault(cause);
-        let pause = pause.saturating_mul(2u32.saturating_pow(self.failures)).min(pause_max);
+        let pause = backoff.delay(self.failures);
         if self.is_bound() {
             // One lost connection is routine: the queue waits for the next.
             self.status = LinkStatus::Connecting;

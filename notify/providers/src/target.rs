@@ -4,6 +4,7 @@ use std::{fmt, str::FromStr, time::Duration};
 
 use aws_lc_rs::agreement::{ECDH_P256, ParsedPublicKey, UnparsedPublicKey};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use proto::backoff::Backoff;
 use url::Url;
 
 use crate::{Action, http};
@@ -217,8 +218,8 @@ impl Provider {
     #[must_use]
     pub fn backoff(self, failures: u32) -> Duration {
         // Google asks for ten seconds before the first retry.
-        let first: u64 = if self == Self::Fcm { 10 } else { 1 };
-        Duration::from_secs((first << failures.saturating_sub(1).min(9)).min(300))
+        let first = Duration::from_secs(if self == Self::Fcm { 10 } else { 1 });
+        Backoff::new(first, Duration::from_mins(5)).delay(failures.saturating_sub(1))
     }
 }
 

@@ -6,16 +6,14 @@ use std::{
     time::Duration,
 };
 
+use proto::backoff::Backoff;
 use tokio::time::Instant;
 
 /// Most requests under way to one receiver.
 const TURNS_MAX: usize = 64;
 /// Most of them that are retries, so that queues that hang leave space for others.
 const RETRIES_MAX: usize = TURNS_MAX / 2;
-/// First retry delay; each further one doubles.
-const RETRY_FIRST_AFTER: Duration = Duration::from_millis(250);
-/// Longest retry delay.
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(5);
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(5));
 /// A receiver that is down gets one retry in this time, however many queues wait.
 const FAILED_RETRY_EVERY: Duration = Duration::from_millis(10);
 
@@ -108,8 +106,7 @@ impl<Q: Clone + Ord> Schedule<Q> {
                 if failures > 0 {
                     self.no_retry_before = self.no_retry_before.max(now) + FAILED_RETRY_EVERY;
                 }
-                let pause = RETRY_FIRST_AFTER.saturating_mul(2_u32.saturating_pow(failures));
-                let at = now + pause.min(RETRY_AFTER_MAX);
+                let at = now + BACKOFF.delay(failures);
                 self.backing_off.insert((at, queue, failures.saturating_add(1)));
             }
         }
@@ -155,7 +152,7 @@ mod tests {
         while let Some(turn) = schedule.begin(now) {
             schedule.end(turn, TurnEnd::Failed, now);
         }
-        now += RETRY_FIRST_AFTER;
+        now += BACKOFF.delay(0);
         (0..1_000).for_each(|room| schedule.wake(format!("healthy {room}")));
         let (retries, others): (Vec<_>, Vec<_>) =
             std::iter::from_fn(|| schedule.begin(now)).partition(|turn| turn.failures > 0);

@@ -7,7 +7,7 @@
 
 use core::time::Duration;
 
-use proto::time::Instant;
+use proto::{backoff::Backoff, time::Instant};
 
 /// A subscriber must have been short for this long. Shorter disturbs an estimate that is climbing
 /// by itself.
@@ -43,7 +43,7 @@ impl ProbeRequest {
                 Self::Lowered { until: now + LOWERED_FOR, every }
             }
             Self::Lowered { until, every } if until <= now => {
-                let every = (every * 2).min(EVERY_MAX);
+                let every = Backoff::new(FIRST_AFTER, EVERY_MAX).after(every);
                 Self::Waiting { until: now + every, every }
             }
             Self::Waiting { .. } | Self::Lowered { .. } => self,

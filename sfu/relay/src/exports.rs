@@ -11,6 +11,7 @@ use std::{
 };
 
 use proto::{
+    backoff::Backoff,
     id::TrackKey,
     media::{Quality, RtpTime},
     time::Instant,
@@ -33,8 +34,7 @@ const AUDIO_KEPT: usize = 5;
 const LOUDNESS_MARGIN: u16 = 6 * 32;
 
 /// A status is repeated soon after a change, then ever more slowly.
-const STATUS_EVERY_MIN: Duration = Duration::from_millis(100);
-const STATUS_EVERY_MAX: Duration = Duration::from_secs(1);
+const STATUS_EVERY: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
 
 /// A restored encoding counts as load for this long, until viewers have switched to it.
 const RESERVED_FOR: Duration = Duration::from_secs(5);
@@ -144,7 +144,7 @@ impl Export {
     }
 
     fn status(&mut self, now: Instant) -> Status {
-        self.status_every = (self.status_every * 2).clamp(STATUS_EVERY_MIN, STATUS_EVERY_MAX);
+        self.status_every = STATUS_EVERY.after(self.status_every);
         self.status_at = now + self.status_every;
         let available = Some(Availability { encodings: self.available(), ..self.source });
         Status { alias: self.alias, revision: self.revision, available }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use platform_http::Error;
-use proto::{id::NodeId, im::live_chat::Restriction};
+use proto::{backoff::Backoff, id::NodeId, im::live_chat::Restriction};
 use tokio::time::Instant;
 
 use super::{
@@ -30,8 +30,8 @@ const DEFERRED_MAX: usize = 64;
 const JOINING_MAX: usize = 20_000;
 /// Interval for repeating the audience report, in case one was lost.
 const REFRESH_EVERY: Duration = Duration::from_secs(10);
-/// Exponential backoff of repeated takeovers: up to `TAKE_AFTER` times two to the power of this.
-const TAKEOVERS_MAX: u32 = 6;
+/// The delay of repeated takeovers.
+const TAKEOVER_BACKOFF: Backoff = Backoff::new(TAKE_AFTER, Duration::from_secs(32));
 /// The backoff resets after this long without a takeover.
 const TAKEOVER_BACKOFF_RESET: Duration = Duration::from_mins(1);
 /// Least interval between catch-up requests.
@@ -280,7 +280,7 @@ impl Edge {
         if self.takes.at.is_none_or(|at| at + TAKEOVER_BACKOFF_RESET <= now) {
             self.takes.count = 0;
         }
-        let rest = TAKE_AFTER * (1 << self.takes.count.min(TAKEOVERS_MAX));
+        let rest = TAKEOVER_BACKOFF.delay(self.takes.count);
         self.seek.get_or_insert((now + rest, Some(epoch)));
     }
 

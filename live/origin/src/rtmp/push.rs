@@ -16,7 +16,7 @@ use crate::{
     StreamRegistry,
     connect::{Dialer, TcpOrTls},
     registry::Viewer,
-    supervisor::{Backoff, Supervisor},
+    supervisor::{RestartPolicy, Supervisor},
 };
 
 /// The peer must have accepted the stream within this time after connecting.
@@ -161,7 +161,7 @@ struct PushTask {
 impl PushTask {
     async fn run(self) {
         let counter = metrics::counter!("stoa_live_push_failures_total");
-        let mut supervisor = Supervisor::new(Backoff::NETWORK, counter);
+        let mut supervisor = Supervisor::new(RestartPolicy::NETWORK, counter);
         while supervisor.start(self.stop.cancelled()).await
             && let Some(viewer) = self.viewer().await
         {

@@ -7,38 +7,32 @@ mod process;
 use std::time::Duration;
 
 use metrics::Counter;
+use proto::backoff::Backoff;
 use tokio::time::{Instant, sleep_until};
 
 pub use self::process::{PipeEvent, WorkerProcess};
 
-/// An exponential back-off.
+/// How soon work that failed is started again.
 #[derive(Clone, Copy, Debug)]
-pub struct Backoff {
-    /// The pause after the first failure; it doubles with each further one.
-    pub first: Duration,
-    /// The longest pause.
-    pub max: Duration,
+pub struct RestartPolicy {
+    /// The delay after failures in a row.
+    pub backoff: Backoff,
     /// An attempt that worked and lasted this long has recovered: its failure is a first one.
     pub steady_after: Duration,
 }
 
-impl Backoff {
+impl RestartPolicy {
     /// For connections to other servers.
     pub const NETWORK: Self = Self {
-        first: Duration::from_secs(1),
-        max: Duration::from_secs(30),
+        backoff: Backoff::new(Duration::from_secs(1), Duration::from_secs(30)),
         steady_after: Duration::from_secs(30),
     };
-
-    fn pause(&self, failures: u32) -> Duration {
-        self.first.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1))).min(self.max)
-    }
 }
 
 /// Decides when the next attempt at one piece of work may start.
 #[derive(Debug)]
 pub struct Supervisor {
-    backoff: Backoff,
+    policy: RestartPolicy,
     counter: Counter,
     failures: u32,
     started_at: Instant,
@@ -48,9 +42,9 @@ pub struct Supervisor {
 impl Supervisor {
     /// A supervisor that adds each failure to `counter`.
     #[must_use]
-    pub fn new(backoff: Backoff, counter: Counter) -> Self {
+    pub fn new(policy: RestartPolicy, counter: Counter) -> Self {
         let now = Instant::now();
-        Self { backoff, counter, failures: 0, started_at: now, retry_at: now }
+        Self { policy, counter, failures: 0, started_at: now, retry_at: now }
     }
 
     /// Waits out the back-off and starts an attempt. `false`: `stop` came first.
@@ -75,12 +69,12 @@ impl Supervisor {
 
     /// Ends an attempt that failed, after it had worked or before. Returns the failures in a row.
     pub fn failed(&mut self, had_worked: bool) -> u32 {
-        if had_worked && self.started_at.elapsed() >= self.backoff.steady_after {
+        if had_worked && self.started_at.elapsed() >= self.policy.steady_after {
             self.failures = 0;
         }
         self.failures = self.failures.saturating_add(1);
         self.counter.increment(1);
-        self.retry_at = Instant::now() + self.backoff.pause(self.failures);
+        self.retry_at = Instant::now() + self.policy.backoff.delay(self.failures - 1);
         self.failures
     }
 }
@@ -89,22 +83,16 @@ impl Supervisor {
 mod tests {
     use std::future::{pending, ready};
 
-    use super::{Backoff, Counter, Supervisor};
-
-    #[test]
-    fn each_try_waits_twice_as_long_up_to_half_a_minute() {
-        let pause = |failures| Backoff::NETWORK.pause(failures).as_secs();
-        assert_eq!([1, 2, 3, 4, 5, 6, 7, u32::MAX].map(pause), [1, 2, 4, 8, 16, 30, 30, 30]);
-    }
+    use super::{Counter, RestartPolicy, Supervisor};
 
     #[tokio::test(start_paused = true)]
     async fn only_an_attempt_that_worked_for_long_resets_the_back_off() {
-        let mut supervisor = Supervisor::new(Backoff::NETWORK, Counter::noop());
+        let mut supervisor = Supervisor::new(RestartPolicy::NETWORK, Counter::noop());
         for (had_worked, is_long, failures) in
             [(false, false, 1), (true, false, 2), (false, true, 3), (true, true, 1)]
         {
             assert!(supervisor.start(pending::<()>()).await);
-            tokio::time::advance(Backoff::NETWORK.steady_after * u32::from(is_long)).await;
+            tokio::time::advance(RestartPolicy::NETWORK.steady_after * u32::from(is_long)).await;
             assert_eq!(supervisor.failed(had_worked), failures);
             assert!(!supervisor.try_start());
         }

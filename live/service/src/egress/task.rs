@@ -5,9 +5,10 @@ use std::{sync::Arc, time::Duration};
 use live_core::worker_protocol::FromMixer;
 use live_origin::{
     registry::{Publisher, StreamError},
-    supervisor::{Backoff, PipeEvent, Supervisor},
+    supervisor::{PipeEvent, RestartPolicy, Supervisor},
 };
 use proto::{
+    backoff::Backoff,
     egress::{
         Command, Egress, EgressSpec,
         command::{Action, EgressHealth},
@@ -30,9 +31,8 @@ use super::{
 /// Bursts of packets that may wait for a task.
 const BURSTS_MAX: usize = 1_024;
 /// Viewers see a second of nothing at most, besides what a worker needs to start.
-const RESTARTS: Backoff = Backoff {
-    first: Duration::from_millis(50),
-    max: Duration::from_millis(800),
+const RESTARTS: RestartPolicy = RestartPolicy {
+    backoff: Backoff::new(Duration::from_millis(50), Duration::from_millis(800)),
     steady_after: Duration::ZERO,
 };
 /// An egress whose workers died so many times in a row, with nothing come out of any, has failed.

@@ -23,9 +23,10 @@ use live_core::{
 };
 use live_origin::{
     registry::FrameReader,
-    supervisor::{Backoff, Supervisor},
+    supervisor::{RestartPolicy, Supervisor},
 };
 use proto::{
+    backoff::Backoff,
     id::{StreamName, TrackKey},
     ingress::IngressFault,
     media::{Codec, MediaKind},
@@ -47,8 +48,10 @@ const OPUS_WITHIN: Duration = Duration::from_millis(300);
 /// Pause before a worker is asked for, after the publisher's last Opus or after a refusal.
 const RESTART_AFTER: Duration = Duration::from_secs(2);
 /// Restarts of an audio worker that died. A video worker is not restarted.
-const RESTARTS: Backoff =
-    Backoff { first: Duration::from_millis(100), max: RESTART_AFTER, steady_after: RESTART_AFTER };
+const RESTARTS: RestartPolicy = RestartPolicy {
+    backoff: Backoff::new(Duration::from_millis(100), RESTART_AFTER),
+    steady_after: RESTART_AFTER,
+};
 /// Packets handed over at once; a large key frame is several of these.
 const PACKETS_MAX: usize = 256;
 

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, future::pending, time::Duration};
 use live_origin::{
     Dialer, StreamRegistry,
     registry::{Publisher, StreamError},
-    supervisor::{Backoff, Supervisor},
+    supervisor::{RestartPolicy, Supervisor},
 };
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
@@ -108,7 +108,7 @@ impl PullWorker {
     ) {
         let Attempt { name: stream, cancel, log, .. } = attempt;
         let failures = metrics::counter!("stoa_live_pull_failures_total");
-        let mut supervisor = Supervisor::new(Backoff::NETWORK, failures);
+        let mut supervisor = Supervisor::new(RestartPolicy::NETWORK, failures);
         while supervisor.start(cancel.cancelled()).await {
             // When it is dropped, viewers wait a while for the next attempt, on any node.
             let mut publisher = None;

@@ -13,9 +13,9 @@ use live_core::{media::Unit, worker_protocol::FromMixer};
 use live_origin::{
     StreamRegistry,
     record::Recordings,
-    supervisor::{Backoff, PipeEvent, Supervisor, WorkerProcess},
+    supervisor::{PipeEvent, RestartPolicy, Supervisor, WorkerProcess},
 };
-use proto::{id::StreamName, media::MediaKind, recorded_file::RecordingSource};
+use proto::{backoff::Backoff, id::StreamName, media::MediaKind, recorded_file::RecordingSource};
 use tokio::{
     sync::Semaphore,
     task::JoinHandle,
@@ -30,9 +30,8 @@ const KEYFRAME_WITHIN: Duration = Duration::from_secs(10);
 /// A worker that takes longer is ended.
 const RENDER_WITHIN: Duration = Duration::from_secs(10);
 /// Pauses after key frames that could not be decoded.
-const RETRIES: Backoff = Backoff {
-    first: Duration::from_millis(500),
-    max: Duration::from_secs(10),
+const RETRIES: RestartPolicy = RestartPolicy {
+    backoff: Backoff::new(Duration::from_millis(500), Duration::from_secs(10)),
     steady_after: Duration::ZERO,
 };
 

@@ -7,7 +7,7 @@ use live_service::LiveService;
 use media_api::MediaContext;
 use media_library::{AssetRecord, Library};
 use media_model::{Fault, asset::AssetSource};
-use proto::{level::Level, recorded_file::RecordingSource};
+use proto::{backoff::Backoff, level::Level, recorded_file::RecordingSource};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -62,7 +62,7 @@ impl Collector {
                 }
                 Err(fault) => {
                     tracing::info!(%fault, "a recording is not in the library yet; will retry");
-                    backoff = SWEEP_EVERY.min(backoff * 2);
+                    backoff = Backoff::new(CHECK_EVERY, SWEEP_EVERY).after(backoff);
                     backoff
                 }
             };

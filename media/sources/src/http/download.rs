@@ -4,6 +4,7 @@ use std::{ops::Range, time::Duration};
 
 use bytes::Bytes;
 use media_model::{Fault, FaultKind};
+use proto::backoff::Backoff;
 use reqwest::{
     Method, Response, StatusCode, Url,
     header::{self, HeaderName, HeaderValue},
@@ -17,8 +18,8 @@ use crate::target::count_received;
 const RESUMES_MAX: u32 = 3;
 /// A download that came so much further than ever before may be resumed as often again.
 const HEADWAY_BYTES: u64 = 16 << 20;
-/// The pause before the first repetition; it doubles with each further one.
-const RESUME_AFTER: Duration = Duration::from_millis(250);
+/// The delay before a repetition.
+const RESUMES: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(1));
 
 /// What a download yields.
 pub(crate) enum Piece {
@@ -164,7 +165,7 @@ impl Request {
         if fault.kind != FaultKind::Unreachable || self.resumes >= RESUMES_MAX {
             return Err(fault);
         }
-        sleep(RESUME_AFTER * (1 << self.resumes)).await;
+        sleep(RESUMES.delay(self.resumes)).await;
         self.resumes += 1;
         Ok(())
     }

@@ -5,14 +5,12 @@ use std::{
     time::Duration,
 };
 
-use proto::time::LogTime;
+use proto::{backoff::Backoff, time::LogTime};
 use state_machine::tasks::QueuedCallback;
 
 /// The attempts under way for one API key, so that its dead receiver holds up no other key.
 pub(crate) const SENDING_OF_KEY_MAX: usize = 16;
-/// The pause after the first failure; it doubles with each further one.
-const PAUSE_MIN: Duration = Duration::from_secs(1);
-const PAUSE_MAX: Duration = Duration::from_mins(10);
+const RETRIES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_mins(10));
 
 /// The undelivered callbacks.
 #[derive(Debug, Default)]
@@ -69,9 +67,9 @@ impl Outbox {
             *failures = 0;
             LogTime(0)
         } else {
-            let pause = PAUSE_MIN.saturating_mul(2_u32.saturating_pow(*failures));
+            let pause = RETRIES.delay(*failures);
             *failures += 1;
-            now + pause.min(PAUSE_MAX)
+            now + pause
         };
         match line.front() {
             Some(first) => _ = lines.due.insert((at, first.sequence, callback.subject.clone())),

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use notify_providers::{Outcome, Report};
-use proto::time::LogTime;
+use proto::{backoff::Backoff, time::LogTime};
 
 use super::shown::make_room;
 
@@ -11,8 +11,7 @@ use super::shown::make_room;
 const SERVICES_MAX: usize = 1_024;
 /// The failures in a row that open a breaker.
 const OPENS_AT_FAILURES: u32 = 20;
-const PAUSE_FIRST: Duration = Duration::from_secs(1);
-const PAUSE_MAX: Duration = Duration::from_mins(1);
+const OPEN_FOR: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_mins(1));
 
 #[derive(Debug, Default)]
 struct Breaker {
@@ -44,7 +43,7 @@ impl Breakers {
         let breaker = self.0.entry(service.to_owned()).or_default();
         (breaker.failures, breaker.failed_at) = (breaker.failures.saturating_add(1), now);
         if breaker.failures >= OPENS_AT_FAILURES && breaker.open_until <= now {
-            breaker.pause = (breaker.pause * 2).clamp(PAUSE_FIRST, PAUSE_MAX);
+            breaker.pause = OPEN_FOR.after(breaker.pause);
             breaker.open_until = now + breaker.pause;
         }
     }

@@ -9,7 +9,7 @@ use std::{
 
 use mesh::{Channel, FrameReceiver, FrameSender, Mesh, NodeStream, Peers};
 use prost::Message as _;
-use proto::id::NodeId;
+use proto::{backoff::Backoff, id::NodeId};
 use sfu_shard::{
     ShardHandle,
     api::{RelayConfig, RelaySecret},
@@ -30,8 +30,7 @@ use crate::mint;
 const WAITING_MAX: usize = 16_384;
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 /// A starting node joins the mesh before it accepts streams, so the first retries are quick.
-const RETRY_MIN: Duration = Duration::from_millis(20);
-const RETRY_MAX: Duration = Duration::from_secs(1);
+const RETRIES: Backoff = Backoff::new(Duration::from_millis(20), Duration::from_secs(1));
 
 /// What happens on the stream to one node, in order.
 pub(crate) struct StreamEvent {
@@ -123,16 +122,16 @@ impl Streams {
     }
 
     async fn initiate(self, node: NodeId) {
-        let mut pause = RETRY_MIN;
+        let mut pause = Duration::ZERO;
         while !self.events.is_closed() {
             if let Ok(stream) = self.mesh.open_stream(node, Channel::RelayControl).await
                 && self.serve(node, stream).await.is_some()
             {
-                pause = RETRY_MIN;
+                pause = Duration::ZERO;
             }
             self.report(node, StreamEventKind::Closed).await;
+            pause = RETRIES.after(pause);
             sleep(pause).await;
-            pause = RETRY_MAX.min(pause * 2);
         }
     }
 

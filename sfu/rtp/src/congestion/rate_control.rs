@@ -6,7 +6,7 @@
 
 use core::time::Duration;
 
-use proto::{time::Instant, unit::Bitrate};
+use proto::{backoff::Backoff, time::Instant, unit::Bitrate};
 
 use super::Config;
 
@@ -41,8 +41,7 @@ const STEP_PERCENT: u64 = 125;
 /// A queue within this time after a probe raised the estimate is blamed on the probe. Later probes
 /// are distrusted for a while, longer each time.
 const DECEIVED_WITHIN: Duration = Duration::from_secs(5);
-const DISTRUST_MIN: Duration = Duration::from_secs(8);
-const DISTRUST_MAX: Duration = Duration::from_secs(60);
+const DISTRUST_FOR: Backoff = Backoff::new(Duration::from_secs(8), Duration::from_secs(60));
 
 /// Additive increase near the capacity, in packets each second. It is independent of the round
 /// trip: otherwise flows with faster feedback would take the share of slower ones.
@@ -117,7 +116,7 @@ impl ProbeTrust {
             // The probe did harm only if the higher estimate was used.
             Some((_, before)) if sent < before.percent(120) => {}
             Some((at, _)) if now.since(at) < DECEIVED_WITHIN => {
-                self.lost_for = (self.lost_for * 2).clamp(DISTRUST_MIN, DISTRUST_MAX);
+                self.lost_for = DISTRUST_FOR.after(self.lost_for);
                 self.from = now + self.lost_for * share.min(500) / 500;
                 self.too_much = sent;
             }

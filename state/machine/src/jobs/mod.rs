@@ -11,6 +11,7 @@ mod tests;
 use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 
 use proto::{
+    backoff::Backoff,
     error::{ErrorCode, NodeError},
     id::NodeId,
     lease::Lease,
@@ -201,10 +202,10 @@ fn on_report(at: LogTime, mut job: Job, epoch: u64, report: Report) -> Result<Jo
         Report::Released => job.status = Status::Queued { not_before: at },
         Report::Failed(error) => {
             let (error, policy) = (shortened(error), job.policy);
-            let pause = policy.backoff.saturating_mul(2_u32.saturating_pow(job.failures));
+            let pause = Backoff::new(policy.backoff, policy.backoff_max).delay(job.failures);
             job.failures = job.failures.saturating_add(1);
             job.status = if job.failures < policy.failures_max {
-                Status::Queued { not_before: at + pause.min(policy.backoff_max) }
+                Status::Queued { not_before: at + pause }
             } else {
                 Status::Finished { at, result: Err(error.clone()) }
             };

@@ -7,7 +7,7 @@
 use alloc::{string::String, vec::Vec};
 use core::time::Duration;
 
-use proto::store::View;
+use proto::{backoff::Backoff, store::View};
 
 use super::{
     Answer, Attempt, AttemptId, Cause, Claim, Decision, Dispatch, Fallback, Kind, Message,
@@ -23,8 +23,7 @@ const ATTEMPTS_MAX: usize = 12;
 /// How often a message may leave.
 const DEPARTURES_MAX: usize = 2;
 /// The pause before unreachable carriers are tried again; it doubles with each attempt.
-const BACKOFF: Duration = Duration::from_secs(1);
-const BACKOFF_MAX: Duration = Duration::from_mins(5);
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_mins(5));
 /// What counts as a quick delivery.
 const QUICK: Duration = Duration::from_secs(10);
 
@@ -172,7 +171,7 @@ fn on_not_sent(tx: &mut Transaction<'_>, message: &mut Message, number: u32, cau
         (attempt.cost, attempt.parts) = (0, Vec::new());
     }
     count_failure(tx, message, &attempt, cause);
-    let backoff = BACKOFF.saturating_mul(2_u32.saturating_pow(number)).min(BACKOFF_MAX);
+    let backoff = BACKOFF.delay(number);
     match (cause, attempt.fallback) {
         (Cause::Unreachable | Cause::Rejected, Fallback::Untried) => {
             requeue(tx, message, number, Duration::ZERO);

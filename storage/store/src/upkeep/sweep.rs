@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, future::ready, io, pin::pin, sync::Arc, time::Duration};
 
 use futures_util::{StreamExt as _, stream};
-use proto::level::Level;
+use proto::{backoff::Backoff, level::Level};
 use state_machine::objects::{self, ObjectId, Record};
 use tokio::time::{Instant, sleep};
 
@@ -18,8 +18,8 @@ use crate::{
 
 /// Disk and rows are compared this often, whatever happens.
 const SWEEP_EVERY: Duration = Duration::from_hours(24);
-/// The longest back-off after a sweep that left work.
-const BACK_OFF_MAX: Duration = Duration::from_mins(5);
+/// The delay after a sweep that left work.
+const RETRIES: Backoff = Backoff::new(TICK, Duration::from_mins(5));
 /// Repairs that one sweep collects. The next one follows at once if there are more.
 const REPAIRS_MAX: usize = 50_000;
 /// Repairs that run at once.
@@ -68,7 +68,7 @@ pub(super) async fn run(volume: &Arc<Volume>) {
             volume.agenda.wait_for_nodes();
             false
         });
-        back_off = if is_done { TICK } else { (back_off * 2).min(BACK_OFF_MAX) };
+        back_off = if is_done { TICK } else { RETRIES.after(back_off) };
         let mut due = Instant::now() + if is_done { SWEEP_EVERY } else { back_off };
 
         while Instant::now() < due {
