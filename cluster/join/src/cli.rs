@@ -7,7 +7,7 @@ use axum::http::Method;
 use cluster_admin::{Client, say};
 
 use crate::{
-    credential::{Token, hex, unhex},
+    credential::{Token, unhex},
     routes::{Created, Limits, List, PATH},
 };
 
@@ -81,7 +81,9 @@ async fn list(node: &Client) -> anyhow::Result<()> {
 
 async fn revoke(node: &Client, given: &str) -> anyhow::Result<()> {
     let id = given.parse().ok().map(|token: Token| token.id).or_else(|| unhex(given.trim()));
-    let id = hex(&id.context("an id has eight hexadecimal digits: see `stoa cluster token list`")?);
+    let id = hex::encode(
+        id.context("an id has eight hexadecimal digits: see `stoa cluster token list`")?,
+    );
     node.ask(Method::DELETE, &format!("{PATH}/{id}"), None, ANSWER_WITHIN).await?;
     say(&format!("token {id} is revoked"))
 }

@@ -22,7 +22,12 @@ impl Token {
     /// Its text, including the secret.
     #[must_use]
     pub fn reveal(&self) -> String {
-        format!("{TOKEN_PREFIX}.{}.{}.{}", hex(&self.authority), hex(&self.id), hex(&self.secret))
+        format!(
+            "{TOKEN_PREFIX}.{}.{}.{}",
+            hex::encode(self.authority),
+            hex::encode(self.id),
+            hex::encode(self.secret)
+        )
     }
 }
 
@@ -99,13 +104,8 @@ pub(crate) fn random<const N: usize>() -> anyhow::Result<[u8; N]> {
     Ok(bytes)
 }
 
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 pub(crate) fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
-    let byte = |at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok();
-    (0..text.len()).step_by(2).map(byte).collect::<Option<Vec<u8>>>()?.try_into().ok()
+    hex::decode(text).ok()?.try_into().ok()
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use state_machine::joins::{self, Command, Joins, TokenDigest};
 
 use crate::{
-    credential::{Token, hex, random, sha256, unhex},
+    credential::{Token, random, sha256, unhex},
     service::JoinService,
 };
 
@@ -99,7 +99,7 @@ async fn create(
         uses_left: (uses > 0).then_some(uses),
     };
     log.submit::<Joins>(&Command::Create(row)).await?;
-    let id = hex(&token.id);
+    let id = hex::encode(token.id);
     tracing::info!(id, uses, ttl_seconds, by = caller.name(), "join token created");
     Ok(Json(Created { id, token: token.reveal(), address: service.address() }))
 }
@@ -114,7 +114,7 @@ async fn list(caller: Caller, service: Extension<JoinService>) -> Result<Json<Li
     let rows = service.log.read(joins::tokens).await?;
     let now = service.log.log_time();
     let tokens = rows.iter().filter(|token| token.is_usable(now)).map(|token| Listed {
-        id: hex(&token.digest.id),
+        id: hex::encode(token.digest.id),
         uses_left: token.uses_left,
         expires_in_seconds: token.expires_at.map(|at| at.since(now).as_secs()),
     });

@@ -16,7 +16,7 @@ use tokio::fs;
 use crate::{
     failures::{Outcome, Step},
     intake::Prepared,
-    service::{Service, hex},
+    service::Service,
     upload::shortened,
 };
 
@@ -50,7 +50,7 @@ impl Service {
     /// The name in the link by which the back end fetches an upload that it reviews. Users can
     /// have links to any upload signed, but cannot guess this.
     pub(crate) fn review_name(&self, id: FileId) -> String {
-        hex(&self.context.secrets.get().current.mac("file review", &[&id.0]))
+        hex::encode(self.context.secrets.get().current.mac("file review", &[&id.0]))
     }
 
     async fn store(&self, path: &Path, upload: &File) -> Result<File, Error> {
@@ -128,7 +128,7 @@ impl Service {
             name: upload.name.clone(),
             mime: original.mime.clone(),
             bytes: original.bytes,
-            sha256: hex(&original.sha256),
+            sha256: hex::encode(original.sha256),
             url: chat.links.sign(Address::original(id), &self.review_name(id)),
         };
         self.in_review.lock().insert(id, original.clone());

@@ -1,6 +1,6 @@
 //! What the routes and the tasks of a node share.
 
-use std::{collections::BTreeMap, fmt::Write as _, path::PathBuf, sync::Arc};
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use im_server::ServiceContext;
 use mesh::Channel;
@@ -100,12 +100,4 @@ impl Service {
         let file = self.context.submit::<files::Files>(command).await?;
         file.ok_or_else(|| ErrorCode::FileNotFound.into())
     }
-}
-
-/// Bytes in hexadecimal.
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }

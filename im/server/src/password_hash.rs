@@ -118,8 +118,7 @@ impl PasswordHash {
             Scheme::Bcrypt(hash) => matches!(bcrypt::verify(password, hash), Ok(true)),
             Scheme::BcryptSha256(hash) => {
                 let sum = digest::digest(&digest::SHA256, password);
-                let hex = Vec::from_iter(sum.as_ref().iter().map(|byte| format!("{byte:02x}")));
-                matches!(bcrypt::verify(hex.concat(), hash), Ok(true))
+                matches!(bcrypt::verify(hex::encode(sum), hash), Ok(true))
             }
             Scheme::Pbkdf2(Pbkdf2Hash { algorithm, iterations, salt, output }) => {
                 pbkdf2::verify(*algorithm, *iterations, salt, password, output).is_ok()
@@ -185,7 +184,7 @@ fn read_django_pbkdf2(text: &str) -> Result<Scheme, PasswordHashError> {
 fn read_werkzeug_pbkdf2(text: &str) -> Result<Scheme, PasswordHashError> {
     let text = text.trim_start_matches("pbkdf2:");
     let [digest, iterations, salt, output] = pbkdf2_fields(text, &[':', '$'])?;
-    let output = from_hex(output).filter(|output| is_one_block(digest, output));
+    let output = hex::decode(output).ok().filter(|output| is_one_block(digest, output));
     read_pbkdf2(digest, iterations, Some(salt.into()), output)
 }
 
@@ -242,9 +241,4 @@ fn check_cost(parameter: &'static str, value: u64, limit: u32) -> Result<(), Pas
 /// With or without padding. passlib writes a dot for the plus.
 fn from_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD_NO_PAD.decode(text.trim_end_matches('=').replace('.', "+")).ok()
-}
-
-fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let byte = |at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok();
-    (0..text.len()).step_by(2).map(byte).collect()
 }

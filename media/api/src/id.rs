@@ -7,7 +7,7 @@ const BYTES: usize = 12;
 /// A new one.
 #[must_use]
 pub fn random(prefix: &str) -> String {
-    format!("{prefix}_{}", hex(&rand::random::<[u8; BYTES]>()))
+    format!("{prefix}_{}", hex::encode(rand::random::<[u8; BYTES]>()))
 }
 
 /// The same one for the same `parts`, so that a repeated command makes nothing twice.
@@ -18,11 +18,5 @@ pub fn derived(prefix: &str, parts: &[&[u8]]) -> String {
         hash.update(&(part.len() as u64).to_be_bytes());
         hash.update(part);
     }
-    format!("{prefix}_{}", hex(hash.finish().as_ref().get(..BYTES).unwrap_or_default()))
-}
-
-/// Bytes in lower-case hexadecimal.
-#[must_use]
-pub fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    format!("{prefix}_{}", hex::encode(hash.finish().as_ref().get(..BYTES).unwrap_or_default()))
 }

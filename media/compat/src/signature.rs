@@ -2,7 +2,6 @@
 
 use aws_lc_rs::{constant_time, digest, hmac};
 use axum::http::HeaderMap;
-use media_api::id::hex;
 use media_model::unit::Timestamp;
 
 use crate::Failure;
@@ -112,7 +111,7 @@ impl<'a> Authorization<'a> {
             hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), text.as_bytes()).as_ref().to_vec()
         };
         let first = format!("TC3{secret}").into_bytes();
-        hex(&[date, service, "tc3_request", &text].into_iter().fold(first, mac))
+        hex::encode([date, service, "tc3_request", &text].into_iter().fold(first, mac))
     }
 }
 
@@ -128,5 +127,5 @@ fn without_port(host: &str) -> &str {
 }
 
 fn sha256(bytes: &[u8]) -> String {
-    hex(digest::digest(&digest::SHA256, bytes).as_ref())
+    hex::encode(digest::digest(&digest::SHA256, bytes))
 }

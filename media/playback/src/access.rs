@@ -6,7 +6,7 @@ use axum::http::uri::Authority;
 use live_core::url_signing::{
     self, AccessDenied, AccessRequest, AccessRules, Action, StreamAccess,
 };
-use media_api::{Error, id};
+use media_api::Error;
 use media_model::unit::Timestamp;
 use platform_auth::secret::{Secret, Secrets};
 use proto::error::{ErrorCode, NodeError};
@@ -42,7 +42,7 @@ pub(crate) struct Pass {
 
 impl Gate {
     pub(crate) fn new(config: &Config, secrets: &Secrets, is_dev: bool) -> Self {
-        let derive = |secret: &Secret| id::hex(&secret.mac("library play", &[]));
+        let derive = |secret: &Secret| hex::encode(secret.mac("library play", &[]));
         let derived =
             || [&secrets.current].into_iter().chain(&secrets.earlier).map(derive).collect();
         let play = AccessRules {

@@ -2,7 +2,7 @@
 
 use std::{fmt, str::FromStr};
 
-use media_api::{Error, id};
+use media_api::Error;
 use media_library::{AssetRecord, StoredFile};
 use media_model::{
     FaultKind,
@@ -34,7 +34,7 @@ pub(crate) struct StreamName {
 
 impl StreamName {
     pub(crate) fn new(track: usize, segment_s: u32, protection: Option<&Protection>) -> Self {
-        let short = |protection: &Protection| id::hex(protection.fingerprint().split_at(8).0);
+        let short = |protection: &Protection| hex::encode(protection.fingerprint().split_at(8).0);
         Self { track, segment_s, protection: protection.map_or_else(|| "clear".into(), short) }
     }
 }

@@ -54,7 +54,7 @@ fn keys(config: &Config, access: &AccessConfig, what: &str) -> Vec<String> {
     }
     let derive = |keys| {
         let sum = digest::digest(&digest::SHA256, format!("live {what}\n{keys}").as_bytes());
-        sum.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(sum)
     };
     config.key_history.secrets().map(derive).collect()
 }

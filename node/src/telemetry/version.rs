@@ -40,7 +40,7 @@ pub(crate) fn build() -> BuildInfo {
 fn build_id(program: &[u8]) -> Option<String> {
     let at = program.windows(NOTE.len()).position(|bytes| bytes == NOTE)?;
     let id = program.get(at..)?.get(NOTE.len()..)?.get(..SHOWN)?;
-    Some(id.iter().map(|byte| format!("{byte:02x}")).collect())
+    Some(hex::encode(id))
 }
 
 #[cfg(test)]

@@ -87,8 +87,7 @@ impl BlobStore {
 
         let nodes = placement.as_ref().map_or_else(Vec::new, |placement| placement.nodes.clone());
         volume.submit::<Blobs>(&Command::Store { id: id.clone(), nodes }).await?;
-        let sha256 = sha256.iter().map(|byte| format!("{byte:02x}")).collect();
-        Ok(Blob { id, bytes, sha256 })
+        Ok(Blob { id, bytes, sha256: hex::encode(sha256) })
     }
 
     /// Deletes a blob without waiting for the day to pass, unless a row retains it. If the command

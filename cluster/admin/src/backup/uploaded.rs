@@ -204,14 +204,14 @@ async fn copy(
     }
 
     move_into_place(&partial, &path).await?;
-    write_synced(&checksum, hex(&sha256).as_bytes()).await?;
+    write_synced(&checksum, hex::encode(sha256).as_bytes()).await?;
     copied.add(recording.bytes);
     Ok(Ok(()))
 }
 
 async fn fault_of(path: &Path, recording: &UploadedRecording) -> Option<String> {
     let expected = fs::read_to_string(path.with_extension(CHECKSUM_EXTENSION)).await.ok();
-    let actual = disk::sha256(path).await.ok().map(|sha256| hex(&sha256));
+    let actual = disk::sha256(path).await.ok().map(|sha256| hex::encode(sha256));
     let is_sound = actual.is_some() && actual == expected;
     (!is_sound)
         .then(|| format!("{} ({}): it is missing or damaged", path.display(), recording.name))
@@ -222,7 +222,7 @@ async fn path_of(folder: &Folder, recording: &UploadedRecording) -> io::Result<P
     let UploadedRecording { name, bytes, tag } = recording;
     let version = format!("{name}\n{bytes}\n{tag}");
     let key = disk::digest(stream::iter([Ok(version.into())])).await?;
-    Ok(folder.uploaded().join(hex(&key)))
+    Ok(folder.uploaded().join(hex::encode(key)))
 }
 
 async fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
@@ -231,8 +231,4 @@ async fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
     file.flush().await?;
     file.sync_all().await?;
     disk::sync_parent(path).await
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

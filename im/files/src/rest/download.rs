@@ -19,7 +19,7 @@ use storage_io::RangeRequest;
 use storage_store::FilesRequest;
 
 use super::Api;
-use crate::{fetch::Source, service::hex};
+use crate::fetch::Source;
 
 /// All but what RFC 8187 section 3.2.1 certainly allows in `filename*`.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
@@ -60,7 +60,7 @@ async fn download(
         return Err(ErrorCode::FileLost.into());
     }
 
-    let etag = format!("\"{}\"", hex(&source.part.sha256));
+    let etag = format!("\"{}\"", hex::encode(source.part.sha256));
     let mut response = match RangeRequest::conditional(&headers, source.part.bytes, &etag) {
         Ok(asked) if method == Method::HEAD => asked.answer(&source.part.mime, Body::empty()),
         Ok(asked) => asked.answer(&source.part.mime, body(&api, &source, asked).await?),

@@ -9,7 +9,7 @@ use state_machine::files::{Address, File, Part, Stored, Thumbnail, Usage, Varian
 use storage_formats::{Kind, MediaType};
 
 use super::Api;
-use crate::{Limits, service::hex};
+use crate::Limits;
 
 /// What anybody who knows a file's id may see.
 pub(super) fn public(api: &Api, file: &File) -> pb::FileInfo {
@@ -28,7 +28,7 @@ pub(super) fn public(api: &Api, file: &File) -> pb::FileInfo {
         complete: true,
         bytes: original.bytes,
         mime: original.mime.clone(),
-        sha256: hex(&original.sha256),
+        sha256: hex::encode(original.sha256),
         url: links.sign(Address::original(file.id), &file.name),
         content: Some(content),
         ..info
@@ -63,7 +63,7 @@ fn content(row: &File, stored: &Stored, original: &Part, limits: &Limits) -> Con
         name: row.name.clone(),
         mime: original.mime.clone(),
         bytes: original.bytes,
-        digest: hex(&original.sha256),
+        digest: hex::encode(original.sha256),
     };
     let (preview, duration_ms) = (preview(row, stored), stored.media.duration_ms);
     let is_small = original.bytes <= limits.media_bytes_max;

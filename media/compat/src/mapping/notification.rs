@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use md5::{Digest as _, Md5};
-use media_api::id::hex;
 use media_live::{LiveCaptioned, LiveFinding, LiveRecorded, LiveTask};
 use media_model::{task::Task, unit::Timestamp};
 use media_tasks::CallbackEvent;
@@ -57,7 +56,7 @@ pub(crate) fn write(
     set(
         &mut body,
         "Sign",
-        key.map_or_else(String::new, |key| hex(&Md5::digest(format!("{expiry}{key}")))),
+        key.map_or_else(String::new, |key| hex::encode(Md5::digest(format!("{expiry}{key}")))),
     );
     Some(body)
 }

@@ -1,6 +1,5 @@
 //! The bodies of Tencent Cloud's web page recording: `Action` and `Data`.
 
-use media_api::id::hex;
 use media_model::{json, task::StepFile, unit::Timestamp};
 use media_pages::{NewPageRecording, PageAction, PageRecording};
 use serde_json::{Value, json};
@@ -64,7 +63,7 @@ const VOD: Table = &[
 const VIDEO: Table = &[
     value("Muxer", "format", Names(&[("mp4", "mp4"), ("hls", "hls")])),
     request_only("EncryptKey", |_, given, own| {
-        let digits = |key: String| if key.len() == KEY_BYTES { hex(key.as_bytes()) } else { key };
+        let digits = |key: String| if key.len() == KEY_BYTES { hex::encode(key) } else { key };
         set(own, "key", field(given, "EncryptKey")?.map(digits));
         Ok(())
     }),

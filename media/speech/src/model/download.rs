@@ -145,8 +145,7 @@ impl Body {
             piece.extend_from_slice(&chunk);
         }
         if piece.is_empty() {
-            let sum = self.hash.clone().finish();
-            let sum: String = sum.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
+            let sum = hex::encode(self.hash.clone().finish());
             return if sum == self.pinned.sha256 { Ok(None) } else { Err(wrong()) };
         }
         self.bytes = self.bytes.saturating_add(piece.len().try_into().unwrap_or(u32::MAX));

@@ -4,7 +4,6 @@ use std::{fs::File, io::Read as _, path::PathBuf};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use md5::{Digest as _, Md5};
-use media_api::id;
 use media_model::{Fault, FaultKind, location::ObjectPath, task::StepFile};
 use media_steps::{MadeFile, StepOutcome};
 
@@ -97,7 +96,7 @@ fn md5_of(path: PathBuf) -> std::io::Result<String> {
     let (mut file, mut hash, mut buffer) = (File::open(path)?, Md5::new(), vec![0; READ_BYTES]);
     loop {
         match file.read(&mut buffer)? {
-            0 => return Ok(id::hex(&hash.finalize())),
+            0 => return Ok(hex::encode(hash.finalize())),
             bytes => hash.update(buffer.split_at(bytes).0),
         }
     }

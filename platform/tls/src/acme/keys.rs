@@ -61,7 +61,7 @@ impl KeyFiles {
     }
 
     fn path(&self, id: KeyId) -> PathBuf {
-        self.folder.join(hex(&id.0)).with_extension("key")
+        self.folder.join(hex::encode(id.0)).with_extension("key")
     }
 }
 
@@ -78,10 +78,6 @@ pub(super) fn sha256(bytes: &[u8]) -> [u8; 32] {
     let mut hash = [0; 32];
     hash.copy_from_slice(digest(&SHA256, bytes).as_ref());
     hash
-}
-
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[cfg(test)]

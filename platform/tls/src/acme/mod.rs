@@ -166,5 +166,5 @@ impl Acme {
 /// The first domain, and a hash of the whole subject.
 fn job_name(subject: &Subject) -> String {
     let first = subject.domains.first().map_or("", String::as_str);
-    format!("{first}-{:.12}", keys::hex(&keys::sha256(&subject.key())))
+    format!("{first}-{:.12}", hex::encode(keys::sha256(&subject.key())))
 }
