@@ -4,19 +4,18 @@
 //! reading. It answers with a line of JSON, a [`Report`], followed by the thumbnails' bytes.
 
 use std::{
-    env,
     fs::File,
     io::{self, Cursor},
     path::Path,
-    process::{ExitStatus, Stdio},
+    process::ExitStatus,
     time::Duration,
 };
 
+use live_origin::supervisor::mixer_command;
 use serde::Deserialize;
 use storage_formats::{MediaType, Size};
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _},
-    process::{Child, Command},
     time::timeout,
 };
 
@@ -31,8 +30,6 @@ const ANSWER_BYTES_MAX: u64 = 8 << 20;
 const COMPLAINT_BYTES_MAX: u64 = 512;
 /// The length of a blurhash of four by three components.
 const BLURHASH_BYTES: usize = 28;
-/// What the worker needs of the node's environment.
-const INHERITED: [&str; 2] = ["MIXER_SANDBOX", "LD_LIBRARY_PATH"];
 
 #[derive(Deserialize)]
 struct Report {
@@ -88,7 +85,9 @@ impl Failure {
 
 /// Has a new worker look at `input`.
 pub(crate) async fn run(program: &Path, input: File) -> Result<Answer, Failure> {
-    let mut child = start(program, input)?;
+    let sides = Variant::ALL.map(|variant| variant.side().to_string());
+    let mut child = mixer_command(program).arg("thumb").args(sides).stdin(input).spawn()?;
+
     let output = read(child.stdout.take(), ANSWER_BYTES_MAX);
     let complaint = read(child.stderr.take(), COMPLAINT_BYTES_MAX);
     let ended = timeout(LIFETIME_MAX, async { tokio::try_join!(output, complaint, child.wait()) });
@@ -98,22 +97,6 @@ pub(crate) async fn run(program: &Path, input: File) -> Result<Answer, Failure> 
         return Err(Failure::Ended { status, complaint });
     }
     parse(&output).ok_or(Failure::Invalid)
-}
-
-fn start(program: &Path, input: File) -> io::Result<Child> {
-    // The worker must not inherit the capability to bind low ports. Kernels without the set refuse.
-    #[cfg(target_os = "linux")]
-    let _ = rustix::thread::clear_ambient_capability_set();
-    Command::new(program)
-        .arg("thumb")
-        .args(Variant::ALL.map(|variant| variant.side().to_string()))
-        .env_clear()
-        .envs(INHERITED.iter().filter_map(|name| Some((name, env::var_os(name)?))))
-        .stdin(input)
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .kill_on_drop(true)
-        .spawn()
 }
 
 /// Reads up to `bytes_max` and closes the pipe.

@@ -10,7 +10,7 @@ use metrics::Counter;
 use proto::backoff::Backoff;
 use tokio::time::{Instant, sleep_until};
 
-pub use self::process::{PipeEvent, WorkerProcess};
+pub use self::process::{PipeEvent, WorkerProcess, mixer_command};
 
 /// How soon work that failed is started again.
 #[derive(Clone, Copy, Debug)]

@@ -15,6 +15,8 @@ use tokio::{
 const WRITTEN_BYTES_MAX: usize = 1 << 20;
 /// Longest line of a worker that is logged, in bytes.
 const LOG_LINE_BYTES_MAX: usize = 512;
+/// What a worker needs of the node's environment. `PATH` finds one that is named without a folder.
+const INHERITED: [&str; 3] = ["MIXER_SANDBOX", "LD_LIBRARY_PATH", "PATH"];
 
 /// I/O progress on the pipes of a worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,24 +41,12 @@ pub struct WorkerProcess {
 }
 
 impl WorkerProcess {
-    /// Starts a worker. Its standard error is logged. It inherits neither the capability to bind
-    /// low ports nor the variables that may hold secrets.
+    /// Starts a worker. Its standard error is logged.
     ///
     /// # Errors
     /// The program cannot be started.
     pub fn start(program: &Path, args: &[&str], egress: Option<&EgressId>) -> io::Result<Self> {
-        // The set is this thread's, and only matters to `exec`. Kernels without one refuse.
-        #[cfg(target_os = "linux")]
-        let _ = rustix::thread::clear_ambient_capability_set();
-        let mut child = Command::new(program)
-            .env_clear()
-            .envs(env::vars_os().filter(|(name, _)| !may_be_secret(&name.to_string_lossy())))
-            .args(args)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn()?;
+        let mut child = mixer_command(program).args(args).stdin(Stdio::piped()).spawn()?;
         let closed = || io::Error::other("the worker has no pipes");
         let stdout = child.stdout.take().ok_or_else(closed)?;
         if let Some(stderr) = child.stderr.take() {
@@ -142,8 +132,22 @@ impl WorkerProcess {
     }
 }
 
-fn may_be_secret(variable: &str) -> bool {
-    ["STOA_", "AWS_"].iter().any(|prefix| variable.to_ascii_uppercase().starts_with(prefix))
+/// The command for every start of `stoa-mixer`, with its output and errors on pipes. The process is
+/// killed when it is dropped.
+///
+/// It decodes untrusted media, so it inherits only the variables that it needs, and not the
+/// capability to bind low ports. For that, spawn it on the calling thread.
+#[must_use]
+pub fn mixer_command(program: &Path) -> Command {
+    // The set is this thread's, and only matters to `exec`. Kernels without one refuse.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::thread::clear_ambient_capability_set();
+
+    let inherited = INHERITED.iter().filter_map(|name| Some((name, env::var_os(name)?)));
+    let mut command = Command::new(program);
+    command.env_clear().envs(inherited);
+    command.stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
+    command
 }
 
 /// Logs a worker's standard error. Its errors stay errors; the rest matters only for an egress.
