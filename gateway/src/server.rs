@@ -12,6 +12,7 @@ use axum::{
     middleware::{self, Next},
     response::{IntoResponse, Response},
 };
+use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use im_server::Chat;
 use mesh::Mesh;
@@ -288,21 +289,32 @@ async fn enforce_timeout(
     }
 }
 
-/// Gives each request an id that is in the log and in error bodies.
+/// Gives each request that fails an id, which is in the log and in the error's body.
 async fn assign_request_id(request: Request, next: Next) -> Response {
-    let id = format!("rq_{:016x}", rand::random::<u64>());
-    let (method, path) = (request.method().clone(), request.uri().path().to_owned());
-    let response = next.run(request).await;
+    let method = request.method().clone();
+    let uri = request.uri().clone();
+    with_request_id(next.run(request).await, &method, uri.path())
+}
+
+/// Logs an error under a new id, and writes that into its body. Other responses stay as they are.
+pub(crate) fn with_request_id<B: From<Bytes>>(
+    response: Response<B>,
+    method: &Method,
+    path: &str,
+) -> Response<B> {
     let Some(Problem(error)) = response.extensions().get::<Problem>().cloned() else {
         return response;
     };
+
+    let id = format!("rq_{:016x}", rand::random::<u64>());
     if matches!(*error, Error::Internal) {
         tracing::error!(request_id = id, %method, path, %error, "request failed");
     } else {
         tracing::debug!(request_id = id, %method, path, %error, "request refused");
     }
+
     // Only the body is replaced: the router may have added headers, such as `Allow`.
     let (mut head, _) = response.into_parts();
     head.headers.remove(header::CONTENT_LENGTH);
-    Response::from_parts(head, error.problem(&id).into_body())
+    Response::from_parts(head, error.problem(&id).into())
 }

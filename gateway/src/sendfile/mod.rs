@@ -12,7 +12,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use axum::http::{HeaderName, HeaderValue, Request, Response, header};
+use axum::http::{HeaderName, HeaderValue, Method, Request, Response, header};
 use bytes::{Bytes, BytesMut};
 use platform_http::{
     Clock,
@@ -24,6 +24,7 @@ use tokio::{io::Interest, net::TcpStream, time::timeout};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::prefixed_stream::PrefixedStream;
+use crate::server::with_request_id;
 
 /// Bytes of a request that are read at once. Longer ones go to the router.
 const REQUEST_BYTES_MAX: usize = 4 * 1024;
@@ -63,15 +64,17 @@ pub(crate) async fn serve(
         let Some(request) = read(files, &asked, peer) else {
             return Ok(Some(PrefixedStream::new(socket, asked.freeze())));
         };
+        let uri = request.uri().clone();
         let mut found = files.find(request);
         let found = tokio::select! {
             biased;
             found = &mut found => found,
             () = hung_up(&socket) => return Ok(None),
         };
-        let Some(answer) = found else {
+        let Some(mut answer) = found else {
             return Ok(Some(PrefixedStream::new(socket, asked.freeze())));
         };
+        answer.response = with_request_id(answer.response, &Method::GET, uri.path());
         send(&socket, &head(&answer.response, clock), &answer).await?;
     }
 }

@@ -1,4 +1,4 @@
-//! HTTP errors: problem details (RFC 9457) with Stoa's stable error codes.
+//! Errors of requests for streams and recordings. No cache may keep them.
 
 use axum::{
     body::Body,
@@ -6,77 +6,79 @@ use axum::{
     response::IntoResponse,
 };
 use bytes::Bytes;
-use proto::error::ErrorCode;
-use serde_json::json;
+use proto::error::{ErrorCode, NodeError};
+use serde::Deserialize;
 
 use crate::registry::StreamError;
 
 /// Why a request for a stream was not served.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{detail}")]
-pub struct Error {
-    status: StatusCode,
-    code: ErrorCode,
-    detail: String,
-}
+#[error(transparent)]
+pub struct Error(platform_http::Error);
 
 impl Error {
     /// A refusal with a stable code and a human-readable message.
     pub fn new(status: StatusCode, code: ErrorCode, detail: impl Into<String>) -> Self {
-        Self { status, code, detail: detail.into() }
+        Self(platform_http::Error::WithStatus(status, NodeError::new(code, detail.into())))
     }
 
     /// There is nothing under this path.
     #[must_use]
     pub fn not_found() -> Self {
-        Self::new(StatusCode::NOT_FOUND, ErrorCode::NotFound, ErrorCode::NotFound.text())
+        Self(ErrorCode::NotFound.into())
     }
 
-    /// The stable code.
-    #[must_use]
-    pub const fn code(&self) -> ErrorCode {
-        self.code
+    /// The error that another node answered with.
+    pub(crate) fn relayed(status: StatusCode, problem: &[u8]) -> Self {
+        #[derive(Default, Deserialize)]
+        struct Members {
+            code: u16,
+            detail: String,
+        }
+
+        let Members { code, detail } = serde_json::from_slice(problem).unwrap_or_default();
+        let code = ErrorCode::ALL.iter().copied().find(|known| known.number() == code);
+        Self::new(status, code.unwrap_or(ErrorCode::Internal), detail)
+    }
+
+    /// The HTTP response.
+    pub(crate) fn response(self) -> Response<Bytes> {
+        let mut response = self.0.response();
+        response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+        response
     }
 }
 
 impl From<StreamError> for Error {
     fn from(refused: StreamError) -> Self {
-        let (status, code) = match refused {
-            StreamError::Denied(_) => (StatusCode::FORBIDDEN, ErrorCode::StreamDenied),
-            StreamError::Busy => (StatusCode::CONFLICT, ErrorCode::StreamBusy),
-            StreamError::NotFound => (StatusCode::NOT_FOUND, ErrorCode::StreamNotFound),
-            StreamError::Ended => (StatusCode::GONE, ErrorCode::StreamEnded),
-            StreamError::Full => (StatusCode::SERVICE_UNAVAILABLE, ErrorCode::NodeOverloaded),
+        let code = match refused {
+            StreamError::Denied(_) => ErrorCode::StreamDenied,
+            StreamError::Busy => ErrorCode::StreamBusy,
+            StreamError::NotFound => ErrorCode::StreamNotFound,
+            StreamError::Ended => ErrorCode::StreamEnded,
+            StreamError::Full => ErrorCode::NodeOverloaded,
         };
-        Self::new(status, code, refused.to_string())
-    }
-}
-
-impl Error {
-    /// The HTTP response.
-    pub(crate) fn response(self) -> Response<Bytes> {
-        let Self { status, code, detail } = self;
-        let body = json!({
-            "type": format!("urn:stoa:error:{}", code.name()),
-            "title": code.text(),
-            "status": status.as_u16(),
-            "detail": detail,
-            "action": code.action(),
-            "code": code.number(),
-            "name": code.name(),
-            "retry": null,
-        });
-        let mut response = Response::new(Bytes::from(body.to_string()));
-        *response.status_mut() = status;
-        let head = response.headers_mut();
-        head.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
-        head.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-        response
+        Self(NodeError::new(code, refused).into())
     }
 }
 
 impl IntoResponse for Error {
     fn into_response(self) -> axum::response::Response {
         self.response().map(Body::from)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Error, ErrorCode, StatusCode};
+
+    #[test]
+    fn a_relayed_error_keeps_its_status_code_and_detail() {
+        let error = Error::new(StatusCode::CONFLICT, ErrorCode::UnsupportedRequest, "not so");
+        let response = error.clone().response();
+
+        assert_eq!(response.status(), StatusCode::CONFLICT);
+        assert_eq!(response.headers()["cache-control"], "no-store");
+        assert_eq!(Error::relayed(response.status(), response.body()), error);
     }
 }

@@ -3,9 +3,11 @@
 use std::{fmt, sync::Arc, time::Duration};
 
 use axum::{
+    body::Body,
     http::{HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
+use bytes::Bytes;
 use platform_auth::AuthError;
 use platform_log::SubmitError;
 use proto::{
@@ -144,6 +146,9 @@ pub enum Error {
     /// it.
     #[error("{0}")]
     OfferUnusable(String),
+    /// A refusal whose endpoint answers with a status of its own choice.
+    #[error("{1}")]
+    WithStatus(StatusCode, NodeError),
 }
 
 impl Error {
@@ -170,7 +175,7 @@ impl Error {
             Self::RateLimited { .. } => ErrorCode::RateLimited,
             Self::NotFound => ErrorCode::NotFound,
             Self::Unsupported(_) => ErrorCode::UnsupportedRequest,
-            Self::Refused(refusal) => refusal.code,
+            Self::Refused(refusal) | Self::WithStatus(_, refusal) => refusal.code,
             Self::Rejected(reject) => reject.code(),
             Self::OutcomeUnknown => ErrorCode::OutcomeUnknown,
             Self::PasswordWrong => ErrorCode::PasswordWrong,
@@ -194,7 +199,7 @@ impl Error {
     pub const fn retry(&self) -> Retry {
         match self {
             Self::RateLimited { after } | Self::LiveThrottled { after } => Retry::After(*after),
-            Self::Refused(refusal) => refusal.retry,
+            Self::Refused(refusal) | Self::WithStatus(_, refusal) => refusal.retry,
             Self::Overloaded
             | Self::Draining
             | Self::OutcomeUnknown
@@ -234,6 +239,7 @@ impl Error {
             Self::MediaType(_) => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             Self::PreconditionMissing => StatusCode::PRECONDITION_REQUIRED,
             Self::OfferUnusable(_) => StatusCode::UNPROCESSABLE_ENTITY,
+            Self::WithStatus(status, _) => *status,
             _ => status_of(self.code()),
         }
     }
@@ -260,7 +266,7 @@ impl Error {
 
     /// The body of RFC 9457 with our members. `request_id` finds the request in the log.
     #[must_use]
-    pub fn problem(&self, request_id: &str) -> Response {
+    pub fn problem(&self, request_id: &str) -> Bytes {
         let code = self.code();
         let retry = match self.retry() {
             Retry::Never => serde_json::Value::Null,
@@ -279,10 +285,18 @@ impl Error {
             "retry": retry,
             "request_id": request_id,
         });
-        let mut response = (self.status(), body.to_string()).into_response();
+        body.to_string().into()
+    }
+
+    /// The response with problem details. The gateway fills in the request's id, see [`Problem`].
+    #[must_use]
+    pub fn response(self) -> Response<Bytes> {
+        let mut response = Response::new(self.problem(""));
+        *response.status_mut() = self.status();
         let kind = HeaderValue::from_static("application/problem+json");
         response.headers_mut().insert(header::CONTENT_TYPE, kind);
         set_retry(&mut response, self.retry());
+        response.extensions_mut().insert(Problem(Arc::new(self)));
         response
     }
 }
@@ -305,13 +319,11 @@ pub struct Problem(pub Arc<Error>);
 
 impl IntoResponse for Error {
     fn into_response(self) -> Response {
-        let mut response = self.problem("");
-        response.extensions_mut().insert(Problem(Arc::new(self)));
-        response
+        self.response().map(Body::from)
     }
 }
 
-fn set_retry(response: &mut Response, retry: Retry) {
+fn set_retry<B>(response: &mut Response<B>, retry: Retry) {
     if let Retry::After(after) = retry {
         let seconds = after.as_secs().max(1);
         response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(seconds));

@@ -115,7 +115,10 @@ scenario("a URL without a good signature is refused at every endpoint", shared, 
     for (const ending of ["flv", "m3u8"]) {
       const answer = await fetch(http(room, ending, query));
       assert.equal(answer.status, 403, `${why} ${ending}`);
-      assert.equal((await answer.json()).name, "StreamDenied");
+      assert.equal(answer.headers.get("cache-control"), "no-store");
+      const problem = await answer.json();
+      assert.equal(problem.name, "StreamDenied");
+      assert.match(problem.request_id, /^rq_/);
     }
     assert.notEqual((await probe(rtmp(room, query), 1)).code, 0, `${why} play by RTMP`);
     const intruder = later(push(rtmp(`${room}-${why}`, query), { seconds: 5 }));

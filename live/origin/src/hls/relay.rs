@@ -166,9 +166,11 @@ impl Hls {
         let Some(relayed) = self.fetch(&cache, &request).await? else { return Ok(None) };
 
         let status = StatusCode::from_u16(relayed.status).unwrap_or(StatusCode::BAD_GATEWAY);
-        let (media_type, cache_control, body, file) = if !status.is_success() {
-            ("application/problem+json", ["no-store"; 2], relayed.body, None)
-        } else if let Some(name) = request.file() {
+        if !status.is_success() {
+            return Err(Error::relayed(status, &relayed.body));
+        }
+
+        let (media_type, cache_control, body, file) = if let Some(name) = request.file() {
             metrics::counter!("stoa_hls_files_total").increment(1);
             let is_text = name.ends_with(".vtt");
             let media_type = if is_text { "text/vtt; charset=utf-8" } else { "video/mp4" };
@@ -184,7 +186,7 @@ impl Hls {
         };
         let cache_control = caching(registry, cache_control);
         let head = [(header::CONTENT_TYPE, media_type), (header::CACHE_CONTROL, cache_control)];
-        Ok(Some(HlsResource { status, head, body, file }))
+        Ok(Some(HlsResource { head, body, file }))
     }
 
     /// The origin's answer. If the origin is lost, the request waits for the publisher's return as

@@ -38,8 +38,6 @@ pub(super) const PLAYLIST: &str = "application/vnd.apple.mpegurl";
 
 /// A requested playlist or file.
 pub(crate) struct HlsResource {
-    /// Another node's refusal is passed on as it is.
-    pub(super) status: StatusCode,
     pub(super) head: [(HeaderName, &'static str); 2],
     pub(super) body: Bytes,
     /// The body as a file, if many ask for it.
@@ -162,7 +160,7 @@ async fn media_file(hls: &Hls, making: &StreamSegmenter, name: &str) -> Result<H
     let cache = caching(&hls.shared.registry, CACHE_FILE);
     let head = [(header::CONTENT_TYPE, "video/mp4"), (header::CACHE_CONTROL, cache)];
     let file = making.hot_segments.file(name, &body);
-    Ok(HlsResource { status: StatusCode::OK, head, body, file })
+    Ok(HlsResource { head, body, file })
 }
 
 async fn playlist(
@@ -243,15 +241,14 @@ impl Drop for PlaylistWaitPermit<'_> {
 
 fn playlist_of(body: Bytes, cache: &'static str) -> HlsResource {
     let head = [(header::CONTENT_TYPE, PLAYLIST), (header::CACHE_CONTROL, cache)];
-    HlsResource { status: StatusCode::OK, head, body, file: None }
+    HlsResource { head, body, file: None }
 }
 
 /// Adds CORS headers for any origin, also on errors.
 pub(crate) fn with_cors(found: Result<HlsResource, Error>) -> HlsResponse {
     let (mut response, file) = match found {
-        Ok(HlsResource { status, head, body, file }) => {
+        Ok(HlsResource { head, body, file }) => {
             let mut response = Response::new(body);
-            *response.status_mut() = status;
             for (name, value) in head {
                 response.headers_mut().insert(name, HeaderValue::from_static(value));
             }
