@@ -5,7 +5,7 @@ use std::{error::Error, sync::OnceLock, time::Duration};
 use anyhow::{Context as _, anyhow, bail};
 use platform_auth::{Keys, Token};
 use platform_http::Clock;
-use reqwest::{Method, Response, StatusCode};
+use reqwest::{Method, Response, StatusCode, redirect::Policy};
 
 use crate::model::Status;
 
@@ -90,7 +90,8 @@ fn connections() -> reqwest::Result<&'static reqwest::Client> {
         return Ok(shared);
     }
 
-    let new = reqwest::Client::builder().connect_timeout(CONNECT_WITHIN).build()?;
+    let builder = platform_outbound::client_builder().redirect(Policy::default());
+    let new = builder.connect_timeout(CONNECT_WITHIN).build()?;
     Ok(SHARED.get_or_init(|| new))
 }
 

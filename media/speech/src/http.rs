@@ -3,7 +3,7 @@
 use std::{error::Error, fmt, iter, time::Duration};
 
 use media_model::{Fault, FaultKind};
-use reqwest::{Client, Response, StatusCode};
+use reqwest::{Client, Response, StatusCode, redirect::Policy};
 
 const CONNECT_WITHIN: Duration = Duration::from_secs(15);
 /// How much of a refusal the fault repeats.
@@ -64,9 +64,10 @@ pub(crate) fn base(url: &str, path: &str) -> String {
     format!("{base}{}", if base.matches('/').count() == 2 { "/v1" } else { "" })
 }
 
-/// A client that gives up when no byte has come for `silence_max`.
+/// A client that follows redirects, and gives up when no byte has come for `silence_max`.
 pub(crate) fn client(silence_max: Duration) -> reqwest::Result<Client> {
-    Client::builder().connect_timeout(CONNECT_WITHIN).read_timeout(silence_max).build()
+    let builder = platform_outbound::client_builder().redirect(Policy::default());
+    builder.connect_timeout(CONNECT_WITHIN).read_timeout(silence_max).build()
 }
 
 /// The innermost cause, without the URL.

@@ -21,7 +21,6 @@ const ANSWER_BYTES_MAX: usize = 256 << 10;
 /// Shorter than the five seconds after which Node.js and Apache close an idle connection: a request
 /// that meets the close would fail.
 const IDLE_MAX: Duration = Duration::from_secs(4);
-const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
 
 /// Why a call failed, for operators. It holds no URL.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -91,13 +90,10 @@ impl Client {
         Self { log, api_key, keys, http, succeeded: Mutex::default(), failed: Mutex::default() }
     }
 
-    /// The HTTP client. It follows no redirects: the signature is for the configured address.
+    /// The HTTP client.
     pub(crate) fn http(&self) -> Result<&reqwest::Client, Failure> {
-        let build = || {
-            let builder =
-                reqwest::Client::builder().user_agent(USER_AGENT).pool_idle_timeout(IDLE_MAX);
-            Ok(builder.redirect(reqwest::redirect::Policy::none()).build()?)
-        };
+        let build =
+            || Ok(platform_outbound::client_builder().pool_idle_timeout(IDLE_MAX).build()?);
         self.http.get_or_init(build).as_ref().map_err(Clone::clone)
     }
 

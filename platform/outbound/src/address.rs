@@ -1,7 +1,7 @@
 //! The guard against server-side request forgery, for every address that a caller chooses.
 //!
 //! [`resolve`] looks a host up and checks the result. Callers connect to that very result, so a
-//! name cannot change its address after the check. HTTP clients use it as [`PublicResolver`].
+//! name cannot change its address after the check. So does a [`crate::GuardedClient`].
 
 use std::{
     error::Error,
@@ -72,6 +72,15 @@ pub enum ResolveError {
     Unknown(#[source] io::Error),
 }
 
+impl ResolveError {
+    /// The look-up that made a request fail, if one did.
+    #[must_use]
+    pub fn behind(error: &reqwest::Error) -> Option<&Self> {
+        iter::successors(error.source(), |cause| (*cause).source())
+            .find_map(|cause| cause.downcast_ref())
+    }
+}
+
 /// The addresses of a host that may be connected to: its public ones, and the private ones that
 /// `is_allowed` accepts. An IPv6 address is written without brackets.
 ///
@@ -90,23 +99,24 @@ pub async fn resolve(
     if open.is_empty() { Err(ResolveError::Private(PrivateAddress)) } else { Ok(open) }
 }
 
-/// [`resolve`] for HTTP clients, without private addresses. Addresses written in a URL do not pass
-/// through it: see [`has_private_host`].
+/// [`resolve`] for HTTP clients. Addresses written in a URL do not pass through it.
 #[derive(Clone, Copy, Debug)]
-pub struct PublicResolver;
+pub(crate) struct GuardedResolver {
+    pub(crate) allows_private: bool,
+}
 
-impl Resolve for PublicResolver {
+impl Resolve for GuardedResolver {
     fn resolve(&self, name: Name) -> Resolving {
+        let Self { allows_private } = *self;
         Box::pin(async move {
-            let addresses = resolve(name.as_str(), 0, |_| false).await?;
+            let addresses = resolve(name.as_str(), 0, |_| allows_private).await?;
             Ok(Box::new(addresses.into_iter()) as Addrs)
         })
     }
 }
 
 /// Whether a URL's host is written as a private address.
-#[must_use]
-pub fn has_private_host(url: &reqwest::Url) -> bool {
+pub(crate) fn has_private_host(url: &reqwest::Url) -> bool {
     url.host_str()
         .and_then(|host| host.trim_matches(['[', ']']).parse().ok())
         .is_some_and(is_private)

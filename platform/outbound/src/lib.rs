@@ -1,13 +1,16 @@
 //! What requests to other servers share.
 //!
-//! Codemap: [`resolve`] the guard of addresses that callers choose; [`sign`] the signature of
-//! webhooks and callbacks; [`schedule`] which queue of a receiver is next.
+//! Codemap: [`client_builder`] and [`GuardedClient`] HTTP clients; [`resolve`] the guard of
+//! addresses that callers choose; [`sign`] the signature of webhooks and callbacks; [`schedule`]
+//! which queue of a receiver is next.
 
 mod address;
+mod client;
 pub mod schedule;
 mod signature;
 
 pub use self::{
-    address::{PrivateAddress, PublicResolver, ResolveError, has_private_host, resolve},
+    address::{PrivateAddress, ResolveError, resolve},
+    client::{GuardedClient, Reach, client_builder},
     signature::sign,
 };

@@ -17,7 +17,7 @@ use opentelemetry_sdk::{
         BatchConfigBuilder, BatchSpanProcessor, Sampler, SdkTracerProvider, SpanData, SpanExporter,
     },
 };
-use reqwest::{Url, redirect::Policy};
+use reqwest::Url;
 use tokio::runtime::Handle;
 
 use crate::{
@@ -59,7 +59,7 @@ impl Exporter {
     /// [`StartError`]. An unreachable collector is not one.
     pub fn start(config: &Config, version: &str, node: u16) -> Result<Option<Self>, StartError> {
         let Some(url) = config.url()? else { return Ok(None) };
-        let client = reqwest::Client::builder().timeout(REQUEST_MAX).redirect(Policy::none());
+        let client = platform_outbound::client_builder().timeout(REQUEST_MAX);
         let collector = Collector { url, client: client.build()?, runtime: Handle::current() };
         let otlp = opentelemetry_otlp::SpanExporter::builder().with_http();
         let otlp = otlp.with_http_client(collector).build()?;

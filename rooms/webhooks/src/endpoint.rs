@@ -18,8 +18,6 @@ use crate::body;
 const REQUEST_MAX: Duration = Duration::from_secs(10);
 /// Longest time a connection may take to come up.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
-/// How we name ourselves.
-const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
 /// The media type of the body.
 const WEBHOOK_JSON: &str = "application/webhook+json";
 
@@ -103,12 +101,8 @@ impl Endpoints {
             return Err(WebhookError::UnknownKey);
         }
         let receivers = Reloadable::new(Receivers::parse(config)?);
-        // Redirects are not followed: the signature is for the configured address.
-        let client = reqwest::Client::builder()
-            .user_agent(USER_AGENT)
-            .timeout(REQUEST_MAX)
-            .connect_timeout(CONNECT_MAX)
-            .redirect(reqwest::redirect::Policy::none());
+        let client =
+            platform_outbound::client_builder().timeout(REQUEST_MAX).connect_timeout(CONNECT_MAX);
         Ok(Self { receivers, keys, client: client.build().map_err(WebhookError::Client)? })
     }
 

@@ -15,8 +15,8 @@ use live_origin::{
     rtmp::{self, PlayError},
     rtsp::{self, RtspError},
 };
-use platform_outbound::ResolveError;
-use reqwest::{Client, Response, StatusCode, Url, header, redirect::Policy};
+use platform_outbound::{GuardedClient, PrivateAddress, Reach, ResolveError};
+use reqwest::{Method, Response, StatusCode, Url, header};
 
 use super::segments::Segments;
 
@@ -84,7 +84,11 @@ pub enum PullError {
 
 impl From<reqwest::Error> for PullError {
     fn from(error: reqwest::Error) -> Self {
-        Self::Http(error.without_url())
+        match ResolveError::behind(&error) {
+            Some(ResolveError::Private(_)) => Self::PrivateAddress,
+            Some(ResolveError::Unknown(cause)) => Self::Name(io::Error::other(cause.to_string())),
+            None => Self::Http(error.without_url()),
+        }
     }
 }
 
@@ -219,17 +223,15 @@ impl PullReader {
 
 /// Requests a file or stream, following redirects.
 pub(super) async fn http_get(mut url: Url, inside: bool) -> Result<Response, PullError> {
+    let builder = platform_outbound::client_builder()
+        .connect_timeout(CONNECTS_WITHIN)
+        .read_timeout(SILENT_FOR_MAX);
+    // Redirects are followed here, so that each server has the whole time.
+    let client = GuardedClient::new(builder, Reach::direct(inside), 0)?;
+
     for _ in 0..=REDIRECTS_MAX {
-        let at = resolve_url(&url, inside).await?;
-        // Connect to the addresses that were checked, to prevent DNS rebinding.
-        let client = Client::builder()
-            .connect_timeout(CONNECTS_WITHIN)
-            .read_timeout(SILENT_FOR_MAX)
-            .redirect(Policy::none())
-            .no_proxy()
-            .resolve_to_addrs(url.host_str().unwrap_or_default(), &at)
-            .build()?;
-        let response = client.get(url.clone()).send().await?;
+        let request = client.request(Method::GET, url.clone());
+        let response = request.map_err(|PrivateAddress| PullError::PrivateAddress)?.send().await?;
         let status = response.status();
         if status.is_success() {
             return Ok(response);
@@ -258,7 +260,20 @@ async fn resolve(host: &str, port: u16, inside: bool) -> Result<Vec<SocketAddr>,
 
 #[cfg(test)]
 mod tests {
-    use super::PullUrl;
+    use tokio::net::TcpListener;
+
+    use super::{PullError, PullUrl, http_get};
+
+    #[tokio::test]
+    async fn a_private_server_is_refused_by_name_and_by_address() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port = listener.local_addr().unwrap().port();
+
+        for host in ["localhost", "127.0.0.1"] {
+            let url = format!("http://{host}:{port}/a.flv").parse().unwrap();
+            assert!(matches!(http_get(url, false).await, Err(PullError::PrivateAddress)), "{host}");
+        }
+    }
 
     #[test]
     fn a_source_is_rtmp_rtsp_flv_or_hls_and_keeps_its_key_to_itself() {

@@ -61,18 +61,16 @@ impl Endpoint {
     }
 }
 
-/// The client of an HTTP carrier. It follows no redirect: credentials are for one address.
+/// The client of an HTTP carrier.
 pub(crate) fn http_client(config: &CarrierConfig) -> Result<reqwest::Client, ConfigError> {
     let timeout = Duration::from_secs(config.timeout_s.into());
-    let client = reqwest::Client::builder()
-        .user_agent(concat!("stoa/", env!("CARGO_PKG_VERSION")))
+    let client = platform_outbound::client_builder()
         .tls_backend_preconfigured(tls(config)?)
         .timeout(timeout)
         // Shorter, so that a failure to connect is known as one: nothing was sent then.
         .connect_timeout(timeout / 2)
         // Servers close idle connections from 5 s on; a request that meets that has no outcome.
-        .pool_idle_timeout(Duration::from_secs(3))
-        .redirect(reqwest::redirect::Policy::none());
+        .pool_idle_timeout(Duration::from_secs(3));
     client.build().map_err(|error| config.error("url", format!("has no HTTP client: {error}")))
 }
 

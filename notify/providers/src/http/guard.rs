@@ -1,6 +1,6 @@
 //! The guard against server-side request forgery, for the endpoints that clients register.
 
-use platform_outbound::has_private_host;
+use platform_outbound::Reach;
 use url::Url;
 
 pub(super) const PRIVATE: &str =
@@ -8,7 +8,7 @@ pub(super) const PRIVATE: &str =
 
 /// Checks what a client's URL shows without a lookup. The error is the rest of a sentence.
 pub(crate) fn check_url(url: &Url, private_networks: bool) -> Result<(), &'static str> {
-    if has_private_host(url) && !private_networks {
+    if Reach::direct(private_networks).check_literal(url).is_err() {
         Err(PRIVATE)
     } else if url.scheme() != "https" && !(private_networks && url.scheme() == "http") {
         Err("is not an https URL")

@@ -6,16 +6,15 @@ mod guard;
 use std::{
     error::Error,
     iter,
-    sync::{Arc, OnceLock},
+    sync::OnceLock,
     time::{Duration, UNIX_EPOCH},
 };
 
-use platform_outbound::{PrivateAddress, PublicResolver};
+use platform_outbound::{GuardedClient, PrivateAddress, Reach};
 use proto::time::LogTime;
 use reqwest::{
-    Certificate, ClientBuilder,
+    Certificate, Method,
     header::{HeaderMap, HeaderName, HeaderValue, RETRY_AFTER},
-    redirect::Policy,
 };
 use url::Url;
 
@@ -40,7 +39,6 @@ const IDLE_CONNECTIONS_MAX: usize = 16;
 const RETRY_AFTER_MAX: Duration = Duration::from_hours(24);
 /// How long an HTTP/2 connection may be silent before it is pinged.
 const PING_AFTER: Duration = Duration::from_mins(1);
-const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
 
 /// Certificate authorities beside the system's.
 #[derive(Clone, Default)]
@@ -103,7 +101,7 @@ pub(crate) enum Verdict<Remedy> {
 pub(crate) struct Client {
     peer: Peer,
     roots: Roots,
-    pool: OnceLock<Option<reqwest::Client>>,
+    pool: OnceLock<Option<GuardedClient>>,
     first: FirstRequests,
 }
 
@@ -130,7 +128,9 @@ impl Client {
         let pool = self.pool.get_or_init(|| self.build()).as_ref().ok_or(Failure::Untrusted)?;
         let headers = header_map(request.headers).ok_or(Failure::Invalid)?;
         let _first = self.first.turn(request.url.host_str().unwrap_or_default(), now).await;
-        let sent = pool.post(request.url).headers(headers).body(request.body).send().await;
+        let post = pool.request(Method::POST, request.url);
+        let post = post.map_err(|PrivateAddress| Failure::Guarded(guard::PRIVATE))?;
+        let sent = post.headers(headers).body(request.body).send().await;
         let response = sent.map_err(|error| Failure::of(&error))?;
         let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
         Ok(Answer {
@@ -153,25 +153,24 @@ impl Client {
         body
     }
 
-    fn build(&self) -> Option<reqwest::Client> {
-        let builder = ClientBuilder::new()
-            .user_agent(USER_AGENT)
+    fn build(&self) -> Option<GuardedClient> {
+        let builder = platform_outbound::client_builder()
             .timeout(REQUEST_MAX)
             .connect_timeout(CONNECT_MAX)
-            .redirect(Policy::none())
             .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
             .http2_keep_alive_interval(PING_AFTER)
             .tls_certs_merge(self.roots.0.clone());
         let builder = match self.peer {
-            // A proxy would resolve names past the guard.
-            Peer::Public => builder.no_proxy().dns_resolver(Arc::new(PublicResolver)),
             Peer::Apns => builder
                 .http2_prior_knowledge()
                 .http2_keep_alive_while_idle(true)
                 .pool_idle_timeout(None),
-            Peer::Trusted | Peer::Webhook => builder,
+            Peer::Public | Peer::Trusted | Peer::Webhook => builder,
         };
-        builder.build().inspect_err(|error| tracing::error!(%error, "no HTTP client for push")).ok()
+
+        let reach = if self.peer == Peer::Public { Reach::Public } else { Reach::AnyWithProxies };
+        let client = GuardedClient::new(builder, reach, 0);
+        client.inspect_err(|error| tracing::error!(%error, "no HTTP client for push")).ok()
     }
 }
 

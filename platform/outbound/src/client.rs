@@ -1,0 +1,127 @@
+//! HTTP clients: the settings that all of them share, and the guard for URLs that callers choose.
+
+use std::sync::Arc;
+
+use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Url, redirect::Policy};
+
+use crate::address::{GuardedResolver, PrivateAddress, has_private_host};
+
+const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
+
+/// The start of every HTTP client. It has no timeout, and follows no redirect, since signatures and
+/// credentials are for one address.
+///
+/// Built as it is, it reaches any address and uses the environment's proxies. That suits servers
+/// that the operator has named; for other URLs, build a [`GuardedClient`] of it.
+pub fn client_builder() -> ClientBuilder {
+    Client::builder().user_agent(USER_AGENT).redirect(Policy::none())
+}
+
+/// Which addresses a [`GuardedClient`] connects to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reach {
+    /// Public ones, and never through a proxy, which would resolve names past the guard.
+    Public,
+    /// All, and never through a proxy.
+    Any,
+    /// All, through the environment's proxies if it names any.
+    AnyWithProxies,
+}
+
+impl Reach {
+    /// The reach without proxies that a `private_networks` key stands for.
+    #[must_use]
+    pub const fn direct(allows_private: bool) -> Self {
+        if allows_private { Self::Any } else { Self::Public }
+    }
+
+    /// Checks a host that is written as an address, which no resolver sees.
+    ///
+    /// # Errors
+    /// It is out of reach.
+    pub fn check_literal(self, url: &Url) -> Result<(), PrivateAddress> {
+        if self == Self::Public && has_private_host(url) { Err(PrivateAddress) } else { Ok(()) }
+    }
+}
+
+/// An HTTP client that stays within its [`Reach`], also after redirects. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct GuardedClient {
+    pool: Client,
+    reach: Reach,
+}
+
+impl GuardedClient {
+    /// Builds a client that follows up to `redirects_max` redirects. With 0, a redirect is an
+    /// answer like any other.
+    ///
+    /// # Errors
+    /// The system's certificates cannot be read.
+    pub fn new(
+        builder: ClientBuilder,
+        reach: Reach,
+        redirects_max: usize,
+    ) -> reqwest::Result<Self> {
+        let redirects = Policy::custom(move |attempt| match reach.check_literal(attempt.url()) {
+            Ok(()) => Policy::limited(redirects_max).redirect(attempt),
+            Err(private) => attempt.error(private),
+        });
+        let redirects = if redirects_max == 0 { Policy::none() } else { redirects };
+        // A referer would give the query away.
+        let builder = builder.redirect(redirects).referer(false);
+
+        let resolver = Arc::new(GuardedResolver { allows_private: reach != Reach::Public });
+        let builder = match reach {
+            Reach::Public | Reach::Any => builder.no_proxy().dns_resolver(resolver),
+            Reach::AnyWithProxies => builder,
+        };
+        Ok(Self { pool: builder.build()?, reach })
+    }
+
+    /// Begins a request. Names and redirects are checked when it is sent: see
+    /// [`PrivateAddress::has_caused`].
+    ///
+    /// # Errors
+    /// The URL's host is written as an address that is out of reach.
+    pub fn request(&self, method: Method, url: Url) -> Result<RequestBuilder, PrivateAddress> {
+        self.reach.check_literal(&url)?;
+        Ok(self.pool.request(method, url))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::{
+        io::{AsyncReadExt as _, AsyncWriteExt as _},
+        net::TcpListener,
+    };
+
+    use super::{GuardedClient, PrivateAddress, Reach, client_builder};
+
+    #[tokio::test]
+    async fn a_redirect_is_followed_only_within_reach_and_limit() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/", listener.local_addr().unwrap());
+        let answer = format!("HTTP/1.1 302 Found\r\nConnection: close\r\nLocation: {url}\r\n\r\n");
+        tokio::spawn(async move {
+            while let Ok((mut socket, _)) = listener.accept().await {
+                let _ = socket.read(&mut [0; 1_024]).await.unwrap();
+                socket.write_all(answer.as_bytes()).await.unwrap();
+            }
+        });
+
+        // The pool does not check the first URL, so the server stands for a public one.
+        let get = |reach, redirects_max| {
+            GuardedClient::new(client_builder(), reach, redirects_max)
+                .unwrap()
+                .pool
+                .get(&url)
+                .send()
+        };
+        assert!(PrivateAddress::has_caused(&get(Reach::Public, 5).await.unwrap_err()));
+        assert_eq!(get(Reach::Public, 0).await.unwrap().status(), 302);
+
+        let endless = get(Reach::Any, 5).await.unwrap_err();
+        assert!(endless.is_redirect() && !PrivateAddress::has_caused(&endless));
+    }
+}
