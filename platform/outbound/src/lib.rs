@@ -1,12 +1,13 @@
-//! What requests to other servers share.
+//! What requests to other servers share. It knows neither the log nor traces, which use it.
 //!
-//! Codemap: [`client_builder`] and [`GuardedClient`] HTTP clients; [`resolve`] the guard of
-//! addresses that callers choose; [`sign`] the signature of webhooks and callbacks; [`schedule`]
-//! which queue of a receiver is next.
+//! Codemap: `client` HTTP clients; `address` the guard of addresses that callers choose; [`sign`]
+//! the signature of webhooks and callbacks; [`delivery`] the loop that empties an outbox;
+//! `schedule` which of its queues is next.
 
 mod address;
 mod client;
-pub mod schedule;
+pub mod delivery;
+mod schedule;
 mod signature;
 
 pub use self::{

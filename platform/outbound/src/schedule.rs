@@ -39,7 +39,7 @@ pub enum TurnEnd {
 
 /// The turns of the queues `Q`: rooms, or conversations.
 #[derive(Debug)]
-pub struct Schedule<Q> {
+pub(crate) struct Schedule<Q> {
     /// Every queue that waits or has its turn, and whether it was woken since its last turn began.
     queues: BTreeMap<Q, bool>,
     ready: VecDeque<Q>,
@@ -52,8 +52,7 @@ pub struct Schedule<Q> {
 
 impl<Q: Clone + Ord> Schedule<Q> {
     /// A schedule without queues.
-    #[must_use]
-    pub const fn new(now: Instant) -> Self {
+    pub(crate) const fn new(now: Instant) -> Self {
         Self {
             queues: BTreeMap::new(),
             ready: VecDeque::new(),
@@ -65,20 +64,20 @@ impl<Q: Clone + Ord> Schedule<Q> {
     }
 
     /// Notes that a queue has entries.
-    pub fn wake(&mut self, queue: Q) {
+    pub(crate) fn wake(&mut self, queue: Q) {
         if self.queues.insert(queue.clone(), true).is_none() {
             self.ready.push_back(queue);
         }
     }
 
     /// When the next retry may begin, unless it waits for the end of a turn.
-    pub fn retry_at(&self) -> Option<Instant> {
+    pub(crate) fn retry_at(&self) -> Option<Instant> {
         let has_space = self.turns < TURNS_MAX && self.retries < RETRIES_MAX;
         self.backing_off.first().filter(|_| has_space).map(|(at, ..)| self.no_retry_before.max(*at))
     }
 
     /// A turn that may begin now.
-    pub fn begin(&mut self, now: Instant) -> Option<Turn<Q>> {
+    pub(crate) fn begin(&mut self, now: Instant) -> Option<Turn<Q>> {
         let turn = if self.retry_at().is_some_and(|at| at <= now) {
             let (_, queue, failures) = self.backing_off.pop_first()?;
             self.retries += 1;
@@ -94,7 +93,7 @@ impl<Q: Clone + Ord> Schedule<Q> {
     }
 
     /// Ends a turn.
-    pub fn end(&mut self, Turn { queue, failures }: Turn<Q>, end: TurnEnd, now: Instant) {
+    pub(crate) fn end(&mut self, Turn { queue, failures }: Turn<Q>, end: TurnEnd, now: Instant) {
         self.turns -= 1;
         self.retries -= usize::from(failures > 0);
         match end {

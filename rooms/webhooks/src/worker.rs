@@ -3,19 +3,14 @@
 use std::{sync::Arc, time::Duration};
 
 use platform_log::{
-    LogClient, Update,
+    LogClient, Subscription, Update,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
-use platform_outbound::schedule::{Schedule, Turn, TurnEnd};
-use proto::id::RoomName;
+use platform_outbound::delivery::{self, Acks, Change, Turn, TurnEnd};
+use proto::{error::NodeError, id::RoomName};
 use state_machine::{
     jobs::Job,
     outbox::{self, Ack, Command, Delivery, Entry, Event, Outbox, ReceiverId},
-};
-use tokio::{
-    sync::{mpsc, oneshot},
-    task::JoinSet,
-    time::{Instant, sleep, sleep_until, timeout},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -26,19 +21,10 @@ use crate::{
 
 /// Most entries of one turn, and so the most of a room that a takeover repeats.
 const TURN_ENTRIES_MAX: usize = 64;
-/// Most acknowledgements in one command. Turns wait when as many are queued.
-const ACKS_MAX: usize = 1_024;
-/// The pause between two commands, in which acknowledgements gather.
-const ACK_PAUSE: Duration = Duration::from_millis(10);
-/// Requests under way at a handover get this long, so that they need not be repeated.
-const FINISH_WITHIN: Duration = Duration::from_secs(1);
 /// How long followers leave a new receiver to the leader, which may have older events to import.
 const LEADERS_HEAD_START: Duration = Duration::from_secs(3);
 /// The failure of a room that is logged as a warning, about half a minute after its first.
 const WARN_AT_FAILURES: u32 = 10;
-
-/// An acknowledgement, and who waits for it to be applied.
-type PendingAck = (Ack, oneshot::Sender<()>);
 
 /// Delivers from the outbox of one log.
 #[derive(Clone)]
@@ -67,9 +53,9 @@ impl Worker for DeliveryWorker {
 
     async fn run(&self, attempt: Attempt<Delivery>) -> AttemptEnd<Delivery> {
         let Attempt { spec: receiver, cancel, .. } = attempt;
-        let (acks, pending) = mpsc::channel(ACKS_MAX);
-        let sender = Arc::new(Sender { worker: self.clone(), receiver, acks, cancel });
-        tokio::join!(sender.run(), acknowledge(&self.log, receiver, pending)).0
+        let sender = Sender { worker: self.clone(), receiver, cancel: cancel.clone() };
+        let ended = delivery::deliver(sender, self.log.subscribe(), &cancel).await;
+        ended.map_or_else(AttemptEnd::Retry, |()| AttemptEnd::Release)
     }
 }
 
@@ -77,58 +63,36 @@ impl Worker for DeliveryWorker {
 struct Sender {
     worker: DeliveryWorker,
     receiver: ReceiverId,
-    acks: mpsc::Sender<PendingAck>,
     cancel: CancellationToken,
 }
 
-impl Sender {
-    async fn run(self: Arc<Self>) -> AttemptEnd<Delivery> {
-        let (log, receiver) = (&self.worker.log, self.receiver);
-        let mut updates = log.subscribe::<Outbox>();
-        let (mut schedule, mut turns) = (Schedule::new(Instant::now()), JoinSet::new());
-        let mut has_gap = true;
-        while !self.cancel.is_cancelled() {
-            if std::mem::take(&mut has_gap) {
-                match log.read(move |rows| outbox::queues(rows, receiver)).await {
-                    Ok(rooms) => rooms.into_iter().for_each(|room| schedule.wake(room)),
-                    Err(error) => return AttemptEnd::Retry(error.message),
-                }
-            }
-            while let Some(turn) = schedule.begin(Instant::now()) {
-                let sender = Arc::clone(&self);
-                turns.spawn(async move { (sender.take_turn(&turn).await, turn) });
-            }
-            let retry_at = schedule.retry_at();
-            tokio::select! {
-                update = updates.next() => match update {
-                    Update::Events { events, .. } => self.wake(&mut schedule, events),
-                    Update::Gap => has_gap = true,
-                },
-                Some(ended) = turns.join_next() => match ended {
-                    Ok((end, turn)) => schedule.end(turn, end, Instant::now()),
-                    Err(error) => return AttemptEnd::Retry(error.to_string()),
-                },
-                () = sleep_until(retry_at.unwrap_or_else(Instant::now)), if retry_at.is_some() => {}
-                () = self.cancel.cancelled() => {}
-            }
-        }
-        let _ = timeout(FINISH_WITHIN, turns.join_all()).await;
-        AttemptEnd::Release
+impl delivery::Outbox for Sender {
+    type Queue = RoomName;
+    type Ack = Ack;
+    type Changes = Subscription<Outbox>;
+
+    const ACKS_MAX: usize = 1_024;
+
+    async fn queues(&self) -> Result<Vec<RoomName>, NodeError> {
+        let receiver = self.receiver;
+        self.worker.log.read(move |rows| outbox::queues(rows, receiver)).await
     }
 
-    fn wake(&self, schedule: &mut Schedule<RoomName>, events: Vec<Event>) {
-        for event in events {
-            if let Event::Queued(receiver, room) = event
-                && receiver == self.receiver
-            {
-                schedule.wake(room);
-            }
-        }
+    async fn changed(&self, updates: &mut Self::Changes) -> Change<RoomName> {
+        let Update::Events { events, .. } = updates.next().await else { return Change::Gap };
+        let rooms = events.into_iter().filter_map(|event| match event {
+            Event::Queued(receiver, room) if receiver == self.receiver => Some(room),
+            _ => None,
+        });
+        Change::Queued(rooms.collect())
     }
 
-    /// Sends the first entries of a queue. It ends when the answered ones have left the rows, so
-    /// the next turn needs no cursor, and sees what has expired or was imported meanwhile.
-    async fn take_turn(&self, turn: &Turn<RoomName>) -> TurnEnd {
+    async fn acknowledge(&self, acks: Vec<Ack>) -> bool {
+        let command = Command::Acknowledge { receiver: self.receiver, acks };
+        self.worker.log.submit_until_applied::<Outbox>(&command).await.is_ok()
+    }
+
+    async fn take_turn(&self, turn: &Turn<RoomName>, acks: &Acks<Ack>) -> TurnEnd {
         let DeliveryWorker { log, endpoints, counters } = &self.worker;
         let (receiver, room) = (self.receiver, turn.queue.clone());
         if turn.failures == WARN_AT_FAILURES {
@@ -153,31 +117,12 @@ impl Sender {
             let is_accepted = answer == Answer::Accepted;
             counters.add_answer(is_accepted);
             dropped = if is_accepted { 0 } else { dropped.saturating_add(1) };
-            let (done, applied) = oneshot::channel();
-            // A failure drops `done`.
-            let _ = self.acks.send((Ack { sequence, is_accepted }, done)).await;
-            (end, last_ack) = (TurnEnd::Answered, Some(applied));
+            last_ack = Some(acks.push(Ack { sequence, is_accepted }).await);
+            end = TurnEnd::Answered;
         }
         match last_ack {
             Some(applied) => applied.await.map_or(TurnEnd::Failed, |()| end),
             None => end,
         }
-    }
-}
-
-/// Submits acknowledgements in batches, until every turn has ended.
-async fn acknowledge(
-    log: &LogClient,
-    receiver: ReceiverId,
-    mut pending: mpsc::Receiver<PendingAck>,
-) {
-    let mut batch = Vec::new();
-    while pending.recv_many(&mut batch, ACKS_MAX).await > 0 {
-        let (acks, waiters): (Vec<_>, Vec<_>) = batch.drain(..).unzip();
-        let command = Command::Acknowledge { receiver, acks };
-        if log.submit_until_applied::<Outbox>(&command).await.is_ok() {
-            waiters.into_iter().for_each(|done| _ = done.send(()));
-        }
-        sleep(ACK_PAUSE).await;
     }
 }

@@ -1,42 +1,29 @@
 //! The delivery job of one subscription: reads its queues, sends their events, acknowledges them.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use platform_log::{
-    LogClient, Update,
+    LogClient, Subscription, Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
-use platform_outbound::schedule::{Schedule, Turn, TurnEnd};
+use platform_outbound::delivery::{self, Acks, Change, Turn, TurnEnd};
 use proto::error::NodeError;
 use state_machine::callbacks::{
     self, Ack, BATCH_EVENTS_MAX, Callbacks, Command, Delivery, Event, SubscriptionId,
 };
-use tokio::{
-    sync::{mpsc, oneshot},
-    task::JoinSet,
-    time::{Instant, sleep, sleep_until, timeout},
-};
-use tokio_util::sync::CancellationToken;
+use tokio::sync::watch;
 
 use super::{
     Outcome,
     batch::{Batch, Reader},
     receivers::{Receivers, Refusal},
 };
+use crate::config::AfterAddress;
 
-/// Most acknowledgements in one command: one for each turn.
-const ACKS_MAX: usize = 64;
-/// The pause between two commands, in which acknowledgements gather.
-const ACK_PAUSE: Duration = Duration::from_millis(10);
-/// Requests under way at a handover get this long, so that they need not be repeated.
-const FINISH_WITHIN: Duration = Duration::from_secs(1);
 /// Entries of one read, when the queues are looked up.
 const SCAN_ENTRIES_MAX: usize = 4_096;
 /// The failure of a queue that is logged as a warning, about half a minute after its first.
 const WARN_AT_FAILURES: u32 = 10;
-
-/// An acknowledgement, and who waits for it to be applied.
-type PendingAck = (Ack, oneshot::Sender<()>);
 
 impl Worker for Receivers {
     type Kind = Delivery;
@@ -47,12 +34,15 @@ impl Worker for Receivers {
 
     async fn run(&self, attempt: Attempt<Delivery>) -> AttemptEnd<Delivery> {
         let Attempt { name, spec: id, cancel, log, .. } = attempt;
-        let (acks, pending) = mpsc::channel(ACKS_MAX);
-        let sender = Arc::new(Sender { receivers: self.clone(), name, id, acks });
-        match tokio::join!(sender.run(cancel), acknowledge(&log, id, pending)).0 {
-            Ok(()) => AttemptEnd::Release,
-            Err(cause) => AttemptEnd::Retry(cause),
+        let changes = (log.subscribe(), self.addresses.subscribe());
+        // A reload may have come between the claim and the subscription.
+        if self.url(&name).is_none() {
+            return AttemptEnd::Release;
         }
+
+        let sender = Sender { receivers: self.clone(), name, id };
+        let ended = delivery::deliver(sender, changes, &cancel).await;
+        ended.map_or_else(AttemptEnd::Retry, |()| AttemptEnd::Release)
     }
 }
 
@@ -61,76 +51,55 @@ struct Sender {
     receivers: Receivers,
     name: String,
     id: SubscriptionId,
-    acks: mpsc::Sender<PendingAck>,
 }
 
-impl Sender {
-    fn log(&self) -> &LogClient {
-        &self.receivers.client.log
+impl delivery::Outbox for Sender {
+    type Queue = String;
+    type Ack = Ack;
+    type Changes = (Subscription<Callbacks>, watch::Receiver<Arc<Vec<AfterAddress>>>);
+
+    /// One for each turn.
+    const ACKS_MAX: usize = 64;
+
+    fn is_paused(&self) -> bool {
+        self.log().state().callbacks.get(self.id).is_none_or(|own| own.is_paused)
     }
 
-    /// Ends when it is cancelled, or the address leaves the configuration.
-    async fn run(self: Arc<Self>, cancel: CancellationToken) -> Result<(), String> {
-        let mut updates = self.log().subscribe::<Callbacks>();
-        let mut reloads = self.receivers.addresses.subscribe();
-        let (mut schedule, mut turns) = (Schedule::new(Instant::now()), JoinSet::new());
-        let mut has_gap = true;
-        while !cancel.is_cancelled() && self.receivers.url(&self.name).is_some() {
-            if std::mem::take(&mut has_gap) {
-                self.wake_all(&mut schedule).await.map_err(|error| error.message)?;
-            }
-            let is_active =
-                self.log().state().callbacks.get(self.id).is_some_and(|own| !own.is_paused);
-            while is_active && let Some(turn) = schedule.begin(Instant::now()) {
-                let sender = Arc::clone(&self);
-                turns.spawn(async move { (sender.take_turn(&turn).await, turn) });
-            }
-            let retry_at = schedule.retry_at().filter(|_| is_active);
-            tokio::select! {
-                update = updates.next() => match update {
-                    Update::Events { events, .. } => self.on_events(&mut schedule, events),
-                    Update::Gap => has_gap = true,
-                },
-                Some(ended) = turns.join_next() => {
-                    let (end, turn) = ended.map_err(|error| error.to_string())?;
-                    schedule.end(turn, end, Instant::now());
-                }
-                () = sleep_until(retry_at.unwrap_or_else(Instant::now)), if retry_at.is_some() => {}
-                _ = reloads.changed() => {}
-                () = cancel.cancelled() => {}
-            }
-        }
-        let _ = timeout(FINISH_WITHIN, turns.join_all()).await;
-        Ok(())
-    }
+    async fn queues(&self) -> Result<Vec<String>, NodeError> {
+        let id = self.id;
+        let mut queues = Vec::new();
+        let mut next = Some(0);
 
-    /// Wakes every queue that has entries.
-    async fn wake_all(&self, schedule: &mut Schedule<String>) -> Result<(), NodeError> {
-        let (id, mut next) = (self.id, Some(0));
         while let Some(from) = next {
             let page = self
                 .log()
                 .read(move |rows| callbacks::waiting(rows, id, from, SCAN_ENTRIES_MAX))
                 .await?;
             next = page.get(SCAN_ENTRIES_MAX - 1).map(|last| last.number + 1);
-            page.into_iter().for_each(|entry| schedule.wake(entry.queue));
+            queues.extend(page.into_iter().map(|entry| entry.queue));
         }
-        Ok(())
+        Ok(queues)
     }
 
-    fn on_events(&self, schedule: &mut Schedule<String>, events: Vec<Event>) {
-        for event in events {
-            match event {
-                Event::Queued(id, queue) if id == self.id => schedule.wake(queue),
-                Event::Dropped(id, count) if id == self.id => Outcome::Dropped.add(count as u64),
-                Event::Queued(..) | Event::Dropped(..) | Event::SubscriptionsChanged => {}
-            }
+    async fn changed(&self, (updates, reloads): &mut Self::Changes) -> Change<String> {
+        tokio::select! {
+            update = updates.next() => match update {
+                Update::Events { events, .. } => Change::Queued(self.on_events(events)),
+                Update::Gap => Change::Gap,
+            },
+            _ = reloads.changed() => match self.receivers.url(&self.name) {
+                Some(_) => Change::Queued(Vec::new()),
+                None => Change::Removed,
+            },
         }
     }
 
-    /// Sends the first events of a queue. It ends when they have left the rows, so the next turn
-    /// needs no cursor.
-    async fn take_turn(&self, turn: &Turn<String>) -> TurnEnd {
+    async fn acknowledge(&self, acks: Vec<Ack>) -> bool {
+        let command = Command::Acknowledge(self.id, acks);
+        self.log().submit_until_applied::<Callbacks>(&command).await.is_ok()
+    }
+
+    async fn take_turn(&self, turn: &Turn<String>, acks: &Acks<Ack>) -> TurnEnd {
         let Batch { request, ack, count } = match self.next_batch(turn).await {
             Ok(Some(batch)) => batch,
             Ok(None) => return TurnEnd::Empty,
@@ -143,10 +112,27 @@ impl Sender {
             return TurnEnd::Failed;
         }
         Outcome::Delivered.add(count);
-        let (done, applied) = oneshot::channel();
-        // A failure drops `done`.
-        let _ = self.acks.send((ack, done)).await;
+        let applied = acks.push(ack).await;
         applied.await.map_or(TurnEnd::Failed, |()| TurnEnd::Answered)
+    }
+}
+
+impl Sender {
+    fn log(&self) -> &LogClient {
+        &self.receivers.client.log
+    }
+
+    /// Counts what was dropped, and returns the queues that got events.
+    fn on_events(&self, events: Vec<Event>) -> Vec<String> {
+        let mut queues = Vec::new();
+        for event in events {
+            match event {
+                Event::Queued(id, queue) if id == self.id => queues.push(queue),
+                Event::Dropped(id, count) if id == self.id => Outcome::Dropped.add(count as u64),
+                Event::Queued(..) | Event::Dropped(..) | Event::SubscriptionsChanged => {}
+            }
+        }
+        queues
     }
 
     /// After two failures it has one event, so that those before a bad one get through.
@@ -174,17 +160,5 @@ impl Sender {
             }
             Refusal::Failed(_) => {}
         }
-    }
-}
-
-/// Submits acknowledgements in batches, until every turn has ended.
-async fn acknowledge(log: &LogClient, id: SubscriptionId, mut pending: mpsc::Receiver<PendingAck>) {
-    let mut batch = Vec::new();
-    while pending.recv_many(&mut batch, ACKS_MAX).await > 0 {
-        let (acks, waiters): (Vec<_>, Vec<_>) = batch.drain(..).unzip();
-        if log.submit_until_applied::<Callbacks>(&Command::Acknowledge(id, acks)).await.is_ok() {
-            waiters.into_iter().for_each(|done| _ = done.send(()));
-        }
-        sleep(ACK_PAUSE).await;
     }
 }
