@@ -3,8 +3,10 @@
 import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
 
-import { backendToken, ok, rest } from "../harness/chat.mjs";
+import { configure } from "../harness/callbacks.mjs";
+import { backendToken, enroll, ok, rest, text } from "../harness/chat.mjs";
 import { Collector } from "../harness/collector.mjs";
+import { EAGER, LibraryClient } from "../harness/library.mjs";
 import { KEY, StoaNode } from "../harness/node.mjs";
 import { PythonParticipant } from "../harness/puppet.mjs";
 import { scenario } from "../harness/scenario.mjs";
@@ -13,10 +15,10 @@ import { adminToken, joinToken, token } from "../harness/token.mjs";
 import { grows, until, within } from "../harness/wait.mjs";
 
 /** A node that exports without delay, and its collector. `env` gets the collector's URL. */
-async function start(later, env = () => ({})) {
+async function start(later, env = () => ({}), config = "") {
   const collector = later(await Collector.listen());
   const usual = { STOA_OTLP__ENDPOINT: collector.url, STOA_OTLP__SAMPLE_RATIO: "1", OTEL_BSP_SCHEDULE_DELAY: "50" };
-  const node = await StoaNode.start({ env: { ...usual, STOA_LOG__JSON: "true", ...env(collector.url) } });
+  const node = await StoaNode.start({ config, env: { ...usual, STOA_LOG__JSON: "true", ...env(collector.url) } });
   later({ log: node.log, close: () => node.stop() });
   return { collector, node };
 }
@@ -69,6 +71,25 @@ scenario("one trace follows a join to the log, and none shows media or a secret"
   for (const { name } of collector.spans) assert.match(name, /^(join|propose|job|webhook)$|^(GET|POST|DELETE) \/(rtc|v1|twirp|whip)/);
   // Every JWT begins with eyJ0 or eyJh.
   for (const { url, body } of collector.requests) if (url === "/v1/traces") assert.doesNotMatch(`${body}`, /hush|eyJ[0h]|access_token|ice-pwd/);
+});
+
+scenario("after-callbacks and the callbacks of tasks name their spans in traceparent", {}, async ({ later }) => {
+  const config = "library.private_networks = true";
+  const { collector, node } = await start(later, () => EAGER, config);
+
+  await configure(node, config, { after: [{ url: `${collector.url}/after-callback`, events: ["message_sent"] }] });
+  await enroll(node, ["ada", "bob"]);
+  await ok(node, "POST", "/messages?as=ada", { token: backendToken(), body: { user: "bob", content: text("hello") } });
+
+  // The input is empty, so the task fails, and calls back all the same.
+  const task = { input: { url: `${collector.url}/empty.mp4` }, steps: [{ kind: "probe" }] };
+  await new LibraryClient(node).ask("POST", "/v1/tasks", { ...task, callback: { url: `${collector.url}/task-callback` } });
+
+  for (const name of ["after-callback", "task-callback"]) {
+    const request = await until(`the ${name}`, () => collector.requests.find(({ url }) => url === `/${name}`));
+    const [, trace, id] = request.headers.traceparent.split("-");
+    await collector.span({ trace, id, name, "http.response.status_code": "200" });
+  }
 });
 
 scenario("a caller's decision overrides the ratio, and a stopping node sends what is queued", {}, async ({ room, later }) => {

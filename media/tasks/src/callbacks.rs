@@ -13,6 +13,7 @@ use platform_log::{
     Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
+use platform_traces::Span;
 use proto::error::NodeError;
 use serde_json::{Value, json};
 use state_machine::{
@@ -186,7 +187,7 @@ impl Courier {
                 Err(error) => return Ok((Outcome::Failed, error.to_string())),
             }
         }
-        Ok(match request.body(body).send().await {
+        Ok(match Span::client("task-callback").send(request.body(body)).await {
             Ok(answer) => (Outcome::of(answer.status()), answer.status().to_string()),
             Err(error) => (Outcome::Failed, error.without_url().to_string()),
         })

@@ -6,6 +6,7 @@ use im_core::wire::pb;
 use parking_lot::Mutex;
 use platform_auth::{Keys, Reloadable};
 use platform_log::LogClient;
+use platform_traces::Span;
 use reqwest::{
     Response,
     header::{AUTHORIZATION, CONTENT_TYPE},
@@ -99,7 +100,12 @@ impl Client {
 
     /// Sends a request, with `id`, `event` and `createdAt` as webhooks have them. The caller limits
     /// the time.
-    pub(crate) async fn post(&self, url: &Url, request: Request) -> Result<Response, Failure> {
+    pub(crate) async fn post(
+        &self,
+        url: &Url,
+        request: Request,
+        span: &mut Span,
+    ) -> Result<Response, Failure> {
         let (Request { id, event, mut fields }, now) = (request, self.log.now());
         let head = [("id", id), ("event", event), ("createdAt", now.as_secs().to_string())];
         fields.extend(head.map(|(name, text)| (name.to_owned(), json!(text))));
@@ -109,7 +115,7 @@ impl Client {
         let token = platform_outbound::sign(&self.keys, api_key, body.as_bytes(), now)
             .map_err(|error| Failure(format!("callbacks.api_key cannot sign: {error}")))?;
         let request = self.http()?.post(url.clone()).header(AUTHORIZATION, token);
-        Ok(request.header(CONTENT_TYPE, "application/webhook+json").body(body).send().await?)
+        Ok(span.send(request.header(CONTENT_TYPE, "application/webhook+json").body(body)).await?)
     }
 
     /// Remembers a call that was answered.

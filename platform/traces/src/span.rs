@@ -10,6 +10,7 @@ use opentelemetry::{
 };
 use opentelemetry_http::{HeaderExtractor, HeaderInjector};
 use opentelemetry_sdk::{propagation::TraceContextPropagator, trace::SdkTracer};
+use reqwest::{RequestBuilder, Response};
 
 pub(crate) static TRACER: OnceLock<SdkTracer> = OnceLock::new();
 
@@ -85,6 +86,22 @@ impl Span {
         if let Some(span) = &mut self.0 {
             span.set_status(Status::error(""));
         }
+    }
+
+    /// Sends a request that has this span as its `traceparent`, and records how it went.
+    ///
+    /// # Errors
+    /// There was no response.
+    pub async fn send(&mut self, request: RequestBuilder) -> reqwest::Result<Response> {
+        let sent = request.headers(self.headers()).send().await;
+        let response = sent.inspect_err(|_| self.fail("no_response"))?;
+
+        let status = response.status();
+        self.set_number("http.response.status_code", status.as_u16());
+        if !status.is_success() {
+            self.fail(status.as_u16());
+        }
+        Ok(response)
     }
 
     /// The headers that make this span the parent of a request.

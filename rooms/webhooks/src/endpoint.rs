@@ -139,7 +139,10 @@ impl Endpoints {
         };
         let request = self.client.post(address.clone()).body(body);
         let request = request.header(CONTENT_TYPE, WEBHOOK_JSON).header(AUTHORIZATION, token);
-        let error = match send_traced(request, event).await {
+
+        let mut span = platform_traces::Span::client("webhook");
+        span.set("stoa.webhook.event", event);
+        let error = match span.send(request).await.map(|response| response.status()) {
             Ok(status) if status.is_success() => return Answer::Accepted,
             Ok(status) if is_transient(status) => status.to_string(),
             Ok(status) => {
@@ -157,19 +160,6 @@ impl Endpoints {
             platform_outbound::sign(&self.keys, Some(&self.receivers.get().api_key), body, now);
         signed.inspect_err(|error| tracing::error!(%error, "a webhook cannot be signed")).ok()
     }
-}
-
-/// Sends one attempt in a span of its own, which the receiver gets as `traceparent`.
-async fn send_traced(request: reqwest::RequestBuilder, event: &str) -> reqwest::Result<StatusCode> {
-    let mut span = platform_traces::Span::client("webhook");
-    span.set("stoa.webhook.event", event);
-    let sent = request.headers(span.headers()).send().await;
-    let status = sent.inspect_err(|_| span.fail("no_response"))?.status();
-    span.set_number("http.response.status_code", status.as_u16());
-    if !status.is_success() {
-        span.fail(status.as_u16());
-    }
-    Ok(status)
 }
 
 /// The first eight bytes of the URL's SHA-256.

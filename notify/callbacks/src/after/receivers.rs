@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use im_core::wire::pb;
 use platform_auth::Reloadable;
+use platform_traces::Span;
 use reqwest::StatusCode;
 use tokio::time::timeout;
 use url::Url;
@@ -48,7 +49,10 @@ impl Receivers {
         request: Request,
     ) -> (pb::CallbackCall, Result<(), Refusal>) {
         let (client, call) = (&self.client, Call::begin(name, &request));
-        let failure = match timeout(REQUEST_MAX, client.post(url, request)).await {
+        let mut span = Span::client("after-callback");
+        span.set("stoa.callback.name", name);
+
+        let failure = match timeout(REQUEST_MAX, client.post(url, request, &mut span)).await {
             Ok(Ok(response)) if response.status().is_success() => {
                 let _ = timeout(BODY_WITHIN, read_body(response)).await;
                 return (client.succeeded(call, "delivered", ""), Ok(()));
@@ -58,7 +62,10 @@ impl Receivers {
             }
             Ok(Ok(response)) => Failure::status(&response),
             Ok(Err(failure)) => failure,
-            Err(_) => Failure::timeout(REQUEST_MAX),
+            Err(_) => {
+                span.fail("no_response");
+                Failure::timeout(REQUEST_MAX)
+            }
         };
         (client.failed(call, &failure), Err(Refusal::Failed(failure)))
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use im_core::wire::pb;
 use im_server::review::Subject;
 use parking_lot::Mutex;
+use platform_traces::Span;
 use proto::error::{ErrorCode, NodeError, Retry};
 use reqwest::StatusCode;
 use tokio::{
@@ -160,7 +161,7 @@ impl Address {
         let exchange = async {
             // The semaphore is never closed.
             let _connection = self.connections.acquire().await;
-            let response = client.post(&self.config.url, request).await?;
+            let response = client.post(&self.config.url, request, &mut Span::default()).await?;
             if !response.status().is_success() {
                 return Err(Failure::status(&response));
             }
