@@ -7,6 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
+use platform_http::files::FileResponse;
 
 use crate::{Error, Hls, StreamRegistry, flv, hls, request::StreamRequest};
 
@@ -50,6 +51,6 @@ async fn of_rendition(
     answer(hls::rendition_file(&hls, &stream, &rendition, &file, &asked).await)
 }
 
-fn answer(found: Result<hls::HlsResource, Error>) -> Response {
+fn answer(found: Result<FileResponse, Error>) -> Response {
     hls::with_cors(found).response.map(Body::from)
 }

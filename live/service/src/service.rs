@@ -10,10 +10,7 @@ use live_origin::{
 };
 use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, stream_keys};
-use platform_http::{
-    Authenticator,
-    files::{FileResponse, Files},
-};
+use platform_http::{Authenticator, files::Files};
 use platform_log::LogClient;
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::streams::Origin;
@@ -241,10 +238,7 @@ impl LiveService {
         let hls = self.hls.clone();
         Files::new(hls::PATH_PREFIX, move |request| {
             let hls = hls.clone();
-            async move {
-                let hls::HlsResponse { response, file } = hls.answer(request).await?;
-                Some(FileResponse { response, file })
-            }
+            async move { hls.answer(request).await }
         })
     }
 

@@ -15,20 +15,17 @@ mod stream_segmenter;
 use std::{
     collections::BTreeMap,
     fmt,
-    fs::File,
     sync::{Arc, OnceLock, Weak, atomic::AtomicUsize},
     time::Duration,
 };
 
-use axum::http::{Request, Response};
-use bytes::Bytes;
+use axum::http::Request;
 use live_core::hls::Settings;
 use parking_lot::{Mutex, MutexGuard};
+use platform_http::files::FileResponse;
 use proto::id::StreamName;
 
-pub(crate) use self::serve::{
-    CACHE_LATEST, HlsResource, file, main_playlist, rendition_file, with_cors,
-};
+pub(crate) use self::serve::{CACHE_LATEST, file, main_playlist, rendition_file, with_cors};
 use self::{relay::RelayCaches, stream_segmenter::StreamSegmenter};
 pub use self::{
     relay::{Captions, RelayedFile, RemoteOrigins},
@@ -73,15 +70,6 @@ impl Default for Config {
         let settings = Settings::default();
         Self { settings, always: true, idle, unwatched: Duration::ZERO, waiting_max: 20_000 }
     }
-}
-
-/// An answer for a viewer.
-#[derive(Debug)]
-pub struct HlsResponse {
-    /// Head and body.
-    pub response: Response<Bytes>,
-    /// The same body as a file that never changes, where many ask for it.
-    pub file: Option<Arc<File>>,
 }
 
 /// HLS for all streams of a registry. Cheap to clone.
@@ -132,7 +120,7 @@ impl Hls {
     /// Answers a `GET` for a playlist or a file of a live stream, as the routes of
     /// [`crate::http::router`] do. `None`: its path is for those. The client's address is in the
     /// request as `ConnectInfo`.
-    pub async fn answer(&self, request: Request<()>) -> Option<HlsResponse> {
+    pub async fn answer(&self, request: Request<()>) -> Option<FileResponse> {
         serve::answer(self, StreamRequest::of(request.into_parts().0)).await
     }
 

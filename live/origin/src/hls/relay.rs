@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use axum::http::{Request, Response, StatusCode, header, request::Parts};
+use axum::http::{Request, Response, StatusCode, request::Parts};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use live_core::{
@@ -19,14 +19,15 @@ use live_core::{
     hls::{BlockingReload, Query},
     url_signing::is_name,
 };
+use platform_http::files::FileResponse;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
 use super::{
-    Hls, HlsResponse, PATH_PREFIX,
+    Hls, PATH_PREFIX,
     relay_cache::RelayCache,
-    serve::{self, CACHE_ASKED, CACHE_FILE, CACHE_LATEST, HlsResource, PlaylistWaitPermit},
+    serve::{self, CACHE_ASKED, CACHE_FILE, CACHE_LATEST, PlaylistWaitPermit},
 };
 use crate::{
     Error,
@@ -130,7 +131,7 @@ impl Hls {
         stream: &str,
         file: &str,
         request: Parts,
-    ) -> Option<HlsResponse> {
+    ) -> Option<FileResponse> {
         let asked = StreamRequest::of(request);
         self.relay(stream, &[CAPTIONS, file], &asked).await.map(serve::with_cors)
     }
@@ -142,7 +143,7 @@ impl Hls {
         stream: &str,
         path: &[&str],
         asked: &StreamRequest,
-    ) -> Option<Result<HlsResource, Error>> {
+    ) -> Option<Result<FileResponse, Error>> {
         self.shared.registry.remote_origin(stream).filter(|_| !is_from_node(asked))?;
         // Boxed, so that requests at the origin do not carry its state.
         Box::pin(self.admit_and_relay(stream, path, asked)).await.transpose()
@@ -153,7 +154,7 @@ impl Hls {
         stream: &str,
         path: &[&str],
         asked: &StreamRequest,
-    ) -> Result<Option<HlsResource>, Error> {
+    ) -> Result<Option<FileResponse>, Error> {
         let registry = &self.shared.registry;
         registry.check(&asked.access_request(stream))?;
         let query = Query::parse(asked.parts.uri.query().unwrap_or(""))?;
@@ -184,9 +185,7 @@ impl Hls {
             let playlist = with_query(&relayed.body, &request.query.propagated);
             (serve::PLAYLIST, cache_control, playlist, None)
         };
-        let cache_control = caching(registry, cache_control);
-        let head = [(header::CONTENT_TYPE, media_type), (header::CACHE_CONTROL, cache_control)];
-        Ok(Some(HlsResource { head, body, file }))
+        Ok(Some(serve::resource(media_type, caching(registry, cache_control), body, file)))
     }
 
     /// The origin's answer. If the origin is lost, the request waits for the publisher's return as

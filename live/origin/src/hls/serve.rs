@@ -6,13 +6,14 @@ use std::{
     time::Duration,
 };
 
-use axum::http::{HeaderName, HeaderValue, Response, StatusCode, header};
+use axum::http::{HeaderValue, Response, StatusCode, header};
 use bytes::Bytes;
 use live_core::hls::{Availability, File as Kept, LiveEdge, Query, QueryError};
+use platform_http::files::FileResponse;
 use proto::error::ErrorCode;
 use tokio::time::timeout;
 
-use super::{Hls, HlsResponse, StreamSegmenter, relay::is_from_node};
+use super::{Hls, StreamSegmenter, relay::is_from_node};
 use crate::{
     Error,
     registry::StreamError,
@@ -36,16 +37,8 @@ pub(super) const CACHE_FILE: [&str; 2] =
 /// The media type of playlists.
 pub(super) const PLAYLIST: &str = "application/vnd.apple.mpegurl";
 
-/// A requested playlist or file.
-pub(crate) struct HlsResource {
-    pub(super) head: [(HeaderName, &'static str); 2],
-    pub(super) body: Bytes,
-    /// The body as a file, if many ask for it.
-    pub(super) file: Option<Arc<File>>,
-}
-
-/// A request for a playlist or a file, answered as [`HlsResponse`]; `None`: its path names neither.
-pub(super) async fn answer(hls: &Hls, asked: StreamRequest) -> Option<HlsResponse> {
+/// A request for a playlist or a file; `None`: its path names neither.
+pub(super) async fn answer(hls: &Hls, asked: StreamRequest) -> Option<FileResponse> {
     let path = asked.parts.uri.path().strip_prefix(super::PATH_PREFIX)?;
     // Escaped names are rare, and taken apart by the routes.
     if path.contains('%') {
@@ -69,7 +62,7 @@ pub(crate) async fn main_playlist(
     hls: &Hls,
     stream: &str,
     asked: &StreamRequest,
-) -> Result<HlsResource, Error> {
+) -> Result<FileResponse, Error> {
     if let Some(relayed) = hls.relay(stream, &[], asked).await {
         return relayed;
     }
@@ -87,7 +80,7 @@ pub(crate) async fn file(
     stream: &str,
     name: &str,
     asked: &StreamRequest,
-) -> Result<HlsResource, Error> {
+) -> Result<FileResponse, Error> {
     if let Some(relayed) = hls.relay(stream, &[name], asked).await {
         return relayed;
     }
@@ -109,7 +102,7 @@ pub(crate) async fn rendition_file(
     rendition: &str,
     name: &str,
     asked: &StreamRequest,
-) -> Result<HlsResource, Error> {
+) -> Result<FileResponse, Error> {
     if let Some(relayed) = hls.relay(stream, &[rendition, name], asked).await {
         return relayed;
     }
@@ -134,7 +127,7 @@ async fn renditions_playlist(
     stream: &str,
     making: &StreamSegmenter,
     query: &Query,
-) -> Result<HlsResource, Error> {
+) -> Result<FileResponse, Error> {
     wait(hls, making, |edge| edge.availability(None), FIRST_WITHIN).await?;
     let variants = match hls.renditions() {
         Some(renditions) => renditions.offered(&stream.into()).await,
@@ -145,7 +138,11 @@ async fn renditions_playlist(
     Ok(playlist_of(Bytes::from(text), caching(&hls.shared.registry, CACHE_LATEST)))
 }
 
-async fn media_file(hls: &Hls, making: &StreamSegmenter, name: &str) -> Result<HlsResource, Error> {
+async fn media_file(
+    hls: &Hls,
+    making: &StreamSegmenter,
+    name: &str,
+) -> Result<FileResponse, Error> {
     let mut found = making.file(name);
     if found == Kept::Soon {
         let is_there = |_: &LiveEdge| match making.file(name) {
@@ -158,16 +155,15 @@ async fn media_file(hls: &Hls, making: &StreamSegmenter, name: &str) -> Result<H
     let Kept::Ready(body) = found else { return Err(Error::not_found()) };
     metrics::counter!("stoa_hls_files_total").increment(1);
     let cache = caching(&hls.shared.registry, CACHE_FILE);
-    let head = [(header::CONTENT_TYPE, "video/mp4"), (header::CACHE_CONTROL, cache)];
     let file = making.hot_segments.file(name, &body);
-    Ok(HlsResource { head, body, file })
+    Ok(resource("video/mp4", cache, body, file))
 }
 
 async fn playlist(
     hls: &Hls,
     making: &StreamSegmenter,
     query: &Query,
-) -> Result<HlsResource, Error> {
+) -> Result<FileResponse, Error> {
     let within = if making.edge().listed { WAITS_MAX } else { FIRST_WITHIN };
     wait(hls, making, |edge| edge.availability(query.blocking_reload), within).await?;
     let text = making.playlist(&query.propagated).ok_or_else(|| nothing(making))?;
@@ -239,27 +235,30 @@ impl Drop for PlaylistWaitPermit<'_> {
     }
 }
 
-fn playlist_of(body: Bytes, cache: &'static str) -> HlsResource {
-    let head = [(header::CONTENT_TYPE, PLAYLIST), (header::CACHE_CONTROL, cache)];
-    HlsResource { head, body, file: None }
+fn playlist_of(body: Bytes, cache: &'static str) -> FileResponse {
+    resource(PLAYLIST, cache, body, None)
+}
+
+/// A playlist or a media file. `file` is the body once more, if many ask for it.
+pub(super) fn resource(
+    media_type: &'static str,
+    cache: &'static str,
+    body: Bytes,
+    file: Option<Arc<File>>,
+) -> FileResponse {
+    let mut response = Response::new(body);
+    response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(media_type));
+    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static(cache));
+    FileResponse { response, file }
 }
 
 /// Adds CORS headers for any origin, also on errors.
-pub(crate) fn with_cors(found: Result<HlsResource, Error>) -> HlsResponse {
-    let (mut response, file) = match found {
-        Ok(HlsResource { head, body, file }) => {
-            let mut response = Response::new(body);
-            for (name, value) in head {
-                response.headers_mut().insert(name, HeaderValue::from_static(value));
-            }
-            (response, file)
-        }
-        Err(error) => (error.response(), None),
-    };
-    response
-        .headers_mut()
-        .insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
-    HlsResponse { response, file }
+pub(crate) fn with_cors(found: Result<FileResponse, Error>) -> FileResponse {
+    let mut found =
+        found.unwrap_or_else(|error| FileResponse { response: error.response(), file: None });
+    let headers = found.response.headers_mut();
+    headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+    found
 }
 
 fn bad(what: &(impl ToString + ?Sized)) -> Error {
