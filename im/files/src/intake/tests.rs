@@ -5,7 +5,7 @@ use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, task::Poll};
 use storage_formats::{MediaType, Size};
 use tempfile::TempDir;
 
-use crate::queue::{Error, Intake, Prepared, Variant, queue::QUEUE_MAX};
+use crate::intake::{Error, Intake, Prepared, Variant, queue::QUEUE_MAX};
 
 const GIF: &[u8] = b"GIF89a\x02\0\x01\0\0\0\0;";
 const GIF_WITH_COMMENT: &[u8] = b"GIF89a\x02\0\x01\0\0\0\0\x21\xFE\x02hi\0;";
