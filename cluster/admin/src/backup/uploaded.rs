@@ -211,7 +211,7 @@ async fn copy(
 
 async fn fault_of(path: &Path, recording: &UploadedRecording) -> Option<String> {
     let expected = fs::read_to_string(path.with_extension(CHECKSUM_EXTENSION)).await.ok();
-    let actual = disk::sha256(path).await.ok().map(|sha256| hex::encode(sha256));
+    let actual = disk::sha256(path).await.ok().map(hex::encode);
     let is_sound = actual.is_some() && actual == expected;
     (!is_sound)
         .then(|| format!("{} ({}): it is missing or damaged", path.display(), recording.name))
