@@ -7,6 +7,11 @@ import { listVideos, signPlayback, STOA_URL, StoaError, uploadVideo } from "./li
 
 const PORT = Number(process.env.PORT ?? 3000);
 
+/** By default Node.js ends a request after five minutes, which a large upload exceeds. */
+const REQUEST_TIMEOUT_MS = 60 * 60 * 1000;
+/** Refusals that the visitor has caused. Others, such as that of a wrong API key, are not for visitors to read. */
+const VISITORS_STATUSES = new Set([400, 404, 413, 422]);
+
 async function sendFile(response, name, contentType) {
   const content = await readFile(new URL(name, import.meta.url));
   response.writeHead(200, { "content-type": `${contentType}; charset=utf-8` }).end(content);
@@ -41,14 +46,16 @@ async function handle(request, response) {
   sendJson(response, 404, { error: "Not found." });
 }
 
-// By default Node.js ends a request after five minutes, which a large upload exceeds.
-const server = createServer({ requestTimeout: 0 }, async (request, response) => {
+const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, async (request, response) => {
   try {
     await handle(request, response);
   } catch (error) {
     console.error(error);
-    if (error instanceof StoaError) sendJson(response, error.status, { error: error.message });
-    else sendJson(response, 502, { error: "The media library did not answer." });
+    if (error instanceof StoaError && VISITORS_STATUSES.has(error.status)) {
+      sendJson(response, error.status, { error: error.message });
+    } else {
+      sendJson(response, 502, { error: "The media library is not available." });
+    }
   }
 });
 
