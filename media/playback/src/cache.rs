@@ -1,11 +1,10 @@
-//! Values that are costly to make: each is made once for all who wait for it, and those that
-//! are not used again give way first.
+//! Values that are costly to make: each is made once for all who wait for it, and the least
+//! recently used ones give way.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use media_api::Error;
 use parking_lot::{Mutex, MutexGuard};
-use quick_cache::{OptionsBuilder, Weighter, unsync};
 use tokio::sync::watch;
 
 /// Values being made at once.
@@ -22,17 +21,18 @@ type Outcome<V> = watch::Receiver<Option<Result<V, Error>>>;
 pub(crate) struct Cache<V>(Arc<Mutex<Entries<V>>>);
 
 struct Entries<V> {
-    /// Each value with the bytes that it counts for.
-    ready: unsync::Cache<String, (V, u64), ByBytes>,
+    ready: BTreeMap<String, Entry<V>>,
+    /// The keys of `ready`, by their last use.
+    uses: BTreeMap<u64, String>,
+    clock: u64,
+    bytes: usize,
     pending: BTreeMap<String, Outcome<V>>,
 }
 
-struct ByBytes;
-
-impl<V> Weighter<String, (V, u64)> for ByBytes {
-    fn weight(&self, _: &String, (_, bytes): &(V, u64)) -> u64 {
-        *bytes
-    }
+struct Entry<V> {
+    value: V,
+    bytes: usize,
+    used: u64,
 }
 
 /// Counts and names a refusal for lack of room.
@@ -43,17 +43,12 @@ pub(crate) fn overloaded() -> Error {
 
 impl<V: Clone + Send + Sync + 'static> Cache<V> {
     pub(crate) fn new() -> Self {
-        // A value is admitted only if it fits into the hot share, so that is the whole capacity.
-        let options = OptionsBuilder::new().weight_capacity(1).hot_allocation(1.0).build();
-        #[expect(clippy::expect_used, reason = "only options without a capacity are refused")]
-        let options = options.expect("the options have a capacity");
-        let ready = unsync::Cache::with_options(options, ByBytes, <_>::default(), <_>::default());
-        Self(Arc::new(Mutex::new(Entries { ready, pending: BTreeMap::new() })))
+        let (ready, uses, pending) = Default::default();
+        Self(Arc::new(Mutex::new(Entries { ready, uses, clock: 0, bytes: 0, pending })))
     }
 
     /// The value of `key`. If it is absent, `make` gives it with its size, and goes on even if the
-    /// caller gives up. Unless `bytes_max` is 0, a larger value is kept too, in place of all
-    /// others.
+    /// caller gives up. Unless `bytes_max` is 0, the newest value stays whatever its size.
     pub(crate) async fn get(
         &self,
         key: String,
@@ -62,8 +57,8 @@ impl<V: Clone + Send + Sync + 'static> Cache<V> {
     ) -> Result<V, Error> {
         let mut outcome = {
             let mut entries = self.lock();
-            if let Some((value, _)) = entries.ready.get(&key) {
-                return Ok(value.clone());
+            if let Some(value) = entries.touch(&key) {
+                return Ok(value);
             }
             match entries.pending.get(&key) {
                 Some(outcome) => outcome.clone(),
@@ -92,12 +87,7 @@ impl<V: Clone + Send + Sync + 'static> Cache<V> {
             let mut entries = cache.lock();
             entries.pending.remove(&key);
             if let Ok((value, bytes)) = &made {
-                // A capacity of 0 would reset the hot share.
-                entries.ready.set_capacity(bytes_max.max(1) as u64);
-                if bytes_max > 0 {
-                    let bytes = (bytes + ENTRY_BYTES).min(bytes_max);
-                    entries.ready.insert(key, (value.clone(), bytes as u64));
-                }
+                entries.insert(key, value.clone(), bytes + ENTRY_BYTES, bytes_max);
             }
             done.send_replace(Some(made.map(|(value, _)| value)));
         });
@@ -106,6 +96,29 @@ impl<V: Clone + Send + Sync + 'static> Cache<V> {
 
     fn lock(&self) -> MutexGuard<'_, Entries<V>> {
         self.0.lock()
+    }
+}
+
+impl<V: Clone> Entries<V> {
+    fn touch(&mut self, key: &str) -> Option<V> {
+        let entry = self.ready.get_mut(key)?;
+        self.clock += 1;
+        let key = self.uses.remove(&std::mem::replace(&mut entry.used, self.clock))?;
+        self.uses.insert(self.clock, key);
+        Some(entry.value.clone())
+    }
+
+    fn insert(&mut self, key: String, value: V, bytes: usize, bytes_max: usize) {
+        while self.bytes + bytes > bytes_max
+            && let Some((_, oldest)) = self.uses.pop_first()
+        {
+            self.bytes -= self.ready.remove(&oldest).map_or(0, |entry| entry.bytes);
+        }
+        if bytes_max > 0 {
+            (self.clock, self.bytes) = (self.clock + 1, self.bytes + bytes);
+            self.uses.insert(self.clock, key.clone());
+            self.ready.insert(key, Entry { value, bytes, used: self.clock });
+        }
     }
 }
 
@@ -125,30 +138,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_value_that_was_not_used_again_gives_way() {
+    async fn the_least_recently_used_value_gives_way() {
         let cache = Cache::new();
         for key in ["a", "b", "a", "c"] {
             get(&cache, key, 1).await;
         }
         assert_eq!((get(&cache, "a", 2).await, get(&cache, "b", 2).await), (1, 2));
-    }
-
-    #[tokio::test]
-    async fn a_value_above_the_bound_is_kept_alone() {
-        let cache = Cache::new();
-        get(&cache, "a", 1).await;
-        cache.get("large".into(), 2 * ENTRY_BYTES, async { Ok((1, 1 << 20)) }).await.unwrap();
-        assert_eq!(get(&cache, "large", 2).await, 1);
-        assert_eq!((get(&cache, "a", 2).await, get(&cache, "large", 2).await), (2, 2));
-    }
-
-    #[tokio::test]
-    async fn a_bound_of_zero_empties_the_cache_until_it_is_raised() {
-        let cache = Cache::new();
-        get(&cache, "a", 1).await;
-        cache.get("b".into(), 0, async { Ok((1, 0)) }).await.unwrap();
-        assert_eq!((get(&cache, "a", 2).await, get(&cache, "b", 2).await), (2, 2));
-        assert_eq!((get(&cache, "a", 3).await, get(&cache, "b", 3).await), (2, 2));
     }
 
     #[tokio::test]
