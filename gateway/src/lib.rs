@@ -32,8 +32,8 @@
 //! Codemap: `listen` the accept loop; `forward` requests for other nodes; `long_headers` oversized
 //! request headers; `http2` HTTP/2 connections; `sendfile` the fast path for files; `server` routes
 //! and middleware; `api` shared handler state; [`livekit`] LiveKit signalling and the server API;
-//! `viewer_tokens` tokens of the viewers of streams; `request_span` traces; `rest`, `whip` and
-//! `web` the other interfaces.
+//! `viewer_tokens` tokens of the viewers of streams; `request_id` failed requests in the log;
+//! `request_span` traces; `rest`, `whip` and `web` the other interfaces.
 
 mod api;
 pub mod config;
@@ -42,6 +42,7 @@ mod http2;
 mod listen;
 pub mod livekit;
 mod long_headers;
+mod request_id;
 mod request_span;
 mod rest;
 mod route_aliases;

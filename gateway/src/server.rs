@@ -12,13 +12,11 @@ use axum::{
     middleware::{self, Next},
     response::{IntoResponse, Response},
 };
-use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use im_server::Chat;
 use mesh::Mesh;
 use platform_http::{
     Clock, Error,
-    error::Problem,
     files::Files,
     handoff::Origin,
     path_prefix::{self, with_path},
@@ -30,7 +28,10 @@ use rooms_signal::node_api;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
-use crate::{Config, GatewayState, listen, livekit, rest, route_aliases, web, whip};
+use crate::{
+    Config, GatewayState, listen, livekit, request_id::assign_request_id, rest, route_aliases, web,
+    whip,
+};
 
 /// Browsers may remember for a day what cross-origin requests are allowed.
 const CORS_AGE_MAX: Duration = Duration::from_secs(86_400);
@@ -287,34 +288,4 @@ async fn enforce_timeout(
             Error::Overloaded.into_response()
         }
     }
-}
-
-/// Gives each request that fails an id, which is in the log and in the error's body.
-async fn assign_request_id(request: Request, next: Next) -> Response {
-    let method = request.method().clone();
-    let uri = request.uri().clone();
-    with_request_id(next.run(request).await, &method, uri.path())
-}
-
-/// Logs an error under a new id, and writes that into its body. Other responses stay as they are.
-pub(crate) fn with_request_id<B: From<Bytes>>(
-    response: Response<B>,
-    method: &Method,
-    path: &str,
-) -> Response<B> {
-    let Some(Problem(error)) = response.extensions().get::<Problem>().cloned() else {
-        return response;
-    };
-
-    let id = format!("rq_{:016x}", rand::random::<u64>());
-    if matches!(*error, Error::Internal) {
-        tracing::error!(request_id = id, %method, path, %error, "request failed");
-    } else {
-        tracing::debug!(request_id = id, %method, path, %error, "request refused");
-    }
-
-    // Only the body is replaced: the router may have added headers, such as `Allow`.
-    let (mut head, _) = response.into_parts();
-    head.headers.remove(header::CONTENT_LENGTH);
-    Response::from_parts(head, error.problem(&id).into())
 }

@@ -24,7 +24,7 @@ use tokio::{io::Interest, net::TcpStream, time::timeout};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::prefixed_stream::PrefixedStream;
-use crate::server::with_request_id;
+use crate::request_id::with_request_id;
 
 /// Bytes of a request that are read at once. Longer ones go to the router.
 const REQUEST_BYTES_MAX: usize = 4 * 1024;

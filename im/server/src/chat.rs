@@ -34,8 +34,11 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use super::{mint::Mint, password::Hasher, review::Order};
-use crate::review::Reviewer;
+use crate::{
+    mint::Mint,
+    password::Hasher,
+    review::{Reviewer, order::Order},
+};
 
 /// Node events handled per acquisition of the hub's lock.
 const EVENTS_PER_BATCH: usize = 128;

@@ -3,14 +3,15 @@
 //! It decides nothing that lasts: requests become commands of `state_chat` in the replicated log.
 //!
 //! Codemap: [`socket`] and [`rest`] the endpoints; [`log`] the way to the log and to other nodes;
-//! [`review`] requests that wait for the back end; [`mint`] ids; `password` hashes;
-//! [`ServiceContext`] what files, push, callbacks and SMS are started with.
+//! [`review`] what the back end is asked, and `hold` requests that wait for it; [`mint`] ids;
+//! `password` hashes; [`ServiceContext`] what files, push, callbacks and SMS are started with.
 
 mod announcer;
 mod blocks;
 mod chat;
 mod context;
 mod device_prober;
+mod hold;
 pub mod log;
 pub mod mint;
 mod password;

@@ -15,7 +15,7 @@ use tokio::sync::oneshot;
 
 /// Requests that keep their order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Lane {
+pub(crate) enum Lane {
     /// A sender's commands about a conversation, or about none.
     Commands(Option<UserId>, Option<ConversationId>),
     /// A session's messages to live chats.
@@ -23,7 +23,7 @@ pub(super) enum Lane {
 }
 
 impl Lane {
-    pub(super) fn of(command: &Command) -> Self {
+    pub(crate) fn of(command: &Command) -> Self {
         let user = match &command.actor {
             Actor::User { user, .. } => Some(user),
             Actor::Backend { user } => user.as_ref(),
@@ -56,7 +56,7 @@ struct Lanes {
 }
 
 /// A request's place in its lane. Dropping it lets the next one go.
-pub(super) struct Turn {
+pub(crate) struct Turn {
     order: Order,
     lane: Lane,
     previous: Option<oneshot::Receiver<()>>,
@@ -65,17 +65,17 @@ pub(super) struct Turn {
 
 impl Order {
     /// How many requests wait.
-    pub(super) fn held(&self) -> usize {
+    pub(crate) fn held(&self) -> usize {
         self.0.held.load(Ordering::Acquire)
     }
 
     /// Whether a request waits in the lane of a command.
-    pub(super) fn is_busy_for(&self, command: &Command) -> bool {
+    pub(crate) fn is_busy_for(&self, command: &Command) -> bool {
         self.held() > 0 && self.with_tails(|tails| tails.contains_key(&Lane::of(command)))
     }
 
     /// Takes the last place in a lane.
-    pub(super) fn join(&self, lane: Lane) -> Turn {
+    pub(crate) fn join(&self, lane: Lane) -> Turn {
         let (next, tail) = oneshot::channel();
         self.0.held.fetch_add(1, Ordering::AcqRel);
         let previous = self.with_tails(|tails| tails.insert(lane.clone(), tail));
@@ -92,7 +92,7 @@ impl Order {
 
 impl Turn {
     /// Waits for the earlier requests. A refused one waits too, or its successor would pass them.
-    pub(super) async fn wait(&mut self) {
+    pub(crate) async fn wait(&mut self) {
         if let Some(previous) = self.previous.take() {
             // It ends by being dropped.
             let _ = previous.await;

@@ -57,7 +57,7 @@ impl Kind {
         }
     }
 
-    pub(super) const fn of(action: &Action) -> Option<Self> {
+    pub(crate) const fn of(action: &Action) -> Option<Self> {
         use GroupAction::{Create, Invite, Join, Update, UpdateMember};
         use RelationAction::{Accept, Refuse, Request};
         Some(match action {

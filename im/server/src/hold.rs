@@ -10,30 +10,71 @@ use im_core::{
 use platform_http::Error;
 use proto::{
     error::NodeError,
-    im::{Command, Reply},
+    im::{Command, DeviceId, Profile, Reply, UserId},
 };
 use state_machine::callbacks::{self, Callbacks};
 use tokio::{sync::oneshot, time::Instant};
 
-use super::{
-    Kind, LiveMessage, Subject,
-    order::{Lane, Turn},
+use crate::{
+    chat::{Chat, Pending},
+    review::{
+        Kind, LiveMessage, ReviewOptions, Reviewer, SignUp, Subject, Upload,
+        order::{Lane, Turn},
+    },
 };
-use crate::chat::{Chat, Pending};
 
 /// Most requests that a node holds back.
 const HELD_MAX: usize = 16_384;
 
-/// What a REST request says about its callbacks.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ReviewOptions {
-    /// A back end's own request, which it is not asked about.
-    pub(crate) is_skipped: bool,
-    /// A text that comes back in its callbacks.
-    pub(crate) context: String,
-}
-
 impl Chat {
+    /// The reviewer, if it reviews a kind.
+    #[must_use]
+    pub fn reviewer_of(&self, kind: Kind) -> Option<&Arc<dyn Reviewer>> {
+        self.reviewer.get().filter(|reviewer| reviewer.reviews(kind))
+    }
+
+    /// Installs the reviewer of chat and calls. Only the first one counts.
+    pub fn set_reviewer(&self, reviewer: Arc<dyn Reviewer>) {
+        self.reviewer.get_or_init(|| reviewer);
+    }
+
+    /// Asks the back end about a complete upload, before its link works. Returns the name to store
+    /// it under. Without a callback of the kind `file` it returns at once.
+    ///
+    /// # Errors
+    /// `CallbackRefused` is final. Other errors have a time to retry after.
+    pub async fn review_upload(&self, mut upload: Upload) -> Result<String, Error> {
+        self.review(Subject::Upload(&mut upload), "").await?;
+        Ok(upload.name)
+    }
+
+    /// Asks the back end about an account before it is created. Returns the profile to give it.
+    /// Without a callback of the kind `account` it returns at once.
+    ///
+    /// # Errors
+    /// `CallbackRefused` is final. Other errors have a time to retry after.
+    pub async fn review_sign_up(&self, mut sign_up: SignUp) -> Result<Profile, Error> {
+        self.review(Subject::SignUp(&mut sign_up), "").await?;
+        Ok(sign_up.profile)
+    }
+
+    pub(crate) async fn review(
+        &self,
+        subject: Subject<'_>,
+        context: &str,
+    ) -> Result<(), NodeError> {
+        match subject.kind().and_then(|kind| self.reviewer_of(kind)) {
+            Some(reviewer) => reviewer.review(subject, context).await,
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn note_presence(&self, user: &UserId, device: &DeviceId, is_online: bool) {
+        if let Some(reviewer) = self.reviewer.get() {
+            reviewer.note_presence(user, device, is_online);
+        }
+    }
+
     /// Whether a message may have to wait, for its own review or behind another request's.
     pub(crate) fn may_hold_messages(&self) -> bool {
         self.order.held() > 0 || self.reviewer_of(Kind::Message).is_some()
