@@ -7,7 +7,7 @@ type Moves = [(&'static str, &'static str)];
 
 const MOVED_IN_0_2: &Moves = &[
     ("gateway::livekit", "gateway_core::livekit"),
-    ("gateway::webhook", "notify"),
+    ("gateway::webhook", "rooms_webhooks"),
     ("cluster::link", "mesh"),
     ("cluster::raft::serve", "cluster::server"),
     ("cluster::log::committer", "cluster::log::wal_writer"),
@@ -71,6 +71,10 @@ const MOVED_IN_0_3: &Moves = &[
     ("traces", "platform_traces"),
 ];
 
+/// Released crates whose name is a folder's now. A directive about one goes, since it would reach
+/// every crate of that folder; `notify_` asks for that.
+const NOW_FOLDERS: [&str; 2] = ["notify", "storage"];
+
 /// Whether a release had a crate of this name that has moved since.
 pub(super) fn is_released_crate(name: &str) -> bool {
     MOVED_IN_0_3.iter().any(|(released, _)| *released == name)
@@ -79,14 +83,18 @@ pub(super) fn is_released_crate(name: &str) -> bool {
 /// Directives such as `stoa::mixes=debug`, behind the same for the current paths of their modules.
 /// Of two directives about one target the later counts.
 pub(super) fn with_current(directives: Vec<String>) -> Vec<String> {
-    [MOVED_IN_0_2, MOVED_IN_0_3].into_iter().fold(directives, |directives, moves| {
-        // What is said of a module overrides what is said of its parent.
-        let mut parents_first: Vec<&String> = directives.iter().collect();
-        parents_first.sort_by_key(|directive| split(directive).0.len());
+    let mut current =
+        [MOVED_IN_0_2, MOVED_IN_0_3].into_iter().fold(directives, |directives, moves| {
+            // What is said of a module overrides what is said of its parent.
+            let mut parents_first: Vec<&String> = directives.iter().collect();
+            parents_first.sort_by_key(|directive| split(directive).0.len());
 
-        let moved = parents_first.into_iter().flat_map(|directive| after(moves, directive));
-        [moved.collect(), directives].concat()
-    })
+            let moved = parents_first.into_iter().flat_map(|directive| after(moves, directive));
+            [moved.collect(), directives].concat()
+        });
+
+    current.retain(|directive| !NOW_FOLDERS.contains(&split(directive).0));
+    current
 }
 
 /// A directive for the modules that `moves` took out of its target, and for the target itself if
@@ -145,9 +153,14 @@ mod tests {
             ("gateway::rest=debug,gateway=warn", "im_server::rest::sessions", "debug"),
             ("gateway::livekit=debug", "rooms_signal::livekit::signal::event", "debug"),
             ("sms=trace", "notify_carriers::link", "trace"),
+            ("notify=off", "rooms_webhooks::worker", "off"),
+            ("storage=debug", "storage_io::bucket", "debug"),
             ("files=debug", "storage_store::upkeep", "debug"),
             ("files::upkeep=debug", "im_files::upkeep", "debug"),
             ("push::service=debug", "notify_sms", "unsaid"),
+            ("notify=off", "notify_push::service", "unsaid"),
+            ("gateway=off", "notify_sms", "unsaid"),
+            ("storage=off", "storage_store::upkeep", "unsaid"),
         ] {
             assert_eq!(level_of(module, filter), level, "{filter} for {module}");
         }
