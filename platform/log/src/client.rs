@@ -221,7 +221,11 @@ impl fmt::Debug for LogClient {
 /// The span from a proposal to its outcome. It names the domain, and nothing of the command.
 pub(crate) fn proposal_span<D: Domain>() -> Span {
     let mut span = Span::child("propose");
-    span.set("stoa.domain", std::any::type_name::<D>());
+
+    // The released values begin with `state::`, which saved queries of traces rely on.
+    let path = std::any::type_name::<D>();
+    let in_crate = path.strip_prefix("state_machine::").unwrap_or(path);
+    span.set("stoa.domain", format_args!("state::{in_crate}"));
     span
 }
 
