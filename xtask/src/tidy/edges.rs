@@ -106,9 +106,13 @@ impl Graph {
     }
 }
 
-/// Those of `packages` that reach a forbidden one, with the way there.
+/// Those of `packages` that reach a forbidden one, with the way there, and those that do not exist:
+/// a renamed package must not slip out of the rule.
 pub(crate) fn reaching(graph: &Graph, packages: &[&str], forbidden: &[&str]) -> Vec<String> {
-    let mut broken = Vec::new();
+    let unknown = packages.iter().filter(|name| graph.members_with_name(name).next().is_none());
+    let mut broken: Vec<String> =
+        unknown.map(|name| format!("a rule names {name}, which is not in the workspace")).collect();
+
     for start in packages.iter().flat_map(|name| graph.members_with_name(name)) {
         let mut came_from: BTreeMap<&str, &str> = BTreeMap::new();
         let mut open = vec![start.as_str()];

@@ -104,6 +104,13 @@ fn a_pure_package_that_reaches_a_runtime_is_reported_with_the_way_there() {
 }
 
 #[test]
+fn a_rule_about_a_package_that_was_renamed_is_reported() {
+    let renamed = graph(&[("state-rooms", &["tokio"])]);
+    let reported = edges::reaching(&renamed, &["rooms"], &["tokio"]);
+    assert_eq!(reported, ["a rule names rooms, which is not in the workspace"]);
+}
+
+#[test]
 fn a_licence_that_is_not_accepted_is_reported() {
     let mut graph = graph(&[("rooms", &["serde"])]);
     let accepted = [String::from("MIT"), String::from("Apache-2.0"), String::from("Unicode-3.0")];
