@@ -179,8 +179,13 @@ scenario("numbers, texts and codes are neither on disk nor in the log, and the l
   await reaches(node, id, "delivered");
   assert.equal(text, undefined);
   await admin(node, "POST", "/sms/opt-outs", { number });
+
+  // A running node deletes files between their listing and their reading.
+  node.child.kill("SIGSTOP");
   const files = readdirSync(join(node.data, "data"), { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const stored = Buffer.concat([...files.map((file) => readFileSync(join(file.parentPath, file.name))), Buffer.from(node.log.join("\n"))]);
+  node.child.kill("SIGCONT");
+
   assert.ok(stored.includes("erin"));
   for (const secret of ["15120060001", "is your verification", `#${codeIn(first.textsTo(number)[0])}`]) assert.ok(!stored.includes(secret), secret);
 });
