@@ -1,6 +1,7 @@
 //! Requests for content keys and their answers: CPIX documents, as SPEKE 1 and 2 use them.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use live_core::hls::Tag;
 use media_model::encryption::{DrmSystem, EncryptionScheme};
 use quick_xml::events::{BytesStart, Event};
 
@@ -243,16 +244,17 @@ impl Entry {
             .map(|(_, value)| &value[..])
     }
 
-    /// The attributes of the server's `EXT-X-KEY` tag.
-    fn hls_attributes(&self) -> Option<&str> {
-        let tags = self.values.iter().filter(|(name, _)| name == b"HLSSignalingData");
-        let mut lines = tags.filter_map(|(_, text)| str::from_utf8(text).ok()).flat_map(str::lines);
-        let attributes = lines.find_map(|line| line.trim().strip_prefix("#EXT-X-KEY:"));
-        attributes.filter(|text| !text.contains(char::is_control))
+    /// The server's `EXT-X-KEY` tag.
+    fn key_tag(&self) -> Option<Tag<'_>> {
+        let texts = self.values.iter().filter(|(name, _)| name == b"HLSSignalingData");
+        let lines = texts.filter_map(|(_, text)| str::from_utf8(text).ok()).flat_map(str::lines);
+        let mut tags = lines.filter_map(|line| Tag::read(line.trim()));
+        let key = tags.find(|tag| tag.name == "EXT-X-KEY" && !tag.value.is_empty());
+        key.filter(|tag| !tag.value.contains(char::is_control))
     }
 
     fn key_url(&self) -> Option<String> {
-        let in_tag = || self.hls_attributes()?.split_once("URI=\"")?.1.split('"').next();
+        let in_tag = || self.key_tag()?.attribute("URI");
         let url = self
             .value(b"URIExtXKey")
             .and_then(|url| str::from_utf8(url).ok())
@@ -295,7 +297,7 @@ impl Entry {
             };
             format!(r#"METHOD={method},URI="{url}"{id},KEYFORMAT="{format}",KEYFORMATVERSIONS="1""#)
         };
-        let hls_attributes = self.hls_attributes().map_or_else(usual, str::to_owned);
+        let hls_attributes = self.key_tag().map_or_else(usual, |tag| tag.value.to_owned());
         Some(Signalling { system, pssh: pssh.to_vec(), hls_attributes })
     }
 }

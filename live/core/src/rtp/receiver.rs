@@ -3,6 +3,7 @@
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use proto::{
+    backoff::Backoff,
     media::{MediaKind, Quality},
     time::Instant,
 };
@@ -27,7 +28,7 @@ const ASK_AFTER: Duration = Duration::from_millis(100);
 /// Between requests for a key frame, at first and at most. Each costs the sender as much as many
 /// frames.
 const ASK_EVERY: Duration = Duration::from_millis(500);
-const ASK_EVERY_MAX: Duration = Duration::from_secs(4);
+const ASK_BACKOFF: Backoff = Backoff::new(ASK_EVERY, Duration::from_secs(4));
 
 /// What comes out of a [`Receiver`], in order of decoding.
 #[derive(Clone, Debug, PartialEq)]
@@ -309,7 +310,7 @@ impl Receiver {
         if let Some(quality) = needed.filter(|_| self.asking.at <= now) {
             let KeyframeRequest { every, .. } = self.asking;
             self.asking.at = now + every;
-            self.asking.every = (every * 2).min(ASK_EVERY_MAX);
+            self.asking.every = ASK_BACKOFF.after(every);
             self.ready.push_back(ReceiverEvent::NeedKeyframe { quality });
         }
     }
