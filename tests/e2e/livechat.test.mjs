@@ -38,7 +38,8 @@ async function somebody(later, id, options = {}) {
 }
 
 /**
- * What a person shows of a room, as docs/chat/live-chat.md says: a greater epoch begins again, a smaller one is ignored.
+ * What a person shows of a room, as docs/chat/live-chat.md says: a greater epoch begins again, a smaller one is
+ * ignored.
  */
 function shown(person, room) {
   const state = { epoch: 0n, messages: new Map(), likes: 0, audience: 0 };

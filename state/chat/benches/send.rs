@@ -1,5 +1,5 @@
 //! Benchmark of message sends per second on in-memory rows, in batches of 64 commands as the log
-//! applies them: `cargo bench -p im`.
+//! applies them: `cargo bench -p state-chat`.
 #![expect(clippy::expect_used, reason = "a benchmark that cannot begin must stop")]
 
 use std::{
