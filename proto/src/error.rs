@@ -85,6 +85,7 @@ codes! {
     2011 RoomExists "the room exists with other settings" "Use the existing room or delete it first.";
     2012 NothingPublished "the room has nothing to watch" "Wait until a track is published.";
     2070 TooManyRevocations "the tokens were not revoked, because a limit is reached" "Let the tokens expire, or go on in a room of another name.";
+    2080 DispatchNotFound "the room has no such agent dispatch" "List the room's dispatches and use one of their ids.";
     3001 AccountNotFound "the account does not exist" "Check the id; a deleted account does not come back.";
     3002 AccountExists "the account id is taken" "Use another id, or log in.";
     3003 AccountDisabled "the account is disabled" "Ask an administrator.";

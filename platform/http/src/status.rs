@@ -28,6 +28,7 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::RoomNotFound
         | ErrorCode::ParticipantNotFound
         | ErrorCode::TrackNotFound
+        | ErrorCode::DispatchNotFound
         | ErrorCode::StaleSession => StatusCode::NOT_FOUND,
         ErrorCode::UnsupportedRequest => StatusCode::NOT_IMPLEMENTED,
         ErrorCode::RoomFull | ErrorCode::TooManyTracks | ErrorCode::TooManyRevocations => {

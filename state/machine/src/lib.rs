@@ -12,6 +12,9 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+mod agent_model;
+mod agent_table;
+pub mod agents;
 pub mod blobs;
 pub mod callbacks;
 pub mod certificates;
@@ -72,4 +75,5 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<library::Library>(),
     Registration::of::<recordings::Recordings>(),
     Registration::of::<tasks::Tasks>(),
+    Registration::of::<agents::Agents>(),
 ];

@@ -9,7 +9,9 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_rooms::{RestoreError, Rooms, egress::Egresses, ingress::Ingresses};
 
-use crate::{Transaction, callbacks::Subscriptions, jobs::JobTable, table};
+use crate::{
+    Transaction, agent_table::AgentTable, callbacks::Subscriptions, jobs::JobTable, table,
+};
 
 /// Row of [`Position`].
 pub(crate) const POSITION: &[u8] = &[space::ROOMS, 0];
@@ -37,6 +39,8 @@ pub struct State {
     pub jobs: JobTable,
     /// Subscriptions to after-callbacks.
     pub callbacks: Subscriptions,
+    /// Pools of agent workers, dispatches and their jobs.
+    pub agents: AgentTable,
     position: Position,
 }
 
@@ -70,7 +74,8 @@ impl State {
             Egresses::from_rows(at, head.as_deref(), rows(EGRESS).iter().map(Vec::as_slice))?;
         let ingresses = Ingresses::from_rows(rows(INGRESS).iter().map(Vec::as_slice))?;
         let (jobs, callbacks) = (JobTable::read(view), Subscriptions::read(view));
-        Ok(Self { rooms, egresses, ingresses, jobs, callbacks, position })
+        let agents = AgentTable::read(view);
+        Ok(Self { rooms, egresses, ingresses, jobs, callbacks, agents, position })
     }
 }
 

@@ -149,7 +149,7 @@ fn record(tx: &mut Transaction<'_>, cause: Option<Cause>) {
 }
 
 /// The finaliser of SplitMix64, a bijection.
-const fn mix(value: u64) -> u64 {
+pub(crate) const fn mix(value: u64) -> u64 {
     let value = (value ^ (value >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let value = (value ^ (value >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     value ^ (value >> 31)

@@ -1,0 +1,142 @@
+//! The commands that add and delete dispatches, and their limits.
+
+use alloc::{format, string::String, sync::Arc, vec, vec::Vec};
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::RoomName,
+    room::{
+        self,
+        command::Action,
+        model::{ATTRIBUTES_BYTES_MAX, METADATA_BYTES_MAX, NAME_BYTES_MAX},
+    },
+};
+
+use super::{
+    AgentTable, Agents, DISPATCH_BYTES_OF_ROOM_MAX, DISPATCHES_OF_ROOM_MAX, Dispatch, DispatchSpec,
+    Event, Opening, check_agent, check_length, creation, lifecycle, select_jobs,
+};
+use crate::{Domain as _, Transaction, agent_model::RoomDispatches, agent_table, rooms::Rooms};
+
+/// Those of `specs` whose agents a room has not asked for.
+#[must_use]
+pub fn missing_specs(
+    agents: &AgentTable,
+    room: &RoomName,
+    mut specs: Vec<DispatchSpec>,
+) -> Vec<DispatchSpec> {
+    let known = agents.dispatches(room);
+    specs.retain(|spec| !known.iter().any(|dispatch| dispatch.spec.has_agent_of(spec)));
+    specs
+}
+
+pub(super) fn create(
+    tx: &mut Transaction<'_>,
+    room: &RoomName,
+    opening: Option<Opening>,
+    id: String,
+    spec: DispatchSpec,
+) -> Result<(), NodeError> {
+    check_length("id", id.len(), NAME_BYTES_MAX)?;
+    if tx.state().agents.dispatch(room, &id).is_some() {
+        return Ok(());
+    }
+    let open = check_opening(tx, room, opening)?;
+    let mut row = tx.state().agents.row(room);
+    check_additions(&row, core::slice::from_ref(&spec))?;
+
+    row.dispatches.push(Dispatch { id, created_at: tx.at, spec: Arc::new(spec) });
+    commit(tx, row, open)
+}
+
+pub(super) fn ensure(
+    tx: &mut Transaction<'_>,
+    room: &RoomName,
+    opening: Option<Opening>,
+    specs: Vec<DispatchSpec>,
+) -> Result<(), NodeError> {
+    let open = check_opening(tx, room, opening)?;
+    let specs = missing_specs(&tx.state().agents, room, specs);
+    if specs.is_empty() && open.is_none() {
+        return Ok(());
+    }
+    let mut row = tx.state().agents.row(room);
+    check_additions(&row, &specs)?;
+
+    let has_default = specs.iter().any(|spec| spec.has_agent_of(&DispatchSpec::default()));
+    if open.is_some() || has_default {
+        row.awaits_default = false;
+    }
+    for spec in specs {
+        row.dispatches.push(creation::new_dispatch(tx, spec));
+    }
+    commit(tx, row, open)
+}
+
+pub(super) fn delete(tx: &mut Transaction<'_>, room: &RoomName, id: &str) -> Result<(), NodeError> {
+    if tx.state().agents.dispatch(room, id).is_none() {
+        return Err(ErrorCode::DispatchNotFound.into());
+    }
+
+    for job in select_jobs(tx, room, |job| job.dispatch == id) {
+        lifecycle::stop(tx, job);
+    }
+    let mut row = tx.state().agents.row(room);
+    row.dispatches.retain(|dispatch| dispatch.id != id);
+    commit(tx, row, None)
+}
+
+/// The command that opens the room, tried on a copy; `None` if the room is open.
+fn check_opening(
+    tx: &Transaction<'_>,
+    room: &RoomName,
+    opening: Option<Opening>,
+) -> Result<Option<room::Command>, NodeError> {
+    let rooms = &tx.state().rooms;
+    if rooms.room(room).is_some() {
+        return Ok(None);
+    }
+    let Some(Opening { sid, settings }) = opening else {
+        return Err(room::Reject::RoomNotFound { room: room.clone() }.into());
+    };
+
+    let command = room::Command { room: room.clone(), action: Action::Create { sid, settings } };
+    rooms.clone().apply_at_level(tx.at, tx.level, &command)?;
+    Ok(Some(command))
+}
+
+fn check_additions(row: &RoomDispatches, added: &[DispatchSpec]) -> Result<(), NodeError> {
+    if row.dispatches.len() + added.len() > DISPATCHES_OF_ROOM_MAX {
+        let message = format!("a room may have {DISPATCHES_OF_ROOM_MAX} dispatches");
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+    for spec in added {
+        check_agent(&spec.agent_name, &spec.deployment)?;
+        check_length("metadata", spec.metadata.len(), METADATA_BYTES_MAX)?;
+        check_length("attributes", attribute_bytes(spec), ATTRIBUTES_BYTES_MAX)?;
+    }
+
+    let specs = row.dispatches.iter().map(|dispatch| &*dispatch.spec).chain(added);
+    let bytes = specs.map(|spec| spec.metadata.len() + attribute_bytes(spec)).sum();
+    check_length("the data of the room's dispatches", bytes, DISPATCH_BYTES_OF_ROOM_MAX)
+}
+
+fn attribute_bytes(spec: &DispatchSpec) -> usize {
+    spec.attributes.iter().map(|(name, value)| name.len() + value.len()).sum()
+}
+
+/// Writes the row before the room opens, or the opening would dispatch the unnamed agent.
+fn commit(
+    tx: &mut Transaction<'_>,
+    row: RoomDispatches,
+    open: Option<room::Command>,
+) -> Result<(), NodeError> {
+    let room = row.room.clone();
+    agent_table::put_dispatches(tx, row);
+    tx.emit::<Agents>(vec![Event::DispatchesChanged]);
+    if let Some(open) = open {
+        Rooms::apply(tx, open)?;
+    }
+    creation::create_missing(tx, &room, None);
+    Ok(())
+}

@@ -1,0 +1,138 @@
+//! What the events of a room mean for its jobs.
+
+use core::time::Duration;
+
+use proto::{
+    grant::ParticipantKind,
+    id::RoomName,
+    room::{self, LeaveReason, Participant, event::EventKind},
+};
+
+use super::{
+    Job, Outcome, Presence, Status, WorkerSocket, creation, lifecycle, put_job, remove_job,
+    select_jobs, webhooks,
+};
+use crate::{Transaction, agent_table};
+
+/// The processes of a killed worker notice its death and leave in good order. A good-bye that
+/// follows the end of the worker's socket this closely is therefore no success.
+const FOLLOWS_WORKER_WITHIN: Duration = Duration::from_secs(30);
+
+/// Reacts to the events of one command, which are all of one room.
+pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    let closed = events.iter().find(|event| matches!(event.kind, EventKind::RoomClosed(..)));
+    if let Some(closed) = closed {
+        return on_room_closed(tx, &closed.room);
+    }
+
+    for room::Event { room, kind } in events {
+        match kind {
+            EventKind::RoomOpened(_) => creation::create_missing(tx, room, None),
+            EventKind::TrackPublished(identity, _) => {
+                creation::create_missing(tx, room, Some(identity));
+            }
+            EventKind::ParticipantJoined(agent) if agent.kind == ParticipantKind::Agent => {
+                on_agent_joined(tx, room, agent);
+            }
+            EventKind::ParticipantJoined(person) if person.keeps_open() => {
+                on_person_joined(tx, room, person);
+            }
+            EventKind::ParticipantLeft(agent, reason) if agent.kind == ParticipantKind::Agent => {
+                on_agent_left(tx, room, agent, *reason);
+            }
+            EventKind::ParticipantLeft(person, _) if person.keeps_open() => {
+                on_person_left(tx, room, person);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn on_room_closed(tx: &mut Transaction<'_>, room: &RoomName) {
+    for job in select_jobs(tx, room, |_| true) {
+        webhooks::ended(tx, &job, &Outcome::Cancelled("the room was closed".into()));
+        remove_job(tx, &job.key);
+    }
+    agent_table::remove_dispatches(tx, room);
+}
+
+fn on_agent_joined(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant) {
+    let is_its_job = |job: &Job| job.assignment().is_some_and(|run| run.identity == agent.identity);
+    for mut job in select_jobs(tx, room, is_its_job) {
+        if let Status::Running(assignment) | Status::Stopping { assignment, .. } = &mut job.status {
+            assignment.presence = Presence::Present(agent.sid.clone());
+            put_job(tx, job);
+        }
+    }
+}
+
+fn on_agent_left(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant, why: LeaveReason) {
+    let now = tx.at;
+    let present = Presence::Present(agent.sid.clone());
+    let is_its_job = |job: &Job| job.running().is_some_and(|run| run.presence == present);
+    for job in select_jobs(tx, room, is_its_job) {
+        let follows_worker = job.running().is_some_and(|run| {
+            matches!(run.socket, WorkerSocket::Closed(at) if now <= at + FOLLOWS_WORKER_WITHIN)
+        });
+        let outcome = match why {
+            LeaveReason::ClientInitiated if follows_worker => {
+                Outcome::Failed("the worker is gone".into())
+            }
+            LeaveReason::ClientInitiated => Outcome::Succeeded,
+            LeaveReason::Removed
+            | LeaveReason::Moved
+            | LeaveReason::RoomDeleted
+            | LeaveReason::RoomClosed => {
+                Outcome::Cancelled("the agent was removed from the room".into())
+            }
+            LeaveReason::DuplicateIdentity
+            | LeaveReason::ServerShutdown
+            | LeaveReason::SignalLost
+            | LeaveReason::MediaFailed
+            | LeaveReason::NodeLost => {
+                lifecycle::change_assignment(tx, job, |run| run.presence = Presence::Lost(now));
+                continue;
+            }
+        };
+        lifecycle::end(tx, job, outcome);
+    }
+}
+
+/// A person who comes into a deserted room, as after a reload of the page, gets new agents for
+/// those that have ended.
+fn on_person_joined(tx: &mut Transaction<'_>, room: &RoomName, person: &Participant) {
+    if is_alone(tx, room, person) {
+        let is_renewed = |job: &Job| {
+            matches!(job.status, Status::Ended { .. })
+                && job.deserted_at.is_some()
+                && lifecycle::may_restart(tx, job)
+        };
+        for job in select_jobs(tx, room, is_renewed) {
+            remove_job(tx, &job.key);
+        }
+    }
+    creation::create_missing(tx, room, Some(&person.identity));
+}
+
+fn on_person_left(tx: &mut Transaction<'_>, room: &RoomName, person: &Participant) {
+    let was_last = is_alone(tx, room, person);
+    let is_deserted = |job: &Job| match &job.participant {
+        Some(identity) => *identity == person.identity,
+        None => was_last,
+    };
+    for job in select_jobs(tx, room, is_deserted) {
+        let has_no_agent = matches!(job.status, Status::Waiting { .. } | Status::Ended { .. });
+        if job.participant.is_some() && has_no_agent {
+            remove_job(tx, &job.key);
+        } else {
+            let deserted_at = Some(tx.at);
+            put_job(tx, Job { deserted_at, ..job });
+        }
+    }
+}
+
+/// Whether no other person is in the room.
+fn is_alone(tx: &Transaction<'_>, room: &RoomName, person: &Participant) -> bool {
+    let mut participants = tx.state().rooms.participants(room);
+    !participants.any(|other| other.keeps_open() && other.identity != person.identity)
+}

@@ -1,0 +1,52 @@
+//! The webhooks `agent_job_started` and `agent_job_ended`, with LiveKit's `Job` as JSON.
+
+use alloc::string::ToString as _;
+
+use proto::time::LogTime;
+use serde_json::json;
+
+use super::{Job, JobType, Outcome};
+use crate::{Transaction, outbox};
+
+pub(super) fn started(tx: &mut Transaction<'_>, job: &Job) {
+    record(tx, "agent_job_started", job, None);
+}
+
+/// Only a job that runs has a webhook for its end.
+pub(super) fn ended(tx: &mut Transaction<'_>, job: &Job, outcome: &Outcome) {
+    record(tx, "agent_job_ended", job, Some(outcome));
+}
+
+fn record(tx: &mut Transaction<'_>, event: &str, job: &Job, outcome: Option<&Outcome>) {
+    let Some(assignment) = job.running() else { return };
+    let (status, error) = match outcome {
+        None => ("JS_RUNNING", ""),
+        Some(Outcome::Succeeded | Outcome::Cancelled(_)) => ("JS_SUCCESS", ""),
+        Some(Outcome::Failed(error)) => ("JS_FAILED", error.as_str()),
+    };
+    let job_type = match job.pool.job_type {
+        JobType::Room => "JT_ROOM",
+        JobType::Publisher => "JT_PUBLISHER",
+        JobType::Participant => "JT_PARTICIPANT",
+    };
+    let nanoseconds = |at: LogTime| at.0.saturating_mul(1_000_000).to_string();
+
+    let json = json!({
+        "id": job.key.id,
+        "dispatchId": job.dispatch,
+        "type": job_type,
+        "room": { "name": job.key.room },
+        "participant": job.participant.as_ref().map(|identity| json!({ "identity": identity })),
+        "agentName": job.pool.agent_name,
+        "deployment": job.pool.deployment,
+        "state": {
+            "status": status,
+            "error": error,
+            "startedAt": nanoseconds(assignment.since),
+            "endedAt": nanoseconds(outcome.map_or(LogTime(0), |_| tx.at)),
+            "participantIdentity": assignment.identity,
+            "workerId": assignment.worker,
+        },
+    });
+    outbox::on_announcement(tx, &job.key.room, event, "job", &json.to_string());
+}
