@@ -5,18 +5,20 @@
 //! TARGET` searches with libFuzzer.
 //!
 //! Codemap: [`http`] tokens, join requests, WHIP bodies, descriptions; [`signalling`] frames and
-//! whole sessions; [`im`] chat frames; [`passwords`] imported hashes; [`packets`] STUN, framing,
-//! payload descriptors; [`forwarding`] the forwarding core; [`rtp`] RTP, RTCP and repairs, [`srtp`]
-//! changes of keys; [`live`] RTMP and FLV; [`rtsp`] cameras; [`live_rtp`] packets into frames;
-//! [`media`] HLS requests, signed URLs, codec configurations, recordings; [`state`] commands, log
-//! segments, backups; [`turn`] TURN; [`relay`] links between nodes; [`join`] joining a cluster;
-//! [`push_targets`] their registration; [`callbacks`] back ends' answers, captions; [`files`]
-//! tus and links; [`uploads`] their content; [`sms`] numbers and templates; [`carriers`] SMPP,
-//! CMPP and receipts; [`mp4`] boxes; [`packaging`] MP4 files and CPIX; [`sources`] fetched HLS;
-//! [`export_names`] patterns of file names; [`subtitle_upload`] subtitles; [`inspection`] what
-//! ffmpeg reports; [`dash`] fetched DASH; [`mps`] the compatibility endpoint; [`pages`] recorded
-//! pages; [`mirror`] paths at an old server; [`mutate`] seeded mutations.
+//! whole sessions; [`agents`] frames of workers; [`im`] chat frames; [`passwords`] imported hashes;
+//! [`packets`] STUN, framing, payload descriptors; [`forwarding`] the forwarding core; [`rtp`] RTP,
+//! RTCP and repairs, [`srtp`] changes of keys; [`live`] RTMP and FLV; [`rtsp`] cameras;
+//! [`live_rtp`] packets into frames; [`media`] HLS requests, signed URLs, codec configurations,
+//! recordings; [`state`] commands, log segments, backups; [`turn`] TURN; [`relay`] links between
+//! nodes; [`join`] joining a cluster; [`push_targets`] their registration; [`callbacks`] back ends'
+//! answers, captions; [`files`] tus and links; [`uploads`] their content; [`sms`] numbers and
+//! templates; [`carriers`] SMPP, CMPP and receipts; [`mp4`] boxes; [`packaging`] MP4 files and
+//! CPIX; [`sources`] fetched HLS; [`export_names`] patterns of file names; [`subtitle_upload`]
+//! subtitles; [`inspection`] what ffmpeg reports; [`dash`] fetched DASH; [`mps`] the compatibility
+//! endpoint; [`pages`] recorded pages; [`mirror`] paths at an old server; [`mutate`] seeded
+//! mutations.
 
+pub mod agents;
 pub mod callbacks;
 pub mod carriers;
 pub mod dash;
@@ -70,6 +72,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "signal_frame", run: signalling::frame },
     Target { name: "signal_session", run: signalling::session },
     Target { name: "data_packet", run: signalling::data_packet },
+    Target { name: "worker_frame", run: agents::frame },
     Target { name: "im_frame", run: im::frame },
     Target { name: "im_completion", run: im::completion },
     Target { name: "chat_commands", run: state::chat_commands },

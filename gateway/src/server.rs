@@ -24,6 +24,7 @@ use platform_http::{
     rest::UploadPath,
 };
 use platform_log::LogClient;
+use rooms_agents::AgentService;
 use rooms_signal::node_api;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
@@ -43,6 +44,7 @@ const PROXY_HEADERS: [&str; 3] = ["forwarded", "via", "x-real-ip"];
 pub struct Gateway {
     shared: GatewayState,
     files: Option<Files>,
+    agents: Option<AgentService>,
     services: platform_http::rest::Endpoints<()>,
 }
 
@@ -51,7 +53,8 @@ impl Gateway {
     #[must_use]
     pub fn new(config: Config, requests: node_api::Requests, log: LogClient, clock: Clock) -> Self {
         let shared = GatewayState::new(config, requests, log, clock);
-        Self { shared, files: None, services: platform_http::rest::Endpoints::default() }
+        let services = platform_http::rest::Endpoints::default();
+        Self { shared, files: None, agents: None, services }
     }
 
     /// Adds the REST API of services.
@@ -64,6 +67,12 @@ impl Gateway {
     #[must_use]
     pub fn with_files(self, files: Files) -> Self {
         Self { files: Some(files), ..self }
+    }
+
+    /// Adds the socket of agent workers.
+    #[must_use]
+    pub fn with_agents(self, agents: AgentService) -> Self {
+        Self { agents: Some(agents), ..self }
     }
 
     /// Adds chat's socket and REST API.
@@ -102,12 +111,21 @@ impl Gateway {
             behind_proxy: self.shared.config.behind_proxy,
         };
         let chat = self.shared.chat.get().cloned();
+        let workers = self.agents.clone();
+        let workers = workers.map(|agents| livekit::agents::router(self.shared.clone(), agents));
+        let rest = rest::router(
+            self.shared.clone(),
+            chat.clone(),
+            self.services.clone(),
+            self.agents.clone(),
+        );
         let routes = Router::new()
             .merge(livekit::join::router(self.shared.clone()))
             .merge(livekit::twirp::router(self.shared.clone()))
             .merge(whip::router(self.shared.clone()))
             .merge(web::router(self.shared.clone()))
-            .merge(rest::router(self.shared.clone(), chat.clone(), self.services.clone()))
+            .merge(workers.unwrap_or_default())
+            .merge(rest)
             .merge(chat.map(im_server::socket::router).unwrap_or_default())
             .merge(extra.layer(middleware::from_fn_with_state(self.shared.clone(), guard_metrics)));
         crate::route_log::write(&routes);

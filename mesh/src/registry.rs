@@ -51,6 +51,8 @@ pub enum Channel {
     Publishers = 28,
     /// HLS playlists and files of the node that a stream is published to.
     HlsRelay = 29,
+    /// The agent workers of each node, and offers of jobs to them.
+    Agents = 30,
 }
 
 impl Channel {
@@ -71,6 +73,7 @@ impl Channel {
             | Self::Storage
             | Self::Tasks
             | Self::Publishers
+            | Self::Agents
             | Self::Renditions => ConnectionClass::Main,
             Self::ChatSoftState
             | Self::RoomData

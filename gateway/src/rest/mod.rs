@@ -4,6 +4,7 @@
 //! and the OpenAPI document; its handlers take a `RestRequest`, which is authenticated and
 //! rate-limited, and fail with an [`Error`], which becomes problem details.
 
+mod agents;
 mod config;
 mod egress;
 mod ingress;
@@ -15,6 +16,7 @@ mod viewers;
 use axum::{Extension, Router};
 use im_server::{Announcer, Chat};
 use platform_http::{Error, rest::Endpoints};
+use rooms_agents::AgentService;
 
 use crate::GatewayState;
 
@@ -22,6 +24,7 @@ use crate::GatewayState;
 type Capability = fn(Endpoints<GatewayState>) -> Endpoints<GatewayState>;
 
 const CAPABILITIES: &[Capability] = &[
+    agents::endpoints,
     config::endpoints,
     egress::endpoints,
     ingress::endpoints,
@@ -34,10 +37,16 @@ fn endpoints() -> Endpoints<GatewayState> {
 }
 
 /// Every route, with those of `services`.
-pub(crate) fn router(api: GatewayState, chat: Option<Chat>, services: Endpoints<()>) -> Router {
+pub(crate) fn router(
+    api: GatewayState,
+    chat: Option<Chat>,
+    services: Endpoints<()>,
+    agents: Option<AgentService>,
+) -> Router {
     let Endpoints { router, operations, schemas, .. } = endpoints().with_state(api).merge(services);
     router
         .route_layer(Extension(Announcer::new(chat.clone())))
+        .route_layer(Extension(agents))
         .merge(chat.map(im_server::rest::router).unwrap_or_default())
         .merge(openapi::router(operations, schemas))
         .method_not_allowed_fallback(|| async { Error::MethodUnknown })

@@ -226,6 +226,8 @@ impl WhipState {
                 grant.permission.can_publish_data = false;
             }
         }
+        crate::livekit::agents::dispatch::for_token(&self.shared, &caller, &room, &identity)
+            .await?;
         let create = caller.room_settings(&self.shared.config.rooms.get().defaults);
         // The key of an ingress is no token: it is revoked with its ingress.
         let token = (!caller.key.is_empty()).then(|| caller.original_dates());

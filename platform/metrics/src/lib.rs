@@ -112,6 +112,12 @@ metrics! {
         Counter stoa_sessions_too_slow_total() "Sessions ended by a full event queue."
         Counter stoa_data_node_messages_lost_total() "Data messages lost between nodes."
     }
+    "Agents" {
+        Gauge stoa_agent_workers() "Agent workers connected to this node."
+        Gauge stoa_agent_jobs(state) "Jobs of the cluster: waiting or running."
+        Counter stoa_agent_offers_total(outcome) "Offers here: accepted, declined or unanswered."
+        Counter stoa_agent_refusals_total(limit) "Limits reached: workers, pools, jobs or orders."
+    }
     "Media" {
         Gauge stoa_peers(shard) "WebRTC peers."
         Counter stoa_peer_panics_total(shard) "Peers closed by a panic."

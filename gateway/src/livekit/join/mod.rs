@@ -28,7 +28,10 @@ use rooms_signal::{
 };
 use tokio::sync::mpsc;
 
-use super::session::{self, Entry};
+use super::{
+    agents,
+    session::{self, Entry},
+};
 use crate::{GatewayState, api::sessions::Arrival};
 
 mod resume;
@@ -131,6 +134,7 @@ async fn admit(
     if shared.draining() {
         return Err(Error::Draining);
     }
+    agents::dispatch::for_token(shared, &visit.caller, &visit.room, &visit.identity).await?;
     let arrivals = join(shared, visit).await?;
     Ok(upgrade.on_upgrade(async move |socket| {
         // Refused only if the session has ended in the meantime; dropping the socket closes it.
@@ -156,6 +160,12 @@ async fn join(
         let joined = joined.inspect_err(|refusal| span.fail(refusal.code.name()))?;
         span.set("stoa.participant", &joined.participant.sid);
         tracing::info!(room = %visit.room, identity = %visit.identity, participant = %joined.participant.sid, "participant joined");
+        // The room may have closed since the first call, and lost its dispatches.
+        let dispatched =
+            agents::dispatch::for_token(&shared, &visit.caller, &visit.room, &visit.identity);
+        if let Err(error) = dispatched.await {
+            tracing::warn!(room = %visit.room, %error, "the agents of a token were not dispatched");
+        }
         Ok(start(&shared, visit, joined, events))
     });
     task.await.map_err(|_| Error::Internal)?
@@ -187,7 +197,12 @@ struct AuthorizedJoin {
 impl AuthorizedJoin {
     fn read(shared: &GatewayState, parts: &Parts) -> Result<Self, Error> {
         let address = address(&parts.extensions);
-        shared.limiter.join(tokio::time::Instant::now(), address)?;
+        // One host of workers starts more agents in a burst than an address may otherwise bring.
+        if let Err(limited) = shared.limiter.join(tokio::time::Instant::now(), address)
+            && !agents::is_expected_agent(shared, parts)
+        {
+            return Err(limited);
+        }
         let query = parts.uri.query();
         let keys = KeySnapshot::of(&shared.config.keys);
         let caller = shared.authenticator.authenticate(parts)?;

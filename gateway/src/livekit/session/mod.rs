@@ -27,7 +27,9 @@ use tokio::{
     sync::mpsc,
     time::{Instant, sleep_until},
 };
+use tokio_util::task::AbortOnDropHandle;
 
+use super::agents::orphans;
 use crate::{
     GatewayState,
     api::sessions::{Arrival, Handle},
@@ -76,6 +78,8 @@ pub(crate) fn start(shared: &GatewayState, entry: Entry) -> mpsc::Sender<Arrival
         greeted: false,
         migration: entry.migration,
         captions: is_agent.then(Box::default),
+        is_agent,
+        orphan_watch: None,
     };
     tokio::spawn(session.run());
     arrivals_tx
@@ -102,6 +106,9 @@ struct Session {
     migration: Option<Box<Join>>,
     /// Only agents send captions.
     captions: Option<Box<CaptionReader>>,
+    is_agent: bool,
+    /// Runs while an agent has no socket.
+    orphan_watch: Option<AbortOnDropHandle<()>>,
 }
 
 /// Whether the session goes on.
@@ -171,6 +178,7 @@ impl Session {
     fn on_arrival(&mut self, now: Moment, arrival: Arrival) {
         let Arrival { socket, permit, opening } = arrival;
         self.greeted = true;
+        self.orphan_watch = None;
         self.link = Some(SignalSocket::new(socket, permit, &self.shared.config.limits));
         self.signal.handle_connected(now);
         for request in opening {
@@ -181,6 +189,11 @@ impl Session {
     fn on_lost(&mut self, now: Moment) {
         tracing::info!(participant = %self.registered.sid, "signalling connection lost");
         self.link = None;
+        if self.is_agent {
+            let room = self.signal.room_and_identity().0.into();
+            let sid = self.registered.sid.clone();
+            self.orphan_watch = Some(orphans::watch(self.shared.clone(), room, sid));
+        }
         self.signal.handle_disconnected(now);
     }
 

@@ -1,10 +1,11 @@
-//! LiveKit server API (Twirp): `POST /twirp/livekit.RoomService/<Method>`, `livekit.Egress` and
-//! `livekit.Ingress`, in JSON and protobuf.
+//! LiveKit server API (Twirp): `POST /twirp/livekit.RoomService/<Method>`, `livekit.Egress`,
+//! `livekit.Ingress` and `livekit.AgentDispatchService`, in JSON and protobuf.
 //!
-//! Grants are checked here, before a call reaches the node. [`room`], [`egress`] and [`ingress`]
-//! hold the methods, [`body`] the two encodings, `spelling` the extra JSON fields, [`error`] the
-//! error format, [`deduplicate`] idempotency for `SendData`.
+//! Grants are checked here, before a call reaches the node. [`room`], [`egress`], [`ingress`] and
+//! [`agent_dispatch`] hold the methods, [`body`] the two encodings, `spelling` the extra JSON
+//! fields, [`error`] the error format, [`deduplicate`] idempotency for `SendData`.
 
+mod agent_dispatch;
 mod body;
 mod deduplicate;
 mod egress;
@@ -32,8 +33,9 @@ use crate::GatewayState;
 
 /// Services of this API that other programs serve elsewhere in the field, and that are not part of
 /// this one.
-const SERVICES_ABSENT: [&str; 3] =
-    ["livekit.SIP", "livekit.AgentDispatchService", "livekit.Connector"];
+const SERVICES_ABSENT: [&str; 2] = ["livekit.SIP", "livekit.Connector"];
+const SERVICES: [&str; 4] =
+    ["livekit.RoomService", "livekit.Egress", "livekit.Ingress", "livekit.AgentDispatchService"];
 
 /// A participant may make this many calls for each REST request: a host mutes a room one by one.
 const CALLS_PER_REST_REQUEST: u32 = 10;
@@ -85,7 +87,7 @@ impl Api {
             let msg = format!("{service} is not part of this server; see docs/compatibility.md");
             return Err(TwirpError::unimplemented(&msg));
         }
-        if !matches!(service, "livekit.RoomService" | "livekit.Egress" | "livekit.Ingress") {
+        if !SERVICES.contains(&service) {
             return Err(TwirpError::bad_route("there is no such service"));
         }
         let (parts, body) = request.into_parts();
@@ -100,6 +102,7 @@ impl Api {
         match service {
             "livekit.Egress" => rpc.call_egress(method, &body).await,
             "livekit.Ingress" => rpc.call_ingress(method, &body).await,
+            "livekit.AgentDispatchService" => rpc.call_agent_dispatch(method, &body).await,
             _ => rpc.call(method, &body).await,
         }
     }

@@ -16,8 +16,10 @@ use rooms_signal::{
     livekit::{convert, unknown_enums},
     node_api::{Answer, Call, NodeError},
 };
+use state_machine::agents::{self, Agents};
 
 use super::{Api, body::Form, error::TwirpError, spelling::Shape};
+use crate::livekit::agents::dispatch;
 
 /// Larger times since 1970 are milliseconds by mistake: this is the year 5138.
 const SECONDS_MAX: i64 = 100_000_000_000;
@@ -66,9 +68,6 @@ impl Rpc<'_> {
         if request.egress.is_some() {
             return Err(TwirpError::unimplemented("egress in CreateRoom is not supported"));
         }
-        if !request.agents.is_empty() {
-            return Err(TwirpError::unimplemented("agents in CreateRoom are not supported"));
-        }
         let defaults = &self.api.shared.config.rooms.get().defaults;
         let seconds = |value: u32, default: Duration| {
             if value == 0 { default } else { Duration::from_secs(value.into()) }
@@ -82,6 +81,12 @@ impl Rpc<'_> {
             },
             metadata: request.metadata,
         };
+        if !request.agents.is_empty() {
+            let specs = dispatch::specs("agents", request.agents)?;
+            let opening = Some(dispatch::opening(settings.clone()));
+            let command = agents::Command::EnsureDispatches { room: room.clone(), opening, specs };
+            self.api.shared.submit::<Agents>(&command).await?;
+        }
         match self.ask(Call::CreateRoom { room, settings }).await? {
             Answer::Room(room) => self.form.write_as(Shape::Room, &convert::room(&room)),
             other => unexpected(&other),
@@ -243,7 +248,7 @@ impl Rpc<'_> {
     }
 
     /// The room a moderator names, if its token is good for it.
-    fn administered(&self, room: &str) -> Result<RoomName, TwirpError> {
+    pub(super) fn administered(&self, room: &str) -> Result<RoomName, TwirpError> {
         let room = room_name(room)?;
         self.caller.require_room_admin(&room)?;
         Ok(room)

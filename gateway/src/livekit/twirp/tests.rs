@@ -298,7 +298,7 @@ async fn routes_services_and_bodies_that_are_not_ours_are_refused_in_json() {
     let token = testing::administrator("a");
     let table = [
         ("livekit.SIP/ListSIPTrunk", "application/json", 501, "unimplemented"),
-        ("livekit.AgentDispatchService/ListDispatch", "application/protobuf", 501, "unimplemented"),
+        ("livekit.Connector/DialWhatsAppCall", "application/protobuf", 501, "unimplemented"),
         ("livekit.Coffee/Make", "application/json", 404, "bad_route"),
         ("livekit.RoomService", "application/json", 404, "bad_route"),
         ("livekit.RoomService/ListRooms", "text/plain", 404, "bad_route"),

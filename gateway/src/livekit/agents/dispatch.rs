@@ -1,0 +1,72 @@
+//! Dispatches that come with a room: `roomConfig.agents` of a token, and `CreateRoom.agents`.
+
+use livekit_protocol as pb;
+use platform_http::{Caller, Error};
+use proto::{
+    id::{Identity, RoomName},
+    level::Level,
+    room::RoomSettings,
+};
+use rooms_agents::livekit::dispatch_spec;
+use rooms_signal::node_api::Request;
+use serde::Deserialize as _;
+use state_machine::agents::{Agents, Command, DispatchSpec, Opening, id_from, missing_specs};
+
+use crate::GatewayState;
+
+const CLAIM: &str = "roomConfig.agents";
+
+/// Dispatches the agents that a token names and its room lacks. This precedes the join and opens
+/// the room, so that the unnamed agent does not come in their place.
+pub(crate) async fn for_token(
+    shared: &GatewayState,
+    caller: &Caller,
+    room: &RoomName,
+    identity: &Identity,
+) -> Result<(), Error> {
+    let claim = caller.token.room_config.as_ref().and_then(|config| config.other.get("agents"));
+    // A cluster without agents ignores the claim, as its earlier programs do.
+    let Some(claim) = claim.filter(|_| shared.log.level() >= Level::STORE) else { return Ok(()) };
+    let listed = Option::<Vec<pb::RoomAgentDispatch>>::deserialize(claim);
+    let listed = listed.map_err(|error| Error::field(CLAIM, error))?.unwrap_or_default();
+    let specs = specs(CLAIM, listed)?;
+    if missing_specs(&shared.log.state().agents, room, specs.clone()).is_empty() {
+        return Ok(());
+    }
+
+    // A join that will be refused must not start an agent.
+    let validate = |reply| Request::Validate {
+        room: room.clone(),
+        identity: identity.clone(),
+        grant: Box::new(caller.grant.clone()),
+        token: caller.dates(),
+        reply,
+    };
+    shared.rooms.ask(validate).await?;
+
+    let opening = opening_for(shared, caller);
+    let command = Command::EnsureDispatches { room: room.clone(), opening, specs };
+    shared.submit::<Agents>(&command).await
+}
+
+/// What the list under `field` asks for.
+pub(crate) fn specs(
+    field: &str,
+    listed: Vec<pb::RoomAgentDispatch>,
+) -> Result<Vec<DispatchSpec>, Error> {
+    let specs: Option<Vec<DispatchSpec>> = listed.into_iter().map(dispatch_spec).collect();
+    specs.ok_or_else(|| Error::field(field, "the restart policy is unknown"))
+}
+
+/// How a caller opens a room, if a join with its token would.
+pub(crate) fn opening_for(shared: &GatewayState, caller: &Caller) -> Option<Opening> {
+    let policy = shared.config.rooms.get();
+    let settings =
+        || caller.room_settings(&policy.defaults).unwrap_or_else(|| policy.defaults.clone());
+    (policy.auto_create || caller.grant.room_create).then(|| opening(settings()))
+}
+
+/// An opening with a new sid.
+pub(crate) fn opening(settings: RoomSettings) -> Opening {
+    Opening { sid: id_from("RM_", rand::random()).into(), settings }
+}

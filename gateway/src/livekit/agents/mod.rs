@@ -1,0 +1,103 @@
+//! The endpoint `/agent`, where agent workers register, and what joins have to do with agents.
+//!
+//! Codemap: `socket` one task per worker; [`dispatch`] dispatches by tokens and by the server API;
+//! [`orphans`] sessions of agents that died with their worker.
+
+pub(crate) mod dispatch;
+pub(crate) mod orphans;
+mod socket;
+
+use axum::{
+    Router,
+    extract::{FromRequestParts as _, Request, State, ws::WebSocketUpgrade},
+    http::request::Parts,
+    response::Response,
+    routing::get,
+};
+use platform_auth::{KeyGrant, KeySnapshot};
+use platform_http::{Caller, Error, client_address::address, overloaded};
+use proto::{
+    error::{ErrorCode, NodeError},
+    level::Level,
+};
+use rooms_agents::AgentService;
+use state_machine::agents::{Job, Presence};
+use tokio::time::{Instant, timeout};
+
+use self::socket::WorkerSocket;
+use crate::GatewayState;
+
+/// The route of workers.
+pub(crate) fn router(shared: GatewayState, service: AgentService) -> Router {
+    Router::new().route("/agent", get(enter)).with_state((shared, service))
+}
+
+/// Whether a request is the first join of an agent that has been assigned a job.
+pub(crate) fn is_expected_agent(shared: &GatewayState, parts: &Parts) -> bool {
+    let state = shared.log.state();
+    if state.agents.is_empty() {
+        return false;
+    }
+    let Ok(caller) = shared.authenticator.authenticate(parts) else { return false };
+    let (Some(room), Some(identity)) = (&caller.grant.room, &caller.identity) else { return false };
+    let mut running = state.agents.jobs_of(room).filter_map(Job::running);
+    running.any(|run| run.identity == *identity && run.presence == Presence::Expected)
+}
+
+async fn enter(
+    State((shared, service)): State<(GatewayState, AgentService)>,
+    request: Request,
+) -> Response {
+    let (mut parts, _) = request.into_parts();
+    let Ok(upgrade) = WebSocketUpgrade::from_request_parts(&mut parts, &()).await else {
+        return Error::NotFound.plain();
+    };
+    admit(shared, service, &parts, upgrade).await.unwrap_or_else(|error| {
+        tracing::info!(%error, code = %error.code(), "agent worker refused");
+        error.plain()
+    })
+}
+
+async fn admit(
+    shared: GatewayState,
+    service: AgentService,
+    parts: &Parts,
+    upgrade: WebSocketUpgrade,
+) -> Result<Response, Error> {
+    shared.limiter.join(Instant::now(), address(&parts.extensions))?;
+    let keys = KeySnapshot::of(&shared.config.keys);
+    let caller = shared.authenticator.authenticate(parts)?;
+    require_worker(&shared, &caller)?;
+    if shared.draining() {
+        return Err(Error::Draining);
+    }
+    let permit = shared.limiter.socket()?;
+
+    // A node that lags would not know the jobs that the worker brings along, and end them.
+    let caught_up = timeout(shared.limits.answer_after_max, shared.log.linearizable()).await;
+    caught_up.map_err(|_| overloaded())??;
+    if shared.log.level() < Level::STORE {
+        let message =
+            format!("agents need level {}: {}", Level::STORE, shared.log.level_obstacle());
+        return Err(NodeError::new(ErrorCode::FeatureNotYet, message).into());
+    }
+
+    let limit = shared.config.limits.frame_bytes_max;
+    let upgrade = upgrade.max_message_size(limit).max_frame_size(limit);
+    Ok(upgrade.on_upgrade(async move |socket| {
+        WorkerSocket::new(shared, socket, caller.0.key, keys).run(service).await;
+        drop(permit);
+    }))
+}
+
+/// A worker gets tokens for any room, signed with its own key. The tokens of agents have the grant
+/// `agent` too, and must not reach beyond their room by it.
+fn require_worker(shared: &GatewayState, caller: &Caller) -> Result<(), Error> {
+    if !caller.token.video.as_ref().is_some_and(|video| video.flag("agent")) {
+        return Err(Error::GrantMissing("agent"));
+    }
+    if caller.grant.room.is_some() {
+        return Err(Error::GrantMissing("agent for all rooms"));
+    }
+    Ok(shared.config.keys.require_grant(&caller.key, KeyGrant::RoomJoin)?)
+}
