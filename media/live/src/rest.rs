@@ -26,13 +26,13 @@ impl FromRef<LiveTasks> for MediaContext {
 }
 
 pub(crate) fn endpoints() -> Endpoints<LiveTasks> {
-    let summary = "Inspects, records, takes snapshots of, watermarks or captions a live stream";
+    let summary = "Inspects, records, takes snapshots of, watermarks or captions a live stream.";
     let creation = Operation::new(("POST", ALL), Some("NewLiveTask"), "LiveTask", summary);
     Endpoints::default()
         .route(Operation { keyed: true, created: true, ..creation }, create)
-        .route(Operation::new(("GET", ALL), None, "LiveTaskList", "Lists a stream's tasks"), list)
-        .route(Operation::new(("GET", ONE), None, "LiveTask", "Reads a stream's task"), read)
-        .route(Operation::new(("DELETE", ONE), None, "LiveTask", "Ends a stream's task"), end)
+        .route(Operation::new(("GET", ALL), None, "LiveTaskList", "Lists a stream's tasks."), list)
+        .route(Operation::new(("GET", ONE), None, "LiveTask", "Reads a stream's task."), read)
+        .route(Operation::new(("DELETE", ONE), None, "LiveTask", "Ends a stream's task."), end)
         .with_schemas(schemas!(
             NewLiveTask,
             LiveTaskList,

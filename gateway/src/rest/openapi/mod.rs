@@ -20,6 +20,7 @@ use self::operation_id::operation_id;
 use crate::route_aliases::ROUTE_ALIASES;
 
 mod operation_id;
+mod summaries;
 #[cfg(test)]
 mod tests;
 mod tus;
@@ -63,7 +64,7 @@ fn document(operations: &[Operation], more: &[Schemas]) -> Value {
             parameters.push(key_parameter());
             parameters.extend(callback_parameters());
         }
-        let mut operation = operation(route.path, &words(route.request), parameters, route.answer);
+        let mut operation = operation(route.path, summaries::of(route), parameters, route.answer);
         let has_body = matches!(route.method, "POST" | "PUT" | "PATCH");
         if has_body && let Value::Object(operation) = &mut operation {
             operation.insert("requestBody".to_owned(), body(route.request, false));
@@ -257,18 +258,4 @@ fn callback_parameters() -> [Value; 2] {
         described(parameter("noCallbacks", "query", false, &flag), skip),
         described(parameter("context", "query", false, &text), context),
     ]
-}
-
-/// `FriendRequestList` as `Friend request list`.
-fn words(name: &str) -> String {
-    let mut words = String::new();
-    for (index, letter) in name.char_indices() {
-        if index > 0 && letter.is_ascii_uppercase() {
-            words.push(' ');
-            words.push(letter.to_ascii_lowercase());
-        } else {
-            words.push(letter);
-        }
-    }
-    words
 }

@@ -4,7 +4,7 @@ use im_core::wire::pb;
 use im_server::rest::fields::kind;
 use serde_json::Value;
 
-use super::{Kind, ROUTES, document, operation_id, words};
+use super::{Kind, ROUTES, document, operation_id};
 use crate::rest::endpoints;
 
 #[test]
@@ -43,7 +43,6 @@ fn fields_are_written_as_their_type_asks() {
     assert_eq!(kind("ProfileGet", "users"), Some(Kind::List));
     assert_eq!(kind("Send", "content"), None);
     assert_eq!(kind("Pull", "nothing"), None);
-    assert_eq!(words("FriendRequestList"), "Friend request list");
 }
 
 #[test]
