@@ -5,7 +5,7 @@
 //! offer has room for. Each has a resource with an unguessable name, where `PATCH` trickles
 //! candidates or restarts ICE and `DELETE` ends.
 //!
-//! Codemap: [`offer`] and [`sdpfrag`] parse bodies, pure; `track_selection` picks a viewer's
+//! Codemap: [`rooms_whip`] parses bodies, pure; `track_selection` picks a viewer's
 //! tracks, pure; `session` is the task behind a resource; `offered_tracks` and `refusal` build its
 //! tracks and errors; `sessions` is the registry; `live` serves publishers and viewers of live
 //! streams; `resource` routes requests to their node; `ice_servers` writes `Link` headers; this
