@@ -1,22 +1,17 @@
 // Standard endpoints: WHIP in by GStreamer, WHEP out to aiortc. Neither shares code with the browsers.
 
 import { strict as assert } from "node:assert";
-import { spawnSync } from "node:child_process";
-import { join } from "node:path";
 
-import { ROOT } from "../harness/node.mjs";
-import { DEBIAN_PYTHON, PYTHON, Puppet } from "../harness/puppet.mjs";
+import { DEBIAN_PYTHON, Puppet } from "../harness/puppet.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { grows, until } from "../harness/wait.mjs";
 
 const shared = stage({ chromium: true });
 
-async function gstreamer(room, identity, later) {
+async function gstreamer(room, identity, later, env = {}) {
   const token = await joinToken(room, identity);
-  const made = spawnSync(PYTHON, [join(ROOT, "tests/python/certificate.py")], { encoding: "utf8" });
-  assert.equal(made.status, 0, made.stderr);
-  const options = { python: DEBIAN_PYTHON, env: { CERTIFICATE: made.stdout } };
+  const options = { python: DEBIAN_PYTHON, env };
   return later(new Puppet("whip_gstreamer.py", [`${shared.node.next().http}/whip/${room}`, token], options));
 }
 
@@ -35,6 +30,14 @@ scenario("a browser sees and hears what GStreamer sends by WHIP, until it ends",
   await ana.hears("gst");
   assert.equal(await sender.ask("delete"), 200);
   await ana.event("participantDisconnected", (e) => e.identity === "gst");
+});
+
+scenario("an RSA certificate that is not the one of the offer ends the session", shared, async ({ room, later }) => {
+  await gstreamer(room, "impostor", later, { FINGERPRINT: `sha-256 ${Array(32).fill("AA").join(":")}` });
+  const isRefusal = (line) => /media connection failed.*impostor/.test(line);
+  const nodes = shared.node.spread ?? [shared.node];
+  const refusal = await until("the node to refuse it", () => nodes.flatMap((node) => node.log).find(isRefusal));
+  assert.match(refusal, /the transport failed/);
 });
 
 scenario("aiortc receives by WHEP what a browser publishes", shared, async ({ room, later }) => {

@@ -1,4 +1,4 @@
-"""Prints a fresh ECDSA key and certificate in PEM, for peers whose own would be RSA."""
+"""Prints a fresh ECDSA key and certificate in PEM."""
 
 import datetime
 

@@ -7,7 +7,9 @@
 //! SCTP acknowledgements pass through here to DTLS and are rewritten, see `data::acks`.
 //!
 //! DTLS instances are also created here, because str0m's own wait a second before retransmitting:
-//! under heavy loss no client could connect.
+//! under heavy loss no client could connect. As servers they take RSA certificates too, see `rsa`.
+
+mod rsa;
 
 use std::{
     cell::{Cell, RefCell},
@@ -15,7 +17,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use dimpl::{Config, Dtls};
+use dimpl::{Config, Dtls, DtlsCertificate, crypto::aws_lc_rs::default_provider};
 use parking_lot::{Mutex, MutexGuard};
 use sfu_rtp::srtp::{self, Opener, Profile, Sealer};
 use str0m::crypto::{
@@ -113,31 +115,54 @@ impl DtlsProvider for Provider {
         version: DtlsVersion,
         mtu: Option<usize>,
     ) -> Result<Box<dyn DtlsInstance>, CryptoError> {
-        // The path was checked by ICE: a cookie would cost a round trip for nothing.
-        let mut config = Config::builder()
-            .use_server_cookie(false)
-            .flight_start_rto(RETRANSMIT_AFTER)
-            .flight_retries(RETRANSMITS_MAX);
-        if let Some(mtu) = mtu {
-            config = config.mtu(mtu);
+        if !matches!(version, DtlsVersion::Dtls12) {
+            return Err(CryptoError::Other(format!("{version} is not supported")));
         }
-        let config = config.build().map_err(|error| CryptoError::Other(error.to_string()))?;
-        let certificate = dimpl::DtlsCertificate {
+        let certificate = DtlsCertificate {
             certificate: cert.certificate.clone(),
             private_key: cert.private_key.clone(),
         };
-        let dtls = match version {
-            DtlsVersion::Dtls12 => Dtls::new_12(Arc::new(config), certificate, now),
-            _ => return Err(CryptoError::Other(format!("{version} is not supported"))),
-        };
+        let endpoint = Endpoint { certificate, mtu };
+        let dtls = endpoint
+            .start(rsa::server_provider(), now)
+            .map_err(|error| CryptoError::Other(error.to_string()))?;
+
         let keys = Arc::<Keys>::default();
         LAST.set(Some(Arc::clone(&keys)));
-        Ok(Box::new(Handshake { dtls, keys, now, last: FinalFlight::default() }))
+        let last = FinalFlight::default();
+        Ok(Box::new(Handshake { dtls, undecided: Some(endpoint), keys, now, last }))
+    }
+}
+
+/// What a DTLS instance is made of.
+struct Endpoint {
+    certificate: DtlsCertificate,
+    mtu: Option<usize>,
+}
+
+impl Endpoint {
+    fn start(
+        &self,
+        crypto: dimpl::crypto::CryptoProvider,
+        now: Instant,
+    ) -> Result<Dtls, dimpl::Error> {
+        // The path was checked by ICE: a cookie would cost a round trip for nothing.
+        let mut config = Config::builder()
+            .with_crypto_provider(crypto)
+            .use_server_cookie(false)
+            .flight_start_rto(RETRANSMIT_AFTER)
+            .flight_retries(RETRANSMITS_MAX);
+        if let Some(mtu) = self.mtu {
+            config = config.mtu(mtu);
+        }
+        Ok(Dtls::new_12(Arc::new(config.build()?), self.certificate.clone(), now))
     }
 }
 
 struct Handshake {
     dtls: Dtls,
+    /// Until the role is known. `dtls` begins as a server, which it nearly always stays.
+    undecided: Option<Endpoint>,
     keys: Arc<Keys>,
     /// The last time passed in by str0m.
     now: Instant,
@@ -169,7 +194,13 @@ impl DtlsInstance for Handshake {
                     self.keys.put(Material { bytes, profile, is_client });
                     continue;
                 }
-                DtlsOutput::Packet(packet) => self.last.on_sent(packet),
+                DtlsOutput::Packet(packet) => {
+                    self.last.on_sent(packet);
+                    // Only servers send a `CertificateRequest`.
+                    if let Some(datagram) = rsa::datagram_with_rsa(packet) {
+                        break copied(&DtlsOutput::Packet(&datagram), buf);
+                    }
+                }
                 DtlsOutput::Connected if !self.dtls.is_active() => self.last.begin(self.now),
                 DtlsOutput::Timeout(at) => {
                     let at = self.last.due_at().map_or(at, |due| due.min(at));
@@ -184,6 +215,13 @@ impl DtlsInstance for Handshake {
     }
 
     fn set_active(&mut self, active: bool) {
+        // The `CertificateRequest` in a client's transcript is the other end's, and stays as it is.
+        if let Some(endpoint) = self.undecided.take().filter(|_| active) {
+            match endpoint.start(default_provider(), self.now) {
+                Ok(dtls) => self.dtls = dtls,
+                Err(error) => tracing::warn!(%error, "cannot start a DTLS client"),
+            }
+        }
         self.dtls.set_active(active);
     }
 
