@@ -11,12 +11,15 @@ const ELSEWHERE: [IpAddr; 2] = [
 ];
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-/// The addresses advertised to clients: those configured, else the bound one, else the machine's
-/// own.
+/// The addresses advertised to clients: those configured and the one found by STUN, else the bound
+/// one, else the machine's own.
 pub(crate) fn for_media(config: &Config) -> Vec<IpAddr> {
-    if !config.rtc.node_ips.is_empty() {
-        return config.rtc.node_ips.clone();
+    let mut known = config.rtc.node_ips.clone();
+    known.extend(config.public_ip.filter(|ip| !config.rtc.node_ips.contains(ip)));
+    if !known.is_empty() {
+        return known;
     }
+
     let bind = config.media_bind();
     if !bind.is_unspecified() {
         return vec![bind];

@@ -8,7 +8,8 @@
 //! the operator's commands; `telemetry` logs and metrics; `token` access tokens on the command
 //! line; `turn` the setup of TURN; `clock`; `invite` links into a call; `systemd` its
 //! notifications; `tls` certificates; `reload`; `media` the start of the media threads; `addresses`
-//! those that it advertises; `preflight` the checks before a start.
+//! those that it advertises, and `public_address` the one found by STUN; `preflight` the checks
+//! before a start.
 
 mod addresses;
 mod chat_services;
@@ -24,6 +25,7 @@ mod live;
 mod log;
 mod media;
 mod preflight;
+mod public_address;
 mod reload;
 mod systemd;
 mod telemetry;
@@ -135,6 +137,7 @@ fn run(command: Command) -> anyhow::Result<()> {
                 ..config
             };
             telemetry::start(&config.log)?;
+            let config = Config { public_ip: public_address::discover(&config)?, ..config };
             close_folders(&config);
             use_small_pages();
             raise_file_limit();

@@ -112,6 +112,9 @@ pub(crate) struct Config {
     /// The program's version; not a key.
     #[serde(skip)]
     pub(crate) program: String,
+    /// The address that `rtc.stun_servers` gave at the start; not a key.
+    #[serde(skip)]
+    pub(crate) public_ip: Option<IpAddr>,
     /// `--skip-entry`; not a key.
     #[serde(skip)]
     pub(crate) skip_entries: Vec<u64>,
@@ -134,6 +137,10 @@ pub(crate) struct Rtc {
     /// The addresses that clients are told to send media to. Set them behind NAT. Empty means the
     /// bound address, or the machine's own.
     pub(crate) node_ips: Vec<IpAddr>,
+    /// STUN servers, as `HOST:PORT`, that the node asks in turn for its public address when it
+    /// starts. The address counts as the last entry of `rtc.node_ips`. If no server answers, the
+    /// node does not start. Clients are not told about these servers.
+    pub(crate) stun_servers: Vec<String>,
     /// Whether media over TCP is turned off.
     pub(crate) tcp_disabled: bool,
     /// Other STUN and TURN servers that clients are told about.
@@ -344,6 +351,7 @@ impl Default for Config {
             cluster: cluster_join::Settings::default(),
             level_max: Level::MAX,
             program: String::new(),
+            public_ip: None,
             skip_entries: Vec::new(),
             skip_commands: Vec::new(),
             limit: Limit::default(),
@@ -362,6 +370,7 @@ impl Default for Rtc {
             shards: 0,
             bind: None,
             node_ips: Vec::new(),
+            stun_servers: Vec::new(),
             tcp_disabled: false,
             ice_servers: Vec::new(),
             codecs: Vec::new(),

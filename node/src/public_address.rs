@@ -1,0 +1,111 @@
+//! The node's public address as STUN servers see it (RFC 8489), for `rtc.stun_servers`.
+
+use std::{
+    io::ErrorKind,
+    net::{IpAddr, SocketAddr, ToSocketAddrs as _, UdpSocket},
+    time::Duration,
+};
+
+use anyhow::{Context as _, bail, ensure};
+use sfu_turn::protocol::stun::{Builder, Class, Message, Transaction, attribute, method};
+
+use crate::{addresses, config::Config};
+
+/// How long each copy of a request waits for the answer (RFC 8489 section 6.2.1).
+const WAITS: [Duration; 3] =
+    [Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(2)];
+/// The addresses of one server that are tried at most, since each can delay the start by seconds.
+const ADDRESSES_MAX: usize = 2;
+const ANSWER_BYTES_MAX: usize = 1_500;
+
+/// Refuses an entry of `rtc.stun_servers` that is not `HOST:PORT`. It asks nobody.
+pub(crate) fn check_servers(servers: &[String]) -> anyhow::Result<()> {
+    let is_name_and_port = |(name, port): (&str, &str)| {
+        let is_name =
+            name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
+        is_name && !name.is_empty() && port.parse::<u16>().is_ok()
+    };
+    for server in servers {
+        let is_valid = server.parse::<SocketAddr>().is_ok()
+            || server.split_once(':').is_some_and(is_name_and_port);
+        ensure!(
+            is_valid,
+            "rtc.stun_servers has {server:?}, which is not HOST:PORT such as stun.example.org:3478"
+        );
+    }
+    Ok(())
+}
+
+/// Asks the servers in turn until one answers; `None` if none is configured. It blocks.
+///
+/// # Errors
+/// None answers. The node would otherwise advertise an address that no client reaches.
+pub(crate) fn discover(config: &Config) -> anyhow::Result<Option<IpAddr>> {
+    let mut failures = Vec::new();
+    for server in &config.rtc.stun_servers {
+        match ask_server(config.media_bind(), server) {
+            Ok(ip) => {
+                tracing::info!(%ip, %server, "found the public address by STUN");
+                return Ok(Some(ip));
+            }
+            Err(error) => {
+                tracing::warn!(%server, "no address from a STUN server: {error:#}");
+                failures.push(format!("{server}: {error:#}"));
+            }
+        }
+    }
+    ensure!(failures.is_empty(), "rtc.stun_servers gave no address: {}", failures.join("; "));
+    Ok(None)
+}
+
+fn ask_server(bind: IpAddr, server: &str) -> anyhow::Result<IpAddr> {
+    let resolved = server.to_socket_addrs().context("cannot resolve it")?;
+    let mut usable: Vec<_> = resolved.filter(|to| addresses::has_family(bind, to.ip())).collect();
+    // It is IPv4 that is translated.
+    usable.sort_by_key(SocketAddr::is_ipv6);
+
+    let mut result = Err(anyhow::anyhow!("it has no address of the family of {bind}"));
+    for address in usable.into_iter().take(ADDRESSES_MAX) {
+        result = result.or_else(|_| ask(bind, address));
+    }
+    result
+}
+
+fn ask(bind: IpAddr, server: SocketAddr) -> anyhow::Result<IpAddr> {
+    // Being connected, it takes datagrams from the server alone.
+    let socket = UdpSocket::bind((bind, 0))?;
+    socket.connect(server)?;
+    let mut transaction = Transaction::default();
+    aws_lc_rs::rand::fill(&mut transaction).context("drawing a transaction id")?;
+    let request = Builder::new(method::BINDING, Class::Request, transaction).finish();
+
+    let mut answer = [0; ANSWER_BYTES_MAX];
+    for wait in WAITS {
+        socket.set_read_timeout(Some(wait))?;
+        socket.send(&request)?;
+        let len = match socket.recv(&mut answer) {
+            Ok(len) => len,
+            Err(error)
+                if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) =>
+            {
+                continue;
+            }
+            Err(error) => return Err(error.into()),
+        };
+        if let Some(ip) = answer.get(..len).and_then(|answer| mapped_ip(answer, transaction)) {
+            ensure!(addresses::is_heard(bind, ip), addresses::unheard("it", ip, bind));
+            return Ok(ip);
+        }
+    }
+    bail!("no valid answer to {} requests", WAITS.len())
+}
+
+/// The address in the success response of a transaction.
+fn mapped_ip(packet: &[u8], transaction: Transaction) -> Option<IpAddr> {
+    let message = Message::parse(packet)?;
+    let is_answer = message.transaction == transaction
+        && message.method == method::BINDING
+        && message.class == Class::Success;
+    let address = message.address(attribute::XOR_MAPPED_ADDRESS).filter(|_| is_answer)?;
+    Some(address.ip().to_canonical())
+}
