@@ -33,7 +33,7 @@ pub fn framing(data: &[u8]) {
 
 /// A payload of every codec.
 pub fn payload_descriptor(data: &[u8]) {
-    for codec in [Codec::Opus, Codec::OpusRed, Codec::Vp8, Codec::Vp9, Codec::H264, Codec::Av1] {
+    for codec in Codec::ALL {
         let _ = payload_descriptor::frame_info(codec, data);
     }
     let (FrameInfo::Vp9(vp9), places) = payload_descriptor::read(Codec::Vp9, data) else { return };

@@ -5,7 +5,10 @@ use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{Identity, TrackKey};
+use crate::{
+    id::{Identity, TrackKey},
+    level::Level,
+};
 
 /// RTP synchronisation source (RFC 3550 section 5.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -78,15 +81,30 @@ pub enum Codec {
     H264,
     /// AV1 (AV1 RTP specification 1.0), 90 kHz clock.
     Av1,
+    /// H.265 (RFC 7798), 90 kHz clock.
+    H265,
 }
 
 impl Codec {
+    /// Every codec, in the order of their numbers on the wire.
+    pub const ALL: [Self; 7] =
+        [Self::Opus, Self::OpusRed, Self::Vp8, Self::Vp9, Self::H264, Self::Av1, Self::H265];
+
+    /// The feature level from which every node can read it in a command.
+    #[must_use]
+    pub const fn level(self) -> Level {
+        match self {
+            Self::H265 => Level::STORE,
+            _ => Level::BASE,
+        }
+    }
+
     /// What the codec carries.
     #[must_use]
     pub const fn kind(self) -> MediaKind {
         match self {
             Self::Opus | Self::OpusRed => MediaKind::Audio,
-            Self::Vp8 | Self::Vp9 | Self::H264 | Self::Av1 => MediaKind::Video,
+            Self::Vp8 | Self::Vp9 | Self::H264 | Self::Av1 | Self::H265 => MediaKind::Video,
         }
     }
 
@@ -109,6 +127,7 @@ impl Codec {
             Self::Vp9 => "video/VP9",
             Self::H264 => "video/H264",
             Self::Av1 => "video/AV1",
+            Self::H265 => "video/H265",
         }
     }
 
@@ -116,9 +135,9 @@ impl Codec {
     #[must_use]
     pub fn from_mime(mime: &str) -> Option<Self> {
         let name = mime.rsplit('/').next().unwrap_or(mime);
-        [Self::Opus, Self::OpusRed, Self::Vp8, Self::Vp9, Self::H264, Self::Av1].into_iter().find(
-            |codec| codec.mime().rsplit('/').next().is_some_and(|n| n.eq_ignore_ascii_case(name)),
-        )
+        Self::ALL.into_iter().find(|codec| {
+            codec.mime().rsplit('/').next().is_some_and(|n| n.eq_ignore_ascii_case(name))
+        })
     }
 }
 

@@ -101,15 +101,18 @@ scenario("a viewer whose bandwidth shrinks gets a smaller layer, and the large o
   await until("the large layer again", async () => (await width(ben)) === 1280);
 });
 
-for (const { codec, preset, widths, declare = scenario } of [
+for (const { codec, mode = "L3T3_KEY", preset, widths, declare = scenario } of [
   { codec: "vp9", preset: "h720", widths: [320, 640, 1280] },
   // Encoding it takes much more time. Of so small a picture browsers send two sizes.
   { codec: "av1", preset: "h360", widths: [320, 640, 640], declare: extended },
+  // The one shifted mode that browsers have.
+  { codec: "vp9", mode: "L2T2_KEY_SHIFT", preset: "h360", widths: [320, 640, 640], declare: extended },
+  { codec: "av1", mode: "L2T2_KEY_SHIFT", preset: "h360", widths: [320, 640, 640], declare: extended },
 ]) {
-  declare(`of several sizes in one stream of ${codec} each viewer gets the one it asked for`, shared, async ({ room, later }) => {
+  declare(`of several sizes in one stream of ${codec} ${mode} each viewer gets the one it asked for`, shared, async ({ room, later }) => {
     const { node, chromium } = shared;
     const ana = later(await chromium.join(node, room, "ana"));
-    await ana.publish("camera", { videoCodec: codec, scalabilityMode: "L3T3_KEY", backupCodec: false, preset });
+    await ana.publish("camera", { videoCodec: codec, scalabilityMode: mode, backupCodec: false, preset });
     const ben = later(await chromium.join(node, room, "ben"));
     const cleo = later(await chromium.join(node, room, "cleo"));
     await until("ben to get the largest", async () => (await width(ben)) === widths[2]);

@@ -93,8 +93,7 @@ impl Viewer {
 
     /// Whether there would be something to receive if codecs did not matter.
     pub(super) fn lacks_codecs(&self, roster: &BTreeMap<ParticipantSid, Participant>) -> bool {
-        let all = [Codec::Opus, Codec::Vp8, Codec::H264, Codec::Vp9, Codec::Av1];
-        !Self { codecs: all.into(), ..self.clone() }.choose(roster).is_empty()
+        !Self { codecs: Codec::ALL.into(), ..self.clone() }.choose(roster).is_empty()
     }
 
     fn may_watch(&self, owner: &Participant) -> bool {

@@ -211,7 +211,7 @@ impl Config {
         for mime in &self.rtc.codecs {
             if proto::media::Codec::from_mime(mime).is_none() {
                 bail!(
-                    "rtc.codecs names {mime:?}, which is not forwarded; known are audio/opus, video/VP8, video/H264, video/VP9, video/AV1"
+                    "rtc.codecs names {mime:?}, which is not forwarded; known are audio/opus, video/VP8, video/H264, video/VP9, video/AV1, video/H265"
                 );
             }
         }

@@ -145,8 +145,8 @@ pub(crate) struct Rtc {
     pub(crate) tcp_disabled: bool,
     /// Other STUN and TURN servers that clients are told about.
     pub(crate) ice_servers: Vec<IceServer>,
-    /// The codecs that are offered, out of `audio/opus`, `video/VP8`, `video/H264`, `video/VP9`
-    /// and `video/AV1`. Empty means all of them.
+    /// The codecs that are offered, out of `audio/opus`, `video/VP8`, `video/H264`, `video/VP9`,
+    /// `video/AV1` and `video/H265`. Empty means all but H.265, which egress cannot read.
     pub(crate) codecs: Vec<String>,
     /// The seconds without media after which a track appears muted. It must be positive; below 10,
     /// ordinary pauses trigger it.

@@ -174,7 +174,7 @@ pub struct Publication {
     pub encryption: i32,
     /// Audio features as the client numbers them. Opaque here.
     pub audio_features: Vec<i32>,
-    /// A codec sent beside `codec` for those who cannot decode it, once announced.
+    /// The codec that the publisher changes to if a subscriber cannot decode the first.
     pub backup_codec: Option<Codec>,
 }
 
@@ -198,6 +198,12 @@ impl Publication {
             audio_features: Vec::new(),
             backup_codec: None,
         }
+    }
+
+    /// Whether the track has changed to its backup codec.
+    #[must_use]
+    pub fn uses_backup_codec(&self) -> bool {
+        self.codec.is_some() && self.codec == self.backup_codec
     }
 }
 

@@ -157,7 +157,7 @@ impl Control {
         }
         let (room, others) = (self.room_for_clients(room), self.visible_others(&join.room, &sid));
         let shard = self.least_loaded_shard();
-        let config = feeds.is_none().then(|| media::peer_config(&join));
+        let config = feeds.is_none().then(|| media::peer_config(&join, self.log.level()));
         let (peer, is_fed) = (self.open_peer(shard, config), feeds.is_some());
         let session = LocalParticipant {
             room: join.room.clone(),
@@ -292,6 +292,9 @@ impl Control {
         }
         if let Some(codec) = publication.codec.filter(|_| self.index.origins.contains_key(&key)) {
             self.announce_codec(key, codec);
+        }
+        if publication.uses_backup_codec() {
+            self.announce_encodings(key, publication);
         }
     }
 

@@ -9,10 +9,11 @@
 //! `notifications` fan-out to sessions; `other_nodes` failure detection and data messages;
 //! `move_participant`; `tick` deadlines; `track_timeout` stalled publishers; `taps` the egress
 //! workers' view of rooms; `ingress` sessions without a peer; `mint` new ids; `screening` senders
-//! of commands; `relay` media between nodes; `migration` and `drain` sessions that change their
-//! node.
+//! of commands; `backup_codec` tracks that change their codec; `relay` media between nodes;
+//! `migration` and `drain` sessions that change their node.
 
 mod applied;
+mod backup_codec;
 mod calls;
 mod drain;
 mod ingress;
@@ -191,6 +192,7 @@ struct Control {
     departures: migration::Departures,
     drain: drain::Drain,
     taps: Taps,
+    wanted_backups: backup_codec::WantedBackups,
     /// Participants that the state places on this node, and that had no session at the last check.
     orphans: BTreeSet<ParticipantSid>,
 }
@@ -246,6 +248,7 @@ impl Control {
             departures: migration::Departures::default(),
             drain: drain::Drain::default(),
             taps: Taps::default(),
+            wanted_backups: BTreeMap::new(),
             orphans: BTreeSet::new(),
         };
         control.publish_open_rooms();

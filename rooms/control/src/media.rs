@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use proto::{
     id::{ParticipantSid, PeerId, ShardId, TrackKey, TrackSid},
+    level::Level,
     media::{Codec, MediaKind, Mid, Source},
     room::Publication,
 };
@@ -117,6 +118,7 @@ impl Control {
         if let Some(publisher) = self.sessions.get_mut(&track.publisher) {
             publisher.uplink.bound.retain(|_, bound| bound.track != *sid);
             publisher.uplink.heard.remove(sid);
+            publisher.uplink.backups.remove(sid);
         }
         for shard in shards {
             self.shard(shard, Command::Unpublish { track: key });
@@ -218,10 +220,10 @@ impl Control {
 }
 
 /// How a session's peer is to be opened.
-pub(super) fn peer_config(join: &rooms_signal::node_api::Join) -> PeerConfig {
+pub(super) fn peer_config(join: &rooms_signal::node_api::Join, level: Level) -> PeerConfig {
     PeerConfig {
         mode: if join.single_pc { PeerMode::Single } else { PeerMode::Dual },
-        codecs: join.codecs.clone(),
+        codecs: join.codecs.iter().copied().filter(|codec| codec.level() <= level).collect(),
         data: true,
     }
 }

@@ -170,19 +170,17 @@ impl Control {
 
     fn on_publish(&mut self, sid: &ParticipantSid, intent: PublishIntent) {
         let PublishIntent { cid, mut publication, backup_of } = intent;
+        for codec in [&mut publication.codec, &mut publication.backup_codec] {
+            codec.take_if(|codec| codec.level() > self.log.level());
+        }
+        if let Some(track) = backup_of {
+            return self.on_backup_announced(sid, &track, cid, publication);
+        }
+
         let Some(session) = self.sessions.get(sid) else {
             return;
         };
         let state = self.rooms();
-        if let Some(track) = backup_of {
-            // A second codec of a track joins that track; its media is not forwarded in this
-            // version.
-            if let Some((_, publication)) = state.track(&session.room, &track) {
-                let publication = publication.clone();
-                self.notify(sid, SessionEvent::Published { cid, publication });
-            }
-            return;
-        }
         let allowed = state.may_publish(&session.room, &session.identity, publication.source);
         let refused = match allowed {
             Err(reject) => Some(NodeError::from(reject)),
@@ -216,6 +214,7 @@ impl Control {
             self.submit_for(sid, ParticipantAction::Unpublish { track }, Continuation::None);
         }
         self.bind_publications(sid);
+        self.change_to_backups(sid);
     }
 
     /// Publishes what has been both announced and offered.

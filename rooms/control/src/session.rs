@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
     id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackSid},
-    media::{MediaKind, Mid, ViewSettings},
+    media::{Encoding, MediaKind, Mid, ViewSettings},
     room::{Publication, command::TokenDates},
     time::LogTime,
 };
@@ -67,6 +67,9 @@ pub(crate) struct Uplink {
     pub(crate) offered: BTreeMap<Mid, (String, MediaKind)>,
     /// Announced and offered: published, or being published.
     pub(crate) bound: BTreeMap<Mid, PublishedSection>,
+    /// Backup codecs that are announced and not in use: the client's id of each, and its
+    /// encodings.
+    pub(crate) backups: BTreeMap<TrackSid, (String, Vec<Encoding>)>,
     /// Tracks whose first subscriber was reported.
     pub(crate) heard: BTreeSet<TrackSid>,
     /// Counts its reliable data messages until they have arrived; none before its first one.
@@ -97,6 +100,13 @@ impl Uplink {
     /// The section a publication is bound to.
     pub(crate) fn mid_of(&self, track: &TrackSid) -> Option<Mid> {
         self.bound.iter().find(|(_, bound)| bound.track == *track).map(|(mid, _)| *mid)
+    }
+
+    /// The free section of the last offer that carries a track's backup codec.
+    pub(crate) fn backup_section(&self, track: &TrackSid) -> Option<Mid> {
+        let (backup, _) = self.backups.get(track)?;
+        let (mid, _) = self.offered.iter().find(|(_, (cid, _))| cid == backup)?;
+        (!self.bound.contains_key(mid)).then_some(*mid)
     }
 
     /// Sections whose publication is no longer sent: gone from the offer, or carrying another

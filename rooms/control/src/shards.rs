@@ -72,7 +72,7 @@ impl Control {
             Event::TrackTimeout { track, is_silent } => self.on_track_timeout(track, is_silent),
             // An injected track sends its next key frame by itself.
             Event::InjectedKeyframeRequest { track: _ } => {}
-            Event::Subscribed { peer: _, track } => self.on_first_packet(track),
+            Event::Subscribed { peer: _, track } => self.on_subscribed(track),
             Event::Quality { peer, quality, score } => self.on_quality(peer, quality, score),
         }
     }
@@ -150,6 +150,9 @@ impl Control {
     }
 
     fn on_codec_missing(&mut self, peer: PeerId, track: TrackKey, codec: Codec) {
+        if self.want_backup(track) {
+            return;
+        }
         let Some(track) = self.index.tracks.get(&track).map(|track| track.sid.clone()) else {
             return;
         };
@@ -211,21 +214,23 @@ impl Control {
             return;
         };
         let publication = self.rooms().track(&track.room, &track.sid);
-        let codec = publication.and_then(|(_, publication)| publication.codec);
+        let codec = track.codec.or_else(|| publication.and_then(|(_, found)| found.codec));
         let event = SessionEvent::SubscribedQuality { track: track.sid, codec, quality_max };
         self.notify(&track.publisher, event);
     }
 
-    pub(super) fn on_first_packet(&mut self, track: TrackKey) {
+    fn on_subscribed(&mut self, track: TrackKey) {
         self.report_subscription(track);
-        let Some(track) = self.index.tracks.get(&track).cloned() else {
-            return;
-        };
-        let Some(publisher) = self.sessions.get_mut(&track.publisher) else {
-            return;
-        };
-        if publisher.uplink.heard.insert(track.sid.clone()) {
-            self.notify(&track.publisher, SessionEvent::FirstSubscriber { track: track.sid });
+        if let Some(track) = self.index.tracks.get(&track).cloned() {
+            self.notify_first_subscriber(&track.publisher, track.sid);
+        }
+    }
+
+    /// Tells a local publisher, once, that a track has a subscriber.
+    pub(super) fn notify_first_subscriber(&mut self, publisher: &ParticipantSid, track: TrackSid) {
+        let session = self.sessions.get_mut(publisher);
+        if session.is_some_and(|session| session.uplink.heard.insert(track.clone())) {
+            self.notify(publisher, SessionEvent::FirstSubscriber { track });
         }
     }
 

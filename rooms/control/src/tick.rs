@@ -10,6 +10,7 @@ impl Control {
         self.check_leader();
         self.check_lost_nodes();
         self.tick_relay();
+        self.repeat_backup_requests();
         let late: Vec<ParticipantSid> = self
             .sessions
             .values()

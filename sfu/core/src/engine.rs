@@ -84,6 +84,8 @@ pub(crate) struct Todo {
     pub(crate) keyframe_requests: Vec<u32>,
     /// Tracks from elsewhere whose demand may have changed.
     pub(crate) upstream: Vec<u32>,
+    /// Slots that get filler, and how many packets of it are left.
+    pub(crate) fillers: BTreeMap<u32, u8>,
     /// Empty; kept for its memory.
     pub(crate) demands: Vec<Demand>,
 }
@@ -93,6 +95,7 @@ pub(crate) struct Todo {
 pub(crate) struct Due {
     pub(crate) keyframe_at: Option<Instant>,
     pub(crate) speakers_at: Option<Instant>,
+    pub(crate) filler_at: Option<Instant>,
     pub(crate) tick_at: Option<Instant>,
 }
 
@@ -244,6 +247,7 @@ impl Core {
         let (at, reason) = [
             (self.due.keyframe_at, Reason::Keyframe),
             (self.due.speakers_at, Reason::Speakers),
+            (self.due.filler_at, Reason::Filler),
             (self.due.tick_at, Reason::Allocate),
         ]
         .into_iter()
@@ -256,6 +260,9 @@ impl Core {
     fn on_timeout(&mut self) {
         if self.due.speakers_at.is_some_and(|at| at <= self.now) {
             self.detect_speakers();
+        }
+        if self.due.filler_at.is_some_and(|at| at <= self.now) {
+            self.send_fillers();
         }
         if self.due.tick_at.is_some_and(|at| at <= self.now) {
             self.tick();
@@ -308,6 +315,9 @@ impl Core {
         if muted && track.audio_level.silence() {
             self.events.push_back(Output::Speaker { track: key, eighths: 0, active: false });
         }
+        for slot in track.slots.clone() {
+            self.start_filler(slot);
+        }
         self.touch_track(id);
     }
 
@@ -352,6 +362,7 @@ impl Core {
         }
         track.slots.push(slot.0);
         state.slots.push(slot.0);
+        self.start_filler(slot.0);
         self.touch(subscriber.0);
         self.report_wanted_layers(id);
     }

@@ -35,9 +35,9 @@
 //! `fanout` from a burst to the packets of each subscriber; `switcher` simulcast layer selection;
 //! `rewrite` sequence numbers, timestamps and picture ids; `allocator` bandwidth allocation,
 //! `reallocate` running it after a change; `probe_request` probes; `keyframe` key frame requests;
-//! `gop_cache` starting without one; `speaker` active speakers; `track_timeout` publishers that
-//! stopped; `rate` rate meters; `svc` spatial layers; `upstream` and `encodings` demand and
-//! availability across links; `track`, `slot` and `table` state.
+//! `gop_cache` starting without one; `filler` starting while muted; `speaker` active speakers;
+//! `track_timeout` publishers that stopped; `rate` rate meters; `svc` spatial layers; `upstream`
+//! and `encodings` demand and availability across links; `track`, `slot` and `table` state.
 #![no_std]
 extern crate alloc;
 
@@ -45,6 +45,7 @@ mod allocator;
 mod encodings;
 mod engine;
 mod fanout;
+mod filler;
 mod gop_cache;
 pub mod input;
 mod keyframe;

@@ -18,6 +18,14 @@ pub enum Output {
     /// Send a packet of the burst to a subscriber. All packets of one subscriber come in a row, in
     /// order.
     Forward(Forward),
+    /// Send a packet without content, so that the subscriber learns of a muted track. It comes
+    /// only before the slot's first [`Self::Forward`].
+    Filler {
+        /// The subscriber.
+        subscriber: SubscriberId,
+        /// The slot.
+        slot: SlotId,
+    },
     /// Hand a packet of the burst to a link, unchanged.
     Relay {
         /// The link.
@@ -105,6 +113,8 @@ pub enum Reason {
     Speakers,
     /// A key frame did not come and must be asked for again.
     Keyframe,
+    /// Slots of muted tracks get filler.
+    Filler,
     /// Bandwidth is reallocated.
     Allocate,
 }

@@ -182,12 +182,12 @@ const fn codec_code(codec: Codec) -> u8 {
         Codec::Vp9 => 3,
         Codec::H264 => 4,
         Codec::Av1 => 5,
+        Codec::H265 => 6,
     }
 }
 
 fn codec_of(code: u8) -> Option<Codec> {
-    let all = [Codec::Opus, Codec::OpusRed, Codec::Vp8, Codec::Vp9, Codec::H264, Codec::Av1];
-    all.get(usize::from(code)).copied()
+    Codec::ALL.get(usize::from(code)).copied()
 }
 
 pub(crate) const fn quality_code(quality: Quality) -> u8 {

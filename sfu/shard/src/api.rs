@@ -146,7 +146,8 @@ pub enum Command {
         peer: PeerId,
     },
     /// What arrives on `mid` of the publisher connection is `track`. May come before the offer that
-    /// makes the section. A known track changes its origin, as with [`Self::RelayTrack`].
+    /// makes the section. A known track changes its origin or its section, as with
+    /// [`Self::RelayTrack`].
     Publish {
         /// The peer.
         peer: PeerId,
@@ -199,6 +200,13 @@ pub enum Command {
         track: TrackKey,
         /// Its codec.
         codec: Codec,
+    },
+    /// To every shard: a track has other encodings than it began with.
+    Encodings {
+        /// The track.
+        track: TrackKey,
+        /// Smallest first.
+        encodings: Vec<Encoding>,
     },
     /// What a peer wants of a track.
     View {
@@ -454,7 +462,7 @@ pub enum Event {
         /// The track.
         track: TrackKey,
     },
-    /// A subscription's first packet was sent.
+    /// A subscriber is ready for a track's packets. Agents send none before they hear of it.
     Subscribed {
         /// The peer.
         peer: PeerId,

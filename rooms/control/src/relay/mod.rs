@@ -166,6 +166,7 @@ impl Control {
         self.relay.timed_out.retain(|_, origin| *origin != node);
         self.refresh_tracks_of_node(node);
         self.send_timeouts([node].into());
+        self.repeat_subscriptions(node);
         if is_new {
             self.taps.touch_all();
             for sid in self.sessions.keys().cloned().collect::<Vec<_>>() {
@@ -190,7 +191,7 @@ impl Control {
     }
 
     fn on_relay_message(&mut self, node: NodeId, message: Message) {
-        let Message { request, statuses, quality, subscribed } = message;
+        let Message { request, statuses, quality, subscribed, codec_missing } = message;
         if let Some(request) = request {
             self.on_track_request(node, request);
         }
@@ -198,8 +199,11 @@ impl Control {
         if let Some(quality) = quality {
             self.on_remote_quality(node, quality);
         }
-        if let Some(key) = subscribed.and_then(|track| self.local_key(&track.into())) {
-            self.on_first_packet(key);
+        if let Some(track) = subscribed {
+            self.on_remote_subscription(track.into());
+        }
+        if let Some(key) = codec_missing.and_then(|track| self.local_key(&track.into())) {
+            self.want_backup(key);
         }
     }
 }

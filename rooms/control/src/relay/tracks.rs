@@ -134,4 +134,36 @@ impl Control {
             self.relay.send(*node, Message { subscribed, ..Message::default() });
         }
     }
+
+    /// Reports subscriptions to a node again, since its link may have been down the first time.
+    pub(super) fn repeat_subscriptions(&mut self, node: NodeId) {
+        let of_node = self.index.origins.iter().filter(|(_, origin)| **origin == node);
+        let tracks = of_node.filter_map(|(key, _)| self.index.tracks.get(key));
+        for track in tracks.filter(|track| track.is_subscription_reported) {
+            let subscribed = Some(track.sid.as_str().to_owned());
+            self.relay.send(node, Message { subscribed, ..Message::default() });
+        }
+    }
+
+    /// The other node may have applied the publication before this one, which then has no key yet.
+    pub(super) fn on_remote_subscription(&mut self, sid: TrackSid) {
+        let known = self.local_key(&sid).and_then(|key| self.index.tracks.get(&key));
+        let publisher = known.map(|track| &track.publisher).or_else(|| {
+            let mut sessions = self.sessions.values();
+            Some(&sessions.find(|session| session.uplink.mid_of(&sid).is_some())?.sid)
+        });
+        if let Some(publisher) = publisher.cloned() {
+            self.notify_first_subscriber(&publisher, sid);
+        }
+    }
+
+    /// Tells a remote track's origin that a subscriber here lacks its codec.
+    pub(crate) fn request_remote_backup(&mut self, key: TrackKey) {
+        if let Some(node) = self.index.origins.get(&key)
+            && let Some(track) = self.index.tracks.get(&key)
+        {
+            let codec_missing = Some(track.sid.as_str().to_owned());
+            self.relay.send(*node, Message { codec_missing, ..Message::default() });
+        }
+    }
 }

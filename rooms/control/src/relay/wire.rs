@@ -43,9 +43,12 @@ pub(super) struct Message {
     pub(super) statuses: Vec<TrackStatus>,
     #[prost(message, optional, tag = "3")]
     pub(super) quality: Option<ParticipantQuality>,
-    /// The sid of a track whose media has reached a subscriber of the sender.
+    /// The sid of a track that has a subscriber at the sender.
     #[prost(string, optional, tag = "4")]
     pub(super) subscribed: Option<String>,
+    /// The sid of a track whose codec a subscriber at the sender lacks.
+    #[prost(string, optional, tag = "5")]
+    pub(super) codec_missing: Option<String>,
 }
 
 /// Demand or a key frame request, to a track's origin.

@@ -1,10 +1,12 @@
 //! Conversion between domain types and LiveKit protocol messages.
 
+use std::time::Duration;
+
 use livekit_protocol as pb;
 use proto::{
     grant::{ParticipantKind, Permission},
     media::{Codec, ConnectionQuality, Delivery, Encoding, MediaKind, Quality, Source},
-    room::{LeaveReason, Participant, ParticipantState, Publication, Room},
+    room::{LeaveReason, Participant, ParticipantState, Publication, Room, RoomSettings},
     unit::Bitrate,
 };
 
@@ -48,6 +50,22 @@ pub fn participant_info(participant: &Participant) -> pb::ParticipantInfo {
     }
 }
 
+/// The settings that `CreateRoom` asks for; zero stands for the default.
+pub fn room_settings(request: &pb::CreateRoomRequest, defaults: &RoomSettings) -> RoomSettings {
+    let seconds = |value: u32, default: Duration| {
+        if value == 0 { default } else { Duration::from_secs(value.into()) }
+    };
+    RoomSettings {
+        empty_timeout: seconds(request.empty_timeout, defaults.empty_timeout),
+        departure_timeout: seconds(request.departure_timeout, defaults.departure_timeout),
+        participants_max: match request.max_participants {
+            0 => defaults.participants_max,
+            max => max,
+        },
+        metadata: request.metadata.clone(),
+    }
+}
+
 /// A participant that left, and why.
 pub fn left_info(participant: &Participant, reason: LeaveReason) -> pb::ParticipantInfo {
     let disconnect_reason = disconnect_reason(reason).into();
@@ -59,7 +77,8 @@ pub fn left_info(participant: &Participant, reason: LeaveReason) -> pb::Particip
 pub fn track_info(publication: &Publication) -> pb::TrackInfo {
     let layers = video_layers(&publication.encodings);
     let largest = publication.encodings.iter().max_by_key(|e| e.width.max(e.height));
-    let codecs = publication.codec.into_iter().chain(publication.backup_codec);
+    let backup = publication.backup_codec.filter(|_| !publication.uses_backup_codec());
+    let codecs = publication.codec.into_iter().chain(backup);
     // Audio can only become Opus. A client that subscribes before the first packet needs the type:
     // without it, it never decrypts the track.
     let expected = (publication.kind == MediaKind::Audio).then_some(Codec::Opus);

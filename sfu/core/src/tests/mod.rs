@@ -1,6 +1,7 @@
 //! Tests of the whole core: a publisher is a few [`Sender`]s, time is a number.
 
 mod bandwidth;
+mod filler;
 mod forwarding;
 mod gop_cache;
 mod random;

@@ -12,6 +12,7 @@ mod compact_instant;
 mod fec;
 mod flight;
 mod history;
+mod padding;
 mod patch;
 mod path;
 mod playout;

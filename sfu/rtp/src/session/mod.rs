@@ -8,7 +8,11 @@ mod control;
 
 use std::{collections::VecDeque, time::Duration};
 
-use proto::{media::Ssrc, time::Instant, unit::Bitrate};
+use proto::{
+    media::{RtpTime, SeqNo, Ssrc},
+    time::Instant,
+    unit::Bitrate,
+};
 
 use self::control::{ConnectionStats, MediaShare};
 use crate::{
@@ -266,6 +270,23 @@ impl RtpSession {
         let (_, sealer) = self.keys.as_ref().ok_or(SendError::Sealing)?;
         let mut exit = SendContext { now, sealer, control: self.control.as_mut(), out };
         self.outbound.send(&mut exit, stream, packet)
+    }
+
+    /// Sends a packet of padding alone, under the given sequence number and time.
+    ///
+    /// # Errors
+    /// See [`SendError`].
+    pub fn send_padding<D: Datagrams>(
+        &self,
+        now: Instant,
+        stream: StreamId,
+        payload_type: u8,
+        numbers: (SeqNo, RtpTime),
+        out: &mut D,
+    ) -> Result<(), SendError> {
+        let (_, sealer) = self.keys.as_ref().ok_or(SendError::Sealing)?;
+        let mut exit = SendContext { now, sealer, control: None, out };
+        self.outbound.send_padding(&mut exit, stream, payload_type, numbers)
     }
 
     /// Sets the estimator's targets: a rate to sustain, and the rate of all wanted layers.

@@ -62,6 +62,7 @@ impl Shard {
                 }
             }
             Command::Codec { track, codec } => self.on_codec(track, codec),
+            Command::Encodings { track, encodings } => self.set_encodings(track, encodings),
             Command::View { peer, track, settings } => self.view(peer, track, settings),
             Command::NeverPauseVideo { peer } => self.never_pause_video(peer),
             Command::Send { peers, delivery, payload, may_miss } => {
@@ -187,6 +188,15 @@ impl Shard {
         else {
             return;
         };
+        let origin = Origin::Connection(slot);
+        let changes_section = self.origin(track) == Some(origin);
+        if changes_section {
+            // What has come by the former section must not be taken for the new stream's start.
+            self.work.incoming.release_all(self.now.us);
+            self.pump();
+            self.detach(track, origin);
+        }
+
         let Some(connection) = self.connections.get_mut(slot) else { return };
         if connection.bindings() >= PUBLICATIONS_MAX {
             return self.counters.drop_one(DropReason::MapFull);
@@ -196,7 +206,11 @@ impl Shard {
         announced.dedup();
         let TrackSpec { disable_dtx, disable_red, stereo, .. } = spec;
         connection.bind(Binding { mid, track, announced, disable_dtx, disable_red, stereo });
-        self.begin_track(track, spec, Origin::Connection(slot));
+        self.begin_track(track, spec, origin);
+        if changes_section {
+            self.restart_track(track);
+            self.link_taps(track, true);
+        }
     }
 
     fn subscribe(

@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use proto::time::Instant;
 use sfu_core::{
-    input::{Input, SlotId},
+    input::{Input, SlotId, SubscriberId},
     output::{Forward, Output},
 };
 
@@ -92,7 +92,7 @@ impl Shard {
         let Some(source) = self.media.burst.packets.get(usize::from(forward.packet)) else {
             return;
         };
-        let slot = self.media.slots.get_mut(forward.slot.0 as usize);
+        let slot = self.media.slots.get(forward.slot.0 as usize);
         let (Some(slot), Some(target)) = (slot, self.connections.get_mut(connection)) else {
             return self.counters.drop_one(DropReason::NoSection);
         };
@@ -112,13 +112,6 @@ impl Shard {
         written.connection = Some(connection);
         written.packets += 1;
         written.oldest = Some(written.oldest.map_or(arrived_at, |at| at.min(arrived_at)));
-        if !slot.started {
-            slot.started = true;
-            let (peer, track) = (slot.peer, slot.track);
-            if let Some(peer) = self.peers.get(peer).map(|peer| peer.id) {
-                self.event(Event::Subscribed { peer, track });
-            }
-        }
     }
 
     /// Drains the connection that was written to last.
@@ -142,6 +135,7 @@ impl Shard {
     fn on_output(&mut self, output: Output) {
         match output {
             Output::Forward(_) | Output::Timeout(..) => {}
+            Output::Filler { subscriber, slot } => self.send_filler(subscriber, slot),
             Output::Relay { link, packet } => {
                 let Some(source) = self.media.burst.packets.get(usize::from(packet)) else {
                     return;
@@ -195,6 +189,15 @@ impl Shard {
                 self.work.speakers.push(SpeakerChange { track, level, active });
             }
         }
+    }
+
+    fn send_filler(&mut self, subscriber: SubscriberId, slot: SlotId) {
+        let Some(slot) = self.media.slots.get(slot.0 as usize).copied() else { return };
+        let codec = self.media.tracks.get(&slot.track).and_then(|track| track.codec);
+        self.with(subscriber.0 as usize, |connection, sink| {
+            connection.send_filler(slot.section, codec, sink);
+            Ok(())
+        });
     }
 
     fn on_stream_state(&mut self, slot: SlotId, paused: bool) {

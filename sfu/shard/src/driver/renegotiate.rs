@@ -99,6 +99,7 @@ impl Shard {
     /// Starts subscriptions whose section the client knows, when the path is up.
     fn start_ready(&mut self, index: usize) {
         let Some(peer) = self.peers.get(index) else { return };
+        let id = peer.id;
         let downlink = peer.downlink();
         let assigned = peer.subscriptions.iter().filter(|s| s.state == SubscriptionState::Assigned);
         let tracks: Vec<_> = assigned.map(|s| (s.track, s.view)).collect();
@@ -106,7 +107,7 @@ impl Shard {
             let Some(connection) = self.connections.get(downlink) else { return };
             let Some(section) = connection.ready(track) else { continue };
             let Some(known) = self.media.tracks.get_mut(&track) else { continue };
-            let slot = Slot { peer: index, section, track, started: false };
+            let slot = Slot { peer: index, section, track };
             let key = self.media.slots.insert(slot);
             let (Ok(key), Ok(subscriber)) = (u32::try_from(key), u32::try_from(downlink)) else {
                 continue;
@@ -122,6 +123,7 @@ impl Shard {
             // Drained together, so that nothing larger than the view is demanded of the origin.
             self.media.core.handle_input(self.now.us, Input::Subscribe { subscriber, slot, track });
             self.drive_core(Input::View { slot, settings });
+            self.event(Event::Subscribed { peer: id, track });
         }
         self.report_missing_codecs(index);
     }

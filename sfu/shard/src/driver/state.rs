@@ -80,8 +80,6 @@ pub(super) struct Slot {
     /// Section of its downlink.
     pub(super) section: usize,
     pub(super) track: TrackKey,
-    /// A packet was sent.
-    pub(super) started: bool,
 }
 
 /// A track known to this shard.

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use proto::id::{ShardId, TrackKey};
+use proto::{
+    id::{ShardId, TrackKey},
+    media::Encoding,
+};
 use sfu_core::{Input, LinkDemand};
 
 use super::{
@@ -102,7 +105,7 @@ impl Shard {
     }
 
     /// Stops taking a track from an origin.
-    fn detach(&mut self, track: TrackKey, origin: Origin) {
+    pub(super) fn detach(&mut self, track: TrackKey, origin: Origin) {
         self.withdraw_exports(track);
         match origin {
             Origin::Connection(slot) => {
@@ -114,6 +117,13 @@ impl Shard {
             Origin::Node(_) => self.relay.end_import(track),
             Origin::Injected => {}
         }
+    }
+
+    pub(super) fn set_encodings(&mut self, track: TrackKey, encodings: Vec<Encoding>) {
+        let Some(known) = self.media.tracks.get_mut(&track) else { return };
+        known.spec.encodings = encodings;
+        let spec = core_track(&known.spec, known.origin.is_local());
+        self.drive_core(Input::AddTrack { track, spec });
     }
 
     pub(super) fn mute(&mut self, track: TrackKey, muted: bool) {

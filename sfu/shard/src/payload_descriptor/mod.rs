@@ -10,6 +10,10 @@ const NAL_SPS: u8 = 7;
 const NAL_STAP_A: u8 = 24;
 const NAL_FU_A: u8 = 28;
 
+/// NAL unit types of H.265 (RFC 7798 section 4.4): video parameter set, and aggregation packet.
+const H265_VPS: u8 = 32;
+const H265_AGGREGATE: u8 = 48;
+
 /// NAL units looked at in one aggregation packet.
 const NALS_MAX: usize = 32;
 
@@ -36,6 +40,7 @@ pub fn read(codec: Codec, payload: &[u8]) -> (FrameInfo, DescriptorFields) {
             None => opaque(false),
         },
         Codec::H264 => opaque(starts_h264_keyframe(payload)),
+        Codec::H265 => opaque(starts_h265_keyframe(payload)),
         Codec::Av1 => opaque(starts_av1_keyframe(payload)),
     }
 }
@@ -207,24 +212,36 @@ fn vp9(payload: &[u8]) -> Option<(Vp9, DescriptorFields)> {
 /// which comes before the frame that needs it.
 #[must_use]
 pub fn starts_h264_keyframe(payload: &[u8]) -> bool {
-    let Some((first, mut rest)) = payload.split_first() else { return false };
+    let Some((first, rest)) = payload.split_first() else { return false };
     match first & 0x1f {
         NAL_SPS => true,
         NAL_FU_A => rest.first().is_some_and(|fu| fu & 0x80 != 0 && fu & 0x1f == NAL_SPS),
-        NAL_STAP_A => {
-            for _ in 0..NALS_MAX {
-                let Some(([high, low], body)) = rest.split_first_chunk::<2>() else { return false };
-                let len = usize::from(u16::from_be_bytes([*high, *low]));
-                let Some((nal, next)) = body.split_at_checked(len) else { return false };
-                if nal.first().is_some_and(|byte| byte & 0x1f == NAL_SPS) {
-                    return true;
-                }
-                rest = next;
-            }
-            false
-        }
+        NAL_STAP_A => aggregated(rest).any(|header| header & 0x1f == NAL_SPS),
         _ => false,
     }
+}
+
+/// Whether an H.265 payload (RFC 7798) begins a key frame: it carries a video parameter set, the
+/// first of the three sets that come before one.
+fn starts_h265_keyframe(payload: &[u8]) -> bool {
+    let kind = |header: u8| (header >> 1) & 0x3f;
+    let Some(([first, _], rest)) = payload.split_first_chunk::<2>() else { return false };
+    match kind(*first) {
+        H265_VPS => true,
+        H265_AGGREGATE => aggregated(rest).any(|header| kind(header) == H265_VPS),
+        _ => false,
+    }
+}
+
+/// The first byte of each NAL unit in the body of an aggregation packet.
+fn aggregated(mut rest: &[u8]) -> impl Iterator<Item = u8> {
+    let units = std::iter::from_fn(move || {
+        let (len, body) = rest.split_first_chunk()?;
+        let (unit, next) = body.split_at_checked(u16::from_be_bytes(*len).into())?;
+        rest = next;
+        Some(unit)
+    });
+    units.take(NALS_MAX).filter_map(|unit| unit.first().copied())
 }
 
 /// Whether an AV1 payload begins a coded video sequence: the N bit of the aggregation header

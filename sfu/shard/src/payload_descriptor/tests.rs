@@ -123,3 +123,12 @@ fn any_bytes_are_survived() {
         }
     }
 }
+
+#[test]
+fn a_key_frame_of_h265_starts_at_its_video_parameter_set() {
+    assert!(starts_h265_keyframe(&[0x40, 1, 0x0c]));
+    assert!(starts_h265_keyframe(&[0x60, 1, 0, 2, 0x46, 1, 0, 2, 0x40, 1]), "after a delimiter");
+    assert!(!starts_h265_keyframe(&[0x42, 1, 1]), "the sequence parameter set follows it");
+    assert!(!starts_h265_keyframe(&[0x62, 1, 0x93]), "a fragment of the picture");
+    assert!(!starts_h265_keyframe(&[0x60, 1, 0, 9, 0x40, 1]), "cut");
+}

@@ -102,7 +102,7 @@ impl ConnectionDefaults {
             .set_sctp_max_buffered_amount(SCTP_BUFFERED_MAX)
             .set_extension_map(extension::map())
             .clear_codecs();
-        for codec in [Codec::Opus, Codec::Vp8, Codec::H264, Codec::Vp9, Codec::Av1] {
+        for codec in [Codec::Opus, Codec::Vp8, Codec::H264, Codec::Vp9, Codec::Av1, Codec::H265] {
             if !codecs.contains(&codec) {
                 continue;
             }
@@ -114,6 +114,7 @@ impl ConnectionDefaults {
                 Codec::Vp8 => codecs.enable_vp8(true),
                 Codec::Vp9 => codecs.enable_vp9(true),
                 Codec::Av1 => codecs.enable_av1(true),
+                Codec::H265 => codecs.enable_h265(true),
                 Codec::H264 => {
                     for (pt, rtx, profile) in H264 {
                         codecs.add_h264(pt.into(), Some(rtx.into()), true, profile);

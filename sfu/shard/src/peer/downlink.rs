@@ -1,6 +1,8 @@
 //! Downlink of a client: media sections, their tracks, and packet writing. Hot path:
 //! [`Downlink::write`].
 
+use std::sync::Arc;
+
 use proto::{
     id::TrackKey,
     media::{Codec, MediaKind, Mid, Ssrc},
@@ -11,7 +13,10 @@ use sfu_core::{
     output::{Forward, Rewrite},
 };
 use sfu_rtp::{
-    outbound::{Datagrams, FecConfig, Packet, Patch, SendError, Spec, StreamId},
+    outbound::{
+        Content, Datagrams, FecConfig, ForwardedExtensions, Packet, Patch, SendError, Spec,
+        StreamId,
+    },
     session::RtpSession,
 };
 use str0m::Rtc;
@@ -22,6 +27,12 @@ use crate::{api::TrackNames, metrics::DropReason, sdp};
 /// Sections a shard's own offers may have at most; a client that watches more gets the rest when
 /// others end.
 const SECTIONS_MAX: usize = 512;
+
+/// 20 ms of silence in Opus.
+const OPUS_SILENCE: [u8; 3] = [0xf8, 0xff, 0xfe];
+
+/// The codecs that [`index`] numbers.
+const CODECS: usize = 7;
 
 /// The track in a section, and its names.
 #[derive(Clone, Debug)]
@@ -55,7 +66,7 @@ pub(super) struct Section {
 #[derive(Debug)]
 struct SendParams {
     ssrc: Ssrc,
-    payload_types: [Option<Types>; 6],
+    payload_types: [Option<Types>; CODECS],
     timeline: StreamContinuity,
 }
 
@@ -304,6 +315,50 @@ impl Downlink {
         })
     }
 
+    /// Writes a packet without content to a section: silence for audio, and else padding. It has
+    /// the payload type of `codec`, or any if that is not known. `None`: nothing was written.
+    pub(super) fn write_filler(
+        &mut self,
+        session: &mut RtpSession,
+        now: Instant,
+        section: usize,
+        codec: Option<Codec>,
+        out: &mut impl Datagrams,
+    ) -> Option<()> {
+        let id = stream_id(section)?;
+        let section = self.sections.get_mut(section)?;
+        let wire = section.wire.as_mut()?;
+        let types = match codec {
+            Some(codec) => wire.payload_types.get(index(codec))?.as_ref()?,
+            None => wire.payload_types.iter().flatten().next()?,
+        };
+
+        // A receiver would fail to decrypt our silence.
+        if section.kind == MediaKind::Video || section.occupant.as_ref()?.is_encrypted {
+            // Padding is no frame, so its time stands still.
+            let numbers = wire.timeline.insert(now, 0);
+            return session.send_padding(now, id, types.media, numbers, out).ok();
+        }
+
+        let clock_hz = Codec::Opus.clock_hz();
+        let (seq, time) = wire.timeline.insert(now, clock_hz);
+        let payload = Arc::from(OPUS_SILENCE);
+        let packet = Packet {
+            payload_type: types.media,
+            rtx_type: None,
+            red_type: types.red,
+            seq,
+            time,
+            marker: false,
+            is_base: true,
+            clock_hz,
+            live_at: now,
+            content: &Arc::new(Content { payload, extensions: ForwardedExtensions::default() }),
+            patch: Patch::NONE,
+        };
+        session.send(now, id, &packet, out).ok()
+    }
+
     /// Which track a key frame request on a stream is for.
     pub(super) fn track_of(&self, stream: StreamId) -> Option<TrackKey> {
         let section = self.sections.get(usize::from(stream.0))?;
@@ -345,13 +400,14 @@ const fn index(codec: Codec) -> usize {
         Codec::Vp9 => 3,
         Codec::H264 => 4,
         Codec::Av1 => 5,
+        Codec::H265 => 6,
     }
 }
 
 /// The payload types of each codec on a section, by [`index`]; the first the client listed wins.
-fn payload_types(rtc: &Rtc, mid: str0m::media::Mid) -> Option<[Option<Types>; 6]> {
+fn payload_types(rtc: &Rtc, mid: str0m::media::Mid) -> Option<[Option<Types>; CODECS]> {
     let media = rtc.media(mid)?;
-    let mut found = [None; 6];
+    let mut found = [None; CODECS];
     for pt in media.remote_pts() {
         let params = rtc.codec_config().params().iter().find(|params| params.pt() == *pt);
         let Some(params) = params else { continue };

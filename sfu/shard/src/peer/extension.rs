@@ -103,7 +103,7 @@ pub(super) const fn joined(a: ExtensionIds, b: ExtensionIds) -> ExtensionIds {
 pub(super) fn forwarded(codec: Codec, values: &Extensions<'_>) -> ForwardedExtensions {
     let dependency_descriptor = match codec {
         Codec::Av1 => values.dependency_descriptor.map(Arc::from),
-        Codec::Opus | Codec::OpusRed | Codec::Vp8 | Codec::Vp9 | Codec::H264 => None,
+        Codec::Opus | Codec::OpusRed | Codec::Vp8 | Codec::Vp9 | Codec::H264 | Codec::H265 => None,
     };
     ForwardedExtensions {
         audio_level: values.audio_level,

@@ -38,6 +38,13 @@ impl Incoming {
         self.coalescer.expire(now, &mut release_into(&mut self.packets, now));
     }
 
+    /// Makes ready all packets, however short they have waited.
+    pub(crate) fn release_all(&mut self, now: Instant) {
+        while let Some(due_at) = self.coalescer.due_at() {
+            self.coalescer.expire(due_at, &mut release_into(&mut self.packets, now));
+        }
+    }
+
     /// When [`Self::expire`] has something to do.
     pub(crate) fn due_at(&self) -> Option<Instant> {
         self.coalescer.due_at()

@@ -2,7 +2,12 @@
 
 use std::mem;
 
-use proto::{id::TrackKey, media::Quality, time::Instant, unit::Bitrate};
+use proto::{
+    id::TrackKey,
+    media::{Codec, Quality},
+    time::Instant,
+    unit::Bitrate,
+};
 use sfu_core::output::Forward;
 use sfu_rtp::{
     inbound::{MediaPacket, ReceiveError},
@@ -135,6 +140,25 @@ impl Connection {
     ) -> Result<(), DropReason> {
         let way = self.link.route.ok_or(DropReason::NoSection)?;
         self.downlink.write(&mut self.session, now, to, source, &mut outbox.towards(way))
+    }
+
+    /// Sends a packet without content on a section, if it can carry one of the track's codec.
+    pub(crate) fn send_filler(
+        &mut self,
+        section: usize,
+        codec: Option<Codec>,
+        sink: &mut Sink<'_>,
+    ) {
+        let Some(way) = self.link.route else { return };
+        let now = sink.now.us;
+        self.downlink.write_filler(
+            &mut self.session,
+            now,
+            section,
+            codec,
+            &mut sink.outbox.towards(way),
+        );
+        self.flush_media(sink);
     }
 
     /// Connection statistics since the last call; also drops expired packets.

@@ -289,6 +289,7 @@ pub(super) fn codec_of(codec: str0m::format::Codec) -> Option<Codec> {
         str0m::format::Codec::Vp9 => Some(Codec::Vp9),
         str0m::format::Codec::H264 => Some(Codec::H264),
         str0m::format::Codec::Av1 => Some(Codec::Av1),
+        str0m::format::Codec::H265 => Some(Codec::H265),
         _ => None,
     }
 }

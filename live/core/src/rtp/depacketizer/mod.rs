@@ -43,6 +43,8 @@ pub(super) struct DepacketizedFrame {
 pub(super) enum Depacketizer {
     Audio(Opus),
     Video(FrameAssembler),
+    /// H.265 is forwarded in calls, and yields no frames.
+    Unsupported,
 }
 
 impl Depacketizer {
@@ -53,6 +55,7 @@ impl Depacketizer {
             Codec::Vp9 => Coding::Vp9(Vp9::default()),
             Codec::H264 => Coding::H264(H264::default()),
             Codec::Av1 => Coding::Av1(Av1::default()),
+            Codec::H265 => return Self::Unsupported,
         };
         Self::Video(FrameAssembler { codec, coding, time: None, state: State::Between, len: 0 })
     }
@@ -62,6 +65,7 @@ impl Depacketizer {
         match self {
             Self::Audio(opus) => opus.codec == codec,
             Self::Video(video) => video.codec == codec,
+            Self::Unsupported => codec == Codec::H265,
         }
     }
 
@@ -71,6 +75,7 @@ impl Depacketizer {
             _ if packet.payload.is_empty() => {} // Padding.
             Self::Audio(opus) => opus.push(packet, out),
             Self::Video(video) => video.push(packet, out),
+            Self::Unsupported => {}
         }
     }
 

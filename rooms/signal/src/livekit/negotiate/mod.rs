@@ -69,6 +69,16 @@ struct Track {
     queue: VecDeque<pb::AddTrackRequest>,
 }
 
+impl Track {
+    /// The first stream of a publication and its backup each keep their own codec.
+    fn learn(&mut self, publication: &Publication) {
+        let is_backup = !self.request.sid.is_empty();
+        if !is_backup && !publication.uses_backup_codec() {
+            self.codec = publication.codec.or(self.codec);
+        }
+    }
+}
+
 impl Uplink {
     /// Nothing published; `codecs` may be.
     #[must_use]
@@ -133,7 +143,8 @@ impl Uplink {
     }
 
     /// Takes over the tracks of a migrating client, by its ids, and finds their sections in its
-    /// offer. `None` if one has no section, or if two could be mistaken for each other.
+    /// offer. `None` if one has no section, if two could be mistaken for each other, or if one has
+    /// changed to its backup codec: the client names only its first stream.
     pub fn restore(
         &mut self,
         tracks: &[(&str, &Publication)],
@@ -151,6 +162,7 @@ impl Uplink {
                 unnamed.push(publication.kind);
             }
             if !is_valid(&request)
+                || (publication.uses_backup_codec() && sections.len() > tracks.len())
                 || self.owns(publication.sid.as_str())
                 || self.tracks.contains_key(*cid)
             {
@@ -192,7 +204,7 @@ impl Uplink {
     pub fn published(&mut self, cid: &str, publication: &Publication) -> bool {
         if let Some(track) = self.tracks.get_mut(cid) {
             track.sid = Some(publication.sid.clone());
-            track.codec = publication.codec.or(track.codec);
+            track.learn(publication);
         }
         !self.sections.iter().any(|(mid, of)| of == cid && self.refused.contains(mid))
     }
@@ -235,7 +247,7 @@ impl Uplink {
     pub fn learn(&mut self, publication: &Publication) {
         let of_sid = |track: &&mut Track| track.sid.as_ref() == Some(&publication.sid);
         if let Some(track) = self.tracks.values_mut().find(of_sid) {
-            track.codec = publication.codec.or(track.codec);
+            track.learn(publication);
         }
     }
 

@@ -53,6 +53,14 @@ impl StreamContinuity {
         Some((SeqNo(out), time))
     }
 
+    /// Numbers for a packet of no slot, which follows whatever was sent. The next slot follows it.
+    pub(crate) fn insert(&mut self, at: Instant, clock_hz: u32) -> (SeqNo, RtpTime) {
+        let seq = self.seq_max.map_or(1, |max| max + 1);
+        let time = self.time_at(at, clock_hz);
+        *self = Self { current: None, seq_max: Some(seq), last_time: time, last_at: at };
+        (SeqNo(seq), time)
+    }
+
     /// The slot has ended. The next may have its name again, and follows it all the same: no number
     /// goes out twice.
     pub(crate) const fn end(&mut self) {
@@ -72,16 +80,20 @@ impl StreamContinuity {
             return Current { slot, seq_shift: 0, seq_min: 0, time_shift: 0 };
         };
         let seq_min = max + 1;
-        let passed = at.since(self.last_at).max(Duration::from_millis(1));
-        let ticks = passed.as_micros().saturating_mul(u128::from(clock_hz)) / 1_000_000;
-        // RTP time wraps: the low 32 bits are what is carried.
-        let ticks = u32::try_from(ticks & u128::from(u32::MAX)).unwrap_or(0);
         Current {
             slot,
             seq_shift: seq_min.wrapping_sub(seq.0),
             seq_min,
-            time_shift: self.last_time.0.wrapping_add(ticks).wrapping_sub(time.0),
+            time_shift: self.time_at(at, clock_hz).0.wrapping_sub(time.0),
         }
+    }
+
+    /// The last packet's time, plus what has passed since.
+    fn time_at(&self, at: Instant, clock_hz: u32) -> RtpTime {
+        let passed = at.since(self.last_at).max(Duration::from_millis(1));
+        let ticks = passed.as_micros().saturating_mul(u128::from(clock_hz)) / 1_000_000;
+        // RTP time wraps: the low 32 bits are what is carried.
+        self.last_time.wrapping_add(u32::try_from(ticks & u128::from(u32::MAX)).unwrap_or(0))
     }
 }
 

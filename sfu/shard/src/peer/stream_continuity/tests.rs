@@ -55,3 +55,15 @@ fn a_slot_that_comes_back_under_its_name_repeats_no_number() {
     let out = line.map(SlotId(1), (SeqNo(50), RtpTime(0)), ms(20), 48_000);
     assert_eq!(out, Some((SeqNo(51), RtpTime(960))));
 }
+
+#[test]
+fn inserted_packets_and_those_of_a_slot_never_share_a_number() {
+    let mut stream = StreamContinuity::default();
+    let mut sent = vec![stream.insert(Instant(0), 48_000).0];
+    for seq in [700, 701] {
+        let numbers = (SeqNo(seq), RtpTime(0));
+        sent.push(stream.map(SlotId(0), numbers, Instant(0), 48_000).unwrap().0);
+        sent.push(stream.insert(Instant(0), 48_000).0);
+    }
+    assert_eq!(sent, [1, 2, 3, 4, 5].map(SeqNo));
+}
