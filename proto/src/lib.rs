@@ -36,3 +36,4 @@ pub mod room;
 pub mod store;
 pub mod time;
 pub mod unit;
+pub mod utc;

@@ -33,5 +33,6 @@ pub mod rtp;
 pub mod rtsp;
 pub mod ts;
 pub mod url_signing;
-pub mod utc;
 pub mod worker_protocol;
+
+pub use proto::utc;

@@ -1,6 +1,7 @@
 //! UTC date and time formatting.
 
-use std::fmt;
+use alloc::{format, string::String};
+use core::fmt;
 
 /// A moment, from milliseconds since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,6 +57,8 @@ impl fmt::Display for Utc {
 
 #[cfg(test)]
 mod tests {
+    use alloc::string::ToString as _;
+
     use super::Utc;
 
     #[test]
