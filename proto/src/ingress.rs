@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::{
+    egress::Target,
     error::{ErrorCode, NodeError},
     id::{Identity, IngressId, ParticipantSid, RoomName, StreamName},
     room,
@@ -46,7 +47,7 @@ impl Ingress {
     pub fn stream(&self) -> Option<StreamName> {
         match &self.input {
             // Its own stream: nothing else uses the id as a stream name.
-            Input::Encoder { .. } => Some(self.id.as_str().into()),
+            Input::Encoder { .. } | Input::Url { .. } => Some(self.id.as_str().into()),
             Input::Stream { name } => Some(name.clone()),
             Input::Whip { .. } => None,
         }
@@ -57,8 +58,17 @@ impl Ingress {
     pub const fn key(&self) -> Option<&StreamKey> {
         match &self.input {
             Input::Encoder { key } | Input::Whip { key } => Some(key),
-            Input::Stream { .. } => None,
+            Input::Stream { .. } | Input::Url { .. } => None,
         }
+    }
+
+    /// Whether its source has ended or was given up. It does not come in again.
+    #[must_use]
+    pub const fn is_finished(&self) -> bool {
+        matches!(
+            self.state,
+            State::Complete | State::Failed(IngressFault::Source | IngressFault::SourceFormat)
+        )
     }
 }
 
@@ -79,6 +89,11 @@ pub enum Input {
     Stream {
         /// Its name.
         name: StreamName,
+    },
+    /// What another server has at a URL, once to its end. From feature level 4 on.
+    Url {
+        /// The URL, [sealed](Target::sealed).
+        source: Target,
     },
 }
 
@@ -123,6 +138,8 @@ pub enum State {
     },
     /// Something comes that cannot be brought in.
     Failed(IngressFault),
+    /// What its URL had has ended.
+    Complete,
 }
 
 /// Why something that comes cannot be brought into a room; says what to change.
@@ -142,6 +159,12 @@ pub enum IngressFault {
     /// The room is full, or cannot be opened.
     #[error("room is full, or the room limit is reached")]
     Room,
+    /// The server of its URL.
+    #[error("the URL cannot be reached, is not allowed, or its server refuses or breaks off")]
+    Source,
+    /// What that server sends.
+    #[error("the URL has neither FLV nor HLS with H.264 and AAC in MPEG-TS segments")]
+    SourceFormat,
 }
 
 /// A request to the replicated state of one ingress.
@@ -173,6 +196,11 @@ pub enum Action {
     /// The node that the stream comes to says whether it can be brought in.
     Report {
         /// The fault, if any.
+        fault: Option<IngressFault>,
+    },
+    /// What its URL had has ended, or cannot be had.
+    Finish {
+        /// Why it cannot, if so.
         fault: Option<IngressFault>,
     },
 }

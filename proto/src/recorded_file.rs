@@ -77,7 +77,8 @@ impl RecordedFile {
 /// looked up on disk.
 #[must_use]
 pub fn is_name(name: &str) -> bool {
-    let is_media = [".mp4", ".m4a", ".jpg"].iter().any(|ending| name.ends_with(ending));
+    let is_media =
+        [".mp4", ".m4a", ".ogg", ".webm", ".jpg"].iter().any(|ending| name.ends_with(ending));
     is_media && name.len() <= 255 && !name.starts_with('.') && name.bytes().all(is_name_byte)
 }
 

@@ -39,6 +39,20 @@ impl Utc {
         format!("{year:04}{month:02}{day:02}-{hour:02}{minute:02}{second:02}")
     }
 
+    /// `2026-12-17T055737`, as LiveKit's paths carry it.
+    #[must_use]
+    pub fn dashed(self) -> String {
+        let (hour, minute, second) = self.clock();
+        let Self { year, month, day, .. } = self;
+        format!("{year:04}-{month:02}-{day:02}T{hour:02}{minute:02}{second:02}")
+    }
+
+    /// `20261217055737123`, with milliseconds.
+    #[must_use]
+    pub fn digits(self) -> String {
+        format!("{self}").chars().filter(char::is_ascii_digit).collect()
+    }
+
     const fn clock(self) -> (u64, u64, u64) {
         let seconds = self.ms / 1_000;
         (seconds / 3_600, seconds / 60 % 60, seconds % 60)

@@ -5,8 +5,10 @@ use alloc::{boxed::Box, string::String, vec::Vec};
 use serde::{Deserialize, Serialize};
 
 use super::{
+    export::{ExportFault, Exported},
     model::PushState,
     outputs::{File, Thumbnails},
+    selection::AutoEgress,
     spec::EgressSpec,
 };
 use crate::id::{EgressId, NodeId, RoomName, StreamName};
@@ -80,6 +82,11 @@ pub enum Action {
         /// Their names.
         images: Vec<String>,
     },
+    /// Its recording was exported, or cannot be.
+    Exported(Result<Box<Exported>, ExportFault>),
+    /// Has a room start egresses by itself, unless it does so already. The command's id is that of
+    /// the room's composite, and the others' ids begin with it.
+    Automate(Box<AutoEgress>),
 }
 
 /// What an egress begins with.

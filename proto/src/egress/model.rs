@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{outputs::EgressOutputs, spec::EgressSpec};
+use super::{export::ExportFault, outputs::EgressOutputs, spec::EgressSpec};
 use crate::{
     id::{EgressId, RoomName, StreamName},
     lease::Lease,
@@ -79,6 +79,12 @@ pub enum EndReason {
     RoomClosed,
     /// Its mixer does not run.
     Failed,
+    /// The participant or the tracks that it took have gone.
+    SourceGone,
+    /// It ended, and its recording is not where it was asked for.
+    NotExported(ExportFault),
+    /// Its room was to start it by itself, and a limit was reached.
+    NotStarted,
 }
 
 /// How the push to one target is.
@@ -111,5 +117,11 @@ impl Egress {
     #[must_use]
     pub const fn runs(&self) -> bool {
         !matches!(self.state, EgressState::Ended(_))
+    }
+
+    /// Whether its files are pieces of an export that is still to come.
+    #[must_use]
+    pub fn awaits_export(&self) -> bool {
+        self.spec.exports.needs_recording() && (self.runs() || self.outputs.waits.is_some())
     }
 }

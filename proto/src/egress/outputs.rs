@@ -17,7 +17,7 @@ pub const FINALIZE_TIMEOUT: Duration = Duration::from_mins(5);
 /// Begins the name of a gap. No file's name has it.
 const GAP_PREFIX: char = '#';
 /// A longer pause between two files is a gap. Their start times are whole seconds.
-const PAUSE_MAX: Duration = Duration::from_secs(3);
+pub const PAUSE_MAX: Duration = Duration::from_secs(3);
 /// The same before the first file, which waits for a worker and a key frame, and after the last.
 const EDGE_MAX: Duration = Duration::from_secs(10);
 
@@ -68,6 +68,8 @@ pub enum PendingOutput {
     Files(NodeId),
     /// Files are being uploaded.
     Store,
+    /// The pieces of its recording are all there, and are being exported.
+    Export,
 }
 
 impl EgressOutputs {
@@ -89,7 +91,9 @@ impl Egress {
             format!("the recording breaks off at {} s: {}", second(gap.began_at), gap.location)
         });
 
-        let pauses = if is_final { self.times_without_file() } else { Vec::new() };
+        // An export has closed its pauses, and noted them as gaps.
+        let has_pauses = is_final && !self.spec.exports.needs_recording();
+        let pauses = if has_pauses { self.times_without_file() } else { Vec::new() };
         let pauses = pauses.into_iter().map(|(from, to)| {
             format!("no file has the time from {} s to {} s", second(from), second(to))
         });

@@ -5,7 +5,7 @@ use thiserror::Error;
 
 use crate::{
     error::{ErrorCode, NodeError},
-    id::{EgressId, RoomName, StreamName},
+    id::{EgressId, Identity, RoomName, StreamName, TrackSid},
 };
 
 /// A refusal, with the numbers that explain it.
@@ -67,6 +67,18 @@ pub enum Reject {
         "whether a running egress has video, its audio and whether it is transcoded cannot change; end it and start another"
     )]
     SpecFixed,
+    /// The participant that it is to take is not in the room.
+    #[error("the room has no participant {identity}")]
+    ParticipantNotFound {
+        /// The identity asked for.
+        identity: Identity,
+    },
+    /// A track that it is to take is not in the room.
+    #[error("the room has no track {track}")]
+    TrackNotFound {
+        /// The sid asked for.
+        track: TrackSid,
+    },
 }
 
 /// What is wrong with a spec.
@@ -120,6 +132,20 @@ pub enum Fault {
         "image names have 1 to 128 letters, digits, _, - and ., and a logo's size and opacity are from 1 to 100 percent"
     )]
     Image,
+    /// What it takes of the room.
+    #[error(
+        "a selected track is of the other kind or encrypted end to end, or its participant is hidden"
+    )]
+    Selection,
+    /// The path of an export.
+    #[error("a path has up to 900 bytes, known variables only, and no part that is empty, . or ..")]
+    Path,
+    /// Targets together with Opus.
+    #[error("an egress with Opus audio cannot be pushed by RTMP")]
+    OpusPushed,
+    /// Its own webhooks.
+    #[error("an egress has at most 4 webhooks")]
+    Webhooks,
 }
 
 impl From<Reject> for NodeError {
@@ -136,6 +162,8 @@ impl Reject {
             Self::RoomNotFound { .. } => ErrorCode::RoomNotFound,
             Self::EgressNotFound { .. } => ErrorCode::MixNotFound,
             Self::EgressEnded { .. } => ErrorCode::MixEnded,
+            Self::ParticipantNotFound { .. } => ErrorCode::ParticipantNotFound,
+            Self::TrackNotFound { .. } => ErrorCode::TrackNotFound,
             Self::AlreadyLive { .. } => ErrorCode::AlreadyLive,
             Self::StreamReserved { .. } => ErrorCode::StreamKept,
             Self::TooManyEgresses { .. } => ErrorCode::TooManyMixes,

@@ -1,20 +1,24 @@
 //! Egress spec: layout, encoding, canvas and push targets.
 
-use alloc::{format, string::String, vec::Vec};
+use alloc::{boxed::Box, format, string::String, vec::Vec};
 use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::{
+    export::Exports,
     layout::Layout,
     model::STREAM_BYTES_MAX,
     recording::{PassthroughSource, Recording, Screenshots},
+    selection::Selection,
     spec_versions::SpecVersion,
 };
-use crate::unit::Bitrate;
+use crate::{level::Level, unit::Bitrate};
 
 /// Most places one egress is pushed to.
 pub const TARGETS_MAX: usize = 10;
+/// Most receivers of one egress's own webhooks.
+pub const WEBHOOKS_MAX: usize = 4;
 /// Largest file of an image on a canvas, in bytes.
 pub const IMAGE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
@@ -29,8 +33,8 @@ pub fn is_plain_name(name: &str) -> bool {
     fits && !is_hidden && name.bytes().all(is_plain)
 }
 
-/// The full configuration of an egress. Fixed while it runs: whether it has video, `audio` and
-/// `passthrough`.
+/// The full configuration of an egress. Fixed while it runs: whether it has video, `audio`, and
+/// everything from `passthrough` on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "SpecVersion", into = "SpecVersion")]
 pub struct EgressSpec {
@@ -50,6 +54,70 @@ pub struct EgressSpec {
     pub screenshots: Option<Screenshots>,
     /// Tracks sent without compositing. The participant is that of [`Layout::Single`].
     pub passthrough: Option<PassthroughSource>,
+    /// The codec of the mixed audio.
+    pub audio_coding: AudioCoding,
+    /// Who is heard on which channel.
+    pub audio_mixing: AudioMixing,
+    /// What it takes of the room; `None`: everything.
+    pub selection: Option<Selection>,
+    /// The outputs that lie at a path of the caller's choice.
+    pub exports: Box<Exports>,
+    /// Who gets its events besides the configured receivers, at most [`WEBHOOKS_MAX`].
+    pub webhooks: Vec<EgressWebhook>,
+}
+
+impl EgressSpec {
+    /// The feature level from which all nodes read it.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        let is_plain = self.audio_coding == AudioCoding::Aac
+            && self.audio_mixing == AudioMixing::Together
+            && self.selection.is_none()
+            && self.exports.is_empty()
+            && self.webhooks.is_empty();
+        if is_plain { Level::BASE } else { Level::STORE }
+    }
+
+    /// Whether it belongs to one opening of its room, and does not wait for the next.
+    #[must_use]
+    pub fn ends_with_room(&self) -> bool {
+        self.selection.is_some() || !self.exports.is_empty()
+    }
+}
+
+/// The codec of the mixed audio.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AudioCoding {
+    /// AAC-LC.
+    #[default]
+    Aac,
+    /// Opus, which RTMP servers do not take.
+    Opus,
+    /// The stream has no audio.
+    Omitted,
+}
+
+/// Who is heard on which channel of the mixed audio.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AudioMixing {
+    /// Everybody on both.
+    #[default]
+    Together,
+    /// Agents on the left, everybody else on the right.
+    AgentsLeft,
+    /// The first track on the left, the second on the right, and so on in turns.
+    Alternate,
+}
+
+/// A receiver of one egress's events.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EgressWebhook {
+    /// Its `http://` or `https://` address, [sealed](Target::sealed).
+    pub target: Target,
+    /// The API key whose secret signs the events.
+    pub api_key: String,
+    /// The names of the events that it gets.
+    pub events: Vec<String>,
 }
 
 /// The composited video.
@@ -95,7 +163,7 @@ pub enum Encoder {
     OpenH264,
 }
 
-/// The mixed audio: AAC-LC at 48 kHz.
+/// The mixed audio, at 48 kHz.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AudioSpec {
     /// Rate; 32 to 320 kbit/s.

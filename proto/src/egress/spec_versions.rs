@@ -5,11 +5,16 @@ use alloc::{boxed::Box, string::String, vec::Vec};
 use serde::{Deserialize, Serialize};
 
 use super::{
+    export::Exports,
     layout::{Layout, Region},
     recording::{PassthroughSource, Recording, Screenshots},
-    spec::{AudioSpec, Canvas, Colour, EgressSpec, Logo, Target, VideoSpec},
+    selection::Selection,
+    spec::{
+        AudioCoding, AudioMixing, AudioSpec, Canvas, Colour, EgressSpec, EgressWebhook, Logo,
+        Target, VideoSpec,
+    },
 };
-use crate::id::Identity;
+use crate::{id::Identity, level::Level};
 
 /// What followed the layout in the first specs.
 type Rest = Box<(Option<VideoSpec>, AudioSpec, CanvasV1, Vec<Target>)>;
@@ -27,6 +32,18 @@ pub(super) enum SpecVersion {
     /// One whose canvas has images. Others are written as before, so that earlier programs read
     /// them.
     WithImages(Box<SpecV2>, CanvasImages),
+    /// One that needs feature level 4.
+    Level4(Box<SpecV2>, CanvasImages, Level4Fields),
+}
+
+/// What specs gained at feature level 4.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Level4Fields {
+    audio_coding: AudioCoding,
+    audio_mixing: AudioMixing,
+    selection: Option<Selection>,
+    exports: Box<Exports>,
+    webhooks: Vec<EgressWebhook>,
 }
 
 /// A spec since egresses are recorded.
@@ -59,6 +76,7 @@ pub(super) struct CanvasImages {
 
 impl From<EgressSpec> for SpecVersion {
     fn from(spec: EgressSpec) -> Self {
+        let level = spec.level();
         let EgressSpec {
             layout,
             video,
@@ -68,11 +86,20 @@ impl From<EgressSpec> for SpecVersion {
             recording,
             screenshots,
             passthrough,
+            audio_coding,
+            audio_mixing,
+            selection,
+            exports,
+            webhooks,
         } = spec;
         let Canvas { background, backdrop, names, watermark, logo } = canvas;
         let canvas = CanvasV1 { background, names, watermark };
         let kept =
             SpecV2 { layout, video, audio, canvas, targets, recording, screenshots, passthrough };
+        if level >= Level::STORE {
+            let fields = Level4Fields { audio_coding, audio_mixing, selection, exports, webhooks };
+            return Self::Level4(Box::new(kept), CanvasImages { backdrop, logo }, fields);
+        }
         if backdrop.is_none() && logo.is_none() {
             return Self::V2(Box::new(kept));
         }
@@ -90,6 +117,12 @@ impl From<SpecVersion> for EgressSpec {
             SpecVersion::Custom(regions, rest) => (Layout::Custom(regions), rest),
             SpecVersion::V2(kept) => return kept.with(CanvasImages::default()),
             SpecVersion::WithImages(kept, images) => return kept.with(images),
+            SpecVersion::Level4(kept, images, fields) => {
+                let Level4Fields { audio_coding, audio_mixing, selection, exports, webhooks } =
+                    fields;
+                let rest = kept.with(images);
+                return Self { audio_coding, audio_mixing, selection, exports, webhooks, ..rest };
+            }
         };
         let (video, audio, canvas, targets) = *rest;
         let canvas = canvas.with(CanvasImages::default());
@@ -102,7 +135,17 @@ impl SpecV2 {
         let Self { layout, video, audio, canvas, targets, recording, screenshots, passthrough } =
             self;
         let canvas = canvas.with(images);
-        EgressSpec { layout, video, audio, canvas, targets, recording, screenshots, passthrough }
+        EgressSpec {
+            layout,
+            video,
+            audio,
+            canvas,
+            targets,
+            recording,
+            screenshots,
+            passthrough,
+            ..EgressSpec::default()
+        }
     }
 }
 

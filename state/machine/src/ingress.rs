@@ -1,18 +1,33 @@
 //! The ingress domain. Its rules are in `state_rooms::ingress`.
 
 use alloc::{boxed::Box, vec::Vec};
+use core::time::Duration;
 
 use proto::{
-    ingress::{Command, Event, Ingress, Reject},
+    egress::Target,
+    ingress::{Action, Command, Event, EventKind, Ingress, Input, Reject},
     level::Level,
     room,
 };
 
 use crate::{
-    Domain, Transaction, outbox,
+    Domain, Transaction,
+    jobs::{self, JOBS_OF_KIND_MAX, JobKind, Jobs, Policy},
+    outbox,
     rooms::{RoomEvent, Rooms},
     snapshot::{self, INGRESS},
 };
+
+/// The pull of an ingress's URL. It is named as the ingress, and exists while that is to come in.
+pub struct UrlJob;
+
+impl JobKind for UrlJob {
+    const KIND: &'static str = "ingress_url";
+    /// The sealed URL.
+    type Spec = Target;
+    type Checkpoint = ();
+    type Output = ();
+}
 
 /// Streams published into rooms.
 pub struct Ingresses;
@@ -25,12 +40,18 @@ impl Domain for Ingresses {
     type Reject = Reject;
     type Event = Event;
 
-    fn level(_: &Command) -> Level {
-        Level::BASE
+    fn level(command: &Command) -> Level {
+        match command.action {
+            Action::Create { input: Input::Url { .. }, .. } | Action::Finish { .. } => Level::STORE,
+            _ => Level::BASE,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, Reject> {
         let at = snapshot::advance(tx);
+        if let Action::Create { input: Input::Url { .. }, .. } = command.action {
+            check_room_for_url(tx)?;
+        }
         let events = tx.state_mut().ingresses.apply(at, &command)?;
         commit(tx, events);
         Ok(tx.state().ingresses.ingress(&command.ingress).cloned().map(Box::new))
@@ -50,6 +71,31 @@ fn commit(tx: &mut Transaction<'_>, events: Vec<Event>) {
         tx.set_row(INGRESS, id.as_str().as_bytes(), tx.state().ingresses.row(id));
         tx.emit::<Rooms>(event.dismissed.iter().cloned().map(RoomEvent::Dismissed).collect());
         outbox::on_ingress(tx, event);
+        follow_url(tx, event);
     }
     tx.emit::<Ingresses>(events);
+}
+
+/// Checks that every ingress that may still pull a URL can have its job.
+fn check_room_for_url(tx: &Transaction<'_>) -> Result<(), Reject> {
+    let may_pull = |one: &&Ingress| matches!(one.input, Input::Url { .. }) && !one.is_finished();
+    if tx.state().ingresses.ingresses().filter(may_pull).count() < JOBS_OF_KIND_MAX {
+        return Ok(());
+    }
+    Err(Reject::TooMany { limit: JOBS_OF_KIND_MAX })
+}
+
+/// Queues or removes the job of an ingress with a URL.
+fn follow_url(tx: &mut Transaction<'_>, Event { kind, ingress, .. }: &Event) {
+    let Input::Url { source } = &ingress.input else { return };
+    let name = ingress.id.as_str();
+    let is_wanted = *kind != EventKind::Deleted && ingress.guest.enabled && !ingress.is_finished();
+    let policy = Policy { keep_for: Duration::ZERO, ..Policy::default() };
+    let command = if is_wanted {
+        jobs::create::<UrlJob>(name, source, policy)
+    } else {
+        jobs::remove::<UrlJob>(name)
+    };
+    // Never rejected: the ingress was promised its job.
+    let _ = Jobs::apply(tx, command);
 }

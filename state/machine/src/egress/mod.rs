@@ -1,13 +1,18 @@
 //! The egress domain. Its rules are in `state_rooms::egress`.
 //!
 //! An egress is a job whose lease is part of its own row, where level 0 keeps it.
+//!
+//! Codemap: `auto` the egresses that rooms start by themselves; `jobs` those that egresses queue.
+
+mod auto;
+mod jobs;
 
 use alloc::{boxed::Box, vec, vec::Vec};
 
 use proto::{
     egress::{
-        Command, Egress, Event, File, Reject, Target, command::Action, event::EventKind,
-        reject::Fault,
+        Command, Egress, Event, File, PendingOutput, Reject, Target, command::Action,
+        event::EventKind, reject::Fault,
     },
     id::{EgressId, NodeId},
     lease::Lease,
@@ -15,10 +20,14 @@ use proto::{
     room,
 };
 
+pub use self::{
+    auto::is_automated,
+    jobs::{ExportJob, WebhookJob},
+};
 use crate::{
     Domain, State, Tick, Transaction,
     jobs::Leased,
-    outbox,
+    outbox, recordings,
     rooms::{RoomEvent, Rooms},
     snapshot::{self, EGRESS, EGRESS_HEAD},
 };
@@ -37,25 +46,40 @@ impl Domain for Egresses {
     type Reject = Reject;
     type Event = Event;
 
-    fn level(_: &Command) -> Level {
-        Level::BASE
+    fn level(command: &Command) -> Level {
+        match &command.action {
+            Action::Start(start) => start.spec.level(),
+            Action::Update { spec, .. } => spec.level(),
+            Action::Exported(_) | Action::Automate(_) => Level::STORE,
+            _ => Level::BASE,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, Reject> {
-        let at = snapshot::advance(tx);
+        snapshot::advance(tx);
         if tx.level < Level::STORE && has_long_target(&command.action) {
             return Err(Reject::SpecInvalid(Fault::Targets));
         }
-        let State { rooms, egresses, .. } = tx.state_mut();
-        let events = egresses.apply(at, rooms, &command)?;
-        commit(tx, events);
+        let waited = tx.state().egresses.egress(&command.egress).and_then(|it| it.outputs.waits);
+        change(tx, &command)?;
+
+        match &command.action {
+            Action::Automate(auto) => auto::begin(tx, &command.egress, auto)?,
+            Action::Exported(Ok(exported)) if waited == Some(PendingOutput::Export) => {
+                exported.pieces.iter().for_each(|piece| recordings::remove_exported(tx, piece));
+            }
+            _ => {}
+        }
         Ok(tx.state().egresses.egress(&command.egress).cloned().map(Box::new))
     }
 
     fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
         let at = tx.at;
-        let events = tx.state_mut().egresses.follow(at, events);
-        commit(tx, events);
+        let State { rooms, egresses, .. } = tx.state_mut();
+        let mut changes = egresses.end_orphans(at, rooms, events);
+        changes.extend(egresses.follow(at, events));
+        commit(tx, changes);
+        auto::follow(tx, events);
     }
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {
@@ -81,6 +105,18 @@ impl Leased for Egresses {
     fn release(egress: EgressId, epoch: u64) -> Command {
         Command { egress, action: Action::Release { epoch } }
     }
+}
+
+/// Applies a command at the time of the transaction.
+fn change(tx: &mut Transaction<'_>, command: &Command) -> Result<(), Reject> {
+    if let Action::Start(start) = &command.action {
+        jobs::check_room(tx.state(), &start.spec)?;
+    }
+    let at = tx.at;
+    let State { rooms, egresses, .. } = tx.state_mut();
+    let events = egresses.apply(at, rooms, command)?;
+    commit(tx, events);
+    Ok(())
 }
 
 /// Whether an action has a target that is valid only because it is sealed.
@@ -111,6 +147,7 @@ fn commit(tx: &mut Transaction<'_>, events: Vec<Event>) {
         tx.set_row(EGRESS, id.as_str().as_bytes(), tx.state().egresses.row(id));
         tx.emit::<Rooms>(vec![RoomEvent::EgressChanged(room.clone())]);
         outbox::on_egress(tx, event);
+        jobs::follow(tx, event);
         if event.kind == EventKind::Started {
             tx.wake_leader();
         }

@@ -17,7 +17,7 @@ mod uploads;
 
 use alloc::{format, string::String, vec, vec::Vec};
 
-use proto::{error::NodeError, level::Level, store::View};
+use proto::{egress::File, error::NodeError, level::Level, store::View};
 
 pub use self::{
     model::{
@@ -136,6 +136,13 @@ fn insert(tx: &mut Transaction<'_>, new: &NewFile, name: &str, upload: Upload) {
     egress_files::list(tx, &entry, &new.location_prefix);
     if let Upload::Pending { node: Some(node), .. } = upload {
         tx.emit::<Recordings>(vec![Event::UploadDue(node)]);
+    }
+}
+
+/// Deletes a piece of an egress's recording that an export has, unless it has grown since.
+pub(crate) fn remove_exported(tx: &mut Transaction<'_>, piece: &File) {
+    if let Some(entry) = get(tx, &piece.name).filter(|entry| entry.file.bytes == piece.bytes) {
+        remove(tx, entry.id, &piece.name);
     }
 }
 

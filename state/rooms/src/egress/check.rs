@@ -4,12 +4,13 @@ use core::{ops::RangeInclusive, time::Duration};
 
 use proto::{
     egress::{
-        AudioSpec, EgressSpec, Layout, Logo, Recording, Region, Reject, Screenshots, Target,
-        VideoSpec,
+        AudioCoding, AudioSpec, EgressSpec, Layout, Logo, Recording, Region, Reject, Screenshots,
+        Target, VideoSpec,
+        export::is_path,
         layout::REGIONS_MAX,
         recording::is_pattern,
         reject::Fault,
-        spec::{TARGETS_MAX, is_plain_name},
+        spec::{TARGETS_MAX, WEBHOOKS_MAX, is_plain_name},
     },
     id::StreamName,
     room::model::NAME_BYTES_MAX,
@@ -69,8 +70,27 @@ pub(super) fn spec(spec: &EgressSpec) -> Result<(), Reject> {
     let is_often = |thumbnails: Screenshots| THUMBNAIL_INTERVAL.contains(&thumbnails.every);
     let has_video = video_spec.is_some() && spec.passthrough.is_none();
     hold(spec.screenshots.is_none_or(|s| is_often(s) && has_video), Fault::Screenshots)?;
+    hold(spec.exports.paths().all(|path| is_path(path)), Fault::Path)?;
+    hold(!spec.exports.needs_recording() || spec.recording.is_some(), Fault::Recording)?;
+    hold(spec.audio_coding != AudioCoding::Opus || targets.is_empty(), Fault::OpusPushed)?;
+    hold(spec.webhooks.len() <= WEBHOOKS_MAX, Fault::Webhooks)?;
     let is_one = matches!(arrangement, Layout::Single { identity: Some(_) });
     hold(spec.passthrough.is_none() || is_one, Fault::Passthrough)
+}
+
+/// Whether a change leaves alone what is fixed while an egress runs.
+pub(super) fn keeps_fixed(before: &EgressSpec, after: &EgressSpec) -> bool {
+    let media = |spec: &EgressSpec| {
+        (spec.video.is_some(), spec.audio, spec.passthrough, spec.audio_coding, spec.audio_mixing)
+    };
+    // Exports are made of these.
+    let keeps_inputs = before.exports.is_empty()
+        || (before.recording == after.recording && before.screenshots == after.screenshots);
+    media(before) == media(after)
+        && before.selection == after.selection
+        && before.exports == after.exports
+        && before.webhooks == after.webhooks
+        && keeps_inputs
 }
 
 fn recording(recording: &Recording) -> Result<(), Reject> {

@@ -5,12 +5,14 @@
 //! compare-and-set on the epoch, and reports from an earlier holder are ignored. The leader calls
 //! [`Egresses::assignments`] to choose holders.
 //!
-//! Codemap: `check` spec validation; `lease` node assignment; `outputs` output files; `usage`
+//! Codemap: `check` spec validation; `lease` node assignment; `outputs` output files and their
+//! export; `selection` its part of the room; `usage`
 //! account quotas; `snapshot` rows.
 
 mod check;
 mod lease;
 mod outputs;
+mod selection;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -20,10 +22,11 @@ use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{
     egress::{
-        Command, Egress, EgressOutputs, EgressSpec, EgressState, EndReason, Event, Push, PushState,
-        Reject,
+        Command, Egress, EgressOutputs, EgressSpec, EgressState, EndReason, Event, PendingOutput,
+        Push, PushState, Reject,
         command::{Action, EgressHealth, Start, StreamNaming},
         event::EventKind,
+        export::EXPORT_TIMEOUT,
         model::{EGRESSES_MAX, NAME_RESERVED_FOR, ROOM_GRACE, SILENT_MAX},
         outputs::FINALIZE_TIMEOUT,
     },
@@ -88,6 +91,9 @@ impl Egresses {
             Action::File { was, file } => Ok(self.file(id, was, file)),
             Action::FilesFinished { node, thumbnails } => Ok(self.filed(id, *node, *thumbnails)),
             Action::MissingImages { epoch, images } => Ok(self.miss(id, *epoch, images)),
+            Action::Exported(result) => Ok(self.exported(id, result)),
+            // The machine keeps these in rows, and starts each egress by a command of its own.
+            Action::Automate(_) => Ok(Vec::new()),
         }
     }
 
@@ -138,6 +144,14 @@ impl Egresses {
         self.index.due.iter().take_while(move |(due, _)| *due <= at).map(|(_, id)| id)
     }
 
+    /// The event that reports an automatic egress which was refused. The egress is not kept.
+    #[must_use]
+    pub fn not_started(&self, id: &EgressId, start: &Start) -> Event {
+        let egress = self.new_egress(id, start, "".into(), start.spec.clone());
+        let state = EgressState::Ended(EndReason::NotStarted);
+        Event { kind: EventKind::Ended, egress: Egress { state, ..egress } }
+    }
+
     fn known(&self, id: &EgressId) -> Result<&Egress, Reject> {
         self.egresses.get(id).ok_or_else(|| Reject::EgressNotFound { egress: id.clone() })
     }
@@ -148,7 +162,8 @@ impl Egresses {
         }
         check::id(id.as_str())?;
         check::id(&start.account)?;
-        check::spec(&start.spec)?;
+        let spec = selection::resolve(start, rooms, self.at)?;
+        check::spec(&spec)?;
         if rooms.room(&start.room).is_none() {
             return Err(Reject::RoomNotFound { room: start.room.clone() });
         }
@@ -158,26 +173,36 @@ impl Egresses {
             return Err(too_many(EGRESSES_MAX));
         }
         let forgotten = earlier.and_then(|earlier| self.forget(&earlier));
-        let egress = Egress {
+        let egress = self.new_egress(id, start, stream, spec);
+        self.index.file(&egress);
+        self.egresses.insert(id.clone(), egress.clone());
+        let forgotten = forgotten.map(|egress| Event { kind: EventKind::Forgotten, egress });
+        Ok(forgotten.into_iter().chain([Event { kind: EventKind::Started, egress }]).collect())
+    }
+
+    fn new_egress(
+        &self,
+        id: &EgressId,
+        start: &Start,
+        stream: StreamName,
+        spec: EgressSpec,
+    ) -> Egress {
+        Egress {
             id: id.clone(),
             room: start.room.clone(),
             stream,
             account: start.account.clone(),
-            spec: start.spec.clone(),
             version: 1,
             state: EgressState::Starting,
             since: self.at,
             created_at: self.at,
             holder: None,
             room_closed_at: None,
-            pushes: vec![Push { since: self.at, ..Push::default() }; start.spec.targets.len()],
+            pushes: vec![Push { since: self.at, ..Push::default() }; spec.targets.len()],
             outputs: EgressOutputs::default(),
             missing: Vec::new(),
-        };
-        self.index.file(&egress);
-        self.egresses.insert(id.clone(), egress.clone());
-        let forgotten = forgotten.map(|egress| Event { kind: EventKind::Forgotten, egress });
-        Ok(forgotten.into_iter().chain([Event { kind: EventKind::Started, egress }]).collect())
+            spec,
+        }
     }
 
     /// The name of a new egress's stream, and the ended egress that had it.
@@ -185,7 +210,8 @@ impl Egresses {
         let name = match &start.stream {
             StreamNaming::Exactly(name) => name,
             StreamNaming::Again { or } => {
-                self.of_room(&start.room).next_back().map_or(or, |last| &last.stream)
+                let mut broadcasts = self.of_room(&start.room);
+                broadcasts.rfind(|it| !it.spec.ends_with_room()).map_or(or, |last| &last.stream)
             }
         };
         check::stream(name)?;
@@ -193,7 +219,7 @@ impl Egresses {
         else {
             return Ok((name.clone(), None));
         };
-        if earlier.runs() {
+        if earlier.runs() || earlier.awaits_export() {
             return Err(Reject::AlreadyLive { stream: name.clone() });
         }
         if earlier.room != start.room {
@@ -211,8 +237,7 @@ impl Egresses {
             return Err(Reject::VersionChanged { version: egress.version });
         }
         check::spec(spec)?;
-        let fixed = |spec: &EgressSpec| (spec.video.is_some(), spec.audio, spec.passthrough);
-        if fixed(spec) != fixed(&egress.spec) {
+        if !check::keeps_fixed(&egress.spec, spec) {
             return Err(Reject::SpecFixed);
         }
         if *spec == egress.spec {
@@ -281,7 +306,7 @@ impl Egresses {
         else {
             return Vec::new();
         };
-        if !mix.runs() && self.at < mix.since + NAME_RESERVED_FOR {
+        if !mix.runs() && (mix.awaits_export() || self.at < mix.since + NAME_RESERVED_FOR) {
             return self.settle(id);
         }
         if !mix.runs() {
@@ -351,8 +376,11 @@ impl Index {
 fn due_at(egress: &Egress) -> Option<LogTime> {
     let silent = match egress.state {
         EgressState::Ended(_) => {
-            let after =
-                if egress.outputs.waits.is_some() { FINALIZE_TIMEOUT } else { NAME_RESERVED_FOR };
+            let after = match egress.outputs.waits {
+                Some(PendingOutput::Files(_) | PendingOutput::Store) => FINALIZE_TIMEOUT,
+                Some(PendingOutput::Export) => EXPORT_TIMEOUT,
+                None => NAME_RESERVED_FOR,
+            };
             return Some(egress.since + after);
         }
         EgressState::Live => None,

@@ -1,10 +1,14 @@
 //! Egress output files. They are finished and uploaded some time after the egress ends.
 
-use alloc::vec::Vec;
+use alloc::{boxed::Box, format, vec::Vec};
+use core::time::Duration;
 
 use proto::{
     egress::{
-        Egress, Event, File, PendingOutput, Thumbnails, event::EventKind, outputs::FILES_MAX,
+        Egress, EgressState, EndReason, Event, ExportFault, File, PendingOutput, Thumbnails,
+        event::EventKind,
+        export::Exported,
+        outputs::{FILES_MAX, PAUSE_MAX},
     },
     id::{EgressId, NodeId},
     time::LogTime,
@@ -14,11 +18,41 @@ use super::Egresses;
 
 /// What an egress that ends waits for.
 pub(super) fn waits(egress: &Egress) -> Option<PendingOutput> {
-    let holder = egress.holder.filter(|_| egress.spec.recording.is_some());
-    let is_moving = egress.outputs.files.iter().any(|file| file.is_uploading);
-    holder
-        .map(|holder| PendingOutput::Files(holder.node))
-        .or_else(|| is_moving.then_some(PendingOutput::Store))
+    let spec = &egress.spec;
+    let makes_files = spec.recording.is_some() || spec.exports.images.is_some();
+    match egress.holder.filter(|_| makes_files) {
+        Some(holder) => Some(PendingOutput::Files(holder.node)),
+        None if is_moving(egress) => Some(PendingOutput::Store),
+        None => spec.exports.needs_recording().then_some(PendingOutput::Export),
+    }
+}
+
+/// Whether a file is still on its way. The pieces of an export are not uploaded, so it waits only
+/// for those that are being written, which are listed as gaps.
+fn is_moving(egress: &Egress) -> bool {
+    let are_pieces = egress.spec.exports.needs_recording();
+    egress.outputs.files.iter().any(|file| file.is_uploading && (file.is_gap() || !are_pieces))
+}
+
+/// Lists what was made of the pieces in their place. A piece that came meanwhile stays.
+fn replace_pieces(egress: &mut Egress, exported: &Exported) {
+    let is_exported = |file: &File| {
+        exported.pieces.iter().any(|piece| piece.name == file.name && piece.bytes == file.bytes)
+    };
+    let files = &mut egress.outputs.files;
+    files.retain(|file| !is_exported(file));
+    files.splice(..0, exported.files.iter().cloned());
+
+    for (piece, next) in exported.pieces.iter().zip(exported.pieces.iter().skip(1)) {
+        let end = piece.began_at + Duration::from_millis(piece.duration_ms.into());
+        let pause = next.began_at.since(end);
+        if pause > PAUSE_MAX {
+            files.push(File::gap(end.0, end, format!("{} s are left out", pause.as_secs())));
+        }
+    }
+    if let Some(segments) = &mut egress.spec.exports.segments {
+        segments.count = exported.segments;
+    }
 }
 
 impl Egresses {
@@ -66,9 +100,41 @@ impl Egresses {
         self.settled(id, events)
     }
 
-    /// An ended egress waits no longer.
+    /// Takes the result of an export, if the egress waits for it.
+    pub(super) fn exported(
+        &mut self,
+        id: &EgressId,
+        result: &Result<Box<Exported>, ExportFault>,
+    ) -> Vec<Event> {
+        let waits = self.egresses.get(id).and_then(|egress| egress.outputs.waits);
+        if waits != Some(PendingOutput::Export) {
+            return Vec::new();
+        }
+        self.finalize(id, |egress| match result {
+            Ok(exported) => replace_pieces(egress, exported),
+            // The failure of the worker is the cause.
+            Err(_) if egress.state == EgressState::Ended(EndReason::Failed) => {}
+            Err(fault) => egress.state = EgressState::Ended(EndReason::NotExported(*fault)),
+        })
+    }
+
+    /// An ended egress waits no longer for what it waits for.
     pub(super) fn settle(&mut self, id: &EgressId) -> Vec<Event> {
-        let mut events = self.change(id, |egress| egress.outputs.waits = None);
+        let Some(egress) = self.egresses.get(id) else { return Vec::new() };
+        if egress.outputs.waits == Some(PendingOutput::Export) {
+            return self.exported(id, &Err(ExportFault::TimedOut));
+        }
+        if egress.awaits_export() {
+            return self.change(id, |egress| egress.outputs.waits = Some(PendingOutput::Export));
+        }
+        self.finalize(id, |_| {})
+    }
+
+    fn finalize(&mut self, id: &EgressId, change: impl FnOnce(&mut Egress)) -> Vec<Event> {
+        let mut events = self.change(id, |egress| {
+            change(egress);
+            egress.outputs.waits = None;
+        });
         events.iter_mut().for_each(|event| event.kind = EventKind::Finalized);
         events
     }
@@ -76,8 +142,7 @@ impl Egresses {
     /// `events` if the egress still waits for something; otherwise that it does not.
     fn settled(&mut self, id: &EgressId, events: Vec<Event>) -> Vec<Event> {
         let is_settled = self.egresses.get(id).is_some_and(|egress| {
-            let is_moving = egress.outputs.files.iter().any(|file| file.is_uploading);
-            egress.outputs.waits == Some(PendingOutput::Store) && !is_moving
+            egress.outputs.waits == Some(PendingOutput::Store) && !is_moving(egress)
         });
         if is_settled { self.settle(id) } else { events }
     }

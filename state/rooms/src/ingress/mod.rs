@@ -51,6 +51,7 @@ impl Ingresses {
                 Ok(vec![Event { kind: EventKind::Deleted, ingress: gone, dismissed }])
             }
             Action::Report { fault } => Ok(self.report(at, id, *fault)),
+            Action::Finish { fault } => Ok(self.finish(at, id, *fault).into_iter().collect()),
         }
     }
 
@@ -160,7 +161,8 @@ impl Ingresses {
     fn check_identity(&self, id: &IngressId, guest: &IngressParticipant) -> Result<(), Reject> {
         let is_same = |one: &&Ingress| {
             let IngressParticipant { room, identity, enabled, .. } = &one.guest;
-            one.id != *id && *enabled && *room == guest.room && *identity == guest.identity
+            let is_rival = one.id != *id && *enabled && !one.is_finished();
+            is_rival && *room == guest.room && *identity == guest.identity
         };
         match self.0.values().find(is_same).filter(|_| guest.enabled) {
             Some(other) => Err(Reject::IdentityTaken { ingress: other.id.clone() }),
@@ -169,11 +171,12 @@ impl Ingresses {
     }
 
     fn report(&mut self, at: LogTime, id: &IngressId, fault: Option<IngressFault>) -> Vec<Event> {
-        let Some(ingress) = self.0.get_mut(id) else { return Vec::new() };
+        let unfinished = self.0.get_mut(id).filter(|ingress| !ingress.is_finished());
+        let Some(ingress) = unfinished else { return Vec::new() };
         let state = match (&ingress.state, fault) {
             // An ingress that is in the room is healthy, whatever another node reports about
             // another stream.
-            (State::Live { .. }, _) => return Vec::new(),
+            (State::Live { .. } | State::Complete, _) => return Vec::new(),
             (State::Waiting | State::Failed(_), Some(fault)) => State::Failed(fault),
             (State::Waiting | State::Failed(_), None) => State::Waiting,
         };
@@ -183,11 +186,24 @@ impl Ingresses {
         vec![Event { kind: EventKind::Changed, ingress: ingress.clone(), dismissed: None }]
     }
 
+    /// Its participant leaves when its stream ends, which follows.
+    fn finish(
+        &mut self,
+        at: LogTime,
+        id: &IngressId,
+        fault: Option<IngressFault>,
+    ) -> Option<Event> {
+        let ingress = self.0.get_mut(id).filter(|ingress| !ingress.is_finished())?;
+        set_state(ingress, fault.map_or(State::Complete, State::Failed), at);
+        Some(Event { kind: EventKind::Ended, ingress: ingress.clone(), dismissed: None })
+    }
+
     /// Handles a joined participant, which may be the stream of an ingress.
     fn enter(&mut self, at: LogTime, room: &RoomName, who: &Participant) -> Option<Event> {
         let is_it = |ingress: &Ingress| {
             let IngressParticipant { identity, enabled, .. } = &ingress.guest;
-            *enabled && ingress.guest.room == *room && *identity == who.identity
+            let is_expected = *enabled && !ingress.is_finished();
+            is_expected && ingress.guest.room == *room && *identity == who.identity
         };
         let ingress = self.0.find_mut(is_it)?;
         set_state(ingress, State::Live { participant: who.sid.clone() }, at);
@@ -209,7 +225,7 @@ fn is_guest(who: &Participant) -> bool {
 fn session_of(ingress: &Ingress) -> Option<ParticipantSid> {
     match &ingress.state {
         State::Live { participant } => Some(participant.clone()),
-        State::Waiting | State::Failed(_) => None,
+        State::Waiting | State::Failed(_) | State::Complete => None,
     }
 }
 

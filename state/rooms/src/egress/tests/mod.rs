@@ -1,5 +1,6 @@
 //! Egress scenario tests; [`model`] checks random histories against a reference model.
 
+mod exports;
 mod model;
 mod reference;
 mod specs;
@@ -61,7 +62,9 @@ impl TestState {
 
     fn room(&mut self, at: u64, action: RoomAction) -> Vec<Event> {
         let events = self.rooms.apply(LogTime(at), &make::command("hall", action)).unwrap();
-        self.egresses.follow(LogTime(at), &events)
+        let mut all = self.egresses.end_orphans(LogTime(at), &self.rooms, &events);
+        all.extend(self.egresses.follow(LogTime(at), &events));
+        all
     }
 
     /// A participant joins on a node and publishes a camera.

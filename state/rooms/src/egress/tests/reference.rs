@@ -120,7 +120,9 @@ impl Reference {
             | Action::Start(_)
             | Action::File { .. }
             | Action::FilesFinished { .. }
-            | Action::MissingImages { .. } => {}
+            | Action::MissingImages { .. }
+            | Action::Exported(_)
+            | Action::Automate(_) => {}
         }
         if state != egress.state {
             (egress.state, egress.since) = (state, now);

@@ -1,0 +1,270 @@
+//! Exports: the outputs of an egress that lie at a path of the caller's choice.
+//!
+//! An egress is recorded in pieces, which survive their node. When it has ended, its file and its
+//! segments are made of those pieces, and take their place. Images are stored as they are taken.
+
+use alloc::{format, string::String, vec::Vec};
+use core::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use super::File;
+use crate::{time::LogTime, utc::Utc};
+
+/// Longest path, in bytes. S3 takes keys of 1024, and suffixes follow.
+pub const PATH_BYTES_MAX: usize = 900;
+/// An export that is not done so long after the end of its egress has failed. The egress is kept a
+/// little longer, so that callers learn of it.
+pub const EXPORT_TIMEOUT: Duration = Duration::from_mins(50);
+/// A path takes so many characters of a variable's value.
+const VALUE_CHARS_MAX: usize = 128;
+
+/// The exports of an egress. Their paths have variables in braces until the egress starts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exports {
+    /// The recording as one file.
+    pub file: Option<FileExport>,
+    /// The recording as HLS.
+    pub segments: Option<SegmentExport>,
+    /// The screenshots.
+    pub images: Option<ImageExport>,
+}
+
+/// A recording as one file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileExport {
+    /// A bucket of the nodes' configuration; `None`: the cluster's own store, which has no
+    /// folders.
+    pub bucket: Option<String>,
+    /// The key, without an extension.
+    pub path: String,
+    /// The container. MP4 takes its place if it cannot hold what was recorded.
+    pub container: Container,
+}
+
+/// The containers of exported files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Container {
+    /// Fragmented MP4, with any codecs.
+    Mp4,
+    /// Ogg, with Opus alone (RFC 7845).
+    Ogg,
+    /// WebM, with VP8 or VP9 alone.
+    WebM,
+}
+
+/// A recording as a playlist with segments of fragmented MP4.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SegmentExport {
+    /// A bucket of the nodes' configuration.
+    pub bucket: String,
+    /// The key of the playlist, with its extension.
+    pub playlist: String,
+    /// What the keys of segments begin with, from the playlist's folder.
+    pub prefix: String,
+    /// What follows it.
+    pub suffix: Suffix,
+    /// A segment ends at the first key frame after this long.
+    pub duration: Duration,
+    /// How many were written. The stored layout of an egress's outputs has no place for it.
+    pub count: u32,
+}
+
+/// Screenshots as objects of a bucket.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImageExport {
+    /// A bucket of the nodes' configuration.
+    pub bucket: String,
+    /// What their keys begin with.
+    pub prefix: String,
+    /// What follows it.
+    pub suffix: Suffix,
+}
+
+/// What tells the files of a series apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Suffix {
+    /// `_00000`, `_00001` and so on.
+    Index,
+    /// The time, as in `_20261217055737123`.
+    Timestamp,
+    /// Nothing: each file replaces the one before.
+    Overwrite,
+}
+
+/// What was made of a recording.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exported {
+    /// The pieces that it has, and that are no longer needed.
+    pub pieces: Vec<File>,
+    /// The files, and the playlist with the size of all its segments.
+    pub files: Vec<File>,
+    /// The number of segments.
+    pub segments: u32,
+}
+
+/// Why a recording was not exported. Its pieces stay, as ordinary recordings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
+pub enum ExportFault {
+    /// There is no piece.
+    #[error("nothing was recorded before the egress ended")]
+    Empty,
+    /// A piece is deleted, lost or damaged, or there are more than an egress remembers.
+    #[error("a piece of the recording is missing; the others are kept as recordings")]
+    Incomplete,
+    /// Trying again would not help.
+    #[error(
+        "the bucket does not exist or refuses the node's keys; the pieces are kept as recordings"
+    )]
+    Refused,
+    /// See [`EXPORT_TIMEOUT`].
+    #[error("the file could not be stored within 50 minutes; the pieces are kept as recordings")]
+    TimedOut,
+}
+
+impl Exports {
+    /// Whether any of them is made of the recording.
+    #[must_use]
+    pub const fn needs_recording(&self) -> bool {
+        self.file.is_some() || self.segments.is_some()
+    }
+
+    /// Whether there are none.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        !self.needs_recording() && self.images.is_none()
+    }
+
+    /// The buckets that the recording goes to.
+    pub fn buckets(&self) -> impl Iterator<Item = &String> {
+        let of_file = self.file.iter().filter_map(|file| file.bucket.as_ref());
+        of_file.chain(self.segments.iter().map(|segments| &segments.bucket))
+    }
+
+    /// All their paths.
+    pub fn paths(&self) -> impl Iterator<Item = &String> {
+        let file = self.file.iter().map(|file| &file.path);
+        let segments = self.segments.iter().flat_map(|it| [&it.playlist, &it.prefix]);
+        file.chain(segments).chain(self.images.iter().map(|images| &images.prefix))
+    }
+
+    /// Appends a variable to the paths that lack it, so that the egresses which are made of one
+    /// template do not replace each other's files.
+    pub fn keep_apart_by(&mut self, variable: &str) {
+        if let Some(file) = self.file.as_mut().filter(|file| !file.path.contains(variable)) {
+            file.path = format!("{}-{variable}", file.path);
+        }
+        let Some(SegmentExport { playlist, prefix, .. }) = &mut self.segments else { return };
+        if !prefix.contains(variable) && !playlist.trim_end_matches(|c| c != '/').contains(variable)
+        {
+            *prefix = format!("{prefix}-{variable}");
+        }
+        if !playlist.contains(variable) {
+            *playlist = format!("{}-{variable}.m3u8", playlist.trim_end_matches(".m3u8"));
+        }
+    }
+
+    /// Puts a value in place of `{variable}`. Whatever it is, it stays within its folder.
+    pub fn bind(&mut self, variable: &str, value: &str) {
+        let is_dots = value.chars().all(|c| c == '.');
+        let plain =
+            |c: char| if is_dots || c.is_control() || "/\\{}".contains(c) { '_' } else { c };
+        let value: String = value.chars().take(VALUE_CHARS_MAX).map(plain).collect();
+        let variable = format!("{{{variable}}}");
+
+        let file = self.file.iter_mut().map(|file| &mut file.path);
+        let segments = self.segments.iter_mut().flat_map(|it| [&mut it.playlist, &mut it.prefix]);
+        let images = self.images.iter_mut().map(|images| &mut images.prefix);
+        for path in file.chain(segments).chain(images) {
+            *path = path.replace(&variable, &value);
+        }
+    }
+}
+
+impl FileExport {
+    /// The key of the file in a container. Pieces that are coded differently cannot be one file,
+    /// and those after the first have a `number` from 2 on.
+    #[must_use]
+    pub fn key(&self, container: Container, number: usize) -> String {
+        let extension = container.extension();
+        match number {
+            0 | 1 => format!("{}.{extension}", self.path),
+            number => format!("{}-{number}.{extension}", self.path),
+        }
+    }
+}
+
+impl Container {
+    /// All of them.
+    pub const ALL: [Self; 3] = [Self::Mp4, Self::Ogg, Self::WebM];
+
+    /// The extension of its files, without the dot.
+    #[must_use]
+    pub const fn extension(self) -> &'static str {
+        match self {
+            Self::Mp4 => "mp4",
+            Self::Ogg => "ogg",
+            Self::WebM => "webm",
+        }
+    }
+
+    /// The media type of its files.
+    #[must_use]
+    pub const fn media_type(self) -> &'static str {
+        match self {
+            Self::Mp4 => "video/mp4",
+            Self::Ogg => "audio/ogg",
+            Self::WebM => "video/webm",
+        }
+    }
+}
+
+impl Suffix {
+    /// The suffix of the file with this index, from 0, which begins at a time.
+    #[must_use]
+    pub fn text(self, index: u64, at: LogTime) -> String {
+        match self {
+            Self::Index => format!("_{index:05}"),
+            Self::Timestamp => format!("_{}", Utc::from_unix_ms(at.0).digits()),
+            Self::Overwrite => String::new(),
+        }
+    }
+}
+
+/// Whether a path is a key that stays below its beginning, and has no variable left.
+#[must_use]
+pub fn is_path(path: &str) -> bool {
+    let is_name = |name: &str| !matches!(name, "" | "." | "..");
+    let is_plain = |c: char| !c.is_control() && !"\\{}".contains(c);
+    path.len() <= PATH_BYTES_MAX && path.split('/').all(is_name) && path.chars().all(is_plain)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Container, Exports, FileExport, is_path};
+
+    #[test]
+    fn a_value_cannot_leave_its_folder_or_become_a_variable() {
+        for (value, path) in [
+            ("ada", "calls/ada/talk"),
+            ("..", "calls/__/talk"),
+            ("../bob", "calls/.._bob/talk"),
+            ("{time}\n", "calls/_time__/talk"),
+        ] {
+            let template = "calls/{who}/talk".into();
+            let file = FileExport { bucket: None, path: template, container: Container::Ogg };
+            let mut exports = Exports { file: Some(file), ..Exports::default() };
+            exports.bind("who", value);
+            assert_eq!(exports.paths().next().unwrap(), path);
+            assert!(is_path(path));
+        }
+    }
+
+    #[test]
+    fn a_path_has_neither_empty_nor_relative_parts() {
+        for path in ["", "/a", "a//b", "a/../b", "a/.", "a/{b}", "a\\b"] {
+            assert!(!is_path(path), "{path}");
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Automatic egress: a room starts egresses for itself, its participants and its tracks.
+
+use alloc::{boxed::Box, format, vec::Vec};
+
+use proto::{
+    egress::{
+        AutoEgress, Command, EgressSpec, Reject, Selection,
+        command::{Action, Start, StreamNaming},
+        selection::is_recordable,
+    },
+    id::{EgressId, RoomName, TrackSid},
+    level::Level,
+    room::{self, event::EventKind},
+    store::View,
+};
+
+use super::{Egresses, change};
+use crate::{Table, Transaction, outbox};
+
+/// Most egresses of a room, ended ones included, up to which it starts more: any participant can
+/// cause them, and the cluster's table is shared.
+const KEPT_OF_ROOM_MAX: usize = 200;
+
+/// By room, with what the ids of its egresses begin with.
+const AUTOMATIC: Table<(EgressId, AutoEgress)> = Table::of::<Egresses>(0);
+
+/// Whether a room starts egresses by itself.
+#[must_use]
+pub fn is_automated(rows: &dyn View, room: &RoomName) -> bool {
+    AUTOMATIC.get(rows, room.as_str().as_bytes()).is_some()
+}
+
+/// Starts the composite, and the egresses of the tracks that are there already.
+pub(super) fn begin(
+    tx: &mut Transaction<'_>,
+    id: &EgressId,
+    auto: &AutoEgress,
+) -> Result<(), Reject> {
+    let room = &auto.room;
+    if tx.state().rooms.room(room).is_none() {
+        return Err(Reject::RoomNotFound { room: room.clone() });
+    }
+    if is_automated(tx, room) {
+        return Ok(());
+    }
+    AUTOMATIC.put(tx, room.as_str().as_bytes(), &(id.clone(), auto.clone()));
+
+    if let Some(spec) = &auto.composite {
+        start(tx, id, auto, "", spec.clone());
+    }
+    let tracks: Vec<TrackSid> =
+        tx.state().rooms.tracks(room).map(|(_, track)| track.sid.clone()).collect();
+    for track in &tracks {
+        start_for_track(tx, id, auto, track);
+    }
+    Ok(())
+}
+
+pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    if tx.level < Level::STORE {
+        return;
+    }
+    for event in events {
+        let key = event.room.as_str().as_bytes();
+        match &event.kind {
+            EventKind::TrackPublished(_, track) => {
+                if let Some((id, auto)) = AUTOMATIC.get(tx, key) {
+                    start_for_track(tx, &id, &auto, &track.sid);
+                }
+            }
+            EventKind::RoomClosed(..) if is_automated(tx, &event.room) => AUTOMATIC.remove(tx, key),
+            _ => {}
+        }
+    }
+}
+
+fn start_for_track(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, track: &TrackSid) {
+    let found = tx.state().rooms.track(&auto.room, track);
+    let Some((owner, _)) = found.filter(|(owner, track)| is_recordable(owner, track)) else {
+        return;
+    };
+    let session = owner.sid.clone();
+    let person = Selection::Participant { identity: owner.identity.clone(), screen_share: false };
+
+    // A participant who has rejoined without leaving first is still being recorded.
+    let is_recorded = tx.state().egresses.of_room(&auto.room).any(|egress| {
+        let is_automatic = egress.id.as_str().starts_with(id.as_str());
+        is_automatic && egress.runs() && egress.spec.selection.as_ref() == Some(&person)
+    });
+    if let Some(spec) = auto.participant.clone().filter(|_| !is_recorded) {
+        start(tx, id, auto, session.as_str(), EgressSpec { selection: Some(person), ..spec });
+    }
+    if let Some(spec) = auto.track.clone() {
+        let selection = Some(Selection::Track(track.clone()));
+        start(tx, id, auto, track.as_str(), EgressSpec { selection, ..spec });
+    }
+}
+
+/// Starts the egress of the participant or track with this `sid`, or reports that it cannot.
+fn start(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, sid: &str, spec: EgressSpec) {
+    let id = EgressId::from(format!("{id}{sid}"));
+    let egresses = &tx.state().egresses;
+    if egresses.egress(&id).is_some() {
+        return;
+    }
+    // Half of the account's egresses are left to its other rooms.
+    let running = egresses.of_room(&auto.room).filter(|egress| egress.runs()).count();
+    let has_room = egresses.of_room(&auto.room).count() < KEPT_OF_ROOM_MAX
+        && u32::try_from(running).is_ok_and(|running| running < auto.quota.egresses.div_ceil(2));
+
+    let start = Start {
+        room: auto.room.clone(),
+        stream: StreamNaming::Exactly(format!("{}{sid}", auto.stream).into()),
+        account: auto.account.clone(),
+        spec,
+        quota: auto.quota,
+    };
+    let command = Command { egress: id, action: Action::Start(Box::new(start.clone())) };
+    if !has_room || change(tx, &command).is_err() {
+        let event = tx.state().egresses.not_started(&command.egress, &start);
+        outbox::on_egress(tx, &event);
+    }
+}
