@@ -11,7 +11,10 @@ use proto::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use crate::media::{Frame, Unit};
+use crate::{
+    media::{Frame, Unit},
+    mix::Channel,
+};
 
 /// Longest message: a 1080p key frame at 10 Mbit/s is far below.
 pub const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -56,12 +59,19 @@ pub enum ToMixer {
     },
     /// End after what is in the encoder has been sent.
     Stop,
+    /// An audio track that has just begun is heard on one channel.
+    Channel {
+        /// The track.
+        track: TrackKey,
+        /// The channel.
+        channel: Channel,
+    },
 }
 
 /// From a mixer to its node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum FromMixer {
-    /// A piece of the mixed stream. Audio comes as AAC.
+    /// A piece of the mixed stream. Audio comes as [`EgressSpec::audio_coding`] says.
     Unit(Unit),
     /// A decoder cannot go on without a key frame.
     Keyframe {

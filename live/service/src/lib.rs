@@ -10,6 +10,7 @@
 //! `reporter` ordered reports to the log; `saved_jobs` jobs that a file holds at level 0;
 //! `request` checks of HTTP requests; `mint` randomness.
 
+mod buckets;
 mod egress;
 mod faults;
 mod ingress;

@@ -1,8 +1,9 @@
 //! The service as a node sees it: its start, its endpoints and its stop.
 
-use std::{io, sync::Arc, time::Duration};
+use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
 use axum::{Router, middleware};
+use futures_util::future::join_all;
 use live_origin::{
     Hls, StreamRegistry, hls, http,
     record::{self, DiskReserve, Recordings},
@@ -11,7 +12,7 @@ use live_origin::{
 use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, stream_keys};
 use platform_http::{Authenticator, files::Files};
-use platform_log::LogClient;
+use platform_log::{LogClient, jobs::Runner};
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::streams::Origin;
 use rooms_webhooks::Webhooks;
@@ -22,6 +23,7 @@ use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
 use crate::{
     Settings,
+    buckets::Buckets,
     egress::{self, EgressContext, EgressService, TargetGuard},
     faults, ingress,
     live_to_rtp::Transcoders,
@@ -85,6 +87,8 @@ pub struct LiveService {
     pulls: Pulls,
     jobs: Arc<RecordingJobs>,
     joins: Joins,
+    /// Of exports, the webhooks of egresses, and the URLs of ingresses.
+    runners: [Runner; 3],
     recordings: Recordings,
     catalog: Arc<ClusterCatalog>,
     file_reports: FileReports,
@@ -100,14 +104,11 @@ impl LiveService {
     pub async fn start(settings: Settings, parts: Parts) -> Result<(Self, Events), StartError> {
         let Parts { log, mesh, webhooks, shards, shard_events, taps, sessions, store, .. } = parts;
         let Settings { data, keys, images, rtmp: address, pull_private_networks, .. } = settings;
-        let listener = TcpListener::bind(address).await;
-        let listener = listener.map_err(doing(format!("listening for RTMP on {address}")))?;
+        let listener = listen(address).await?;
+        let buckets = Buckets::open(&settings.store, &settings.egress_buckets);
+        let buckets = buckets.map_err(doing("reading live.store and egress.buckets"))?;
         let play_referers = Reloadable::new(settings.streams.access.play.referers.clone());
-        let streams = registry::Config { key_digest: stream_keys::digest, ..settings.streams };
-        let registry = StreamRegistry::new(streams);
-        let hls = Hls::new(registry.clone(), settings.hls);
-        tokio::spawn(faults::report(registry.subscribe_faults(), webhooks.clone()));
-        remote_streams::start(&mesh, &registry, &hls);
+        let (registry, hls) = start_streams(settings.streams, settings.hls, &mesh, &webhooks);
 
         let reports = Reporter::start(&log);
         let config = record::Config { handover: Some(data.join(HANDOVER)), ..settings.recordings };
@@ -115,7 +116,7 @@ impl LiveService {
         let has_s3 = config.store.is_some();
         let catalog = ClusterCatalog::new(&log, &mesh, &store, &webhooks, &place, has_s3);
         let (file_reports, events) =
-            FileReports::start(&log, webhooks, reports.clone(), place, has_s3);
+            FileReports::start(&log, webhooks.clone(), reports.clone(), place, has_s3);
         let recordings = open_recordings(&registry, config, &store, &catalog, events).await?;
         let worker = egress::worker(&settings.worker);
         let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker.clone());
@@ -138,19 +139,20 @@ impl LiveService {
             &guard,
             &parts.api_keys,
         );
-        let egress = EgressService::start(&log, context);
+        let egress = EgressService::start(&log, context.with_buckets(&buckets));
+        let runners = [
+            catalog.start_exports(&buckets),
+            webhooks.start_for_egresses(guard.allows_private.clone()),
+            pulls.start_ingresses(&log, &parts.api_keys),
+        ];
         ingress::start(&log, registry.clone(), transcoders.clone(), &shards, sessions);
         let (whep, rest) = Whep::start(registry.clone(), transcoders, &shards, shard_events);
-        let origin = Streams::new(registry.clone(), whep, pulls.clone(), guard, log.node());
+        let origin =
+            Streams::new(registry.clone(), whep, pulls.clone(), guard, buckets, log.node());
 
-        tracing::info!(%address, "listening for RTMP");
         tokio::spawn(rtmp::serve(listener, registry.clone(), settings.rtmp_per_address));
         let auth = Authenticator::new(parts.api_keys, log);
-        let routes = recording::router(&recordings, Arc::clone(&jobs), joins.clone())
-            .route_layer(middleware::from_fn_with_state(auth.clone(), request::authorize))
-            .merge(pull::router(pulls.clone(), auth))
-            .merge(http::router(registry.clone(), hls.clone()))
-            .merge(recordings.time_shift_router());
+        let routes = routes(&registry, &hls, &recordings, &jobs, &joins, &pulls, auth);
         let service = Self {
             play_referers,
             registry,
@@ -162,6 +164,7 @@ impl LiveService {
             pulls,
             jobs,
             joins,
+            runners,
             recordings,
             catalog,
             file_reports,
@@ -246,7 +249,14 @@ impl LiveService {
     /// and the webhooks must still run.
     pub async fn stop(&self) {
         let released = async {
-            tokio::join!(self.egress.stop(), self.pulls.stop(), self.jobs.stop(), self.joins.stop())
+            let runners = join_all(self.runners.iter().map(Runner::stop));
+            tokio::join!(
+                self.egress.stop(),
+                self.pulls.stop(),
+                self.jobs.stop(),
+                self.joins.stop(),
+                runners
+            )
         };
         // The leader releases what is left.
         let _ = timeout(STOP_WITHIN, released).await;
@@ -257,6 +267,44 @@ impl LiveService {
         self.file_reports.flush().await;
         self.reports.flush().await;
     }
+}
+
+async fn listen(address: SocketAddr) -> Result<TcpListener, StartError> {
+    let listener = TcpListener::bind(address).await;
+    let listener = listener.map_err(doing(format!("listening for RTMP on {address}")))?;
+    tracing::info!(%address, "listening for RTMP");
+    Ok(listener)
+}
+
+/// Starts the streams of this node, with their HLS and their copies from other nodes.
+fn start_streams(
+    streams: registry::Config,
+    hls: hls::Config,
+    mesh: &Mesh,
+    webhooks: &Webhooks,
+) -> (StreamRegistry, Hls) {
+    let streams = registry::Config { key_digest: stream_keys::digest, ..streams };
+    let registry = StreamRegistry::new(streams);
+    let hls = Hls::new(registry.clone(), hls);
+    tokio::spawn(faults::report(registry.subscribe_faults(), webhooks.clone()));
+    remote_streams::start(mesh, &registry, &hls);
+    (registry, hls)
+}
+
+fn routes(
+    registry: &StreamRegistry,
+    hls: &Hls,
+    recordings: &Recordings,
+    jobs: &Arc<RecordingJobs>,
+    joins: &Joins,
+    pulls: &Pulls,
+    auth: Authenticator,
+) -> Router {
+    recording::router(recordings, Arc::clone(jobs), joins.clone())
+        .route_layer(middleware::from_fn_with_state(auth.clone(), request::authorize))
+        .merge(pull::router(pulls.clone(), auth))
+        .merge(http::router(registry.clone(), hls.clone()))
+        .merge(recordings.time_shift_router())
 }
 
 /// Opens the folder of recordings, with the cluster's catalog behind it.

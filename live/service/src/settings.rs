@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf};
 
 use live_origin::{hls, record, registry};
+use storage_io::S3;
 
 /// What the service takes from a node's configuration. It holds secrets, and so is not `Debug`.
 pub struct Settings {
@@ -16,6 +17,10 @@ pub struct Settings {
     pub hls: hls::Config,
     /// Where recordings are kept, and for how long.
     pub recordings: record::Config,
+    /// The section `[live.store]`, also if it names no bucket.
+    pub store: S3,
+    /// Further buckets of that store, for the exports of egresses.
+    pub egress_buckets: Vec<String>,
     /// The address of the RTMP listener.
     pub rtmp: SocketAddr,
     /// Most RTMP connections from one address; 0: no limit.

@@ -8,11 +8,11 @@ use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
-    streams::{Origin, Stream, StreamClient},
+    streams::{BucketFolder, Origin, Stream, StreamClient},
 };
 use tokio::sync::mpsc;
 
-use crate::{egress::TargetGuard, pull::Pulls, whep::Whep};
+use crate::{buckets::Buckets, egress::TargetGuard, pull::Pulls, whep::Whep};
 
 /// Playback URLs returned for an egress are valid for a day; the caller can request new ones.
 const WATCHED_FOR_S: u64 = 86_400;
@@ -24,6 +24,7 @@ pub(crate) struct Streams {
     whep: Whep,
     pulls: Pulls,
     pub(crate) target_guard: TargetGuard,
+    buckets: Buckets,
     /// This node.
     node: NodeId,
 }
@@ -34,9 +35,10 @@ impl Streams {
         whep: Whep,
         pulls: Pulls,
         target_guard: TargetGuard,
+        buckets: Buckets,
         node: NodeId,
     ) -> Self {
-        Self { registry, whep, pulls, target_guard, node }
+        Self { registry, whep, pulls, target_guard, buckets, node }
     }
 
     /// A stream of this node of which nothing comes.
@@ -61,6 +63,14 @@ impl Origin for Streams {
 
     fn refuses_target<'a>(&'a self, url: &'a str) -> BoxFuture<'a, bool> {
         Box::pin(self.target_guard.refuses(url))
+    }
+
+    fn bucket(&self, name: Option<&str>) -> Option<BucketFolder> {
+        self.buckets.folder(name)
+    }
+
+    fn source_fault<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<&'static str>> {
+        Box::pin(async { self.pulls.check_source(url).await.err() })
     }
 
     fn streams(&self) -> Vec<Stream> {

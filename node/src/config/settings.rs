@@ -260,11 +260,14 @@ pub(crate) struct EgressConfig {
     pub(crate) active_per_key: u32,
     /// The minutes of egress that one API key may use in 30 days. 0 means no limit.
     pub(crate) minutes_per_key: u32,
-    /// Whether an egress may push to this machine and to private networks. In development mode it
-    /// always may.
+    /// Whether an egress may push and send its own webhooks to this machine and to private
+    /// networks. In development mode it always may.
     pub(crate) private_networks: bool,
     /// The folder of backgrounds and logos. Empty means `images` in the data folder.
     pub(crate) images: PathBuf,
+    /// Further buckets that a request of the server API may name for its files. They are reached
+    /// with the endpoint, region and keys of `live.store`, whose own bucket may always be named.
+    pub(crate) buckets: Vec<String>,
 }
 
 /// Webhook receivers.
@@ -433,6 +436,7 @@ impl Default for EgressConfig {
             minutes_per_key: 0,
             private_networks: false,
             images: PathBuf::new(),
+            buckets: Vec::new(),
         }
     }
 }

@@ -37,6 +37,8 @@ pub(crate) fn settings(config: &Config) -> anyhow::Result<live_service::Settings
         },
         hls: window(live),
         recordings: recordings(config)?,
+        store: live.store.clone(),
+        egress_buckets: config.egress.buckets.clone(),
         rtmp: config.rtmp(),
         rtmp_per_address: live.rtmp_per_address,
         pull_private_networks: live.pull_private_networks || config.dev,

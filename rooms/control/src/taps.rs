@@ -5,8 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
+    egress::selection::is_recordable,
     grant::ParticipantKind,
-    id::{Identity, RoomName, TrackKey},
+    id::{Identity, RoomName, TrackKey, TrackSid},
     media::{MediaKind, Quality, TrackInfo},
     room::{Participant, Publication},
 };
@@ -54,6 +55,10 @@ pub struct Scene {
     pub members: BTreeMap<Identity, String>,
     /// What they publish.
     pub tracks: BTreeMap<TrackKey, TrackInfo>,
+    /// What callers know those tracks by.
+    pub sids: BTreeMap<TrackKey, TrackSid>,
+    /// The members that are agents.
+    pub agents: BTreeSet<Identity>,
 }
 
 /// The attached workers.
@@ -176,6 +181,10 @@ impl Control {
             let identity = owner.identity.clone();
             let name = if owner.name.is_empty() { identity.as_str() } else { &owner.name };
             scene.members.insert(identity.clone(), name.to_owned());
+            scene.sids.insert(track, publication.sid.clone());
+            if owner.kind == ParticipantKind::Agent {
+                scene.agents.insert(identity.clone());
+            }
             let info = TrackInfo {
                 track,
                 identity,
@@ -200,6 +209,5 @@ const fn first_view(kind: MediaKind) -> Quality {
 
 /// Excludes hidden participants and end-to-end encrypted tracks.
 fn is_shown((owner, publication): &(&Participant, &Publication)) -> bool {
-    let is_visible = !owner.permission.hidden && owner.kind != ParticipantKind::Egress;
-    is_visible && publication.encryption == 0
+    is_recordable(owner, publication)
 }

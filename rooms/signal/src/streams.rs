@@ -22,8 +22,20 @@ pub trait Origin: fmt::Debug + Send + Sync {
     /// signature, or both are open.
     fn may_own(&self, stream: &StreamName, client: &StreamClient<'_>) -> bool;
 
-    /// Whether the target of an egress is known to have only addresses that pushes must not reach.
+    /// Whether a push target or a webhook of an egress is known to have only addresses that it must
+    /// not reach.
     fn refuses_target<'a>(&'a self, url: &'a str) -> BoxFuture<'a, bool>;
+
+    /// Where the exports of an egress go that names this bucket, or none. `None`: the configuration
+    /// has no such bucket.
+    fn bucket(&self, _name: Option<&str>) -> Option<BucketFolder> {
+        None
+    }
+
+    /// Why an ingress cannot pull from a URL, if that is known.
+    fn source_fault<'a>(&'a self, _url: &'a str) -> BoxFuture<'a, Option<&'static str>> {
+        Box::pin(async { Some("this node pulls no streams") })
+    }
 
     /// Every stream that is there, here or at another node.
     fn streams(&self) -> Vec<Stream>;
@@ -44,6 +56,15 @@ pub trait Origin: fmt::Debug + Send + Sync {
         stream: &'a StreamName,
         who: &'a StreamClient<'a>,
     ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>>;
+}
+
+/// A folder in a bucket of the configuration.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BucketFolder {
+    /// The bucket's name.
+    pub bucket: String,
+    /// What all keys begin with: nothing, or a path with a final slash.
+    pub folder: String,
 }
 
 /// A client that requests to play or publish a stream.

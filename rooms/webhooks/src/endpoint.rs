@@ -7,7 +7,7 @@ use platform_auth::{Keys, Reloadable};
 use platform_log::LogClient;
 use proto::time::LogTime;
 use reqwest::{
-    StatusCode, Url,
+    ClientBuilder, RequestBuilder, StatusCode, Url,
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
 use state_machine::outbox::{RECEIVERS_MAX, ReceiverId, Webhook};
@@ -91,7 +91,7 @@ impl Receivers {
 /// The receivers that this node can deliver to.
 pub(crate) struct Endpoints {
     pub(crate) receivers: Reloadable<Receivers>,
-    keys: Keys,
+    pub(crate) keys: Keys,
     client: reqwest::Client,
 }
 
@@ -101,9 +101,11 @@ impl Endpoints {
             return Err(WebhookError::UnknownKey);
         }
         let receivers = Reloadable::new(Receivers::parse(config)?);
-        let client =
-            platform_outbound::client_builder().timeout(REQUEST_MAX).connect_timeout(CONNECT_MAX);
-        Ok(Self { receivers, keys, client: client.build().map_err(WebhookError::Client)? })
+        Ok(Self {
+            receivers,
+            keys,
+            client: client_builder().build().map_err(WebhookError::Client)?,
+        })
     }
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = ReceiverId> {
@@ -137,22 +139,7 @@ impl Endpoints {
         else {
             return Answer::Failed;
         };
-        let request = self.client.post(address.clone()).body(body);
-        let request = request.header(CONTENT_TYPE, WEBHOOK_JSON).header(AUTHORIZATION, token);
-
-        let mut span = platform_traces::Span::client("webhook");
-        span.set("stoa.webhook.event", event);
-        let error = match span.send(request).await.map(|response| response.status()) {
-            Ok(status) if status.is_success() => return Answer::Accepted,
-            Ok(status) if is_transient(status) => status.to_string(),
-            Ok(status) => {
-                tracing::warn!(url, event, %status, "a webhook event was refused");
-                return Answer::Refused;
-            }
-            Err(error) => error.without_url().to_string(),
-        };
-        tracing::debug!(url, error, "a webhook attempt failed");
-        Answer::Failed
+        post(self.client.post(address.clone()).body(body), token, event, *url).await
     }
 
     fn sign(&self, body: &[u8], now: LogTime) -> Option<String> {
@@ -160,6 +147,35 @@ impl Endpoints {
             platform_outbound::sign(&self.keys, Some(&self.receivers.get().api_key), body, now);
         signed.inspect_err(|error| tracing::error!(%error, "a webhook cannot be signed")).ok()
     }
+}
+
+/// Sends a request with its signature. `url` is the place of its address among those of its kind.
+pub(crate) async fn post(
+    request: RequestBuilder,
+    token: String,
+    event: &str,
+    url: usize,
+) -> Answer {
+    let request = request.header(CONTENT_TYPE, WEBHOOK_JSON).header(AUTHORIZATION, token);
+
+    let mut span = platform_traces::Span::client("webhook");
+    span.set("stoa.webhook.event", event);
+    let error = match span.send(request).await.map(|response| response.status()) {
+        Ok(status) if status.is_success() => return Answer::Accepted,
+        Ok(status) if is_transient(status) => status.to_string(),
+        Ok(status) => {
+            tracing::warn!(url, event, %status, "a webhook event was refused");
+            return Answer::Refused;
+        }
+        Err(error) => error.without_url().to_string(),
+    };
+    tracing::debug!(url, error, "a webhook attempt failed");
+    Answer::Failed
+}
+
+/// A client with the time limits of webhooks.
+pub(crate) fn client_builder() -> ClientBuilder {
+    platform_outbound::client_builder().timeout(REQUEST_MAX).connect_timeout(CONNECT_MAX)
 }
 
 /// The first eight bytes of the URL's SHA-256.

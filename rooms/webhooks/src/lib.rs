@@ -7,10 +7,11 @@
 //!
 //! Codemap: `intake` registration, and this node's events on their way into an outbox; `worker` the
 //! job of one receiver; `endpoint` sending; `body` the
-//! JSON; `counters`; `mint` ids.
+//! JSON; `egress` the receivers that an egress names; `counters`; `mint` ids.
 
 mod body;
 mod counters;
+mod egress;
 mod endpoint;
 mod intake;
 mod mint;

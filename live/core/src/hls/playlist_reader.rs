@@ -26,9 +26,17 @@ pub struct PlaylistReader {
     pace: Option<(Instant, Time)>,
     /// The longest segment.
     target: Duration,
+    /// Whether a playlist that has ended is read from its first segment.
+    plays_whole: bool,
 }
 
 impl PlaylistReader {
+    /// A reader that plays a playlist that has ended from its beginning.
+    #[must_use]
+    pub fn playing_whole() -> Self {
+        Self { plays_whole: true, ..Self::default() }
+    }
+
     /// Takes a playlist, and returns which of its segments are new. Decreasing sequence numbers
     /// mean that the server restarted.
     pub fn take<'m>(&mut self, media: &'m MediaPlaylist) -> &'m [String] {
@@ -37,7 +45,8 @@ impl PlaylistReader {
         let end = media.first.saturating_add(count as u64);
         let new = self.next.replace(end).and_then(|next| end.checked_sub(next));
         let new = new.and_then(|new| usize::try_from(new).ok()).filter(|new| *new <= NEW_MAX);
-        let known = count.saturating_sub(new.unwrap_or(BEHIND));
+        let first = if self.plays_whole && media.ended { count } else { BEHIND };
+        let known = count.saturating_sub(new.unwrap_or(first));
         media.segments.get(known..).unwrap_or_default()
     }
 

@@ -13,7 +13,7 @@ mod participants;
 #[cfg(test)]
 mod tests;
 
-pub use audio::{AudioMix, RATE_HZ, Sample};
+pub use audio::{AudioMix, Channel, RATE_HZ, Sample};
 pub use canvas::{Crop, FrameView, ImageOverlay, Mask, Plane, Surface, VideoFrame, place_logo};
 pub use clock::{AudioClock, Tick, VideoClock};
 pub use layout::{Area, Scene, Tile, even, quality_for};

@@ -97,7 +97,7 @@ fn aac_samples(record: &[u8], rate_hz: u32) -> u64 {
 }
 
 /// Samples in a packet of Opus at 48 000 Hz (RFC 6716 section 3.1); at most 120 ms.
-fn opus_samples(packet: &[u8]) -> u64 {
+pub(crate) fn opus_samples(packet: &[u8]) -> u64 {
     let Some(toc) = packet.first() else { return 960 };
     let config = toc >> 3;
     let frame = match (config, config % 4) {

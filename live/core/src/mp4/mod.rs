@@ -15,6 +15,7 @@ pub mod read;
 
 use std::sync::Arc;
 
+pub(crate) use self::audio_timing::opus_samples;
 pub use self::{
     fragment::{Fragment, Fragmenter},
     index::{INDEX_END_BYTES, Index},

@@ -3,6 +3,8 @@
 //! [`BoxWalker`] requests byte ranges, at most [`BOX_BYTES_MAX`] at once, and returns headers and
 //! fragments. Media data is skipped.
 
+use std::ops::Range;
+
 use storage_formats::mp4::{BoxHeader, Mp4Box, boxes};
 
 use super::{AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK};
@@ -79,6 +81,19 @@ pub struct TrackFragment {
     /// Whether decoding can begin at the first.
     pub keyframe: bool,
     begins_at: usize,
+    /// Where the fields of its `trun` begin.
+    trun_at: usize,
+}
+
+/// One frame of a fragment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Sample {
+    /// When it is decoded, in ticks of its track.
+    pub begins: u64,
+    /// Whether decoding can begin here.
+    pub keyframe: bool,
+    /// Where its bytes are said to be, from the beginning of the fragment.
+    pub bytes: Range<usize>,
 }
 
 /// Sans-IO iterator over the header and fragments of a file.
@@ -265,6 +280,19 @@ impl FileHeader {
         Ok(Self { len, made_s, lasts_ms, lasts_at, audio_hz, has_video, coding })
     }
 
+    /// The name of its first track's sample entry, such as `vp08` or `Opus`.
+    #[must_use]
+    pub fn codec(&self) -> Option<[u8; 4]> {
+        number(&self.coding, 12).map(u32::to_be_bytes)
+    }
+
+    /// The width and height of its video (ISO/IEC 14496-12 12.1.3).
+    #[must_use]
+    pub fn size(&self) -> Option<(u32, u32)> {
+        let both = number(&self.coding, 40).filter(|_| self.has_video)?;
+        Some((both >> 16, both & 0xFFFF))
+    }
+
     /// Ticks a second of a track's time.
     #[must_use]
     pub fn hz(&self, track: u32) -> u32 {
@@ -286,6 +314,29 @@ impl Moof {
     #[must_use]
     pub fn tracks(&self) -> &[TrackFragment] {
         &self.tracks
+    }
+
+    /// The frames of one of its tracks.
+    #[must_use]
+    pub fn samples(&self, track: u32) -> Vec<Sample> {
+        let Some(part) = self.tracks.iter().find(|part| part.track == track) else {
+            return Vec::new();
+        };
+        let trun = self.bytes.get(part.trun_at..).unwrap_or_default();
+        let has_flags = number(trun, 0) == Some(0x0F01);
+        let rows = trun.get(12..).unwrap_or_default().chunks_exact(if has_flags { 16 } else { 8 });
+
+        let mut begins = part.begins;
+        let mut at = number(trun, 8).unwrap_or(0) as usize;
+        let sample = |row: &[u8]| {
+            let end = at.saturating_add(number(row, 4).unwrap_or(0) as usize);
+            let keyframe = number(row, 8).is_none_or(|flags| flags & 0x0001_0000 == 0);
+            let sample = Sample { begins, keyframe, bytes: at..end };
+            begins = begins.saturating_add(number(row, 0).unwrap_or(0).into());
+            at = end;
+            sample
+        };
+        rows.take(part.samples as usize).map(sample).collect()
     }
 
     /// When one of its tracks ends; `None`: it has nothing of this track.
@@ -325,7 +376,7 @@ impl TrackFragment {
     fn parse(traf: Mp4Box<'_>) -> Result<Self, ReadError> {
         let (_, tfhd) = find(traf, &[*b"tfhd"]).ok_or(ReadError::Malformed)?;
         let (tfdt_at, tfdt) = find(traf, &[*b"tfdt"]).ok_or(ReadError::Foreign)?;
-        let (_, trun) = find(traf, &[*b"trun"]).ok_or(ReadError::Foreign)?;
+        let (trun_at, trun) = find(traf, &[*b"trun"]).ok_or(ReadError::Foreign)?;
         let track = number(tfhd, 4).ok_or(ReadError::Malformed)?;
         let begins = long_number(tfdt, 4).ok_or(ReadError::Foreign)?;
         let samples = number(trun, 4).ok_or(ReadError::Malformed)?;
@@ -344,7 +395,8 @@ impl TrackFragment {
         }
         let lasts = table.chunks_exact(width).filter_map(|sample| number(sample, 0)).map(u64::from);
         let keyframe = !flags || number(table, 8).is_some_and(|flags| flags & 0x0001_0000 == 0);
-        Ok(Self { track, begins, lasts: lasts.sum(), samples, keyframe, begins_at: tfdt_at + 4 })
+        let begins_at = tfdt_at + 4;
+        Ok(Self { track, begins, lasts: lasts.sum(), samples, keyframe, begins_at, trun_at })
     }
 }
 

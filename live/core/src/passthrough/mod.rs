@@ -81,6 +81,7 @@ impl PassthroughEgress {
             | ToMixer::Left { .. }
             | ToMixer::Image { .. }
             | ToMixer::Opus { .. }
+            | ToMixer::Channel { .. }
             | ToMixer::Stop => {}
         }
     }

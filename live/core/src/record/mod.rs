@@ -3,11 +3,15 @@
 //! A [`Recorder`] turns a stream's units into [steps](Step) that the caller performs on disk. Files
 //! grow by complete fragments of about a second, so a truncated file plays up to the cut;
 //! [`Mp4Repair`] finalises it. [`Mp4Concat`] concatenates files; [`playlist`] exposes them as HLS.
+//! [`OggWriter`], [`WebmWriter`] and [`SegmentPlaylist`] make the exports of an egress.
 
 mod concat;
 mod name;
+mod ogg;
 mod recorder;
+mod segment_playlist;
 mod vod_playlist;
+mod webm;
 
 use std::time::Duration;
 
@@ -16,8 +20,11 @@ use bytes::Bytes;
 pub use self::{
     concat::{ConcatError, Mp4Concat, Mp4Repair},
     name::{NameError, Naming, PARTIAL_SUFFIX, TEMPLATE, Template, finished, is_name, started},
+    ogg::OggWriter,
     recorder::Recorder,
-    vod_playlist::{PlaylistFile, VodSegmentIndex, playlist},
+    segment_playlist::SegmentPlaylist,
+    vod_playlist::{PlaylistFile, VodSegment, VodSegmentIndex, playlist},
+    webm::WebmWriter,
 };
 
 /// When files begin and end.

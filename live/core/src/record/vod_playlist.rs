@@ -1,6 +1,6 @@
 //! HLS VOD playlists for recordings (RFC 8216): segments are byte ranges of the recorded files.
 
-use std::fmt::Write as _;
+use std::{fmt::Write as _, ops::Range, time::Duration};
 
 use crate::{
     media::Time,
@@ -17,6 +17,20 @@ const TARGET_S: u64 = 10;
 /// Longest playlist, in bytes: about half a day. Later media needs a later start time in the
 /// request.
 const PLAYLIST_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// A segment that is shorter than wanted by less than this is whole: frames do not fall on seconds.
+const TOLERANCE: Duration = Duration::from_millis(100);
+
+/// Fragments of a finished file that play by themselves.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VodSegment {
+    /// When it was recorded, in milliseconds since 1970.
+    pub wall_ms: u64,
+    /// How long it plays.
+    pub duration: Duration,
+    /// Where it is in the file.
+    pub bytes: Range<u64>,
+}
 
 /// Where decoding can begin in a file, which may still grow.
 #[derive(Clone, Debug)]
@@ -70,6 +84,26 @@ impl VodSegmentIndex {
     #[must_use]
     pub const fn known(&self) -> (&FileHeader, u64) {
         (&self.head, self.whole)
+    }
+
+    /// The segments of a finished file, each ending at the first key frame after `duration`.
+    #[must_use]
+    pub fn segments_of(&self, duration: Duration) -> Vec<VodSegment> {
+        let mut merged: Vec<VodSegment> = Vec::new();
+        for (begins, ends, at, len) in self.segments(false) {
+            let lasts = Duration::from_micros(ends.since(begins));
+            match merged.last_mut().filter(|last| last.duration + TOLERANCE < duration) {
+                Some(last) => {
+                    last.duration += lasts;
+                    last.bytes.end = at + len;
+                }
+                None => {
+                    let wall_ms = self.wall_ms(begins);
+                    merged.push(VodSegment { wall_ms, duration: lasts, bytes: at..at + len });
+                }
+            }
+        }
+        merged
     }
 
     /// When something was recorded, in milliseconds since 1970.

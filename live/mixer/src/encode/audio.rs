@@ -1,4 +1,4 @@
-//! Audio encoders: AAC for the stream, Opus for WebRTC viewers.
+//! Audio encoders: AAC or Opus for the stream, and beside AAC also Opus for WebRTC viewers.
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -13,9 +13,14 @@ use live_core::{
     aac,
     media::{Frame, Time, Unit},
     mix::{RATE_HZ, Sample},
+    rtp::opus_config,
     worker_protocol::FromMixer,
 };
-use proto::{egress::AudioSpec, media::MediaKind, unit::Bitrate};
+use proto::{
+    egress::{AudioCoding, AudioSpec},
+    media::MediaKind,
+    unit::Bitrate,
+};
 
 use crate::pipe::NodeSender;
 
@@ -64,6 +69,7 @@ impl SampleBuffer {
 
 /// Both encoders.
 pub(crate) struct AudioEncoders {
+    coding: AudioCoding,
     aac: encoder::audio::Encoder,
     for_aac: SampleBuffer,
     block: Block,
@@ -74,8 +80,12 @@ pub(crate) struct AudioEncoders {
 }
 
 impl AudioEncoders {
-    /// Opens the encoders and emits the AAC configuration.
-    pub(crate) fn start(spec: &AudioSpec, out: NodeSender) -> anyhow::Result<Self> {
+    /// Opens the encoders and emits the configuration of the stream's audio.
+    pub(crate) fn start(
+        spec: &AudioSpec,
+        coding: AudioCoding,
+        out: NodeSender,
+    ) -> anyhow::Result<Self> {
         let channels = spec.channels.clamp(1, 2);
         let layout = if channels == 1 { ChannelLayout::MONO } else { ChannelLayout::STEREO };
         let format = Format::F32(Type::Planar);
@@ -91,11 +101,25 @@ impl AudioEncoders {
         block.set_rate(RATE_HZ);
         let mut opus =
             opus::Encoder::new(RATE_HZ, opus::Channels::Stereo, opus::Application::Audio)?;
-        opus.set_bitrate(opus::Bitrate::Bits(OPUS_RATE))?;
+        let opus_rate = match coding {
+            AudioCoding::Opus => i32::try_from(spec.bitrate.as_bps())?,
+            AudioCoding::Aac | AudioCoding::Omitted => OPUS_RATE,
+        };
+        opus.set_bitrate(opus::Bitrate::Bits(opus_rate))?;
         opus.set_complexity(OPUS_COMPLEXITY)?;
-        let config = aac::config(RATE_HZ, channels).context("unsupported AAC configuration")?;
-        out.send(FromMixer::Unit(Unit::Audio(Arc::new(config))));
+
+        let config = match coding {
+            AudioCoding::Aac => {
+                Some(aac::config(RATE_HZ, channels).context("unsupported AAC configuration")?)
+            }
+            AudioCoding::Opus => Some(opus_config()),
+            AudioCoding::Omitted => None,
+        };
+        if let Some(config) = config {
+            out.send(FromMixer::Unit(Unit::Audio(Arc::new(config))));
+        }
         Ok(Self {
+            coding,
             aac: audio.open_with(Dictionary::from_iter([("aac_coder", coder)]))?,
             for_aac: SampleBuffer::default(),
             block,
@@ -114,6 +138,20 @@ impl AudioEncoders {
     /// Takes the audio from `first` on, in samples of the timeline, and sends what makes whole
     /// frames. Returns how many were left out because the node does not read.
     pub(crate) fn encode(&mut self, first: u64, audio: &[Sample]) -> anyhow::Result<u32> {
+        match self.coding {
+            AudioCoding::Aac if self.wants_opus => {
+                Ok(self.encode_aac(first, audio)?
+                    + self.encode_opus(first, audio, FromMixer::Opus)?)
+            }
+            AudioCoding::Aac => self.encode_aac(first, audio),
+            AudioCoding::Opus => {
+                self.encode_opus(first, audio, |frame| FromMixer::Unit(Unit::Frame(frame)))
+            }
+            AudioCoding::Omitted => Ok(0),
+        }
+    }
+
+    fn encode_aac(&mut self, first: u64, audio: &[Sample]) -> anyhow::Result<u32> {
         let mut unread = 0;
         self.for_aac.add(first, audio);
         while let Some((first, samples)) = self.for_aac.take::<AAC_SAMPLES>() {
@@ -122,13 +160,20 @@ impl AudioEncoders {
             self.aac.send_frame(&self.block).context("cannot encode audio")?;
             unread += self.emit_aac();
         }
-        if !self.wants_opus {
-            return Ok(unread);
-        }
+        Ok(unread)
+    }
+
+    fn encode_opus(
+        &mut self,
+        first: u64,
+        audio: &[Sample],
+        message: fn(Frame) -> FromMixer,
+    ) -> anyhow::Result<u32> {
+        let mut unread = 0;
         self.for_opus.add(first, audio);
         while let Some((first, samples)) = self.for_opus.take::<OPUS_SAMPLES>() {
             let data = self.opus.encode_vec_float(samples.as_flattened(), OPUS_BYTES_MAX)?;
-            unread += u32::from(!self.out.try_send(FromMixer::Opus(frame(first, data.into()))));
+            unread += u32::from(!self.out.try_send(message(frame(first, data.into()))));
         }
         Ok(unread)
     }

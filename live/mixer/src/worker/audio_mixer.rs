@@ -7,7 +7,7 @@ use live_core::{
     rtp::SenderClocks,
     worker_protocol::Packet,
 };
-use proto::{egress::AudioSpec, id::TrackKey, time::Instant};
+use proto::{egress::EgressSpec, id::TrackKey, time::Instant};
 
 use super::audio_input::AudioInput;
 use crate::{encode::AudioEncoders, pipe::NodeSender};
@@ -24,18 +24,26 @@ pub(super) struct AudioMixer {
 
 impl AudioMixer {
     /// Opens the encoders; the timeline began at `began`.
-    pub(super) fn start(spec: &AudioSpec, began: Instant, out: NodeSender) -> anyhow::Result<Self> {
+    pub(super) fn start(
+        spec: &EgressSpec,
+        began: Instant,
+        out: NodeSender,
+    ) -> anyhow::Result<Self> {
         Ok(Self {
             microphones: BTreeMap::new(),
             audio: AudioMix::default(),
             samples: AudioClock::new(began, BLOCK as u64),
-            encoders: AudioEncoders::start(spec, out)?,
+            encoders: AudioEncoders::start(&spec.audio, spec.audio_coding, out)?,
         })
     }
 
     /// Enables or disables Opus output.
     pub(super) const fn want_opus(&mut self, wanted: bool) {
         self.encoders.want_opus(wanted);
+    }
+
+    pub(super) const fn audio_mut(&mut self) -> &mut AudioMix {
+        &mut self.audio
     }
 
     /// When the next samples are mixed.

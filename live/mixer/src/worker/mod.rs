@@ -102,7 +102,7 @@ impl Worker {
             spec.video.map(|video| VideoOutput::start(video, now, Rc::new(fonts), out.clone()));
         let screen = screen.transpose()?;
         let heard_from = screen.as_ref().map_or(now, VideoOutput::audio_began);
-        let listener = AudioMixer::start(&spec.audio, heard_from, out.clone())?;
+        let listener = AudioMixer::start(&spec, heard_from, out.clone())?;
         Ok(Self {
             spec,
             out,
@@ -166,6 +166,11 @@ impl Worker {
                 self.end(track);
             }
             ToMixer::Opus { wanted } => self.listener.want_opus(wanted),
+            ToMixer::Channel { track, channel } => {
+                let audio = self.listener.audio_mut();
+                audio.retain_channels(|track| self.participants.track(track).is_some());
+                audio.set_channel(track, channel);
+            }
             ToMixer::Stop => return ControlFlow::Break(()),
         }
         ControlFlow::Continue(())

@@ -24,6 +24,8 @@ pub(super) async fn download(
 fn mime(name: &str) -> &'static str {
     match name.rsplit_once('.') {
         Some((_, "m4a")) => "audio/mp4",
+        Some((_, "ogg")) => "audio/ogg",
+        Some((_, "webm")) => "video/webm",
         Some((_, "jpg")) => "image/jpeg",
         Some(_) | None => "video/mp4",
     }

@@ -113,25 +113,7 @@ impl ConcatFile {
 
     fn add(mut self, shared: &RecordingsInner, file: &File) -> io::Result<Self> {
         let _room = shared.config.reserve.take(file.metadata()?.len())?;
-        let Self { out, joiner, .. } = &mut self;
-        walk(file, |piece| match piece {
-            FileSection::Head(head) => {
-                if let Some(joiner) = joiner {
-                    let next = joiner.next(&head);
-                    return next
-                        .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error));
-                }
-                copy(file, 0, head.len, out)?;
-                *joiner = Some(Mp4Concat::new(head));
-                Ok(())
-            }
-            FileSection::Fragment { at, len, moof } => {
-                let Some(joiner) = joiner else { return Ok(()) };
-                let moof = joiner.fragment(moof, len);
-                out.write_all(&moof)?;
-                copy(file, at + moof.len() as u64, len - moof.len() as u64, out)
-            }
-        })?;
+        append(&mut self.joiner, file, &mut self.out)?;
         Ok(self)
     }
 
@@ -148,6 +130,32 @@ impl Drop for ConcatFile {
         // What was ended has another name.
         let _ = fs::remove_file(&self.path);
     }
+}
+
+/// Appends a recording to `out`. The first one makes the joiner, and gives its head.
+pub(super) fn append(
+    joiner: &mut Option<Mp4Concat>,
+    file: &File,
+    out: &mut File,
+) -> io::Result<()> {
+    walk(file, |piece| match piece {
+        FileSection::Head(head) => {
+            if let Some(joiner) = joiner {
+                let next = joiner.next(&head);
+                return next.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error));
+            }
+            copy(file, 0, head.len, out)?;
+            *joiner = Some(Mp4Concat::new(head));
+            Ok(())
+        }
+        FileSection::Fragment { at, len, moof } => {
+            let Some(joiner) = joiner else { return Ok(()) };
+            let moof = joiner.fragment(moof, len);
+            out.write_all(&moof)?;
+            copy(file, at + moof.len() as u64, len - moof.len() as u64, out)
+        }
+    })?;
+    Ok(())
 }
 
 pub(super) fn copy(mut from: &File, at: u64, len: u64, to: &mut File) -> io::Result<()> {

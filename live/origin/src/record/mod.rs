@@ -15,6 +15,7 @@ mod disk;
 mod download;
 mod events;
 mod expire;
+pub mod export;
 mod files;
 mod handover;
 mod http;

@@ -165,7 +165,10 @@ impl RecordingsInner {
     }
 }
 
-fn walk_file(file: &File, known: Option<Arc<VodSegmentIndex>>) -> io::Result<Arc<VodSegmentIndex>> {
+pub(super) fn walk_file(
+    file: &File,
+    known: Option<Arc<VodSegmentIndex>>,
+) -> io::Result<Arc<VodSegmentIndex>> {
     let mut walk = SegmentWalk::new(known, file.metadata()?.len());
     while let Some((at, len)) = walk.boxes.wants() {
         let mut bytes = vec![0; len];

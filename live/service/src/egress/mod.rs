@@ -5,13 +5,16 @@
 //!
 //! Codemap: `assignment` which egresses run here; `task` one egress from start to end;
 //! `worker_link` messages to a mixer process or a `passthrough`, which forwards tracks unchanged;
-//! `images` logos and backgrounds; `pushes` push targets; `recording`.
+//! `images` logos and backgrounds; `pushes` push targets; `recording`; `scene` the tracks that an
+//! egress takes; `image_export` screenshots for a bucket.
 
 mod assignment;
+mod image_export;
 mod images;
 mod passthrough;
 mod pushes;
 mod recording;
+mod scene;
 mod task;
 #[cfg(test)]
 mod tests;
@@ -41,7 +44,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use self::{assignment::AssignedEgresses, task::EgressTask};
 pub(crate) use self::{pushes::TargetGuard, worker_link::packet_of};
-use crate::reporter::Reporter;
+use crate::{buckets::Buckets, reporter::Reporter};
 
 /// The worker's name beside this program.
 const WORKER: &str = "stoa-mixer";
@@ -56,7 +59,9 @@ pub(super) struct EgressContext {
     registry: StreamRegistry,
     /// Records them.
     recordings: Recordings,
-    /// Sends them on; `None`: the system's certificates cannot be read.
+    /// Where exported images go.
+    buckets: Buckets,
+    /// Sends streams on; `None`: the system's certificates cannot be read.
     pusher: Option<Pusher>,
     /// They open sealed targets.
     keys: Keys,
@@ -85,12 +90,18 @@ impl EgressContext {
             images,
             registry: registry.clone(),
             recordings: recordings.clone(),
+            buckets: Buckets::default(),
             pusher: dialer.ok().map(pusher),
             keys: keys.clone(),
             requests,
             reports: reports.clone(),
             taps: AtomicU64::new(0),
         }
+    }
+
+    /// The same with buckets for exported images.
+    pub(crate) fn with_buckets(self, buckets: &Buckets) -> Self {
+        Self { buckets: buckets.clone(), ..self }
     }
 
     /// An id that no tap had.

@@ -10,7 +10,7 @@ use platform_outbound::ResolveError;
 use proto::egress::{Egress, PushState, Target};
 use tokio::sync::Notify;
 
-/// Keeps pushes away from private addresses. Cheap to clone.
+/// Keeps pushes and the webhooks of egresses away from private addresses. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TargetGuard {
     /// Whether targets may be on this machine or in private networks.
@@ -20,11 +20,19 @@ pub(crate) struct TargetGuard {
 impl TargetGuard {
     /// Whether a target is known to be refused. A name that does not resolve now may do so later.
     pub(crate) async fn refuses(&self, url: &str) -> bool {
-        let target = url.parse::<rtmp::Target>().ok();
-        let Some(target) = target.filter(|_| !*self.allows_private.get()) else { return false };
-        let found = platform_outbound::resolve(&target.host, target.port, |_| false).await;
+        let Some(host) = host_of(url).filter(|_| !*self.allows_private.get()) else { return false };
+        let found = platform_outbound::resolve(&host, 0, |_| false).await;
         matches!(found, Err(ResolveError::Private(_)))
     }
+}
+
+/// The host of a push target or a webhook.
+fn host_of(url: &str) -> Option<String> {
+    if let Ok(target) = url.parse::<rtmp::Target>() {
+        return Some(target.host);
+    }
+    let url = reqwest::Url::parse(url).ok().filter(|url| url.scheme().starts_with("http"))?;
+    Some(url.host_str()?.trim_matches(['[', ']']).to_owned())
 }
 
 impl PushGuard for TargetGuard {

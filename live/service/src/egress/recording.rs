@@ -13,6 +13,7 @@ use proto::{
     time::LogTime,
 };
 
+use super::{EgressContext, image_export::ImageUploads};
 use crate::mint::random_suffix;
 
 /// The recording of an egress.
@@ -22,13 +23,21 @@ pub(super) struct EgressRecording {
     /// The settings and the running recording, which ends on drop.
     running: Option<(RecordingSpec, Recording)>,
     thumbnails: Thumbnails,
+    /// Takes the thumbnails in place of the recordings, if they are exported.
+    uploads: Option<ImageUploads>,
 }
 
 impl EgressRecording {
-    pub(super) fn new(recordings: Recordings, egress: &Egress) -> Self {
+    pub(super) fn new(context: &EgressContext, egress: &Egress) -> Self {
         let (id, room, stream) = (egress.id.clone(), egress.room.clone(), egress.stream.clone());
         let subject = RecordingSource { stream: Some(stream), egress: Some(id), room: Some(room) };
-        Self { recordings, subject, running: None, thumbnails: Thumbnails::default() }
+        Self {
+            recordings: context.recordings.clone(),
+            subject,
+            running: None,
+            thumbnails: Thumbnails::default(),
+            uploads: ImageUploads::start(egress, &context.buckets, &context.reports),
+        }
     }
 
     /// Records an egress as it says.
@@ -46,6 +55,9 @@ impl EgressRecording {
     /// Stores a thumbnail.
     pub(super) fn save_thumbnail(&mut self, jpeg: Bytes) {
         let now = LogTime(unix_ms());
+        if let Some(uploads) = &mut self.uploads {
+            return uploads.push(now, jpeg);
+        }
         self.thumbnails = self.thumbnails.and(Thumbnails { count: 1, first_at: now, last_at: now });
         self.recordings.save_screenshot(self.subject.clone(), jpeg);
     }
@@ -55,7 +67,11 @@ impl EgressRecording {
         if let Some((_, recording)) = self.running {
             recording.stop().await;
         }
-        self.recordings.end(self.subject, self.thumbnails);
+        let thumbnails = match self.uploads {
+            Some(uploads) => uploads.finish().await,
+            None => self.thumbnails,
+        };
+        self.recordings.end(self.subject, thumbnails);
     }
 }
 

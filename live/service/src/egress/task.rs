@@ -74,7 +74,7 @@ impl EgressTask {
         holder: Lease,
     ) -> Self {
         let pushes = Pushes::new(shared.pusher.clone(), shared.keys.clone());
-        let kept = EgressRecording::new(shared.recordings.clone(), egress);
+        let kept = EgressRecording::new(&shared, egress);
         let (id, epoch) = (egress.id.clone(), holder.epoch);
         let images = Images::default();
         Self { shared, held, id, epoch, reported: None, pushes, kept, images }

@@ -154,7 +154,11 @@ async fn a_mixer_hears_of_its_room_and_its_frames_are_watched() {
         encodings: Vec::new(),
     };
     let members = [("ada".into(), "Ada".to_owned())].into();
-    scene.send_replace(Scene { members, tracks: [(TrackKey(3), track.clone())].into() });
+    scene.send_replace(Scene {
+        members,
+        tracks: [(TrackKey(3), track.clone())].into(),
+        ..Scene::default()
+    });
     let packet = TapPacket {
         track: TrackKey(3),
         quality: Quality::Low,

@@ -6,13 +6,16 @@ use bytes::Bytes;
 use live_core::worker_protocol::{FromMixer, Packet, SenderClock, ToMixer, WireError};
 use live_origin::supervisor::{PipeEvent, WorkerProcess};
 use proto::{
-    egress::{Egress, EgressSpec},
+    egress::{Egress, EgressSpec, Selection},
     media::MediaKind,
 };
 use rooms_control::Scene;
 use sfu_shard::api::{TapBurst, TapPacket};
 
-use super::passthrough::PassthroughWorker;
+use super::{
+    passthrough::PassthroughWorker,
+    scene::{self, Channels},
+};
 
 /// Backlog in bytes above which video is dropped: about a second of four participants.
 const VIDEO_BACKLOG_MAX: usize = 512 * 1024;
@@ -24,6 +27,7 @@ pub(super) struct WorkerLink {
     maker: WorkerKind,
     scene: Scene,
     spec: Option<EgressSpec>,
+    channels: Channels,
     wants_opus: bool,
 }
 
@@ -48,7 +52,8 @@ impl WorkerLink {
             }
             (None, None) => return Err(io::ErrorKind::NotFound.into()),
         };
-        Ok(Self { maker, scene: Scene::default(), spec: None, wants_opus: false })
+        let channels = Channels::new(egress.spec.audio_mixing);
+        Ok(Self { maker, scene: Scene::default(), spec: None, channels, wants_opus: false })
     }
 
     /// Waits for I/O progress. Cancel safe.
@@ -95,7 +100,10 @@ impl WorkerLink {
     }
 
     /// Sends the changes in the room.
-    pub(super) fn send_scene(&mut self, scene: Scene) {
+    pub(super) fn send_scene(&mut self, mut scene: Scene) {
+        if let Some(selection) = self.selection() {
+            scene::select(&mut scene, selection);
+        }
         let before = std::mem::take(&mut self.scene);
         let gone = before.tracks.keys().filter(|track| !scene.tracks.contains_key(track));
         gone.for_each(|track| self.send(&ToMixer::TrackEnded { track: *track }));
@@ -110,6 +118,11 @@ impl WorkerLink {
         for (key, track) in &scene.tracks {
             if before.tracks.get(key) != Some(track) {
                 self.send(&ToMixer::Track(track.clone()));
+            }
+            if !before.tracks.contains_key(key)
+                && let Some(channel) = self.channels.assign(&scene, track)
+            {
+                self.send(&ToMixer::Channel { track: *key, channel });
             }
         }
         self.scene = scene;
@@ -126,6 +139,9 @@ impl WorkerLink {
     /// Passes packets on, as many as the worker keeps up with.
     pub(super) fn send_packets(&mut self, burst: TapBurst) {
         for packet in burst.packets {
+            if self.selection().is_some() && !self.scene.tracks.contains_key(&packet.track) {
+                continue;
+            }
             let limit = match packet.codec.kind() {
                 MediaKind::Video => VIDEO_BACKLOG_MAX,
                 MediaKind::Audio => BACKLOG_MAX,
@@ -149,6 +165,10 @@ impl WorkerLink {
             WorkerKind::Worker(worker) => worker.close().await,
             WorkerKind::Passthrough(_) => {}
         }
+    }
+
+    fn selection(&self) -> Option<&Selection> {
+        self.spec.as_ref()?.selection.as_ref()
     }
 
     fn send(&mut self, message: &ToMixer) {

@@ -12,7 +12,7 @@ use proto::error::{ErrorCode, Retry};
 use rooms_signal::node_api::NodeError;
 use serde::Deserialize;
 
-use super::{PullUrl, Pulls, StartResult};
+use super::{Pulls, StartResult};
 use crate::request::{check_stream_name, read_body};
 
 /// A pull request body.
@@ -53,11 +53,7 @@ async fn begin(
     caller.require_record_all()?;
     let PullSpec { stream, source } = read_body(&body)?;
     check_stream_name(&stream)?;
-    let source: PullUrl = source.parse().map_err(Error::Malformed)?;
-    if !*pulls.worker.allows_private.get() && source.resolves_to_private().await {
-        let wrong = "source resolves to the node's machine or a private network";
-        return Err(Error::Malformed(wrong));
-    }
+    let source = pulls.check_source(&source).await.map_err(Error::Malformed)?;
     match pulls.begin(&caller.key, &stream, &source).await? {
         StartResult::Started => Ok(StatusCode::CREATED),
         StartResult::Unchanged => Ok(StatusCode::OK),

@@ -1,9 +1,11 @@
 //! Stream pulls from other servers: jobs that are started on request and retried until stopped.
 //!
 //! Codemap: `worker` the job; `seal` encryption of its URL; `source` URLs and readers; `segments`
-//! HLS; `http` the endpoints; this file starts, lists and ends the jobs.
+//! HLS; `http` the endpoints; `ingress_url` the pulls of ingresses; this file starts, lists and
+//! ends the jobs.
 
 mod http;
+mod ingress_url;
 mod seal;
 mod segments;
 mod source;
@@ -93,6 +95,15 @@ impl Pulls {
             (job.id.name.as_str().into(), holder, self.worker.describe(job))
         };
         self.jobs.queue.jobs().iter().map(listed).collect()
+    }
+
+    /// Reads the URL of a source, and checks that it may be pulled.
+    pub(crate) async fn check_source(&self, url: &str) -> Result<PullUrl, &'static str> {
+        let source: PullUrl = url.parse()?;
+        if !*self.worker.allows_private.get() && source.resolves_to_private().await {
+            return Err("source resolves to the node's machine or a private network");
+        }
+        Ok(source)
     }
 
     /// Releases this node's pulls to other nodes.

@@ -61,6 +61,11 @@ impl Segments {
         }
     }
 
+    /// Has a playlist that has ended played from its beginning. Called before the first unit.
+    pub(super) fn play_whole(&mut self) {
+        self.follower = PlaylistReader::playing_whole();
+    }
+
     /// Why the stream's audio is left out, if it is.
     pub(super) fn left_out(&self) -> Option<String> {
         self.renditions.as_ref()?.left_out.clone()
@@ -119,7 +124,8 @@ impl Segments {
                 (self.playlist, self.is_chosen) = (join(&stream)?, true);
                 if let Some(audio) = audio {
                     let [video, audio] = [self.playlist.clone(), join(&audio)?].map(|playlist| {
-                        Self { is_chosen: true, ..Self::new(playlist, self.inside) }
+                        let follower = self.follower;
+                        Self { is_chosen: true, follower, ..Self::new(playlist, self.inside) }
                     });
                     self.renditions = Some(Renditions::fetch(video, audio));
                 }

@@ -54,11 +54,11 @@ pub(super) struct Health {
 pub(super) struct PullWorker {
     registry: StreamRegistry,
     /// `None`: the system's certificates cannot be read.
-    dialer: Option<Dialer>,
+    pub(super) dialer: Option<Dialer>,
     /// Whether sources may be on this machine or in private networks.
     pub(super) allows_private: Reloadable<bool>,
     pub(super) keys: SealingKeys,
-    slots: Semaphore,
+    pub(super) slots: Semaphore,
     /// Pulls that this node cannot decrypt, and has logged.
     warned: Mutex<BTreeSet<String>>,
 }
@@ -154,7 +154,7 @@ impl PullWorker {
     }
 
     /// Takes the stream's name. A node that hands the pull over may hold it a moment longer.
-    async fn acquire(&self, stream: &StreamName) -> Result<Publisher, StreamError> {
+    pub(super) async fn acquire(&self, stream: &StreamName) -> Result<Publisher, StreamError> {
         let give_up_at = Instant::now() + HANDED_OVER_WITHIN;
         loop {
             match self.registry.acquire(stream).await {

@@ -183,7 +183,10 @@ const fn why(fault: IngressFault) -> &'static str {
         IngressFault::Reordered => {
             "the stream has B-frames, which WebRTC does not support: switch them off in the encoder, or play it by FLV or HLS"
         }
-        IngressFault::Audio | IngressFault::Room => {
+        IngressFault::Audio
+        | IngressFault::Room
+        | IngressFault::Source
+        | IngressFault::SourceFormat => {
             "the stream has only AAC audio, and there is no stoa-mixer to transcode it"
         }
     }

@@ -3,10 +3,12 @@
 use livekit_protocol as pb;
 use proto::{
     egress::{
-        Egress, EgressState, EndReason, File, Layout, Push, PushState, Recording, Target,
-        Thumbnails,
+        AudioCoding, AudioMixing, Container, Egress, EgressSpec, EgressState, EndReason,
+        ExportFault, File, Layout, Push, PushState, Selection, Target, Thumbnails,
+        export::FileExport,
     },
     error::ErrorCode,
+    id::TrackSid,
     time::LogTime,
 };
 
@@ -14,57 +16,94 @@ use proto::{
 #[must_use]
 pub fn info(egress: &Egress) -> pb::EgressInfo {
     let ended_at = if egress.runs() { LogTime(0) } else { egress.since };
-    let gaps = egress.recording_gaps();
-    let has_gap = egress.outputs.files.iter().any(File::is_gap);
-    let (status, error) = match egress.state {
-        EgressState::Starting => (pb::EgressStatus::EgressStarting, ""),
-        EgressState::Live | EgressState::Interrupted => (pb::EgressStatus::EgressActive, ""),
-        // Its files are being finished.
-        EgressState::Ended(_) if egress.outputs.waits.is_some() => {
-            (pb::EgressStatus::EgressEnding, "")
-        }
-        EgressState::Ended(EndReason::Stopped | EndReason::RoomClosed) if has_gap => {
-            (pb::EgressStatus::EgressComplete, "a part of the recording is missing")
-        }
-        EgressState::Ended(EndReason::Stopped | EndReason::RoomClosed) => {
-            (pb::EgressStatus::EgressComplete, "")
-        }
-        EgressState::Ended(EndReason::Failed) => {
-            (pb::EgressStatus::EgressFailed, "the egress worker is not running")
-        }
-    };
-    let targets = egress.spec.targets.iter();
-    let urls = targets.map(Target::masked).collect();
-    let outputs = pb::StreamOutput { protocol: pb::StreamProtocol::Rtmp.into(), urls };
-    let request = pb::RoomCompositeEgressRequest {
-        room_name: egress.room.to_string(),
-        layout: layout_name(&egress.spec.layout).to_owned(),
-        audio_only: egress.spec.video.is_none(),
-        stream_outputs: vec![outputs],
-        file_outputs: egress.spec.recording.iter().map(file).collect(),
-        ..pb::RoomCompositeEgressRequest::default()
-    };
+    let pushes = egress.spec.targets.iter().zip(&egress.pushes);
+    let file_results = files(egress);
+    #[expect(deprecated, reason = "applications of older server SDKs read their one file here")]
+    let result = file_results.first().cloned().map(pb::egress_info::Result::File);
     pb::EgressInfo {
         egress_id: egress.id.to_string(),
         room_name: egress.room.to_string(),
-        status: status.into(),
+        status: status(egress).into(),
         started_at: nanoseconds(egress.created_at),
         ended_at: nanoseconds(ended_at),
         updated_at: nanoseconds(egress.since),
-        stream_results: egress
-            .spec
-            .targets
-            .iter()
-            .zip(&egress.pushes)
-            .map(|(target, push)| stream(target, *push, ended_at))
-            .collect(),
-        file_results: egress.outputs.finished_files().map(file_info).collect(),
+        stream_results: pushes.map(|(target, push)| stream(target, *push, ended_at)).collect(),
+        file_results,
+        segment_results: segments(egress).into_iter().collect(),
         image_results: images(egress).into_iter().collect(),
-        error: error.to_owned(),
-        details: gaps.join("; "),
-        request: Some(pb::egress_info::Request::RoomComposite(request)),
+        error: error(egress),
+        details: egress.recording_gaps().join("; "),
+        request: Some(request(egress)),
+        result: result.filter(|_| egress.spec.exports.file.is_some()),
         ..pb::EgressInfo::default()
     }
+}
+
+/// The status of an egress. It is complete only when its files are where they stay.
+#[must_use]
+pub const fn status(egress: &Egress) -> pb::EgressStatus {
+    use pb::EgressStatus as Status;
+
+    match egress.state {
+        EgressState::Starting => Status::EgressStarting,
+        EgressState::Live | EgressState::Interrupted => Status::EgressActive,
+        EgressState::Ended(_) if egress.outputs.waits.is_some() => Status::EgressEnding,
+        EgressState::Ended(EndReason::Stopped | EndReason::RoomClosed | EndReason::SourceGone) => {
+            Status::EgressComplete
+        }
+        EgressState::Ended(EndReason::NotExported(ExportFault::Empty)) => Status::EgressAborted,
+        EgressState::Ended(
+            EndReason::Failed | EndReason::NotExported(_) | EndReason::NotStarted,
+        ) => Status::EgressFailed,
+    }
+}
+
+fn error(egress: &Egress) -> String {
+    let has_gap = egress.outputs.files.iter().any(File::is_gap);
+    match egress.state {
+        _ if egress.runs() || egress.outputs.waits.is_some() => String::new(),
+        EgressState::Ended(EndReason::Failed) => "the egress worker is not running".to_owned(),
+        EgressState::Ended(EndReason::NotExported(fault)) => fault.to_string(),
+        EgressState::Ended(EndReason::NotStarted) => {
+            "the automatic egress was not started: a limit of its room, its API key or its path is reached".to_owned()
+        }
+        _ if has_gap => "a part of the recording is missing".to_owned(),
+        _ => String::new(),
+    }
+}
+
+/// The files. An export that is still to come has only its name.
+fn files(egress: &Egress) -> Vec<pb::FileInfo> {
+    let exports = &egress.spec.exports;
+    if egress.awaits_export() {
+        // The catalog may give a file another name.
+        let in_bucket = exports.file.iter().filter(|file| file.bucket.is_some());
+        let planned = |file: &FileExport| pb::FileInfo {
+            filename: file.key(file.container, 1),
+            ..pb::FileInfo::default()
+        };
+        return in_bucket.map(planned).collect();
+    }
+    let playlist = exports.segments.as_ref().map(|segments| &segments.playlist);
+    let files = egress.outputs.finished_files().filter(|file| Some(&file.name) != playlist);
+    files.map(file_info).collect()
+}
+
+/// The segments, if any are asked for. Until they are exported there is only the playlist's name.
+fn segments(egress: &Egress) -> Option<pb::SegmentsInfo> {
+    let export = egress.spec.exports.segments.as_ref()?;
+    let playlist = egress.outputs.finished_files().find(|file| file.name == export.playlist);
+    let playlist = playlist.map(file_info).unwrap_or_default();
+    Some(pb::SegmentsInfo {
+        playlist_name: export.playlist.clone(),
+        playlist_location: playlist.location,
+        duration: playlist.duration,
+        size: playlist.size,
+        segment_count: export.count.into(),
+        started_at: playlist.started_at,
+        ended_at: playlist.ended_at,
+        ..pb::SegmentsInfo::default()
+    })
 }
 
 /// A finished file.
@@ -85,18 +124,93 @@ pub fn file_info(file: &File) -> pb::FileInfo {
 /// Screenshots, if any.
 fn images(egress: &Egress) -> Option<pb::ImagesInfo> {
     let Thumbnails { count, first_at, last_at } = egress.outputs.thumbnails;
-    (count > 0).then(|| pb::ImagesInfo {
-        filename_prefix: format!("{}_", egress.stream),
+    let exported = egress.spec.exports.images.as_ref().map(|images| images.prefix.clone());
+    (count > 0 || exported.is_some()).then(|| pb::ImagesInfo {
+        filename_prefix: exported.unwrap_or_else(|| format!("{}_", egress.stream)),
         image_count: count.into(),
         started_at: nanoseconds(first_at),
         ended_at: nanoseconds(last_at),
     })
 }
 
-fn file(recording: &Recording) -> pb::EncodedFileOutput {
-    let file_type = pb::EncodedFileType::Mp4.into();
-    let filepath = recording.names.clone();
-    pb::EncodedFileOutput { file_type, filepath, ..pb::EncodedFileOutput::default() }
+/// The request that an egress stands for: its source, its streams and its file.
+fn request(egress: &Egress) -> pb::egress_info::Request {
+    use pb::egress_info::Request;
+
+    let spec = &egress.spec;
+    let room_name = egress.room.to_string();
+    let urls = spec.targets.iter().map(Target::masked).collect();
+    let stream_outputs = vec![pb::StreamOutput { protocol: pb::StreamProtocol::Rtmp.into(), urls }];
+    let file_outputs: Vec<_> = file_output(spec).into_iter().collect();
+    let id = |sid: &Option<TrackSid>| sid.as_ref().map(ToString::to_string).unwrap_or_default();
+    match &spec.selection {
+        None => Request::RoomComposite(pb::RoomCompositeEgressRequest {
+            room_name,
+            layout: layout_name(&spec.layout).to_owned(),
+            audio_only: spec.video.is_none(),
+            video_only: spec.audio_coding == AudioCoding::Omitted,
+            audio_mixing: mixing(spec.audio_mixing).into(),
+            stream_outputs,
+            file_outputs,
+            ..pb::RoomCompositeEgressRequest::default()
+        }),
+        Some(Selection::Participant { identity, screen_share }) => {
+            Request::Participant(pb::ParticipantEgressRequest {
+                room_name,
+                identity: identity.to_string(),
+                screen_share: *screen_share,
+                stream_outputs,
+                file_outputs,
+                ..pb::ParticipantEgressRequest::default()
+            })
+        }
+        Some(Selection::Tracks { audio, video }) => {
+            Request::TrackComposite(pb::TrackCompositeEgressRequest {
+                room_name,
+                audio_track_id: id(audio),
+                video_track_id: id(video),
+                stream_outputs,
+                file_outputs,
+                ..pb::TrackCompositeEgressRequest::default()
+            })
+        }
+        Some(Selection::Track(sid)) => {
+            let direct = |file: pb::EncodedFileOutput| {
+                let file = pb::DirectFileOutput { filepath: file.filepath, ..Default::default() };
+                pb::track_egress_request::Output::File(file)
+            };
+            Request::Track(pb::TrackEgressRequest {
+                room_name,
+                track_id: sid.to_string(),
+                output: file_outputs.into_iter().next().map(direct),
+                webhooks: Vec::new(),
+            })
+        }
+    }
+}
+
+fn file_output(spec: &EgressSpec) -> Option<pb::EncodedFileOutput> {
+    let (filepath, container) = match (&spec.exports.file, &spec.recording) {
+        (Some(file), _) => (file.key(file.container, 1), file.container),
+        (None, Some(recording)) if spec.exports.segments.is_none() => {
+            (recording.names.clone(), Container::Mp4)
+        }
+        (None, _) => return None,
+    };
+    let file_type = match container {
+        Container::Mp4 => pb::EncodedFileType::Mp4,
+        Container::Ogg => pb::EncodedFileType::Ogg,
+        Container::WebM => pb::EncodedFileType::DefaultFiletype,
+    };
+    Some(pb::EncodedFileOutput { file_type: file_type.into(), filepath, ..Default::default() })
+}
+
+const fn mixing(mixing: AudioMixing) -> pb::AudioMixing {
+    match mixing {
+        AudioMixing::Together => pb::AudioMixing::DefaultMixing,
+        AudioMixing::AgentsLeft => pb::AudioMixing::DualChannelAgent,
+        AudioMixing::Alternate => pb::AudioMixing::DualChannelAlternate,
+    }
 }
 
 fn stream(target: &Target, push: Push, ended_at: LogTime) -> pb::StreamInfo {

@@ -16,23 +16,26 @@ pub fn info(ingress: &Ingress) -> pb::IngressInfo {
         State::Waiting => (pb::ingress_state::Status::EndpointInactive, String::new()),
         State::Live { .. } => (pb::ingress_state::Status::EndpointPublishing, String::new()),
         State::Failed(fault) => (pb::ingress_state::Status::EndpointError, fault.to_string()),
+        State::Complete => (pb::ingress_state::Status::EndpointComplete, String::new()),
     };
     let state = pb::IngressState {
         status: status.into(),
         error,
         started_at: if matches!(ingress.state, State::Live { .. }) { since } else { 0 },
+        ended_at: if ingress.is_finished() { since } else { 0 },
         updated_at: since,
         resource_id: match &ingress.state {
             State::Live { participant } => participant.to_string(),
-            State::Waiting | State::Failed(_) => String::new(),
+            State::Waiting | State::Failed(_) | State::Complete => String::new(),
         },
         ..pb::IngressState::default()
     };
     let input = match ingress.input {
         Input::Encoder { .. } => pb::IngressInput::RtmpInput,
         Input::Whip { .. } => pb::IngressInput::WhipInput,
-        Input::Stream { .. } => pb::IngressInput::UrlInput,
+        Input::Stream { .. } | Input::Url { .. } => pb::IngressInput::UrlInput,
     };
+    let url = if let Input::Url { source } = &ingress.input { Some(source.masked()) } else { None };
     pb::IngressInfo {
         ingress_id: ingress.id.to_string(),
         name: guest.label.clone(),
@@ -41,7 +44,8 @@ pub fn info(ingress: &Ingress) -> pb::IngressInfo {
         participant_identity: guest.identity.to_string(),
         participant_name: guest.name.clone(),
         participant_metadata: guest.metadata.clone(),
-        reusable: true,
+        reusable: url.is_none(),
+        url: url.unwrap_or_default(),
         enabled: Some(guest.enabled),
         state: Some(state),
         ..pb::IngressInfo::default()

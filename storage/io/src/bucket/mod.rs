@@ -240,6 +240,17 @@ impl Bucket {
         self.put_with(name, file, attributes).await
     }
 
+    /// As [`Self::put_as`], for a small file in memory.
+    ///
+    /// # Errors
+    /// As [`Self::put`].
+    pub async fn put_bytes(&self, name: &str, bytes: Bytes, mime: &str) -> io::Result<()> {
+        let mut attributes = Attributes::new();
+        attributes.insert(Attribute::ContentType, mime.to_owned().into());
+        self.objects.put_opts(&self.key(name), bytes.into(), attributes.into()).await?;
+        Ok(())
+    }
+
     async fn put_with(
         &self,
         name: &str,
@@ -334,7 +345,14 @@ impl Bucket {
             from => self.objects.list_with_offset(Some(&folder), &self.key(from)),
         };
         let name = |meta: &ObjectMeta| meta.location.filename().unwrap_or_default().to_owned();
+        // A file in a folder below could not be found again by its name.
+        let is_own = |meta: &ObjectMeta| {
+            let name = name(meta);
+            let is_at = |key: Key| key == meta.location;
+            is_at(self.key(&name)) || self.nested_key(&name).is_some_and(is_at)
+        };
         let found = all
+            .try_filter(|meta| std::future::ready(is_own(meta)))
             .map_ok(|meta| (name(&meta), meta.size))
             .try_take_while(|(name, _)| {
                 let is_near = name.as_str() < prefix || name.starts_with(prefix);

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::Sample;
+use super::{Channel, Sample};
 
 /// Most samples that wait to be heard: two seconds. The jitter buffer's delay is 0.3 s at most.
 const WAITING_MAX: usize = 96_000;
@@ -90,14 +90,14 @@ impl AudioSource {
     }
 
     /// Adds the block to the sum, if it is to be heard.
-    pub(super) fn add(&mut self, is_heard: bool, sum: &mut [Sample]) {
+    pub(super) fn add(&mut self, is_heard: bool, channel: Channel, sum: &mut [Sample]) {
         let target = if is_heard && !self.has_ended { 1.0 } else { 0.0 };
         let step = if target > self.volume { 1.0 } else { -1.0 } / f32::from(FADE);
         for (sum, sample) in sum.iter_mut().zip(&self.block) {
             if (target - self.volume).abs() > f32::EPSILON {
                 self.volume = (self.volume + step).clamp(0.0, 1.0);
             }
-            for (sum, value) in sum.iter_mut().zip(sample) {
+            for (sum, value) in sum.iter_mut().zip(channel.place(*sample)) {
                 *sum += value * self.volume;
             }
         }

@@ -6,6 +6,7 @@ mod limiter;
 use std::collections::BTreeMap;
 
 use proto::id::TrackKey;
+use serde::{Deserialize, Serialize};
 
 use self::{audio_source::AudioSource, limiter::Limiter};
 
@@ -17,10 +18,34 @@ const MIXED_SOURCES_MAX: usize = 16;
 /// A stereo sample: left and right, each -1.0..=1.0.
 pub type Sample = [f32; 2];
 
+/// The channels on which a track is heard.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Channel {
+    /// Each of its own channels stays where it is.
+    #[default]
+    Both,
+    /// The left one alone.
+    Left,
+    /// The right one alone.
+    Right,
+}
+
+impl Channel {
+    fn place(self, [left, right]: Sample) -> Sample {
+        match self {
+            Self::Both => [left, right],
+            Self::Left => [(left + right) / 2.0, 0.0],
+            Self::Right => [0.0, (left + right) / 2.0],
+        }
+    }
+}
+
 /// All sources and their sum.
 #[derive(Debug, Default)]
 pub struct AudioMix {
     sources: BTreeMap<TrackKey, AudioSource>,
+    /// The tracks that are not heard on both channels.
+    channels: BTreeMap<TrackKey, Channel>,
     limiter: Limiter,
 }
 
@@ -29,6 +54,16 @@ impl AudioMix {
     /// timeline.
     pub fn push(&mut self, track: TrackKey, at: i64, samples: &[Sample]) {
         self.sources.entry(track).or_default().push(at, samples);
+    }
+
+    /// Has a track heard on a channel, also after it was muted.
+    pub fn set_channel(&mut self, track: TrackKey, channel: Channel) {
+        self.channels.insert(track, channel);
+    }
+
+    /// Forgets the channels of tracks that have faded out and are not `is_published` any more.
+    pub fn retain_channels(&mut self, is_published: impl Fn(TrackKey) -> bool) {
+        self.channels.retain(|track, _| self.sources.contains_key(track) || is_published(*track));
     }
 
     /// A track ended or was muted: it fades within the next block.
@@ -55,8 +90,9 @@ impl AudioMix {
         }
         loudness.sort_unstable_by(|one, other| other.cmp(one));
         let least = loudness.get(MIXED_SOURCES_MAX).copied();
-        for source in self.sources.values_mut() {
-            source.add(least.is_none_or(|least| source.loudness() > least), out);
+        for (track, source) in &mut self.sources {
+            let channel = self.channels.get(track).copied().unwrap_or_default();
+            source.add(least.is_none_or(|least| source.loudness() > least), channel, out);
         }
         self.sources.retain(|_, source| !source.is_over());
         self.limiter.limit(out);

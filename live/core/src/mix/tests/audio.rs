@@ -104,3 +104,16 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_track_on_one_channel_is_not_heard_on_the_other() {
+    let mut audio = AudioMix::default();
+    audio.set_channel(TrackKey(1), Channel::Right);
+    audio.retain_channels(|_| true);
+    audio.push(TrackKey(1), 0, &(0..960).map(tone).collect::<Vec<_>>());
+
+    let mut out = [[0.0; 2]; 480];
+    audio.mix(0, &mut out);
+    assert!(out.iter().all(|[left, _]| left.abs() < 1e-9));
+    assert!(out.iter().any(|[_, right]| *right > 0.25));
+}

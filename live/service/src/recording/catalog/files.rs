@@ -192,7 +192,9 @@ impl ClusterCatalog {
             return self.webhooks.notify_recording(WebhookKind::ScreenshotTaken, &file);
         }
         metrics::counter!("stoa_recording_finished_bytes_total").increment(file.bytes);
-        self.webhooks.notify_recording(WebhookKind::RecordingFinished, &file);
+        if !self.awaits_export(&file.source) {
+            self.webhooks.notify_recording(WebhookKind::RecordingFinished, &file);
+        }
 
         if is_cut {
             let fault = format!("the node stopped while recording; {} ends there", file.name);
@@ -219,7 +221,7 @@ fn stored(rows: &dyn View, entry: CatalogEntry) -> StoredFile {
 }
 
 /// The id of a file without a label. The same file is listed once, however often it is delivered.
-fn derived_id(name: &str, sha256: &str) -> u64 {
+pub(super) fn derived_id(name: &str, sha256: &str) -> u64 {
     let sum = digest(&SHA256, format!("{name} {sha256}").as_bytes());
     sum.as_ref().first_chunk().copied().map_or(0, u64::from_be_bytes)
 }

@@ -4,8 +4,9 @@
 //! Codemap: `files` adding and reading finished files; `growing` the files that this node writes,
 //! and the sending of their fragments; `mirrors` the fragments of other nodes; `recovery` what
 //! becomes of those when their writer is gone; `peers` requests between nodes; `uploads` S3;
-//! `retention`.
+//! `retention`; `exports` the files and segments that the request of an egress asks for.
 
+mod exports;
 mod files;
 mod growing;
 mod mirrors;

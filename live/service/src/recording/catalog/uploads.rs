@@ -95,6 +95,9 @@ impl Uploader<'_> {
     async fn upload_if_due(&self, entry: CatalogEntry) -> io::Result<()> {
         let log = &self.catalog.log;
         let Upload::Pending { node: holder, overwrites } = entry.upload else { return Ok(()) };
+        if self.catalog.awaits_export(&entry.file.source) {
+            return Ok(());
+        }
         let node = log.node();
         let is_present = |other| log.reachable().contains(&other) && log.members().contains(&other);
         if holder.is_some_and(|holder| holder != node && is_present(holder)) {

@@ -1,0 +1,130 @@
+//! The pull of an ingress's URL: published under the ingress's id, in real time and once.
+
+use std::{convert::Infallible, sync::Arc, time::Duration};
+
+use live_core::{hls::PlaylistReader, media::Unit};
+use live_origin::{clock::Clock, registry::Publisher};
+use platform_auth::{Keys, stream_keys};
+use platform_log::{
+    LogClient,
+    jobs::{Attempt, AttemptEnd, Runner, Worker},
+};
+use proto::{
+    egress::Target,
+    ingress::{Action, Command, IngressFault},
+};
+use state_machine::{
+    ingress::{Ingresses, UrlJob},
+    jobs::JobId,
+};
+use tokio::time::sleep;
+
+use super::{PullError, PullReader, PullUrl, Pulls, worker::PullWorker};
+
+/// An ingress is given up when its source has failed so many times.
+const FAILURES_MAX: u32 = 3;
+/// The last frames get this long to reach the room.
+const DRAIN_FOR: Duration = Duration::from_millis(500);
+
+struct UrlWorker {
+    /// Has the slots and the address guard of all pulls.
+    pulls: Arc<PullWorker>,
+    keys: Keys,
+}
+
+impl Pulls {
+    /// Starts pulling the URLs of ingresses on this node.
+    pub(crate) fn start_ingresses(&self, log: &LogClient, keys: &Keys) -> Runner {
+        let worker = UrlWorker { pulls: Arc::clone(&self.worker), keys: keys.clone() };
+        Runner::start(log, Arc::new(worker))
+    }
+}
+
+impl UrlWorker {
+    fn open(&self, sealed: &Target) -> Option<PullUrl> {
+        stream_keys::open_target(&self.keys, sealed)?.url.parse().ok()
+    }
+
+    /// Publishes what comes. The end of the source is [`PullError::Ended`].
+    async fn play(
+        &self,
+        stream: &str,
+        source: &PullUrl,
+        publisher: &mut Option<Publisher>,
+    ) -> Result<Infallible, PullError> {
+        let allows_private = *self.pulls.allows_private.get();
+        let mut reader = source.open(self.pulls.dialer.as_ref(), allows_private).await?;
+        if let PullReader::Hls(segments) = &mut reader {
+            segments.play_whole();
+        }
+        // A web server sends a file as fast as it can.
+        let mut pace = matches!(reader, PullReader::Flv(_)).then(PlaylistReader::default);
+        let clock = Clock::start();
+
+        let mut unit = reader.next().await?;
+        let publisher = publisher.insert(self.pulls.acquire(&stream.into()).await?);
+        loop {
+            if let (Some(pace), Unit::Frame(frame)) = (&mut pace, &unit) {
+                let now = clock.now();
+                sleep(pace.due(now, frame.dts).since(now)).await;
+            }
+            if !publisher.push(unit) {
+                return Err(PullError::TakenOver);
+            }
+            unit = reader.next().await?;
+        }
+    }
+}
+
+impl Worker for UrlWorker {
+    type Kind = UrlJob;
+
+    fn can_run(&self, _: &str, sealed: &Target) -> bool {
+        self.pulls.slots.available_permits() > 0 && self.open(sealed).is_some()
+    }
+
+    async fn run(&self, attempt: Attempt<UrlJob>) -> AttemptEnd<UrlJob> {
+        let Attempt { name, spec, cancel, log, .. } = attempt;
+        let (Some(source), Ok(_slot)) = (self.open(&spec), self.pulls.slots.try_acquire()) else {
+            return AttemptEnd::Release;
+        };
+        let job = JobId::of::<UrlJob>(&name);
+
+        // When it is dropped, the participant waits a while for the next attempt.
+        let mut publisher = None;
+        let played = cancel.run_until_cancelled(self.play(&name, &source, &mut publisher)).await;
+        let failures = log.state().jobs.get(&job).map(|job| job.failures);
+        let Some(Err(error)) = played else {
+            if let Some(publisher) = publisher.filter(|_| failures.is_none()) {
+                publisher.end();
+            }
+            return AttemptEnd::Release;
+        };
+
+        let fault = match error {
+            PullError::Ended if publisher.is_some() => None,
+            PullError::Flv(_) | PullError::Playlist(_) | PullError::Segment(_) => {
+                Some(IngressFault::SourceFormat)
+            }
+            _ => Some(IngressFault::Source),
+        };
+        if let Some(fault) = fault {
+            metrics::counter!("stoa_live_pull_failures_total").increment(1);
+            tracing::warn!(ingress = name, %source, %error, "the URL of an ingress failed");
+            // A server's refusal may repeat the URL's secret, and so stays out of the job's row.
+            if failures.is_some_and(|before| before + 1 < FAILURES_MAX) {
+                return AttemptEnd::Retry(fault.to_string());
+            }
+        }
+
+        sleep(DRAIN_FOR).await;
+        let command = Command { ingress: name.into(), action: Action::Finish { fault } };
+        if log.submit_until_applied::<Ingresses>(&command).await.is_err() {
+            return AttemptEnd::Release;
+        }
+        if let Some(publisher) = publisher {
+            publisher.end();
+        }
+        AttemptEnd::Done(())
+    }
+}

@@ -1,0 +1,320 @@
+//! The export job: makes the file and the segments of an ended egress of the pieces in the catalog.
+//!
+//! An attempt writes the same bytes to the same keys as the one before, so any node may repeat it.
+
+use std::{
+    fs::File,
+    io,
+    ops::Range,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use live_core::record::SegmentPlaylist;
+use live_origin::record::{
+    Catalog as _, Label, QueuedFile,
+    export::{self, Piece},
+};
+use platform_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
+use proto::{
+    egress::{
+        self, Command, Container, Egress, ExportFault,
+        command::Action,
+        export::{Exported, FileExport, SegmentExport},
+        outputs::FILES_MAX,
+    },
+    id::EgressId,
+    recorded_file::{RecordedFile, RecordingSource, is_name_byte},
+    time::LogTime,
+};
+use state_machine::egress::{Egresses, ExportJob};
+use storage_io::Bucket;
+use tokio::{sync::Semaphore, task::spawn_blocking};
+
+use super::{ClusterCatalog, files::derived_id, io_error};
+use crate::buckets::Buckets;
+
+/// Exports that one node makes at once. It is work for its disk and its line.
+const EXPORTS_MAX: usize = 4;
+/// Segments of one export that are uploaded at once.
+const SEGMENT_UPLOADS_MAX: usize = 4;
+/// A name in the catalog takes so many characters from the end of a key.
+const NAME_CHARS_MAX: usize = 200;
+
+/// Why an attempt failed.
+enum Failure {
+    /// Trying again would not help.
+    Final(ExportFault),
+    Passing(io::Error),
+}
+
+struct ExportWorker {
+    catalog: Arc<ClusterCatalog>,
+    buckets: Buckets,
+    slots: Semaphore,
+}
+
+/// The pieces of a recording, in order: as the egress lists them, and opened.
+struct Pieces {
+    listed: Vec<egress::File>,
+    opened: Arc<[Piece]>,
+}
+
+/// A file that is removed when this is dropped.
+struct Scratch(PathBuf);
+
+impl ClusterCatalog {
+    /// Starts making exports on this node.
+    pub(crate) fn start_exports(self: &Arc<Self>, buckets: &Buckets) -> Runner {
+        let slots = Semaphore::new(EXPORTS_MAX);
+        let worker = ExportWorker { catalog: Arc::clone(self), buckets: buckets.clone(), slots };
+        Runner::start(&self.log, Arc::new(worker))
+    }
+
+    /// Whether the files of a source are pieces of an export, which is yet to replace them.
+    pub(super) fn awaits_export(&self, source: &RecordingSource) -> bool {
+        let state = self.log.state();
+        let egress = source.egress.as_ref().and_then(|id| state.egresses.egress(id));
+        egress.is_some_and(Egress::awaits_export)
+    }
+}
+
+impl Worker for ExportWorker {
+    type Kind = ExportJob;
+
+    fn can_run(&self, _: &str, buckets: &Vec<String>) -> bool {
+        self.slots.available_permits() > 0
+            && buckets.iter().all(|name| self.buckets.get(name).is_some())
+    }
+
+    async fn run(&self, attempt: Attempt<ExportJob>) -> AttemptEnd<ExportJob> {
+        let Attempt { name, cancel, log, .. } = attempt;
+        let id = EgressId::from(name);
+        let egress = log.state().egresses.egress(&id).filter(|it| it.awaits_export()).cloned();
+        let Some(egress) = egress else { return AttemptEnd::Done(()) };
+
+        let result = match cancel.run_until_cancelled(self.export(&egress)).await {
+            None => return AttemptEnd::Release,
+            Some(Ok(exported)) => Ok(Box::new(exported)),
+            Some(Err(Failure::Passing(error))) => return AttemptEnd::Retry(error.to_string()),
+            Some(Err(Failure::Final(fault))) => {
+                tracing::warn!(egress = %id, %fault, "a recording was not exported");
+                Err(fault)
+            }
+        };
+        let command = Command { egress: id, action: Action::Exported(result) };
+        match log.submit_until_applied::<Egresses>(&command).await {
+            Ok(_) => AttemptEnd::Done(()),
+            Err(_) => AttemptEnd::Retry("the log did not take the result".to_owned()),
+        }
+    }
+}
+
+impl ExportWorker {
+    async fn export(&self, egress: &Egress) -> Result<Exported, Failure> {
+        let _slot = self.slots.acquire().await.map_err(io::Error::other)?;
+        let pieces = self.open_pieces(egress).await?;
+        let mut exported = Exported { pieces: pieces.listed.clone(), ..Exported::default() };
+
+        if let Some(file) = &egress.spec.exports.file {
+            let mut first = 0;
+            for (index, run) in pieces.runs(file.container).into_iter().enumerate() {
+                let made = self.export_file(egress, file, index + 1, &pieces, first..first + run);
+                exported.files.push(made.await?);
+                first += run;
+            }
+        }
+        if let Some(segments) = &egress.spec.exports.segments {
+            let (playlist, count) = self.export_segments(segments, &pieces).await?;
+            exported.files.push(playlist);
+            exported.segments = count;
+        }
+        Ok(exported)
+    }
+
+    async fn open_pieces(&self, egress: &Egress) -> Result<Pieces, Failure> {
+        let mut listed: Vec<_> = egress.outputs.finished_files().cloned().collect();
+        listed.sort_by_key(|piece| piece.began_at);
+        if listed.is_empty() {
+            return Err(Failure::Final(ExportFault::Empty));
+        }
+        // A full list has forgotten its first files.
+        if egress.outputs.files.len() >= FILES_MAX {
+            return Err(Failure::Final(ExportFault::Incomplete));
+        }
+
+        let mut opened = Vec::new();
+        for piece in &listed {
+            let stored = self.catalog.find(&piece.name).await?.filter(|stored| !stored.is_lost);
+            let stored = stored.ok_or(Failure::Final(ExportFault::Incomplete))?;
+            let file = self.catalog.open(&stored).await?;
+            opened.push(blocking(move || Piece::open(file)).await?);
+        }
+        Ok(Pieces { listed, opened: opened.into() })
+    }
+
+    /// Makes the file with this `number`, from 1, of a run of the pieces.
+    async fn export_file(
+        &self,
+        egress: &Egress,
+        export: &FileExport,
+        number: usize,
+        pieces: &Pieces,
+        run: Range<usize>,
+    ) -> Result<egress::File, Failure> {
+        let listed = pieces.listed.get(run.clone()).unwrap_or_default();
+        let began_at = listed.first().map(|piece| piece.began_at).unwrap_or_default();
+        let first = pieces.opened.get(run.start);
+        let container = first.map_or(Container::Mp4, |first| first.container(export.container));
+
+        let volume = self.catalog.blobs.volume();
+        let _room =
+            volume.reserve(listed.iter().map(|piece| piece.bytes).sum()).map_err(io_error)?;
+        let scratch = Scratch(volume.temporary().await?);
+        let mut out: File = tokio::fs::File::create(&scratch.0).await?.into_std().await;
+        let opened = Arc::clone(&pieces.opened);
+        let write = move || export::write(opened.get(run).unwrap_or_default(), container, &mut out);
+        let duration_ms = blocking(write).await?;
+
+        let bytes = tokio::fs::metadata(&scratch.0).await?.len();
+        let name = export.key(container, number);
+        let mut file =
+            RecordedFile { name, bytes, began_at, duration_ms, ..RecordedFile::default() };
+        if let Some(bucket) = &export.bucket {
+            let bucket = self.bucket(bucket)?;
+            let made = tokio::fs::File::open(&scratch.0).await?;
+            bucket.put_as(&file.name, made, container.media_type()).await?;
+            file.location = bucket.location(&file.name);
+        } else {
+            file.name = self.add_to_catalog(egress, &scratch.0, &file).await?;
+            file.location = self.catalog.address.of_recording(&file.name);
+        }
+        Ok(file.to_egress_file(false))
+    }
+
+    /// Lists a file among the recordings, and returns its name there.
+    async fn add_to_catalog(
+        &self,
+        egress: &Egress,
+        path: &Path,
+        file: &RecordedFile,
+    ) -> io::Result<String> {
+        // Another attempt finds the file by this id. Without a source it is no piece.
+        let id = derived_id(&file.name, egress.id.as_str());
+        let queued = QueuedFile {
+            path: path.to_owned(),
+            file: RecordedFile { name: flat_name(&file.name), ..file.clone() },
+            finished_at: self.catalog.log.now(),
+            label: Some(Label { id, is_joined: true, ..Label::default() }),
+            is_uploaded: false,
+        };
+        self.catalog.add(queued).await
+    }
+
+    /// Uploads the segments and then their playlist, and returns that with their number.
+    async fn export_segments(
+        &self,
+        export: &SegmentExport,
+        pieces: &Pieces,
+    ) -> Result<(egress::File, u32), Failure> {
+        let bucket = self.bucket(&export.bucket)?;
+        let folder = export.playlist.trim_end_matches(|c| c != '/');
+        let mut playlist = SegmentPlaylist::default();
+        let mut uploads = Vec::new();
+        let mut count = 0_u32;
+
+        for index in 0..pieces.opened.len() {
+            let duration = export.duration;
+            let (head, segments) =
+                pieces.with(index, move |piece| piece.segments(duration)).await?;
+            let init = format!("{}_init_{index}.mp4", export.prefix);
+            playlist.begin_piece(&init);
+            uploads.push((format!("{folder}{init}"), index, head));
+
+            for segment in segments {
+                let suffix = export.suffix.text(count.into(), LogTime(segment.wall_ms));
+                let path = format!("{}{suffix}.m4s", export.prefix);
+                playlist.push(&path, &segment);
+                uploads.push((format!("{folder}{path}"), index, segment.bytes));
+                count += 1;
+            }
+        }
+
+        let bytes = uploads.iter().map(|(_, _, range)| range.end - range.start).sum();
+        let uploads = uploads.into_iter().map(|(key, index, range)| async move {
+            let segment = pieces.with(index, move |piece| piece.read(range)).await?;
+            bucket.put_bytes(&key, segment.into(), "video/mp4").await
+        });
+        let uploads: Vec<_> = uploads.collect();
+        stream::iter(uploads).buffer_unordered(SEGMENT_UPLOADS_MAX).try_collect::<()>().await?;
+        let text = playlist.finish().into();
+        bucket.put_bytes(&export.playlist, text, "application/vnd.apple.mpegurl").await?;
+
+        let file = egress::File {
+            name: export.playlist.clone(),
+            bytes,
+            began_at: pieces.listed.first().map(|piece| piece.began_at).unwrap_or_default(),
+            duration_ms: pieces.listed.iter().fold(0, |sum, it| it.duration_ms.saturating_add(sum)),
+            location: bucket.location(&export.playlist),
+            is_uploading: false,
+        };
+        Ok((file, count))
+    }
+
+    fn bucket(&self, name: &str) -> io::Result<&Bucket> {
+        self.buckets.get(name).ok_or_else(|| io::Error::other("this node lacks the bucket"))
+    }
+}
+
+impl Pieces {
+    /// How many pieces each file gets.
+    fn runs(&self, container: Container) -> Vec<usize> {
+        self.opened.chunk_by(|one, next| one.joins(next, container)).map(<[Piece]>::len).collect()
+    }
+
+    /// Reads from one of them, off the reactor.
+    async fn with<T: Send + 'static>(
+        &self,
+        index: usize,
+        read: impl FnOnce(&Piece) -> io::Result<T> + Send + 'static,
+    ) -> io::Result<T> {
+        let opened = Arc::clone(&self.opened);
+        blocking(move || read(opened.get(index).ok_or(io::ErrorKind::NotFound)?)).await
+    }
+}
+
+impl From<io::Error> for Failure {
+    fn from(error: io::Error) -> Self {
+        if Bucket::is_refusal(&error) {
+            metrics::counter!("stoa_recording_upload_failures_total").increment(1);
+            tracing::error!(%error, "a bucket refuses an export");
+            return Self::Final(ExportFault::Refused);
+        }
+        match error.kind() {
+            io::ErrorKind::InvalidData => Self::Final(ExportFault::Incomplete),
+            _ => Self::Passing(error),
+        }
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        // What stays is swept with the scratch folder.
+        let _ = std::fs::remove_file(&self.0);
+    }
+}
+
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    spawn_blocking(work).await?
+}
+
+/// A key as a name of the catalog, which has neither folders nor hidden files.
+fn flat_name(key: &str) -> String {
+    let plain = |c: char| if u8::try_from(c).is_ok_and(is_name_byte) { c } else { '_' };
+    let skipped = key.chars().count().saturating_sub(NAME_CHARS_MAX);
+    let name: String = key.chars().skip(skipped).map(plain).collect();
+    if name.starts_with('.') { format!("_{name}") } else { name }
+}
