@@ -29,7 +29,7 @@ impl GatewayState {
 
     /// Targets as they are to be stored. Those that were there `before` keep their stored form, by
     /// which their pushes are recognised and go on.
-    pub(super) async fn store_targets(
+    pub(crate) async fn store_targets(
         &self,
         api_key: &str,
         targets: &[Target],

@@ -4,7 +4,8 @@ use axum::http::HeaderMap;
 use platform_auth::{AuthError, Claims, Token, stream_keys};
 use platform_http::{Caller, Credentials, Error};
 use proto::{
-    error::ErrorCode,
+    egress::Target,
+    error::{ErrorCode, NodeError},
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, RoomName},
     ingress::{Action, Command, Ingress, IngressParticipant, Input, StreamKey},
@@ -65,6 +66,20 @@ impl GatewayState {
         self.change_ingress(id, create).await?.ok_or(Error::NotFound)
     }
 
+    /// The input of an ingress that pulls from a URL, checked and sealed.
+    pub(crate) async fn url_input(&self, caller: &Caller, url: String) -> Result<Input, Error> {
+        // As for other pulls: the hosts of rooms do not choose what nodes connect to.
+        if caller.grant.room.is_some() {
+            return Err(Error::GrantMissing("ingressAdmin for all rooms"));
+        }
+        let origin = self.config.live.origin.as_ref().ok_or(ErrorCode::LiveDisabled)?;
+        if let Some(fault) = origin.source_fault(&url).await {
+            return Err(NodeError::new(ErrorCode::MalformedRequest, format!("url: {fault}")).into());
+        }
+        let source = stream_keys::seal_target(&self.config.keys, &caller.key, &Target { url });
+        Ok(Input::Url { source: source.ok_or(Error::Internal)? })
+    }
+
     /// Every ingress that a caller may manage.
     pub(crate) fn ingresses(&self, caller: &Caller) -> Result<Vec<Ingress>, Error> {
         let room = caller.grant.room.as_ref();
@@ -89,6 +104,7 @@ impl GatewayState {
             }
             Input::Whip { .. } => whip_endpoint(&host, &ingress.guest.room).unwrap_or_default(),
             Input::Stream { .. } => return IngestUrl::default(),
+            Input::Url { source } => source.masked(),
         };
         let key = ingress.key().and_then(|key| stream_keys::open_key(&self.config.keys, key));
         IngestUrl { url, key: key.unwrap_or_default() }
@@ -108,7 +124,7 @@ impl GatewayState {
         let digest = stream_keys::digest(token);
         let is_it = |one: &&Ingress| match &one.input {
             Input::Whip { key } => one.guest.enabled && stream_keys::stored_digest(key) == digest,
-            Input::Encoder { .. } | Input::Stream { .. } => false,
+            Input::Encoder { .. } | Input::Stream { .. } | Input::Url { .. } => false,
         };
         let found = self.log.state().ingresses.ingresses().find(is_it).cloned();
         Ok(Caller(claims(found.ok_or(AuthError::Malformed)?.guest, self.clock.now().as_secs())))

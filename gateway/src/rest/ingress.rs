@@ -211,11 +211,13 @@ fn to_wire(ingress: &Ingress, entrance: IngestUrl) -> pb::Ingress {
         Doing::Waiting => ("waiting", String::new()),
         Doing::Live { .. } => ("live", String::new()),
         Doing::Failed(fault) => ("failed", fault.to_string()),
+        Doing::Complete => ("complete", String::new()),
     };
     let input = match ingress.input {
         Input::Encoder { .. } => "rtmp",
         Input::Whip { .. } => "whip",
         Input::Stream { .. } => "stream",
+        Input::Url { .. } => "url",
     };
     pb::Ingress {
         id: ingress.id.to_string(),

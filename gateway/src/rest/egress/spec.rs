@@ -177,7 +177,10 @@ pub(super) fn to_wire(egress: &Egress, playback: PlaybackUrls) -> pb::Bypass {
         reason: match egress.state {
             EgressState::Ended(EndReason::Stopped) => "stopped",
             EgressState::Ended(EndReason::RoomClosed) => "room_closed",
-            EgressState::Ended(EndReason::Failed) => "failed",
+            EgressState::Ended(EndReason::SourceGone) => "source_gone",
+            EgressState::Ended(
+                EndReason::Failed | EndReason::NotExported(_) | EndReason::NotStarted,
+            ) => "failed",
             EgressState::Starting | EgressState::Live | EgressState::Interrupted => "",
         }
         .to_owned(),

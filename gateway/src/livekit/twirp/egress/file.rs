@@ -1,4 +1,4 @@
-//! Mapping of egress file outputs to recordings.
+//! File outputs that are plain recordings: one MP4 file, without storage of its own.
 
 use livekit_protocol as pb;
 use proto::egress::{Recording, recording::is_pattern};

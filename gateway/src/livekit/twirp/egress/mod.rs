@@ -1,22 +1,30 @@
-//! Twirp `Egress` service, for room composite and web egress.
+//! Twirp `Egress` service.
+//!
+//! Codemap: `request` the four kinds of request in one form; `spec` from that to a spec, with its
+//! `encoding`, its `exports` or plain `file`, and its `webhooks`; `auto` automatic egress; `web`
+//! pages.
 
+mod auto;
+mod encoding;
+mod exports;
 mod file;
+mod request;
+mod spec;
 #[cfg(test)]
 mod tests;
 mod web;
-
-use std::time::Duration;
+mod webhooks;
 
 use livekit_protocol as pb;
 use platform_http::Error;
 use proto::{
-    egress::{Egress, EgressSpec, Target, VideoSpec, command::StreamNaming},
+    egress::{Egress, EgressSpec, Target, command::StreamNaming},
     error::{ErrorCode, Retry},
     id::RoomName,
-    unit::Bitrate,
 };
 use rooms_signal::{livekit::egress, node_api::NodeError};
 
+use self::{request::EgressRequest, spec::SpecReader};
 use super::{
     error::TwirpError,
     room::{Outcome, Rpc, room_name},
@@ -28,30 +36,31 @@ impl Rpc<'_> {
     pub(super) async fn call_egress(&self, method: &str, body: &[u8]) -> Outcome {
         let form = self.form;
         match method {
-            "StartRoomCompositeEgress" => self.start_room_composite(form.read(body)?).await,
+            "StartRoomCompositeEgress" => self.start(request::composite(&form.read(body)?)?).await,
+            "StartParticipantEgress" => self.start(request::participant(&form.read(body)?)?).await,
+            "StartTrackCompositeEgress" => self.start(request::tracks(&form.read(body)?)?).await,
+            "StartTrackEgress" => self.start(request::track(&form.read(body)?)?).await,
             "UpdateLayout" => self.update_layout(form.read(body)?).await,
             "UpdateStream" => self.update_stream(form.read(body)?).await,
             "ListEgress" => self.list_egress(form.read(body)?).await,
             "StopEgress" => self.stop_egress(form.read(body)?).await,
             "StartWebEgress" => self.start_web_egress(form.read(body)?).await,
-            "StartParticipantEgress"
-            | "StartTrackCompositeEgress"
-            | "StartTrackEgress"
-            | "StartEgress"
-            | "UpdateEgress" => {
-                Err(TwirpError::unimplemented("only room composite and web egress are supported"))
+            "StartEgress" | "UpdateEgress" => {
+                Err(TwirpError::unimplemented(&format!("{method} is not supported")))
             }
             _ => Err(TwirpError::bad_route("there is no such method")),
         }
     }
 
-    async fn start_room_composite(&self, request: pb::RoomCompositeEgressRequest) -> Outcome {
-        let room = room_name(&request.room_name)?;
+    async fn start(&self, request: EgressRequest<'_>) -> Outcome {
+        let room = room_name(request.room)?;
         self.caller.require_egress(&room)?;
         // Each has a stream of its own: callers run several for one room.
         let stream = StreamNaming::Exactly(stream_name());
         let id = egress_id(rand::random());
-        let spec = spec(&request)?;
+        let is_back_end = self.caller.grant.room.is_none();
+        let reader = SpecReader { state: &self.api.shared, api_key: &self.caller.key, is_back_end };
+        let spec = reader.read(&request).await?;
         let egress = self.api.shared.start_egress(&self.caller, id, room, stream, spec).await?;
         self.form.write(&egress::info(&egress))
     }
@@ -59,6 +68,9 @@ impl Rpc<'_> {
     async fn update_layout(&self, request: pb::UpdateLayoutRequest) -> Outcome {
         let layout = egress::layout(&request.layout).ok_or_else(no_layout)?;
         let egress = self.running(&request.egress_id)?;
+        if egress.spec.selection.is_some() {
+            return Err(TwirpError::invalid("egress_id: only a room composite has a layout"));
+        }
         let change = |spec: &mut EgressSpec| {
             spec.layout = layout.clone();
             Ok(())
@@ -138,97 +150,4 @@ impl Rpc<'_> {
 
 fn no_layout() -> TwirpError {
     TwirpError::invalid("layout is none of grid, speaker and single-speaker")
-}
-
-#[expect(deprecated, reason = "older server SDKs still name one output")]
-fn spec(request: &pb::RoomCompositeEgressRequest) -> Result<EgressSpec, TwirpError> {
-    use pb::room_composite_egress_request::{Options, Output};
-
-    let has_others = !(request.segment_outputs.is_empty() && request.image_outputs.is_empty())
-        || matches!(request.output, Some(Output::Segments(_)));
-    if has_others {
-        return Err(TwirpError::unimplemented("only streams and one MP4 file are supported"));
-    }
-    if request.video_only || !request.custom_base_url.is_empty() {
-        let msg = "neither video-only output nor custom templates are supported";
-        return Err(TwirpError::unimplemented(msg));
-    }
-    let (single, file) = match &request.output {
-        Some(Output::Stream(stream)) => (Some(stream), None),
-        Some(Output::File(file)) => (None, Some(file)),
-        Some(Output::Segments(_)) | None => (None, None),
-    };
-    let files: Vec<_> = request.file_outputs.iter().chain(file).collect();
-    let urls = rtmp_urls(request.stream_outputs.iter().chain(single))?;
-    let mut spec = EgressSpec {
-        layout: egress::layout(&request.layout).ok_or_else(no_layout)?,
-        targets: urls.into_iter().map(|url| Target { url }).collect(),
-        recording: file::recording(&files, &request.room_name)?,
-        ..EgressSpec::default()
-    };
-    let (video, audio) = match &request.options {
-        Some(Options::Advanced(options)) => advanced(options)?,
-        Some(Options::Preset(preset)) => (preset_of(*preset)?, None),
-        None => (preset_of(pb::EncodingOptionsPreset::H264720p30.into())?, None),
-    };
-    spec.video = (!request.audio_only).then_some(video);
-    spec.audio.bitrate = audio.unwrap_or(spec.audio.bitrate);
-    Ok(spec)
-}
-
-fn rtmp_urls<'a>(
-    outputs: impl Iterator<Item = &'a pb::StreamOutput>,
-) -> Result<Vec<String>, TwirpError> {
-    let mut urls = Vec::new();
-    for output in outputs {
-        let protocol = pb::StreamProtocol::try_from(output.protocol);
-        if !matches!(protocol, Ok(pb::StreamProtocol::DefaultProtocol | pb::StreamProtocol::Rtmp)) {
-            return Err(TwirpError::unimplemented("streams are sent by RTMP only"));
-        }
-        urls.extend(output.urls.iter().cloned());
-    }
-    Ok(urls)
-}
-
-fn preset_of(preset: i32) -> Result<VideoSpec, TwirpError> {
-    use pb::EncodingOptionsPreset as Preset;
-
-    let (width, height, fps, kbps) = match Preset::try_from(preset) {
-        Ok(Preset::H264720p30) => (1_280, 720, 30, 3_000),
-        Ok(Preset::H264720p60) => (1_280, 720, 60, 4_500),
-        Ok(Preset::H2641080p30) => (1_920, 1_080, 30, 4_500),
-        Ok(Preset::H2641080p60) => (1_920, 1_080, 60, 6_000),
-        Ok(Preset::PortraitH264720p30) => (720, 1_280, 30, 3_000),
-        Ok(Preset::PortraitH264720p60) => (720, 1_280, 60, 4_500),
-        Ok(Preset::PortraitH2641080p30) => (1_080, 1_920, 30, 4_500),
-        Ok(Preset::PortraitH2641080p60) => (1_080, 1_920, 60, 6_000),
-        Ok(Preset::Passthrough) | Err(_) => {
-            return Err(TwirpError::unimplemented("this preset is not supported"));
-        }
-    };
-    let bitrate = Bitrate::from_kbps(kbps);
-    Ok(VideoSpec { width, height, fps, bitrate, ..VideoSpec::default() })
-}
-
-/// Video settings and audio bitrate; 0 selects LiveKit's default.
-fn advanced(options: &pb::EncodingOptions) -> Result<(VideoSpec, Option<Bitrate>), TwirpError> {
-    fn number<T: TryFrom<i32>>(number: i32, or: T) -> Result<T, TwirpError> {
-        match number {
-            0 => Ok(or),
-            number => T::try_from(number)
-                .map_err(|_| TwirpError::invalid("an encoding option is out of range")),
-        }
-    }
-    let kbps =
-        |kbps: i32| u64::try_from(kbps).ok().filter(|kbps| *kbps > 0).map(Bitrate::from_kbps);
-    let every = Duration::try_from_secs_f64(options.key_frame_interval).unwrap_or_default();
-    let video = VideoSpec {
-        width: number(options.width, 1_920)?,
-        height: number(options.height, 1_080)?,
-        fps: number(options.framerate, 30)?,
-        bitrate: kbps(options.video_bitrate).unwrap_or(Bitrate::from_kbps(4_500)),
-        keyframe_every: if every.is_zero() { Duration::from_secs(4) } else { every },
-        ..VideoSpec::default()
-    };
-    Ok((video, kbps(options.audio_bitrate)))
 }

@@ -85,15 +85,15 @@ async fn what_is_not_supported_or_allowed_is_said() {
         ),
         (
             "StartRoomCompositeEgress",
-            json!({"roomName": "hall", "fileOutputs": [{"filepath": "a.ogg"}]}),
-            "unimplemented",
+            json!({"roomName": "hall", "audioOnly": true, "fileOutputs": [{"filepath": "a.ogg"}]}),
+            "unauthenticated",
         ),
         (
             "StartRoomCompositeEgress",
             json!({"roomName": "hall", "file": {"filepath": "{track_id}.mp4"}}),
             "invalid_argument",
         ),
-        ("StartTrackEgress", json!({}), "unimplemented"),
+        ("StartEgress", json!({}), "unimplemented"),
         ("StopEgress", json!({"egressId": "EG_1"}), "not_found"),
         ("MakeCoffee", json!({}), "bad_route"),
     ];
@@ -104,4 +104,46 @@ async fn what_is_not_supported_or_allowed_is_said() {
     let joiner = Api::new(testing::joiner("ada", "hall")).await;
     let (status, answer) = joiner.call("ListEgress", json!({})).await;
     assert_eq!((status, &answer["code"]), (401, &json!("unauthenticated")), "{answer}");
+}
+
+#[tokio::test]
+async fn an_output_that_cannot_be_made_is_refused_with_its_field() {
+    let api = Api::new(testing::recorder(None)).await;
+    let ogg = json!({"filepath": "a.ogg"});
+    let stream = json!([{"urls": ["rtmp://a.example/live/one"]}]);
+    let rows = [
+        (
+            json!({"file": {"s3": {"bucket": "elsewhere", "secret": "hush"}}}),
+            "s3.bucket is neither",
+        ),
+        (json!({"file": {"s3": {"bucket": "b", "tagging": "a=b"}}}), "s3.tagging"),
+        (json!({"file": {"gcp": {"bucket": "b"}}}), "gcp"),
+        (json!({"file": {"fileType": "MP3"}}), "file_type"),
+        (json!({"file": ogg}), "holds no video"),
+        (json!({"file": {"filepath": "../a.ogg"}, "audioOnly": true}), "filepath"),
+        (json!({"file": ogg, "audioOnly": true, "streamOutputs": stream}), "need AAC"),
+        (json!({"fileOutputs": [ogg, ogg]}), "file_outputs"),
+        (json!({"segmentOutputs": [{}]}), "segment_outputs need a bucket"),
+        (json!({"segmentOutputs": [{"livePlaylistName": "a"}]}), "live_playlist_name"),
+        (json!({"videoOnly": true, "advanced": {"videoCodec": "VP8"}}), "video_codec"),
+        (json!({"videoOnly": true, "webhooks": [{"url": "ftp://a.example"}]}), "webhooks[0].url"),
+    ];
+    for (mut body, cause) in rows {
+        body["roomName"] = "hall".into();
+        let (_, answer) = api.call("StartRoomCompositeEgress", body).await;
+        let msg = answer["msg"].as_str().unwrap_or_default();
+        assert!(msg.contains(cause) && !msg.contains("hush"), "{cause}: {answer}");
+    }
+}
+
+#[tokio::test]
+async fn a_plain_composite_is_not_refused_for_an_option_without_effect() {
+    let api = Api::new(testing::recorder(None)).await;
+    let start = json!({
+        "roomName": "hall",
+        "file": {"filepath": "a.mp4"},
+        "advanced": {"videoCodec": "H264_HIGH", "audioFrequency": 44_100},
+        "webhooks": [{"url": "https://a.example/hook", "signingKey": "unknown"}],
+    });
+    api.done("StartRoomCompositeEgress", start).await;
 }

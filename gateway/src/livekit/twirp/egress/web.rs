@@ -5,7 +5,7 @@ use std::sync::Arc;
 use livekit_protocol as pb;
 use rooms_signal::web_egress::{WebEgress, WebEgresses};
 
-use super::{Outcome, Rpc, TwirpError, advanced, file, preset_of, rtmp_urls};
+use super::{Outcome, Rpc, TwirpError, encoding::Encoding, file, request::rtmp_urls};
 
 impl Rpc<'_> {
     pub(super) async fn start_web_egress(&self, request: pb::WebEgressRequest) -> Outcome {
@@ -49,11 +49,12 @@ fn read(request: &pb::WebEgressRequest) -> Result<WebEgress, TwirpError> {
         return Err(TwirpError::unimplemented(&format!("web egress does not support {field}")));
     }
     let files: Vec<_> = request.file_outputs.iter().chain(file).collect();
-    let (video, audio_bitrate) = match &request.options {
-        Some(Options::Advanced(options)) => advanced(options)?,
-        Some(Options::Preset(preset)) => (preset_of(*preset)?, None),
-        None => (preset_of(pb::EncodingOptionsPreset::H264720p30.into())?, None),
+    let encoding = match &request.options {
+        Some(Options::Advanced(options)) => Encoding::Advanced(options),
+        Some(Options::Preset(preset)) => Encoding::Preset(*preset),
+        None => Encoding::Usual,
     };
+    let (video, audio_bitrate) = encoding.rates()?;
     Ok(WebEgress {
         url: request.url.clone(),
         awaits_start_signal: request.await_start_signal,

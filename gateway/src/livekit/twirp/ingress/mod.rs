@@ -1,4 +1,4 @@
-//! Twirp `Ingress` service: RTMP and WHIP streams published into rooms.
+//! Twirp `Ingress` service: streams by RTMP, by WHIP and from URLs, published into rooms.
 
 #[cfg(test)]
 mod tests;
@@ -35,11 +35,17 @@ impl Rpc<'_> {
         let input = match pb::IngressInput::try_from(request.input_type) {
             Ok(pb::IngressInput::RtmpInput) => Input::Encoder { key: stream_key() },
             Ok(pb::IngressInput::WhipInput) => Input::Whip { key: stream_key() },
-            Ok(pb::IngressInput::UrlInput) | Err(_) => {
+            Ok(pb::IngressInput::UrlInput)
+                if request.audio.is_some() || request.video.is_some() =>
+            {
                 return Err(TwirpError::unimplemented(
-                    "only RTMP_INPUT and WHIP_INPUT are supported",
+                    "URL_INPUT does not support audio and video",
                 ));
             }
+            Ok(pb::IngressInput::UrlInput) => {
+                self.api.shared.url_input(&self.caller, request.url).await?
+            }
+            Err(_) => return Err(TwirpError::unimplemented("this input_type is not supported")),
         };
         if request.participant_identity.is_empty() {
             return Err(TwirpError::invalid("participant_identity is missing"));

@@ -73,6 +73,8 @@ async fn who_may_manage_one_room_does_not_see_the_others() {
     let joiner = Api { token: testing::joiner("ada", "hall"), ..api };
     assert_eq!(joiner.call("ListIngress", json!({})).await.0, 401);
     let url = json!({"inputType": "URL_INPUT", "roomName": "hall", "participantIdentity": "x"});
-    let api = Api { token: administrator(), ..joiner };
+    let of_host = Api { token: testing::administrator("hall"), ..joiner };
+    assert_eq!(of_host.call("CreateIngress", url.clone()).await.0, 401);
+    let api = Api { token: administrator(), ..of_host };
     assert_eq!(api.call("CreateIngress", url).await.0, 501);
 }

@@ -1,0 +1,139 @@
+//! Automatic egress: `egress` in `CreateRoom`, and in the `roomConfig` of a token.
+
+use livekit_protocol as pb;
+use platform_http::{Caller, Error};
+use proto::{
+    egress::{AutoEgress, Command, Layout, Selection, command::Action},
+    error::ErrorCode,
+    id::RoomName,
+    level::Level,
+};
+use state_machine::egress::{Egresses, is_automated};
+
+use super::{
+    TwirpError,
+    encoding::Encoding,
+    request::{self, DirectFile, EgressRequest, other_storage},
+    spec::SpecReader,
+};
+use crate::{
+    GatewayState,
+    api::egress::{egress_id, stream_name},
+};
+
+impl GatewayState {
+    /// Checks what a back end with `api_key` wants of a room, before that is opened.
+    pub(in crate::livekit::twirp) async fn read_auto_egress(
+        &self,
+        api_key: &str,
+        room: &RoomName,
+        wanted: &pb::RoomEgress,
+    ) -> Result<AutoEgress, TwirpError> {
+        let is_mixed = wanted.room.is_some() || wanted.participant.is_some();
+        if is_mixed && self.config.live.is_mixing_disabled {
+            return Err(Error::from(ErrorCode::LiveDisabled).into());
+        }
+        let mut auto = AutoEgress {
+            room: room.clone(),
+            stream: stream_name(),
+            account: api_key.to_owned(),
+            quota: self.config.live.quota,
+            composite: None,
+            participant: None,
+            track: None,
+        };
+
+        let reader = SpecReader { state: self, api_key, is_back_end: true };
+        if let Some(composite) = &wanted.room {
+            let mut spec = reader.read_with_exports(&request::composite(composite)?).await?;
+            spec.targets = self.store_targets(api_key, &spec.targets, &[]).await?;
+            auto.composite = Some(spec);
+        }
+        if let Some(participant) = &wanted.participant {
+            let mut spec = reader.read_with_exports(&of_participants(participant)).await?;
+            spec.exports.keep_apart_by("{publisher_identity}");
+            auto.participant = Some(spec);
+        }
+        if let Some(tracks) = &wanted.tracks {
+            let mut spec = reader.read_with_exports(&of_tracks(tracks)?).await?;
+            spec.exports.keep_apart_by("{track_id}");
+            auto.track = Some(spec);
+        }
+        Ok(auto)
+    }
+
+    /// Has an open room start its egresses, unless it does so already.
+    pub(crate) async fn start_auto_egress(&self, auto: AutoEgress) -> Result<(), Error> {
+        let is_empty =
+            auto.composite.is_none() && auto.participant.is_none() && auto.track.is_none();
+        if is_empty || self.has_auto_egress(&auto.room).await {
+            return Ok(());
+        }
+        let action = Action::Automate(Box::new(auto));
+        self.submit::<Egresses>(&Command { egress: egress_id(rand::random()), action }).await?;
+        Ok(())
+    }
+
+    /// The same for the `roomConfig.egress` of a participant who has joined. It does not wait, and
+    /// what cannot be done is logged: the participant is not the one to mend it.
+    pub(crate) fn start_auto_egress_of_token(&self, caller: &Caller, room: &RoomName) {
+        let wanted =
+            caller.token.room_config.as_ref().and_then(|config| config.other.get("egress"));
+        let Some(wanted) = wanted.filter(|wanted| !wanted.is_null()).cloned() else { return };
+        let api_key = caller.key.clone();
+        let room = room.clone();
+        let state = self.clone();
+        tokio::spawn(async move {
+            if state.log.level() < Level::STORE || state.has_auto_egress(&room).await {
+                return;
+            }
+            let started = async {
+                // The parser's message may quote the claim, and so the keys of a bucket.
+                let wanted: pb::RoomEgress = serde_json::from_value(wanted)
+                    .map_err(|_| TwirpError::invalid("it is no RoomEgress"))?;
+                let auto = state.read_auto_egress(&api_key, &room, &wanted).await?;
+                state.start_auto_egress(auto).await.map_err(TwirpError::from)
+            };
+            if let Err(error) = started.await {
+                tracing::warn!(%room, %error, "roomConfig.egress of a token is not started");
+            }
+        });
+    }
+
+    async fn has_auto_egress(&self, room: &RoomName) -> bool {
+        let room = room.clone();
+        self.log.read(move |rows| is_automated(rows, &room)).await.unwrap_or(false)
+    }
+}
+
+/// The state machine fills in the participant.
+fn of_participants(wanted: &pb::AutoParticipantEgress) -> EgressRequest<'_> {
+    use pb::auto_participant_egress::Options;
+
+    EgressRequest {
+        selection: Some(Selection::Participant { identity: "".into(), screen_share: false }),
+        layout: Layout::Single { identity: None },
+        encoding: match &wanted.options {
+            Some(Options::Advanced(options)) => Encoding::Advanced(options),
+            Some(Options::Preset(preset)) => Encoding::Preset(*preset),
+            None => Encoding::Usual,
+        },
+        files: wanted.file_outputs.iter().collect(),
+        segments: wanted.segment_outputs.iter().collect(),
+        ..EgressRequest::default()
+    }
+}
+
+/// The state machine fills in the track.
+fn of_tracks(wanted: &pb::AutoTrackEgress) -> Result<EgressRequest<'_>, TwirpError> {
+    let s3 = match &wanted.output {
+        Some(pb::auto_track_egress::Output::S3(s3)) => Some(s3),
+        Some(_) => return Err(other_storage()),
+        None => None,
+    };
+    Ok(EgressRequest {
+        selection: Some(Selection::Track("".into())),
+        direct_file: Some(DirectFile { path: &wanted.filepath, s3 }),
+        ..EgressRequest::default()
+    })
+}

@@ -1,0 +1,155 @@
+//! From a request to the spec of its egress.
+//!
+//! A room composite to RTMP and to a plain MP4 file is taken at every feature level, and never
+//! refused for an option that has no effect on it. Every other request gets all that it asks for,
+//! or is refused.
+
+use std::time::Duration;
+
+use platform_http::Error;
+use proto::{
+    egress::{
+        AudioCoding, AudioMixing, Container, EgressSpec, PassthroughSource, Recording, Screenshots,
+        Target,
+    },
+    level::Level,
+};
+
+use super::{TwirpError, file, request::EgressRequest};
+use crate::GatewayState;
+
+/// What the pieces of an export are called among the recordings.
+const PIECE_NAMES: &str = "{taskId}-{startTime}";
+/// The mixer's key frames are at most so many seconds apart.
+const KEYFRAME_S_MAX: u64 = 5;
+
+/// Reads the requests of one caller.
+pub(super) struct SpecReader<'a> {
+    pub(super) state: &'a GatewayState,
+    pub(super) api_key: &'a str,
+    /// Whether a back end wrote the request. The host of a room chooses no paths and no receivers.
+    pub(super) is_back_end: bool,
+}
+
+impl SpecReader<'_> {
+    pub(super) async fn read(&self, request: &EgressRequest<'_>) -> Result<EgressSpec, TwirpError> {
+        let is_plain = request.selection.is_none()
+            && request.segments.is_empty()
+            && request.images.is_empty()
+            && !request.video_only;
+        match file::recording(&request.files, request.room) {
+            Ok(recording) if is_plain => self.read_plain(request, recording).await,
+            _ => self.read_with_exports(request).await,
+        }
+    }
+
+    async fn read_plain(
+        &self,
+        request: &EgressRequest<'_>,
+        recording: Option<Recording>,
+    ) -> Result<EgressSpec, TwirpError> {
+        let mut spec = EgressSpec { recording, ..common(request)? };
+        if self.state.log.level() < Level::STORE {
+            return Ok(EgressSpec { audio_mixing: AudioMixing::Together, ..spec });
+        }
+        match self.webhooks(request.webhooks).await {
+            Ok(webhooks) => spec.webhooks = webhooks,
+            Err(error) => tracing::warn!(room = request.room, %error, "an egress has no webhooks"),
+        }
+        Ok(spec)
+    }
+
+    /// As [`Self::read`], with every file as an export.
+    pub(super) async fn read_with_exports(
+        &self,
+        request: &EgressRequest<'_>,
+    ) -> Result<EgressSpec, TwirpError> {
+        if request.audio_only && request.video_only {
+            return Err(TwirpError::invalid("audio_only and video_only exclude each other"));
+        }
+        let mut spec = common(request)?;
+        *spec.exports = self.exports(request)?;
+        if !spec.exports.is_empty() && !self.is_back_end {
+            return Err(Error::GrantMissing("roomRecord for all rooms").into());
+        }
+
+        spec.audio_coding = audio_coding(request, &spec)?;
+        spec.webhooks = self.webhooks(request.webhooks).await?;
+        spec.passthrough = request.direct_file.is_some().then(PassthroughSource::default);
+        let pieces = || Recording { names: PIECE_NAMES.to_owned(), ..Recording::default() };
+        spec.recording = spec.exports.needs_recording().then(pieces);
+        fit_keyframes(request, &mut spec);
+        fit_images(request, &mut spec)?;
+        Ok(spec)
+    }
+}
+
+fn common(request: &EgressRequest<'_>) -> Result<EgressSpec, TwirpError> {
+    let (video, audio_bitrate) = request.encoding.rates()?;
+    let mut spec = EgressSpec {
+        layout: request.layout.clone(),
+        video: (!request.audio_only).then_some(video),
+        targets: request.stream_urls.iter().map(|url| Target { url: url.clone() }).collect(),
+        audio_mixing: request.mixing,
+        selection: request.selection.clone(),
+        ..EgressSpec::default()
+    };
+    spec.audio.bitrate = audio_bitrate.unwrap_or(spec.audio.bitrate);
+    Ok(spec)
+}
+
+/// The one audio codec that all outputs take.
+fn audio_coding(request: &EgressRequest<'_>, spec: &EgressSpec) -> Result<AudioCoding, TwirpError> {
+    let wanted = request.encoding.audio_coding()?;
+    let is_ogg = spec.exports.file.as_ref().is_some_and(|file| file.container == Container::Ogg);
+    if is_ogg && !request.audio_only {
+        return Err(TwirpError::invalid("an OGG file holds no video; ask for audio only, or MP4"));
+    }
+    let needs_aac = !spec.targets.is_empty() || spec.exports.segments.is_some();
+    match (wanted, is_ogg) {
+        _ if request.video_only => Ok(AudioCoding::Omitted),
+        (Some(AudioCoding::Aac), true) => {
+            Err(TwirpError::invalid("audio_codec: an OGG file holds OPUS"))
+        }
+        (Some(AudioCoding::Opus), _) | (_, true) if needs_aac => Err(TwirpError::invalid(
+            "streams and segments need AAC; start another egress for OGG or OPUS",
+        )),
+        (Some(AudioCoding::Opus), _) | (_, true) => Ok(AudioCoding::Opus),
+        (_, false) => Ok(AudioCoding::Aac),
+    }
+}
+
+/// Puts a key frame where each segment is to end, unless the request places them itself.
+fn fit_keyframes(request: &EgressRequest<'_>, spec: &mut EgressSpec) {
+    if let (Some(video), Some(segments)) = (&mut spec.video, &spec.exports.segments)
+        && !request.encoding.has_keyframe_interval()
+    {
+        let seconds = segments.duration.as_secs();
+        let divisor = (1..=KEYFRAME_S_MAX).rfind(|every| seconds.is_multiple_of(*every));
+        video.keyframe_every = Duration::from_secs(divisor.unwrap_or(1));
+    }
+}
+
+/// Has the mixer take the images. They are its frames, so they have the size of the video.
+fn fit_images(request: &EgressRequest<'_>, spec: &mut EgressSpec) -> Result<(), TwirpError> {
+    let Some(images) = request.images.first() else { return Ok(()) };
+    let every = Duration::from_secs(images.capture_interval.into());
+    spec.screenshots = Some(Screenshots { every });
+
+    let is_only_output = spec.recording.is_none() && spec.targets.is_empty();
+    let video = spec.video.as_mut();
+    let video = video.ok_or_else(|| TwirpError::invalid("image_outputs need video"))?;
+    for (side, wanted) in [(&mut video.width, images.width), (&mut video.height, images.height)] {
+        if wanted == 0 || wanted == i32::from(*side) {
+            continue;
+        }
+        if !is_only_output {
+            let msg =
+                "image_outputs: beside other outputs, width and height are those of the video";
+            return Err(TwirpError::unimplemented(msg));
+        }
+        // The state machine refuses a size that is out of range.
+        *side = u16::try_from(wanted).unwrap_or(0);
+    }
+    Ok(())
+}
