@@ -166,6 +166,7 @@ async fn join(
         if let Err(error) = dispatched.await {
             tracing::warn!(room = %visit.room, %error, "the agents of a token were not dispatched");
         }
+        shared.start_auto_egress_of_token(&visit.caller, &visit.room);
         Ok(start(&shared, visit, joined, events))
     });
     task.await.map_err(|_| Error::Internal)?

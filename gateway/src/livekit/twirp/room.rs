@@ -1,6 +1,6 @@
 //! Twirp `RoomService` methods.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::collections::BTreeSet;
 
 use axum::{http::HeaderMap, response::Response};
 use bytes::Bytes;
@@ -10,7 +10,7 @@ use prost::Message as _;
 use proto::{
     error::{ErrorCode, Retry},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    room::{Participant, RoomSettings, model::NAME_BYTES_MAX},
+    room::{Participant, model::NAME_BYTES_MAX},
 };
 use rooms_signal::{
     livekit::{convert, unknown_enums},
@@ -65,32 +65,27 @@ impl Rpc<'_> {
         self.caller.require_room_create()?;
         let room = room_name(&request.name)?;
         self.caller.require_reach(&room)?;
-        if request.egress.is_some() {
-            return Err(TwirpError::unimplemented("egress in CreateRoom is not supported"));
-        }
-        let defaults = &self.api.shared.config.rooms.get().defaults;
-        let seconds = |value: u32, default: Duration| {
-            if value == 0 { default } else { Duration::from_secs(value.into()) }
+        let shared = &self.api.shared;
+        let auto_egress = match &request.egress {
+            Some(wanted) => Some(shared.read_auto_egress(&self.caller.key, &room, wanted).await?),
+            None => None,
         };
-        let settings = RoomSettings {
-            empty_timeout: seconds(request.empty_timeout, defaults.empty_timeout),
-            departure_timeout: seconds(request.departure_timeout, defaults.departure_timeout),
-            participants_max: match request.max_participants {
-                0 => defaults.participants_max,
-                max => max,
-            },
-            metadata: request.metadata,
-        };
+        let settings = convert::room_settings(&request, &shared.config.rooms.get().defaults);
+
         if !request.agents.is_empty() {
             let specs = dispatch::specs("agents", request.agents)?;
             let opening = Some(dispatch::opening(settings.clone()));
             let command = agents::Command::EnsureDispatches { room: room.clone(), opening, specs };
-            self.api.shared.submit::<Agents>(&command).await?;
+            shared.submit::<Agents>(&command).await?;
         }
-        match self.ask(Call::CreateRoom { room, settings }).await? {
-            Answer::Room(room) => self.form.write_as(Shape::Room, &convert::room(&room)),
-            other => unexpected(&other),
+        let room = match self.ask(Call::CreateRoom { room, settings }).await? {
+            Answer::Room(room) => room,
+            other => return unexpected(&other),
+        };
+        if let Some(auto) = auto_egress {
+            shared.start_auto_egress(auto).await?;
         }
+        self.form.write_as(Shape::Room, &convert::room(&room))
     }
 
     async fn list_rooms(&self, request: pb::ListRoomsRequest) -> Outcome {

@@ -276,7 +276,6 @@ async fn faults_of_a_call_have_their_codes_and_statuses() {
     let table = [
         ("CreateRoom", json!({}), 400, "invalid_argument"),
         ("CreateRoom", json!({"name": long}), 400, "invalid_argument"),
-        ("CreateRoom", json!({"name": "a", "egress": {}}), 501, "unimplemented"),
         ("CreateRoom", json!({"name": 5}), 400, "malformed"),
         ("CreateRoom", json!([]), 400, "malformed"),
         ("GetParticipant", json!({"room": "a", "identity": "nobody"}), 404, "not_found"),
