@@ -112,7 +112,7 @@ class Participant:
         source = ask["source"]
         options = rtc.TrackPublishOptions(source=SOURCES[source])
         if source == "camera":
-            options.video_codec = rtc.VideoCodec.VP8
+            options.video_codec = rtc.VideoCodec.Value(ask.get("codec", "VP8"))
             options.simulcast = ask.get("simulcast", True)
             feed = rtc.VideoSource(WIDTH, HEIGHT)
             track = rtc.LocalVideoTrack.create_video_track(source, feed)
@@ -120,7 +120,7 @@ class Participant:
         else:
             feed = rtc.AudioSource(SAMPLES_PER_SECOND, 1)
             track = rtc.LocalAudioTrack.create_audio_track(source, feed)
-            self._spawn(self._sing(feed))
+            self._spawn(self._sing(feed, ask.get("hertz", TONE_HERTZ)))
         publication = await self.room.local_participant.publish_track(track, options)
         self.published[source] = track
         return {"sid": publication.sid}
@@ -132,9 +132,9 @@ class Participant:
             frame = bytes([shade]) * (luma // 2) + bytes([255 - shade]) * (luma // 2) + bytes([128]) * chroma
             feed.capture_frame(rtc.VideoFrame(WIDTH, HEIGHT, rtc.VideoBufferType.I420, frame))
 
-    async def _sing(self, feed):
+    async def _sing(self, feed, hertz):
         length = SAMPLES_PER_SECOND // 100
-        step = 2 * math.pi * TONE_HERTZ / SAMPLES_PER_SECOND
+        step = 2 * math.pi * hertz / SAMPLES_PER_SECOND
         tone = array("h", (int(12_000 * math.sin(step * n)) for n in range(SAMPLES_PER_SECOND)))
         at = 0
         while True:

@@ -33,15 +33,23 @@ export class Store {
   async start() {
     const program = join(ROOT, "tests/.venv/bin/moto_server");
     this.child = spawn(program, ["-H", "127.0.0.1", "-p", `${this.port}`], { stdio: "ignore" });
-    // A bucket that is made without a signature is read without one.
-    await until("there to be a bucket", async () => {
-      return (await fetch(`${this.url}/${BUCKET}`, { method: "PUT", headers: { "x-amz-acl": "public-read" } })).ok;
-    });
+    await until("there to be a bucket", () => this.add(BUCKET));
   }
 
-  /** The names of everything in it. */
-  async names() {
-    const listed = await (await fetch(`${this.url}/${BUCKET}?list-type=2`)).text();
+  /** Makes a bucket. One that is made without a signature is listed without one. */
+  async add(bucket) {
+    return (await fetch(`${this.url}/${bucket}`, { method: "PUT", headers: { "x-amz-acl": "public-read" } })).ok;
+  }
+
+  /** The answer for an object at `s3://bucket/key`. The store checks no signature. */
+  get(location) {
+    const authorization = "AWS4-HMAC-SHA256 Credential=key/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
+    return fetch(location.replace("s3:/", this.url), { headers: { authorization } });
+  }
+
+  /** The names of everything in a bucket. */
+  async names(bucket = BUCKET) {
+    const listed = await (await fetch(`${this.url}/${bucket}?list-type=2`)).text();
     return [...listed.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => name);
   }
 

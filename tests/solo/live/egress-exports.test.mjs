@@ -1,0 +1,296 @@
+// Recordings as LiveKit's server SDKs start them: files, segments and images at a path in a bucket.
+
+import { strict as assert } from "node:assert";
+import { execFile } from "node:child_process";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { after } from "node:test";
+import { promisify } from "node:util";
+
+import { AudioMixing } from "@livekit/protocol";
+import {
+  AccessToken,
+  AutoParticipantEgress,
+  AutoTrackEgress,
+  DirectFileOutput,
+  EgressClient,
+  EgressStatus,
+  EncodedFileOutput,
+  EncodingOptions,
+  ImageOutput,
+  RoomConfiguration,
+  RoomEgress,
+  RoomServiceClient,
+  S3Upload,
+  SegmentedFileOutput,
+  WebhookConfig,
+} from "livekit-server-sdk";
+
+import { inspect, tones } from "../../e2e/live/kit/media-file.mjs";
+import { Store } from "../../e2e/live/kit/store.mjs";
+import { Cluster } from "../../harness/cluster.mjs";
+import { KEY, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
+import { PYTHON, PythonParticipant } from "../../harness/puppet.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { token } from "../../harness/token.mjs";
+import { until } from "../../harness/wait.mjs";
+import { Webhooks } from "../../harness/webhook.mjs";
+
+const run = promisify(execFile);
+const LOW = 440;
+const HIGH = 1_000;
+const SMALL = new EncodingOptions({ width: 320, height: 180, framerate: 10, videoBitrate: 300 });
+const ENDED = [EgressStatus.EGRESS_COMPLETE, EgressStatus.EGRESS_FAILED, EgressStatus.EGRESS_ABORTED];
+
+const store = await Store.plan();
+const STORES = `${store.config}[egress]\nbuckets = ["archive", "never-made"]\n`;
+const shared = stage({
+  node: async () => {
+    await store.start();
+    await store.add("archive");
+    return { config: STORES };
+  },
+});
+after(() => store.close());
+
+const egresses = (node) => new EgressClient(node.http, KEY, SECRET);
+const rooms = (node) => new RoomServiceClient(node.http, KEY, SECRET);
+const s3 = (bucket = "archive") => ({ case: "s3", value: new S3Upload({ bucket, accessKey: "id", secret: "unused" }) });
+const file = (filepath, output = s3()) => new EncodedFileOutput({ filepath, output });
+const heard = (path) => tones(path, [LOW, HIGH]);
+
+/** Joins, and publishes a tone. `access` may change the token. */
+async function speaker(node, room, identity, hertz, access = () => {}) {
+  const unsigned = new AccessToken(KEY, SECRET, { identity });
+  unsigned.addGrant({ roomJoin: true, room });
+  access(unsigned);
+  const person = await PythonParticipant.join(node, room, identity, { token: await unsigned.toJwt(), auto: false });
+  person.microphone = (await person.ask("publish", { source: "microphone", hertz })).sid;
+  return person;
+}
+
+/** Waits until a node writes a piece of an egress with so many fragments, of about a second each. */
+function recorded(node, id, fragments) {
+  const folder = join(node.data, "data/recordings");
+  return until(`${id} to be recorded`, async () => {
+    const piece = (await readdir(folder)).find((name) => name.startsWith(`${id}-`) && name.endsWith(".part"));
+    return piece && (await readFile(join(folder, piece), "latin1")).split("moof").length > fragments;
+  });
+}
+
+function ended(node, egressId) {
+  return until(`${egressId} to end`, async () => {
+    return (await egresses(node).listEgress({ egressId })).find(({ status }) => ENDED.includes(status));
+  });
+}
+
+async function completed(node, egressId) {
+  const info = await ended(node, egressId);
+  assert.deepEqual([info.status, info.error], [EgressStatus.EGRESS_COMPLETE, ""]);
+  return info;
+}
+
+/** Downloads an object, and returns its path. */
+async function download(location) {
+  const answer = await store.get(location);
+  assert.equal(answer.status, 200, location);
+  const path = join(shared.node.data, "downloads", location.slice("s3://".length));
+  await mkdir(dirname(path), { recursive: true });
+  await writeFile(path, Buffer.from(await answer.arrayBuffer()));
+  return path;
+}
+
+/** The one file of an egress. It must be as large and as long as the result says. */
+async function fileOf({ fileResults }) {
+  assert.equal(fileResults.length, 1);
+  const [{ location, size, duration }] = fileResults;
+  const path = await download(location);
+  const found = await inspect(path);
+  assert.equal((await readFile(path)).length, Number(size));
+  assert.ok(Math.abs(found.seconds - Number(duration) / 1e9) < 0.2, `${found.seconds} s of ${duration} ns`);
+  return { ...found, path, location };
+}
+
+async function recordings(node, prefix) {
+  const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}` };
+  const answer = await fetch(`${node.http}/v1/recordings?prefix=${prefix}`, { headers });
+  return (await answer.json()).recordings.map(({ name }) => name);
+}
+
+scenario("a talk with an agent is one Ogg file in the named bucket when its room closes", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const hooks = await Webhooks.listen();
+  later({ close: async () => hooks.close() });
+  const secret = "secret-of-the-request";
+  later(await speaker(node, room, "ada", LOW));
+  later(await speaker(node, room, "helper", HIGH, (access) => Object.assign(access, { kind: "agent" })));
+
+  const script = join(ROOT, "tests/python/record_audio.py");
+  const id = (await run(PYTHON, [script, node.http, room, "archive", secret, `${hooks.url}?${secret}`])).stdout.trim();
+  await recorded(node, id, 3);
+  await rooms(node).deleteRoom(room);
+
+  const { egressInfo } = await until("the egress's own webhook", () => hooks.of("egress_ended")[0]);
+  assert.deepEqual([egressInfo.egressId, egressInfo.status], [id, EgressStatus.EGRESS_COMPLETE]);
+  assert.equal(egressInfo.fileResults[0].filename, `talks/${room}/call.ogg`);
+  assert.deepEqual([hooks.events[0].event, hooks.events[1].event], ["egress_started", "egress_updated"]);
+  const talk = await fileOf(egressInfo);
+  assert.deepEqual([talk.location, talk.container, talk.codecs], [`s3://archive/talks/${room}/call.ogg`, "ogg", ["opus"]]);
+  assert.ok(talk.seconds >= 3);
+  assert.deepEqual(await heard(talk.path), [[HIGH], [LOW]]);
+
+  assert.deepEqual(await recordings(node, id), [], "the pieces are gone");
+  assert.ok(!node.log.join("\n").includes(secret));
+  await assert.rejects(run("grep", ["-rqsF", secret, join(node.data, "data")]));
+});
+
+scenario("a participant and tracks are recorded alone, until they leave", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const ada = later(await speaker(node, room, "ada", LOW));
+  const bob = later(await speaker(node, room, "bob", HIGH));
+  const camera = (await ada.ask("publish", { source: "camera", simulcast: false })).sid;
+  const client = egresses(node);
+  const direct = new DirectFileOutput({ filepath: `${room}/{track_type}-of-{publisher_identity}`, output: s3() });
+  const segments = new SegmentedFileOutput({ filenamePrefix: `${room}/hls/part`, playlistName: "index.m3u8", segmentDuration: 2, output: s3() });
+  const images = new ImageOutput({ filenamePrefix: `${room}/still`, captureInterval: 1, output: s3() });
+
+  const started = await Promise.all([
+    client.startParticipantEgress(room, "ada", { file: file(`${room}/{publisher_identity}.mp4`), segments, images }, { encodingOptions: SMALL }),
+    client.startTrackCompositeEgress(room, { file: file(`${room}/dubbed.mp4`, s3("lives")) }, { audioTrackId: bob.microphone, videoTrackId: camera, encodingOptions: SMALL }),
+    client.startTrackEgress(room, direct, bob.microphone),
+    client.startTrackEgress(room, direct, camera),
+  ]);
+  assert.equal(started[0].fileResults[0].filename, `${room}/ada.mp4`);
+  for (const { egressId } of started) await recorded(node, egressId, 5);
+  await Promise.all([ada.ask("leave"), bob.ask("leave")]);
+  const results = await Promise.all(started.map(({ egressId }) => completed(node, egressId)));
+  const [person, dubbed, audio, video] = await Promise.all(results.map(fileOf));
+
+  assert.deepEqual(results.map(({ request }) => request.case), ["participant", "trackComposite", "track", "track"]);
+  assert.deepEqual([person.codecs, person.size, await heard(person.path)], [["h264", "aac"], "320x180", [[LOW], [LOW]]]);
+  assert.deepEqual([dubbed.location, await heard(dubbed.path)], [`s3://lives/calls/${room}/dubbed.mp4`, [[HIGH], [HIGH]]]);
+  assert.deepEqual(await recordings(node, "dubbed"), [], "a file in a folder is not listed under a name that does not find it");
+  assert.deepEqual([audio.location, await heard(audio.path)], [`s3://archive/${room}/audio-of-bob.ogg`, [[HIGH], [HIGH]]]);
+  assert.deepEqual([video.location, video.container, video.codecs], [`s3://archive/${room}/video-of-ada.webm`, "matroska", ["vp8"]]);
+
+  const [{ playlistLocation, segmentCount }] = results[0].segmentResults;
+  const keys = (await store.names("archive")).filter((key) => key.startsWith(`${room}/`));
+  for (const key of keys) await download(`s3://archive/${key}`);
+  const hls = await inspect(await download(playlistLocation));
+  assert.equal(playlistLocation, `s3://archive/${room}/hls/index.m3u8`);
+  assert.ok(Math.abs(hls.seconds - person.seconds) < 0.2);
+  assert.ok(segmentCount >= 3);
+  assert.equal(keys.filter((key) => /hls\/part_\d{5}\.m4s$/.test(key)).length, Number(segmentCount));
+
+  assert.equal(keys.filter((key) => key.endsWith(".jpeg")).length, Number(results[0].imageResults[0].imageCount));
+  assert.equal((await inspect(await download(`s3://archive/${room}/still_00001.jpeg`))).size, "320x180");
+});
+
+scenario("a room records itself, its participants and its tracks, if CreateRoom or a token says so", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const composite = { audioOnly: true, audioMixing: AudioMixing.DUAL_CHANNEL_ALTERNATE, fileOutputs: [file("{room_name}/all.ogg")] };
+  const tracks = new AutoTrackEgress({ filepath: "{room_name}/track", output: s3() });
+  await rooms(node).createRoom({ name: room, egress: new RoomEgress({ room: composite, tracks }) });
+  const ada = later(await speaker(node, room, "ada", LOW));
+  const bob = later(await speaker(node, room, "bob", HIGH));
+
+  const other = `${room}-by-token`;
+  const participant = new AutoParticipantEgress({ fileOutputs: [file("{room_name}/{publisher_identity}", {})], options: { case: "advanced", value: SMALL } });
+  const roomConfig = new RoomConfiguration({ egress: new RoomEgress({ participant }) });
+  later(await speaker(node, other, "eve", HIGH, (access) => Object.assign(access, { roomConfig })));
+
+  const running = await until("four egresses", async () => {
+    const all = (await egresses(node).listEgress({ active: true })).filter(({ roomName }) => roomName.startsWith(room));
+    return all.length === 4 && all;
+  });
+  for (const { egressId } of running) await recorded(node, egressId, 2);
+  for (const name of [room, other]) await rooms(node).deleteRoom(name);
+  const found = {};
+  for (const { egressId } of running) {
+    const { location, path } = await fileOf(await completed(node, egressId));
+    found[location] = await heard(path);
+  }
+  assert.deepEqual(found, {
+    [`s3://archive/${room}/all.ogg`]: [[LOW], [HIGH]],
+    [`s3://archive/${room}/track-${ada.microphone}.ogg`]: [[LOW], [LOW]],
+    [`s3://archive/${room}/track-${bob.microphone}.ogg`]: [[HIGH], [HIGH]],
+    [`s3://lives/calls/${other}/eve.mp4`]: [[HIGH], [HIGH]],
+  });
+});
+
+scenario("an egress fails if its bucket refuses the file, and its recording is kept", shared, async ({ room }) => {
+  const { node } = shared;
+  await rooms(node).createRoom({ name: room });
+  const start = (bucket) => egresses(node).startRoomCompositeEgress(room, { file: file("a.ogg", s3(bucket)) }, { audioOnly: true });
+  await assert.rejects(start("elsewhere"), /s3\.bucket is neither/);
+
+  const { egressId } = await start("never-made");
+  await recorded(node, egressId, 1);
+  await egresses(node).stopEgress(egressId);
+  const { status, error } = await ended(node, egressId);
+  assert.equal(status, EgressStatus.EGRESS_FAILED);
+  assert.match(error, /bucket does not exist/);
+  const kept = await until("the piece to be an ordinary recording", async () => {
+    const info = await ended(node, egressId);
+    return info.fileResults[0].location.startsWith("s3://lives/") && info;
+  });
+  assert.deepEqual((await fileOf(kept)).codecs, ["opus"]);
+});
+
+extended("without a bucket the files are among the recordings, and private webhooks are refused", shared, async ({ room, later }) => {
+  const node = await StoaNode.start({ dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}` } });
+  later({ close: () => node.stop() });
+  const hooks = await Webhooks.listen();
+  later({ close: async () => hooks.close() });
+  const ada = later(await speaker(node, room, "ada", LOW));
+  const camera = (await ada.ask("publish", { source: "camera", simulcast: false, codec: "H264" })).sid;
+  const client = egresses(node);
+  const start = (path, options) => client.startRoomCompositeEgress(room, { file: file(path, {}) }, options);
+  await assert.rejects(start("a.ogg", { audioOnly: true, webhooks: [new WebhookConfig({ url: hooks.url })] }), /webhooks\[0\]\.url leads/);
+
+  const started = {
+    "talks_a.ogg": [await start("talks/a.ogg", { audioOnly: true }), "opus"],
+    "mute.mp4": [await start("mute.mp4", { videoOnly: true, encodingOptions: SMALL }), "h264"],
+    "camera.mp4": [await client.startTrackEgress(room, new DirectFileOutput({ filepath: "camera" }), camera), "h264"],
+  };
+  const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}` };
+  for (const [name, [{ egressId }, codec]] of Object.entries(started)) {
+    await recorded(node, egressId, 2);
+    await client.stopEgress(egressId);
+    const [{ filename, location }] = (await completed(node, egressId)).fileResults;
+    assert.equal(filename, name);
+    const answer = await fetch(new URL(location, node.http), { headers });
+    await writeFile(join(node.data, name), Buffer.from(await answer.arrayBuffer()));
+    assert.deepEqual((await inspect(join(node.data, name))).codecs, [codec]);
+  }
+  assert.deepEqual(await recordings(node, ""), Object.keys(started).sort());
+});
+
+extended("the file is one also if the recording node dies, and the result names the gap", shared, async ({ room, later }) => {
+  const hooks = await Webhooks.listen();
+  later({ close: async () => hooks.close() });
+  const cluster = later(await Cluster.start(3, () => ({ sections: `${STORES}private_networks = true\n` })));
+  await cluster.linked();
+  const [first] = cluster.all;
+  await rooms(first).createRoom({ name: room });
+  const options = { audioOnly: true, webhooks: [new WebhookConfig({ url: hooks.url })] };
+  const { egressId } = await egresses(first).startRoomCompositeEgress(room, { file: file(`${room}.ogg`) }, options);
+  const writerAmong = (nodes) => until("a node to record", async () => {
+    for (const node of nodes) {
+      if ((await readdir(join(node.data, "data/recordings"))).some((name) => name.endsWith(".part"))) return node;
+    }
+    return false;
+  });
+
+  const writer = await writerAmong(cluster.all);
+  await recorded(writer, egressId, 5);
+  await writer.end("SIGKILL");
+  const heir = await writerAmong(cluster.all.filter((node) => node !== writer));
+  await recorded(heir, egressId, 3);
+  await egresses(heir).stopEgress(egressId);
+
+  const { egressInfo } = await until("the egress's own webhook", () => hooks.of("egress_ended")[0]);
+  assert.deepEqual([egressInfo.status, egressInfo.error], [EgressStatus.EGRESS_COMPLETE, "a part of the recording is missing"]);
+  assert.match(egressInfo.details, /stopped while recording/);
+  assert.ok((await fileOf(egressInfo)).seconds >= 6);
+});
