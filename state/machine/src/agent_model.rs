@@ -156,7 +156,7 @@ pub enum Status {
     },
     /// A worker has.
     Running(Assignment),
-    /// Its dispatch was deleted, and its agent is to leave.
+    /// Its dispatch was deleted or another job has replaced it, and its agent is to leave.
     Stopping {
         /// Who ran it.
         assignment: Assignment,
@@ -200,6 +200,8 @@ pub struct Assignment {
     pub since: LogTime,
     /// Whether the agent is in the room.
     pub presence: Presence,
+    /// The agent was there when the last person whom it serves hung up.
+    pub saw_hang_up: bool,
 }
 
 /// The state of a worker's socket. Agents talk on without it.

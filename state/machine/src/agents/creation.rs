@@ -52,11 +52,12 @@ pub(super) fn create_missing(tx: &mut Transaction<'_>, room: &RoomName, only: Op
 
     // A snapshot, which stays readable while jobs are written.
     let state = tx.state().clone();
-    let existing = state.agents.jobs_of(room);
+    let jobs = state.agents.jobs_of(room);
+    let existing = jobs.filter(|job| !matches!(job.status, Status::Stopping { .. }));
     let existing: BTreeSet<Purpose<'_>> =
         existing.map(|job| (job.dispatch.as_str(), &job.pool, job.participant.as_ref())).collect();
     let mut free = JOBS_OF_ROOM_MAX
-        .saturating_sub(existing.len())
+        .saturating_sub(state.agents.jobs_of(room).count())
         .min(JOBS_MAX.saturating_sub(state.agents.job_count()));
 
     for dispatch in state.agents.dispatches(room) {

@@ -1,6 +1,7 @@
 //! The commands that add and delete dispatches, and their limits.
 
 use alloc::{format, string::String, sync::Arc, vec, vec::Vec};
+use core::time::Duration;
 
 use proto::{
     error::{ErrorCode, NodeError},
@@ -17,6 +18,9 @@ use super::{
     Event, Opening, check_agent, check_length, creation, lifecycle, select_jobs,
 };
 use crate::{Domain as _, Transaction, agent_model::RoomDispatches, agent_table, rooms::Rooms};
+
+/// The agent of a deleted dispatch has this long to leave by itself.
+const STOP_WITHIN: Duration = Duration::from_secs(3);
 
 /// Those of `specs` whose agents a room has not asked for.
 #[must_use]
@@ -79,7 +83,7 @@ pub(super) fn delete(tx: &mut Transaction<'_>, room: &RoomName, id: &str) -> Res
     }
 
     for job in select_jobs(tx, room, |job| job.dispatch == id) {
-        lifecycle::stop(tx, job);
+        lifecycle::stop(tx, job, STOP_WITHIN);
     }
     let mut row = tx.state().agents.row(room);
     row.dispatches.retain(|dispatch| dispatch.id != id);

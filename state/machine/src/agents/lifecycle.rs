@@ -28,8 +28,6 @@ const STABLE_AFTER: Duration = Duration::from_mins(10);
 /// An agent that ends this soon after its people left has ended because of that, even if they are
 /// back by now.
 const FOLLOWS_DESERTION_WITHIN: Duration = Duration::from_secs(30);
-/// The agent of a deleted dispatch has this long to leave by itself.
-const STOP_WITHIN: Duration = Duration::from_secs(3);
 /// Errors are cut to this length.
 const ERROR_BYTES_MAX: usize = 1_024;
 
@@ -118,12 +116,12 @@ pub(super) fn end(tx: &mut Transaction<'_>, job: Job, outcome: Outcome) {
     put_job(tx, Job { status, ..job });
 }
 
-/// Cancels a job whose dispatch is deleted.
-pub(super) fn stop(tx: &mut Transaction<'_>, job: Job) {
-    webhooks::ended(tx, &job, &Outcome::Cancelled("the dispatch was deleted".into()));
+/// Cancels a job. Its agent is removed unless it leaves `within` this time.
+pub(super) fn stop(tx: &mut Transaction<'_>, job: Job, within: Duration) {
+    webhooks::cancelled(tx, &job);
     match job.assignment().cloned() {
         Some(assignment) => {
-            let status = Status::Stopping { assignment, until: tx.at + STOP_WITHIN };
+            let status = Status::Stopping { assignment, until: tx.at + within };
             put_job(tx, Job { status, ..job });
         }
         None => remove_job(tx, &job.key),
@@ -157,6 +155,7 @@ fn assign(tx: &mut Transaction<'_>, job: Job, worker: String, node: NodeId, iden
         identity,
         since: tx.at,
         presence: Presence::Expected,
+        saw_hang_up: false,
     };
     // This agent knows nothing of people who left and came back before it.
     let deserted_at = job.deserted_at.filter(|_| !is_attended(tx, &job));

@@ -18,6 +18,11 @@ use crate::{Transaction, agent_table};
 /// follows the end of the worker's socket this closely is therefore no success.
 const FOLLOWS_WORKER_WITHIN: Duration = Duration::from_secs(30);
 
+/// The attribute by which the sessions of LiveKit's Agents framework show their state.
+const SESSION_ATTRIBUTE: &str = "lk.agent.state";
+/// The attribute by which an agent says that its session outlasts a hang-up.
+const STAYS_ATTRIBUTE: &str = "stoa.agent.stays";
+
 /// Reacts to the events of one command, which are all of one room.
 pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
     let closed = events.iter().find(|event| matches!(event.kind, EventKind::RoomClosed(..)));
@@ -40,8 +45,8 @@ pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
             EventKind::ParticipantLeft(agent, reason) if agent.kind == ParticipantKind::Agent => {
                 on_agent_left(tx, room, agent, *reason);
             }
-            EventKind::ParticipantLeft(person, _) if person.keeps_open() => {
-                on_person_left(tx, room, person);
+            EventKind::ParticipantLeft(person, reason) if person.keeps_open() => {
+                on_person_left(tx, room, person, *reason);
             }
             _ => {}
         }
@@ -50,7 +55,7 @@ pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
 
 fn on_room_closed(tx: &mut Transaction<'_>, room: &RoomName) {
     for job in select_jobs(tx, room, |_| true) {
-        webhooks::ended(tx, &job, &Outcome::Cancelled("the room was closed".into()));
+        webhooks::cancelled(tx, &job);
         remove_job(tx, &job.key);
     }
     agent_table::remove_dispatches(tx, room);
@@ -59,10 +64,16 @@ fn on_room_closed(tx: &mut Transaction<'_>, room: &RoomName) {
 fn on_agent_joined(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant) {
     let is_its_job = |job: &Job| job.assignment().is_some_and(|run| run.identity == agent.identity);
     for mut job in select_jobs(tx, room, is_its_job) {
-        if let Status::Running(assignment) | Status::Stopping { assignment, .. } = &mut job.status {
-            assignment.presence = Presence::Present(agent.sid.clone());
-            put_job(tx, job);
-        }
+        let assignment = match &mut job.status {
+            Status::Running(assignment) => assignment,
+            // Otherwise this is its successor, under the same identity.
+            Status::Stopping { assignment, .. } if assignment.presence == Presence::Expected => {
+                assignment
+            }
+            Status::Waiting { .. } | Status::Stopping { .. } | Status::Ended { .. } => continue,
+        };
+        assignment.presence = Presence::Present(agent.sid.clone());
+        put_job(tx, job);
     }
 }
 
@@ -98,37 +109,63 @@ fn on_agent_left(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant,
     }
 }
 
-/// A person who comes into a deserted room, as after a reload of the page, gets new agents for
-/// those that have ended.
+/// A person who comes back, as after a reload of the page, gets new agents for those that have
+/// ended or no longer listen.
 fn on_person_joined(tx: &mut Transaction<'_>, room: &RoomName, person: &Participant) {
-    if is_alone(tx, room, person) {
-        let is_renewed = |job: &Job| {
-            matches!(job.status, Status::Ended { .. })
-                && job.deserted_at.is_some()
-                && lifecycle::may_restart(tx, job)
-        };
-        for job in select_jobs(tx, room, is_renewed) {
+    let is_alone = is_alone(tx, room, person);
+    let is_renewable = |job: &Job| {
+        job.deserted_at.is_some()
+            && serves_only(job, person, is_alone)
+            && lifecycle::may_restart(tx, job)
+    };
+    for job in select_jobs(tx, room, is_renewable) {
+        if matches!(job.status, Status::Ended { .. }) {
             remove_job(tx, &job.key);
+        } else if has_closed_session(tx, &job) {
+            lifecycle::stop(tx, job, Duration::ZERO);
+            tx.wake_leader();
         }
     }
     creation::create_missing(tx, room, Some(&person.identity));
 }
 
-fn on_person_left(tx: &mut Transaction<'_>, room: &RoomName, person: &Participant) {
-    let was_last = is_alone(tx, room, person);
-    let is_deserted = |job: &Job| match &job.participant {
-        Some(identity) => *identity == person.identity,
-        None => was_last,
-    };
-    for job in select_jobs(tx, room, is_deserted) {
+fn on_person_left(
+    tx: &mut Transaction<'_>,
+    room: &RoomName,
+    person: &Participant,
+    why: LeaveReason,
+) {
+    let was_alone = is_alone(tx, room, person);
+    for mut job in select_jobs(tx, room, |job| serves_only(job, person, was_alone)) {
         let has_no_agent = matches!(job.status, Status::Waiting { .. } | Status::Ended { .. });
         if job.participant.is_some() && has_no_agent {
             remove_job(tx, &job.key);
-        } else {
-            let deserted_at = Some(tx.at);
-            put_job(tx, Job { deserted_at, ..job });
+            continue;
         }
+
+        job.deserted_at = Some(tx.at);
+        if let Status::Running(assignment) = &mut job.status {
+            let is_present = matches!(assignment.presence, Presence::Present(_));
+            assignment.saw_hang_up |= is_present && why == LeaveReason::ClientInitiated;
+        }
+        put_job(tx, job);
     }
+}
+
+/// Whether a person is the only one whom a job serves.
+fn serves_only(job: &Job, person: &Participant, is_alone: bool) -> bool {
+    job.participant.as_ref().map_or(is_alone, |identity| *identity == person.identity)
+}
+
+/// By default, the framework closes its session when the person hangs up. The agent then stays in
+/// the room, deaf, and shows nothing of that.
+fn has_closed_session(tx: &Transaction<'_>, job: &Job) -> bool {
+    let Some(assignment) = job.running().filter(|run| run.saw_hang_up) else { return false };
+    let agent = tx.state().rooms.participant(&job.key.room, &assignment.identity);
+    agent.is_some_and(|agent| {
+        agent.attributes.contains_key(SESSION_ATTRIBUTE)
+            && agent.attributes.get(STAYS_ATTRIBUTE).is_none_or(|stays| stays != "true")
+    })
 }
 
 /// Whether no other person is in the room.

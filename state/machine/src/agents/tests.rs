@@ -345,6 +345,28 @@ fn a_person_who_reloads_gets_a_new_agent_whenever_the_old_one_leaves() {
 }
 
 #[test]
+fn an_agent_whose_session_closed_with_a_hang_up_is_replaced_when_the_person_is_back() {
+    let session = ("lk.agent.state", "listening");
+    for (attributes, reason, is_replaced) in [
+        (vec![session], LeaveReason::ClientInitiated, true),
+        (vec![session], LeaveReason::SignalLost, false),
+        (vec![session, ("stoa.agent.stays", "true")], LeaveReason::ClientInitiated, false),
+        (vec![], LeaveReason::ClientInitiated, false),
+    ] {
+        let mut hall = Hall::talking(RestartPolicy::OnFailure);
+        let attributes =
+            attributes.iter().map(|&(name, value)| (name.into(), value.into())).collect();
+        let update =
+            ParticipantAction::Update { name: None, metadata: None, attributes, by_self: false };
+        hall.act("bot", update);
+        hall.leave("ada", reason);
+        hall.join("ada");
+        hall.pass(0);
+        assert_eq!((hall.job().is_waiting(), hall.has("bot")), (is_replaced, !is_replaced));
+    }
+}
+
+#[test]
 fn an_agent_that_hangs_up_stays_away() {
     let mut hall = Hall::talking(RestartPolicy::OnFailure);
     hall.leave("ada", LeaveReason::ClientInitiated);

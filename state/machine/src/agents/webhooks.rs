@@ -17,6 +17,11 @@ pub(super) fn ended(tx: &mut Transaction<'_>, job: &Job, outcome: &Outcome) {
     record(tx, "agent_job_ended", job, Some(outcome));
 }
 
+/// LiveKit's released SDKs know no status for a cancelled job.
+pub(super) fn cancelled(tx: &mut Transaction<'_>, job: &Job) {
+    ended(tx, job, &Outcome::Succeeded);
+}
+
 fn record(tx: &mut Transaction<'_>, event: &str, job: &Job, outcome: Option<&Outcome>) {
     let Some(assignment) = job.running() else { return };
     let (status, error) = match outcome {
