@@ -69,12 +69,6 @@ impl Gateway {
         Self { files: Some(files), ..self }
     }
 
-    /// Adds the socket of agent workers.
-    #[must_use]
-    pub fn with_agents(self, agents: AgentService) -> Self {
-        Self { agents: Some(agents), ..self }
-    }
-
     /// Adds chat's socket and REST API.
     #[must_use]
     pub fn with_chat(self, chat: Chat) -> Self {
@@ -83,10 +77,12 @@ impl Gateway {
     }
 
     /// Lets requests reach sessions that other nodes host, and serves those of other nodes.
+    /// Starts the service of agent workers, who serve the rooms of all nodes.
     #[must_use]
     pub fn with_mesh(self, mesh: Mesh) -> Self {
+        let agents = AgentService::start(self.shared.log.clone(), mesh.clone());
         self.shared.forwarder.attach(mesh);
-        self
+        Self { agents: Some(agents), ..self }
     }
 
     /// The state of its handlers, for [`Chat::new`].

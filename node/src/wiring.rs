@@ -16,7 +16,6 @@ use live_service::LiveService;
 use platform_http::Clock;
 use platform_log::LogClient;
 use proto::{egress::command::Quota, media::Codec};
-use rooms_agents::AgentService;
 use rooms_control::NodeGauges;
 use rooms_signal::node_api::{Call, Request, Requests};
 use rooms_webhooks::Webhooks;
@@ -79,7 +78,6 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
     let gateway = gateway.with_files(live.files()).with_mesh(cluster.mesh());
-    let gateway = gateway.with_agents(AgentService::start(log.clone(), cluster.mesh()));
     let library =
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
     let gateway = gateway.with_endpoints(library.endpoints());
