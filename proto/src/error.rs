@@ -86,6 +86,7 @@ codes! {
     2012 NothingPublished "the room has nothing to watch" "Wait until a track is published.";
     2070 TooManyRevocations "the tokens were not revoked, because a limit is reached" "Let the tokens expire, or go on in a room of another name.";
     2080 DispatchNotFound "the room has no such agent dispatch" "List the room's dispatches and use one of their ids.";
+    2081 RpcFailed "the participant answered a call with an error, or not in time" "Look at `rpc_code` in the error's `meta`.";
     3001 AccountNotFound "the account does not exist" "Check the id; a deleted account does not come back.";
     3002 AccountExists "the account id is taken" "Use another id, or log in.";
     3003 AccountDisabled "the account is disabled" "Ask an administrator.";

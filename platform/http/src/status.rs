@@ -30,6 +30,7 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::TrackNotFound
         | ErrorCode::DispatchNotFound
         | ErrorCode::StaleSession => StatusCode::NOT_FOUND,
+        ErrorCode::RpcFailed => StatusCode::BAD_GATEWAY,
         ErrorCode::UnsupportedRequest => StatusCode::NOT_IMPLEMENTED,
         ErrorCode::RoomFull | ErrorCode::TooManyTracks | ErrorCode::TooManyRevocations => {
             StatusCode::FORBIDDEN

@@ -213,6 +213,11 @@ impl Session {
                     self.send(Response::RoomMoved(*response));
                 }
                 Output::Node(message) => {
+                    if let Message::Data { to, payload, .. } = &*message
+                        && self.shared.sessions.answer_rpc(to, payload)
+                    {
+                        continue;
+                    }
                     let captions = self.final_captions(&message);
                     if self.send_to_node(*message).await == Flow::Over {
                         return Flow::Over;

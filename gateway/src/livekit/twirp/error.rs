@@ -146,7 +146,7 @@ pub(super) struct TwirpError {
 }
 
 impl TwirpError {
-    fn new(twirp: TwirpCode, code: ErrorCode, msg: String) -> Self {
+    pub(super) fn new(twirp: TwirpCode, code: ErrorCode, msg: String) -> Self {
         let meta =
             BTreeMap::from([("code", code.number().to_string()), ("name", code.name().to_owned())]);
         Self { code: twirp, msg, meta }

@@ -11,6 +11,7 @@ mod deduplicate;
 mod egress;
 mod error;
 mod ingress;
+mod perform_rpc;
 mod room;
 mod spelling;
 #[cfg(test)]
@@ -98,7 +99,7 @@ impl Api {
         let body = body.map_err(|platform_http::body::TooLarge| Error::TooLarge { limit })?;
         // Not sooner: an unread body ends the connection, on which the caller sends its next call.
         self.count_call(&caller)?;
-        let rpc = Rpc { api: self, caller, form, headers: &parts.headers };
+        let rpc = Rpc { api: self, caller, form, headers: &parts.headers, parts: &parts };
         match service {
             "livekit.Egress" => rpc.call_egress(method, &body).await,
             "livekit.Ingress" => rpc.call_ingress(method, &body).await,

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use axum::{http::HeaderMap, response::Response};
+use axum::{
+    http::{HeaderMap, request::Parts},
+    response::Response,
+};
 use bytes::Bytes;
 use livekit_protocol as pb;
 use platform_http::{Caller, Error};
@@ -36,6 +39,8 @@ pub(super) struct Rpc<'a> {
     pub(super) form: Form,
     /// Of the request: they say by which address it came.
     pub(super) headers: &'a HeaderMap,
+    /// The head of the request, to forward it.
+    pub(super) parts: &'a Parts,
 }
 
 impl Rpc<'_> {
@@ -56,7 +61,7 @@ impl Rpc<'_> {
             "UpdateRoomMetadata" => self.update_room_metadata(form.read(body)?).await,
             "MoveParticipant" => self.move_participant(form.read(body)?).await,
             "ForwardParticipant" => self.forward_participant(&form.read(body)?),
-            "PerformRpc" => self.perform_rpc(&form.read(body)?),
+            "PerformRpc" => self.perform_rpc(form.read(body)?, body).await,
             _ => Err(TwirpError::bad_route("there is no such method")),
         }
     }
@@ -237,11 +242,6 @@ impl Rpc<'_> {
         Err(TwirpError::unimplemented("ForwardParticipant is not supported; MoveParticipant is"))
     }
 
-    fn perform_rpc(&self, request: &pb::PerformRpcRequest) -> Outcome {
-        self.administered(&request.room)?;
-        Err(TwirpError::unimplemented("PerformRpc from a back end is not supported; SendData is"))
-    }
-
     /// The room a moderator names, if its token is good for it.
     pub(super) fn administered(&self, room: &str) -> Result<RoomName, TwirpError> {
         let room = room_name(room)?;
@@ -322,7 +322,7 @@ pub(super) fn room_name(text: &str) -> Result<RoomName, TwirpError> {
     name(text, "the room's name").map(|()| RoomName::from(text))
 }
 
-fn identity(text: &str) -> Result<Identity, TwirpError> {
+pub(super) fn identity(text: &str) -> Result<Identity, TwirpError> {
     name(text, "the participant's identity").map(|()| Identity::from(text))
 }
 

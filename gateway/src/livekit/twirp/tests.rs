@@ -281,7 +281,7 @@ async fn faults_of_a_call_have_their_codes_and_statuses() {
         ("GetParticipant", json!({"room": "a", "identity": "nobody"}), 404, "not_found"),
         ("MutePublishedTrack", mute, 412, "failed_precondition"),
         ("ForwardParticipant", in_a.clone(), 501, "unimplemented"),
-        ("PerformRpc", in_a, 501, "unimplemented"),
+        ("PerformRpc", in_a, 400, "invalid_argument"),
         ("MakeCoffee", json!({}), 404, "bad_route"),
     ];
     for (method, body, status, code) in table {
