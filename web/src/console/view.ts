@@ -4,6 +4,7 @@ import { problemOf, Refusal, type Api } from "../core/api";
 import { h, setAttr, setText, show } from "../core/dom";
 import { brand, problemBox, showProblem } from "../core/parts";
 import { AccountsView } from "./accounts";
+import { AgentsView } from "./agents";
 import { CallbacksView } from "./callbacks";
 import { FilesView } from "./files";
 import { combine, short } from "./metrics";
@@ -18,7 +19,7 @@ import { RoomsView } from "./rooms";
 import { SmsView } from "./sms";
 import { Watch } from "./watch";
 
-const TABS = ["nodes", "rooms", "live", "library", "tasks", "pages", "accounts", "groups", "push", "files", "callbacks", "sms"] as const;
+const TABS = ["nodes", "rooms", "agents", "live", "library", "tasks", "pages", "accounts", "groups", "push", "files", "callbacks", "sms"] as const;
 type Tab = (typeof TABS)[number];
 
 interface Pane {
@@ -50,6 +51,7 @@ export class ConsoleView {
     this.panes = {
       nodes: this.nodes,
       rooms: new RoomsView(api, say),
+      agents: new AgentsView(api, say),
       live: new LivesView(api, this.watch, say),
       library: new LibraryView(api, say),
       tasks: new TasksView(api, say),
