@@ -61,7 +61,7 @@ async function routes() {
 /** The server API has one route, and finds its methods by `match`. */
 function twirpRoutes() {
   const folder = join(ROOT, "gateway/src/livekit/twirp");
-  const sources = { RoomService: "room.rs", Egress: "egress/mod.rs", Ingress: "ingress/mod.rs" };
+  const sources = { RoomService: "room.rs", Egress: "egress/mod.rs", Ingress: "ingress/mod.rs", AgentDispatchService: "agent_dispatch.rs" };
   const dispatches = (file) => file.endsWith(".rs") && readFileSync(join(folder, file), "utf8").includes("match method {");
   assert.deepEqual(readdirSync(folder, { recursive: true }).filter(dispatches).sort(), Object.values(sources).sort());
   return Object.entries(sources).flatMap(([service, file]) => {
@@ -79,7 +79,7 @@ function call(route, token, fields = {}) {
   const [method, template] = route.split(" ");
   const path = template.replace("{room}", ROOM).replaceAll(/\{.*?\}/g, "1");
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json", "tus-resumable": "1.0.0" };
-  if (/^\/(rtc(\/v1)?\/?|im\/v1\/ws)$/.test(path)) {
+  if (/^\/(rtc(\/v1)?\/?|agent|im\/v1\/ws)$/.test(path)) {
     Object.assign(headers, { connection: "upgrade", upgrade: "websocket", "sec-websocket-version": "13", "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==" });
   }
   const body = ["POST", "PUT", "PATCH"].includes(method) ? JSON.stringify(fields) : undefined;
