@@ -244,6 +244,8 @@ fn install(_: &mut Results) -> Result<()> {
     needs::npm_packages("web")?;
     needs::npm_packages("tests")?;
     needs::python_packages()?;
+    // LiveKit's agents pin another version of its Python SDK than the tests do.
+    needs::python_environment("examples/voice-agent")?;
     conda::test_packages()
 }
 

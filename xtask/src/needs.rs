@@ -346,15 +346,26 @@ pub(crate) fn debian_root(
 ///
 /// Python or pip is missing or fails.
 pub(crate) fn python_packages() -> Result<()> {
-    let wanted = at("tests/requirements.txt");
-    let stamp = at("tests/.venv/installed");
-    if modified(&stamp) > modified(&wanted) {
+    python_environment("tests")
+}
+
+/// Makes `.venv` in a folder from its `requirements.txt`, unless it is newer than that file.
+///
+/// # Errors
+///
+/// Python or pip is missing or fails.
+pub(crate) fn python_environment(folder: &str) -> Result<()> {
+    let wanted = format!("{folder}/requirements.txt");
+    let environment = format!("{folder}/.venv");
+    let stamp = format!("{environment}/installed");
+    if modified(&at(&stamp)) > modified(&at(&wanted)) {
         return Ok(());
     }
-    run(&mut command("python3", &["-m", "venv", "--clear", "tests/.venv"]))?;
-    let pip = ["-m", "pip", "install", "-q", "-r", "tests/requirements.txt"];
-    run(&mut command("tests/.venv/bin/python3", &pip))?;
-    fs::write(&stamp, "").context("cannot write tests/.venv/installed")
+
+    run(&mut command("python3", &["-m", "venv", "--clear", &environment]))?;
+    let pip = ["-m", "pip", "install", "-q", "-r", &wanted];
+    run(&mut command(&format!("{environment}/bin/python3"), &pip))?;
+    fs::write(at(&stamp), "").with_context(|| format!("cannot write {stamp}"))
 }
 
 /// When a file was last changed; `None`: there is none.
