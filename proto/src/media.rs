@@ -287,3 +287,26 @@ pub struct TrackInfo {
     /// Empty if not known.
     pub encodings: Vec<Encoding>,
 }
+
+/// Bounds of the time that subscribers hold video before they show it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlayoutDelay {
+    /// The least, in milliseconds.
+    pub min_ms: u16,
+    /// The most, in milliseconds.
+    pub max_ms: u16,
+}
+
+impl PlayoutDelay {
+    /// The longest delay that browsers follow, in milliseconds.
+    pub const LIMIT_MS: u16 = 10_000;
+
+    /// Bounds as LiveKit's API gives them, where 0 means not set; `None` if neither is. The
+    /// maximum is cut to [`Self::LIMIT_MS`], and the minimum to the maximum.
+    #[must_use]
+    pub fn new(min_ms: u32, max_ms: u32) -> Option<Self> {
+        let at_most = |ms: u32, limit: u16| u16::try_from(ms).map_or(limit, |ms| ms.min(limit));
+        let most = if max_ms == 0 { Self::LIMIT_MS } else { at_most(max_ms, Self::LIMIT_MS) };
+        (min_ms > 0 || max_ms > 0).then_some(Self { min_ms: at_most(min_ms, most), max_ms: most })
+    }
+}

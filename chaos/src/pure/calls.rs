@@ -242,7 +242,7 @@ impl CallScript {
             empty_timeout: Duration::from_secs(self.dice.below(60)),
             departure_timeout: Duration::from_secs(self.dice.below(20)),
             participants_max: if self.dice.chance(30) { 2 } else { 0 },
-            metadata: String::new(),
+            ..RoomSettings::default()
         }
     }
 

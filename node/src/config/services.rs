@@ -28,6 +28,7 @@ impl Config {
             departure_timeout: Duration::from_secs(room.departure_timeout_s),
             participants_max: room.max_participants,
             metadata: String::new(),
+            playout_delay: None,
         };
         RoomPolicy {
             defaults,

@@ -9,7 +9,7 @@ use std::{
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::{Identity, RoomName},
-    media::Source,
+    media::{PlayoutDelay, Source},
     room::{Participant, RoomSettings, command::TokenDates},
 };
 use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
@@ -143,6 +143,20 @@ pub struct RoomConfig {
     pub other: BTreeMap<String, Value>,
 }
 
+impl RoomConfig {
+    /// Read from [`Self::other`], so that a token with anything else under these names stays valid.
+    fn playout_delay(&self) -> Option<PlayoutDelay> {
+        let ms = |names: [&str; 2]| {
+            let number = names.iter().find_map(|name| self.other.get(*name)?.as_u64());
+            number.map_or(0, |ms| u32::try_from(ms).unwrap_or(u32::MAX))
+        };
+        PlayoutDelay::new(
+            ms(["minPlayoutDelay", "min_playout_delay"]),
+            ms(["maxPlayoutDelay", "max_playout_delay"]),
+        )
+    }
+}
+
 /// The claims of a verified token.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Claims {
@@ -250,6 +264,7 @@ impl Claims {
                 .filter(|max| *max > 0)
                 .unwrap_or(defaults.participants_max),
             metadata: config.metadata.clone().unwrap_or_else(|| defaults.metadata.clone()),
+            playout_delay: config.playout_delay(),
         })
     }
 }

@@ -17,7 +17,7 @@ use super::{
 use crate::{
     grant::Permission,
     id::{Identity, NodeId, ParticipantSid, RoomName, RoomSid, TrackSid},
-    media::{Codec, Encoding},
+    media::{Codec, Encoding, PlayoutDelay},
     time::LogTime,
 };
 
@@ -84,6 +84,13 @@ pub enum Action {
         identity: Identity,
         /// Which of them.
         tokens: RevokedTokens,
+    },
+    /// Completes the settings of a room, in one transaction with the command that may open it.
+    SetPlayoutDelay {
+        /// The sid in that command. A room with another was open before, and stays as it is.
+        sid: RoomSid,
+        /// The bounds.
+        delay: PlayoutDelay,
     },
 }
 

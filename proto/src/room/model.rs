@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     grant::{ParticipantKind, Permission},
     id::{Identity, NodeId, ParticipantSid, RoomName, RoomSid, TrackSid},
-    media::{Codec, Encoding, MediaKind, Source},
+    media::{Codec, Encoding, MediaKind, PlayoutDelay, Source},
     time::LogTime,
 };
 
@@ -39,6 +39,10 @@ pub struct RoomSettings {
     pub participants_max: u32,
     /// Application data shown to all, at most [`METADATA_BYTES_MAX`].
     pub metadata: String,
+    /// Bounds of the subscribers' playout delay. Released encodings have no place for it, so it
+    /// reaches the log as [`super::command::Action::SetPlayoutDelay`] alone.
+    #[serde(skip)]
+    pub playout_delay: Option<PlayoutDelay>,
 }
 
 impl Default for RoomSettings {
@@ -49,6 +53,7 @@ impl Default for RoomSettings {
             departure_timeout: Duration::from_secs(20),
             participants_max: 0,
             metadata: String::new(),
+            playout_delay: None,
         }
     }
 }

@@ -186,6 +186,7 @@ impl Control {
             // It came because it has something to send.
             self.submit_for(&sid, ParticipantAction::Activate, Continuation::None);
         }
+        self.apply_playout_delay(&sid);
         self.reconcile_all_subscriptions(&sid);
     }
 

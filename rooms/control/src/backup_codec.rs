@@ -2,7 +2,7 @@
 //! codec that it announced, and the track changes to it for all subscribers. LiveKit calls this
 //! regression. The publisher then encodes one stream, and the cluster carries one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, btree_map::Entry};
 
 use proto::{
     id::{ParticipantSid, TrackKey, TrackSid},
@@ -35,8 +35,8 @@ impl Control {
         if self.backup_of(key).is_none() {
             return false;
         }
-        if !self.wanted_backups.contains_key(&key) {
-            self.wanted_backups.insert(key, 0);
+        if let Entry::Vacant(wanted) = self.wanted_backups.entry(key) {
+            wanted.insert(0);
             self.request_backup(key);
         }
         true

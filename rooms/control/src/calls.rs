@@ -145,7 +145,7 @@ impl Control {
             self.submit(&second, then);
             return;
         }
-        self.submit(&command, call_then(then, reply));
+        self.submit_opening(command, call_then(then, reply));
     }
 
     /// Revokes a removed participant's undated tokens, if the removal came through another node.

@@ -7,10 +7,10 @@
 //! Codemap: `session` local participants; `requests` gateway requests; `applied` log events;
 //! `shards` media thread events; `media` media thread commands; `calls` the server API;
 //! `notifications` fan-out to sessions; `other_nodes` failure detection and data messages;
-//! `move_participant`; `tick` deadlines; `track_timeout` stalled publishers; `taps` the egress
-//! workers' view of rooms; `ingress` sessions without a peer; `mint` new ids; `screening` senders
-//! of commands; `backup_codec` tracks that change their codec; `relay` media between nodes;
-//! `migration` and `drain` sessions that change their node.
+//! `move_participant`; `playout_delay`; `tick` deadlines; `track_timeout` stalled publishers;
+//! `taps` the egress workers' view of rooms; `ingress` sessions without a peer; `mint` new ids;
+//! `screening` senders of commands; `backup_codec` tracks that change their codec; `relay` media
+//! between nodes; `migration` and `drain` sessions that change their node.
 
 mod applied;
 mod backup_codec;
@@ -23,6 +23,7 @@ mod mint;
 mod move_participant;
 mod notifications;
 mod other_nodes;
+mod playout_delay;
 mod relay;
 mod requests;
 mod screening;

@@ -151,6 +151,7 @@ impl Control {
                     Continuation::Publish { session: sid.clone(), mid, cid },
                 );
             }
+            self.apply_playout_delay(&sid);
             self.reconcile_all_subscriptions(&sid);
         }
     }

@@ -106,7 +106,7 @@ impl Control {
                 participant: Box::new(participant),
             },
         };
-        self.submit(&command, Continuation::Join { join, sid, reply, feeds });
+        self.submit_opening(command, Continuation::Join { join, sid, reply, feeds });
     }
 
     pub(super) fn on_message(&mut self, sid: &ParticipantSid, message: Message) {

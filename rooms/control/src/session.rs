@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
     id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackSid},
-    media::{Encoding, MediaKind, Mid, ViewSettings},
+    media::{Encoding, MediaKind, Mid, PlayoutDelay, ViewSettings},
     room::{Publication, command::TokenDates},
     time::LogTime,
 };
@@ -94,6 +94,8 @@ pub(crate) struct Downlink {
     pub(crate) tracks: BTreeSet<TrackSid>,
     /// What the client wants of tracks, subscribed or not yet.
     pub(crate) views: BTreeMap<TrackSid, ViewSettings>,
+    /// The playout delay that the shard knows.
+    pub(crate) playout_delay: Option<PlayoutDelay>,
 }
 
 impl Uplink {

@@ -6,7 +6,8 @@ use bytes::Bytes;
 use proto::{
     id::{NodeId, PeerId, ShardId, TrackKey},
     media::{
-        Codec, ConnectionQuality, Delivery, Encoding, MediaKind, Mid, Quality, Source, ViewSettings,
+        Codec, ConnectionQuality, Delivery, Encoding, MediaKind, Mid, PlayoutDelay, Quality,
+        Source, ViewSettings,
     },
     unit::Bitrate,
 };
@@ -221,6 +222,13 @@ pub enum Command {
     NeverPauseVideo {
         /// The peer.
         peer: PeerId,
+    },
+    /// Bounds the playout delay of the video that a peer receives.
+    PlayoutDelay {
+        /// The peer.
+        peer: PeerId,
+        /// `None`: it follows the path alone.
+        delay: Option<PlayoutDelay>,
     },
     /// A data message to several peers of this shard.
     Send {

@@ -58,6 +58,7 @@ impl Domain for Rooms {
                 action: ParticipantAction::Migrate { .. } | ParticipantAction::LeaveFrom { .. },
                 ..
             } => Level::JOBS,
+            Action::SetPlayoutDelay { .. } => Level::STORE,
             _ => Level::BASE,
         }
     }

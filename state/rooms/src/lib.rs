@@ -371,6 +371,13 @@ impl Rooms {
                 Ok(self.open(name)?.lose(at, level, *node, *until))
             }
             Action::Revoke { identity, tokens } => self.revoke(level, name, identity, *tokens),
+            Action::SetPlayoutDelay { sid, delay } => {
+                let room = self.open(name)?;
+                if room.sid == *sid {
+                    room.settings.playout_delay = Some(*delay);
+                }
+                Ok(Vec::new())
+            }
         }
     }
 

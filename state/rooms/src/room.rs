@@ -52,7 +52,8 @@ impl OpenRoom {
         Ok(Self {
             sid: sid.clone(),
             name: name.clone(),
-            settings: settings.clone(),
+            // A command that was not encoded must have the same effect as one that was.
+            settings: RoomSettings { playout_delay: None, ..settings.clone() },
             created_at: at,
             last_left_at: None,
             roster: Roster::default(),

@@ -3,7 +3,7 @@
 
 use alloc::vec::Vec;
 
-use proto::{id::RoomName, time::LogTime};
+use proto::{id::RoomName, media::PlayoutDelay, time::LogTime};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -47,8 +47,13 @@ impl Rooms {
         let mut bytes =
             postcard::to_allocvec(&(SNAPSHOT_LAYOUT, image)).expect("room state is serialisable");
         let revocations = self.revocation_rows();
-        if !revocations.is_empty() {
+        let delay_of = |room: &OpenRoom| Some((room.name.clone(), room.settings.playout_delay?));
+        let delays: Vec<_> = self.rooms.values().filter_map(delay_of).collect();
+        if !revocations.is_empty() || !delays.is_empty() {
             bytes = postcard::to_extend(&revocations, bytes).expect("rows are serialisable");
+        }
+        if !delays.is_empty() {
+            bytes = postcard::to_extend(&delays, bytes).expect("numbers are serialisable");
         }
         bytes
     }
@@ -64,22 +69,41 @@ impl Rooms {
         }
         let (image, rest) =
             postcard::take_from_bytes::<Image<Vec<OpenRoom>>>(bytes).map_err(malformed)?;
-        let rooms = Self::assemble(image.at, image.rooms)?;
+        let mut rooms = Self::assemble(image.at, image.rooms)?;
         if rest.is_empty() {
             return Ok(rooms);
         }
         let (revocations, rest) =
             postcard::take_from_bytes::<Vec<Vec<u8>>>(rest).map_err(malformed)?;
-        if revocations.is_empty() || !rest.is_empty() {
+        if !rest.is_empty() {
+            rooms.restore_playout_delays(rest)?;
+        } else if revocations.is_empty() {
             return Err(RestoreError::Malformed);
         }
         rooms.with_revocations(revocations.iter().map(Vec::as_slice))
     }
 
+    fn restore_playout_delays(&mut self, bytes: &[u8]) -> Result<(), RestoreError> {
+        let (delays, rest) =
+            postcard::take_from_bytes::<Vec<(RoomName, PlayoutDelay)>>(bytes).map_err(malformed)?;
+        if delays.is_empty() || !rest.is_empty() {
+            return Err(RestoreError::Malformed);
+        }
+        for (name, delay) in delays {
+            let room = self.rooms.get_mut(&name).ok_or(RestoreError::Malformed)?;
+            room.settings.playout_delay = Some(delay);
+        }
+        Ok(())
+    }
+
     /// Writes one room, as [`Rooms::from_rows`] reads it; `None` when it is not open.
     #[must_use]
     pub fn row(&self, room: &RoomName) -> Option<Vec<u8>> {
-        self.rooms.get(room).map(|room| write_row(SNAPSHOT_LAYOUT, room))
+        let room = self.rooms.get(room)?;
+        Some(match room.settings.playout_delay {
+            None => write_row(SNAPSHOT_LAYOUT, room),
+            Some(delay) => write_row(SNAPSHOT_LAYOUT, &(room, delay)),
+        })
     }
 
     /// Reads a state out of the rows of every open room and the latest time a command came with.
@@ -90,8 +114,7 @@ impl Rooms {
         at: LogTime,
         rows: impl IntoIterator<Item = &'a [u8]>,
     ) -> Result<Self, RestoreError> {
-        let read = |row| read_row(SNAPSHOT_LAYOUT, row);
-        let rooms: Result<Vec<OpenRoom>, RestoreError> = rows.into_iter().map(read).collect();
+        let rooms: Result<Vec<OpenRoom>, RestoreError> = rows.into_iter().map(read_room).collect();
         Self::assemble(at, rooms?)
     }
 
@@ -113,6 +136,15 @@ impl Rooms {
         rooms.find_violation().map_err(RestoreError::Incoherent)?;
         Ok(rooms)
     }
+}
+
+/// Reads what [`Rooms::row`] wrote: a room, and behind it its playout delay if it has one.
+fn read_room(row: &[u8]) -> Result<OpenRoom, RestoreError> {
+    read_row(SNAPSHOT_LAYOUT, row).or_else(|_| {
+        let (mut room, delay): (OpenRoom, PlayoutDelay) = read_row(SNAPSHOT_LAYOUT, row)?;
+        room.settings.playout_delay = Some(delay);
+        Ok(room)
+    })
 }
 
 /// Writes a value behind the number of its layout.

@@ -5,7 +5,9 @@ use std::time::Duration;
 use livekit_protocol as pb;
 use proto::{
     grant::{ParticipantKind, Permission},
-    media::{Codec, ConnectionQuality, Delivery, Encoding, MediaKind, Quality, Source},
+    media::{
+        Codec, ConnectionQuality, Delivery, Encoding, MediaKind, PlayoutDelay, Quality, Source,
+    },
     room::{LeaveReason, Participant, ParticipantState, Publication, Room, RoomSettings},
     unit::Bitrate,
 };
@@ -63,6 +65,7 @@ pub fn room_settings(request: &pb::CreateRoomRequest, defaults: &RoomSettings) -
             max => max,
         },
         metadata: request.metadata.clone(),
+        playout_delay: PlayoutDelay::new(request.min_playout_delay, request.max_playout_delay),
     }
 }
 
@@ -321,7 +324,7 @@ pub(crate) fn codec_name(codec: Codec) -> String {
     codec.mime().rsplit('/').next().unwrap_or_default().to_ascii_lowercase()
 }
 
-fn seconds(time: std::time::Duration) -> u32 {
+fn seconds(time: Duration) -> u32 {
     u32::try_from(time.as_secs()).unwrap_or(u32::MAX)
 }
 

@@ -27,7 +27,7 @@ pub use fec::FecConfig;
 pub use patch::Patch;
 pub use path::Path;
 use proto::{
-    media::{MediaKind, Mid, RtpTime, SeqNo, Ssrc},
+    media::{MediaKind, Mid, PlayoutDelay, RtpTime, SeqNo, Ssrc},
     time::Instant,
 };
 
@@ -208,6 +208,8 @@ pub struct Outbound {
     repairs: Retransmissions,
     /// What was last known of the path.
     path: Path,
+    /// The bounds of every stream's playout delay.
+    playout_bounds: Option<PlayoutDelay>,
     /// The earliest sender report of all streams.
     report_at: Option<Instant>,
     /// Extra copies of each audio packet where RED is unavailable.
@@ -237,6 +239,7 @@ impl Outbound {
             place => {
                 let stream = place.insert(Stream::new(spec));
                 stream.protect(self.path.fec_group_size());
+                stream.playout.set_bounds(self.playout_bounds);
                 // What waits is of the former stream: under its numbers, packets of this one would
                 // be sealed twice.
                 self.queue.retain(|(waiting, _)| *waiting != id);
@@ -272,6 +275,12 @@ impl Outbound {
             stream.protect(path.fec_group_size());
             stream.playout.follow(now, path, stream.upstream_delay.spread());
         }
+    }
+
+    /// Keeps the playout delay of all video within bounds, also of streams that open later.
+    pub fn bound_playout_delay(&mut self, bounds: Option<PlayoutDelay>) {
+        self.playout_bounds = bounds;
+        self.streams.iter_mut().flatten().for_each(|stream| stream.playout.set_bounds(bounds));
     }
 
     /// Drops expired packets of idle streams.

@@ -5,7 +5,10 @@
 
 use std::time::Duration;
 
-use proto::{media::RtpTime, time::Instant};
+use proto::{
+    media::{PlayoutDelay as Bounds, RtpTime},
+    time::Instant,
+};
 
 use super::Path;
 
@@ -39,6 +42,8 @@ impl Path {
 #[derive(Debug, Default)]
 pub(super) struct PlayoutDelay {
     delay: Duration,
+    /// What the application allows.
+    bounds: Option<Bounds>,
     /// When it was last needed.
     needed_at: Instant,
     /// A non-zero delay was signalled once, so a return to zero must be signalled too.
@@ -50,6 +55,12 @@ pub(super) struct PlayoutDelay {
 }
 
 impl PlayoutDelay {
+    /// Keeps the delay within bounds from now on.
+    pub(super) const fn set_bounds(&mut self, bounds: Option<Bounds>) {
+        self.bounds = bounds;
+        self.is_signalled |= bounds.is_some();
+    }
+
     /// Follows the path, and by how much some packets come later than others before they are sent.
     pub(super) fn follow(&mut self, now: Instant, path: &Path, spread: Duration) {
         let wanted = (path.repairs_take() + spread).min(DELAY_MAX);
@@ -78,6 +89,9 @@ impl PlayoutDelay {
         }
         self.signal_at = now + SIGNAL_EVERY;
         let units = u16::try_from(self.delay.as_millis() / 10).unwrap_or(WAIT_MAX);
-        Some((units, WAIT_MAX))
+        let Some(bounds) = self.bounds else { return Some((units, WAIT_MAX)) };
+        // To browsers, a maximum of 0 means that they show frames without any smoothing.
+        let most = bounds.max_ms.min(Bounds::LIMIT_MS).div_ceil(10);
+        Some((units.max(bounds.min_ms.div_ceil(10)).min(most), most))
     }
 }

@@ -142,6 +142,17 @@ fn frames_are_played_later_where_repairs_take_time_and_sooner_only_after_a_while
 }
 
 #[test]
+fn the_delay_follows_the_path_within_the_bounds_of_the_room() {
+    let mut playout = PlayoutDelay::default();
+    playout.set_bounds(proto::media::PlayoutDelay::new(200, 500));
+    for (second, spread_ms, least) in [(1, 0, 20), (2, 300, 30), (3, 900, 50)] {
+        let at = Instant(u64::from(second) * 1_000_000);
+        playout.follow(at, &Path::default(), Duration::from_millis(spread_ms));
+        assert_eq!(playout.next_extension(at, RtpTime(second)), Some((least, 50)));
+    }
+}
+
+#[test]
 fn the_delay_is_said_by_first_packets_of_frames_now_and_then() {
     let ms = |ms: u64| Instant(ms * 1_000);
     let mut playout = PlayoutDelay::default();

@@ -2,7 +2,7 @@
 
 use proto::{
     id::{PeerId, TrackKey},
-    media::{Delivery, MediaKind, Mid, Quality, ViewSettings},
+    media::{Delivery, MediaKind, Mid, PlayoutDelay, Quality, ViewSettings},
     unit::Bitrate,
 };
 use sfu_core::input::{Input, SubscriberId};
@@ -65,6 +65,7 @@ impl Shard {
             Command::Encodings { track, encodings } => self.set_encodings(track, encodings),
             Command::View { peer, track, settings } => self.view(peer, track, settings),
             Command::NeverPauseVideo { peer } => self.never_pause_video(peer),
+            Command::PlayoutDelay { peer, delay } => self.bound_playout_delay(peer, delay),
             Command::Send { peers, delivery, payload, may_miss } => {
                 for peer in peers {
                     self.send_data(peer, delivery, &payload, may_miss);
@@ -315,6 +316,13 @@ impl Shard {
         let peer = self.peer_index(peer).and_then(|index| self.peers.get(index));
         if let Some(Ok(subscriber)) = peer.map(|peer| u32::try_from(peer.downlink())) {
             self.drive_core(Input::NeverPauseVideo { subscriber: SubscriberId(subscriber) });
+        }
+    }
+
+    fn bound_playout_delay(&mut self, peer: PeerId, delay: Option<PlayoutDelay>) {
+        let peer = self.peer_index(peer).and_then(|index| self.peers.get(index));
+        if let Some(connection) = peer.and_then(|peer| self.connections.get_mut(peer.downlink())) {
+            connection.bound_playout_delay(delay);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use proto::{
     id::TrackKey,
-    media::{Codec, MediaKind},
+    media::{Codec, MediaKind, PlayoutDelay},
 };
 
 use super::{connection::Connection, downlink::SectionTrack, uplink::Binding};
@@ -42,6 +42,11 @@ impl Connection {
     pub(crate) fn ready(&self, track: TrackKey) -> Option<usize> {
         let open = self.link.up && !self.is_offering();
         if open { self.downlink.ready(track) } else { None }
+    }
+
+    /// Bounds the playout delay of all video that the client receives.
+    pub(crate) fn bound_playout_delay(&mut self, bounds: Option<PlayoutDelay>) {
+        self.session.outbound.bound_playout_delay(bounds);
     }
 
     /// Whether the client is known to lack the codec of a track.

@@ -67,7 +67,7 @@ fn settings() -> impl Strategy<Value = RoomSettings> {
             empty_timeout: Duration::from_secs(empty),
             departure_timeout: Duration::from_secs(departed),
             participants_max,
-            metadata: String::new(),
+            ..RoomSettings::default()
         },
     )
 }

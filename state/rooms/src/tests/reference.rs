@@ -82,7 +82,7 @@ impl Reference {
             }
             (Action::Revoke { .. }, _) => Ok(()),
             (_, None) => Err(Refused),
-            (Action::Create { .. }, Some(_)) => Ok(()),
+            (Action::Create { .. } | Action::SetPlayoutDelay { .. }, Some(_)) => Ok(()),
             (Action::Close, Some(_)) => {
                 self.rooms.remove(&command.room);
                 Ok(())

@@ -2,7 +2,11 @@
 
 use alloc::{vec, vec::Vec};
 
-use proto::{media::Source, time::LogTime};
+use proto::{
+    media::{PlayoutDelay, Source},
+    room::command::Action,
+    time::LogTime,
+};
 
 use super::make::{command, join, of, participant, publication, publish};
 use crate::{RestoreError, Rooms, SNAPSHOT_LAYOUT, invariant::Violation};
@@ -28,6 +32,22 @@ fn a_snapshot_restores_to_the_same_state_and_bytes() {
     let restored = Rooms::restore(&bytes).unwrap();
     assert_eq!(restored, rooms);
     assert_eq!(restored.snapshot(), bytes);
+}
+
+#[test]
+fn only_who_opened_a_room_sets_its_playout_delay_and_rows_and_snapshots_keep_it() {
+    let mut rooms = some_rooms();
+    let hall = "hall".into();
+    let delay = PlayoutDelay { min_ms: 300, max_ms: 900 };
+    for (sid, expected) in [("RM_2", None), ("RM_1", Some(delay))] {
+        let action = Action::SetPlayoutDelay { sid: sid.into(), delay };
+        rooms.apply(LogTime(7), &command("hall", action)).unwrap();
+        assert_eq!(rooms.room(&hall).unwrap().settings.playout_delay, expected);
+
+        let row = rooms.row(&hall).unwrap();
+        assert_eq!(Rooms::from_rows(rooms.at(), [row.as_slice()]).unwrap(), rooms);
+        assert_eq!(Rooms::restore(&rooms.snapshot()).unwrap(), rooms);
+    }
 }
 
 #[test]
