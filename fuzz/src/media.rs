@@ -7,7 +7,7 @@ use live_core::{
     hls::{Availability, LiveEdge, Query},
     media::{AudioCodec, AudioConfig, VideoCodec, VideoConfig},
     mp4::{
-        Tracks,
+        AUDIO_TRACK, Tracks, VIDEO_TRACK,
         read::{BOX_BYTES_MAX, BoxWalker, FileSection},
     },
     record::{Mp4Concat, Mp4Repair, Template, finished, is_name},
@@ -121,6 +121,11 @@ pub fn recording_file(data: &[u8]) {
                 assert_eq!(joiner.next(head), Ok(()), "a file differs from itself")
             }
             (FileSection::Fragment { at, len, moof }, Some((mender, joiner))) => {
+                for track in [VIDEO_TRACK, AUDIO_TRACK] {
+                    let said = moof.tracks().iter().find(|part| part.track == track);
+                    let count = said.map_or(0, |part| part.samples as usize);
+                    assert_eq!(moof.samples(track).len(), count, "frames are left out");
+                }
                 mender.fragment(moof.clone(), *len);
                 let moved = joiner.fragment(moof.clone(), *len);
                 assert!(

@@ -65,7 +65,8 @@ fn error(egress: &Egress) -> String {
         EgressState::Ended(EndReason::Failed) => "the egress worker is not running".to_owned(),
         EgressState::Ended(EndReason::NotExported(fault)) => fault.to_string(),
         EgressState::Ended(EndReason::NotStarted) => {
-            "the automatic egress was not started: a limit of its room, its API key or its path is reached".to_owned()
+            "the automatic egress was not started: a limit is reached, or an option is out of range"
+                .to_owned()
         }
         _ if has_gap => "a part of the recording is missing".to_owned(),
         _ => String::new(),

@@ -1,6 +1,7 @@
 //! Automatic egress: `egress` in `CreateRoom`, and in the `roomConfig` of a token.
 
 use livekit_protocol as pb;
+use platform_auth::KeyGrant;
 use platform_http::{Caller, Error};
 use proto::{
     egress::{AutoEgress, Command, Layout, Selection, command::Action},
@@ -11,7 +12,7 @@ use proto::{
 use state_machine::egress::{Egresses, is_automated};
 
 use super::{
-    TwirpError,
+    Rpc, TwirpError,
     encoding::Encoding,
     request::{self, DirectFile, EgressRequest, other_storage},
     spec::SpecReader,
@@ -21,6 +22,21 @@ use crate::{
     api::egress::{egress_id, stream_name},
 };
 
+impl Rpc<'_> {
+    /// Checks the `egress` of `CreateRoom`, which is for back ends: the host of a room chooses no
+    /// paths and no receivers.
+    pub(in crate::livekit::twirp) async fn auto_egress(
+        &self,
+        room: &RoomName,
+        wanted: &pb::RoomEgress,
+    ) -> Result<AutoEgress, TwirpError> {
+        if self.caller.participant_room().is_some() {
+            return Err(Error::GrantMissing("roomCreate without roomJoin").into());
+        }
+        self.api.shared.read_auto_egress(&self.caller.key, room, wanted).await
+    }
+}
+
 impl GatewayState {
     /// Checks what a back end with `api_key` wants of a room, before that is opened.
     pub(in crate::livekit::twirp) async fn read_auto_egress(
@@ -29,6 +45,7 @@ impl GatewayState {
         room: &RoomName,
         wanted: &pb::RoomEgress,
     ) -> Result<AutoEgress, TwirpError> {
+        self.config.keys.require_grant(api_key, KeyGrant::RoomRecord).map_err(Error::from)?;
         let is_mixed = wanted.room.is_some() || wanted.participant.is_some();
         if is_mixed && self.config.live.is_mixing_disabled {
             return Err(Error::from(ErrorCode::LiveDisabled).into());

@@ -1,5 +1,6 @@
 //! Tests of the Twirp `Egress` service.
 
+use platform_auth::VideoGrant;
 use serde_json::{Value, json};
 
 use crate::testing;
@@ -146,4 +147,17 @@ async fn a_plain_composite_is_not_refused_for_an_option_without_effect() {
         "webhooks": [{"url": "https://a.example/hook", "signingKey": "unknown"}],
     });
     api.done("StartRoomCompositeEgress", start).await;
+}
+
+#[tokio::test]
+async fn a_participant_who_may_create_their_room_starts_no_automatic_egress() {
+    let yes = Some(true);
+    let room = Some("hall".to_owned());
+    let grant = VideoGrant { room_join: yes, room_create: yes, room, ..VideoGrant::default() };
+    let api = Api::new(testing::token("ada", grant)).await;
+
+    let request = api.client.post(format!("{}/twirp/livekit.RoomService/CreateRoom", api.url));
+    let request = request.header("content-type", "application/json").bearer_auth(&api.token);
+    let body = json!({"name": "hall", "egress": {"tracks": {}}}).to_string();
+    assert_eq!(request.body(body).send().await.unwrap().status(), 401);
 }
