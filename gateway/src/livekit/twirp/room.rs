@@ -72,7 +72,7 @@ impl Rpc<'_> {
         self.caller.require_reach(&room)?;
         let shared = &self.api.shared;
         let auto_egress = match &request.egress {
-            Some(wanted) => Some(shared.read_auto_egress(&self.caller.key, &room, wanted).await?),
+            Some(wanted) => Some(self.auto_egress(&room, wanted).await?),
             None => None,
         };
         let settings = convert::room_settings(&request, &shared.config.rooms.get().defaults);

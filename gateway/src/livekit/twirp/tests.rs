@@ -88,7 +88,7 @@ async fn every_method_on_rooms_reaches_the_node_and_is_answered_in_json() {
         (
             "CreateRoom",
             json!({"name": "a", "emptyTimeout": 7, "max_participants": 3}),
-            "CreateRoom { room: a, settings: RoomSettings { empty_timeout: 7s, departure_timeout: 20s, participants_max: 3, metadata: \"\" } }",
+            "CreateRoom { room: a, settings: RoomSettings { empty_timeout: 7s, departure_timeout: 20s, participants_max: 3, metadata: \"\", playout_delay: None } }",
             "/name",
             json!("a"),
         ),
