@@ -78,8 +78,8 @@ export async function enter(node, bearer) {
   const signal = await Signal.open(node, bearer);
   assert.ok(signal instanceof Signal, `the join was refused: ${signal.body}`);
   signal.me = (await signal.told("join")).value.participant;
-  signal.leave = async () => {
-    signal.say({ case: "leave", value: {} });
+  signal.leave = async (reason) => {
+    signal.say({ case: "leave", value: { reason } });
     await until("the session to end", () => signal.closed !== undefined);
   };
   return signal;

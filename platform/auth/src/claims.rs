@@ -315,6 +315,10 @@ impl Token {
 
     /// Makes it a token for another room. The rights to manage a room stay behind.
     pub fn move_to(&mut self, room: &RoomName) {
+        // A reconnect would dispatch them into the other room.
+        if let Some(config) = &mut self.room_config {
+            config.other.remove("agents");
+        }
         let Some(video) = &mut self.video else { return };
         video.room = Some(room.to_string());
         video.room_admin = None;

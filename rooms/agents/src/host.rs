@@ -173,9 +173,7 @@ impl HostedWorker {
                 Stage::Unknown { leader, .. } | Stage::Offered { leader, .. } => {
                     Effect::Decline(leader, key)
                 }
-                Stage::Accepted { .. } => {
-                    Effect::Submit(key, JobAction::Finish { worker, outcome: undelivered() })
-                }
+                Stage::Accepted { .. } => Effect::Submit(key, JobAction::Release { worker }),
                 Stage::Running => Effect::Submit(key, JobAction::Detach { worker, by_worker }),
                 Stage::Finished(outcome) => {
                     Effect::Submit(key, JobAction::Finish { worker, outcome })
@@ -226,7 +224,7 @@ impl HostedWorker {
             }
             Stage::Unknown { .. } => return job.is_none().then_some(stage),
             Stage::Offered { .. } => return is_waiting.then_some(stage),
-            // If the assignment is applied after all, the service fails the job.
+            // If the assignment is applied after all, the service releases the job.
             Stage::Accepted { until, .. } if until <= now => return None,
             Stage::Accepted { description, .. } if is_own => {
                 self.worker.jobs = self.worker.jobs.saturating_add(1);
@@ -271,11 +269,6 @@ impl HostedWorker {
             }
         }
     }
-}
-
-/// The end of a job that the log assigned to a worker which never got it.
-pub(crate) fn undelivered() -> Outcome {
-    Outcome::Failed("the assignment did not reach the worker".to_owned())
 }
 
 fn count_offer(outcome: &'static str) {

@@ -24,6 +24,8 @@ use crate::host::Report;
 
 /// The version of the worker protocol.
 pub const AGENT_PROTOCOL: i32 = 1;
+/// The claim of an agent's token that names its job.
+pub const JOB_CLAIM: &str = "agentJob";
 /// The attribute by which front ends tell agents apart.
 const AGENT_NAME_ATTRIBUTE: &str = "lk.agent_name";
 /// How long the token of a job can be used to join. The session refreshes it.
@@ -132,6 +134,7 @@ pub fn job_token(
     let mut token = Token::join(assignment.identity.as_str(), job.key.room.as_str(), expires_at_s);
     token.kind = Some("agent".to_owned());
     token.nbf = Some(now.as_secs());
+    token.other.insert(JOB_CLAIM.to_owned(), job.key.id.as_str().into());
     if let Some(video) = &mut token.video {
         video.other.insert("agent".to_owned(), true.into());
     }

@@ -19,7 +19,7 @@ use tokio::{
 
 use crate::{
     directory::{Directory, PeerMessage},
-    host::{Effect, HostedWorker, Order, Report, undelivered},
+    host::{Effect, HostedWorker, Order, Report},
     scheduler::Scheduler,
     worker::Worker,
 };
@@ -292,7 +292,7 @@ impl Service {
             let worker = &assignment.worker;
             let action = match self.hosted.get(worker) {
                 Some((hosted, _)) if hosted.has_job(&job.key.id) => continue,
-                Some(_) => JobAction::Finish { worker: worker.clone(), outcome: undelivered() },
+                Some(_) => JobAction::Release { worker: worker.clone() },
                 None => JobAction::Detach { worker: worker.clone(), by_worker: false },
             };
             self.submit(&Command::Job(job.key.clone(), action));

@@ -111,6 +111,9 @@ pub(crate) struct RoomDispatches {
     /// worker exists, so that rooms cost nothing here in a cluster without one.
     pub(crate) awaits_default: bool,
     pub(crate) dispatches: Vec<Dispatch>,
+    /// Agent name and deployment of the last dispatches that were deleted. Tokens that name them
+    /// are still around, and must not bring them back.
+    pub(crate) deleted: Vec<(String, String)>,
 }
 
 /// Names a job.

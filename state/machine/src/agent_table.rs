@@ -116,6 +116,7 @@ impl AgentTable {
             room: room.clone(),
             awaits_default: true,
             dispatches: Vec::new(),
+            deleted: Vec::new(),
         })
     }
 

@@ -2,7 +2,14 @@
 
 import { strict as assert } from "node:assert";
 
-import { JobRestartPolicy, JobStatus, JobType, ParticipantInfo_Kind, WorkerStatus } from "@livekit/protocol";
+import {
+  DisconnectReason,
+  JobRestartPolicy,
+  JobStatus,
+  JobType,
+  ParticipantInfo_Kind,
+  WorkerStatus,
+} from "@livekit/protocol";
 import {
   AccessToken,
   AgentDispatchClient,
@@ -123,6 +130,9 @@ scenario("the dispatch API creates, lists and deletes, and webhooks tell of the 
   assert.equal((await worker.told("termination")).jobId, job.id);
   await until("the agent that stays to be removed", async () => (await identities(room)).length === 0);
   await assert.rejects(dispatches().deleteDispatch(id, room), { code: "not_found" });
+  assert.match((await Signal.open(node, bearer)).body, /the job of this agent is over/);
+  later(await enter(node, await tokenWithAgents(room, "ada", [{ agentName: room }])));
+  assert.ok(!(await agentNames(room)).includes(room), "a token brought the agent back");
 
   const ended = await until("the webhook", () => webhooks.of("agent_job_ended", room)[0]);
   const [started] = webhooks.of("agent_job_started", room);
@@ -163,7 +173,10 @@ scenario("a job waits for a worker, and the API and the console say why", shared
   worker.say("updateWorker", { status: WorkerStatus.WS_FULL, load: 0.75 });
   await onlyJob(node, room, { waitReason: "workers_full" });
   await shows("Workers", worker.id, "75 %, full");
-  await until("the gauge", () => node.counted("stoa_agent_jobs", "state", "waiting"));
+  await until("the gauge to agree with the API", async () => {
+    const waiting = (await agentStatus(node)).jobs.filter(({ state }) => state === "waiting");
+    return (await node.counted("stoa_agent_jobs", "state", "waiting")) === waiting.length;
+  });
 
   worker.answer = () => ({ available: true });
   worker.say("updateWorker", { status: WorkerStatus.WS_AVAILABLE });
@@ -186,6 +199,9 @@ scenario("a job that fails starts again, unless its policy is never", shared, as
 
   const once = `${room}-once`;
   const second = await startTalk(once, later, { restartPolicy: JobRestartPolicy.JRP_NEVER });
+  // An agent whose code throws leaves before its worker reports it.
+  await second.agent.leave(DisconnectReason.AGENT_ERROR);
+  await onlyJob(node, once, { state: "reconnecting" });
   second.worker.say("updateJob", { jobId: second.job.id, status: JobStatus.JS_FAILED });
   await onlyJob(node, once, { id: second.job.id, state: "failed" });
 });

@@ -68,5 +68,6 @@ pub(crate) fn opening_for(shared: &GatewayState, caller: &Caller) -> Option<Open
 
 /// An opening with a new sid.
 pub(crate) fn opening(settings: RoomSettings) -> Opening {
-    Opening { sid: id_from("RM_", rand::random()).into(), settings }
+    let sid = id_from("RM_", rand::random()).into();
+    Opening { sid, playout_delay: settings.playout_delay, settings }
 }

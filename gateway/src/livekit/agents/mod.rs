@@ -18,10 +18,11 @@ use platform_auth::{KeyGrant, KeySnapshot};
 use platform_http::{Caller, Error, client_address::address, overloaded};
 use proto::{
     error::{ErrorCode, NodeError},
+    id::RoomName,
     level::Level,
 };
-use rooms_agents::AgentService;
-use state_machine::agents::{Job, Presence};
+use rooms_agents::{AgentService, livekit::JOB_CLAIM};
+use state_machine::agents::{Job, JobKey, Presence, Status};
 use tokio::time::{Instant, timeout};
 
 use self::socket::WorkerSocket;
@@ -42,6 +43,31 @@ pub(crate) fn is_expected_agent(shared: &GatewayState, parts: &Parts) -> bool {
     let (Some(room), Some(identity)) = (&caller.grant.room, &caller.identity) else { return false };
     let mut running = state.agents.jobs_of(room).filter_map(Job::running);
     running.any(|run| run.identity == *identity && run.presence == Presence::Expected)
+}
+
+/// Refuses the token of an agent whose job was cancelled or given to another. Its worker may not
+/// have heard of that, or not have stopped it in time.
+pub(crate) async fn check_job(
+    shared: &GatewayState,
+    caller: &Caller,
+    room: &RoomName,
+) -> Result<(), Error> {
+    let Some(id) = caller.token.other.get(JOB_CLAIM).and_then(|claim| claim.as_str()) else {
+        return Ok(());
+    };
+    let key = JobKey { room: room.clone(), id: id.to_owned() };
+    let is_current = || {
+        let state = shared.log.state();
+        state.agents.job(&key).is_some_and(|job| !matches!(job.status, Status::Stopping { .. }))
+    };
+    if !is_current() {
+        // This node may not know the job yet.
+        shared.log.linearizable().await?;
+    }
+    if is_current() {
+        return Ok(());
+    }
+    Err(NodeError::new(ErrorCode::TokenExpired, "the job of this agent is over").into())
 }
 
 async fn enter(

@@ -108,6 +108,7 @@ async fn check(shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
     if shared.draining() {
         return Err(Error::Draining);
     }
+    agents::check_job(shared, &visit.caller, &visit.room).await?;
     let (token, grant) = (visit.caller.dates(), Box::new(visit.caller.0.grant));
     let (room, identity) = (visit.room, visit.identity);
     let ask = |reply| node_api::Request::Validate { room, identity, grant, token, reply };
@@ -134,6 +135,7 @@ async fn admit(
     if shared.draining() {
         return Err(Error::Draining);
     }
+    agents::check_job(shared, &visit.caller, &visit.room).await?;
     agents::dispatch::for_token(shared, &visit.caller, &visit.room, &visit.identity).await?;
     let arrivals = join(shared, visit).await?;
     Ok(upgrade.on_upgrade(async move |socket| {

@@ -20,8 +20,8 @@ const OFFER_VALID_FOR: Duration = ANSWER_WITHIN.saturating_add(Duration::from_se
 /// A job shows in a worker's load after about this long: its process starts, and the load is a mean
 /// over 2.5 s that is reported as rarely.
 const LOAD_LAGS_BY: Duration = Duration::from_secs(5);
-/// Most unanswered offers to one worker.
-const OFFERS_OF_WORKER_MAX: usize = 32;
+/// Most unanswered offers to one worker. A burst that exceeds it is no longer shared by load.
+const OFFERS_OF_WORKER_MAX: usize = 256;
 /// The pause after all workers have declined a job.
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(30));
 /// What a worker counts as having free that reports full load, and yet takes jobs.

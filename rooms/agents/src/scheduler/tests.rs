@@ -111,7 +111,7 @@ fn an_offer_moves_on_when_its_worker_is_silent_or_gone() {
 fn a_worker_has_a_limit_of_open_offers() {
     let mut scheduler = Scheduler::default();
     let now = Instant::now();
-    let jobs: Vec<Job> = (0..100).map(job).collect();
+    let jobs: Vec<Job> = (0..2 * OFFERS_OF_WORKER_MAX).map(job).collect();
     let workers = [worker("a", 0.0)];
 
     assert_eq!(plan(&mut scheduler, now, &jobs, &workers).len(), OFFERS_OF_WORKER_MAX);

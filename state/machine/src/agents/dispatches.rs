@@ -22,15 +22,18 @@ use crate::{Domain as _, Transaction, agent_model::RoomDispatches, agent_table, 
 /// The agent of a deleted dispatch has this long to leave by itself.
 const STOP_WITHIN: Duration = Duration::from_secs(3);
 
-/// Those of `specs` whose agents a room has not asked for.
+/// Those of `specs` whose agents a room has never asked for.
 #[must_use]
 pub fn missing_specs(
     agents: &AgentTable,
     room: &RoomName,
     mut specs: Vec<DispatchSpec>,
 ) -> Vec<DispatchSpec> {
-    let known = agents.dispatches(room);
-    specs.retain(|spec| !known.iter().any(|dispatch| dispatch.spec.has_agent_of(spec)));
+    let RoomDispatches { dispatches, deleted, .. } = agents.row(room);
+    specs.retain(|spec| {
+        !dispatches.iter().any(|dispatch| dispatch.spec.has_agent_of(spec))
+            && !deleted.contains(&agent_of(spec))
+    });
     specs
 }
 
@@ -61,14 +64,14 @@ pub(super) fn ensure(
 ) -> Result<(), NodeError> {
     let open = check_opening(tx, room, opening)?;
     let specs = missing_specs(&tx.state().agents, room, specs);
-    if specs.is_empty() && open.is_none() {
+    if specs.is_empty() && open.is_empty() {
         return Ok(());
     }
     let mut row = tx.state().agents.row(room);
     check_additions(&row, &specs)?;
 
     let has_default = specs.iter().any(|spec| spec.has_agent_of(&DispatchSpec::default()));
-    if open.is_some() || has_default {
+    if !open.is_empty() || has_default {
         row.awaits_default = false;
     }
     for spec in specs {
@@ -78,35 +81,43 @@ pub(super) fn ensure(
 }
 
 pub(super) fn delete(tx: &mut Transaction<'_>, room: &RoomName, id: &str) -> Result<(), NodeError> {
-    if tx.state().agents.dispatch(room, id).is_none() {
-        return Err(ErrorCode::DispatchNotFound.into());
-    }
+    let dispatch = tx.state().agents.dispatch(room, id).ok_or(ErrorCode::DispatchNotFound)?;
+    let agent = agent_of(&dispatch.spec);
 
     for job in select_jobs(tx, room, |job| job.dispatch == id) {
         lifecycle::stop(tx, job, STOP_WITHIN);
     }
     let mut row = tx.state().agents.row(room);
     row.dispatches.retain(|dispatch| dispatch.id != id);
-    commit(tx, row, None)
+    row.deleted.retain(|other| *other != agent);
+    row.deleted.insert(0, agent);
+    row.deleted.truncate(DISPATCHES_OF_ROOM_MAX);
+    commit(tx, row, Vec::new())
 }
 
-/// The command that opens the room, tried on a copy; `None` if the room is open.
+fn agent_of(spec: &DispatchSpec) -> (String, String) {
+    (spec.agent_name.clone(), spec.deployment.clone())
+}
+
+/// The commands that open the room, tried on a copy; none if the room is open.
 fn check_opening(
     tx: &Transaction<'_>,
     room: &RoomName,
     opening: Option<Opening>,
-) -> Result<Option<room::Command>, NodeError> {
+) -> Result<Vec<room::Command>, NodeError> {
     let rooms = &tx.state().rooms;
     if rooms.room(room).is_some() {
-        return Ok(None);
+        return Ok(Vec::new());
     }
-    let Some(Opening { sid, settings }) = opening else {
+    let Some(Opening { sid, settings, playout_delay }) = opening else {
         return Err(room::Reject::RoomNotFound { room: room.clone() }.into());
     };
 
-    let command = room::Command { room: room.clone(), action: Action::Create { sid, settings } };
-    rooms.clone().apply_at_level(tx.at, tx.level, &command)?;
-    Ok(Some(command))
+    let command = |action| room::Command { room: room.clone(), action };
+    let create = command(Action::Create { sid: sid.clone(), settings });
+    rooms.clone().apply_at_level(tx.at, tx.level, &create)?;
+    let set_delay = playout_delay.map(|delay| command(Action::SetPlayoutDelay { sid, delay }));
+    Ok([create].into_iter().chain(set_delay).collect())
 }
 
 fn check_additions(row: &RoomDispatches, added: &[DispatchSpec]) -> Result<(), NodeError> {
@@ -133,13 +144,13 @@ fn attribute_bytes(spec: &DispatchSpec) -> usize {
 fn commit(
     tx: &mut Transaction<'_>,
     row: RoomDispatches,
-    open: Option<room::Command>,
+    open: Vec<room::Command>,
 ) -> Result<(), NodeError> {
     let room = row.room.clone();
     agent_table::put_dispatches(tx, row);
     tx.emit::<Agents>(vec![Event::DispatchesChanged]);
-    if let Some(open) = open {
-        Rooms::apply(tx, open)?;
+    for command in open {
+        Rooms::apply(tx, command)?;
     }
     creation::create_missing(tx, &room, None);
     Ok(())

@@ -42,6 +42,7 @@ pub(super) fn apply(
             check_length("participant_identity", identity.as_str().len(), NAME_BYTES_MAX)?;
             assign(tx, job, worker, node, identity);
         }
+        JobAction::Release { worker } => release(tx, job, &worker),
         JobAction::Reattach { worker, node } => change_assignment(tx, job, |assignment| {
             if assignment.socket != WorkerSocket::Open {
                 assignment.worker = worker;
@@ -162,6 +163,14 @@ fn assign(tx: &mut Transaction<'_>, job: Job, worker: String, node: NodeId, iden
     let job = Job { status: Status::Running(assignment), deserted_at, ..job };
     webhooks::started(tx, &job);
     put_job(tx, job);
+}
+
+fn release(tx: &mut Transaction<'_>, job: Job, worker: &str) {
+    if job.running().is_some_and(|run| run.worker == worker && run.presence == Presence::Expected) {
+        webhooks::cancelled(tx, &job);
+        let status = Status::Waiting { not_before: job.created_at };
+        put_job(tx, Job { status, ..job });
+    }
 }
 
 fn finish(tx: &mut Transaction<'_>, job: Job, worker: &str, mut outcome: Outcome) {

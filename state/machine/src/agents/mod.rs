@@ -26,6 +26,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, NodeId, RoomName, RoomSid},
     level::Level,
+    media::PlayoutDelay,
     room::{self, RoomSettings, model::NAME_BYTES_MAX},
 };
 use serde::{Deserialize, Serialize};
@@ -103,6 +104,8 @@ pub struct Opening {
     pub sid: RoomSid,
     /// Its settings.
     pub settings: RoomSettings,
+    /// Its playout delay, which encoded settings lack.
+    pub playout_delay: Option<PlayoutDelay>,
 }
 
 /// A change of a job.
@@ -116,6 +119,11 @@ pub enum JobAction {
         node: NodeId,
         /// The identity that it chose for the agent.
         identity: Identity,
+    },
+    /// Lets a job wait again whose assignment did not reach its worker. That is no failure.
+    Release {
+        /// The worker.
+        worker: String,
     },
     /// Notes the new socket of a running job's worker, if the former one is gone.
     Reattach {

@@ -62,18 +62,10 @@ fn on_room_closed(tx: &mut Transaction<'_>, room: &RoomName) {
 }
 
 fn on_agent_joined(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant) {
-    let is_its_job = |job: &Job| job.assignment().is_some_and(|run| run.identity == agent.identity);
-    for mut job in select_jobs(tx, room, is_its_job) {
-        let assignment = match &mut job.status {
-            Status::Running(assignment) => assignment,
-            // Otherwise this is its successor, under the same identity.
-            Status::Stopping { assignment, .. } if assignment.presence == Presence::Expected => {
-                assignment
-            }
-            Status::Waiting { .. } | Status::Stopping { .. } | Status::Ended { .. } => continue,
-        };
-        assignment.presence = Presence::Present(agent.sid.clone());
-        put_job(tx, job);
+    let is_its_job = |job: &Job| job.running().is_some_and(|run| run.identity == agent.identity);
+    for job in select_jobs(tx, room, is_its_job) {
+        let presence = Presence::Present(agent.sid.clone());
+        lifecycle::change_assignment(tx, job, |run| run.presence = presence);
     }
 }
 
@@ -119,11 +111,15 @@ fn on_person_joined(tx: &mut Transaction<'_>, room: &RoomName, person: &Particip
             && lifecycle::may_restart(tx, job)
     };
     for job in select_jobs(tx, room, is_renewable) {
-        if matches!(job.status, Status::Ended { .. }) {
-            remove_job(tx, &job.key);
-        } else if has_closed_session(tx, &job) {
-            lifecycle::stop(tx, job, Duration::ZERO);
-            tx.wake_leader();
+        match &job.status {
+            // Somebody has decided that this agent goes.
+            Status::Ended { outcome: Outcome::Cancelled(_), .. } => {}
+            Status::Ended { .. } => remove_job(tx, &job.key),
+            _ if has_closed_session(tx, &job) => {
+                lifecycle::stop(tx, job, Duration::ZERO);
+                tx.wake_leader();
+            }
+            _ => lifecycle::change_assignment(tx, job, |run| run.saw_hang_up = false),
         }
     }
     creation::create_missing(tx, room, Some(&person.identity));

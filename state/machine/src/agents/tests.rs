@@ -56,7 +56,8 @@ impl Hall {
     }
 
     fn ensure(&mut self, specs: Vec<DispatchSpec>) -> Result<(), NodeError> {
-        let opening = Some(Opening { sid: "RM_1".into(), settings: RoomSettings::default() });
+        let settings = RoomSettings::default();
+        let opening = Some(Opening { sid: "RM_1".into(), settings, playout_delay: None });
         self.apply(&Command::EnsureDispatches { room: ROOM.into(), opening, specs })
     }
 
@@ -282,6 +283,26 @@ fn the_policy_never_allows_no_second_job() {
 }
 
 #[test]
+fn a_job_that_never_reached_its_worker_waits_again_whatever_its_policy() {
+    let mut hall = Hall::default();
+    hall.add_pool("", JobType::Room);
+    hall.ensure(vec![DispatchSpec { restart_policy: RestartPolicy::Never, ..named("") }]).unwrap();
+    let waiting = hall.job();
+    hall.assign();
+    hall.change(JobAction::Release { worker: WORKER.into() });
+    assert_eq!(hall.job(), waiting);
+}
+
+#[test]
+fn an_agent_that_a_moderator_removed_stays_away() {
+    let mut hall = Hall::talking(RestartPolicy::OnFailure);
+    hall.leave("bot", LeaveReason::Removed);
+    hall.leave("ada", LeaveReason::ClientInitiated);
+    hall.join("ada");
+    assert!(hall.has_ended());
+}
+
+#[test]
 fn an_agent_that_does_not_join_or_does_not_come_back_is_replaced() {
     let mut hall = Hall::talking(RestartPolicy::OnFailure);
     hall.leave("bot", LeaveReason::SignalLost);
@@ -386,6 +407,7 @@ fn the_agent_of_a_deleted_dispatch_is_removed_and_not_replaced() {
     assert!(hall.has("bot"));
 
     hall.pass(3);
+    hall.ensure(vec![named("")]).unwrap();
     hall.join("ben");
     assert!(!hall.has("bot"));
     assert_eq!(hall.jobs(), []);

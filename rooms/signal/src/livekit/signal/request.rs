@@ -41,8 +41,8 @@ impl Signal {
             Request::Mute(mute) => self.on_mute(mute),
             Request::Subscription(subscription) => self.on_subscription(&subscription),
             Request::TrackSetting(settings) => self.on_track_setting(&settings),
-            Request::Leave(_) => {
-                self.send_to_node(Message::Leave { reason: LeaveReason::ClientInitiated });
+            Request::Leave(leave) => {
+                self.send_to_node(Message::Leave { reason: leave_reason(&leave) });
                 self.end();
             }
             Request::SubscriptionPermission(permission) => {
@@ -314,4 +314,13 @@ fn view(settings: &pb::UpdateTrackSettings) -> ViewSettings {
 
 fn wall_ms(now: Moment) -> i64 {
     i64::try_from(now.wall.0).unwrap_or(i64::MAX)
+}
+
+/// An agent that leaves because its code failed has not finished its job: it counts as lost.
+fn leave_reason(leave: &pb::LeaveRequest) -> LeaveReason {
+    if leave.reason == i32::from(pb::DisconnectReason::AgentError) {
+        LeaveReason::SignalLost
+    } else {
+        LeaveReason::ClientInitiated
+    }
 }
