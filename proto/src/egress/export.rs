@@ -169,7 +169,7 @@ impl Exports {
     pub fn bind(&mut self, variable: &str, value: &str) {
         let is_dots = value.chars().all(|c| c == '.');
         let plain =
-            |c: char| if is_dots || c.is_control() || "/\\{}".contains(c) { '_' } else { c };
+            |c: char| if is_dots || c.is_control() || "/\\{}#".contains(c) { '_' } else { c };
         let value: String = value.chars().take(VALUE_CHARS_MAX).map(plain).collect();
         let variable = format!("{{{variable}}}");
 
@@ -237,7 +237,12 @@ impl Suffix {
 pub fn is_path(path: &str) -> bool {
     let is_name = |name: &str| !matches!(name, "" | "." | "..");
     let is_plain = |c: char| !c.is_control() && !"\\{}".contains(c);
-    path.len() <= PATH_BYTES_MAX && path.split('/').all(is_name) && path.chars().all(is_plain)
+    // The file list of an egress would take it for a gap.
+    let is_like_gap = path.starts_with('#');
+    !is_like_gap
+        && path.len() <= PATH_BYTES_MAX
+        && path.split('/').all(is_name)
+        && path.chars().all(is_plain)
 }
 
 #[cfg(test)]
@@ -263,7 +268,7 @@ mod tests {
 
     #[test]
     fn a_path_has_neither_empty_nor_relative_parts() {
-        for path in ["", "/a", "a//b", "a/../b", "a/.", "a/{b}", "a\\b"] {
+        for path in ["", "/a", "a//b", "a/../b", "a/.", "a/{b}", "#a", "a\\b"] {
             assert!(!is_path(path), "{path}");
         }
     }

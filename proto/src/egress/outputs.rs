@@ -19,7 +19,7 @@ const GAP_PREFIX: char = '#';
 /// A longer pause between two files is a gap. Their start times are whole seconds.
 pub const PAUSE_MAX: Duration = Duration::from_secs(3);
 /// The same before the first file, which waits for a worker and a key frame, and after the last.
-const EDGE_MAX: Duration = Duration::from_secs(10);
+pub const EDGE_MAX: Duration = Duration::from_secs(10);
 
 /// The outputs of an egress so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -134,7 +134,7 @@ pub enum Fault {
     Image,
     /// What it takes of the room.
     #[error(
-        "a selected track is of the other kind or encrypted end to end, or its participant is hidden"
+        "a selected track is of the other kind, H.265 or encrypted end to end, or its participant is hidden"
     )]
     Selection,
     /// The path of an export.

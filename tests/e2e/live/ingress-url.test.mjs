@@ -54,8 +54,10 @@ async function watch(room, later, name) {
   const { ingressId, url } = await create(shared.node, room, `${show.url}/${name}?sign=hush`);
   assert.equal(url, `${show.url}/***`);
 
-  await viewer.sees("show");
-  await viewer.hears("show");
+  await until("the show to be seen and heard", async () => {
+    const { camera, microphone } = (await viewer.received()).show ?? {};
+    return camera?.frames > 0 && microphone?.energy > 0;
+  });
   await reaches(ingressId, Status.ENDPOINT_COMPLETE);
   await viewer.event("participantDisconnected", ({ identity }) => identity === "show");
   assert.ok(!shared.node.log.join("\n").includes("hush"));

@@ -26,7 +26,7 @@ import {
   WebhookConfig,
 } from "livekit-server-sdk";
 
-import { inspect, tones } from "../../e2e/live/kit/media-file.mjs";
+import { contrastAtEnd, inspect, tones } from "../../e2e/live/kit/media-file.mjs";
 import { Store } from "../../e2e/live/kit/store.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { KEY, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
@@ -169,6 +169,7 @@ scenario("a participant and tracks are recorded alone, until they leave", shared
   assert.deepEqual(results.map(({ request }) => request.case), ["participant", "trackComposite", "track", "track"]);
   assert.deepEqual([person.codecs, person.size, await heard(person.path)], [["h264", "aac"], "320x180", [[LOW], [LOW]]]);
   assert.deepEqual([dubbed.location, await heard(dubbed.path)], [`s3://lives/calls/${room}/dubbed.mp4`, [[HIGH], [HIGH]]]);
+  assert.ok((await contrastAtEnd(dubbed.path)) > 50, "the camera is shown, and not the speaker");
   assert.deepEqual(await recordings(node, "dubbed"), [], "a file in a folder is not listed under a name that does not find it");
   assert.deepEqual([audio.location, await heard(audio.path)], [`s3://archive/${room}/audio-of-bob.ogg`, [[HIGH], [HIGH]]]);
   assert.deepEqual([video.location, video.container, video.codecs], [`s3://archive/${room}/video-of-ada.webm`, "matroska", ["vp8"]]);
@@ -218,6 +219,22 @@ scenario("a room records itself, its participants and its tracks, if CreateRoom 
   });
 });
 
+extended("a participant who comes back does not replace their earlier file", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const participant = new AutoParticipantEgress({ fileOutputs: [file("{room_name}/{publisher_identity}")], options: { case: "advanced", value: SMALL } });
+  await rooms(node).createRoom({ name: room, egress: new RoomEgress({ participant }) });
+  const names = [];
+  for (const hertz of [LOW, HIGH]) {
+    const ada = later(await speaker(node, room, "ada", hertz));
+    const { egressId } = await until("an egress", async () => (await egresses(node).listEgress({ roomName: room, active: true }))[0]);
+    await recorded(node, egressId, 1);
+    await ada.ask("leave");
+    names.push((await completed(node, egressId)).fileResults[0].filename);
+  }
+  assert.equal(names[0], `${room}/ada.mp4`);
+  assert.match(names[1], /\/ada-\d{17}\.mp4$/);
+});
+
 scenario("an egress fails if its bucket refuses the file, and its recording is kept", shared, async ({ room }) => {
   const { node } = shared;
   await rooms(node).createRoom({ name: room });
@@ -238,8 +255,14 @@ scenario("an egress fails if its bucket refuses the file, and its recording is k
 });
 
 extended("without a bucket the files are among the recordings, and private webhooks are refused", shared, async ({ room, later }) => {
-  const node = await StoaNode.start({ dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}` } });
+  const limited = "the secret of a key that may not record anything";
+  const config = '[key_grants]\nmeetings = ["roomCreate"]\n';
+  const node = await StoaNode.start({ dev: false, config, env: { STOA_KEYS: `${KEY}: ${SECRET}\nmeetings: ${limited}` } });
   later({ close: () => node.stop() });
+  const automatic = { name: room, egress: new RoomEgress({ tracks: {} }) };
+  await assert.rejects(new RoomServiceClient(node.http, "meetings", limited).createRoom(automatic), /roomRecord/);
+  const odd = { name: room, egress: new RoomEgress({ room: { options: { case: "advanced", value: { width: 333 } } } }) };
+  await assert.rejects(rooms(node).createRoom(odd), /width and height/);
   const hooks = await Webhooks.listen();
   later({ close: async () => hooks.close() });
   const ada = later(await speaker(node, room, "ada", LOW));

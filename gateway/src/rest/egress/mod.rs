@@ -112,7 +112,11 @@ struct EgressPath {
 impl EgressPath {
     /// The named egress of the room, or the newest.
     fn egress(&self, api: &GatewayState) -> Result<Egress, Error> {
-        let is_meant = |egress: &Egress| self.id.as_ref().is_none_or(|id| egress.id.as_str() == id);
+        let is_meant = |egress: &Egress| match &self.id {
+            Some(id) => egress.id.as_str() == id,
+            // Not the recording of some track, which any participant may have caused.
+            None => !egress.spec.ends_with_room(),
+        };
         api.egresses(Some(&self.room)).into_iter().rev().find(is_meant).ok_or(Error::NotFound)
     }
 }

@@ -208,8 +208,10 @@ async fn audience(
     request.caller.require_room(&room)?;
     let egresses = api.egresses(Some(&room));
     let mixing_disabled = api.config.live.is_mixing_disabled;
-    let is_out =
-        |egress: &Egress| matches!(egress.state, EgressState::Live | EgressState::Interrupted);
+    let is_out = |egress: &Egress| {
+        let is_broadcast = !egress.spec.ends_with_room();
+        is_broadcast && matches!(egress.state, EgressState::Live | EgressState::Interrupted)
+    };
     let Some(egress) = egresses.into_iter().rev().find(is_out) else {
         return Ok(Json(pb::Audience { mixing_disabled, ..Default::default() }));
     };

@@ -3,8 +3,10 @@
 //! A [`Recorder`] turns a stream's units into [steps](Step) that the caller performs on disk. Files
 //! grow by complete fragments of about a second, so a truncated file plays up to the cut;
 //! [`Mp4Repair`] finalises it. [`Mp4Concat`] concatenates files; [`playlist`] exposes them as HLS.
-//! [`OggWriter`], [`WebmWriter`] and [`SegmentPlaylist`] make the exports of an egress.
+//! [`OggWriter`], [`WebmWriter`], [`Avc3Writer`] and [`SegmentPlaylist`] make the exports of an
+//! egress.
 
+mod avc3;
 mod concat;
 mod name;
 mod ogg;
@@ -18,6 +20,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 pub use self::{
+    avc3::Avc3Writer,
     concat::{ConcatError, Mp4Concat, Mp4Repair},
     name::{NameError, Naming, PARTIAL_SUFFIX, TEMPLATE, Template, finished, is_name, started},
     ogg::OggWriter,

@@ -14,7 +14,7 @@ use live_core::{
         AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK,
         read::{FileHeader, FileSection, Sample},
     },
-    record::{Mp4Concat, OggWriter, VodSegment, WebmWriter},
+    record::{Avc3Writer, Mp4Concat, OggWriter, VodSegment, WebmWriter},
 };
 use proto::egress::Container;
 
@@ -63,7 +63,8 @@ impl Piece {
         match (self.container(wanted), next.container(wanted)) {
             // Each key frame says its size.
             (Container::WebM, Container::WebM) => self.head.codec() == next.head.codec(),
-            _ => self.head.coding == next.head.coding,
+            _ if self.head.coding == next.head.coding => true,
+            _ => [self, next].iter().all(|it| Avc3Writer::parameter_sets(&it.head).is_some()),
         }
     }
 
@@ -119,7 +120,10 @@ impl Piece {
 /// # Errors
 /// `InvalidData`: a piece is damaged; otherwise the disk failed.
 pub fn write(pieces: &[Piece], container: Container, out: &mut File) -> io::Result<u32> {
+    let mut pairs = pieces.iter().zip(pieces.iter().skip(1));
+    let are_coded_alike = pairs.all(|(piece, next)| piece.head.coding == next.head.coding);
     match container {
+        Container::Mp4 if !are_coded_alike => write_avc3(pieces, out),
         Container::Mp4 => write_mp4(pieces, out),
         Container::Ogg => write_ogg(pieces, out),
         Container::WebM => write_webm(pieces, out),
@@ -135,6 +139,31 @@ fn write_mp4(pieces: &[Piece], out: &mut File) -> io::Result<u32> {
     out.write_all(&ending.index)?;
     out.write_all_at(&ending.lasts_ms.to_be_bytes(), ending.lasts_at)?;
     Ok(ending.lasts_ms)
+}
+
+fn write_avc3(pieces: &[Piece], out: &mut File) -> io::Result<u32> {
+    let largest = pieces.iter().max_by_key(|piece| piece.head.size());
+    let largest = largest.ok_or(io::ErrorKind::InvalidData)?;
+    let mut init = largest.read(0..largest.head.len)?;
+    let mut writer =
+        Avc3Writer::begin(&largest.head, &mut init).ok_or(io::ErrorKind::InvalidData)?;
+    out.write_all(&init)?;
+
+    let mut before = Time(0);
+    for piece in pieces {
+        let sets = Avc3Writer::parameter_sets(&piece.head).ok_or(io::ErrorKind::InvalidData)?;
+        let lasts = piece.remux(VIDEO_TRACK, out, |sample, frame, fragments| {
+            let at = before.0.saturating_add(Time::from_ticks(sample.begins, VIDEO_HZ).0);
+            writer.push(Time(at), sample.keyframe.then_some(&sets[..]), frame, fragments);
+        })?;
+        before = Time(before.0.saturating_add(lasts.0));
+    }
+
+    let mut tail = Vec::new();
+    writer.finish(&mut tail);
+    out.write_all(&tail)?;
+    out.write_all_at(&milliseconds(before).to_be_bytes(), largest.head.lasts_at)?;
+    Ok(milliseconds(before))
 }
 
 fn write_ogg(pieces: &[Piece], out: &mut File) -> io::Result<u32> {

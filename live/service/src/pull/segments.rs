@@ -142,7 +142,7 @@ impl Segments {
                 self.ended = media.ended;
                 self.look_at = now + (media.target / 2).max(LOOK_EVERY_MIN);
                 let is_still = now - self.news_at > STILL_FOR_MAX;
-                if is_still { Err(PullError::Ended) } else { Ok(()) }
+                if is_still && !self.ended { Err(PullError::Stalled) } else { Ok(()) }
             }
         }
     }

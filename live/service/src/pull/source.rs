@@ -76,6 +76,8 @@ pub enum PullError {
     Segment(#[from] TsError),
     #[error("the source stream has ended")]
     Ended,
+    #[error("the playlist has no new segments")]
+    Stalled,
     #[error(transparent)]
     Refused(#[from] StreamError),
     #[error("another publisher has taken the stream over")]

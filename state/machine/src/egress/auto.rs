@@ -6,6 +6,7 @@ use proto::{
     egress::{
         AutoEgress, Command, EgressSpec, Reject, Selection,
         command::{Action, Start, StreamNaming},
+        model::NAME_RESERVED_FOR,
         selection::is_recordable,
     },
     id::{EgressId, RoomName, TrackSid},
@@ -43,6 +44,8 @@ pub(super) fn begin(
     if is_automated(tx, room) {
         return Ok(());
     }
+    let mut specs = auto.composite.iter().chain(&auto.participant).chain(&auto.track);
+    specs.try_for_each(state_rooms::egress::Egresses::check_template)?;
     AUTOMATIC.put(tx, room.as_str().as_bytes(), &(id.clone(), auto.clone()));
 
     if let Some(spec) = &auto.composite {
@@ -87,13 +90,26 @@ fn start_for_track(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, t
         let is_automatic = egress.id.as_str().starts_with(id.as_str());
         is_automatic && egress.runs() && egress.spec.selection.as_ref() == Some(&person)
     });
-    if let Some(spec) = auto.participant.clone().filter(|_| !is_recorded) {
+    if let Some(mut spec) = auto.participant.clone().filter(|_| !is_recorded) {
+        let has_time = spec.exports.paths().all(|path| path.contains("{time}"));
+        if !has_time && may_have_been_recorded(tx, &auto.room, &person) {
+            spec.exports.keep_apart_by("{utc}");
+        }
         start(tx, id, auto, session.as_str(), EgressSpec { selection: Some(person), ..spec });
     }
     if let Some(spec) = auto.track.clone() {
         let selection = Some(Selection::Track(track.clone()));
         start(tx, id, auto, track.as_str(), EgressSpec { selection, ..spec });
     }
+}
+
+/// Whether a participant may have a file from an earlier visit, which must not be replaced.
+fn may_have_been_recorded(tx: &Transaction<'_>, room: &RoomName, person: &Selection) -> bool {
+    let state = tx.state();
+    // Ended egresses are forgotten after that time.
+    let is_old =
+        state.rooms.room(room).is_some_and(|it| it.created_at + NAME_RESERVED_FOR <= tx.at);
+    is_old || state.egresses.of_room(room).any(|it| it.spec.selection.as_ref() == Some(person))
 }
 
 /// Starts the egress of the participant or track with this `sid`, or reports that it cannot.

@@ -18,7 +18,7 @@ mod snapshot;
 mod tests;
 mod usage;
 
-use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{
     egress::{
@@ -142,6 +142,14 @@ impl Egresses {
     /// first.
     pub fn due(&self, at: LogTime) -> impl Iterator<Item = &EgressId> {
         self.index.due.iter().take_while(move |(due, _)| *due <= at).map(|(_, id)| id)
+    }
+
+    /// Checks the spec of an automatic egress, but for what depends on a participant or a track.
+    ///
+    /// # Errors
+    /// [`Reject::SpecInvalid`].
+    pub fn check_template(spec: &EgressSpec) -> Result<(), Reject> {
+        check::spec(&EgressSpec { exports: Box::default(), passthrough: None, ..spec.clone() })
     }
 
     /// The event that reports an automatic egress which was refused. The egress is not kept.

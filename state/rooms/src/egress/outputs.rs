@@ -5,10 +5,11 @@ use core::time::Duration;
 
 use proto::{
     egress::{
-        Egress, EgressState, EndReason, Event, ExportFault, File, PendingOutput, Thumbnails,
+        Egress, EgressState, EndReason, Event, ExportFault, File, PendingOutput, Selection,
+        Thumbnails,
         event::EventKind,
         export::Exported,
-        outputs::{FILES_MAX, PAUSE_MAX},
+        outputs::{EDGE_MAX, FILES_MAX, PAUSE_MAX},
     },
     id::{EgressId, NodeId},
     time::LogTime,
@@ -43,13 +44,22 @@ fn replace_pieces(egress: &mut Egress, exported: &Exported) {
     files.retain(|file| !is_exported(file));
     files.splice(..0, exported.files.iter().cloned());
 
-    for (piece, next) in exported.pieces.iter().zip(exported.pieces.iter().skip(1)) {
-        let end = piece.began_at + Duration::from_millis(piece.duration_ms.into());
-        let pause = next.began_at.since(end);
-        if pause > PAUSE_MAX {
-            files.push(File::gap(end.0, end, format!("{} s are left out", pause.as_secs())));
+    // A single track sends nothing while it is muted, which it may be at either end.
+    let is_track = matches!(egress.spec.selection, Some(Selection::Track(_)));
+    let edge_max = if is_track { Duration::MAX } else { EDGE_MAX };
+    let mut note_pause = |from: LogTime, to: LogTime, max: Duration| {
+        let pause = to.since(from);
+        if pause > max {
+            files.push(File::gap(from.0, from, format!("{} s are left out", pause.as_secs())));
         }
+    };
+    let mut covered = egress.created_at;
+    for (index, piece) in exported.pieces.iter().enumerate() {
+        note_pause(covered, piece.began_at, if index == 0 { edge_max } else { PAUSE_MAX });
+        covered = piece.began_at + Duration::from_millis(piece.duration_ms.into());
     }
+    note_pause(covered, egress.since, edge_max);
+
     if let Some(segments) = &mut egress.spec.exports.segments {
         segments.count = exported.segments;
     }

@@ -91,6 +91,10 @@ pub(super) fn resolve(start: &Start, rooms: &Rooms, at: LogTime) -> Result<Egres
                 if track.kind != kind {
                     return Err(Reject::SpecInvalid(Fault::Selection));
                 }
+                // The owner of the audio would otherwise be shown for speaking.
+                if kind == MediaKind::Video {
+                    spec.layout = Layout::Single { identity: Some(owner.identity.clone()) };
+                }
                 spec.exports.bind("publisher_identity", owner.identity.as_str());
             }
         }
@@ -109,7 +113,7 @@ fn find_track<'a>(
 ) -> Result<(&'a Participant, &'a Publication), Reject> {
     let absent = || Reject::TrackNotFound { track: sid.clone() };
     let (owner, track) = rooms.track(room, sid).ok_or_else(absent)?;
-    if !is_recordable(owner, track) {
+    if !is_recordable(owner, track) || track.codec == Some(Codec::H265) {
         return Err(Reject::SpecInvalid(Fault::Selection));
     }
     Ok((owner, track))

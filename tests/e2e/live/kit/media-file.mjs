@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 const SAMPLES_PER_SECOND = 8_000;
+const LAST_FRAMES = 25;
 const BUFFER = { encoding: "buffer", maxBuffer: 64 << 20 };
 
 /** Its container, length, codecs and size. It must decode to its end without a complaint. */
@@ -21,6 +22,14 @@ export async function inspect(path) {
     codecs: streams.map((stream) => stream.codec_name),
     size: video && `${video.width}x${video.height}`,
   };
+}
+
+/** The largest difference in brightness between the upper and the lower half of the last frames. */
+export async function contrastAtEnd(path) {
+  const halves = ["-an", "-vf", "format=gray,scale=1:2:flags=area", "-f", "rawvideo", "-"];
+  const { stdout } = await run("ffmpeg", ["-v", "error", "-i", path, ...halves], BUFFER);
+  const last = [...stdout.subarray(-2 * LAST_FRAMES)];
+  return Math.max(...last.map((shade, at) => (at % 2 ? Math.abs(shade - last[at - 1]) : 0)));
 }
 
 /** Which of some tones are heard on the left channel, and which on the right. */

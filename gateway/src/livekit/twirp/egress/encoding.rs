@@ -12,6 +12,8 @@ use super::TwirpError;
 
 /// The mixer's sample rate.
 const AUDIO_HZ: i32 = 48_000;
+/// Its bits for each pixel.
+const DEPTH_BITS: i32 = 24;
 
 /// The options of any kind of request.
 #[derive(Clone, Copy, Default)]
@@ -46,6 +48,12 @@ impl Encoding<'_> {
         }
         if !matches!(options.audio_frequency, 0 | AUDIO_HZ) {
             return Err(TwirpError::unimplemented("audio_frequency: only 48000 is supported"));
+        }
+        #[expect(deprecated, reason = "they are refused by name")]
+        let has_quality = options.audio_quality != 0 || options.video_quality != 0;
+        if has_quality || !matches!(options.depth, 0 | DEPTH_BITS) {
+            let msg = "audio_quality, video_quality and a depth other than 24 are not supported";
+            return Err(TwirpError::unimplemented(msg));
         }
         match pb::AudioCodec::try_from(options.audio_codec) {
             Ok(pb::AudioCodec::DefaultAc) => Ok(None),

@@ -113,7 +113,8 @@ impl Rpc<'_> {
         let egresses = self.api.shared.egresses(room.as_ref());
         let is_meant = |egress: &&Egress| {
             let id = &request.egress_id;
-            (id.is_empty() || egress.id.as_str() == id) && (!request.active || egress.runs())
+            let is_active = egress.runs() || egress.awaits_export();
+            (id.is_empty() || egress.id.as_str() == id) && (!request.active || is_active)
         };
         let mut items: Vec<_> = egresses.iter().filter(is_meant).map(egress::info).collect();
         if let Some(web) = self.api.shared.web_egresses().filter(|_| room.is_none()) {

@@ -22,6 +22,8 @@ use crate::GatewayState;
 const PIECE_NAMES: &str = "{taskId}-{startTime}";
 /// The mixer's key frames are at most so many seconds apart.
 const KEYFRAME_S_MAX: u64 = 5;
+/// The seconds between images unless the request says, as in LiveKit.
+const IMAGE_S: u32 = 10;
 
 /// Reads the requests of one caller.
 pub(super) struct SpecReader<'a> {
@@ -133,7 +135,8 @@ fn fit_keyframes(request: &EgressRequest<'_>, spec: &mut EgressSpec) {
 /// Has the mixer take the images. They are its frames, so they have the size of the video.
 fn fit_images(request: &EgressRequest<'_>, spec: &mut EgressSpec) -> Result<(), TwirpError> {
     let Some(images) = request.images.first() else { return Ok(()) };
-    let every = Duration::from_secs(images.capture_interval.into());
+    let seconds = if images.capture_interval == 0 { IMAGE_S } else { images.capture_interval };
+    let every = Duration::from_secs(seconds.into());
     spec.screenshots = Some(Screenshots { every });
 
     let is_only_output = spec.recording.is_none() && spec.targets.is_empty();

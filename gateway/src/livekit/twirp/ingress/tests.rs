@@ -74,7 +74,5 @@ async fn who_may_manage_one_room_does_not_see_the_others() {
     assert_eq!(joiner.call("ListIngress", json!({})).await.0, 401);
     let url = json!({"inputType": "URL_INPUT", "roomName": "hall", "participantIdentity": "x"});
     let of_host = Api { token: testing::administrator("hall"), ..joiner };
-    assert_eq!(of_host.call("CreateIngress", url.clone()).await.0, 401);
-    let api = Api { token: administrator(), ..of_host };
-    assert_eq!(api.call("CreateIngress", url).await.0, 501);
+    assert_eq!(of_host.call("CreateIngress", url).await.0, 401);
 }

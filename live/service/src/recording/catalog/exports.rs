@@ -30,6 +30,7 @@ use proto::{
 };
 use state_machine::egress::{Egresses, ExportJob};
 use storage_io::Bucket;
+use storage_store::Redundancy;
 use tokio::{sync::Semaphore, task::spawn_blocking};
 
 use super::{ClusterCatalog, files::derived_id, io_error};
@@ -209,7 +210,8 @@ impl ExportWorker {
             label: Some(Label { id, is_joined: true, ..Label::default() }),
             is_uploaded: false,
         };
-        self.catalog.add(queued).await
+        // The pieces, which have their copies, are deleted next.
+        self.catalog.add_file(queued, Redundancy::Required).await
     }
 
     /// Uploads the segments and then their playlist, and returns that with their number.

@@ -51,7 +51,7 @@ impl Catalog for ClusterCatalog {
     }
 
     fn add(&self, file: QueuedFile) -> Answer<'_, String> {
-        self.add_file(file).boxed()
+        self.add_file(file, Redundancy::Eventual).boxed()
     }
 
     fn is_delivered_elsewhere(&self, id: u64) -> Answer<'_, bool> {
@@ -138,9 +138,13 @@ impl Catalog for ClusterCatalog {
 }
 
 impl ClusterCatalog {
-    async fn add_file(&self, queued: QueuedFile) -> io::Result<String> {
+    pub(super) async fn add_file(
+        &self,
+        queued: QueuedFile,
+        redundancy: Redundancy,
+    ) -> io::Result<String> {
         let QueuedFile { path, file, finished_at, label, is_uploaded } = queued;
-        let blob = self.blobs.store(&path, Redundancy::Eventual).await.map_err(io_error)?;
+        let blob = self.blobs.store(&path, redundancy).await.map_err(io_error)?;
 
         let labelled = label.as_ref().filter(|label| label.id != 0);
         let id = labelled.map_or_else(|| derived_id(&file.name, &blob.sha256), |label| label.id);
