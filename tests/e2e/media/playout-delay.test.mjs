@@ -40,3 +40,9 @@ extended("video waits for the playout delay in the token that opened its room", 
   token.roomConfig = new RoomConfiguration({ minPlayoutDelay });
   await assertDelayed(context, await token.toJwt());
 });
+
+extended("video waits for the playout delay that its room was created with, also with agents", shared, async (context) => {
+  const options = { name: context.room, minPlayoutDelay, agents: [{ agentName: "absent" }] };
+  await new RoomServiceClient(shared.node.http, KEY, SECRET).createRoom(options);
+  await assertDelayed(context);
+});
