@@ -33,6 +33,7 @@ class End:
         else:
             self.pipeline = Gst.Pipeline()
             self.peer = Gst.ElementFactory.make("webrtcbin")
+            self.peer.set_property("bundle-policy", GstWebRTC.WebRTCBundlePolicy.MAX_BUNDLE)
             self.pipeline.add(self.peer)
             self.peer.connect("pad-added", self.decode)
             self.peer.emit("add-transceiver", GstWebRTC.WebRTCRTPTransceiverDirection.RECVONLY, Gst.Caps(CAPS))
