@@ -319,7 +319,7 @@ impl Control {
     fn on_participant_changed(&mut self, room: &RoomName, participant: Participant) {
         if let Some(session) = self.sessions.get_mut(&participant.sid) {
             let came_up = participant.state == ParticipantState::Active
-                && session.activation != Activation::Active;
+                && matches!(session.activation, Activation::Waiting { .. });
             if came_up {
                 session.activation = Activation::Active;
             }

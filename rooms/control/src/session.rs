@@ -56,6 +56,11 @@ pub(crate) enum Activation {
     },
     /// Media has been up.
     Active,
+    /// The client has closed its media. Its good-bye, which takes another path, may still come.
+    Closed {
+        /// When the session ends without one.
+        until: LogTime,
+    },
 }
 
 /// A session's publications and candidates for them.

@@ -1,6 +1,6 @@
 //! Handlers for media thread events.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use bytes::Bytes;
 use proto::{
@@ -16,6 +16,10 @@ use sfu_shard::{
 };
 
 use super::{Continuation, Control, other_nodes::DataMessage, session::Activation};
+
+/// A client that hangs up says so by signalling and closes its media, and either may arrive first.
+/// Others must learn the true reason: an agent ends its talk only after a good-bye.
+const GOOD_BYE_WITHIN: Duration = Duration::from_secs(1);
 
 impl Control {
     pub(super) fn on_shard_event(&mut self, shard: ShardId, event: Event) {
@@ -83,13 +87,15 @@ impl Control {
             tracing::debug!(%peer, %error, "media connection of a closed session ended");
             return;
         };
-        if let Some(session) = self.sessions.get(&sid) {
+        let until = self.now() + GOOD_BYE_WITHIN;
+        if let Some(session) = self.sessions.get_mut(&sid) {
             let (room, identity) = (&session.room, &session.identity);
             if matches!(error, sfu_shard::Error::Closed) {
                 tracing::info!(%room, %identity, participant = %sid, "client closed its media connection");
-            } else {
-                tracing::warn!(%room, %identity, participant = %sid, %error, "media connection failed");
+                session.activation = Activation::Closed { until };
+                return;
             }
+            tracing::warn!(%room, %identity, participant = %sid, %error, "media connection failed");
         }
         self.end_session(&sid, LeaveReason::MediaFailed, true);
     }

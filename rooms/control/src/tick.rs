@@ -1,6 +1,6 @@
 //! Periodic work: lost nodes, media connection timeouts, notifications of large rooms.
 
-use proto::{id::ParticipantSid, room::LeaveReason};
+use proto::{id::ParticipantSid, room::LeaveReason, time::LogTime};
 
 use super::{Control, session::Activation};
 
@@ -11,21 +11,26 @@ impl Control {
         self.check_lost_nodes();
         self.tick_relay();
         self.repeat_backup_requests();
-        let late: Vec<ParticipantSid> = self
-            .sessions
-            .values()
-            .filter(|s| matches!(s.activation, Activation::Waiting { until } if until <= now))
-            .map(|session| session.sid.clone())
-            .collect();
-        for sid in late {
-            tracing::info!(participant = %sid, "media connection timed out");
-            self.end_session(&sid, LeaveReason::MediaFailed, false);
-        }
+        self.end_sessions_without_media(now);
         self.end_abandoned_sessions();
         self.continue_drain(now);
         self.end_simulated_speakers(now);
         self.flush_all_notifications();
         self.prune_watchers();
+    }
+
+    fn end_sessions_without_media(&mut self, now: LogTime) {
+        let late = self.sessions.values().filter_map(|session| match session.activation {
+            Activation::Waiting { until } if until <= now => Some((session.sid.clone(), false)),
+            Activation::Closed { until } if until <= now => Some((session.sid.clone(), true)),
+            Activation::Waiting { .. } | Activation::Closed { .. } | Activation::Active => None,
+        });
+        for (sid, was_closed) in late.collect::<Vec<(ParticipantSid, bool)>>() {
+            if !was_closed {
+                tracing::info!(participant = %sid, "media connection timed out");
+            }
+            self.end_session(&sid, LeaveReason::MediaFailed, was_closed);
+        }
     }
 
     /// Ends sessions whose gateway task is gone and sent no leave.
