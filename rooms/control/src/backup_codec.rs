@@ -2,10 +2,11 @@
 //! codec that it announced, and the track changes to it for all subscribers. LiveKit calls this
 //! regression. The publisher then encodes one stream, and the cluster carries one.
 
-use std::collections::{BTreeMap, btree_map::Entry};
+use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
-    id::{ParticipantSid, TrackKey, TrackSid},
+    id::{ParticipantSid, PeerId, TrackKey, TrackSid},
+    level::Level,
     media::{Codec, Quality},
     room::{Publication, command::ParticipantAction},
 };
@@ -20,8 +21,16 @@ const REQUEST_EVERY: u8 = 8;
 /// Ticks after which the publisher is taken to send none: half a minute.
 const TICKS_MAX: u8 = 120;
 
-/// The tracks whose backup codec is needed, each with the ticks that it has been waited for.
-pub(super) type WantedBackups = BTreeMap<TrackKey, u8>;
+/// The tracks whose backup codec is needed.
+pub(super) type WantedBackups = BTreeMap<TrackKey, WantedBackup>;
+
+/// The wait for a track's backup codec.
+#[derive(Debug, Default)]
+pub(super) struct WantedBackup {
+    ticks: u8,
+    /// The local subscribers that lack the first codec. They are refused if no backup comes.
+    peers: BTreeSet<PeerId>,
+}
 
 /// The backup codec of a track that has not changed to it yet.
 fn unused_backup(publication: &Publication) -> Option<Codec> {
@@ -29,27 +38,36 @@ fn unused_backup(publication: &Publication) -> Option<Codec> {
 }
 
 impl Control {
-    /// A subscriber here or at another node lacks a track's codec. Returns whether the track has a
-    /// backup codec to change to.
-    pub(super) fn want_backup(&mut self, key: TrackKey) -> bool {
-        if self.backup_of(key).is_none() {
+    /// A subscriber lacks a track's codec: `peer`, or else one at another node. Returns whether the
+    /// track has a backup codec to change to.
+    pub(super) fn want_backup(&mut self, key: TrackKey, peer: Option<PeerId>) -> bool {
+        // Older nodes ignore the request, and cannot take over a track that has changed.
+        if self.log.level() < Level::STORE || self.backup_of(key).is_none() {
             return false;
         }
-        if let Entry::Vacant(wanted) = self.wanted_backups.entry(key) {
-            wanted.insert(0);
+
+        let is_first = !self.wanted_backups.contains_key(&key);
+        self.wanted_backups.entry(key).or_default().peers.extend(peer);
+        if is_first {
             self.request_backup(key);
         }
         true
     }
 
     pub(super) fn repeat_backup_requests(&mut self) {
-        for (key, waited) in std::mem::take(&mut self.wanted_backups) {
-            let waited = waited + 1;
-            if waited > TICKS_MAX || self.backup_of(key).is_none() {
+        for (key, mut wanted) in std::mem::take(&mut self.wanted_backups) {
+            if self.backup_of(key).is_none() {
                 continue;
             }
-            self.wanted_backups.insert(key, waited);
-            if waited.is_multiple_of(REQUEST_EVERY) {
+            wanted.ticks += 1;
+            if wanted.ticks > TICKS_MAX {
+                wanted.peers.into_iter().for_each(|peer| self.refuse_subscription(peer, key));
+                continue;
+            }
+
+            let is_due = wanted.ticks.is_multiple_of(REQUEST_EVERY);
+            self.wanted_backups.insert(key, wanted);
+            if is_due {
                 self.request_backup(key);
             }
         }

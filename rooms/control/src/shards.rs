@@ -156,13 +156,22 @@ impl Control {
     }
 
     fn on_codec_missing(&mut self, peer: PeerId, track: TrackKey, codec: Codec) {
-        if self.want_backup(track) {
+        // The shard may have said so before it heard that the codec changed.
+        let current = self.index.tracks.get(&track).and_then(|track| track.codec);
+        if current.is_some_and(|current| current != codec) {
             return;
         }
+        tracing::info!(%peer, %track, ?codec, "client has not offered the codec of a track");
+        if !self.want_backup(track, Some(peer)) {
+            self.refuse_subscription(peer, track);
+        }
+    }
+
+    /// Tells a subscriber that it lacks a track's codec.
+    pub(super) fn refuse_subscription(&mut self, peer: PeerId, track: TrackKey) {
         let Some(track) = self.index.tracks.get(&track).map(|track| track.sid.clone()) else {
             return;
         };
-        tracing::info!(%peer, %track, ?codec, "client has not offered the codec of a track");
         let refusal = NodeError::from(ErrorCode::SdpUnacceptable);
         self.notify_peer(peer, SessionEvent::SubscriptionRefused { track, refusal });
     }

@@ -203,7 +203,7 @@ impl Control {
             self.on_remote_subscription(track.into());
         }
         if let Some(key) = codec_missing.and_then(|track| self.local_key(&track.into())) {
-            self.want_backup(key);
+            self.want_backup(key, None);
         }
     }
 }

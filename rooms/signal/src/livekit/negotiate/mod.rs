@@ -66,6 +66,8 @@ struct Track {
     sid: Option<TrackSid>,
     codec: Option<Codec>,
     offered: bool,
+    /// The codecs of its publication that the client was told to stop.
+    stopped: BTreeSet<Codec>,
     queue: VecDeque<pb::AddTrackRequest>,
 }
 
@@ -251,6 +253,20 @@ impl Uplink {
         }
     }
 
+    /// Notes whether a codec of an own track is wanted. Returns its other codecs that are stopped.
+    pub fn set_wanted(&mut self, sid: &TrackSid, codec: Codec, is_wanted: bool) -> Vec<Codec> {
+        let is_first_stream =
+            |track: &&mut Track| track.sid.as_ref() == Some(sid) && track.request.sid.is_empty();
+        let Some(track) = self.tracks.values_mut().find(is_first_stream) else { return Vec::new() };
+
+        track.stopped.remove(&codec);
+        let others = track.stopped.iter().copied().collect();
+        if !is_wanted {
+            track.stopped.insert(codec);
+        }
+        others
+    }
+
     /// Whether the client publishes `sid`.
     #[must_use]
     pub fn owns(&self, sid: &str) -> bool {
@@ -323,8 +339,18 @@ impl Uplink {
         let cid = request.cid.clone();
         self.announced += 1;
         let order = self.announced;
-        let track =
-            Track { order, request, kind, aliases, sid: None, codec, offered: false, queue };
+        let stopped = BTreeSet::new();
+        let track = Track {
+            order,
+            request,
+            kind,
+            aliases,
+            sid: None,
+            codec,
+            offered: false,
+            stopped,
+            queue,
+        };
         self.tracks.insert(cid, track);
         intent
     }

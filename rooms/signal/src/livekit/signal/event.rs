@@ -244,22 +244,20 @@ impl Signal {
         if known.is_some_and(|(kind, _)| kind == MediaKind::Audio) {
             return;
         }
-        let qualities: Vec<_> = Quality::ALL
-            .iter()
-            .map(|quality| pb::SubscribedQuality {
-                quality: convert::video_quality(*quality).into(),
-                enabled: quality_max.is_some_and(|max| *quality <= max),
-            })
-            .collect();
-        let codec = codec.or_else(|| known.and_then(|(_, codec)| codec));
-        let subscribed_codecs = codec.into_iter().map(|codec| pb::SubscribedCodec {
-            codec: convert::codec_name(codec),
-            qualities: qualities.clone(),
-        });
+
+        let mut subscribed_codecs = Vec::new();
+        if let Some(codec) = codec.or_else(|| known.and_then(|(_, codec)| codec)) {
+            // A browser starts stopped layers again at each answer, and the SDK then repeats only
+            // our last update. So that must also name the codec that a backup has replaced.
+            let stopped = self.uplink.set_wanted(track, codec, quality_max.is_some());
+            subscribed_codecs.push(subscribed_codec(codec, quality_max));
+            subscribed_codecs
+                .extend(stopped.into_iter().map(|codec| subscribed_codec(codec, None)));
+        }
         self.send(Response::SubscribedQualityUpdate(pb::SubscribedQualityUpdate {
             track_sid: track.to_string(),
-            subscribed_codecs: subscribed_codecs.collect(),
-            subscribed_qualities: qualities,
+            subscribed_codecs,
+            subscribed_qualities: qualities_up_to(quality_max),
         }));
     }
 
@@ -361,6 +359,21 @@ fn description(kind: &str, id: u32, sdp: String, sections: &[Section]) -> pb::Se
         Some((section.mid.to_string(), track.to_string()))
     });
     pb::SessionDescription { r#type: kind.to_owned(), sdp, id, mid_to_track_id: named.collect() }
+}
+
+fn subscribed_codec(codec: Codec, quality_max: Option<Quality>) -> pb::SubscribedCodec {
+    pb::SubscribedCodec {
+        codec: convert::codec_name(codec),
+        qualities: qualities_up_to(quality_max),
+    }
+}
+
+fn qualities_up_to(quality_max: Option<Quality>) -> Vec<pb::SubscribedQuality> {
+    let subscribed = |quality: Quality| pb::SubscribedQuality {
+        quality: convert::video_quality(quality).into(),
+        enabled: quality_max.is_some_and(|max| quality <= max),
+    };
+    Quality::ALL.map(subscribed).into()
 }
 
 /// Loudness in steps of an eighth, upwards, so that small changes are no change.
