@@ -15,11 +15,11 @@ const shared = stage({ chromium: true, node: { env: { STOA_RTC__CODECS: JSON.str
 
 const camera = async (viewer) => (await viewer.received()).ana?.camera ?? {};
 
-/** In a page: the node's offers call VP9 by a name that the browser does not know, so its answers lack it. */
-function forgetVp9() {
+/** In a page: the node's offers call a codec by a name that the browser does not know, so its answers lack it. */
+function forgetCodec(name) {
   window.RTCPeerConnection = class extends RTCPeerConnection {
     setRemoteDescription({ type, sdp }) {
-      return super.setRemoteDescription({ type, sdp: type === "offer" ? sdp.replaceAll(" VP9/", " VP7/") : sdp });
+      return super.setRemoteDescription({ type, sdp: type === "offer" ? sdp.replaceAll(` ${name}/`, " VP7/") : sdp });
     }
   };
 }
@@ -39,7 +39,7 @@ for (const [mode, single, declare] of [["single", true, scenario], ["dual", fals
     assert.equal((await camera(ben)).codec, "video/VP9");
 
     const cleo = later(await chromium.participant("cleo"));
-    await cleo.run(forgetVp9);
+    await cleo.run(forgetCodec, "VP9");
     await cleo.connect(node.next().ws, await joinToken(room, "cleo"), { single: false });
     await cleo.sees("ana");
     await until("ben to get the backup", async () => (await camera(ben)).codec === "video/VP8");
@@ -79,6 +79,22 @@ for (const [mode, single, declare] of [["single", true, scenario], ["dual", fals
     await ben.hears("ana");
   });
 }
+
+extended("simulcast layers that a backup codec has replaced stay stopped when others join", shared, async ({ room, later }) => {
+  const { node, chromium } = shared;
+  const ana = later(await chromium.join(node, room, "ana"));
+  await ana.publish("camera", { videoCodec: "h264" });
+  const cleo = later(await chromium.participant("cleo"));
+  await cleo.run(forgetCodec, "H264");
+  await cleo.connect(node.next().ws, await joinToken(room, "cleo"), { single: false });
+  await cleo.sees("ana");
+  assert.equal((await camera(cleo)).codec, "video/VP8");
+
+  // Ana negotiates again to receive it.
+  await cleo.publish("microphone");
+  await ana.hears("cleo");
+  await until("H.264 to be stopped", async () => Object.values(await ana.sent()).every(({ active }) => !active));
+});
 
 extended("aiortc plays tracks that were muted when it came", shared, async ({ room, later }) => {
   const ana = later(await shared.chromium.join(shared.node, room, "ana", { publish: ["camera", "microphone"] }));
