@@ -18,6 +18,8 @@ import {
   EncodedFileOutput,
   EncodingOptions,
   ImageOutput,
+  IngressClient,
+  IngressInput,
   RoomConfiguration,
   RoomEgress,
   RoomServiceClient,
@@ -28,6 +30,7 @@ import {
 
 import { contrastAtEnd, inspect, tones } from "../../e2e/live/kit/media-file.mjs";
 import { Store } from "../../e2e/live/kit/store.mjs";
+import { passOn } from "../../e2e/live/kit/stream.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { KEY, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
 import { PYTHON, PythonParticipant } from "../../harness/puppet.mjs";
@@ -217,6 +220,27 @@ scenario("a room records itself, its participants and its tracks, if CreateRoom 
     [`s3://archive/${room}/track-${bob.microphone}.ogg`]: [[HIGH], [HIGH]],
     [`s3://lives/calls/${other}/eve.mp4`]: [[HIGH], [HIGH]],
   });
+});
+
+extended("a track of H.264 that changes its resolution is one file", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const sizes = ["160x90", "320x180"];
+  const coding = ["-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p", "-g", "10"];
+  for (const size of sizes) {
+    await run("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", `testsrc2=size=${size}:rate=10:duration=2`, ...coding, `${size}.ts`], { cwd: node.data });
+  }
+  await writeFile(join(node.data, "turns.txt"), sizes.map((size) => `file ${size}.ts\n`).join("").repeat(30));
+  await run("ffmpeg", ["-v", "error", "-f", "concat", "-i", "turns.txt", "-c", "copy", "turns.ts"], { cwd: node.data });
+  const ingress = await new IngressClient(node.http, KEY, SECRET).createIngress(IngressInput.RTMP_INPUT, { roomName: room, participantIdentity: "show" });
+  later(passOn(join(node.data, "turns.ts"), `${ingress.url}/${ingress.streamKey}`));
+  const { sid } = await until("the track", async () => (await rooms(node).listParticipants(room))[0]?.tracks[0]);
+
+  const { egressId } = await egresses(node).startTrackEgress(room, new DirectFileOutput({ filepath: room, output: s3() }), sid);
+  await until("three pieces", async () => (await recordings(node, egressId)).length >= 3);
+  await egresses(node).stopEgress(egressId);
+  const { path } = await fileOf(await completed(node, egressId));
+  const { stdout } = await run("ffprobe", ["-v", "error", "-show_entries", "frame=width", "-of", "json", path]);
+  assert.deepEqual(new Set(JSON.parse(stdout).frames.map(({ width }) => width)), new Set([160, 320]));
 });
 
 extended("a participant who comes back does not replace their earlier file", shared, async ({ room, later }) => {
