@@ -15,6 +15,7 @@ mod reference;
 mod secrets;
 mod services;
 mod settings;
+mod stun_servers;
 mod timeouts;
 
 use std::{
@@ -198,7 +199,7 @@ impl Config {
         self.timeouts.check()?;
         self.storage.check().map_err(anyhow::Error::msg)?;
         self.turn.check()?;
-        crate::public_address::check_servers(&self.rtc.stun_servers)?;
+        stun_servers::check(&self.rtc.stun_servers)?;
         self.otlp.check()?;
         let Live { hls_window_s: window, hls_unwatched_s: unwatched, .. } = self.live;
         if !(10..=3_600).contains(&window) || unwatched > window {
