@@ -11,8 +11,8 @@ use alloc::{boxed::Box, vec, vec::Vec};
 
 use proto::{
     egress::{
-        Command, Egress, Event, File, PendingOutput, Reject, Target, command::Action,
-        event::EventKind, reject::Fault,
+        Command, Egress, Event, ExportFault, File, PendingOutput, Reject, Target, command::Action,
+        event::EventKind, export::Exported, reject::Fault,
     },
     id::{EgressId, NodeId},
     lease::Lease,
@@ -27,7 +27,7 @@ pub use self::{
 use crate::{
     Domain, State, Tick, Transaction,
     jobs::Leased,
-    outbox, recordings,
+    outbox,
     rooms::{RoomEvent, Rooms},
     snapshot::{self, EGRESS, EGRESS_HEAD},
 };
@@ -60,15 +60,9 @@ impl Domain for Egresses {
         if tx.level < Level::STORE && has_long_target(&command.action) {
             return Err(Reject::SpecInvalid(Fault::Targets));
         }
-        let waited = tx.state().egresses.egress(&command.egress).and_then(|it| it.outputs.waits);
         change(tx, &command)?;
-
-        match &command.action {
-            Action::Automate(auto) => auto::begin(tx, &command.egress, auto)?,
-            Action::Exported(Ok(exported)) if waited == Some(PendingOutput::Export) => {
-                exported.pieces.iter().for_each(|piece| recordings::remove_exported(tx, piece));
-            }
-            _ => {}
+        if let Action::Automate(auto) = &command.action {
+            auto::begin(tx, &command.egress, auto)?;
         }
         Ok(tx.state().egresses.egress(&command.egress).cloned().map(Box::new))
     }
@@ -127,6 +121,18 @@ fn has_long_target(action: &Action) -> bool {
         _ => return false,
     };
     spec.targets.iter().any(|target| target.url.len() > Target::URL_BYTES_MAX)
+}
+
+/// Gives an egress the result of its export, and returns whether it has waited for that.
+pub(crate) fn finish_export(
+    tx: &mut Transaction<'_>,
+    egress: EgressId,
+    result: Result<Box<Exported>, ExportFault>,
+) -> bool {
+    snapshot::advance(tx);
+    let waits = tx.state().egresses.egress(&egress).and_then(|egress| egress.outputs.waits);
+    let command = Command { egress, action: Action::Exported(result) };
+    change(tx, &command).is_ok() && waits == Some(PendingOutput::Export)
 }
 
 /// Changes the file list of an egress, unless the egress is forgotten.

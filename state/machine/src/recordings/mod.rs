@@ -28,7 +28,7 @@ pub use self::{
         check_room, check_room_for_part, expired, get, list, open_parts, part, pending_uploads,
     },
 };
-use crate::{Domain, Tick, Transaction, blobs, losses};
+use crate::{Domain, Tick, Transaction, blobs, egress::finish_export, losses};
 
 /// Most recordings in the catalog, and most screenshots. Further files stay on their nodes.
 pub const FILES_MAX: u64 = 500_000;
@@ -80,6 +80,13 @@ impl Domain for Recordings {
             Command::Rename { file, to } => uploads::rename(tx, &file, &to),
             Command::Uploaded { file, location, keep } => {
                 uploads::finish(tx, &file, location, keep)
+            }
+            Command::Exported { egress, result } => {
+                let pieces = result.as_ref().map(|made| made.pieces.clone()).unwrap_or_default();
+                if finish_export(tx, egress, result) {
+                    pieces.iter().for_each(|piece| remove_exported(tx, piece));
+                }
+                Outcome::Done
             }
             Command::Forget => {
                 for id in rows::outdated_parts(tx, tx.at, EXPIRE_MAX) {
@@ -140,7 +147,7 @@ fn insert(tx: &mut Transaction<'_>, new: &NewFile, name: &str, upload: Upload) {
 }
 
 /// Deletes a piece of an egress's recording that an export has, unless it has grown since.
-pub(crate) fn remove_exported(tx: &mut Transaction<'_>, piece: &File) {
+fn remove_exported(tx: &mut Transaction<'_>, piece: &File) {
     if let Some(entry) = get(tx, &piece.name).filter(|entry| entry.file.bytes == piece.bytes) {
         remove(tx, entry.id, &piece.name);
     }

@@ -3,7 +3,8 @@
 use alloc::{boxed::Box, string::String};
 
 use proto::{
-    id::NodeId,
+    egress::{ExportFault, export::Exported},
+    id::{EgressId, NodeId},
     recorded_file::{RecordedFile, RecordingSource},
     time::LogTime,
 };
@@ -212,6 +213,13 @@ pub enum Command {
     },
     /// Deletes some rows of parts whose time has come.
     Forget,
+    /// The export of an egress is made and takes the place of its pieces, or cannot be made.
+    Exported {
+        /// The egress.
+        egress: EgressId,
+        /// What was made, or why nothing was.
+        result: Result<Box<Exported>, ExportFault>,
+    },
 }
 
 /// What a command did.

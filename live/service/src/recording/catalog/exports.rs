@@ -19,8 +19,7 @@ use live_origin::record::{
 use platform_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
 use proto::{
     egress::{
-        self, Command, Container, Egress, ExportFault,
-        command::Action,
+        self, Container, Egress, ExportFault,
         export::{Exported, FileExport, SegmentExport},
         outputs::FILES_MAX,
     },
@@ -28,7 +27,10 @@ use proto::{
     recorded_file::{RecordedFile, RecordingSource, is_name_byte},
     time::LogTime,
 };
-use state_machine::egress::{Egresses, ExportJob};
+use state_machine::{
+    egress::ExportJob,
+    recordings::{Command, Recordings},
+};
 use storage_io::Bucket;
 use storage_store::Redundancy;
 use tokio::{sync::Semaphore, task::spawn_blocking};
@@ -104,8 +106,8 @@ impl Worker for ExportWorker {
                 Err(fault)
             }
         };
-        let command = Command { egress: id, action: Action::Exported(result) };
-        match log.submit_until_applied::<Egresses>(&command).await {
+        let command = Command::Exported { egress: id, result };
+        match log.submit_until_applied::<Recordings>(&command).await {
             Ok(_) => AttemptEnd::Done(()),
             Err(_) => AttemptEnd::Retry("the log did not take the result".to_owned()),
         }
