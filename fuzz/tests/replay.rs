@@ -80,6 +80,7 @@ replays! {
     any_frame_is_read_or_refused "signal_frame";
     any_session_survives_its_client "signal_session";
     any_data_message_keeps_its_content_and_names_its_sender "data_packet";
+    any_frame_of_an_agent_worker_is_read_or_refused "worker_frame";
     any_chat_frame_is_read_or_refused "im_frame";
     any_server_frame_stays_itself_when_numbered_and_batched "im_completion";
     any_history_of_commands_leaves_audio_and_equal_rows "chat_commands";
