@@ -10,7 +10,7 @@ use proto::id::{Identity, NodeId};
 use state_machine::agents::{AgentTable, Job, JobAction, JobKey, Outcome, WorkerSocket};
 use tokio::time::Instant;
 
-use crate::worker::Worker;
+use crate::{counters, worker::Worker};
 
 /// A worker has this long to answer an offer.
 pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
@@ -131,14 +131,14 @@ impl HostedWorker {
             }
             Report::Accepted { job, identity, description } => {
                 if let Some((_, stage @ Stage::Offered { .. })) = self.jobs.get_mut(&job) {
-                    count_offer("accepted");
+                    counters::offers("accepted").increment(1);
                     *stage = Stage::Accepted { until: now + ASSIGN_WITHIN, identity, description };
                     self.reconcile(now, agents, &job);
                 }
             }
             Report::Declined { job } => {
                 if let Some((key, Stage::Offered { leader, .. })) = self.jobs.get(&job) {
-                    count_offer("declined");
+                    counters::offers("declined").increment(1);
                     self.effects.push(Effect::Decline(*leader, key.clone()));
                     self.jobs.remove(&job);
                 }
@@ -216,7 +216,7 @@ impl HostedWorker {
 
         let (effect, next) = match stage {
             Stage::Unknown { leader, until } | Stage::Offered { leader, until } if until <= now => {
-                count_offer("unanswered");
+                counters::offers("unanswered").increment(1);
                 (Effect::Decline(leader, key.clone()), None)
             }
             Stage::Unknown { leader, until } if is_waiting => {
@@ -269,8 +269,4 @@ impl HostedWorker {
             }
         }
     }
-}
-
-fn count_offer(outcome: &'static str) {
-    metrics::counter!("stoa_agent_offers_total", "outcome" => outcome).increment(1);
 }

@@ -10,9 +10,10 @@
 //! [`Order`]s.
 //!
 //! Codemap: `service` the task of a node; `host` one of its workers; `scheduler` the leader's
-//! choice; `directory` the workers of other nodes; `worker` their description; [`livekit`] the
-//! messages on the socket.
+//! choice; `directory` the workers of other nodes; `worker` their description; `counters` metrics;
+//! [`livekit`] the messages on the socket.
 
+mod counters;
 mod directory;
 mod host;
 pub mod livekit;

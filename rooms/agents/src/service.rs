@@ -18,6 +18,7 @@ use tokio::{
 };
 
 use crate::{
+    counters,
     directory::{Directory, PeerMessage},
     host::{Effect, HostedWorker, Order, Report},
     scheduler::Scheduler,
@@ -60,6 +61,8 @@ impl AgentService {
     /// Starts the task, which ends with the last handle and connection.
     #[must_use]
     pub fn start(log: LogClient, mesh: Mesh) -> Self {
+        counters::register();
+
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
         let updates = log.subscribe::<Agents>();
         let service = Service {
@@ -206,7 +209,7 @@ impl Service {
                     }
                 }
                 Event::JobsRefused(room) => {
-                    count_refusal("jobs");
+                    counters::refusals("jobs").increment(1);
                     tracing::warn!(%room, "agent jobs were not created: a limit of jobs is reached");
                 }
                 Event::DispatchesChanged => {}
@@ -251,14 +254,14 @@ impl Service {
 
     fn register(&mut self, worker: Worker, orders: mpsc::Sender<Order>) -> Result<(), NodeError> {
         if self.hosted.len() >= WORKERS_MAX {
-            count_refusal("workers");
+            counters::refusals("workers").increment(1);
             let message = format!("the node has {WORKERS_MAX} workers already");
             return Err(NodeError::new(ErrorCode::TooMany, message));
         }
         let state = self.log.state();
         check_pool(&state.agents, &worker.pool).inspect_err(|error| {
             if error.code == ErrorCode::TooMany {
-                count_refusal("pools");
+                counters::refusals("pools").increment(1);
             }
         })?;
 
@@ -370,7 +373,7 @@ impl Service {
                 let Some((_, orders)) = self.hosted.get(worker) else { return };
                 // A socket that has ended is followed by its own `Close`.
                 if let Err(mpsc::error::TrySendError::Full(_)) = orders.try_send(order) {
-                    count_refusal("orders");
+                    counters::refusals("orders").increment(1);
                     tracing::warn!(worker, "disconnecting an agent worker that does not read");
                     self.unregister(worker, false);
                 }
@@ -408,8 +411,4 @@ impl Service {
         metrics::gauge!("stoa_agent_jobs", "state" => "waiting").set(waiting as f64);
         metrics::gauge!("stoa_agent_jobs", "state" => "running").set(running as f64);
     }
-}
-
-fn count_refusal(limit: &'static str) {
-    metrics::counter!("stoa_agent_refusals_total", "limit" => limit).increment(1);
 }
