@@ -11,6 +11,7 @@ import asyncio
 import base64
 import codecs
 import collections
+import contextlib
 import importlib.abc
 import importlib.util
 import json
@@ -168,7 +169,9 @@ class Client(asyncio.Protocol, States):
         while self.state in (OPEN, CLOSING) and self.remoteCloseCode is None and not self.wasClean and self.frame():
             pass
 
-    def connection_lost(self, _):
+    def connection_lost(self, error):
+        if error:
+            self.read_rest()
         self.state = CLOSED
         self.queue.clear()
         for timer in self.timers:
@@ -178,6 +181,13 @@ class Client(asyncio.Protocol, States):
             self.over.set_result(self.case)
 
     # What comes.
+
+    def read_rest(self):
+        """When a write fails, asyncio drops what the server sent before it reset the connection."""
+        descriptor = self.transport.get_extra_info("socket").fileno()
+        with contextlib.suppress(OSError):
+            while data := os.read(descriptor, 1 << 16):
+                self.data_received(data)
 
     def frame(self):
         buffer = self.buffer
