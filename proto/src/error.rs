@@ -87,6 +87,9 @@ codes! {
     2070 TooManyRevocations "the tokens were not revoked, because a limit is reached" "Let the tokens expire, or go on in a room of another name.";
     2080 DispatchNotFound "the room has no such agent dispatch" "List the room's dispatches and use one of their ids.";
     2081 RpcFailed "the participant answered a call with an error, or not in time" "Look at `rpc_code` in the error's `meta`.";
+    2090 IdentityTaken "the destination room has another participant with this identity" "Remove that participant first.";
+    2091 ParticipantForwarded "the participant is forwarded from another room" "Make the call for the room that it is connected to.";
+    2092 TooManyForwards "the participant is forwarded to too many rooms" "Remove it from one of them first.";
     3001 AccountNotFound "the account does not exist" "Check the id; a deleted account does not come back.";
     3002 AccountExists "the account id is taken" "Use another id, or log in.";
     3003 AccountDisabled "the account is disabled" "Ask an administrator.";

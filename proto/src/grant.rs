@@ -67,6 +67,49 @@ pub enum ParticipantKind {
     Sip,
     /// A programmed participant.
     Agent,
+    /// [`Self::Standard`], forwarded from another room.
+    ForwardedStandard,
+    /// [`Self::Ingress`], forwarded from another room.
+    ForwardedIngress,
+    /// [`Self::Egress`], forwarded from another room.
+    ForwardedEgress,
+    /// [`Self::Sip`], forwarded from another room.
+    ForwardedSip,
+    /// [`Self::Agent`], forwarded from another room.
+    ForwardedAgent,
+}
+
+impl ParticipantKind {
+    /// The kind in a room that the participant is forwarded to. It is a variant because released
+    /// encodings of a participant have no place for another field.
+    #[must_use]
+    pub const fn forwarded(self) -> Self {
+        match self {
+            Self::Standard | Self::ForwardedStandard => Self::ForwardedStandard,
+            Self::Ingress | Self::ForwardedIngress => Self::ForwardedIngress,
+            Self::Egress | Self::ForwardedEgress => Self::ForwardedEgress,
+            Self::Sip | Self::ForwardedSip => Self::ForwardedSip,
+            Self::Agent | Self::ForwardedAgent => Self::ForwardedAgent,
+        }
+    }
+
+    /// The kind in the room that the participant is connected to.
+    #[must_use]
+    pub const fn original(self) -> Self {
+        match self {
+            Self::Standard | Self::ForwardedStandard => Self::Standard,
+            Self::Ingress | Self::ForwardedIngress => Self::Ingress,
+            Self::Egress | Self::ForwardedEgress => Self::Egress,
+            Self::Sip | Self::ForwardedSip => Self::Sip,
+            Self::Agent | Self::ForwardedAgent => Self::Agent,
+        }
+    }
+
+    /// Whether the participant is connected to another room.
+    #[must_use]
+    pub fn is_forwarded(self) -> bool {
+        self != self.original()
+    }
 }
 
 /// Administrative rights of a token, and the room it is good for.

@@ -31,6 +31,9 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::DispatchNotFound
         | ErrorCode::StaleSession => StatusCode::NOT_FOUND,
         ErrorCode::RpcFailed => StatusCode::BAD_GATEWAY,
+        ErrorCode::IdentityTaken | ErrorCode::ParticipantForwarded | ErrorCode::TooManyForwards => {
+            StatusCode::CONFLICT
+        }
         ErrorCode::UnsupportedRequest => StatusCode::NOT_IMPLEMENTED,
         ErrorCode::RoomFull | ErrorCode::TooManyTracks | ErrorCode::TooManyRevocations => {
             StatusCode::FORBIDDEN

@@ -52,7 +52,7 @@ impl Selection {
 /// end to end.
 #[must_use]
 pub fn is_recordable(owner: &Participant, track: &Publication) -> bool {
-    let is_visible = !owner.permission.hidden && owner.kind != ParticipantKind::Egress;
+    let is_visible = !owner.permission.hidden && owner.kind.original() != ParticipantKind::Egress;
     is_visible && track.encryption == 0
 }
 

@@ -1,6 +1,7 @@
 //! Room commands. They are total: for any input, a replica answers with events or a refusal.
 //!
-//! Every id in a command was minted by its proposer. Every command names one room.
+//! Every id in a command was minted by its proposer. Every command names one room. What it
+//! does to a participant that is forwarded is repeated in the destinations.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -91,6 +92,17 @@ pub enum Action {
         sid: RoomSid,
         /// The bounds.
         delay: PlayoutDelay,
+    },
+    /// Shows a participant of another room in this one too, until it leaves either.
+    Forward {
+        /// The room that it is connected to.
+        source: RoomName,
+        /// Its identity, in both rooms.
+        identity: Identity,
+        /// Sid for this room if it is opened by this command.
+        room_sid: RoomSid,
+        /// Settings for this room if it is opened by this command.
+        settings: RoomSettings,
     },
 }
 

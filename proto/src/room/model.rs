@@ -259,7 +259,8 @@ impl Participant {
     /// Whether it counts towards a room's limit and size.
     #[must_use]
     pub fn counts(&self) -> bool {
-        let helper = matches!(self.kind, ParticipantKind::Egress | ParticipantKind::Agent);
+        let helper =
+            matches!(self.kind.original(), ParticipantKind::Egress | ParticipantKind::Agent);
         !helper && !self.permission.hidden && !self.permission.recorder
     }
 
@@ -267,7 +268,7 @@ impl Participant {
     /// them their room closes.
     #[must_use]
     pub fn keeps_open(&self) -> bool {
-        !matches!(self.kind, ParticipantKind::Egress | ParticipantKind::Agent)
+        !matches!(self.kind.original(), ParticipantKind::Egress | ParticipantKind::Agent)
             && !self.permission.recorder
     }
 }

@@ -114,6 +114,24 @@ pub enum Reject {
         /// The limit of the room, or of all rooms, whichever is reached.
         limit: usize,
     },
+    /// The destination of a forwarding has another participant of this identity.
+    #[error("the destination room has another participant with the identity {identity}")]
+    IdentityTaken {
+        /// The identity.
+        identity: Identity,
+    },
+    /// A forwarded participant can only be removed.
+    #[error("{identity} is forwarded from another room, and can only be removed from this one")]
+    ParticipantForwarded {
+        /// Its identity.
+        identity: Identity,
+    },
+    /// The participant cannot be forwarded to a further room.
+    #[error("the participant is forwarded to {limit} rooms, which is the limit")]
+    TooManyForwards {
+        /// To how many it may be.
+        limit: usize,
+    },
 }
 
 impl From<Reject> for NodeError {
@@ -142,6 +160,9 @@ impl Reject {
             Self::TrackSidTaken { .. } => ErrorCode::Internal,
             Self::ListTooLong { .. } | Self::ListTooLarge { .. } => ErrorCode::RequestTooLarge,
             Self::TooManyRevocations { .. } => ErrorCode::TooManyRevocations,
+            Self::IdentityTaken { .. } => ErrorCode::IdentityTaken,
+            Self::ParticipantForwarded { .. } => ErrorCode::ParticipantForwarded,
+            Self::TooManyForwards { .. } => ErrorCode::TooManyForwards,
             Self::TooManyRooms { .. } => ErrorCode::NodeOverloaded,
         }
     }

@@ -60,9 +60,7 @@ impl Control {
 
     fn on_room_event(&mut self, event: RoomEvent, is_local: bool) {
         match event {
-            RoomEvent::Changed(events) => {
-                events.into_iter().for_each(|event| self.on_event(event, !is_local));
-            }
+            RoomEvent::Changed(events) => self.on_changes(events, !is_local),
             RoomEvent::EgressChanged(room) => {
                 if let Some(room) = self.rooms().room(&room) {
                     self.notifications.room(room);
@@ -202,7 +200,7 @@ impl Control {
     }
 
     /// Acts on what a command of this node or, if `foreign`, of another one did.
-    fn on_event(&mut self, event: Event, foreign: bool) {
+    pub(super) fn on_event(&mut self, event: Event, foreign: bool) {
         let room = event.room;
         self.taps.touch(&room);
         match event.kind {
@@ -336,6 +334,7 @@ impl Control {
             self.calls.removed(room, &gone.identity);
             self.revoke_undated(&sid);
         }
+        self.drain.forget(&sid);
         self.note_departure(room, &gone, reason);
         self.notifications.left(room, gone, reason);
         if reason != LeaveReason::Moved && self.sessions.contains_key(&sid) {

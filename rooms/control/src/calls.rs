@@ -71,6 +71,9 @@ impl Control {
             Call::MoveParticipant { room, identity, destination } => {
                 self.move_participant(&room, &identity, destination, reply);
             }
+            Call::ForwardParticipant { room, identity, destination } => {
+                self.forward_participant(room, identity, destination, reply);
+            }
             Call::RemoveParticipant { room, identity, revoke_before_s } => {
                 self.remove(room, identity, revoke_before_s, reply);
             }
@@ -94,9 +97,12 @@ impl Control {
             (Some(issued_before_s), _) => {
                 RevokedTokens { issued_before_s, undated_until_s: u64::MAX }
             }
-            (None, Some(participant)) => until_removal(participant.joined_at, self.now())
-                .union(self.undated_tokens(&participant.sid).unwrap_or_default()),
-            (None, None) => return self.submit(&leave, call_then(PendingAnswer::Done, reply)),
+            (None, Some(participant)) if !participant.kind.is_forwarded() => {
+                until_removal(participant.joined_at, self.now())
+                    .union(self.undated_tokens(&participant.sid).unwrap_or_default())
+            }
+            // A forwarded participant came without a token.
+            (None, _) => return self.submit(&leave, call_then(PendingAnswer::Done, reply)),
         };
 
         let allowed = self.rooms().may_revoke(self.now(), self.log.level(), &room, &identity);
@@ -292,6 +298,7 @@ fn participant_call(call: Call) -> Option<(Command, PendingAnswer)> {
         | Call::Participant { .. }
         | Call::RemoveParticipant { .. }
         | Call::SendData { .. }
+        | Call::ForwardParticipant { .. }
         | Call::MoveParticipant { .. } => None,
     }
 }

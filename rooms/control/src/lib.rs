@@ -6,6 +6,7 @@
 //!
 //! Codemap: `session` local participants; `requests` gateway requests; `applied` log events;
 //! `shards` media thread events; `media` media thread commands; `calls` the server API;
+//! `forward_participant` one speaker in several rooms;
 //! `notifications` fan-out to sessions; `other_nodes` failure detection and data messages;
 //! `move_participant`; `playout_delay`; `tick` deadlines; `track_timeout` stalled publishers;
 //! `taps` the egress workers' view of rooms; `ingress` sessions without a peer; `mint` new ids;
@@ -16,6 +17,7 @@ mod applied;
 mod backup_codec;
 mod calls;
 mod drain;
+mod forward_participant;
 mod ingress;
 mod media;
 mod migration;
@@ -147,6 +149,7 @@ type InjectedTrackSender = Option<mpsc::Sender<InjectedTrack>>;
 #[derive(Clone, Debug)]
 struct Track {
     sid: TrackSid,
+    /// The room that its publisher is connected to.
     room: RoomName,
     publisher: ParticipantSid,
     home: ShardId,

@@ -85,7 +85,9 @@ impl Control {
             self.index.keys.insert(publication.sid.clone(), key);
         }
         self.set_silent(&room, &publication.sid, false);
-        self.taps.touch(&room);
+        for room in self.updates.state().rooms.rooms_of(&room, publisher) {
+            self.taps.touch(room);
+        }
         self.reconcile_audience(&room, &publication.sid);
     }
 
@@ -108,7 +110,8 @@ impl Control {
         // The home shard knows only the shards that take its packets, not those whose subscribers
         // are paused or still negotiating.
         let mut shards = BTreeSet::from([track.home]);
-        for session in self.sessions.values_mut().filter(|s| s.room == track.room) {
+        // Its subscribers may be in any room that it was forwarded to.
+        for session in self.sessions.values_mut() {
             session.downlink.views.remove(sid);
             if session.downlink.tracks.remove(sid) {
                 shards.insert(session.shard);
@@ -206,9 +209,13 @@ impl Control {
         }
     }
 
-    /// Offers a track to every local session of its room that should receive it.
+    /// Offers a track to every local session of its rooms that should receive it.
     pub(super) fn reconcile_audience(&mut self, room: &proto::id::RoomName, track: &TrackSid) {
-        for sid in self.local(room) {
+        let sessions = match self.rooms().track(room, track) {
+            Some((owner, _)) => self.local_audience(room, &owner.sid),
+            None => self.local(room),
+        };
+        for sid in sessions {
             self.reconcile_subscription(&sid, track);
         }
     }

@@ -110,7 +110,6 @@ impl Control {
     }
 
     pub(super) fn note_departure(&mut self, room: &RoomName, gone: &Participant, why: LeaveReason) {
-        self.drain.forget(&gone.sid);
         if gone.permission.hidden {
             return;
         }

@@ -36,14 +36,19 @@ pub(super) struct Notifications {
 
 impl Notifications {
     pub(super) fn participant(&mut self, room: &RoomName, participant: Participant) {
-        let entry = self.permissions.entry(participant.sid.clone());
-        entry.or_insert_with(|| participant.permission.clone());
+        // A forwarded participant has the sid of its session, but other permissions.
+        if !participant.kind.is_forwarded() {
+            let entry = self.permissions.entry(participant.sid.clone());
+            entry.or_insert_with(|| participant.permission.clone());
+        }
         let room = self.participants.entry(room.clone()).or_default();
         room.insert(participant.identity.clone(), (participant, None));
     }
 
     pub(super) fn left(&mut self, room: &RoomName, gone: Participant, reason: LeaveReason) {
-        self.permissions.remove(&gone.sid);
+        if !gone.kind.is_forwarded() {
+            self.permissions.remove(&gone.sid);
+        }
         let room = self.participants.entry(room.clone()).or_default();
         room.insert(gone.identity.clone(), (gone, Some(reason)));
     }

@@ -34,6 +34,7 @@ impl Control {
 
 fn playout_delay_of(Command { room, action }: &Command) -> Option<Command> {
     let (Action::Create { sid, settings }
+    | Action::Forward { room_sid: sid, settings, .. }
     | Action::Join { room_sid: sid, create: Some(settings), .. }) = action
     else {
         return None;

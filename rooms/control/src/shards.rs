@@ -189,7 +189,9 @@ impl Control {
                 level: change.level,
                 active: change.active,
             };
-            rooms.entry(track.room).or_default().push((track.sid, speaker));
+            for room in self.rooms().rooms_of(&track.room, &track.publisher) {
+                rooms.entry(room.clone()).or_default().push((track.sid.clone(), speaker.clone()));
+            }
         }
         for (room, speaking) in rooms {
             for sid in self.local(&room) {
@@ -260,7 +262,7 @@ impl Control {
         let tracks = self.tracks_of(&of);
         self.notify_quality(&room, &of, &tracks, quality, score);
         if !tracks.is_empty() {
-            self.send_quality(&room, &identity, quality, score);
+            self.send_quality(&room, (&identity, &of), quality, score);
         }
     }
 
@@ -273,7 +275,7 @@ impl Control {
         quality: ConnectionQuality,
         score: f32,
     ) {
-        for sid in self.local(room) {
+        for sid in self.local_audience(room, of) {
             let Some(session) = self.sessions.get(&sid) else {
                 continue;
             };

@@ -182,7 +182,7 @@ impl Control {
             let name = if owner.name.is_empty() { identity.as_str() } else { &owner.name };
             scene.members.insert(identity.clone(), name.to_owned());
             scene.sids.insert(track, publication.sid.clone());
-            if owner.kind == ParticipantKind::Agent {
+            if owner.kind.original() == ParticipantKind::Agent {
                 scene.agents.insert(identity.clone());
             }
             let info = TrackInfo {

@@ -36,9 +36,13 @@ impl Control {
     pub(super) fn set_silent(&mut self, room: &RoomName, sid: &TrackSid, is_silent: bool) -> bool {
         let silent = &mut self.notifications.silent;
         let is_changed = if is_silent { silent.insert(sid.clone()) } else { silent.remove(sid) };
-        if is_changed && let Some((owner, _)) = self.updates.state().rooms.track(room, sid) {
-            self.taps.touch(room);
-            self.notifications.participant(room, owner.clone());
+        let rooms = &self.updates.state().rooms;
+        if is_changed && let Some((publisher, _)) = rooms.track(room, sid) {
+            for room in rooms.rooms_of(room, &publisher.sid) {
+                let Some((owner, _)) = rooms.track(room, sid) else { continue };
+                self.taps.touch(room);
+                self.notifications.participant(room, owner.clone());
+            }
         }
         is_changed
     }

@@ -27,7 +27,7 @@ pub struct Rooms;
 /// What the nodes that host participants act on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RoomEvent {
-    /// The events of one room command.
+    /// The events of one command in one room.
     Changed(Vec<room::Event>),
     /// An egress of the room changed: participants see whether they are watched.
     EgressChanged(RoomName),
@@ -58,7 +58,7 @@ impl Domain for Rooms {
                 action: ParticipantAction::Migrate { .. } | ParticipantAction::LeaveFrom { .. },
                 ..
             } => Level::JOBS,
-            Action::SetPlayoutDelay { .. } => Level::STORE,
+            Action::SetPlayoutDelay { .. } | Action::Forward { .. } => Level::STORE,
             _ => Level::BASE,
         }
     }
@@ -66,13 +66,16 @@ impl Domain for Rooms {
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), Reject> {
         let (at, level) = (snapshot::advance(tx), tx.level);
         tx.connecting = connecting(tx, &command);
-        let events = tx.state_mut().rooms.apply_at_level(at, level, &command)?;
-        tx.set_row(ROOM, command.room.as_str().as_bytes(), tx.state().rooms.row(&command.room));
-        write_revocations(tx, &events);
-        for domain in DOMAINS {
-            (domain.follow)(tx, &events);
+        let mut events = tx.state_mut().rooms.apply_at_level(at, level, &command)?;
+
+        let in_destinations =
+            events.split_off(events.partition_point(|event| event.room == command.room));
+        commit(tx, &command.room, events);
+        for events in in_destinations.chunk_by(|a, b| a.room == b.room) {
+            if let Some(first) = events.first() {
+                commit(tx, &first.room, events.to_vec());
+            }
         }
-        tx.emit::<Self>(vec![RoomEvent::Changed(events)]);
         Ok(())
     }
 
@@ -119,6 +122,16 @@ pub fn announce(
     let json = serde_json::to_string(subject).unwrap_or_else(|_| "null".into());
     outbox::on_announcement(tx, room, event, field, &json);
     tx.emit::<Rooms>(vec![RoomEvent::Announced { room: room.clone(), event, json }]);
+}
+
+/// Writes the rows that a command changed in one room, and passes that room's events on.
+fn commit(tx: &mut Transaction<'_>, room: &RoomName, events: Vec<room::Event>) {
+    tx.set_row(ROOM, room.as_str().as_bytes(), tx.state().rooms.row(room));
+    write_revocations(tx, &events);
+    for domain in DOMAINS {
+        (domain.follow)(tx, &events);
+    }
+    tx.emit::<Rooms>(vec![RoomEvent::Changed(events)]);
 }
 
 /// The participants without media whom a command may remove. The event of a departure does not say

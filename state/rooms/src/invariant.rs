@@ -2,7 +2,7 @@
 //! it.
 
 use proto::{
-    id::{Identity, RoomName, TrackSid},
+    id::{Identity, ParticipantSid, RoomName, TrackSid},
     room::{ParticipantState, model::PUBLICATIONS_MAX},
 };
 use thiserror::Error;
@@ -55,6 +55,12 @@ pub enum Violation {
         /// Its sid.
         track: TrackSid,
     },
+    /// A forwarded participant has no session, or shows other tracks than its session has.
+    #[error("the forwarding of participant {sid} is misfiled")]
+    ForwardMisfiled {
+        /// Its sid.
+        sid: ParticipantSid,
+    },
     /// Something in a room lies after the last command.
     #[error("room {room} has a time that has not come")]
     TimeAhead {
@@ -77,6 +83,7 @@ impl Rooms {
     pub fn check_invariants(&self) {
         let found = self.find_violation();
         assert!(found.is_ok(), "broken invariant: {found:?}");
+        assert_eq!(self.find_forwards().as_ref(), Ok(&self.forwards), "broken invariant");
     }
 
     /// Checks the room that a command touched.

@@ -46,6 +46,7 @@
 //! - A published track has one owner, who is allowed to publish it, and ends with that permission.
 //! - A room stays open for standard, ingress and SIP participants; agents and recorders alone do
 //!   not keep it open (from [`Level::JOBS`] on).
+//! - A forwarded participant has the tracks of a session that is connected to another room.
 //! - Every map has a limit ([`ROOMS_MAX`], [`MEMBERS_MAX`], [`EXCEPTIONS_MAX`],
 //!   [`REVOCATIONS_MAX`], ..).
 //! - A room has a limit in bytes ([`ROOM_SHARED_BYTES_MAX`], from [`Level::STORE`] on).
@@ -56,18 +57,21 @@
 //! publisher's `ParticipantChanged`; `TrackUnpublished` for each track, then `ParticipantLeft`;
 //! `RoomChanged` after whatever changed the counts. A new track or participant implies the
 //! subscriptions that follow from it: `SubscriptionsChanged` is emitted only when something else
-//! changes them.
+//! changes them. The events of the command's own room come first, and then those of each room that
+//! a participant is forwarded to.
 //!
 //! Codemap: `room` one open room; `roster` its members; `publication` tracks; `subscription`
-//! derived subscriptions; `permission` permission checks; `revocation` tokens that are refused;
-//! `limit` and `size` bounds; [`shared`] persistent maps; `snapshot` bytes; `invariant` consistency
-//! checks; [`egress`] outgoing and [`ingress`] incoming streams, beside the rooms.
+//! derived subscriptions; `permission` permission checks; `forward` participants in several rooms;
+//! `revocation` tokens that are refused; `limit` and `size` bounds; [`shared`] persistent maps;
+//! `snapshot` bytes; `invariant` consistency checks; [`egress`] outgoing and [`ingress`] incoming
+//! streams, beside the rooms.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
 pub mod egress;
+mod forward;
 pub mod ingress;
 mod invariant;
 mod limit;
@@ -99,6 +103,7 @@ use proto::{
 };
 
 pub use crate::{
+    forward::DESTINATIONS_MAX,
     invariant::Violation,
     limit::{
         AUDIENCE_ENTRIES_MAX, ENCODINGS_MAX, EXCEPTIONS_MAX, MEMBERS_MAX, OPAQUE_NUMBERS_MAX,
@@ -112,6 +117,7 @@ pub use crate::{
     snapshot::{RestoreError, SNAPSHOT_LAYOUT},
 };
 use crate::{
+    forward::Forwards,
     revocation::Revocations,
     room::OpenRoom,
     shared::{SharedMap, SharedSet},
@@ -127,6 +133,7 @@ pub struct Rooms {
     /// leaves it valid. At a lower level, some of these rooms stay open.
     expiries: SharedSet<(LogTime, RoomName)>,
     revocations: Revocations,
+    forwards: Forwards,
 }
 
 impl Rooms {
@@ -164,7 +171,11 @@ impl Rooms {
             self.check_room(room);
         }
         let event = |kind| Event { room: room.clone(), kind };
-        result.map(|whats| whats.into_iter().map(event).collect())
+        let mut events: Vec<Event> = result?.into_iter().map(event).collect();
+
+        let repeated = self.follow_forwards(level, command, &events);
+        events.extend(repeated);
+        Ok(events)
     }
 
     /// The room of this name, if it is open.
@@ -346,6 +357,9 @@ impl Rooms {
             }
             Action::Expire => Ok(Vec::new()),
             Action::SetMetadata { metadata } => self.open(name)?.set_metadata(metadata),
+            Action::Join { participant, .. } if participant.kind.is_forwarded() => {
+                Err(Reject::ParticipantForwarded { identity: participant.identity.clone() })
+            }
             Action::Join { room_sid, create, participant } => match create {
                 Some(settings) if !self.rooms.contains_key(name) => {
                     self.open_with(level, name, room_sid, settings, participant)
@@ -360,6 +374,7 @@ impl Rooms {
                 let at = self.at;
                 let act = |room: &mut OpenRoom| room.act(at, level, identity, sid.as_ref(), action);
                 let room = self.open(name)?;
+                room.check_forwarded(identity, action)?;
                 if size::adds_data(action) {
                     room.change_within_size(level, identity, act)
                 } else {
@@ -369,6 +384,9 @@ impl Rooms {
             Action::Lose { node, until } => {
                 let at = self.at;
                 Ok(self.open(name)?.lose(at, level, *node, *until))
+            }
+            Action::Forward { source, identity, room_sid, settings } => {
+                self.forward(level, (source, identity), name, (room_sid, settings))
             }
             Action::Revoke { identity, tokens } => self.revoke(level, name, identity, *tokens),
             Action::SetPlayoutDelay { sid, delay } => {

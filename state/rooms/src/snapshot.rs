@@ -133,6 +133,7 @@ impl Rooms {
                 return Err(RestoreError::Malformed);
             }
         }
+        rooms.forwards = rooms.find_forwards().map_err(RestoreError::Incoherent)?;
         rooms.find_violation().map_err(RestoreError::Incoherent)?;
         Ok(rooms)
     }

@@ -96,6 +96,7 @@ impl TwirpCode {
             ErrorCode::RoomFull
             | ErrorCode::TooManyTracks
             | ErrorCode::TooManyRevocations
+            | ErrorCode::TooManyForwards
             | ErrorCode::TooManyMixes
             | ErrorCode::TooManyIngresses
             | ErrorCode::LiveMinutesUsedUp
@@ -103,9 +104,10 @@ impl TwirpCode {
             ErrorCode::NotPermitted => Self::PermissionDenied,
             ErrorCode::RemoteUnmuteDisabled
             | ErrorCode::PreconditionFailed
+            | ErrorCode::ParticipantForwarded
             | ErrorCode::MixEnded
             | ErrorCode::MixChanged => Self::FailedPrecondition,
-            ErrorCode::RoomExists => Self::AlreadyExists,
+            ErrorCode::RoomExists | ErrorCode::IdentityTaken => Self::AlreadyExists,
             ErrorCode::MediaTimeout | ErrorCode::PushTimedOut => Self::DeadlineExceeded,
             ErrorCode::NodeOverloaded | ErrorCode::NodeDraining | ErrorCode::StreamNotReady => {
                 Self::Unavailable

@@ -37,6 +37,7 @@ fn answer(call: &Call) -> Result<Answer, NodeError> {
         | Call::RemoveParticipant { .. }
         | Call::UpdateSubscriptions { .. }
         | Call::SendData { .. }
+        | Call::ForwardParticipant { .. }
         | Call::MoveParticipant { .. } => Answer::Done,
         Call::ListParticipants { .. } => Answer::Participants(vec![ada()]),
         Call::Participant { identity, .. } if identity.as_str() == "nobody" => {
@@ -213,6 +214,7 @@ async fn a_missing_grant_is_named_and_told_as_unauthenticated() {
     };
     let in_a = json!({"room": "a", "identity": "ada"});
     let moved = json!({"room": "a", "identity": "ada", "destinationRoom": "b"});
+    let moderator = grant(|v| v.room_admin = Some(true));
     let table = [
         (
             "CreateRoom",
@@ -231,7 +233,8 @@ async fn a_missing_grant_is_named_and_told_as_unauthenticated() {
         ),
         ("GetParticipant", grant(|v| v.room_join = Some(true)), in_a.clone(), "roomAdmin", "1006"),
         ("RemoveParticipant", testing::administrator("b"), in_a, "another room", "1007"),
-        ("MoveParticipant", grant(|v| v.room_admin = Some(true)), moved, "destinationRoom", "1006"),
+        ("MoveParticipant", moderator.clone(), moved.clone(), "destinationRoom", "1006"),
+        ("ForwardParticipant", moderator, moved, "destinationRoom", "1006"),
     ];
     for (method, token, body, said, code) in table {
         let (status, answer) = api.json(method, &token, &body).await;
@@ -280,7 +283,7 @@ async fn faults_of_a_call_have_their_codes_and_statuses() {
         ("CreateRoom", json!([]), 400, "malformed"),
         ("GetParticipant", json!({"room": "a", "identity": "nobody"}), 404, "not_found"),
         ("MutePublishedTrack", mute, 412, "failed_precondition"),
-        ("ForwardParticipant", in_a.clone(), 501, "unimplemented"),
+        ("ForwardParticipant", json!({"room": "a", "identity": "ada"}), 400, "invalid_argument"),
         ("PerformRpc", in_a, 400, "invalid_argument"),
         ("MakeCoffee", json!({}), 404, "bad_route"),
     ];

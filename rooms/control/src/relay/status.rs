@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
-    id::{Identity, NodeId, RoomName, TrackKey, TrackSid},
+    id::{Identity, NodeId, ParticipantSid, RoomName, TrackKey, TrackSid},
     media::ConnectionQuality,
 };
 use sfu_shard::api::SpeakerChange;
@@ -118,15 +118,17 @@ impl Control {
         }
     }
 
-    /// Sends a local publisher's connection quality to the other nodes of its room.
+    /// Sends a local publisher's connection quality to the other nodes of its rooms.
     pub(crate) fn send_quality(
         &mut self,
         room: &RoomName,
-        identity: &Identity,
+        (identity, sid): (&Identity, &ParticipantSid),
         quality: ConnectionQuality,
         score: f32,
     ) {
-        let nodes: BTreeSet<NodeId> = self.rooms().participants(room).map(|p| p.node).collect();
+        let rooms = self.rooms().rooms_of(room, sid);
+        let audience = rooms.flat_map(|room| self.rooms().participants(room));
+        let nodes: BTreeSet<NodeId> = audience.map(|participant| participant.node).collect();
         let quality = Some(ParticipantQuality {
             room: room.as_str().to_owned(),
             identity: identity.as_str().to_owned(),

@@ -17,12 +17,14 @@ impl Control {
         if let Some(key) = self.index.keys.get(sid) {
             return Some(*key);
         }
-        let (owner, publication) = self.updates.state().rooms.track(room, sid)?;
+        let rooms = &self.updates.state().rooms;
+        let (owner, publication) = rooms.track(room, sid)?;
+        let source = rooms.rooms_of(room, &owner.sid).next()?;
         let node = Some(owner.node).filter(|node| self.relay.links.contains_key(node))?;
         let key = self.ids.next_track();
         let home = self.home_for(room, key);
         self.shard(home, Command::RelayTrack { track: key, node, spec: spec_of(publication) });
-        self.index.tracks.insert(key, Track::new(sid, room, &owner.sid, home));
+        self.index.tracks.insert(key, Track::new(sid, source, &owner.sid, home));
         self.index.keys.insert(sid.clone(), key);
         self.index.origins.insert(key, node);
         Some(key)
@@ -80,7 +82,8 @@ impl Control {
     /// Releases the remote tracks of rooms without a session or an egress here.
     pub(super) fn prune_remote_tracks(&mut self) {
         let is_unused = |track: &&Track| {
-            !self.index.rooms.contains_key(&track.room) && !self.taps.watches(&track.room)
+            let mut rooms = self.rooms().rooms_of(&track.room, &track.publisher);
+            !rooms.any(|room| self.index.rooms.contains_key(room) || self.taps.watches(room))
         };
         let unused = self.remote_tracks().filter(is_unused);
         for sid in unused.map(|track| track.sid.clone()).collect::<Vec<_>>() {

@@ -1,6 +1,7 @@
 //! Control loop tests with real shards on loopback, driven through the gateway's request queue.
 
 mod egress;
+mod forwards;
 mod ingress;
 mod moves;
 mod relay;

@@ -45,6 +45,7 @@ pub fn participant_info(participant: &Participant) -> pb::ParticipantInfo {
         permission: Some(permission(&participant.permission)),
         is_publisher: !participant.publications.is_empty(),
         kind: participant_kind(participant.kind).into(),
+        kind_details: kind_details(participant.kind),
         attributes: participant.attributes.clone().into_iter().collect(),
         client_protocol: participant.client.protocol,
         capabilities: participant.client.capabilities.clone(),
@@ -207,14 +208,27 @@ pub(crate) const fn disconnect_reason(reason: LeaveReason) -> pb::DisconnectReas
     }
 }
 
+fn kind_details(kind: ParticipantKind) -> Vec<i32> {
+    let forwarded = pb::participant_info::KindDetail::Forwarded;
+    if kind.is_forwarded() { vec![forwarded.into()] } else { Vec::new() }
+}
+
 /// The kind of a participant.
 pub(crate) const fn participant_kind(kind: ParticipantKind) -> pb::participant_info::Kind {
     match kind {
-        ParticipantKind::Standard => pb::participant_info::Kind::Standard,
-        ParticipantKind::Ingress => pb::participant_info::Kind::Ingress,
-        ParticipantKind::Egress => pb::participant_info::Kind::Egress,
-        ParticipantKind::Sip => pb::participant_info::Kind::Sip,
-        ParticipantKind::Agent => pb::participant_info::Kind::Agent,
+        ParticipantKind::Standard | ParticipantKind::ForwardedStandard => {
+            pb::participant_info::Kind::Standard
+        }
+        ParticipantKind::Ingress | ParticipantKind::ForwardedIngress => {
+            pb::participant_info::Kind::Ingress
+        }
+        ParticipantKind::Egress | ParticipantKind::ForwardedEgress => {
+            pb::participant_info::Kind::Egress
+        }
+        ParticipantKind::Sip | ParticipantKind::ForwardedSip => pb::participant_info::Kind::Sip,
+        ParticipantKind::Agent | ParticipantKind::ForwardedAgent => {
+            pb::participant_info::Kind::Agent
+        }
     }
 }
 

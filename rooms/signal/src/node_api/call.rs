@@ -120,6 +120,16 @@ pub enum Call {
         /// The payload, already encoded for clients.
         payload: Bytes,
     },
+    /// Shows a participant in another room too, which is opened if need be. Answer:
+    /// [`Answer::Done`].
+    ForwardParticipant {
+        /// The room that it is connected to.
+        room: RoomName,
+        /// The participant's identity.
+        identity: Identity,
+        /// The destination room.
+        destination: RoomName,
+    },
     /// Moves a participant to another room, which is opened if need be. Answer: [`Answer::Done`].
     MoveParticipant {
         /// The room.

@@ -81,7 +81,8 @@ impl Reference {
                 Ok(())
             }
             (Action::Revoke { .. }, _) => Ok(()),
-            (_, None) => Err(Refused),
+            // `forwards` has histories of its own.
+            (_, None) | (Action::Forward { .. }, _) => Err(Refused),
             (Action::Create { .. } | Action::SetPlayoutDelay { .. }, Some(_)) => Ok(()),
             (Action::Close, Some(_)) => {
                 self.rooms.remove(&command.room);

@@ -1,0 +1,54 @@
+//! Tests of forwarding participants to further rooms.
+
+use proto::{error::ErrorCode, grant::Permission, level::Level, room::command::RevokedTokens};
+use rooms_signal::node_api::{Call, SessionEvent};
+use state_rooms::DESTINATIONS_MAX;
+
+use super::{house, room};
+
+fn forward_ada(destination: &str) -> Call {
+    let destination = destination.into();
+    Call::ForwardParticipant { room: room(), identity: "ada".into(), destination }
+}
+
+#[tokio::test]
+async fn removal_from_the_destination_leaves_the_session_and_the_tokens_alone() {
+    let house = house();
+    let mut ada = house.join("ada").await;
+    house.call(forward_ada("lounge")).await.unwrap();
+
+    let identity = "ada".into();
+    let remove = Call::RemoveParticipant { room: "lounge".into(), identity, revoke_before_s: None };
+    house.call(remove).await.unwrap();
+    let state = house.log.state();
+    assert_eq!(state.rooms.participants(&"lounge".into()).count(), 0);
+    let revoked = state.rooms.revoked_tokens(&"lounge".into(), &"ada".into());
+    assert_eq!(revoked, RevokedTokens::default());
+
+    let update = Call::UpdateParticipant {
+        room: room(),
+        identity: "ada".into(),
+        name: None,
+        metadata: None,
+        attributes: [].into(),
+        permission: Some(Permission { can_publish: false, ..Permission::default() }),
+    };
+    house.call(update).await.unwrap();
+    ada.hears(|event| matches!(event, SessionEvent::Permission(_)).then_some(())).await;
+}
+
+#[tokio::test]
+async fn a_forwarding_is_refused_below_its_level_and_beyond_the_limit() {
+    let house = house();
+    house.memory.set_level(Level::LIBRARY);
+    let _ada = house.join("ada").await;
+    let refusal = house.call(forward_ada("lounge")).await.unwrap_err();
+    assert_eq!(refusal.code, ErrorCode::FeatureNotYet);
+
+    house.memory.set_level(Level::STORE);
+    for number in 0..DESTINATIONS_MAX {
+        house.call(forward_ada(&format!("lounge {number}"))).await.unwrap();
+    }
+    let refusal = house.call(forward_ada("lounge")).await.unwrap_err();
+    assert_eq!(refusal.code, ErrorCode::TooManyForwards);
+}
