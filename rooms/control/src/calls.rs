@@ -48,8 +48,11 @@ impl Control {
                 let checked = self.check_token(&room, &identity, Some(&token));
                 let _ = reply.send(checked.map(|()| Answer::Done));
             }
+            // For reads the gateway has waited for the log, whose events this loop may not have
+            // handled yet.
             Call::ListRooms { names } => {
-                let rooms = self.rooms().rooms();
+                let state = self.log.state();
+                let rooms = state.rooms.rooms();
                 let listed = rooms.filter(|room| names.is_empty() || names.contains(&room.name));
                 let _ = reply.send(Ok(Answer::Rooms(listed.collect())));
             }
@@ -57,7 +60,7 @@ impl Control {
                 let _ = reply.send(Ok(self.participants_of(&room)));
             }
             Call::Participant { room, identity } => {
-                let _ = reply.send(self.participant_of(&room, &identity));
+                let _ = reply.send(participant_of(&self.log.state().rooms, &room, &identity));
             }
             Call::SendData { room, delivery, to, to_sids, payload } => {
                 let _ = reply.send(self.send_from_outside(DataMessage {
@@ -186,7 +189,9 @@ impl Control {
                 .map(Answer::Room)
                 .ok_or_else(|| NodeError::from(Reject::RoomNotFound { room })),
             PendingAnswer::Participant(room, identity)
-            | PendingAnswer::Twice(_, room, identity) => self.participant_of(&room, &identity),
+            | PendingAnswer::Twice(_, room, identity) => {
+                participant_of(self.rooms(), &room, &identity)
+            }
             PendingAnswer::Muted { room, track, muted } => {
                 let found = self.rooms().track(&room, &track);
                 let Some((owner, publication)) = found.map(|(o, p)| (o.sid.clone(), p.clone()))
@@ -201,14 +206,7 @@ impl Control {
 
     /// A room that is not open has no participants.
     fn participants_of(&self, room: &RoomName) -> Answer {
-        Answer::Participants(self.rooms().participants(room).cloned().collect())
-    }
-
-    fn participant_of(&self, room: &RoomName, identity: &Identity) -> Result<Answer, NodeError> {
-        let found = self.rooms().participant(room, identity).cloned();
-        found.map(|p| Answer::Participant(Box::new(p))).ok_or_else(|| {
-            NodeError::from(Reject::ParticipantNotFound { identity: identity.clone() })
-        })
+        Answer::Participants(self.log.state().rooms.participants(room).cloned().collect())
     }
 
     /// Without a leader joins fail, but an election is no reason to send clients elsewhere.
@@ -241,6 +239,17 @@ pub(super) fn until_removal(joined_at: LogTime, now: LogTime) -> RevokedTokens {
     let joined_at_s = joined_at.as_secs().min(now.as_secs().saturating_add(LEEWAY_S));
     let issued_before_s = surely_old_s.max(joined_at_s + 1);
     RevokedTokens { issued_before_s, undated_until_s: 0 }
+}
+
+fn participant_of(
+    rooms: &state_rooms::Rooms,
+    room: &RoomName,
+    identity: &Identity,
+) -> Result<Answer, NodeError> {
+    let found = rooms.participant(room, identity).cloned();
+    found
+        .map(|p| Answer::Participant(Box::new(p)))
+        .ok_or_else(|| NodeError::from(Reject::ParticipantNotFound { identity: identity.clone() }))
 }
 
 fn revocation_refused(reject: Reject) -> NodeError {

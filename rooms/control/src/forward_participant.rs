@@ -23,8 +23,9 @@ impl Control {
         reply: Reply<Answer>,
     ) {
         // The log decides everything else: this node may not have applied the join yet.
-        if let Some(original) = self.rooms().participant(&source, &identity)
-            && let Err(reject) = self.rooms().may_forward(&original.sid, &destination)
+        let state = self.log.state();
+        if let Some(original) = state.rooms.participant(&source, &identity)
+            && let Err(reject) = state.rooms.may_forward(&original.sid, &destination)
         {
             metrics::counter!("stoa_participant_forwards_refused_total").increment(1);
             let _ = reply.send(Err(reject.into()));
