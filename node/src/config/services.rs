@@ -34,6 +34,7 @@ impl Config {
             defaults,
             auto_create: room.auto_create,
             enable_remote_unmute: room.enable_remote_unmute,
+            enable_data_blobs: room.enable_data_blobs,
         }
     }
 

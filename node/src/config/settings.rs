@@ -191,6 +191,8 @@ pub(crate) struct Room {
     pub(crate) max_participants: u32,
     /// Whether moderators may unmute another participant's track.
     pub(crate) enable_remote_unmute: bool,
+    /// Whether participants may store and fetch [data blobs](../calls/rooms.md#data-blobs).
+    pub(crate) enable_data_blobs: bool,
 }
 
 /// Chat.
@@ -405,6 +407,7 @@ impl Default for Room {
             departure_timeout_s: 20,
             max_participants: 0,
             enable_remote_unmute: false,
+            enable_data_blobs: true,
         }
     }
 }

@@ -2,6 +2,7 @@
 //! refusals ([`reject`]).
 
 pub mod command;
+pub mod data_blob;
 pub mod event;
 pub mod model;
 pub mod reject;

@@ -19,6 +19,7 @@ pub mod blobs;
 pub mod callbacks;
 pub mod certificates;
 pub mod chat;
+pub mod data_blobs;
 mod domain;
 pub mod egress;
 pub mod files;
@@ -76,4 +77,5 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<recordings::Recordings>(),
     Registration::of::<tasks::Tasks>(),
     Registration::of::<agents::Agents>(),
+    Registration::of::<data_blobs::DataBlobs>(),
 ];

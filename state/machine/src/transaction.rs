@@ -6,6 +6,7 @@ use core::any::Any;
 use proto::{
     id::ParticipantSid,
     level::Level,
+    room::data_blob::DataBlob,
     store::{Batch, Direction, Overlay, ScanControl, View},
     time::LogTime,
 };
@@ -24,6 +25,8 @@ pub struct Transaction<'a> {
     pub(crate) context: Option<String>,
     /// Of the participants that a room command may remove, those whose media has not come up.
     pub(crate) connecting: Vec<ParticipantSid>,
+    /// The data blobs of a participant who is moved, between its departure and its join.
+    pub(crate) moving_data_blobs: Vec<DataBlob>,
     state: &'a mut Arc<State>,
     is_state_changed: bool,
     events: Vec<Events>,
@@ -54,6 +57,7 @@ impl<'a> Transaction<'a> {
             batch,
             context: None,
             connecting: Vec::new(),
+            moving_data_blobs: Vec::new(),
             state,
             is_state_changed: false,
             events: Vec::new(),

@@ -10,6 +10,7 @@ use pb::signal_response::Message as Response;
 use platform_auth::{KeySnapshot, Token};
 use prost::Message as _;
 use proto::{
+    error::NodeError,
     grant::ParticipantKind,
     id::{ParticipantSid, RoomName},
     room::LeaveReason,
@@ -17,7 +18,7 @@ use proto::{
 use rooms_signal::{
     livekit::{
         captions::CaptionReader,
-        signal::{Moment, Output, Profile, Signal, leave_request},
+        signal::{DataBlobAnswer, Moment, Output, Profile, Signal, leave_request},
     },
     node_api::{
         Answer, Call, ClientState, Join, Joined, Leave, Message, Migration, Request, SessionEvent,
@@ -36,8 +37,10 @@ use crate::{
 };
 
 mod captions;
+mod data_blobs;
 mod signal_socket;
 
+use data_blobs::DataBlobTask;
 use signal_socket::{Incoming, SignalSocket};
 
 /// What a session starts with.
@@ -80,6 +83,7 @@ pub(crate) fn start(shared: &GatewayState, entry: Entry) -> mpsc::Sender<Arrival
         captions: is_agent.then(Box::default),
         is_agent,
         orphan_watch: None,
+        data_blob_task: DataBlobTask::default(),
     };
     tokio::spawn(session.run());
     arrivals_tx
@@ -109,6 +113,7 @@ struct Session {
     is_agent: bool,
     /// Runs while an agent has no socket.
     orphan_watch: Option<AbortOnDropHandle<()>>,
+    data_blob_task: DataBlobTask,
 }
 
 /// Whether the session goes on.
@@ -122,6 +127,7 @@ enum Input {
     Arrival(Arrival),
     Event(Option<SessionEvent>),
     Socket(Incoming),
+    DataBlob(Result<DataBlobAnswer, NodeError>),
     /// Holds the key that signs from here on.
     KeyRevoked(String),
     Timeout,
@@ -142,6 +148,7 @@ impl Session {
                 }
                 Input::Socket(Incoming::Ignored) => {}
                 Input::Socket(Incoming::Lost) => self.on_lost(now),
+                Input::DataBlob(answer) => self.signal.handle_data_blob(answer),
                 Input::KeyRevoked(successor) => {
                     self.key = successor;
                     self.signal.handle_key_revoked(now);
@@ -168,6 +175,7 @@ impl Session {
             // Until `join` was sent, events wait in their queue.
             event = self.events.recv(), if self.greeted => Input::Event(event),
             incoming = signal_socket::next(&mut self.link) => Input::Socket(incoming),
+            answer = self.data_blob_task.answer() => Input::DataBlob(answer),
             Some(key) = self.keys.until_revoked(&self.key) => Input::KeyRevoked(key),
             () = wait => Input::Timeout,
         }
@@ -226,6 +234,7 @@ impl Session {
                 }
                 Output::Resync(room) => self.resync(room).await,
                 Output::Migrate(client) => self.migrate(*client).await,
+                Output::DataBlob { room, request } => self.start_data_blob_task(room, *request),
                 Output::Close => {
                     if let Some(link) = self.link.take() {
                         link.close();

@@ -179,6 +179,7 @@ const fn is_logged(request: &Request) -> bool {
         Request::UpdateMetadata(_)
             | Request::Subscription(_)
             | Request::SubscriptionPermission(_)
+            | Request::StoreDataBlobRequest(_)
             | Request::SyncState(_)
             | Request::UpdateAudioTrack(_)
     )

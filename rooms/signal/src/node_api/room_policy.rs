@@ -11,10 +11,17 @@ pub struct RoomPolicy {
     pub auto_create: bool,
     /// Whether moderators may unmute another participant's track.
     pub enable_remote_unmute: bool,
+    /// Whether participants may store and fetch data blobs.
+    pub enable_data_blobs: bool,
 }
 
 impl Default for RoomPolicy {
     fn default() -> Self {
-        Self { defaults: RoomSettings::default(), auto_create: true, enable_remote_unmute: false }
+        Self {
+            defaults: RoomSettings::default(),
+            auto_create: true,
+            enable_remote_unmute: false,
+            enable_data_blobs: true,
+        }
     }
 }

@@ -24,6 +24,8 @@ impl MissedEvents {
                 | Response::TrackUnpublished(_)
                 | Response::Mute(_)
                 | Response::RequestResponse(_)
+                | Response::StoreDataBlobResponse(_)
+                | Response::GetDataBlobResponse(_)
                 | Response::SubscriptionPermissionUpdate(_)
                 | Response::SubscriptionResponse(_)
                 | Response::SubscribedQualityUpdate(_)

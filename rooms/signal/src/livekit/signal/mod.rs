@@ -23,14 +23,19 @@ use proto::{
     time::{Instant, LogTime},
 };
 
-pub use self::profile::{Failover, Profile};
 use self::{
+    data_blobs::WaitingRequest,
     migration::{Migration, SSRCS_CLAIM},
     missed::MissedEvents,
+};
+pub use self::{
+    data_blobs::{DataBlobAnswer, DataBlobRequest},
+    profile::{Failover, Profile},
 };
 use super::{convert, negotiate::Uplink};
 use crate::node_api::{ClientState, Joined, Message};
 
+mod data_blobs;
 mod event;
 mod migration;
 mod missed;
@@ -116,6 +121,14 @@ pub enum Output {
     /// Have the node take the participant over before anything that follows; if it cannot, call
     /// [`Signal::fail_migration`].
     Migrate(Box<ClientState>),
+    /// Carry this out for the participant, then call [`Signal::handle_data_blob`]. No other
+    /// follows until then.
+    DataBlob {
+        /// The participant's room.
+        room: RoomName,
+        /// Its request.
+        request: Box<DataBlobRequest>,
+    },
     /// Close the socket after what was sent; the session goes on.
     Close,
     /// The session is over: send what is waiting, close the socket, forget it.
@@ -130,6 +143,8 @@ pub struct Signal {
     link: SocketState,
     uplink: Uplink,
     updates: Updates,
+    /// The first one is in flight.
+    data_blob_requests: VecDeque<WaitingRequest>,
     offers: u32,
     /// The peer connections whose candidates were trickled.
     trickled: BTreeSet<i32>,
@@ -198,6 +213,7 @@ impl Signal {
             link: SocketState::Expected { joined: Box::new(joined), opening, until },
             uplink,
             updates: Updates::default(),
+            data_blob_requests: VecDeque::new(),
             offers: 0,
             trickled: BTreeSet::new(),
             data_sequence: 0,

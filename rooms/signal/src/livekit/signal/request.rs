@@ -64,8 +64,8 @@ impl Signal {
             Request::UnpublishDataTrackRequest(request) => {
                 self.refuse(0, Echo::UnpublishDataTrack(request));
             }
-            Request::StoreDataBlobRequest(request) => self.refuse_blob(request.request_id),
-            Request::GetDataBlobRequest(request) => self.refuse_blob(request.request_id),
+            Request::StoreDataBlobRequest(request) => self.on_store_data_blob(request),
+            Request::GetDataBlobRequest(request) => self.on_get_data_blob(request),
             // Published video dimensions are read from key frames, not taken from the client.
             Request::UpdateLayers(_)
             | Request::UpdateVideoTrack(_)
@@ -234,11 +234,6 @@ impl Signal {
 
     fn refuse(&mut self, request_id: u32, echo: impl Into<Option<Echo>>) {
         self.respond(request_id, Reason::UnsupportedType, "not supported by this server", echo);
-    }
-
-    /// Responds like a server on which blob storage is disabled.
-    fn refuse_blob(&mut self, request_id: u32) {
-        self.respond(request_id, Reason::NotAllowed, "data blob storage is not enabled", None);
     }
 
     pub(super) fn respond(

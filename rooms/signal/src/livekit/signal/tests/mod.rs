@@ -22,6 +22,7 @@ use crate::{
     node_api::{Leave, Moved, NodeError, Pc, Section, SessionEvent, Simulation, Speaker},
 };
 
+mod data_blobs;
 mod lifecycle;
 mod migration;
 
@@ -347,9 +348,6 @@ fn what_is_not_supported_is_said_where_there_is_a_way_to_say_it() {
     for request in requests {
         assert_eq!(bench.request(request).reason(), Reason::UnsupportedType);
     }
-    let blob = pb::StoreDataBlobRequest { request_id: 1, ..Default::default() };
-    let refused = bench.request(Request::StoreDataBlobRequest(blob)).reason();
-    assert_eq!(refused, Reason::NotAllowed);
     bench.request(Request::UpdateVideoTrack(pb::UpdateLocalVideoTrack::default()));
     assert!(bench.sent.is_empty() && bench.reported.is_empty());
 }
