@@ -5,6 +5,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { Worker } from "../harness/agents.mjs";
 import { backendToken, Chatter, chatToken, enroll, ok, privately, rest } from "../harness/chat.mjs";
 import { KEY, SECRET, STOA } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
@@ -13,10 +14,12 @@ import { until } from "../harness/wait.mjs";
 import { MpsClient } from "./library/kit/mps.mjs";
 
 const APP = { key: "app", secret: "the secret of an application's key" };
+const WORKERS = { key: "workers", secret: "the secret of the key of agent workers" };
 const CUSTOMER = { key: "customer", secret: "the secret of a key with its own library" };
 
 const settings = (grants) => `
-  keys = { ${APP.key} = "${APP.secret}", ${CUSTOMER.key} = "${CUSTOMER.secret}" }
+  keys = { ${APP.key} = "${APP.secret}", ${CUSTOMER.key} = "${CUSTOMER.secret}", ${WORKERS.key} = "${WORKERS.secret}" }
+  key_grants.${WORKERS.key} = ["agent", "roomJoin"]
   key_grants.${APP.key} = ${JSON.stringify(grants)}
   library.separate_keys = ["${CUSTOMER.key}"]`;
 
@@ -120,6 +123,13 @@ scenario("the key of a separate library administers that, but neither the cluste
     const { status, body } = await rest(shared.node, "GET", path, { token });
     assert.deepEqual([status, body.code, body.detail], [403, 1070, `permission denied: the API key "customer" may not sign ${grant}`]);
   }
+});
+
+scenario("a key that may sign roomJoin lets an agent join, but registers a worker only with the grant agent", shared, async ({ room, later }) => {
+  const worker = (key) => Worker.connect(shared.node, sign({ video: { agent: true } }, key));
+  await assert.rejects(worker(APP), /403/);
+  later(await worker(WORKERS));
+  assert.equal(await validate(sign({ sub: "bot", video: { room, roomJoin: true, agent: true } }, APP)), 200);
 });
 
 scenario("a key's grants hold for signed requests and commands, and change with a reload", shared, async ({ room, later }) => {

@@ -27,6 +27,8 @@ pub enum KeyGrant {
     RoomRecord,
     /// Manages ingresses.
     IngressAdmin,
+    /// Registers an agent worker. An agent that joins a room needs only [`Self::RoomJoin`].
+    Agent,
     /// Acts as a chat account.
     Im,
     /// Acts as chat's back end.
@@ -43,13 +45,14 @@ pub enum KeyGrant {
 
 impl KeyGrant {
     /// Every grant.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::RoomJoin,
         Self::RoomCreate,
         Self::RoomList,
         Self::RoomAdmin,
         Self::RoomRecord,
         Self::IngressAdmin,
+        Self::Agent,
         Self::Im,
         Self::ImAdmin,
         Self::NodeAdmin,
@@ -68,6 +71,7 @@ impl KeyGrant {
             Self::RoomAdmin => "roomAdmin",
             Self::RoomRecord => "roomRecord",
             Self::IngressAdmin => "ingressAdmin",
+            Self::Agent => "agent",
             Self::Im => "im",
             Self::ImAdmin => "imAdmin",
             Self::NodeAdmin => "nodeAdmin",
@@ -92,6 +96,9 @@ impl KeyGrant {
             Self::RoomAdmin => video.is_some_and(|video| video.room_admin == Some(true)),
             Self::RoomRecord => video.is_some_and(|video| video.room_record == Some(true)),
             Self::IngressAdmin => video.is_some_and(|video| video.flag(self.name())),
+            Self::Agent => video.is_some_and(|video| {
+                video.flag(self.name()) && video.room.as_deref().is_none_or(str::is_empty)
+            }),
             Self::Im | Self::ImAdmin | Self::NodeAdmin => token.flag(self.name()),
             Self::LibraryRead | Self::LibraryWrite | Self::LibraryAdmin => {
                 library_grant(token) == Some(self)

@@ -258,6 +258,12 @@ fn a_token_that_claims_more_than_its_key_may_sign_is_refused() {
         (json!({ "video": { "roomAdmin": true } }), KeyGrant::RoomAdmin),
         (json!({ "video": { "roomRecord": true } }), KeyGrant::RoomRecord),
         (json!({ "video": { "ingressAdmin": true } }), KeyGrant::IngressAdmin),
+        (json!({ "video": { "agent": true } }), KeyGrant::Agent),
+        (json!({ "video": { "agent": true, "room": "" } }), KeyGrant::Agent),
+        (
+            json!({ "video": { "agent": true, "roomJoin": true, "room": "hall" } }),
+            KeyGrant::RoomJoin,
+        ),
         (json!({ "im": true }), KeyGrant::Im),
         (json!({ "imAdmin": true }), KeyGrant::ImAdmin),
         (json!({ "nodeAdmin": true }), KeyGrant::NodeAdmin),

@@ -117,7 +117,8 @@ async fn admit(
 }
 
 /// A worker gets tokens for any room, signed with its own key. The tokens of agents have the grant
-/// `agent` too, and must not reach beyond their room by it.
+/// `agent` too, and must not reach beyond their room by it. Authentication has checked that the key
+/// may sign [`KeyGrant::Agent`].
 fn require_worker(shared: &GatewayState, caller: &Caller) -> Result<(), Error> {
     if !caller.token.video.as_ref().is_some_and(|video| video.flag("agent")) {
         return Err(Error::GrantMissing("agent"));
