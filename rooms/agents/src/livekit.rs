@@ -55,6 +55,8 @@ pub enum Incoming {
     Ping(i64),
     /// For the agent service.
     Report(Report),
+    /// It asks for its agent in this room.
+    SimulateJob(RoomName),
     /// Nothing to act on.
     Ignored,
 }
@@ -89,7 +91,10 @@ pub fn decode(frame: &[u8], encoding: Encoding) -> Option<Incoming> {
             request.job_ids.truncate(RUNNING_JOBS_MAX);
             Incoming::Report(Report::Running(request.job_ids))
         }
-        Some(WorkerMessage::SimulateJob(_)) | None => Incoming::Ignored,
+        Some(WorkerMessage::SimulateJob(request)) => {
+            request.room.map_or(Incoming::Ignored, |room| Incoming::SimulateJob(room.name.into()))
+        }
+        None => Incoming::Ignored,
     })
 }
 

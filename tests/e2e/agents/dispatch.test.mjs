@@ -58,6 +58,18 @@ async function startTalk(room, later, dispatch = {}) {
   return { worker, adasToken, ada, agent, job: assignment.job };
 }
 
+scenario("a worker's simulate_job dispatches its agent to the room, once", shared, async ({ room, later }) => {
+  const worker = later(await Worker.register(shared.node, { agentName: room }));
+  await rooms().createRoom({ name: room });
+  for (const name of [`${room}-closed`, room, room]) worker.say("simulateJob", { room: { name } });
+  worker.say("ping", { timestamp: 1n });
+  await worker.told("pong");
+
+  later(await enter(shared.node, (await worker.assignment(room)).token));
+  assert.deepEqual((await agentNames(room)).filter(Boolean), [room]);
+  assert.deepEqual(await rooms().listRooms([`${room}-closed`]), []);
+});
+
 scenario("only a token with the grant agent for all rooms registers a worker", shared, async ({ room, later }) => {
   const { node } = shared;
   for (const bearer of ["nonsense", await token({ roomList: true }), await joinToken(room, "bot", { agent: true })]) {

@@ -1,4 +1,5 @@
-//! Dispatches that come with a room: `roomConfig.agents` of a token, and `CreateRoom.agents`.
+//! Dispatches that come with a room, by `roomConfig.agents` of a token and by `CreateRoom.agents`,
+//! and those that workers ask for.
 
 use livekit_protocol as pb;
 use platform_http::{Caller, Error};
@@ -10,7 +11,7 @@ use proto::{
 use rooms_agents::livekit::dispatch_spec;
 use rooms_signal::node_api::Request;
 use serde::Deserialize as _;
-use state_machine::agents::{Agents, Command, DispatchSpec, Opening, id_from, missing_specs};
+use state_machine::agents::{Agents, Command, DispatchSpec, Opening, Pool, id_from, missing_specs};
 
 use crate::GatewayState;
 
@@ -47,6 +48,25 @@ pub(crate) async fn for_token(
     let opening = opening_for(shared, caller);
     let command = Command::EnsureDispatches { room: room.clone(), opening, specs };
     shared.submit::<Agents>(&command).await
+}
+
+/// Dispatches a worker's agent to an open room that lacks it, for the worker's `simulate_job`. The
+/// protocol has no answer to that message.
+pub(super) async fn for_worker(shared: &GatewayState, pool: &Pool, room: RoomName) {
+    let spec = DispatchSpec {
+        agent_name: pool.agent_name.clone(),
+        deployment: pool.deployment.clone(),
+        ..DispatchSpec::default()
+    };
+    let specs = missing_specs(&shared.log.state().agents, &room, vec![spec]);
+    if specs.is_empty() {
+        return;
+    }
+
+    let command = Command::EnsureDispatches { room, opening: None, specs };
+    if let Err(error) = shared.submit::<Agents>(&command).await {
+        tracing::info!(agent = pool.agent_name, code = %error.code(), "simulate_job refused");
+    }
 }
 
 /// What the list under `field` asks for.

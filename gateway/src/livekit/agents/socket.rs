@@ -15,9 +15,10 @@ use rooms_agents::{
     livekit::{self, AGENT_PROTOCOL, Encoding, Incoming, Registration},
 };
 use rooms_signal::livekit::signal::{DIALECT_VERSION, PROTOCOL};
-use state_machine::agents::id_from;
+use state_machine::agents::{Pool, id_from};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep_until, timeout};
 
+use super::dispatch;
 use crate::GatewayState;
 
 /// A worker has this long to register.
@@ -100,11 +101,11 @@ impl WorkerSocket {
             registration.map_err(|_| End::refusal("the worker did not register in time"))??;
 
         let id = id_from("AW_", rand::random());
-        let agent = pool.agent_name.clone();
+        let agent = pool.agent_name.as_str();
         let worker = Worker {
             id: id.clone(),
             node: self.shared.log.node(),
-            pool,
+            pool: pool.clone(),
             version,
             registered_at: self.shared.clock.now(),
             load: 0.0,
@@ -118,7 +119,7 @@ impl WorkerSocket {
         let mut step = self.send(self.registered(id.clone())).await;
         let end = loop {
             match step {
-                Ok(()) => step = self.step(&mut connection, &permission).await,
+                Ok(()) => step = self.step(&mut connection, &pool, &permission).await,
                 Err(end) => break end,
             }
         };
@@ -132,7 +133,9 @@ impl WorkerSocket {
             let frame = self.socket.recv().await;
             match self.on_frame(frame).await? {
                 Incoming::Register(registration) => return Ok(registration),
-                Incoming::Report(_) => return Err(End::refusal("the worker has not registered")),
+                Incoming::Report(_) | Incoming::SimulateJob(_) => {
+                    return Err(End::refusal("the worker has not registered"));
+                }
                 Incoming::Ping(_) | Incoming::Ignored => {}
             }
         }
@@ -142,11 +145,13 @@ impl WorkerSocket {
     async fn step(
         &mut self,
         connection: &mut Connection,
+        pool: &Pool,
         permission: &Permission,
     ) -> Result<(), End> {
         tokio::select! {
             frame = self.socket.recv() => match self.on_frame(frame).await? {
                 Incoming::Report(report) => connection.report(report).await,
+                Incoming::SimulateJob(room) => dispatch::for_worker(&self.shared, pool, room).await,
                 Incoming::Register(_) => return Err(End::refusal("the worker is registered already")),
                 Incoming::Ping(_) | Incoming::Ignored => {}
             },
