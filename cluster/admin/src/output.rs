@@ -129,6 +129,12 @@ pub(crate) fn show_jobs(jobs: &[Job]) -> anyhow::Result<()> {
 }
 
 /// A size in whole megabytes, rounded up.
+/// Such as "1 file" or "2 files", for a noun with a regular plural.
+pub(crate) fn quantity(count: usize, noun: &str) -> String {
+    let ending = if count == 1 { "" } else { "s" };
+    format!("{count} {noun}{ending}")
+}
+
 pub(crate) fn megabytes(bytes: u64) -> String {
     format!("{} MB", bytes.div_ceil(1_000_000))
 }

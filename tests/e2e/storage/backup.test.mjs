@@ -44,11 +44,11 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
   for (const node of old) stored.push(await storeFile(node));
   // The backup must not take the asked node's copy on trust.
   await damage((await copiesIn(dataOf(old[0]), stored[1].file))[0]);
-  assert.match(await backUp(), /and 4 files in chat, \d+ files of the library and 0 recordings/);
+  assert.match(await backUp(), /and 4 files in chat, \d+ files? of the library and 0 recordings/);
 
   stored.push(await storeFile(old[2]));
   await ok(old[1], "DELETE", `/files/${deleted.file}`, { token: backendToken() });
-  assert.match(await backUp(), /^1 files \(1 MB\) were new$/m);
+  assert.match(await backUp(), /^1 file \(1 MB\) was new$/m);
   assert.equal((await copiesIn(folder, deleted.file)).length, 1);
   await backUp("--keep", "1");
   assert.equal((await readdir(join(folder, "rows"))).filter((name) => name.endsWith(".backup")).length, 1);
@@ -58,7 +58,7 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
   await damage(copy);
   await fails(["backup", "--check", folder], new RegExp(`${stored[2].file}: it has a wrong checksum`));
   const [args, env] = restoring(folder, restored);
-  await fails(args, /1 files cannot be restored/, env);
+  await fails(args, /1 file cannot be restored/, env);
   await rm(copy);
   await backUp();
   assert.match(await succeeds(["backup", "--check", folder]), /is whole/);
@@ -84,7 +84,7 @@ scenario("a backup of the rows alone says what it leaves out, and so does the no
   await form([node]);
   const file = await storeFile(node);
 
-  const leavesOut = /leaves out the bytes of 1 files in chat/;
+  const leavesOut = /leaves out the bytes of 1 file in chat/;
   assert.match(await succeeds(["backup", "--url", node.http, rows]), leavesOut);
   await fails(["backup", "--check", rows], leavesOut);
   assert.match(await succeeds(...restoring(rows, restored)), leavesOut);
@@ -111,9 +111,9 @@ extended("files in S3 are backed up too, and restored into an empty bucket", {},
   const recording = randomBytes(5_000);
   await writeFile(join(dataOf(node), "recordings/talk.mp4"), recording);
   await until("the recording to be uploaded", async () => (await store.names()).includes("old/talk.mp4"));
-  assert.match(await succeeds(["backup", "--url", node.http, "--to", folder]), /, and 1 recordings of the bucket$/m);
+  assert.match(await succeeds(["backup", "--url", node.http, "--to", folder]), /, and 1 recording of the bucket$/m);
   assert.match(await succeeds(["backup", "--url", node.http, "--to", folder, "--keep", "1"]), /^0 files \(0 MB\) were new$/m);
-  assert.match(await succeeds(["backup", "--check", folder]), /is whole.*1 recordings of the bucket/);
+  assert.match(await succeeds(["backup", "--check", folder]), /is whole.*1 recording of the bucket/);
 
   const [args, withoutBucket] = restoring(folder, restored);
   await fails(args, /were in S3: configure/, withoutBucket);

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     client::{ANSWER_WITHIN, Client, refusal},
-    output::{Progress, megabytes},
+    output::{Progress, megabytes, quantity},
     storage_commands,
 };
 
@@ -38,7 +38,7 @@ const STALLED_AFTER: Duration = Duration::from_mins(1);
 /// What a backup has copied.
 #[derive(Default)]
 pub(super) struct Copied {
-    files: u64,
+    pub(super) files: usize,
     bytes: u64,
 }
 
@@ -242,7 +242,7 @@ fn interrupted(cause: impl fmt::Display) -> io::Error {
 
 impl fmt::Display for Copied {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} files ({})", self.files, megabytes(self.bytes))
+        write!(f, "{} ({})", quantity(self.files, "file"), megabytes(self.bytes))
     }
 }
 

@@ -20,7 +20,7 @@ use super::{
     rows::Inventory,
     uploaded::{self, UploadedRecordings},
 };
-use crate::output::{Progress, say};
+use crate::output::{Progress, quantity, say};
 
 const ROWS: &str = "rows";
 const ROWS_EXTENSION: &str = "backup";
@@ -133,7 +133,7 @@ impl Folder {
         let mut faults = Vec::new();
 
         for (checked, (_, part, name)) in inventory.parts().enumerate() {
-            progress.update(&format!("{checked} files checked"));
+            progress.update(&format!("{} checked", quantity(checked, "file")));
             let path = self.object(&name);
             match disk::sha256(&path).await {
                 Ok(sha256) if sha256 == part.sha256 => {}
@@ -169,7 +169,8 @@ impl Folder {
         }
 
         let files = unneeded.len() + uploaded::prune(self, &kept).await?;
-        say(&format!("{} older backups and {files} files were deleted", old.len()))
+        let backups = quantity(old.len(), "older backup");
+        say(&format!("{backups} and {} were deleted", quantity(files, "file")))
     }
 
     fn partial(&self) -> PathBuf {

@@ -105,7 +105,8 @@ pub async fn write_folder(
     let file = folder.keep_rows(target.clock.now(), &uploaded).await?;
     let extent = download.extent();
     say(&format!("{}: rows {extent}, and {inventory}{}", file.display(), uploaded.as_clause()))?;
-    say(&format!("{copied} were new"))?;
+    let verb = if copied.files == 1 { "was" } else { "were" };
+    say(&format!("{copied} {verb} new"))?;
 
     show_faults(&faults)?;
     ensure!(faults.is_empty(), "the backup is not whole");

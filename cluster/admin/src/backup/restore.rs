@@ -25,7 +25,7 @@ use super::{
     uploaded::UploadedRecordings,
     warn,
 };
-use crate::output::{Progress, say};
+use crate::output::{Progress, quantity, say};
 
 /// The node that a backup becomes.
 pub struct Restoration {
@@ -68,8 +68,8 @@ pub async fn restore(path: &Path, into: Restoration) -> anyhow::Result<()> {
         show_faults(&faults)?;
         ensure!(
             faults.is_empty() || is_forced,
-            "{} files cannot be restored; with --force the rest is, and those are lost",
-            faults.len()
+            "{} cannot be restored; with --force the rest is, and what is missing is lost",
+            quantity(faults.len(), "file")
         );
         say(&format!("{inventory}{} are restored{}", uploaded.as_clause(), but_for(faults.len())))?;
     }
@@ -100,7 +100,7 @@ fn copy_of_pipe(path: &Path) -> io::Result<Option<NamedTempFile>> {
 }
 
 fn but_for(faults: usize) -> String {
-    if faults == 0 { String::new() } else { format!(", but for {faults} files") }
+    if faults == 0 { String::new() } else { format!(", but for {}", quantity(faults, "file")) }
 }
 
 /// Returns a line for each part that the backup lacks.
@@ -113,7 +113,7 @@ async fn restore_objects(
     let mut faults = Vec::new();
 
     for (done, (object, part, name)) in inventory.parts().enumerate() {
-        progress.update(&format!("{done} files restored"));
+        progress.update(&format!("{} restored", quantity(done, "file")));
         let collection = object.id.collection();
         let volume = store.volume(collection);
         let from = folder.object(&name);

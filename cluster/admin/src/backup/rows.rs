@@ -8,7 +8,7 @@ use state_machine::objects::{self, Collection, Object, Part, PartName};
 
 use crate::{
     client::Client,
-    output::{Progress, megabytes},
+    output::{Progress, megabytes, quantity},
 };
 
 /// A file of rows that has arrived whole.
@@ -88,10 +88,12 @@ impl fmt::Display for Inventory {
         let [files, library, recordings] = Collection::ALL.map(|collection| {
             self.0.iter().filter(|object| object.id.collection() == collection).count()
         });
+        let [files, library] = [files, library].map(|count| quantity(count, "file"));
+        let recordings = match recordings {
+            1 => "1 recording or screenshot".to_owned(),
+            count => format!("{count} recordings and screenshots"),
+        };
         let size = megabytes(self.0.iter().map(Object::bytes).sum());
-        write!(
-            f,
-            "{files} files in chat, {library} files of the library and {recordings} recordings and screenshots ({size})"
-        )
+        write!(f, "{files} in chat, {library} of the library and {recordings} ({size})")
     }
 }

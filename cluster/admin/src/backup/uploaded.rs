@@ -24,7 +24,7 @@ use super::{
 use crate::{
     client::Client,
     model::{UploadedPage, UploadedRecording},
-    output::Progress,
+    output::{Progress, quantity},
 };
 
 const LIST_EXTENSION: &str = "uploaded";
@@ -67,7 +67,7 @@ impl UploadedRecordings {
             after = page.next;
 
             for recording in page.recordings {
-                progress.update(&format!("{} recordings of the bucket", saved.len()));
+                progress.update(&format!("{} of the bucket", quantity(saved.len(), "recording")));
                 match copy(target, folder, &recording, copied).await? {
                     Ok(()) => saved.push(recording),
                     Err(Cause::Deleted) => {}
@@ -102,7 +102,7 @@ impl UploadedRecordings {
     pub(super) fn as_clause(&self) -> String {
         match self.recordings.len() {
             0 => String::new(),
-            count => format!(", and {count} recordings of the bucket"),
+            count => format!(", and {} of the bucket", quantity(count, "recording")),
         }
     }
 
