@@ -219,7 +219,7 @@ mod tests {
     #[test]
     fn only_the_certificates_key_signs_and_only_what_was_on_the_wire() {
         let key = KeyPair::generate(KeySize::Rsa2048).unwrap();
-        let stranger = KeyPair::generate(KeySize::Rsa2048).unwrap();
+        let other_key = KeyPair::generate(KeySize::Rsa2048).unwrap();
         let certificate = certificate_of(&key);
         let is_accepted = |signer: &KeyPair, request, hash| {
             let signed = messages(request).concat();
@@ -233,7 +233,7 @@ mod tests {
         };
 
         assert!(is_accepted(&key, WITH_RSA, HashAlgorithm::SHA256));
-        assert!(!is_accepted(&stranger, WITH_RSA, HashAlgorithm::SHA256));
+        assert!(!is_accepted(&other_key, WITH_RSA, HashAlgorithm::SHA256));
         assert!(!is_accepted(&key, ECDSA_ONLY, HashAlgorithm::SHA256));
         assert!(!is_accepted(&key, WITH_RSA, HashAlgorithm::SHA384));
     }
