@@ -239,6 +239,7 @@ metrics! {
         Counter stoa_live_reports_dropped_total() "Status reports beyond 1024 waiting for the log."
         Gauge stoa_egress_active() "Egresses running here."
         Counter stoa_egress_room_limited_total() "Egresses refused because their room keeps 200."
+        Counter stoa_egress_automatic_refused_total() "Automatic egresses, and `roomConfig.egress` of tokens, that were not started."
         Counter stoa_egress_worker_exits_total() "Unexpected worker exits."
         Counter stoa_egress_worker_frames_total() "Frames composited."
         Counter stoa_egress_worker_frames_late_total() "Frames composited late."
