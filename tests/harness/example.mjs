@@ -51,7 +51,7 @@ export async function runModule(code, node) {
 /** Starts commands that do not end by themselves. The process gains `printed`; `close()` ends its children too. */
 export function serveInShell(commands, options) {
   const stdio = ["ignore", "pipe", "pipe"];
-  const shell = daemon(["bash", "-euo", "pipefail", "-c", commands], { ...options, stdio, detached: true });
+  const shell = daemon(["bash", "-euo", "pipefail", "-c", commands], { stdio, ...options, detached: true });
   shell.printed = "";
   shell.stdout.on("data", (part) => {
     shell.printed += part;

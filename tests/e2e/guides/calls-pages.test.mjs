@@ -113,14 +113,24 @@ scenario("whip.md: one page publishes and another plays", shared, async ({ later
   await grows("the player's frames", frames, 5);
 
   await inPage(publisher, leave);
-  await assert.rejects(service().getParticipant(ROOM, "stage"), { status: 404 });
+  await until("the publisher to leave", async () => {
+    await assert.rejects(service().getParticipant(ROOM, "stage"), { status: 404 });
+    return true;
+  });
   await service().deleteRoom(ROOM);
 });
 
 scenario("ingress.md: the test video becomes a participant", shared, async ({ later }) => {
   const { node, chromium } = shared;
   const ben = later(await chromium.join(node, ROOM, "ben"));
-  await Promise.all([shell(blocks("ingress", "sh", 1)[0], node), ben.sees("stage")]);
+
+  // The video lasts until it has been seen. Then the key q ends ffmpeg in good order.
+  const commands = forNode(blocks("ingress", "sh", 1)[0], node).replace(" -t 5 ", " -t 300 ");
+  const encoder = later(serveInShell(commands, { stdio: "pipe" }));
+  await ben.sees("stage");
+  encoder.stdin.end("q");
+  assert.equal(await encoder.ended, 0, encoder.output);
+
   await service().deleteRoom(ROOM);
 });
 
