@@ -1,11 +1,10 @@
 // A real S3 server of its own: moto, from PyPI with the other tools of the tests.
 
 import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { createServer } from "node:net";
 import { join } from "node:path";
 
 import { ROOT } from "../../../harness/node.mjs";
+import { freeBase } from "../../../harness/ports.mjs";
 import { until } from "../../../harness/wait.mjs";
 
 const BUCKET = "lives";
@@ -13,11 +12,7 @@ const BUCKET = "lives";
 export class Store {
   /** A store that nobody can reach yet. */
   static async plan() {
-    const server = createServer().listen(0, "127.0.0.1");
-    await once(server, "listening");
-    const store = Object.assign(new Store(), { port: server.address().port });
-    server.close();
-    return store;
+    return Object.assign(new Store(), { port: await freeBase() });
   }
 
   get url() {

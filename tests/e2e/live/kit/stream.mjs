@@ -14,7 +14,8 @@ class Tool {
     this.script = program;
     this.log = [];
     this.child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
-    this.ended = once(this.child, "exit").then(([code]) => code);
+    // At "exit", its last output may still be in the pipes.
+    this.ended = once(this.child, "close").then(([code]) => code);
     this.out = [];
     this.child.stdout.on("data", (chunk) => this.out.push(chunk));
     this.child.stderr.setEncoding("utf8").on("data", (text) => {
