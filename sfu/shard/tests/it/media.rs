@@ -91,8 +91,13 @@ fn video_flows_during_and_after_the_feedback_of_a_large_audience() {
     let mut world = watched_camera();
     let (audience, shard) = (UdpSocket::bind("127.0.0.1:0").unwrap(), world.shards.handles[0].udp);
     let frames = |world: &World| world.clients[1].publisher.arrived.len();
+    // The reports follow the frames, or they would overflow the socket of a shard that stalls.
+    let mut reports = 0;
     world.until("a second of video arrives", |w| {
-        (0..20).for_each(|_| _ = audience.send_to(&[0x80, 201, 0, 1, 0, 0, 0, 1], shard));
+        while reports < frames(w) * 100 {
+            audience.send_to(&[0x80, 201, 0, 1, 0, 0, 0, 1], shard).unwrap();
+            reports += 1;
+        }
         frames(w) > 50
     });
     world.until("another arrives", |w| frames(w) > 100);
