@@ -7,9 +7,9 @@ import { randomBytes } from "node:crypto";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { DataPacket_Kind, RoomServiceClient } from "livekit-server-sdk";
+import { DataPacket_Kind, IngressClient, IngressInput, RoomServiceClient } from "livekit-server-sdk";
 
-import { Chatter } from "../harness/chat.mjs";
+import { backendToken, Chatter, enroll, ok, rest } from "../harness/chat.mjs";
 import { Cluster, stoa } from "../harness/cluster.mjs";
 import { KEY, SECRET, STOA, StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
@@ -172,6 +172,32 @@ scenario("a call on one node is in the roster of every node and can be moderated
   await chat.push("liveEnded", (ended) => ended.room === room && ended.removed);
   for (const node of [one, two, three]) {
     await until("an empty roster", async () => (await seen(node)).length === 0);
+  }
+});
+
+extended("a follower that lags knows the rooms, ingresses and logins that the leader has acknowledged", {}, async ({ room, later }) => {
+  const cluster = later(await Cluster.start(3));
+  const leader = cluster.nodes.get(await cluster.leader());
+  const follower = cluster.all.find((node) => node !== leader);
+  const rooms = (node) => new RoomServiceClient(node.http, KEY, SECRET);
+  const ingresses = (node) => new IngressClient(node.http, KEY, SECRET);
+
+  for (let round = 0; round < 10; round += 1) {
+    const roomName = `${room}-${round}`;
+    const user = `ada${round}`;
+    follower.child.kill("SIGSTOP");
+    await rooms(leader).createRoom({ name: roomName });
+    await ingresses(leader).createIngress(IngressInput.RTMP_INPUT, { roomName, participantIdentity: "stage" });
+    await enroll(leader, [user]);
+    const { accessToken } = await ok(leader, "POST", "/sessions", { token: backendToken(), body: { user, device: "desk" } });
+    follower.child.kill("SIGCONT");
+
+    const answers = await Promise.all([
+      rooms(follower).listRooms([roomName]).then(({ length }) => length),
+      ingresses(follower).listIngress({ roomName }).then(({ length }) => length),
+      rest(follower, "GET", "/conversations", { token: accessToken }).then(({ status }) => status),
+    ]);
+    assert.deepEqual(answers, [1, 1, 200], roomName);
   }
 });
 

@@ -24,8 +24,13 @@ use platform_http::{ApiState, Error, idempotency::IdempotencyCache, rate_limit::
 use proto::{
     id::NodeId,
     im::{
-        Action, Answer, Command, LiveChatId, LiveChatLease, Query, Reply, account::AccountState,
-        command::Actor, event::Event, id::UserId, query::QueryKind, reject::Reject,
+        Action, Answer, Command, LiveChatId, LiveChatLease, Query, Reply,
+        account::AccountState,
+        command::Actor,
+        event::Event,
+        id::UserId,
+        query::{Access, QueryKind},
+        reject::Reject,
     },
 };
 use rooms_signal::{node_api::RoomsClient, open_rooms::OpenRoomEvent};
@@ -418,14 +423,13 @@ impl Chat {
     /// Whether a user's token is still valid: login not ended, epoch current, account active, not
     /// issued before a revocation. Returns the account's epoch.
     pub(crate) async fn check_access(&self, user: &User) -> Result<u32, Error> {
-        let kind = QueryKind::Access {
-            user: user.user.clone(),
-            session: user.login,
-            epoch: user.epoch,
-            issued_at_s: user.issued_at_s,
-        };
-        let answer = self.query(Query { viewer: None, kind }).await?;
-        let Answer::Access(access) = *answer else { return Err(Error::Internal) };
+        let mut access = self.access(user).await?;
+        if !access.good {
+            // Another node may have made the account or the login a moment ago.
+            self.shared.log.try_catch_up().await;
+            access = self.access(user).await?;
+        }
+
         let name = || user.user.clone();
         match access.state {
             None | Some(AccountState::Deleted) => {
@@ -435,6 +439,18 @@ impl Chat {
             Some(AccountState::Active) if access.good => Ok(access.epoch),
             Some(AccountState::Active) => Err(Reject::SessionEnded.into()),
         }
+    }
+
+    async fn access(&self, user: &User) -> Result<Access, Error> {
+        let kind = QueryKind::Access {
+            user: user.user.clone(),
+            session: user.login,
+            epoch: user.epoch,
+            issued_at_s: user.issued_at_s,
+        };
+        let answer = self.query(Query { viewer: None, kind }).await?;
+        let Answer::Access(access) = *answer else { return Err(Error::Internal) };
+        Ok(access)
     }
 
     /// Fetches a user's groups for the hub.

@@ -1,6 +1,6 @@
 //! Submitting commands and reading the state.
 
-use std::{fmt, ops::Deref, sync::Arc};
+use std::{fmt, ops::Deref, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use platform_traces::Span;
@@ -22,6 +22,8 @@ use crate::{
 
 /// Concurrent reads of rows; more are refused, because each may hold a thread.
 const READS_MAX: usize = 1_024;
+/// How long a reader waits to see what other nodes have changed, before it does with what it knows.
+const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
 
 /// Why a command has no output.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -158,6 +160,14 @@ impl LogClient {
             log.view(&mut |rows| seen = look.take().map(|look| look(rows))).map(|()| seen)
         });
         read.await.unwrap_or(Ok(None))?.ok_or_else(|| ErrorCode::Internal.into())
+    }
+
+    /// As [`Log::linearizable`], for answers that must come also without a majority: then this node
+    /// goes on with what it knows.
+    pub async fn try_catch_up(&self) {
+        if self.has_leader() {
+            let _is_behind = tokio::time::timeout(CATCH_UP_WITHIN, self.linearizable()).await;
+        }
     }
 
     /// Ends when the cluster has a level.

@@ -41,6 +41,10 @@ const SERVICES: [&str; 4] =
 /// A participant may make this many calls for each REST request: a host mutes a room one by one.
 const CALLS_PER_REST_REQUEST: u32 = 10;
 
+/// The methods for which a node need not catch up with the log: two only write, and data must not
+/// wait for the leader.
+const WITHOUT_CATCH_UP: [&str; 3] = ["CreateRoom", "CreateDispatch", "SendData"];
+
 /// What every call needs.
 #[derive(Clone)]
 struct Api {
@@ -99,6 +103,12 @@ impl Api {
         let body = body.map_err(|platform_http::body::TooLarge| Error::TooLarge { limit })?;
         // Not sooner: an unread body ends the connection, on which the caller sends its next call.
         self.count_call(&caller)?;
+
+        // Behind a load balancer, a back end asks one node about what it has just made at another.
+        if !WITHOUT_CATCH_UP.contains(&method) {
+            self.shared.log.try_catch_up().await;
+        }
+
         let rpc = Rpc { api: self, caller, form, headers: &parts.headers, parts: &parts };
         match service {
             "livekit.Egress" => rpc.call_egress(method, &body).await,

@@ -15,7 +15,7 @@ mod recovery;
 mod retention;
 mod uploads;
 
-use std::{fmt, io, sync::Arc, time::Duration};
+use std::{fmt, io, sync::Arc};
 
 use live_origin::record::Recordings;
 use mesh::{Channel, Mesh};
@@ -32,14 +32,10 @@ use state_machine::{
 };
 use storage_peers::Peers;
 use storage_store::{BlobStore, Store};
-use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use self::{growing::GrowingFiles, mirrors::Mirrors};
 use super::PublicAddress;
-
-/// How long a reader waits to see what other nodes have changed, before it does with what it knows.
-const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
 
 /// The catalog, on one node.
 pub(crate) struct ClusterCatalog {
@@ -122,9 +118,7 @@ impl ClusterCatalog {
         &self,
         look: impl FnOnce(&dyn View) -> T + Send + 'static,
     ) -> io::Result<T> {
-        if self.log.has_leader() {
-            let _ = timeout(CATCH_UP_WITHIN, self.log.linearizable()).await;
-        }
+        self.log.try_catch_up().await;
         self.rows(look).await
     }
 }
