@@ -115,6 +115,9 @@ impl GatewayState {
         check_recording_names(caller, &spec)?;
         let account = caller.key.clone();
         spec.targets = self.store_targets(&account, &spec.targets, &[]).await?;
+        if let Some(selection) = &spec.selection {
+            self.await_selection(&room, selection).await;
+        }
 
         let mut start = Start { room, stream, account, spec, quota: self.config.live.quota };
         if caller.grant.room.is_some() {

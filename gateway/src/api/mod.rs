@@ -1,5 +1,6 @@
 //! The state of the gateway's own handlers, and what its REST and server APIs both do with it.
 
+mod arrivals;
 pub(crate) mod egress;
 mod egress_targets;
 pub(crate) mod ingress;

@@ -190,12 +190,34 @@ scenario("a participant and tracks are recorded alone, until they leave", shared
   assert.equal((await inspect(await download(`s3://archive/${room}/still_00001.jpeg`))).size, "320x180");
 });
 
+scenario("a track is recorded and muted at the moment that its client knows its sid", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const ada = later(await speaker(node, room, "ada", LOW));
+  const { sid } = await ada.ask("publish", { source: "camera", simulcast: false });
+  const [started, track] = await Promise.all([
+    egresses(node).startTrackEgress(room, new DirectFileOutput({ filepath: room, output: s3() }), sid),
+    rooms(node).mutePublishedTrack(room, "ada", sid, true),
+  ]);
+  assert.deepEqual([started.request.value.trackId, track.sid, track.muted], [sid, sid, true]);
+});
+
+extended("a track that never comes is not found", shared, async ({ room, later }) => {
+  const { node } = shared;
+  later(await speaker(node, room, "ada", LOW));
+  const direct = new DirectFileOutput({ filepath: room, output: s3() });
+  await assert.rejects(egresses(node).startTrackEgress(room, direct, "TR_none"), { code: "not_found" });
+});
+
 scenario("a room records itself, its participants and its tracks, if CreateRoom or a token says so", shared, async ({ room, later }) => {
   const { node } = shared;
   const composite = { audioOnly: true, audioMixing: AudioMixing.DUAL_CHANNEL_ALTERNATE, fileOutputs: [file("{room_name}/all.ogg")] };
   const tracks = new AutoTrackEgress({ filepath: "{room_name}/track", output: s3() });
   await rooms(node).createRoom({ name: room, egress: new RoomEgress({ room: composite, tracks }) });
   const ada = later(await speaker(node, room, "ada", LOW));
+  // The first track that the mixer hears is on the left.
+  const [{ egressId: all }] = (await egresses(node).listEgress({ roomName: room })).filter(({ request }) => request.case === "roomComposite");
+  await until("the first track", async () => (await rooms(node).getParticipant(room, "ada")).tracks.length);
+  await recorded(node, all, 1);
   const bob = later(await speaker(node, room, "bob", HIGH));
 
   const other = `${room}-by-token`;

@@ -250,6 +250,7 @@ impl Rpc<'_> {
     }
 
     async fn ask(&self, call: Call) -> Result<Answer, TwirpError> {
+        self.api.shared.await_subject(&call).await;
         Ok(self.api.shared.rooms.call(call).await?)
     }
 
