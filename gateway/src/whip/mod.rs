@@ -237,6 +237,7 @@ impl WhipState {
             room,
             identity,
             whose,
+            caller,
             grant,
             token,
             create,

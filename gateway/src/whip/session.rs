@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use platform_http::Error;
+use platform_http::{Caller, Error};
 use proto::{
     grant::Grant,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
@@ -41,6 +41,7 @@ pub(super) struct SessionRequest {
     pub(super) room: RoomName,
     pub(super) identity: Identity,
     pub(super) whose: Option<Identity>,
+    pub(super) caller: Caller,
     pub(super) grant: Grant,
     pub(super) token: Option<TokenDates>,
     pub(super) create: Option<RoomSettings>,
@@ -117,6 +118,9 @@ impl WhipResource {
         tracing::info!(room = %request.room, identity = %request.identity, participant = %session.sid, direction = ?request.direction, "WHIP/WHEP session opened");
         let opened = session.establish(&request).await;
         let good = opened.is_ok();
+        if good {
+            session.shared.start_auto_egress_of_token(&request.caller, &request.room);
+        }
         // A client that hung up meanwhile will not come back for its session.
         if reply.send(opened).is_ok() && good {
             session.serve(&mut commands).await;

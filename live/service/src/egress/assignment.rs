@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use platform_log::{LogClient, Update, jobs::LeaseKeeper};
 use proto::{
-    egress::{Egress, Event},
+    egress::{Egress, EgressState, EndReason, Event},
     id::EgressId,
 };
 use state_machine::{State, egress::Egresses};
@@ -23,11 +23,17 @@ pub(super) fn follow(
     // Before the task runs: a lease that is given from now on is not in doubt.
     let mut updates = log.subscribe::<Egresses>();
     let mut keeper = LeaseKeeper::<Egresses>::new(log, |_| true);
+    let refusals = metrics::counter!("stoa_egress_automatic_refused_total");
+    refusals.increment(0);
     async move {
         loop {
             tokio::select! {
-                update = updates.next() => if let Update::Events { events, .. } = update {
+                update = updates.next() => if let Update::Events { events, is_local } = update {
                     events.iter().for_each(log_event);
+                    // Every node has the events, and the one whose command caused them counts.
+                    if is_local {
+                        refusals.increment(events.iter().filter(is_refusal).count() as u64);
+                    }
                 },
                 () = keeper.tick() => {}
                 () = stop.cancelled() => break,
@@ -54,6 +60,10 @@ fn refresh(assigned: &mut AssignedEgresses, state: &State, keeper: &LeaseKeeper<
     }
     *assigned = current().map(|egress| (egress.id.clone(), egress.clone())).collect();
     true
+}
+
+fn is_refusal(event: &&Event) -> bool {
+    event.egress.state == EgressState::Ended(EndReason::NotStarted)
 }
 
 fn log_event(Event { kind: what, egress }: &Event) {

@@ -1,6 +1,6 @@
 //! Automatic egress: a room starts egresses for itself, its participants and its tracks.
 
-use alloc::{boxed::Box, format, vec::Vec};
+use alloc::{boxed::Box, format, vec, vec::Vec};
 
 use proto::{
     egress::{
@@ -135,5 +135,6 @@ fn start(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, sid: &str, 
     if !has_room || change(tx, &command).is_err() {
         let event = tx.state().egresses.not_started(&command.egress, &start);
         outbox::on_egress(tx, &event);
+        tx.emit::<Egresses>(vec![event]);
     }
 }

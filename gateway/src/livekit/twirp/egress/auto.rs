@@ -112,6 +112,7 @@ impl GatewayState {
                 state.start_auto_egress(auto).await.map_err(TwirpError::from)
             };
             if let Err(error) = started.await {
+                metrics::counter!("stoa_egress_automatic_refused_total").increment(1);
                 tracing::warn!(%room, %error, "roomConfig.egress of a token is not started");
             }
         });
