@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use live_core::media::Unit;
 use media_model::encryption::{DrmSystem, EncryptionScheme};
 use media_package::{
-    ContentKey, Indexer, KeyId, Protection, RangeReader, SegmentWriter, Stream,
+    ContentKey, Demuxer, Indexer, KeyId, Protection, RangeReader, SegmentWriter, Stream,
     cpix::{KeyRequest, KeyUsage},
     manifest::{self, Rendition, SegmentUrls},
 };
 
+const PLAYED_UNITS_MAX: usize = 1_000;
 const SCHEMES: [EncryptionScheme; 3] =
     [EncryptionScheme::Aes128, EncryptionScheme::Cenc, EncryptionScheme::Cbcs];
 
@@ -28,6 +30,7 @@ fn feed(reader: &mut impl RangeReader, file: &Bytes) -> bool {
 /// Indexes a file, and makes its manifests and first segments, clear and in every scheme.
 pub fn mp4(data: &[u8]) {
     let (file, mut indexer) = (Bytes::copy_from_slice(data), Indexer::new(data.len() as u64));
+    play(&file);
     if !feed(&mut indexer, &file) {
         return;
     }
@@ -47,6 +50,21 @@ pub fn mp4(data: &[u8]) {
             package(&stream, protection, &file);
         }
     }
+}
+
+/// Plays the beginning of a file as a stream.
+fn play(file: &Bytes) {
+    let mut demuxer = Demuxer::open(file.len() as u64);
+    let mut units = Vec::new();
+    while let Some(range) = demuxer.wanted().filter(|_| units.len() < PLAYED_UNITS_MAX) {
+        let [start, end] =
+            [range.start, range.end].map(|at| usize::try_from(at).unwrap_or(usize::MAX));
+        if demuxer.feed(file.slice(start..end), &mut units).is_err() {
+            break;
+        }
+    }
+    let is_early = |unit: &Unit| matches!(unit, Unit::Frame(frame) if frame.pts < frame.dts);
+    assert!(!units.iter().any(is_early), "a frame is shown before it is decoded");
 }
 
 fn package(stream: &Arc<Stream>, protection: Option<&Protection>, file: &Bytes) {

@@ -67,6 +67,7 @@ impl Media {
             taps,
             sessions,
             member_url: member_url(cluster.clone()),
+            open_demuxer: media_package::Demuxer::open,
         };
         let (live, shard_events) =
             LiveService::start(crate::live::settings(config)?, parts).await?;

@@ -163,7 +163,9 @@ pub enum IngressFault {
     #[error("the URL cannot be reached, is not allowed, or its server refuses or breaks off")]
     Source,
     /// What that server sends.
-    #[error("the URL has neither FLV nor HLS with H.264 and AAC in MPEG-TS segments")]
+    #[error(
+        "the URL has no MP4 or FLV file that can be played, nor HLS with H.264 and AAC in MPEG-TS segments"
+    )]
     SourceFormat,
 }
 

@@ -4,6 +4,7 @@ use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
 use axum::{Router, middleware};
 use futures_util::future::join_all;
+use live_core::mp4::OpenDemuxer;
 use live_origin::{
     Hls, StreamRegistry, hls, http,
     record::{self, DiskReserve, Recordings},
@@ -65,6 +66,8 @@ pub struct Parts {
     pub sessions: mpsc::Sender<IngressRequest>,
     /// The URL with which this node was added to its cluster; empty if there is none.
     pub member_url: Box<dyn Fn() -> String + Send + Sync>,
+    /// Reads the MP4 files that ingresses play.
+    pub open_demuxer: OpenDemuxer,
 }
 
 /// Why the service did not start.
@@ -143,7 +146,7 @@ impl LiveService {
         let runners = [
             catalog.start_exports(&buckets),
             webhooks.start_for_egresses(guard.allows_private.clone()),
-            pulls.start_ingresses(&log, &parts.api_keys),
+            pulls.start_ingresses(&log, &parts.api_keys, parts.open_demuxer),
         ];
         ingress::start(&log, registry.clone(), transcoders.clone(), &shards, sessions);
         let (whep, rest) = Whep::start(registry.clone(), transcoders, &shards, shard_events);

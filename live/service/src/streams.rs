@@ -70,7 +70,7 @@ impl Origin for Streams {
     }
 
     fn source_fault<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<&'static str>> {
-        Box::pin(async { self.pulls.check_source(url).await.err() })
+        Box::pin(async { self.pulls.check_ingress_url(url).await.err() })
     }
 
     fn streams(&self) -> Vec<Stream> {

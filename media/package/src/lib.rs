@@ -21,11 +21,12 @@
 //! Codemap: `boxes` the syntax of MP4; `index` tracks and samples; `stream` segment boundaries;
 //! `init` and `segment` CMAF; `protection` keys and their signalling; `cipher` the three schemes;
 //! `slice` what stays clear in H.264 and HEVC; [`manifest`] HLS and DASH; [`cpix`] the documents
-//! of key servers.
+//! of key servers; `demux` a file as a live stream, for ingresses.
 
 mod boxes;
 mod cipher;
 pub mod cpix;
+mod demux;
 mod error;
 mod index;
 mod init;
@@ -43,6 +44,7 @@ use std::ops::Range;
 use bytes::Bytes;
 
 pub use self::{
+    demux::Demuxer,
     error::PackageError,
     index::{Indexer, Media, Track},
     protection::{ContentKey, KeyId, Protection, Signalling, parse_block},

@@ -4,9 +4,10 @@
 //! [`Interleaver`] orders a stream's units by time and marks discontinuities;
 //! [`Tracks::init_segment`] builds the init segment; [`Fragmenter`] builds the fragments, with
 //! timestamps that neither drift nor jump. [`read`] parses files, to concatenate them and to repair
-//! truncated ones.
+//! truncated ones. A [`FileDemuxer`] plays the files of other writers.
 
 mod audio_timing;
+mod demux;
 mod fragment;
 mod index;
 mod init_segment;
@@ -17,6 +18,7 @@ use std::sync::Arc;
 
 pub(crate) use self::audio_timing::opus_samples;
 pub use self::{
+    demux::{FileDemuxer, OpenDemuxer, UnplayableFile},
     fragment::{Fragment, Fragmenter},
     index::{INDEX_END_BYTES, Index},
     init_segment::{DURATION_BYTES, InitSegment},

@@ -54,6 +54,8 @@ const RESTARTS: RestartPolicy = RestartPolicy {
 };
 /// Packets handed over at once; a large key frame is several of these.
 const PACKETS_MAX: usize = 256;
+/// Most frames that a video worker is given from before its start. It is half of its queue.
+const BACKLOG_MAX: usize = 32;
 
 /// Transcodes audio and video for all streams of a node. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -116,6 +118,26 @@ struct VideoTranscode {
     transcoder: Option<TranscoderProcess>,
     /// Something has come of it.
     is_live: bool,
+    /// The frames from the last key frame on, while there is no worker and they are few. B-frames
+    /// show only after some frames, and the next key frame may be ten seconds away.
+    backlog: Vec<Unit>,
+}
+
+impl VideoTranscode {
+    fn remember(&mut self, unit: &Unit) {
+        match unit {
+            Unit::Video(_) => self.backlog.clear(),
+            Unit::Frame(frame) if frame.kind == MediaKind::Video => {
+                if frame.keyframe || self.backlog.len() == BACKLOG_MAX {
+                    self.backlog.clear();
+                }
+                if frame.keyframe || !self.backlog.is_empty() {
+                    self.backlog.push(unit.clone());
+                }
+            }
+            Unit::Audio(_) | Unit::Frame(_) | Unit::Data(_) => {}
+        }
+    }
 }
 
 impl RtpSource {
@@ -186,9 +208,19 @@ impl RtpSource {
             self.painter.is_wanted = self.painter.transcoder.is_some();
             if let (Some(painter), Some(config)) = (&self.painter.transcoder, &self.coding.video) {
                 painter.push(&Unit::Video(Arc::clone(config)));
+                // A new configuration makes the frames before it useless.
+                if !fresh.units.iter().any(|unit| matches!(unit, Unit::Video(_))) {
+                    self.painter.backlog.iter().for_each(|unit| painter.push(unit));
+                }
             }
+            self.painter.backlog.clear();
         }
-        let Some(painter) = &self.painter.transcoder else { return };
+        let Some(painter) = &self.painter.transcoder else {
+            if self.painter.is_wanted {
+                fresh.units.iter().for_each(|unit| self.painter.remember(unit));
+            }
+            return;
+        };
         let is_video = |unit: &Unit| match unit {
             Unit::Video(_) => true,
             Unit::Audio(_) | Unit::Data(_) => false,

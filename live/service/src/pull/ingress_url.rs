@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use live_core::{hls::PlaylistReader, media::Unit};
+use live_core::{hls::PlaylistReader, media::Unit, mp4::OpenDemuxer};
 use live_origin::{clock::Clock, registry::Publisher};
 use platform_auth::{Keys, stream_keys};
 use platform_log::{
@@ -13,52 +13,129 @@ use proto::{
     egress::Target,
     ingress::{Action, Command, IngressFault},
 };
+use reqwest::Url;
 use state_machine::{
     ingress::{Ingresses, UrlJob},
     jobs::JobId,
 };
 use tokio::time::sleep;
 
-use super::{PullError, PullReader, PullUrl, Pulls, worker::PullWorker};
+use super::{
+    PRIVATE_SOURCE, PullError, PullReader, PullUrl, Pulls,
+    mp4_file::Mp4Reader,
+    source::{is_web, read_url, resolve_url},
+    worker::PullWorker,
+};
 
 /// An ingress is given up when its source has failed so many times.
 const FAILURES_MAX: u32 = 3;
 /// The last frames get this long to reach the room.
 const DRAIN_FOR: Duration = Duration::from_millis(500);
+const NO_SOURCE: &str = "source is neither like rtmp://host/application/stream, nor rtsp://, nor an \
+                         address of MP4, FLV or HLS by http:// or https://";
 
 struct UrlWorker {
     /// Has the slots and the address guard of all pulls.
     pulls: Arc<PullWorker>,
     keys: Keys,
+    open_demuxer: OpenDemuxer,
+}
+
+/// What an ingress plays. Other pulls repeat their source when it ends, and so take no MP4 files.
+enum IngressSource {
+    Stream(PullUrl),
+    Mp4(Url),
+}
+
+enum IngressReader {
+    Stream(PullReader),
+    Mp4(Mp4Reader),
+}
+
+impl IngressSource {
+    fn parse(text: &str) -> Option<Self> {
+        let file = read_url(text).filter(|url| is_web(url) && Mp4Reader::takes(url));
+        file.map(Self::Mp4).or_else(|| text.parse().ok().map(Self::Stream))
+    }
+
+    async fn resolves_to_private(&self) -> bool {
+        match self {
+            Self::Stream(url) => url.resolves_to_private().await,
+            Self::Mp4(url) => {
+                matches!(resolve_url(url, false).await, Err(PullError::PrivateAddress))
+            }
+        }
+    }
+}
+
+impl IngressReader {
+    /// Whether its units come as fast as a web server can send them.
+    const fn needs_pacing(&self) -> bool {
+        matches!(self, Self::Mp4(_) | Self::Stream(PullReader::Flv(_)))
+    }
+
+    async fn next(&mut self) -> Result<Unit, PullError> {
+        match self {
+            Self::Stream(reader) => reader.next().await,
+            Self::Mp4(reader) => reader.next().await,
+        }
+    }
 }
 
 impl Pulls {
+    /// Checks that an ingress can and may play a URL.
+    pub(crate) async fn check_ingress_url(&self, url: &str) -> Result<(), &'static str> {
+        let source = IngressSource::parse(url).ok_or(NO_SOURCE)?;
+        if !*self.worker.allows_private.get() && source.resolves_to_private().await {
+            return Err(PRIVATE_SOURCE);
+        }
+        Ok(())
+    }
+
     /// Starts pulling the URLs of ingresses on this node.
-    pub(crate) fn start_ingresses(&self, log: &LogClient, keys: &Keys) -> Runner {
-        let worker = UrlWorker { pulls: Arc::clone(&self.worker), keys: keys.clone() };
+    pub(crate) fn start_ingresses(
+        &self,
+        log: &LogClient,
+        keys: &Keys,
+        open_demuxer: OpenDemuxer,
+    ) -> Runner {
+        let worker =
+            UrlWorker { pulls: Arc::clone(&self.worker), keys: keys.clone(), open_demuxer };
         Runner::start(log, Arc::new(worker))
     }
 }
 
 impl UrlWorker {
-    fn open(&self, sealed: &Target) -> Option<PullUrl> {
-        stream_keys::open_target(&self.keys, sealed)?.url.parse().ok()
+    fn open(&self, sealed: &Target) -> Option<IngressSource> {
+        IngressSource::parse(&stream_keys::open_target(&self.keys, sealed)?.url)
+    }
+
+    async fn connect(&self, source: &IngressSource) -> Result<IngressReader, PullError> {
+        let allows_private = *self.pulls.allows_private.get();
+        match source {
+            IngressSource::Mp4(url) => {
+                let reader = Mp4Reader::start(url.clone(), allows_private, self.open_demuxer);
+                Ok(IngressReader::Mp4(reader))
+            }
+            IngressSource::Stream(url) => {
+                let mut reader = url.open(self.pulls.dialer.as_ref(), allows_private).await?;
+                if let PullReader::Hls(segments) = &mut reader {
+                    segments.play_whole();
+                }
+                Ok(IngressReader::Stream(reader))
+            }
+        }
     }
 
     /// Publishes what comes. The end of the source is [`PullError::Ended`].
     async fn play(
         &self,
         stream: &str,
-        source: &PullUrl,
+        source: &IngressSource,
         publisher: &mut Option<Publisher>,
     ) -> Result<Infallible, PullError> {
-        let allows_private = *self.pulls.allows_private.get();
-        let mut reader = source.open(self.pulls.dialer.as_ref(), allows_private).await?;
-        if let PullReader::Hls(segments) = &mut reader {
-            segments.play_whole();
-        }
-        // A web server sends a file as fast as it can.
-        let mut pace = matches!(reader, PullReader::Flv(_)).then(PlaylistReader::default);
+        let mut reader = self.connect(source).await?;
+        let mut pace = reader.needs_pacing().then(PlaylistReader::default);
         let clock = Clock::start();
 
         let mut unit = reader.next().await?;
@@ -103,14 +180,16 @@ impl Worker for UrlWorker {
 
         let fault = match error {
             PullError::Ended if publisher.is_some() => None,
-            PullError::Flv(_) | PullError::Playlist(_) | PullError::Segment(_) => {
-                Some(IngressFault::SourceFormat)
-            }
+            PullError::Flv(_)
+            | PullError::Playlist(_)
+            | PullError::Segment(_)
+            | PullError::File(_) => Some(IngressFault::SourceFormat),
             _ => Some(IngressFault::Source),
         };
         if let Some(fault) = fault {
             metrics::counter!("stoa_live_pull_failures_total").increment(1);
-            tracing::warn!(ingress = name, %source, %error, "the URL of an ingress failed");
+            let source = spec.masked();
+            tracing::warn!(ingress = name, source, %error, "the URL of an ingress failed");
             // A server's refusal may repeat the URL's secret, and so stays out of the job's row.
             if failures.is_some_and(|before| before + 1 < FAILURES_MAX) {
                 return AttemptEnd::Retry(fault.to_string());

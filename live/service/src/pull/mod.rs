@@ -1,11 +1,13 @@
 //! Stream pulls from other servers: jobs that are started on request and retried until stopped.
 //!
 //! Codemap: `worker` the job; `seal` encryption of its URL; `source` URLs and readers; `segments`
-//! HLS; `http` the endpoints; `ingress_url` the pulls of ingresses; this file starts, lists and
-//! ends the jobs.
+//! HLS; `http` the endpoints; `ingress_url` the pulls of ingresses, which may also play an
+//! `mp4_file` that is a `remote_file`; this file starts, lists and ends the jobs.
 
 mod http;
 mod ingress_url;
+mod mp4_file;
+mod remote_file;
 mod seal;
 mod segments;
 mod source;
@@ -32,6 +34,7 @@ use crate::saved_jobs::{self, SavedJobs};
 
 /// The file that holds the URLs at level 0.
 const FILE: &str = "pulls.json";
+const PRIVATE_SOURCE: &str = "source resolves to the node's machine or a private network";
 
 /// The pulls of the cluster; at level 0, of this node. Cheap to clone.
 #[derive(Clone)]
@@ -101,7 +104,7 @@ impl Pulls {
     pub(crate) async fn check_source(&self, url: &str) -> Result<PullUrl, &'static str> {
         let source: PullUrl = url.parse()?;
         if !*self.worker.allows_private.get() && source.resolves_to_private().await {
-            return Err("source resolves to the node's machine or a private network");
+            return Err(PRIVATE_SOURCE);
         }
         Ok(source)
     }

@@ -6,6 +6,7 @@ use live_core::{
     flv::{Demuxer, FlvError},
     hls::PlaylistError,
     media::Unit,
+    mp4::UnplayableFile,
     rtmp::{Target, TargetError},
     ts::TsError,
 };
@@ -74,6 +75,12 @@ pub enum PullError {
     Playlist(#[from] PlaylistError),
     #[error(transparent)]
     Segment(#[from] TsError),
+    #[error(transparent)]
+    File(#[from] UnplayableFile),
+    #[error("the file needs a server that states its length and answers range requests")]
+    NoRanges,
+    #[error("the download breaks off, or the file has changed")]
+    CutOff,
     #[error("the source stream has ended")]
     Ended,
     #[error("the playlist has no new segments")]
@@ -109,15 +116,25 @@ impl FromStr for PullUrl {
     }
 }
 
+/// Reads a URL that has a host and is not too long.
+pub(super) fn read_url(text: &str) -> Option<Url> {
+    text.parse().ok().filter(|_| text.len() <= URL_BYTES_MAX).filter(Url::has_host)
+}
+
+/// Whether it is one of HTTP or HTTPS, without a name and a password.
+pub(super) fn is_web(url: &Url) -> bool {
+    matches!(url.scheme(), "http" | "https")
+        && url.username().is_empty()
+        && url.password().is_none()
+}
+
 fn by_url(text: &str) -> Result<PullProtocol, &'static str> {
-    let url: Option<Url> = text.parse().ok().filter(|_| text.len() <= URL_BYTES_MAX);
-    let url = url.filter(Url::has_host).ok_or(NO_SOURCE)?;
-    let is_open = url.username().is_empty() && url.password().is_none();
+    let url = read_url(text).ok_or(NO_SOURCE)?;
     match url.scheme() {
         // Cameras want a name and a password.
         "rtsp" | "rtsps" => Ok(PullProtocol::Rtsp(url)),
-        "http" | "https" if is_open && url.path().ends_with(".flv") => Ok(PullProtocol::Flv(url)),
-        "http" | "https" if is_open && url.path().ends_with(".m3u8") => Ok(PullProtocol::Hls(url)),
+        _ if is_web(&url) && url.path().ends_with(".flv") => Ok(PullProtocol::Flv(url)),
+        _ if is_web(&url) && url.path().ends_with(".m3u8") => Ok(PullProtocol::Hls(url)),
         _ => Err(NO_SOURCE),
     }
 }
@@ -224,7 +241,16 @@ impl PullReader {
 }
 
 /// Requests a file or stream, following redirects.
-pub(super) async fn http_get(mut url: Url, inside: bool) -> Result<Response, PullError> {
+pub(super) async fn http_get(url: Url, inside: bool) -> Result<Response, PullError> {
+    http_get_from(url, inside, None).await
+}
+
+/// The same from an offset on, if there is one.
+pub(super) async fn http_get_from(
+    mut url: Url,
+    inside: bool,
+    offset: Option<u64>,
+) -> Result<Response, PullError> {
     let builder = platform_outbound::client_builder()
         .connect_timeout(CONNECTS_WITHIN)
         .read_timeout(SILENT_FOR_MAX);
@@ -233,7 +259,11 @@ pub(super) async fn http_get(mut url: Url, inside: bool) -> Result<Response, Pul
 
     for _ in 0..=REDIRECTS_MAX {
         let request = client.request(Method::GET, url.clone());
-        let response = request.map_err(|PrivateAddress| PullError::PrivateAddress)?.send().await?;
+        let mut request = request.map_err(|PrivateAddress| PullError::PrivateAddress)?;
+        if let Some(offset) = offset {
+            request = request.header(header::RANGE, format!("bytes={offset}-"));
+        }
+        let response = request.send().await?;
         let status = response.status();
         if status.is_success() {
             return Ok(response);
@@ -245,7 +275,7 @@ pub(super) async fn http_get(mut url: Url, inside: bool) -> Result<Response, Pul
     Err(PullError::Redirected)
 }
 
-async fn resolve_url(url: &Url, inside: bool) -> Result<Vec<SocketAddr>, PullError> {
+pub(super) async fn resolve_url(url: &Url, inside: bool) -> Result<Vec<SocketAddr>, PullError> {
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
     let of_cameras = if url.scheme() == "rtsps" { 322 } else { 554 };
     let port = url.port_or_known_default().unwrap_or(of_cameras);

@@ -9,6 +9,8 @@ use crate::boxes::{BoxWriter as _, Fields, Name, children, find};
 const ENTRY_BYTES_MAX: usize = 64 << 10;
 /// The fields of a visual sample entry, before its boxes.
 const VISUAL_BYTES: usize = 78;
+/// The same of an audio sample entry, as it is rewritten.
+const AUDIO_BYTES: usize = 28;
 /// Boxes of a visual sample entry that matter to players.
 const VISUAL_BOXES: [&Name; 10] =
     [b"avcC", b"hvcC", b"av1C", b"vpcC", b"dvcC", b"dvvC", b"pasp", b"colr", b"clli", b"mdcv"];
@@ -45,6 +47,14 @@ impl Entry {
     /// The body of one of a visual entry's boxes.
     pub(crate) fn visual_box(&self, name: &Name) -> Option<&[u8]> {
         find(self.body.get(VISUAL_BYTES..)?, &[name])
+    }
+
+    /// The AudioSpecificConfig, if it is an entry of AAC.
+    pub(crate) fn aac_record(&self) -> Option<&[u8]> {
+        match decoder_configuration(find(self.body.get(AUDIO_BYTES..)?, &[b"esds"])?)? {
+            (AAC | 0x66..=0x68, record) => Some(record),
+            _ => None,
+        }
     }
 }
 

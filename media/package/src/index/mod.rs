@@ -35,6 +35,7 @@ pub struct Indexer {
     /// Begins at a box; empty: the index is complete.
     wanted: Range<u64>,
     boxes: u32,
+    samples_max: usize,
     movie: Option<Movie>,
 }
 
@@ -42,7 +43,13 @@ impl Indexer {
     /// For a file of this size.
     #[must_use]
     pub fn new(file_bytes: u64) -> Self {
-        Self { file_bytes, wanted: 0..file_bytes.min(WINDOW_BYTES), boxes: 0, movie: None }
+        let wanted = 0..file_bytes.min(WINDOW_BYTES);
+        Self { file_bytes, wanted, boxes: 0, samples_max: movie::SAMPLES_MAX, movie: None }
+    }
+
+    /// The same with another limit for the samples of all tracks.
+    pub(crate) fn with_samples_max(self, samples_max: usize) -> Self {
+        Self { samples_max, ..self }
     }
 
     /// The first video track and the audio tracks, on one timeline that begins at 0. Tracks in
@@ -73,7 +80,7 @@ impl Indexer {
                     return Ok((at, size + WINDOW_BYTES));
                 };
                 match (&mut self.movie, &header.name) {
-                    (None, b"moov") => self.movie = Some(Movie::read(body)?),
+                    (None, b"moov") => self.movie = Some(Movie::read(body, self.samples_max)?),
                     (Some(movie), b"moof") => fragment::read(movie, body, at)?,
                     _ => {}
                 }

@@ -7,7 +7,7 @@ use crate::{
 };
 
 /// Samples of all tracks: 12 hours at 60 frames a second with audio, 160 MiB in memory.
-const SAMPLES_MAX: usize = 5 << 20;
+pub(super) const SAMPLES_MAX: usize = 5 << 20;
 /// Further audio tracks are left out.
 const AUDIO_TRACKS_MAX: usize = 8;
 /// Larger times in the file are damage; sums of a few stay within 64 bits.
@@ -50,14 +50,14 @@ pub(super) struct SampleDefaults {
 }
 
 impl Movie {
-    pub(super) fn read(moov: &[u8]) -> Result<Self, PackageError> {
+    pub(super) fn read(moov: &[u8], samples_max: usize) -> Result<Self, PackageError> {
         let timescale = find(moov, &[b"mvhd"]).and_then(clock).map(|(timescale, _)| timescale);
         let timescale = timescale.ok_or(PackageError::Damaged("mvhd box"))?;
         let extends = find(moov, &[b"mvex"]);
         let mut movie = Self {
             tracks: Vec::new(),
             is_fragmented: extends.is_some(),
-            samples_left: SAMPLES_MAX,
+            samples_left: samples_max,
         };
         for trak in all(moov, b"trak") {
             let Some(tables) = find(trak, &[b"mdia", b"minf", b"stbl"]) else { continue };
