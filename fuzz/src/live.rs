@@ -7,6 +7,7 @@ use live_core::{
     flv::{self, Context, Demuxer},
     hls::{Playlist, read_playlist},
     media::{Frame, Unit},
+    record::SegmentPlaylist,
     rtmp::{Client, ClientEvent, Event, Server},
     ts,
 };
@@ -72,6 +73,12 @@ pub fn transport_stream(data: &[u8]) {
 pub fn hls_playlist(data: &[u8]) {
     if let Ok(Playlist::Media(media)) = read_playlist(&String::from_utf8_lossy(data)) {
         assert!(media.target.as_secs() <= 600, "nobody waits so long");
+    }
+
+    // An egress that has changed its node reads its own playlist from a bucket.
+    let signed = format!("{}# MX_1\n", String::from_utf8_lossy(data));
+    if let Some(playlist) = SegmentPlaylist::resume(&signed, "MX_1") {
+        assert!(playlist.window(true).ends_with("#EXT-X-ENDLIST\n"), "a playlist does not end");
     }
 }
 

@@ -7,7 +7,8 @@
 //!
 //! Started as `stoa-mixer opus` it transcodes one stream's audio instead, see [`audio_transcoder`];
 //! as `stoa-mixer pictures` its video, see [`video_transcoder`]; as `stoa-mixer still` it makes a
-//! JPEG of one key frame; as `stoa-mixer thumb` thumbnails of an uploaded file, see [`thumbnail`].
+//! JPEG of one key frame; as `stoa-mixer thumb` thumbnails of an uploaded file, see [`thumbnail`];
+//! as `stoa-mixer mp3` the MP3 file of a recording, see [`mp3_transcoder`].
 //!
 //! Before it reads a byte it drops all privileges that it does not need, see [`sandbox`].
 //!
@@ -20,6 +21,7 @@ mod compositor;
 mod decode;
 mod encode;
 mod image;
+mod mp3_transcoder;
 mod overlays;
 mod pipe;
 mod sandbox;
@@ -48,6 +50,13 @@ fn main() -> anyhow::Result<()> {
         let file = thumbnail::prepare()?;
         enter_sandbox()?;
         return thumbnail::run(file, std::env::args().skip(2), io::stdout().lock());
+    }
+    if mode == "mp3" {
+        let bits_per_second = std::env::args().nth(2).unwrap_or_default().parse()?;
+        let recording = mp3_transcoder::prepare()?;
+        enter_sandbox()?;
+        let out = io::BufWriter::new(io::stdout().lock());
+        return mp3_transcoder::run(recording, bits_per_second, out);
     }
     // Files can only be opened before entering the sandbox.
     let fonts = Fonts::open();

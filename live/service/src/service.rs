@@ -133,7 +133,7 @@ impl LiveService {
         let guard =
             TargetGuard { allows_private: Reloadable::new(settings.egress_private_networks) };
         let context = EgressContext::new(
-            worker,
+            worker.clone(),
             images,
             &registry,
             &recordings,
@@ -144,7 +144,7 @@ impl LiveService {
         );
         let egress = EgressService::start(&log, context.with_buckets(&buckets));
         let runners = [
-            catalog.start_exports(&buckets),
+            catalog.start_exports(&buckets, worker),
             webhooks.start_for_egresses(guard.allows_private.clone()),
             pulls.start_ingresses(&log, &parts.api_keys, parts.open_demuxer),
         ];

@@ -1,7 +1,8 @@
 //! Exports: the outputs of an egress that lie at a path of the caller's choice.
 //!
 //! An egress is recorded in pieces, which survive their node. When it has ended, its file and its
-//! segments are made of those pieces, and take their place. Images are stored as they are taken.
+//! segments are made of those pieces, and take their place. Images are stored as they are taken,
+//! and segments also while the egress runs.
 
 use alloc::{format, string::String, vec::Vec};
 use core::time::Duration;
@@ -17,6 +18,8 @@ pub const PATH_BYTES_MAX: usize = 900;
 /// An export that is not done so long after the end of its egress has failed. The egress is kept a
 /// little longer, so that callers learn of it.
 pub const EXPORT_TIMEOUT: Duration = Duration::from_mins(50);
+/// The media type of playlists.
+pub const PLAYLIST_MEDIA_TYPE: &str = "application/vnd.apple.mpegurl";
 /// A path takes so many characters of a variable's value.
 const VALUE_CHARS_MAX: usize = 128;
 
@@ -52,6 +55,8 @@ pub enum Container {
     Ogg,
     /// WebM, with VP8 or VP9 alone.
     WebM,
+    /// MP3, which is transcoded from a recording of AAC alone.
+    Mp3,
 }
 
 /// A recording as a playlist with segments of fragmented MP4.
@@ -69,6 +74,8 @@ pub struct SegmentExport {
     pub duration: Duration,
     /// How many were written. The stored layout of an egress's outputs has no place for it.
     pub count: u32,
+    /// The key of a playlist of only the latest segments, in the same folder.
+    pub live_playlist: Option<String>,
 }
 
 /// Screenshots as objects of a bucket.
@@ -145,7 +152,10 @@ impl Exports {
     /// All their paths.
     pub fn paths(&self) -> impl Iterator<Item = &String> {
         let file = self.file.iter().map(|file| &file.path);
-        let segments = self.segments.iter().flat_map(|it| [&it.playlist, &it.prefix]);
+        let segments = self
+            .segments
+            .iter()
+            .flat_map(|it| [&it.playlist, &it.prefix].into_iter().chain(&it.live_playlist));
         file.chain(segments).chain(self.images.iter().map(|images| &images.prefix))
     }
 
@@ -155,13 +165,17 @@ impl Exports {
         if let Some(file) = self.file.as_mut().filter(|file| !file.path.contains(variable)) {
             file.path = format!("{}-{variable}", file.path);
         }
-        let Some(SegmentExport { playlist, prefix, .. }) = &mut self.segments else { return };
+        let Some(SegmentExport { playlist, prefix, live_playlist, .. }) = &mut self.segments else {
+            return;
+        };
         if !prefix.contains(variable) && !playlist.trim_end_matches(|c| c != '/').contains(variable)
         {
             *prefix = format!("{prefix}-{variable}");
         }
-        if !playlist.contains(variable) {
-            *playlist = format!("{}-{variable}.m3u8", playlist.trim_end_matches(".m3u8"));
+        for playlist in live_playlist.iter_mut().chain([playlist]) {
+            if !playlist.contains(variable) {
+                *playlist = format!("{}-{variable}.m3u8", playlist.trim_end_matches(".m3u8"));
+            }
         }
     }
 
@@ -174,7 +188,9 @@ impl Exports {
         let variable = format!("{{{variable}}}");
 
         let file = self.file.iter_mut().map(|file| &mut file.path);
-        let segments = self.segments.iter_mut().flat_map(|it| [&mut it.playlist, &mut it.prefix]);
+        let segments = self.segments.iter_mut().flat_map(|it| {
+            [&mut it.playlist, &mut it.prefix].into_iter().chain(&mut it.live_playlist)
+        });
         let images = self.images.iter_mut().map(|images| &mut images.prefix);
         for path in file.chain(segments).chain(images) {
             *path = path.replace(&variable, &value);
@@ -195,9 +211,29 @@ impl FileExport {
     }
 }
 
+impl SegmentExport {
+    /// The path of the init segment of a piece, from 0. Paths begin at the playlist's folder.
+    #[must_use]
+    pub fn init_path(&self, piece: usize) -> String {
+        format!("{}_init_{piece}.mp4", self.prefix)
+    }
+
+    /// The path of the segment with this index, from 0, which begins at a time.
+    #[must_use]
+    pub fn segment_path(&self, index: usize, at: LogTime) -> String {
+        format!("{}{}.m4s", self.prefix, self.suffix.text(index as u64, at))
+    }
+
+    /// The key of such a path.
+    #[must_use]
+    pub fn key(&self, path: &str) -> String {
+        format!("{}{path}", self.playlist.trim_end_matches(|c| c != '/'))
+    }
+}
+
 impl Container {
     /// All of them.
-    pub const ALL: [Self; 3] = [Self::Mp4, Self::Ogg, Self::WebM];
+    pub const ALL: [Self; 4] = [Self::Mp4, Self::Ogg, Self::WebM, Self::Mp3];
 
     /// The extension of its files, without the dot.
     #[must_use]
@@ -206,6 +242,7 @@ impl Container {
             Self::Mp4 => "mp4",
             Self::Ogg => "ogg",
             Self::WebM => "webm",
+            Self::Mp3 => "mp3",
         }
     }
 
@@ -216,6 +253,7 @@ impl Container {
             Self::Mp4 => "video/mp4",
             Self::Ogg => "audio/ogg",
             Self::WebM => "video/webm",
+            Self::Mp3 => "audio/mpeg",
         }
     }
 }

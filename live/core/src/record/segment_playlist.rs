@@ -1,46 +1,137 @@
-//! The HLS playlist (RFC 8216) of a recording whose segments are files of their own.
+//! The HLS playlists (RFC 8216) of a recording whose segments are files of their own.
 
-use std::fmt::Write as _;
+use std::{fmt::Write as _, time::Duration};
 
 use super::VodSegment;
 use crate::utc::Utc;
 
-/// A playlist that is being put together.
-#[derive(Debug, Default)]
+/// The segments of a live playlist, as in LiveKit.
+const WINDOW_SEGMENTS: usize = 5;
+const MAP: &str = "#EXT-X-MAP:";
+const TARGET: &str = "#EXT-X-TARGETDURATION:";
+const END: &str = "#EXT-X-ENDLIST\n";
+
+/// The segments of a recording so far.
+#[derive(Debug)]
 pub struct SegmentPlaylist {
-    entries: String,
-    longest_ms: u128,
+    /// The line that names the init segment, for each piece.
+    maps: Vec<String>,
+    entries: Vec<Entry>,
+    target_s: u64,
+}
+
+#[derive(Debug)]
+struct Entry {
+    /// The piece's place in `maps`.
+    piece: usize,
+    lines: String,
 }
 
 impl SegmentPlaylist {
+    /// An empty one, for segments of about this length.
+    #[must_use]
+    pub fn new(duration: Duration) -> Self {
+        Self { maps: Vec::new(), entries: Vec::new(), target_s: duration.as_secs().max(1) }
+    }
+
+    /// Reads what [`Self::growing`] has written for this `owner`. `None`: it is another text.
+    #[must_use]
+    pub fn resume(text: &str, owner: &str) -> Option<Self> {
+        let mut lines = text.strip_suffix(&signature(owner))?.split_inclusive('\n');
+        let target_s = lines.find_map(|line| line.strip_prefix(TARGET))?.trim().parse().ok()?;
+        let mut playlist = Self { maps: Vec::new(), entries: Vec::new(), target_s };
+
+        let mut entry = String::new();
+        for line in lines {
+            if line.starts_with(MAP) {
+                playlist.maps.push(line.to_owned());
+            } else if line.starts_with("#EXT-X-PROGRAM-DATE-TIME:") || line.starts_with("#EXTINF:")
+            {
+                entry.push_str(line);
+            } else if !line.starts_with('#') {
+                let piece = playlist.maps.len().checked_sub(1)?;
+                playlist.entries.push(Entry { piece, lines: std::mem::take(&mut entry) + line });
+            }
+        }
+        Some(playlist)
+    }
+
     /// The segments from here on have the init segment at this relative path.
     pub fn begin_piece(&mut self, init: &str) {
-        if !self.entries.is_empty() {
-            self.entries.push_str("#EXT-X-DISCONTINUITY\n");
-        }
-        let _ = writeln!(self.entries, "#EXT-X-MAP:URI=\"{}\"", uri(init));
+        self.maps.push(format!("{MAP}URI=\"{}\"\n", uri(init)));
     }
 
     /// Adds the segment at this relative path.
     pub fn push(&mut self, path: &str, segment: &VodSegment) {
-        self.longest_ms = self.longest_ms.max(segment.duration.as_millis());
+        // Durations are compared with the target after rounding (4.3.3.1).
+        let rounded = segment.duration.saturating_add(Duration::from_millis(500));
+        self.target_s = self.target_s.max(rounded.as_secs());
+
         let date = Utc::from_unix_ms(segment.wall_ms);
         let seconds = segment.duration.as_secs_f64();
-        let _ = writeln!(self.entries, "#EXT-X-PROGRAM-DATE-TIME:{date}");
-        let _ = writeln!(self.entries, "#EXTINF:{seconds:.3},\n{}", uri(path));
+        let lines =
+            format!("#EXT-X-PROGRAM-DATE-TIME:{date}\n#EXTINF:{seconds:.3},\n{}\n", uri(path));
+        self.entries.push(Entry { piece: self.maps.len().saturating_sub(1), lines });
     }
 
-    /// The whole playlist.
+    /// How many pieces have begun.
     #[must_use]
-    pub fn finish(self) -> String {
-        // Durations are compared with it after rounding (4.3.3.1).
-        let target_s = ((self.longest_ms + 500) / 1_000).max(1);
-        format!(
-            "#EXTM3U\n#EXT-X-VERSION:7\n#EXT-X-TARGETDURATION:{target_s}\n#EXT-X-MEDIA-SEQUENCE:0\n\
-             #EXT-X-PLAYLIST-TYPE:VOD\n#EXT-X-INDEPENDENT-SEGMENTS\n{}#EXT-X-ENDLIST\n",
-            self.entries
-        )
+    pub const fn pieces(&self) -> usize {
+        self.maps.len()
     }
+
+    /// How many segments there are.
+    #[must_use]
+    pub const fn segments(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// The playlist of all segments, while more come. A comment names its `owner`.
+    #[must_use]
+    pub fn growing(&self, owner: &str) -> String {
+        self.text(0, "#EXT-X-PLAYLIST-TYPE:EVENT\n") + &signature(owner)
+    }
+
+    /// The playlist of all segments, when no more come.
+    #[must_use]
+    pub fn finished(&self) -> String {
+        self.text(0, "#EXT-X-PLAYLIST-TYPE:VOD\n") + END
+    }
+
+    /// The live playlist, which has only the latest segments.
+    #[must_use]
+    pub fn window(&self, has_ended: bool) -> String {
+        let first = self.entries.len().saturating_sub(WINDOW_SEGMENTS);
+        let passed = self.entries.get(..=first).unwrap_or_default();
+        let discontinuities = passed.chunk_by(|one, next| one.piece == next.piece).skip(1).count();
+        let tag = format!("#EXT-X-DISCONTINUITY-SEQUENCE:{discontinuities}\n");
+        self.text(first, &tag) + if has_ended { END } else { "" }
+    }
+
+    /// The head with a further tag, and the segments from the `first` on.
+    fn text(&self, first: usize, tag: &str) -> String {
+        let target_s = self.target_s;
+        let mut text = format!(
+            "#EXTM3U\n#EXT-X-VERSION:7\n{TARGET}{target_s}\n#EXT-X-MEDIA-SEQUENCE:{first}\n\
+             {tag}#EXT-X-INDEPENDENT-SEGMENTS\n"
+        );
+        let mut piece = None;
+        for entry in self.entries.iter().skip(first) {
+            if piece != Some(entry.piece) {
+                if piece.replace(entry.piece).is_some() {
+                    text.push_str("#EXT-X-DISCONTINUITY\n");
+                }
+                text.push_str(self.maps.get(entry.piece).map_or("", String::as_str));
+            }
+            text.push_str(&entry.lines);
+        }
+        text
+    }
+}
+
+/// The last line of a playlist that grows. Players ignore it (4.1).
+fn signature(owner: &str) -> String {
+    format!("# {}\n", uri(owner))
 }
 
 /// A path with everything but its unreserved characters percent-encoded (RFC 3986 2.3).
@@ -62,19 +153,48 @@ mod tests {
 
     use super::{SegmentPlaylist, VodSegment};
 
-    #[test]
-    fn a_second_piece_is_a_discontinuity_and_no_name_is_taken_for_a_tag() {
+    /// A playlist of pieces, each with a name and a number of segments.
+    fn playlist(pieces: &[(&str, usize)]) -> SegmentPlaylist {
         let segment =
             VodSegment { wall_ms: 0, duration: Duration::from_millis(4_020), bytes: 0..1 };
-        let mut playlist = SegmentPlaylist::default();
-        for piece in ["#a", "b"] {
+        let mut playlist = SegmentPlaylist::new(Duration::from_secs(2));
+        for (piece, segments) in pieces {
             playlist.begin_piece(&format!("{piece}.mp4"));
-            playlist.push(&format!("{piece}.m4s"), &segment);
+            (0..*segments)
+                .for_each(|index| playlist.push(&format!("{piece}{index}.m4s"), &segment));
         }
+        playlist
+    }
 
-        let text = playlist.finish();
+    #[test]
+    fn a_second_piece_is_a_discontinuity_and_no_name_is_taken_for_a_tag() {
+        let text = playlist(&[("#a", 1), ("b", 1)]).finished();
         assert!(text.contains("#EXT-X-TARGETDURATION:4\n"), "{text}");
-        assert!(text.contains("#EXTINF:4.020,\n%23a.m4s\n#EXT-X-DISCONTINUITY\n"), "{text}");
+        assert!(text.contains("#EXTINF:4.020,\n%23a0.m4s\n#EXT-X-DISCONTINUITY\n"), "{text}");
         assert_eq!(text.matches("DISCONTINUITY").count(), 1);
+    }
+
+    #[test]
+    fn the_window_counts_the_segments_and_discontinuities_that_have_left_it() {
+        let text = playlist(&[("a", 2), ("b", 4), ("c", 1)]).window(false);
+        assert!(text.contains("MEDIA-SEQUENCE:2\n#EXT-X-DISCONTINUITY-SEQUENCE:1\n"), "{text}");
+        assert!(text.contains("SEGMENTS\n#EXT-X-MAP:URI=\"b.mp4\"\n"), "{text}");
+        assert_eq!(text.matches(".m4s").count(), 5);
+        assert!(text.ends_with("c0.m4s\n"), "{text}");
+    }
+
+    #[test]
+    fn only_its_owner_resumes_a_playlist() {
+        let written = playlist(&[("a", 2), ("b", 5)]);
+        let text = written.growing("MX_1");
+        let resumed = SegmentPlaylist::resume(&text, "MX_1").unwrap();
+        assert_eq!((resumed.pieces(), resumed.segments()), (2, 7));
+        assert_eq!(
+            (resumed.growing("MX_1"), resumed.window(true)),
+            (text.clone(), written.window(true))
+        );
+
+        assert!(SegmentPlaylist::resume(&text, "MX_2").is_none());
+        assert!(SegmentPlaylist::resume(&written.finished(), "MX_1").is_none());
     }
 }

@@ -89,8 +89,20 @@ impl VodSegmentIndex {
     /// The segments of a finished file, each ending at the first key frame after `duration`.
     #[must_use]
     pub fn segments_of(&self, duration: Duration) -> Vec<VodSegment> {
+        self.merged(duration, false)
+    }
+
+    /// Those of them that a file has whole while it still grows.
+    #[must_use]
+    pub fn whole_segments_of(&self, duration: Duration) -> Vec<VodSegment> {
+        let mut segments = self.merged(duration, true);
+        segments.pop_if(|last| last.duration + TOLERANCE < duration);
+        segments
+    }
+
+    fn merged(&self, duration: Duration, grows: bool) -> Vec<VodSegment> {
         let mut merged: Vec<VodSegment> = Vec::new();
-        for (begins, ends, at, len) in self.segments(false) {
+        for (begins, ends, at, len) in self.segments(grows) {
             let lasts = Duration::from_micros(ends.since(begins));
             match merged.last_mut().filter(|last| last.duration + TOLERANCE < duration) {
                 Some(last) => {

@@ -5,6 +5,7 @@ use std::{
     io::{self, Write as _},
     ops::Range,
     os::unix::fs::FileExt as _,
+    sync::Arc,
     time::Duration,
 };
 
@@ -14,7 +15,7 @@ use live_core::{
         AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK,
         read::{FileHeader, FileSection, Sample},
     },
-    record::{Avc3Writer, Mp4Concat, OggWriter, VodSegment, WebmWriter},
+    record::{Avc3Writer, Mp4Concat, OggWriter, VodSegment, VodSegmentIndex, WebmWriter},
 };
 use proto::egress::Container;
 
@@ -27,7 +28,7 @@ use super::{
 /// Opus counts so many samples a second.
 const OPUS_HZ: u32 = 48_000;
 
-/// A finished file of a recorder.
+/// A file of a recorder.
 #[derive(Debug)]
 pub struct Piece {
     file: File,
@@ -52,6 +53,7 @@ impl Piece {
         let fits = match wanted {
             Container::Mp4 => true,
             Container::Ogg => self.head.codec() == Some(*b"Opus"),
+            Container::Mp3 => self.head.codec() == Some(*b"mp4a"),
             Container::WebM => self.head.audio_hz.is_none() && self.webm_codec().is_some(),
         };
         if fits { wanted } else { Container::Mp4 }
@@ -74,6 +76,14 @@ impl Piece {
     /// The file cannot be read.
     pub fn segments(&self, duration: Duration) -> io::Result<(Range<u64>, Vec<VodSegment>)> {
         Ok((0..self.head.len, walk_file(&self.file, None)?.segments_of(duration)))
+    }
+
+    /// Its index, while it may still grow. Only what is new since the `known` one is read.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn index(&self, known: Option<Arc<VodSegmentIndex>>) -> io::Result<Arc<VodSegmentIndex>> {
+        walk_file(&self.file, known)
     }
 
     /// A small range of it.
@@ -115,7 +125,8 @@ impl Piece {
 }
 
 /// Writes pieces that [join](Piece::joins) into an empty file, each right behind the one before,
-/// and returns its length in milliseconds. `container` is that of the first.
+/// and returns its length in milliseconds. `container` is that of the first. For MP3 it writes
+/// the MP4 file that is to be transcoded.
 ///
 /// # Errors
 /// `InvalidData`: a piece is damaged; otherwise the disk failed.
@@ -124,7 +135,7 @@ pub fn write(pieces: &[Piece], container: Container, out: &mut File) -> io::Resu
     let are_coded_alike = pairs.all(|(piece, next)| piece.head.coding == next.head.coding);
     match container {
         Container::Mp4 if !are_coded_alike => write_avc3(pieces, out),
-        Container::Mp4 => write_mp4(pieces, out),
+        Container::Mp4 | Container::Mp3 => write_mp4(pieces, out),
         Container::Ogg => write_ogg(pieces, out),
         Container::WebM => write_webm(pieces, out),
     }

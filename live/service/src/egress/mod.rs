@@ -6,11 +6,12 @@
 //! Codemap: `assignment` which egresses run here; `task` one egress from start to end;
 //! `worker_link` messages to a mixer process or a `passthrough`, which forwards tracks unchanged;
 //! `images` logos and backgrounds; `pushes` push targets; `recording`; `scene` the tracks that an
-//! egress takes; `image_export` screenshots for a bucket.
+//! egress takes; `image_export` screenshots for a bucket, and `live_segments` segments.
 
 mod assignment;
 mod image_export;
 mod images;
+mod live_segments;
 mod passthrough;
 mod pushes;
 mod recording;
@@ -59,7 +60,7 @@ pub(super) struct EgressContext {
     registry: StreamRegistry,
     /// Records them.
     recordings: Recordings,
-    /// Where exported images go.
+    /// Where exported images and segments go.
     buckets: Buckets,
     /// Sends streams on; `None`: the system's certificates cannot be read.
     pusher: Option<Pusher>,
@@ -99,7 +100,7 @@ impl EgressContext {
         }
     }
 
-    /// The same with buckets for exported images.
+    /// The same with buckets for exported images and segments.
     pub(crate) fn with_buckets(self, buckets: &Buckets) -> Self {
         Self { buckets: buckets.clone(), ..self }
     }

@@ -12,8 +12,9 @@ use proto::{
     recorded_file::RecordingSource,
     time::LogTime,
 };
+use tokio_util::sync::DropGuard;
 
-use super::{EgressContext, image_export::ImageUploads};
+use super::{EgressContext, image_export::ImageUploads, live_segments::SegmentUploader};
 use crate::mint::random_suffix;
 
 /// The recording of an egress.
@@ -25,6 +26,8 @@ pub(super) struct EgressRecording {
     thumbnails: Thumbnails,
     /// Takes the thumbnails in place of the recordings, if they are exported.
     uploads: Option<ImageUploads>,
+    /// Segments are uploaded until this is dropped.
+    live_segments: Option<DropGuard>,
 }
 
 impl EgressRecording {
@@ -37,6 +40,7 @@ impl EgressRecording {
             running: None,
             thumbnails: Thumbnails::default(),
             uploads: ImageUploads::start(egress, &context.buckets, &context.reports),
+            live_segments: SegmentUploader::start(context, egress),
         }
     }
 
@@ -64,6 +68,8 @@ impl EgressRecording {
 
     /// Finishes the file, and says that there will be no other.
     pub(super) async fn end(self) {
+        // The export that follows writes the last playlists.
+        drop(self.live_segments);
         if let Some((_, recording)) = self.running {
             recording.stop().await;
         }

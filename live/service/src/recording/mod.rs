@@ -2,12 +2,13 @@
 //!
 //! Codemap: `spec` how a stream is recorded; `jobs` recordings on request; `thumbnails` their
 //! screenshots; `joins`; `catalog` the files of all nodes; `http` the endpoints; `reports` webhooks
-//! and egress reports; `public_address` the URLs of files.
+//! and egress reports; `public_address` the URLs of files; `mp3` exports in that format.
 
 mod catalog;
 mod http;
 mod jobs;
 mod joins;
+mod mp3;
 mod public_address;
 mod reports;
 mod spec;

@@ -90,20 +90,26 @@ fn files(egress: &Egress) -> Vec<pb::FileInfo> {
     files.map(file_info).collect()
 }
 
-/// The segments, if any are asked for. Until they are exported there is only the playlist's name.
+/// The segments, if any are asked for. Until they are exported there are only their playlists.
 fn segments(egress: &Egress) -> Option<pb::SegmentsInfo> {
     let export = egress.spec.exports.segments.as_ref()?;
     let playlist = egress.outputs.finished_files().find(|file| file.name == export.playlist);
     let playlist = playlist.map(file_info).unwrap_or_default();
+    let is_stored = egress.awaits_export() || !playlist.location.is_empty();
+    let location = |key: Option<&String>| {
+        let key = key.filter(|_| is_stored);
+        key.map(|key| format!("s3://{}/{key}", export.bucket)).unwrap_or_default()
+    };
     Some(pb::SegmentsInfo {
         playlist_name: export.playlist.clone(),
-        playlist_location: playlist.location,
+        playlist_location: location(Some(&export.playlist)),
+        live_playlist_name: export.live_playlist.clone().unwrap_or_default(),
+        live_playlist_location: location(export.live_playlist.as_ref()),
         duration: playlist.duration,
         size: playlist.size,
         segment_count: export.count.into(),
         started_at: playlist.started_at,
         ended_at: playlist.ended_at,
-        ..pb::SegmentsInfo::default()
     })
 }
 
@@ -201,6 +207,7 @@ fn file_output(spec: &EgressSpec) -> Option<pb::EncodedFileOutput> {
     let file_type = match container {
         Container::Mp4 => pb::EncodedFileType::Mp4,
         Container::Ogg => pb::EncodedFileType::Ogg,
+        Container::Mp3 => pb::EncodedFileType::Mp3,
         Container::WebM => pb::EncodedFileType::DefaultFiletype,
     };
     Some(pb::EncodedFileOutput { file_type: file_type.into(), filepath, ..Default::default() })

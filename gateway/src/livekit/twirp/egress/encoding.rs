@@ -39,7 +39,13 @@ impl Encoding<'_> {
         matches!(self, Self::Advanced(options) if options.key_frame_interval > 0.0)
     }
 
-    /// The audio codec that is asked for, if any. Codecs that the mixer lacks are refused.
+    /// Whether it asks for MP3, which is made of the recording afterwards.
+    pub(super) fn is_mp3(self) -> bool {
+        let mp3 = i32::from(pb::AudioCodec::AcMp3);
+        matches!(self, Self::Advanced(options) if options.audio_codec == mp3)
+    }
+
+    /// The audio codec that the mixer is asked for, if any. Codecs that it lacks are refused.
     pub(super) fn audio_coding(self) -> Result<Option<AudioCoding>, TwirpError> {
         let Self::Advanced(options) = self else { return Ok(None) };
         let video = pb::VideoCodec::try_from(options.video_codec);
@@ -56,12 +62,12 @@ impl Encoding<'_> {
             return Err(TwirpError::unimplemented(msg));
         }
         match pb::AudioCodec::try_from(options.audio_codec) {
-            Ok(pb::AudioCodec::DefaultAc) => Ok(None),
+            Ok(pb::AudioCodec::DefaultAc | pb::AudioCodec::AcMp3) => Ok(None),
             Ok(pb::AudioCodec::Aac) => Ok(Some(AudioCoding::Aac)),
             Ok(pb::AudioCodec::Opus) => Ok(Some(AudioCoding::Opus)),
-            Ok(pb::AudioCodec::AcMp3) | Err(_) => {
-                Err(TwirpError::unimplemented("audio_codec: only OPUS and AAC are supported"))
-            }
+            Err(_) => Err(TwirpError::unimplemented(
+                "audio_codec: only OPUS, AAC and AC_MP3 are supported",
+            )),
         }
     }
 }

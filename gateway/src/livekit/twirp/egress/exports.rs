@@ -91,9 +91,12 @@ impl SpecReader<'_> {
         let container = match (Type::try_from(file.file_type), extension) {
             (Ok(Type::Mp4), _) | (Ok(Type::DefaultFiletype), Some("mp4")) => Container::Mp4,
             (Ok(Type::Ogg), _) | (Ok(Type::DefaultFiletype), Some("ogg")) => Container::Ogg,
-            (Ok(Type::Mp3) | Err(_), _) | (_, Some("mp3" | "webm")) => {
-                return Err(TwirpError::unimplemented("file_type: only MP4 and OGG are supported"));
+            (Ok(Type::Mp3), _) | (Ok(Type::DefaultFiletype), Some("mp3")) => Container::Mp3,
+            (Err(_), _) | (_, Some("webm")) => {
+                let msg = "file_type: only MP4, OGG and MP3 are supported";
+                return Err(TwirpError::unimplemented(msg));
             }
+            (Ok(Type::DefaultFiletype), _) if request.encoding.is_mp3() => Container::Mp3,
             (Ok(Type::DefaultFiletype), _) if may_be_ogg => Container::Ogg,
             (Ok(Type::DefaultFiletype), _) => Container::Mp4,
         };
@@ -123,11 +126,6 @@ impl SpecReader<'_> {
         output: &pb::SegmentedFileOutput,
         paths: Paths,
     ) -> Result<SegmentExport, TwirpError> {
-        if !output.live_playlist_name.is_empty() {
-            let msg = "live_playlist_name is not supported: segments are stored when the egress \
-                       ends, and the nodes serve live HLS themselves";
-            return Err(TwirpError::unimplemented(msg));
-        }
         let seconds =
             if output.segment_duration == 0 { SEGMENT_S } else { output.segment_duration };
         if !SEGMENT_S_RANGE.contains(&seconds) {
@@ -153,9 +151,12 @@ impl SpecReader<'_> {
         let own_folder = prefix_folder.strip_prefix(shared_folder).unwrap_or(prefix_folder);
         let playlist = format!("{shared_folder}{}", or(playlist_name, prefix_name));
         let prefix = format!("{own_folder}{}", or(prefix_name, playlist_name));
+        let playlist = paths.read("playlist_name", &playlist)?;
+        let live_playlist = paths.read_live_playlist(&output.live_playlist_name, &playlist)?;
         Ok(SegmentExport {
             bucket,
-            playlist: format!("{folder}{}.m3u8", paths.read("playlist_name", &playlist)?),
+            playlist: format!("{folder}{playlist}.m3u8"),
+            live_playlist: live_playlist.map(|path| format!("{folder}{path}.m3u8")),
             prefix: paths.read("filename_prefix", &prefix)?,
             suffix,
             duration: Duration::from_secs(seconds.into()),
@@ -238,6 +239,22 @@ impl Paths {
         Err(TwirpError::invalid(&format!(
             "{field} has up to 900 bytes, no part that is empty, . or .., and no variables but {variables}"
         )))
+    }
+
+    /// The path of a live playlist, if `name` asks for one. Neither it nor `playlist` has an
+    /// extension.
+    fn read_live_playlist(self, name: &str, playlist: &str) -> Result<Option<String>, TwirpError> {
+        if name.is_empty() {
+            return Ok(None);
+        }
+        let (own_folder, name) = split(name.strip_suffix(".m3u8").unwrap_or(name));
+        let (folder, _) = split(playlist);
+        let path = self.read("live_playlist_name", &format!("{}{name}", or(own_folder, folder)))?;
+        if split(&path).0 != folder || path == playlist {
+            let msg = "live_playlist_name must be another name in the folder of the playlist";
+            return Err(TwirpError::invalid(msg));
+        }
+        Ok(Some(path))
     }
 }
 

@@ -40,9 +40,24 @@ impl SpecReader<'_> {
             && request.images.is_empty()
             && !request.video_only;
         match file::recording(&request.files, request.room) {
-            Ok(recording) if is_plain => self.read_plain(request, recording).await,
+            Ok(recording) if is_plain => match self.read_mp3(request).await {
+                Some(spec) => Ok(spec),
+                None => self.read_plain(request, recording).await,
+            },
             _ => self.read_with_exports(request).await,
         }
+    }
+
+    /// The spec of a file that only its name asks to be MP3. `None`: that cannot be made, and the
+    /// request is still good for a plain file.
+    async fn read_mp3(&self, request: &EgressRequest<'_>) -> Option<EgressSpec> {
+        let is_named = request.files.first().is_some_and(|file| file.filepath.ends_with(".mp3"));
+        if !is_named || self.state.log.level() < Level::STORE {
+            return None;
+        }
+        let spec = self.read_with_exports(request).await.ok()?;
+        let is_mp3 = spec.exports.file.as_ref()?.container == Container::Mp3;
+        is_mp3.then_some(spec)
     }
 
     async fn read_plain(
@@ -103,11 +118,20 @@ fn common(request: &EgressRequest<'_>) -> Result<EgressSpec, TwirpError> {
 /// The one audio codec that all outputs take.
 fn audio_coding(request: &EgressRequest<'_>, spec: &EgressSpec) -> Result<AudioCoding, TwirpError> {
     let wanted = request.encoding.audio_coding()?;
-    let is_ogg = spec.exports.file.as_ref().is_some_and(|file| file.container == Container::Ogg);
+    let container = spec.exports.file.as_ref().map(|file| file.container);
+    let is_ogg = container == Some(Container::Ogg);
     if is_ogg && !request.audio_only {
         return Err(TwirpError::invalid("an OGG file holds no video; ask for audio only, or MP4"));
     }
     let needs_aac = !spec.targets.is_empty() || spec.exports.segments.is_some();
+    let is_mp3 = container == Some(Container::Mp3);
+    if is_mp3 && (!request.audio_only || wanted.is_some()) {
+        let msg = "file_type: an MP3 file holds no video, and no other audio_codec";
+        return Err(TwirpError::invalid(msg));
+    }
+    if request.encoding.is_mp3() && (!is_mp3 || needs_aac) {
+        return Err(TwirpError::invalid("audio_codec: AC_MP3 is only for an MP3 file alone"));
+    }
     match (wanted, is_ogg) {
         _ if request.video_only => Ok(AudioCoding::Omitted),
         (Some(AudioCoding::Aac), true) => {

@@ -20,7 +20,7 @@ use platform_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
 use proto::{
     egress::{
         self, Container, Egress, ExportFault,
-        export::{Exported, FileExport, SegmentExport},
+        export::{Exported, FileExport, PLAYLIST_MEDIA_TYPE, SegmentExport},
         outputs::FILES_MAX,
     },
     id::EgressId,
@@ -36,7 +36,7 @@ use storage_store::Redundancy;
 use tokio::{sync::Semaphore, task::spawn_blocking};
 
 use super::{ClusterCatalog, files::derived_id, io_error};
-use crate::buckets::Buckets;
+use crate::{buckets::Buckets, recording::mp3};
 
 /// Exports that one node makes at once. It is work for its disk and its line.
 const EXPORTS_MAX: usize = 4;
@@ -55,6 +55,8 @@ enum Failure {
 struct ExportWorker {
     catalog: Arc<ClusterCatalog>,
     buckets: Buckets,
+    /// The program that makes MP3 files, if there is one.
+    mixer: Option<PathBuf>,
     slots: Semaphore,
 }
 
@@ -69,9 +71,14 @@ struct Scratch(PathBuf);
 
 impl ClusterCatalog {
     /// Starts making exports on this node.
-    pub(crate) fn start_exports(self: &Arc<Self>, buckets: &Buckets) -> Runner {
+    pub(crate) fn start_exports(
+        self: &Arc<Self>,
+        buckets: &Buckets,
+        mixer: Option<PathBuf>,
+    ) -> Runner {
         let slots = Semaphore::new(EXPORTS_MAX);
-        let worker = ExportWorker { catalog: Arc::clone(self), buckets: buckets.clone(), slots };
+        let worker =
+            ExportWorker { catalog: Arc::clone(self), buckets: buckets.clone(), mixer, slots };
         Runner::start(&self.log, Arc::new(worker))
     }
 
@@ -86,8 +93,13 @@ impl ClusterCatalog {
 impl Worker for ExportWorker {
     type Kind = ExportJob;
 
-    fn can_run(&self, _: &str, buckets: &Vec<String>) -> bool {
+    fn can_run(&self, name: &str, buckets: &Vec<String>) -> bool {
+        let state = self.catalog.log.state();
+        let egress = state.egresses.egress(&name.into());
+        let file = egress.and_then(|egress| egress.spec.exports.file.as_ref());
+        let needs_mixer = file.is_some_and(|file| file.container == Container::Mp3);
         self.slots.available_permits() > 0
+            && (self.mixer.is_some() || !needs_mixer)
             && buckets.iter().all(|name| self.buckets.get(name).is_some())
     }
 
@@ -172,13 +184,24 @@ impl ExportWorker {
         let container = first.map_or(Container::Mp4, |first| first.container(export.container));
 
         let volume = self.catalog.blobs.volume();
-        let _room =
-            volume.reserve(listed.iter().map(|piece| piece.bytes).sum()).map_err(io_error)?;
-        let scratch = Scratch(volume.temporary().await?);
+        let recorded_bytes = listed.iter().map(|piece| piece.bytes).sum();
+        let _room = volume.reserve(recorded_bytes).map_err(io_error)?;
+        let mut scratch = Scratch(volume.temporary().await?);
         let mut out: File = tokio::fs::File::create(&scratch.0).await?.into_std().await;
         let opened = Arc::clone(&pieces.opened);
         let write = move || export::write(opened.get(run).unwrap_or_default(), container, &mut out);
         let duration_ms = blocking(write).await?;
+
+        if container == Container::Mp3 {
+            let mixer = self.mixer.as_ref().ok_or_else(|| io::Error::other("there is no mixer"))?;
+            // Its bitrate is constant, while silence takes almost no room in the recording.
+            let bitrate = egress.spec.audio.bitrate;
+            let bytes = bitrate.as_bps().saturating_mul(duration_ms.into()) / 8_000;
+            let _room = volume.reserve(bytes).map_err(io_error)?;
+            let transcoded = Scratch(volume.temporary().await?);
+            mp3::transcode(mixer, bitrate, &scratch.0, &transcoded.0).await?;
+            scratch = transcoded;
+        }
 
         let bytes = tokio::fs::metadata(&scratch.0).await?.len();
         let name = export.key(container, number);
@@ -216,32 +239,28 @@ impl ExportWorker {
         self.catalog.add_file(queued, Redundancy::Required).await
     }
 
-    /// Uploads the segments and then their playlist, and returns that with their number.
+    /// Uploads the segments and then their playlists, and returns the whole one with their number.
     async fn export_segments(
         &self,
         export: &SegmentExport,
         pieces: &Pieces,
     ) -> Result<(egress::File, u32), Failure> {
         let bucket = self.bucket(&export.bucket)?;
-        let folder = export.playlist.trim_end_matches(|c| c != '/');
-        let mut playlist = SegmentPlaylist::default();
+        let mut playlist = SegmentPlaylist::new(export.duration);
         let mut uploads = Vec::new();
-        let mut count = 0_u32;
 
         for index in 0..pieces.opened.len() {
             let duration = export.duration;
             let (head, segments) =
                 pieces.with(index, move |piece| piece.segments(duration)).await?;
-            let init = format!("{}_init_{index}.mp4", export.prefix);
+            let init = export.init_path(index);
             playlist.begin_piece(&init);
-            uploads.push((format!("{folder}{init}"), index, head));
+            uploads.push((export.key(&init), index, head));
 
             for segment in segments {
-                let suffix = export.suffix.text(count.into(), LogTime(segment.wall_ms));
-                let path = format!("{}{suffix}.m4s", export.prefix);
+                let path = export.segment_path(playlist.segments(), LogTime(segment.wall_ms));
                 playlist.push(&path, &segment);
-                uploads.push((format!("{folder}{path}"), index, segment.bytes));
-                count += 1;
+                uploads.push((export.key(&path), index, segment.bytes));
             }
         }
 
@@ -252,8 +271,10 @@ impl ExportWorker {
         });
         let uploads: Vec<_> = uploads.collect();
         stream::iter(uploads).buffer_unordered(SEGMENT_UPLOADS_MAX).try_collect::<()>().await?;
-        let text = playlist.finish().into();
-        bucket.put_bytes(&export.playlist, text, "application/vnd.apple.mpegurl").await?;
+        bucket.put_bytes(&export.playlist, playlist.finished().into(), PLAYLIST_MEDIA_TYPE).await?;
+        if let Some(key) = &export.live_playlist {
+            bucket.put_bytes(key, playlist.window(true).into(), PLAYLIST_MEDIA_TYPE).await?;
+        }
 
         let file = egress::File {
             name: export.playlist.clone(),
@@ -263,7 +284,7 @@ impl ExportWorker {
             location: bucket.location(&export.playlist),
             is_uploading: false,
         };
-        Ok((file, count))
+        Ok((file, u32::try_from(playlist.segments()).unwrap_or(u32::MAX)))
     }
 
     fn bucket(&self, name: &str) -> io::Result<&Bucket> {

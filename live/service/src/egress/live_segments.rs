@@ -1,0 +1,205 @@
+//! The upload of an egress's segments and playlists while it runs.
+//!
+//! It reads the piece that the recorder writes, and never the stream, so a slow bucket only delays
+//! it. A node that takes the egress over goes on with the playlist in the bucket. The export at the
+//! end writes everything again, and so makes up for whatever is missed here.
+
+use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
+
+use live_core::record::{PARTIAL_SUFFIX, SegmentPlaylist, VodSegmentIndex};
+use live_origin::record::export::Piece;
+use proto::{
+    egress::{
+        Egress, EgressState,
+        export::{PLAYLIST_MEDIA_TYPE, SegmentExport},
+    },
+    id::EgressId,
+    time::LogTime,
+};
+use storage_io::Bucket;
+use tokio::{fs, task::spawn_blocking, time::sleep};
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use super::EgressContext;
+
+/// The recorder writes a fragment each second.
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// Most segments that are uploaded while an egress runs: nine days of four seconds each.
+const SEGMENTS_MAX: usize = 200_000;
+/// The longest playlist that is taken over.
+const PLAYLIST_BYTES_MAX: u64 = 64 << 20;
+
+/// Uploads the segments of one egress.
+pub(super) struct SegmentUploader {
+    egress: EgressId,
+    export: SegmentExport,
+    bucket: Bucket,
+    /// Where the recorder writes.
+    folder: PathBuf,
+    /// Whether the bucket may have a playlist of an earlier holder that is not read yet.
+    may_resume: bool,
+    /// The segments that are in the bucket, and how many of them its playlists have.
+    playlist: SegmentPlaylist,
+    listed: usize,
+    current: Option<FollowedPiece>,
+}
+
+/// The piece whose segments come next. It stays readable when its file is renamed or deleted.
+struct FollowedPiece {
+    name: String,
+    piece: Arc<Piece>,
+    index: Option<Arc<VodSegmentIndex>>,
+    /// How many of its segments are in the bucket.
+    uploaded: usize,
+}
+
+impl SegmentUploader {
+    /// Uploads until the guard is dropped, if the egress has segments and this node their bucket.
+    pub(super) fn start(context: &EgressContext, egress: &Egress) -> Option<DropGuard> {
+        let export = egress.spec.exports.segments.clone()?;
+        let uploader = Self {
+            egress: egress.id.clone(),
+            bucket: context.buckets.get(&export.bucket)?.clone(),
+            folder: context.recordings.config().folder.clone(),
+            may_resume: egress.state != EgressState::Starting,
+            playlist: SegmentPlaylist::new(export.duration),
+            listed: 0,
+            current: None,
+            export,
+        };
+        let stop = CancellationToken::new();
+        tokio::spawn(stop.clone().run_until_cancelled_owned(uploader.run()));
+        Some(stop.drop_guard())
+    }
+
+    async fn run(mut self) {
+        let mut was_failing = false;
+        loop {
+            sleep(LOOK_EVERY).await;
+            let caught_up = self.catch_up().await;
+            if let Err(error) = &caught_up
+                && !was_failing
+            {
+                metrics::counter!("stoa_recording_upload_failures_total").increment(1);
+                tracing::warn!(egress = %self.egress, %error, "live segments are not stored; will retry");
+            }
+            was_failing = caught_up.is_err();
+        }
+    }
+
+    async fn catch_up(&mut self) -> io::Result<()> {
+        if self.may_resume {
+            self.resume().await?;
+            self.may_resume = false;
+        }
+
+        // The name is read first: a piece that has lost it has all its fragments.
+        let growing = self.growing_name().await?;
+        let is_growing = self.current.as_ref().map(|current| &current.name) == growing.as_ref();
+        self.upload_segments(is_growing).await?;
+        if !is_growing {
+            self.current = match growing {
+                Some(name) => self.open(name).await,
+                None => None,
+            };
+        }
+        self.upload_playlists().await
+    }
+
+    async fn resume(&mut self) -> io::Result<()> {
+        let key = &self.export.playlist;
+        let bytes = match self.bucket.len(key).await {
+            Ok(bytes @ 1..=PLAYLIST_BYTES_MAX) => bytes,
+            Err(error) if !Bucket::is_refusal(&error) => return Err(error),
+            Ok(_) | Err(_) => return Ok(()),
+        };
+        let text = self.bucket.read_range(key, 0..bytes).await?;
+        let text = String::from_utf8_lossy(&text);
+        if let Some(playlist) = SegmentPlaylist::resume(&text, self.egress.as_str()) {
+            self.playlist = playlist;
+        }
+        Ok(())
+    }
+
+    /// The name of the piece that the recorder writes: the egress's id, and then its time.
+    async fn growing_name(&self) -> io::Result<Option<String>> {
+        let prefix = format!("{}-", self.egress);
+        let mut entries = fs::read_dir(&self.folder).await?;
+        let mut newest: Option<String> = None;
+        while let Some(entry) = entries.next_entry().await? {
+            let name = entry.file_name().into_string().ok();
+            let is_piece =
+                |name: &String| name.starts_with(&prefix) && name.ends_with(PARTIAL_SUFFIX);
+            newest = newest.max(name.filter(is_piece));
+        }
+        Ok(newest)
+    }
+
+    /// `None`: its head is not written yet, or it has just been finished.
+    async fn open(&self, name: String) -> Option<FollowedPiece> {
+        let file = fs::File::open(self.folder.join(&name)).await.ok()?.into_std().await;
+        let piece = spawn_blocking(move || Piece::open(file)).await.ok()?.ok()?;
+        Some(FollowedPiece { name, piece: Arc::new(piece), index: None, uploaded: 0 })
+    }
+
+    async fn upload_segments(&mut self, is_growing: bool) -> io::Result<()> {
+        let Self { current: Some(current), export, bucket, playlist, .. } = self else {
+            return Ok(());
+        };
+        let piece = Arc::clone(&current.piece);
+        let known = current.index.take();
+        let index = spawn_blocking(move || piece.index(known)).await??;
+        let segments = if is_growing {
+            index.whole_segments_of(export.duration)
+        } else {
+            index.segments_of(export.duration)
+        };
+        let head = 0..index.known().0.len;
+        current.index = Some(index);
+
+        for segment in segments.iter().skip(current.uploaded) {
+            if playlist.segments() >= SEGMENTS_MAX {
+                return Err(io::Error::other(format!("there are {SEGMENTS_MAX} segments")));
+            }
+            let init = (current.uploaded == 0).then(|| export.init_path(playlist.pieces()));
+            let path = export.segment_path(playlist.segments(), LogTime(segment.wall_ms));
+            if let Some(init) = &init {
+                upload(bucket, &export.key(init), &current.piece, head.clone()).await?;
+            }
+            upload(bucket, &export.key(&path), &current.piece, segment.bytes.clone()).await?;
+
+            if let Some(init) = &init {
+                playlist.begin_piece(init);
+            }
+            playlist.push(&path, segment);
+            current.uploaded += 1;
+        }
+        Ok(())
+    }
+
+    async fn upload_playlists(&mut self) -> io::Result<()> {
+        if self.listed == self.playlist.segments() {
+            return Ok(());
+        }
+        // The whole one comes first: the next holder must not take back what players have seen.
+        let whole = self.playlist.growing(self.egress.as_str()).into();
+        self.bucket.put_bytes(&self.export.playlist, whole, PLAYLIST_MEDIA_TYPE).await?;
+        if let Some(key) = &self.export.live_playlist {
+            let window = self.playlist.window(false).into();
+            self.bucket.put_bytes(key, window, PLAYLIST_MEDIA_TYPE).await?;
+        }
+        self.listed = self.playlist.segments();
+        Ok(())
+    }
+}
+
+async fn upload(
+    bucket: &Bucket,
+    key: &str,
+    piece: &Arc<Piece>,
+    range: Range<u64>,
+) -> io::Result<()> {
+    let piece = Arc::clone(piece);
+    let bytes = spawn_blocking(move || piece.read(range)).await??;
+    bucket.put_bytes(key, bytes.into(), "video/mp4").await
+}
