@@ -2,7 +2,7 @@
 //!
 //! Codemap: `request` the four kinds of request in one form; `spec` from that to a spec, with its
 //! `encoding`, its `exports` or plain `file`, and its `webhooks`; `auto` automatic egress; `web`
-//! pages.
+//! pages; `unified` the request that stands for all others.
 
 mod auto;
 mod encoding;
@@ -12,6 +12,7 @@ mod request;
 mod spec;
 #[cfg(test)]
 mod tests;
+mod unified;
 mod web;
 mod webhooks;
 
@@ -45,9 +46,10 @@ impl Rpc<'_> {
             "ListEgress" => self.list_egress(form.read(body)?).await,
             "StopEgress" => self.stop_egress(form.read(body)?).await,
             "StartWebEgress" => self.start_web_egress(form.read(body)?).await,
-            "StartEgress" | "UpdateEgress" => {
-                Err(TwirpError::unimplemented(&format!("{method} is not supported")))
-            }
+            "StartEgress" => self.start_unified(form.read(body)?).await,
+            "UpdateEgress" => Err(TwirpError::unimplemented(
+                "UpdateEgress is not supported; UpdateLayout and UpdateStream are",
+            )),
             _ => Err(TwirpError::bad_route("there is no such method")),
         }
     }

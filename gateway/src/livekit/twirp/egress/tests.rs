@@ -94,7 +94,8 @@ async fn what_is_not_supported_or_allowed_is_said() {
             json!({"roomName": "hall", "file": {"filepath": "{track_id}.mp4"}}),
             "invalid_argument",
         ),
-        ("StartEgress", json!({}), "unimplemented"),
+        ("StartEgress", json!({}), "invalid_argument"),
+        ("UpdateEgress", json!({}), "unimplemented"),
         ("StopEgress", json!({"egressId": "EG_1"}), "not_found"),
         ("MakeCoffee", json!({}), "bad_route"),
     ];
@@ -125,7 +126,7 @@ async fn an_output_that_cannot_be_made_is_refused_with_its_field() {
         (json!({"file": ogg, "audioOnly": true, "streamOutputs": stream}), "need AAC"),
         (json!({"fileOutputs": [ogg, ogg]}), "file_outputs"),
         (json!({"segmentOutputs": [{}]}), "segment_outputs need a bucket"),
-        (json!({"segmentOutputs": [{"livePlaylistName": "a"}]}), "live_playlist_name"),
+        (json!({"file": ogg, "audioOnly": true, "advanced": {"audioCodec": "AC_MP3"}}), "AC_MP3"),
         (json!({"videoOnly": true, "advanced": {"videoCodec": "VP8"}}), "video_codec"),
         (json!({"videoOnly": true, "webhooks": [{"url": "ftp://a.example"}]}), "webhooks[0].url"),
     ];
@@ -134,6 +135,28 @@ async fn an_output_that_cannot_be_made_is_refused_with_its_field() {
         let (_, answer) = api.call("StartRoomCompositeEgress", body).await;
         let msg = answer["msg"].as_str().unwrap_or_default();
         assert!(msg.contains(cause) && !msg.contains("hush"), "{cause}: {answer}");
+    }
+}
+
+#[tokio::test]
+async fn a_media_source_that_no_egress_can_take_is_refused_with_its_field() {
+    let api = Api::new(testing::recorder(None)).await;
+    let left = json!({"routes": [{"trackId": "TR_1", "channel": "AUDIO_CHANNEL_LEFT"}]});
+    let all = json!({"captureAll": true});
+    let screen = json!({"identity": "ada", "preferScreenShare": true});
+    let rows = [
+        (json!({"media": {}}), "no audio and no video"),
+        (json!({"media": {"audio": left}}), "both channels"),
+        (json!({"media": {"audio": all, "videoTrackId": "TR_1"}}), "same participant"),
+        (json!({"media": {"participantVideo": screen}}), "prefer_screen_share"),
+        (json!({"media": {"audio": all}, "preset": "PASSTHROUGH"}), "one track"),
+        (json!({"template": {}, "storage": {"gcp": {}}}), "gcp"),
+    ];
+    for (mut body, cause) in rows {
+        body["roomName"] = "hall".into();
+        body["outputs"] = json!([{"file": {}}]);
+        let (_, answer) = api.call("StartEgress", body).await;
+        assert!(answer["msg"].as_str().unwrap_or_default().contains(cause), "{cause}: {answer}");
     }
 }
 
