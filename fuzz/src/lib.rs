@@ -83,6 +83,8 @@ pub const TARGETS: &[Target] = &[
     Target { name: "turn", run: turn::session },
     Target { name: "framing", run: packets::framing },
     Target { name: "payload_descriptor", run: packets::payload_descriptor },
+    Target { name: "data_track_packet", run: packets::data_track_packet },
+    Target { name: "packet_trailer", run: packets::packet_trailer },
     Target { name: "rtp_rewriting", run: forwarding::rewriting },
     Target { name: "rtp_header", run: rtp::header },
     Target { name: "dependency_descriptor", run: rtp::dependency_descriptor },

@@ -2,7 +2,10 @@
 
 use proto::media::Codec;
 use sfu_core::input::{FrameInfo, PictureId};
-use sfu_shard::{framing, payload_descriptor, stun, ufrag};
+use sfu_shard::{
+    data_track::{self, DataTrackHeader},
+    framing, packet_trailer, payload_descriptor, stun, ufrag,
+};
 
 /// A datagram that may be a STUN request.
 pub fn stun(data: &[u8]) {
@@ -28,6 +31,25 @@ pub fn framing(data: &[u8]) {
             "the length is another"
         );
         rest = next;
+    }
+}
+
+/// A message on the channel of data tracks.
+pub fn data_track_packet(data: &[u8]) {
+    let Some(header) = DataTrackHeader::read(data) else { return };
+    let mut packet = data.to_vec();
+    data_track::set_handle(&mut packet, 7);
+    assert_eq!(DataTrackHeader::read(&packet), Some(DataTrackHeader { handle: 7, ..header }));
+    data_track::set_handle(&mut packet, header.handle);
+    assert_eq!(packet, data, "more than the handle was changed");
+}
+
+/// A payload of every codec that may end with a packet trailer.
+pub fn packet_trailer(data: &[u8]) {
+    for stripped in Codec::ALL.into_iter().filter_map(|codec| packet_trailer::strip(codec, data)) {
+        assert!((1..data.len()).contains(&stripped.len()), "nothing or everything was cut off");
+        let changed = stripped.iter().zip(data).filter(|(new, old)| new != old).count();
+        assert!(changed <= 2, "more than the size of a unit was changed");
     }
 }
 

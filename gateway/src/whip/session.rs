@@ -369,6 +369,8 @@ impl WhipResource {
             | SessionEvent::Access { .. }
             | SessionEvent::SimulcastSsrcs(_)
             | SessionEvent::HandOver
+            | SessionEvent::DataTrackRefused { .. }
+            | SessionEvent::DataTracksReceived(_)
             | SessionEvent::Updated { .. }
             | SessionEvent::DataFromClient { .. } => {}
         }

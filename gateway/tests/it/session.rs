@@ -47,7 +47,7 @@ async fn a_participant_joins_gets_a_fresh_token_and_its_pings_answered() {
     let mut client = client.unwrap();
     let Some(Response::Join(join)) = client.next().await else { panic!() };
     assert_eq!(join.participant.unwrap().identity, "ada");
-    assert_eq!(join.server_info.unwrap().protocol, 17);
+    assert_eq!(join.server_info.unwrap().protocol, 18);
     assert!(
         join.subscriber_primary && join.fast_publish && !join.enabled_publish_codecs.is_empty()
     );

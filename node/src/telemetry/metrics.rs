@@ -140,6 +140,11 @@ fn register_series() {
     metrics::gauge!("stoa_turn_allocations", "transport" => "udp").increment(0.0);
     for (name, label, values) in [
         ("stoa_gateway_data_refused_total", "why", &["content", "permission", "size"][..]),
+        (
+            "stoa_data_tracks_refused_total",
+            "why",
+            &["invalid", "limit", "log", "permission", "subscriptions"],
+        ),
         ("stoa_config_reloads_total", "outcome", &["ok", "failed"]),
         (
             "stoa_cluster_join_requests_total",

@@ -12,6 +12,7 @@ use alloc::{
 use serde::{Deserialize, Serialize};
 
 use super::{
+    DataTrack,
     event::LeaveReason,
     model::{Audience, Participant, Publication, RoomSettings},
 };
@@ -223,4 +224,43 @@ pub enum ParticipantAction {
         /// The reason.
         reason: LeaveReason,
     },
+    /// `Publish` for a track whose frames have packet trailers.
+    PublishWithTrailers {
+        /// The new publication.
+        publication: alloc::boxed::Box<Publication>,
+        /// Its [`Publication::trailer_features`].
+        features: Vec<i32>,
+    },
+    /// Concerns data tracks.
+    DataTracks(DataTrackAction),
+}
+
+impl ParticipantAction {
+    /// The action that adds a track with all that is known of it.
+    #[must_use]
+    pub fn publish(mut publication: Publication) -> Self {
+        let features = core::mem::take(&mut publication.trailer_features);
+        let publication = alloc::boxed::Box::new(publication);
+        if features.is_empty() {
+            Self::Publish { publication }
+        } else {
+            Self::PublishWithTrailers { publication, features }
+        }
+    }
+}
+
+/// What a participant does with data tracks. Variants are append-only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum DataTrackAction {
+    /// Adds a track.
+    Publish(alloc::boxed::Box<DataTrack>),
+    /// Ends a track, if there is one with this handle.
+    Unpublish {
+        /// The publisher's handle.
+        handle: u16,
+    },
+    /// Subscribes to tracks (`true`) or unsubscribes from them. Unknown ones are ignored.
+    SetSubscribed(BTreeMap<TrackSid, bool>),
+    /// Subscribes to every track, present or future, on which it does not decide by itself.
+    SubscribeToAll,
 }

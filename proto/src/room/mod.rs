@@ -1,13 +1,15 @@
-//! Replicated room types: state ([`model`]), commands ([`command`]), events ([`event`]) and
-//! refusals ([`reject`]).
+//! Replicated room types: state ([`model`], [`data_track`]), commands ([`command`]), events
+//! ([`event`]) and refusals ([`reject`]).
 
 pub mod command;
 pub mod data_blob;
+pub mod data_track;
 pub mod event;
 pub mod model;
 pub mod reject;
 
 pub use command::Command;
+pub use data_track::{DataTrack, DataTrackSpec};
 pub use event::{Event, LeaveReason};
 pub use model::{Participant, ParticipantState, Publication, Room, RoomSettings};
 pub use reject::Reject;

@@ -9,6 +9,7 @@ use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::DataTrack;
 use crate::{
     grant::{ParticipantKind, Permission},
     id::{Identity, NodeId, ParticipantSid, RoomName, RoomSid, TrackSid},
@@ -124,6 +125,10 @@ pub struct Participant {
     pub publications: BTreeMap<TrackSid, Publication>,
     /// Who may subscribe to its publications.
     pub audience: Audience,
+    /// Its data tracks. Released encodings have no place for them, so they reach the log by
+    /// [`super::command::DataTrackAction::Publish`] alone.
+    #[serde(skip)]
+    pub data_tracks: BTreeMap<TrackSid, DataTrack>,
 }
 
 impl Participant {
@@ -146,6 +151,7 @@ impl Participant {
             client: ClientTraits::default(),
             publications: BTreeMap::new(),
             audience: Audience::All,
+            data_tracks: BTreeMap::new(),
         }
     }
 }
@@ -181,6 +187,11 @@ pub struct Publication {
     pub audio_features: Vec<i32>,
     /// The codec that the publisher changes to if a subscriber cannot decode the first.
     pub backup_codec: Option<Codec>,
+    /// What the packet trailers of its frames hold, as the client numbers it. Opaque here.
+    /// Released encodings have no place for it: see
+    /// [`super::command::ParticipantAction::publish`].
+    #[serde(skip)]
+    pub trailer_features: Vec<i32>,
 }
 
 impl Publication {
@@ -202,6 +213,7 @@ impl Publication {
             encryption: 0,
             audio_features: Vec::new(),
             backup_codec: None,
+            trailer_features: Vec::new(),
         }
     }
 
@@ -256,6 +268,12 @@ impl Audience {
 }
 
 impl Participant {
+    /// Whether it publishes a track of any kind.
+    #[must_use]
+    pub fn is_publisher(&self) -> bool {
+        !self.publications.is_empty() || !self.data_tracks.is_empty()
+    }
+
     /// Whether it counts towards a room's limit and size.
     #[must_use]
     pub fn counts(&self) -> bool {

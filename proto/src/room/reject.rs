@@ -132,6 +132,21 @@ pub enum Reject {
         /// To how many it may be.
         limit: usize,
     },
+    /// The permission `canPublishData` is missing.
+    #[error("publishing data is not permitted")]
+    PublishDataNotPermitted,
+    /// The participant has another data track with this handle or name.
+    #[error("the handle or the name is that of the data track {track}")]
+    DataTrackExists {
+        /// The other track.
+        track: TrackSid,
+    },
+    /// The room has too many data tracks.
+    #[error("the room has {limit} data tracks, which is the limit")]
+    TooManyDataTracks {
+        /// How many it may have.
+        limit: usize,
+    },
 }
 
 impl From<Reject> for NodeError {
@@ -151,12 +166,14 @@ impl Reject {
             Self::TrackNotFound { .. } => ErrorCode::TrackNotFound,
             Self::PublishNotPermitted { .. }
             | Self::UpdateNotPermitted
+            | Self::PublishDataNotPermitted
             | Self::SubscribeNotPermitted => ErrorCode::NotPermitted,
             Self::NameLength { .. } => ErrorCode::NameTooLong,
             Self::MetadataTooLarge { .. } | Self::RoomTooLarge { .. } => {
                 ErrorCode::MetadataTooLarge
             }
-            Self::TooManyTracks { .. } => ErrorCode::TooManyTracks,
+            Self::TooManyTracks { .. } | Self::TooManyDataTracks { .. } => ErrorCode::TooManyTracks,
+            Self::DataTrackExists { .. } => ErrorCode::MalformedRequest,
             Self::TrackSidTaken { .. } => ErrorCode::Internal,
             Self::ListTooLong { .. } | Self::ListTooLarge { .. } => ErrorCode::RequestTooLarge,
             Self::TooManyRevocations { .. } => ErrorCode::TooManyRevocations,

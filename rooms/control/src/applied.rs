@@ -55,6 +55,7 @@ impl Control {
             self.end_session(&sid, LeaveReason::SignalLost, true);
         }
         self.reset_remote_tracks();
+        self.data_tracks.touch_all();
         self.publish_open_rooms();
     }
 
@@ -78,7 +79,11 @@ impl Control {
     /// The command of a continuation was applied.
     fn run_continuation(&mut self, then: Continuation) {
         match then {
-            Continuation::None | Continuation::Publish { .. } | Continuation::Restrict { .. } => {}
+            Continuation::None
+            | Continuation::Publish { .. }
+            | Continuation::Restrict { .. }
+            | Continuation::DataTrack { .. }
+            | Continuation::DataSubscription => {}
             Continuation::Join { join, sid, reply, feeds } => {
                 self.open_session(self.now(), *join, (sid, reply), feeds);
             }
@@ -114,6 +119,13 @@ impl Control {
             Continuation::Publish { session, mid, cid } => {
                 self.unbind(&session, mid);
                 self.notify(&session, SessionEvent::PublishRefused { cid, refusal });
+            }
+            Continuation::DataTrack { session, handle } => {
+                self.notify(&session, SessionEvent::DataTrackRefused { handle, refusal });
+            }
+            Continuation::DataSubscription => {
+                metrics::counter!("stoa_data_tracks_refused_total", "why" => "subscriptions")
+                    .increment(1);
             }
             Continuation::Call { reply, .. } | Continuation::Move { reply, .. } => {
                 let _ = reply.send(Err(refusal));
@@ -173,6 +185,7 @@ impl Control {
         };
         tracing::info!(room = %session.room, identity = %session.identity, participant = %sid, %peer, shard = shard.0, "session opened");
         self.index.peers.insert(peer, sid.clone());
+        self.data_tracks.touch(&join.room);
         let room_index = self.index.rooms.entry(join.room).or_default();
         room_index.insert(join.identity, sid.clone());
         self.sessions.insert(sid.clone(), session);
@@ -203,6 +216,7 @@ impl Control {
     pub(super) fn on_event(&mut self, event: Event, foreign: bool) {
         let room = event.room;
         self.taps.touch(&room);
+        self.data_tracks.touch(&room);
         match event.kind {
             EventKind::RoomOpened(opened) => {
                 tracing::info!(%room, sid = %opened.sid, "room opened");

@@ -11,11 +11,13 @@
 //! `move_participant`; `playout_delay`; `tick` deadlines; `track_timeout` stalled publishers;
 //! `taps` the egress workers' view of rooms; `ingress` sessions without a peer; `mint` new ids;
 //! `screening` senders of commands; `backup_codec` tracks that change their codec; `relay` media
-//! between nodes; `migration` and `drain` sessions that change their node.
+//! between nodes; `data_tracks` their routes; `migration` and `drain` sessions that change their
+//! node.
 
 mod applied;
 mod backup_codec;
 mod calls;
+mod data_tracks;
 mod drain;
 mod forward_participant;
 mod ingress;
@@ -134,6 +136,10 @@ enum Continuation {
     Restrict { session: ParticipantSid, request: u64 },
     /// Notify the session if its track was refused.
     Publish { session: ParticipantSid, mid: Mid, cid: String },
+    /// Notify the session if its data track could not be published or unpublished.
+    DataTrack { session: ParticipantSid, handle: u16 },
+    /// Count a subscription to data tracks that was refused: the protocol cannot report it.
+    DataSubscription,
     /// Answer the server API by what the state holds then.
     Call { then: calls::PendingAnswer, reply: Reply<Answer> },
     /// Second half of a move at level 0: the participant has left, bring it into the other room.
@@ -196,6 +202,7 @@ struct Control {
     departures: migration::Departures,
     drain: drain::Drain,
     taps: Taps,
+    data_tracks: data_tracks::DataTracks,
     wanted_backups: backup_codec::WantedBackups,
     /// Participants that the state places on this node, and that had no session at the last check.
     orphans: BTreeSet<ParticipantSid>,
@@ -252,6 +259,7 @@ impl Control {
             departures: migration::Departures::default(),
             drain: drain::Drain::default(),
             taps: Taps::default(),
+            data_tracks: data_tracks::DataTracks::default(),
             wanted_backups: BTreeMap::new(),
             orphans: BTreeSet::new(),
         };
@@ -289,6 +297,7 @@ impl Control {
             self.on_update(update);
         }
         self.flush_notifications();
+        self.route_data_tracks();
         self.update_scenes();
         let gauges = NodeGauges {
             rooms: self.rooms().count(),

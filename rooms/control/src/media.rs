@@ -23,11 +23,18 @@ impl Control {
     /// Hands a command to a shard. A full queue is counted and logged: the shard is overloaded or
     /// gone.
     pub(super) fn shard(&self, shard: ShardId, command: Command) {
-        let sent = self.shards.get(usize::from(shard.0)).map(|handle| handle.send(command));
-        if !matches!(sent, Some(Ok(()))) {
+        self.try_shard(shard, command);
+    }
+
+    /// Like [`Self::shard`], and returns whether the shard took the command.
+    pub(super) fn try_shard(&self, shard: ShardId, command: Command) -> bool {
+        let handle = self.shards.get(usize::from(shard.0));
+        let is_sent = handle.is_some_and(|handle| handle.send(command).is_ok());
+        if !is_sent {
             metrics::counter!("stoa_shard_commands_refused_total").increment(1);
             tracing::warn!(shard = shard.0, "media thread queue full; command dropped");
         }
+        is_sent
     }
 
     /// The shard with the fewest sessions, so that cores fill evenly.

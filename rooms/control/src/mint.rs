@@ -1,7 +1,7 @@
 //! New ids. Randomness is drawn here, outside the state machines, and travels in commands.
 
 use proto::{
-    id::{ParticipantSid, RoomSid, TrackSid},
+    id::{DataTrackId, ParticipantSid, RoomSid, TrackSid},
     media::{MediaKind, Source},
 };
 use rand::RngExt as _;
@@ -39,6 +39,16 @@ pub(crate) fn track_sid(kind: MediaKind, source: Source) -> TrackSid {
         Source::Unknown => 'U',
     };
     random_text(&format!("TR_{kind}{source}"), 10).into()
+}
+
+/// `DTR_` and 12 characters.
+pub(crate) fn data_track_sid() -> TrackSid {
+    random_text("DTR_", 12).into()
+}
+
+/// Random, and so unique in the cluster.
+pub(crate) fn data_track_id() -> DataTrackId {
+    DataTrackId(rand::rng().random())
 }
 
 /// Key material for the relay links of two nodes. The generator is cryptographically secure.

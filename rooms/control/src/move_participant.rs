@@ -144,7 +144,7 @@ impl Control {
                         PublishedSection { track: publication.sid.clone(), cid: cid.clone() };
                     session.uplink.bound.insert(mid, bound);
                 }
-                let action = ParticipantAction::Publish { publication: Box::new(publication) };
+                let action = ParticipantAction::publish(publication);
                 self.submit_for(
                     &sid,
                     action,

@@ -6,6 +6,7 @@ use proto::{
     error::ErrorCode,
     grant::Grant,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
+    level::Level,
     media::{MediaKind, Mid, ViewSettings},
     room::{
         Command, LeaveReason, Participant,
@@ -138,6 +139,13 @@ impl Control {
             }
             Message::View { tracks, settings } => self.on_view(sid, tracks, settings),
             Message::DisableVideoPause => self.shard(shard, ShardCommand::NeverPauseVideo { peer }),
+            Message::KeepPacketTrailers => {
+                self.shard(shard, ShardCommand::KeepPacketTrailers { peer })
+            }
+            Message::NegotiateChannels(channels) => {
+                self.shard(shard, ShardCommand::NegotiateChannels { peer, channels });
+            }
+            Message::DataTracks(message) => self.on_data_track_message(sid, message),
             Message::SetAudience { audience, by_session } => {
                 self.on_audience(sid, audience, by_session);
             }
@@ -172,6 +180,9 @@ impl Control {
         let PublishIntent { cid, mut publication, backup_of } = intent;
         for codec in [&mut publication.codec, &mut publication.backup_codec] {
             codec.take_if(|codec| codec.level() > self.log.level());
+        }
+        if self.log.level() < Level::STORE {
+            publication.trailer_features.clear();
         }
         if let Some(track) = backup_of {
             return self.on_backup_announced(sid, &track, cid, publication);
@@ -228,7 +239,7 @@ impl Control {
                 let bound = PublishedSection { track: publication.sid.clone(), cid: cid.clone() };
                 session.uplink.bound.insert(mid, bound);
             }
-            let action = ParticipantAction::Publish { publication: Box::new(publication) };
+            let action = ParticipantAction::publish(publication);
             let then = Continuation::Publish { session: sid.clone(), mid, cid };
             self.submit_for(sid, action, then);
         }
@@ -315,6 +326,7 @@ impl Control {
             self.shard(shard, ShardCommand::Restart { peer });
         }
         self.send_full_state(sid);
+        self.repeat_received_data_tracks(sid);
     }
 
     fn on_simulate(&mut self, sid: &ParticipantSid, simulation: Simulation) {

@@ -16,6 +16,7 @@ impl Control {
         self.continue_drain(now);
         self.end_simulated_speakers(now);
         self.flush_all_notifications();
+        self.route_deferred_data_tracks();
         self.prune_watchers();
     }
 

@@ -14,8 +14,10 @@
 //! Codemap: `link` the entry point; `envelope` header and encryption, `media` and `message` the
 //! bodies, `request` what the mesh carries, `reader` their parser; `receiver` replay window and
 //! reports; `sender` pacing and retransmission; `estimator` bandwidth; `exports` demand and
-//! shedding; `import` the demanding side; `path` address selection; `stats` counters.
+//! shedding; `import` the demanding side; `path` address selection; `stats` counters;
+//! `data_track` packets of data tracks, which need no demand and take what media leaves of a link.
 
+mod data_track;
 mod envelope;
 mod estimator;
 mod exports;

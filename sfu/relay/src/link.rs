@@ -2,17 +2,19 @@
 
 use std::{mem, net::SocketAddr, time::Duration};
 
+use bytes::Bytes;
 use proto::{
-    id::{ShardId, TrackKey},
+    id::{DataTrackId, ShardId, TrackKey},
     time::Instant,
 };
 
 use crate::{
+    data_track::{DataQueue, Fragment, Reassembly},
     envelope::{Endpoint, Envelope, Refusal, Transmit},
     estimator::Estimator,
     exports::Exports,
     media::{Alias, KeyframePart, Media},
-    message::{Echo, ITEMS_MAX, MEDIA, Message, Report, Status},
+    message::{DATA_TRACK, Echo, ITEMS_MAX, MEDIA, Message, Report, Status},
     path::Path,
     receiver::Receiver,
     sender::{Queued, Sender},
@@ -39,6 +41,8 @@ pub enum Received {
     Media(Alias, Media),
     /// The state of imported tracks at their origin.
     Status(Vec<Status>),
+    /// A packet of a data track.
+    Data(DataTrackId, Bytes),
     /// Nothing: it was for the link itself.
     Nothing,
 }
@@ -62,6 +66,8 @@ pub struct Link {
     receiver: Receiver,
     sender: Sender,
     estimator: Estimator,
+    data: DataQueue,
+    reassembly: Reassembly,
     /// Echoes to answer and aliases to release, [`ITEMS_MAX`] each; the other side repeats both.
     echoes: Vec<(SocketAddr, Echo)>,
     releases: Vec<Alias>,
@@ -83,6 +89,8 @@ impl Link {
             receiver: Receiver::new(),
             sender: Sender::default(),
             estimator: Estimator::default(),
+            data: DataQueue::default(),
+            reassembly: Reassembly::default(),
             echoes: Vec::new(),
             releases: Vec::new(),
             tail: None,
@@ -113,6 +121,11 @@ impl Link {
             let (alias, media) = Media::read(body).ok_or(Refusal::Malformed)?;
             return Ok(Received::Media(alias, media));
         }
+        if kind == DATA_TRACK {
+            self.receiver.elicit_report(now);
+            let whole = self.reassembly.push(Fragment::read(body).ok_or(Refusal::Malformed)?);
+            return Ok(whole.map_or(Received::Nothing, |(id, packet)| Received::Data(id, packet)));
+        }
         match Message::read(kind, body).ok_or(Refusal::Malformed)? {
             Message::Status(statuses) => return Ok(Received::Status(statuses)),
             Message::Padding(_) => self.receiver.elicit_report(now),
@@ -141,6 +154,11 @@ impl Link {
         self.sender.push(packet, false);
     }
 
+    /// Queues a packet of a data track, of at most 65 535 bytes.
+    pub fn send_data(&mut self, now: Instant, track: DataTrackId, packet: Bytes) {
+        self.data.push(now, track, packet);
+    }
+
     /// Tells the other side to stop a track that is not imported here.
     pub fn release(&mut self, alias: Alias) {
         if self.releases.len() < ITEMS_MAX && !self.releases.contains(&alias) {
@@ -163,10 +181,11 @@ impl Link {
         }
         if self.estimator.capacity().is_some() {
             self.exports.follow_speakers();
-            let is_short = is_behind || self.exports.shed_count() > 0;
+            let is_short = is_behind || self.exports.shed_count() > 0 || !self.data.is_empty();
             self.estimator.on_time(now, is_short && self.is_up() == Some(true));
         }
         self.exports.repeat_statuses(now);
+        self.data.expire(now);
         self.sender.expire(now, |packet| self.exports.is_sent(packet.track, packet.media.quality));
     }
 
@@ -202,7 +221,9 @@ impl Link {
     /// When something is due without an input.
     #[must_use]
     pub fn due_at(&self, now: Instant) -> Instant {
-        let is_paced = self.estimator.is_probing() || self.sender.backlog(now).is_some();
+        let is_paced = self.estimator.is_probing()
+            || self.sender.backlog(now).is_some()
+            || !self.data.is_empty();
         let deadlines = [
             self.receiver.report_at,
             self.tail.map(|tail| tail.probe_at),
@@ -224,7 +245,7 @@ impl Link {
         let counts = mem::take(&mut self.stats);
         let dropped = mem::take(&mut self.sender.dropped) + mem::take(&mut self.receiver.overflows);
         LinkStats {
-            dropped: counts.dropped + dropped,
+            dropped: counts.dropped + dropped + mem::take(&mut self.data.dropped),
             round_trip: self.path.round_trip,
             estimate: self.estimator.capacity(),
             shed: self.exports.shed_count(),
@@ -260,6 +281,7 @@ impl Link {
             self.on_sent(now, len, Some(packet));
             self.tail = Some(Tail { number, probe_at, probes: 1 });
         }
+        self.transmit_data(now, to, out);
         if let Some(tail) = self.tail.take_if(|tail| tail.probe_at <= now) {
             self.write(now, to, &Message::Padding(0), out);
             let next = Tail { probe_at, probes: tail.probes + 1, ..tail };
@@ -267,6 +289,18 @@ impl Link {
         }
         while self.estimator.is_probing() && self.sender.free_at <= now {
             self.write(now, to, &Message::Padding(PROBE_LEN), out);
+        }
+    }
+
+    /// Data tracks get the sending time that media has left.
+    fn transmit_data(&mut self, now: Instant, to: SocketAddr, out: &mut impl Transmit) {
+        while self.sender.free_at <= now {
+            let number = self.sender.newest + 1;
+            let sent = self.data.send_next(|fragment| {
+                self.envelope.seal(DATA_TRACK, number, to, out, |body| fragment.write(body))
+            });
+            let Some(len) = sent else { return };
+            self.on_sent(now, len, None);
         }
     }
 

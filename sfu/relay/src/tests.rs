@@ -3,7 +3,7 @@
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use proto::{
-    id::{ShardId, TrackKey},
+    id::{DataTrackId, ShardId, TrackKey},
     media::{
         Codec,
         Quality::{self, High, Low, Medium},
@@ -287,4 +287,40 @@ fn a_key_frame_waits_a_while_for_its_first_packet() {
     assert!(import.on_media(now, part(KeyframePart::Rest, 2)).is_none());
     assert!(import.on_media(now, part(KeyframePart::None, 3)).is_none());
     assert_eq!(import.poll_held(Instant(50_000)).len(), 2);
+}
+
+#[test]
+fn a_data_track_packet_arrives_whole_or_not_at_all() {
+    let mut pair = Pair::new();
+    let packet = |len: usize| (0..=250).cycle().take(len).collect::<Vec<u8>>();
+    for (track, len) in [(1, 16_000), (2, 3_000), (3, 12), (4, 65_535)] {
+        pair.a.send_data(pair.now, DataTrackId(track), packet(len).into());
+    }
+    let mut out = Out::default();
+    pair.a.transmit(pair.now, &mut out);
+    out.1.retain(|(_, datagram)| datagram[1] == message::DATA_TRACK);
+    assert!(out.1.iter().all(|(_, datagram)| datagram.len() <= 1_200));
+    // The first packet has 14 fragments, so this is the middle of the second.
+    out.1.remove(15);
+
+    let mut arrived = Vec::new();
+    for (_, mut datagram) in out.1 {
+        if let Received::Data(track, bytes) =
+            pair.b.receive(pair.now, address(1), &mut datagram).unwrap()
+        {
+            arrived.push((track.0, bytes.to_vec()));
+        }
+    }
+    assert_eq!(arrived, [(1, packet(16_000)), (3, packet(12)), (4, packet(65_535))]);
+}
+
+#[test]
+fn data_track_packets_that_cannot_leave_are_dropped_and_counted() {
+    let mut link = Link::new(&endpoint(true), ShardId(0), &[address(2)]).unwrap();
+    for _ in 0..100 {
+        link.send_data(Instant(0), DataTrackId(1), vec![0; 64_000].into());
+    }
+    assert_eq!(link.take_stats().dropped, 35);
+    link.on_time(Instant(0) + Duration::from_secs(1));
+    assert_eq!(link.take_stats().dropped, 65);
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use proto::{
-    id::{NodeId, PeerId, ShardId, TrackKey},
+    id::{DataTrackId, NodeId, PeerId, ShardId, TrackKey},
     media::{
         Codec, ConnectionQuality, Delivery, Encoding, MediaKind, Mid, PlayoutDelay, Quality,
         Source, ViewSettings,
@@ -15,6 +15,7 @@ use tokio::sync::mpsc::Sender;
 
 pub use crate::{
     config::{ShardConfig, Timeouts},
+    data_track::{DataRoute, DataSource},
     flow::Flow,
     relay::*,
     tap::{InjectedPacket, SenderClock, TapBurst, TapId, TapPacket},
@@ -241,6 +242,25 @@ pub enum Command {
         /// Clients slower than [`Timeouts::data_rate_min`] may miss it. Otherwise a reliable
         /// message waits for as long as it takes.
         may_miss: bool,
+    },
+    /// Says where the packets of a data track go from this shard, in place of what was said before.
+    RouteDataTrack {
+        /// The track.
+        track: DataTrackId,
+        /// `None`: the shard has nothing to do with it any more.
+        route: Option<Box<DataRoute>>,
+    },
+    /// Before the first offer: the client does not open its data channels in band (RFC 8832).
+    NegotiateChannels {
+        /// The peer.
+        peer: PeerId,
+        /// Label and SCTP stream of each.
+        channels: Vec<(String, u16)>,
+    },
+    /// The peer reads packet trailers, so they stay on the video that it receives.
+    KeepPacketTrailers {
+        /// The peer.
+        peer: PeerId,
     },
     /// Opens a tap: a consumer outside the shards that receives unmodified packets. One id may be
     /// opened on every shard, with clones of one queue; a full queue loses packets, which are

@@ -40,12 +40,14 @@
 //! parsers of untrusted input, pure and bounded; [`metrics`]; [`Flow`] backpressure for data
 //! messages; [`memory_socket`] datagrams through memory, for benchmarks and tests; `relay` commands
 //! and events for other nodes, whose links `driver::relay` serves; `driver::tracks` where a track
-//! comes from.
+//! comes from; [`data_track`] headers and routes, which `driver::data_tracks` follows;
+//! [`packet_trailer`] metadata behind video frames.
 
 pub mod api;
 mod clock;
 mod coalescer;
 mod config;
+pub mod data_track;
 mod demux;
 mod driver;
 mod error;
@@ -56,6 +58,7 @@ mod handle;
 mod link;
 pub mod memory_socket;
 pub mod metrics;
+pub mod packet_trailer;
 pub mod payload_descriptor;
 mod peer;
 mod queue;

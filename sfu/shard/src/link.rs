@@ -6,9 +6,10 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use mio::Waker;
 use proto::{
-    id::{ShardId, TrackKey},
+    id::{DataTrackId, ShardId, TrackKey},
     media::Quality,
 };
 use rtrb::{Consumer, Producer, RingBuffer};
@@ -36,6 +37,8 @@ pub(crate) enum Message {
     Muted { track: TrackKey, muted: bool },
     /// A track of the sender has ended.
     Gone { track: TrackKey },
+    /// A packet of a data track that entered the node at the sender.
+    Data { track: DataTrackId, packet: Bytes },
 }
 
 /// One shard's end towards another.
@@ -58,6 +61,12 @@ impl ShardRing {
     pub(crate) fn send(&mut self, message: Message) -> Result<(), RingFull> {
         self.woken = false;
         self.out.push(message).map_err(|_| RingFull)
+    }
+
+    /// Sends a message only if half of the ring stays free: a flood of these must not cost media or
+    /// its demand.
+    pub(crate) fn send_if_spare(&mut self, message: Message) -> Result<(), RingFull> {
+        if self.out.slots() > RING_MESSAGES / 2 { self.send(message) } else { Err(RingFull) }
     }
 
     /// Takes the next message that came.

@@ -91,11 +91,15 @@ pub enum DropReason {
     RelayReplayed,
     /// A relay packet that names a track never demanded of its node.
     RelayUnknownAlias,
+    /// A data track packet that is unreadable or too long, or whose track is not known here.
+    DataTrackInvalid,
+    /// A data track packet for a subscriber, shard or node that is behind or not connected.
+    DataTrackUndelivered,
 }
 
 impl DropReason {
     /// Every reason, in order.
-    pub const ALL: [Self; 27] = [
+    pub const ALL: [Self; 29] = [
         Self::UnknownSource,
         Self::UnknownUfrag,
         Self::Malformed,
@@ -123,6 +127,8 @@ impl DropReason {
         Self::RelayForged,
         Self::RelayReplayed,
         Self::RelayUnknownAlias,
+        Self::DataTrackInvalid,
+        Self::DataTrackUndelivered,
     ];
 
     /// The reason as a metric label.
@@ -156,6 +162,8 @@ impl DropReason {
             Self::RelayForged => "relay_forged",
             Self::RelayReplayed => "relay_replayed",
             Self::RelayUnknownAlias => "relay_unknown_alias",
+            Self::DataTrackInvalid => "data_track_invalid",
+            Self::DataTrackUndelivered => "data_track_undelivered",
         }
     }
 }

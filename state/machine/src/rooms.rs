@@ -59,6 +59,11 @@ impl Domain for Rooms {
                 ..
             } => Level::JOBS,
             Action::SetPlayoutDelay { .. } | Action::Forward { .. } => Level::STORE,
+            Action::Participant {
+                action:
+                    ParticipantAction::PublishWithTrailers { .. } | ParticipantAction::DataTracks(_),
+                ..
+            } => Level::STORE,
             _ => Level::BASE,
         }
     }

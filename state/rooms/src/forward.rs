@@ -248,9 +248,12 @@ impl OpenRoom {
 
         let is_active = original.state == ParticipantState::Active;
         let mut steps = if is_active { vec![ParticipantAction::Activate] } else { Vec::new() };
-        steps.extend(original.publications.values().map(|publication| {
-            ParticipantAction::Publish { publication: publication.clone().into() }
-        }));
+        steps.extend(
+            original
+                .publications
+                .values()
+                .map(|publication| ParticipantAction::publish(publication.clone())),
+        );
         for step in &steps {
             events.append(&mut self.act(at, level, identity, None, step)?);
         }
@@ -280,6 +283,7 @@ fn in_destination(action: &ParticipantAction) -> Option<ParticipantAction> {
         }
         ParticipantAction::Activate
         | ParticipantAction::Publish { .. }
+        | ParticipantAction::PublishWithTrailers { .. }
         | ParticipantAction::Unpublish { .. }
         | ParticipantAction::SetMuted { .. }
         | ParticipantAction::UpdateTrack { .. }

@@ -3,7 +3,11 @@
 
 use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    room::{ParticipantState, model::PUBLICATIONS_MAX},
+    room::{
+        ParticipantState,
+        data_track::{DATA_SUBSCRIPTIONS_MAX, DATA_TRACKS_MAX},
+        model::PUBLICATIONS_MAX,
+    },
 };
 use thiserror::Error;
 
@@ -130,7 +134,9 @@ impl Rooms {
 }
 
 fn find_broken_member(room: &OpenRoom, key: &Identity, member: &Member) -> Result<(), Violation> {
-    let Member { participant, exceptions } = member;
+    let Member { participant, exceptions, data_demand } = member;
+    within(data_demand.choices.len(), DATA_SUBSCRIPTIONS_MAX)?;
+    within(participant.data_tracks.len(), DATA_TRACKS_MAX)?;
     within(exceptions.len(), EXCEPTIONS_MAX)?;
     within(participant.publications.len(), PUBLICATIONS_MAX)?;
     let is_gone = participant.state == ParticipantState::Disconnected;
@@ -142,6 +148,14 @@ fn find_broken_member(room: &OpenRoom, key: &Identity, member: &Member) -> Resul
             return Err(Violation::TrackMisfiled { track: track.clone() });
         }
         if !participant.permission.allows_source(publication.source) {
+            return Err(Violation::TrackForbidden { track: track.clone() });
+        }
+    }
+    for track in participant.data_tracks.keys() {
+        if room.roster.data_track(track).is_none_or(|(owner, _)| owner.identity != *key) {
+            return Err(Violation::TrackMisfiled { track: track.clone() });
+        }
+        if !participant.permission.can_publish_data {
             return Err(Violation::TrackForbidden { track: track.clone() });
         }
     }

@@ -61,16 +61,19 @@
 //! a participant is forwarded to.
 //!
 //! Codemap: `room` one open room; `roster` its members; `publication` tracks; `subscription`
-//! derived subscriptions; `permission` permission checks; `forward` participants in several rooms;
-//! `revocation` tokens that are refused; `limit` and `size` bounds; [`shared`] persistent maps;
-//! `snapshot` bytes; `invariant` consistency checks; [`egress`] outgoing and [`ingress`] incoming
-//! streams, beside the rooms.
+//! derived subscriptions; `data_track` data tracks and their subscribers; `permission` permission
+//! checks; `forward` participants in several rooms; `revocation` tokens that are refused; `limit`
+//! and `size` bounds; [`shared`] persistent maps; `snapshot` bytes, with `extension` for newer
+//! fields; `invariant` consistency checks; [`egress`] outgoing and [`ingress`] incoming streams,
+//! beside the rooms.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+mod data_track;
 pub mod egress;
+mod extension;
 mod forward;
 pub mod ingress;
 mod invariant;
@@ -103,6 +106,7 @@ use proto::{
 };
 
 pub use crate::{
+    data_track::DataSubscription,
     forward::DESTINATIONS_MAX,
     invariant::Violation,
     limit::{

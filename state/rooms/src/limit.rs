@@ -5,7 +5,8 @@ use alloc::{collections::BTreeMap, string::String, vec::Vec};
 use proto::{
     media::{Encoding, Quality},
     room::{
-        Reject, RoomSettings,
+        DataTrack, Reject, RoomSettings,
+        data_track::{DataEncoding, ENCODING_NAME_BYTES_MAX},
         model::{
             ATTRIBUTES_BYTES_MAX, Audience, METADATA_BYTES_MAX, NAME_BYTES_MAX, PARTICIPANTS_MAX,
             Participant, Publication, TrackAccess,
@@ -83,6 +84,24 @@ pub(crate) fn check_publication(publication: &Publication) -> Result<(), Reject>
     check_label(&publication.stream)?;
     check_list(publication.encodings.len(), ENCODINGS_MAX)?;
     check_list(publication.audio_features.len(), OPAQUE_NUMBERS_MAX)
+}
+
+/// Checks a new data track.
+pub(crate) fn check_data_track(track: &DataTrack) -> Result<(), Reject> {
+    check_id(track.sid.as_str())?;
+    check_id(&track.spec.name)?;
+    let schema = track.spec.schema.as_ref();
+    schema.map_or(Ok(()), |schema| check_id(&schema.name))?;
+
+    let schema_encoding = schema.and_then(|schema| schema.encoding.as_ref());
+    for encoding in track.spec.frame_encoding.iter().chain(schema_encoding) {
+        if let DataEncoding::Custom(name) = encoding
+            && name.len() > ENCODING_NAME_BYTES_MAX
+        {
+            return Err(Reject::NameLength { bytes: name.len(), limit: ENCODING_NAME_BYTES_MAX });
+        }
+    }
+    Ok(())
 }
 
 /// Checks an audience: how much it names, and how long the names are.

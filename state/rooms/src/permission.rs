@@ -49,6 +49,10 @@ impl OpenRoom {
             .filter(|publication| !permission.allows_source(publication.source))
             .map(|publication| publication.sid.clone())
             .collect();
+        if !permission.can_publish_data {
+            let data_tracks: Vec<TrackSid> = old.data_tracks.keys().cloned().collect();
+            self.roster.remove_data_tracks(identity, &data_tracks);
+        }
         let mut whats: Vec<EventKind> = forbidden
             .iter()
             .filter_map(|track| self.roster.remove_track(identity, track))

@@ -20,6 +20,7 @@ impl OpenRoom {
         &mut self,
         identity: &Identity,
         publication: &Publication,
+        trailer_features: &[i32],
     ) -> Result<Vec<EventKind>, Reject> {
         match self.roster.owner(&publication.sid) {
             Some(owner) if owner == identity => return Ok(Vec::new()),
@@ -29,9 +30,11 @@ impl OpenRoom {
             None => {}
         }
         limit::check_publication(publication)?;
+        limit::check_list(trailer_features.len(), OPAQUE_NUMBERS_MAX)?;
         check_publish(self.roster.session(identity, None)?, publication.source)?;
         let mut publication = publication.clone();
         publication.encodings = limit::in_order(publication.encodings);
+        publication.trailer_features = trailer_features.to_vec();
         self.roster.insert_track(identity, publication.clone())?;
         let changed = self.roster.change(identity, |_| {})?;
         Ok(vec![

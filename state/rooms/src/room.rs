@@ -1,11 +1,6 @@
 //! Room lifecycle: joins, departures, updates and closing.
 
-use alloc::{
-    collections::{BTreeMap, BTreeSet},
-    string::String,
-    vec,
-    vec::Vec,
-};
+use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName, RoomSid},
@@ -121,9 +116,10 @@ impl OpenRoom {
         participant.joined_at = at;
         participant.version = 1;
         participant.publications = BTreeMap::new();
+        participant.data_tracks = BTreeMap::new();
         participant.attributes.retain(|_, value| !value.is_empty());
         whats.push(EventKind::ParticipantJoined(participant.clone()));
-        self.roster.insert(Member { participant, exceptions: BTreeSet::new() });
+        self.roster.insert(Member::new(participant));
         self.note_departure(at, level, kept, &whats);
         self.emit_if_counts_changed(before, &mut whats);
         Ok(whats)
@@ -150,7 +146,11 @@ impl OpenRoom {
             ParticipantAction::SetPermission { permission } => {
                 self.set_permission(identity, permission)
             }
-            ParticipantAction::Publish { publication } => self.publish(identity, publication),
+            ParticipantAction::Publish { publication } => self.publish(identity, publication, &[]),
+            ParticipantAction::PublishWithTrailers { publication, features } => {
+                self.publish(identity, publication, features)
+            }
+            ParticipantAction::DataTracks(action) => self.act_on_data_tracks(identity, action),
             ParticipantAction::Unpublish { track } => self.unpublish(identity, track),
             ParticipantAction::SetMuted { track, muted } => {
                 self.change_track(identity, track, |publication| publication.muted = *muted)

@@ -1,15 +1,18 @@
 //! Room roster: members by identity, with derived indexes and counts.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    vec::Vec,
+};
 
 use proto::{
     grant::ParticipantKind,
     id::{Identity, ParticipantSid, TrackSid},
-    room::{Participant, Publication, Reject},
+    room::{DataTrack, Participant, Publication, Reject},
 };
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::shared::SharedMap;
+use crate::{data_track::DataDemand, shared::SharedMap};
 
 /// One session with what the room remembers about it alone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +22,16 @@ pub(crate) struct Member {
     /// Tracks whose subscription is the opposite of `auto_subscribe`, published or not.
     /// At most [`crate::EXCEPTIONS_MAX`]; a track is forgotten when it ends.
     pub(crate) exceptions: BTreeSet<TrackSid>,
+    /// The data tracks that it asks for; stored by [`crate::extension`].
+    #[serde(skip)]
+    pub(crate) data_demand: DataDemand,
+}
+
+impl Member {
+    /// A member that has asked for nothing yet.
+    pub(crate) fn new(participant: Participant) -> Self {
+        Self { participant, exceptions: BTreeSet::new(), data_demand: DataDemand::default() }
+    }
 }
 
 /// How many of each kind are in a room.
@@ -41,6 +54,7 @@ pub(crate) struct MemberCounts {
 pub(crate) struct Roster {
     members: SharedMap<Identity, Member>,
     owners: SharedMap<TrackSid, Identity>,
+    data_owners: SharedMap<TrackSid, Identity>,
     counts: MemberCounts,
 }
 
@@ -98,6 +112,17 @@ impl Roster {
         Some((participant, participant.publications.get(sid)?))
     }
 
+    /// A data track with its owner.
+    pub(crate) fn data_track(&self, sid: &TrackSid) -> Option<(&Participant, &DataTrack)> {
+        let participant = self.participant(self.data_owners.get(sid)?)?;
+        Some((participant, participant.data_tracks.get(sid)?))
+    }
+
+    /// Every data track with its owner, by sid.
+    pub(crate) fn data_tracks(&self) -> impl Iterator<Item = (&Participant, &DataTrack)> {
+        self.data_owners.keys().filter_map(|sid| self.data_track(sid))
+    }
+
     /// Adds a member whose identity is not in the roster.
     pub(crate) fn insert(&mut self, member: Member) {
         self.counts.add(&member.participant);
@@ -115,6 +140,7 @@ impl Roster {
         for track in participant.publications.keys() {
             self.forget(track);
         }
+        self.forget_data_tracks(&participant.data_tracks.keys().cloned().collect::<Vec<_>>());
         Some(participant)
     }
 
@@ -177,6 +203,53 @@ impl Roster {
         Ok(())
     }
 
+    /// Gives a participant another data track; its version stays.
+    pub(crate) fn insert_data_track(
+        &mut self,
+        identity: &Identity,
+        track: DataTrack,
+    ) -> Result<(), Reject> {
+        let member = self.members.get_mut(identity).ok_or_else(|| not_found(identity))?;
+        self.counts.subtract(&member.participant);
+        self.data_owners.insert(track.sid.clone(), identity.clone());
+        member.participant.data_tracks.insert(track.sid.clone(), track);
+        self.counts.add(&member.participant);
+        Ok(())
+    }
+
+    /// Takes data tracks from their owner, and from every demand; its version stays.
+    pub(crate) fn remove_data_tracks(&mut self, identity: &Identity, tracks: &[TrackSid]) {
+        let Some(member) = self.members.get_mut(identity) else { return };
+        self.counts.subtract(&member.participant);
+        member.participant.data_tracks.retain(|sid, _| !tracks.contains(sid));
+        self.counts.add(&member.participant);
+        self.forget_data_tracks(tracks);
+    }
+
+    /// Replaces the data tracks that a member asks for.
+    pub(crate) fn set_data_demand(
+        &mut self,
+        identity: &Identity,
+        demand: DataDemand,
+    ) -> Result<(), Reject> {
+        self.members.get_mut(identity).ok_or_else(|| not_found(identity))?.data_demand = demand;
+        Ok(())
+    }
+
+    fn forget_data_tracks(&mut self, tracks: &[TrackSid]) {
+        for track in tracks {
+            self.data_owners.remove(track);
+            // Only the members that change are copied.
+            for (identity, member) in self.members.clone().iter() {
+                if member.data_demand.choices.contains_key(track)
+                    && let Some(member) = self.members.get_mut(identity)
+                {
+                    member.data_demand.choices.remove(track);
+                }
+            }
+        }
+    }
+
     fn forget(&mut self, track: &TrackSid) {
         self.owners.remove(track);
         // Only the members that change are copied.
@@ -192,14 +265,14 @@ impl Roster {
 impl MemberCounts {
     pub(crate) fn add(&mut self, participant: &Participant) {
         self.participants += u32::from(participant.counts());
-        self.publishers += u32::from(!participant.publications.is_empty());
+        self.publishers += u32::from(participant.is_publisher());
         self.recorders += u32::from(records(participant));
         self.keepers += u32::from(participant.keeps_open());
     }
 
     fn subtract(&mut self, participant: &Participant) {
         self.participants -= u32::from(participant.counts());
-        self.publishers -= u32::from(!participant.publications.is_empty());
+        self.publishers -= u32::from(participant.is_publisher());
         self.recorders -= u32::from(records(participant));
         self.keepers -= u32::from(participant.keeps_open());
     }

@@ -4,7 +4,7 @@
 //! room shares. So large participants can keep out only other large ones. A participant that does
 //! not grow is never refused, also in a room that outgrew the limits at a lower level.
 
-use alloc::{collections::BTreeSet, vec::Vec};
+use alloc::vec::Vec;
 
 use postcard::ser_flavors::Size;
 use proto::{
@@ -20,6 +20,7 @@ use proto::{
 use serde::Serialize;
 
 use crate::{
+    extension::MemberExtension,
     room::OpenRoom,
     roster::{Member, Roster},
 };
@@ -63,7 +64,7 @@ impl OpenRoom {
 
     /// Refuses a newcomer for whom the room has too few bytes.
     pub(crate) fn check_size_of(&self, newcomer: &Participant) -> Result<(), Reject> {
-        let member = Member { participant: newcomer.clone(), exceptions: BTreeSet::new() };
+        let member = Member::new(newcomer.clone());
         check_member(&self.roster, &member)
     }
 }
@@ -74,6 +75,8 @@ pub(crate) const fn adds_data(action: &ParticipantAction) -> bool {
     match action {
         ParticipantAction::Update { .. }
         | ParticipantAction::Publish { .. }
+        | ParticipantAction::PublishWithTrailers { .. }
+        | ParticipantAction::DataTracks(_)
         | ParticipantAction::UpdateTrack { .. }
         | ParticipantAction::SetSubscribed { .. }
         | ParticipantAction::SetAudience { .. } => true,
@@ -120,7 +123,8 @@ fn shared_bytes(member: &Member) -> usize {
     let entry = encoded_bytes(&(&member.participant.identity, member));
     // The version gets longer by itself, which is not the participant's doing.
     let version = encoded_bytes(&member.participant.version);
-    entry.saturating_sub(version + MEMBER_ALLOWANCE_BYTES)
+    let extension = MemberExtension::of(member).map_or(0, |extension| encoded_bytes(&extension));
+    (entry + extension).saturating_sub(version + MEMBER_ALLOWANCE_BYTES)
 }
 
 #[expect(clippy::expect_used, reason = "a replica that cannot write its state must stop")]

@@ -3,11 +3,11 @@
 
 use alloc::vec::Vec;
 
-use proto::{id::RoomName, media::PlayoutDelay, time::LogTime};
+use proto::{id::RoomName, time::LogTime};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{Rooms, invariant::Violation, room::OpenRoom};
+use crate::{Rooms, extension::RoomExtension, invariant::Violation, room::OpenRoom};
 
 /// The layout of snapshots. Raised when a snapshot of the last layout can no longer be read.
 pub const SNAPSHOT_LAYOUT: u16 = 1;
@@ -47,13 +47,13 @@ impl Rooms {
         let mut bytes =
             postcard::to_allocvec(&(SNAPSHOT_LAYOUT, image)).expect("room state is serialisable");
         let revocations = self.revocation_rows();
-        let delay_of = |room: &OpenRoom| Some((room.name.clone(), room.settings.playout_delay?));
-        let delays: Vec<_> = self.rooms.values().filter_map(delay_of).collect();
-        if !revocations.is_empty() || !delays.is_empty() {
+        let extension_of = |room: &OpenRoom| Some((room.name.clone(), RoomExtension::of(room)?));
+        let extensions: Vec<_> = self.rooms.values().filter_map(extension_of).collect();
+        if !revocations.is_empty() || !extensions.is_empty() {
             bytes = postcard::to_extend(&revocations, bytes).expect("rows are serialisable");
         }
-        if !delays.is_empty() {
-            bytes = postcard::to_extend(&delays, bytes).expect("numbers are serialisable");
+        if !extensions.is_empty() {
+            bytes = postcard::to_extend(&extensions, bytes).expect("rows are serialisable");
         }
         bytes
     }
@@ -76,33 +76,33 @@ impl Rooms {
         let (revocations, rest) =
             postcard::take_from_bytes::<Vec<Vec<u8>>>(rest).map_err(malformed)?;
         if !rest.is_empty() {
-            rooms.restore_playout_delays(rest)?;
+            rooms.restore_extensions(rest)?;
         } else if revocations.is_empty() {
             return Err(RestoreError::Malformed);
         }
         rooms.with_revocations(revocations.iter().map(Vec::as_slice))
     }
 
-    fn restore_playout_delays(&mut self, bytes: &[u8]) -> Result<(), RestoreError> {
-        let (delays, rest) =
-            postcard::take_from_bytes::<Vec<(RoomName, PlayoutDelay)>>(bytes).map_err(malformed)?;
-        if delays.is_empty() || !rest.is_empty() {
+    fn restore_extensions(&mut self, bytes: &[u8]) -> Result<(), RestoreError> {
+        let (extensions, rest) = postcard::take_from_bytes::<Vec<(RoomName, RoomExtension)>>(bytes)
+            .map_err(malformed)?;
+        if extensions.is_empty() || !rest.is_empty() {
             return Err(RestoreError::Malformed);
         }
-        for (name, delay) in delays {
+        for (name, extension) in extensions {
             let room = self.rooms.get_mut(&name).ok_or(RestoreError::Malformed)?;
-            room.settings.playout_delay = Some(delay);
+            extension.restore(room).map_err(|_| RestoreError::Malformed)?;
         }
-        Ok(())
+        self.find_violation().map_err(RestoreError::Incoherent)
     }
 
     /// Writes one room, as [`Rooms::from_rows`] reads it; `None` when it is not open.
     #[must_use]
     pub fn row(&self, room: &RoomName) -> Option<Vec<u8>> {
         let room = self.rooms.get(room)?;
-        Some(match room.settings.playout_delay {
+        Some(match RoomExtension::of(room) {
             None => write_row(SNAPSHOT_LAYOUT, room),
-            Some(delay) => write_row(SNAPSHOT_LAYOUT, &(room, delay)),
+            Some(extension) => write_row(SNAPSHOT_LAYOUT, &(room, extension)),
         })
     }
 
@@ -139,11 +139,11 @@ impl Rooms {
     }
 }
 
-/// Reads what [`Rooms::row`] wrote: a room, and behind it its playout delay if it has one.
+/// Reads what [`Rooms::row`] wrote: a room, and behind it its extension if it has one.
 fn read_room(row: &[u8]) -> Result<OpenRoom, RestoreError> {
     read_row(SNAPSHOT_LAYOUT, row).or_else(|_| {
-        let (mut room, delay): (OpenRoom, PlayoutDelay) = read_row(SNAPSHOT_LAYOUT, row)?;
-        room.settings.playout_delay = Some(delay);
+        let (mut room, extension): (OpenRoom, RoomExtension) = read_row(SNAPSHOT_LAYOUT, row)?;
+        extension.restore(&mut room).map_err(|_| RestoreError::Malformed)?;
         Ok(room)
     })
 }

@@ -247,7 +247,7 @@ impl Edge {
                     self.drive(now, Input::Available { track, available });
                 }
             }
-            Ok(Received::Nothing) | Err(_) => {}
+            Ok(Received::Data(..) | Received::Nothing) | Err(_) => {}
         }
     }
 

@@ -296,6 +296,8 @@ impl AuthorizedJoin {
             resume_after_max: config.resume_after_max,
             single_pc: self.attempt.single_pc,
             never_pause_video: !self.attempt.allow_pause,
+            auto_subscribe_data_tracks: self.attempt.auto_subscribe_data_tracks,
+            reads_packet_trailers: client::reads_packet_trailers(&self.attempt.client),
             protocol: self.attempt.client.protocol.max(PROTOCOL_MIN),
             data_bytes_max: config.limits.data_bytes_max,
             token: self.caller.token.clone(),

@@ -105,6 +105,12 @@ fn version_of(text: &str) -> (u32, u32) {
     (parts.next().unwrap_or_default(), parts.next().unwrap_or_default())
 }
 
+/// Whether a client takes packet trailers off the video frames that it receives.
+#[must_use]
+pub fn reads_packet_trailers(client: &pb::ClientInfo) -> bool {
+    client.capabilities.contains(&pb::client_info::Capability::CapPacketTrailer.into())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

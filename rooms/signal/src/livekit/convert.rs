@@ -43,7 +43,8 @@ pub fn participant_info(participant: &Participant) -> pb::ParticipantInfo {
         name: participant.name.clone(),
         version: participant.version,
         permission: Some(permission(&participant.permission)),
-        is_publisher: !participant.publications.is_empty(),
+        is_publisher: participant.is_publisher(),
+        data_tracks: participant.data_tracks.values().map(super::data_track::info).collect(),
         kind: participant_kind(participant.kind).into(),
         kind_details: kind_details(participant.kind),
         attributes: participant.attributes.clone().into_iter().collect(),
@@ -110,6 +111,7 @@ pub fn track_info(publication: &Publication) -> pb::TrackInfo {
         encryption: publication.encryption,
         stream: publication.stream.clone(),
         audio_features: publication.audio_features.clone(),
+        packet_trailer_features: publication.trailer_features.clone(),
         ..pb::TrackInfo::default()
     }
 }

@@ -1,14 +1,15 @@
-//! LiveKit signalling, wire protocol 17.
+//! LiveKit signalling, wire protocol 18.
 //!
 //! Codemap: [`join_params`] the query of a join; [`signal`] the state machine of a session;
 //! [`negotiate`] and [`sdp`] SDP inspection; [`data`] data packet rewriting; [`captions`] their
-//! correction; [`client`] browser detection; [`convert`], [`egress`] and [`ingress`] type
-//! conversions; [`unknown_enums`] what JSON cannot carry.
+//! correction; [`client`] browser detection; [`convert`], [`data_track`], [`egress`] and
+//! [`ingress`] type conversions; [`unknown_enums`] what JSON cannot carry.
 
 pub mod captions;
 pub mod client;
 pub mod convert;
 pub mod data;
+pub mod data_track;
 pub mod egress;
 pub mod ingress;
 pub mod join_params;

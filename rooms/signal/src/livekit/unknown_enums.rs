@@ -14,6 +14,7 @@ pub fn participant(mut info: pb::ParticipantInfo) -> pb::ParticipantInfo {
 #[must_use]
 pub fn track(mut info: pb::TrackInfo) -> pb::TrackInfo {
     info.audio_features.retain(|n| pb::AudioTrackFeature::try_from(*n).is_ok());
+    info.packet_trailer_features.retain(|n| pb::PacketTrailerFeature::try_from(*n).is_ok());
     if pb::encryption::Type::try_from(info.encryption).is_err() {
         info.encryption = pb::encryption::Type::Custom.into();
     }

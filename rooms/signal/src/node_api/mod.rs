@@ -25,6 +25,7 @@ use tokio::sync::{mpsc, oneshot};
 
 mod call;
 mod client;
+mod data_tracks;
 mod migration;
 mod room_policy;
 mod viewer;
@@ -32,6 +33,7 @@ mod viewer;
 pub use self::{
     call::{Answer, Call},
     client::RoomsClient,
+    data_tracks::{DataTrackMessage, ReceivedDataTrack},
     migration::{ClientState, Migration},
     room_policy::RoomPolicy,
     viewer::ViewerMessage,
@@ -237,6 +239,13 @@ pub enum Message {
     },
     /// Never pause subscribed video for lack of bandwidth: the client prefers delay.
     DisableVideoPause,
+    /// The client reads packet trailers, so they stay on the video that it receives.
+    KeepPacketTrailers,
+    /// Before the first offer: label and SCTP stream of channels that the client does not open in
+    /// band.
+    NegotiateChannels(Vec<(String, u16)>),
+    /// Concerns data tracks.
+    DataTracks(DataTrackMessage),
     /// Who may subscribe to its tracks.
     SetAudience {
         /// The new audience.
@@ -435,6 +444,15 @@ pub enum SessionEvent {
         /// The payload.
         payload: Bytes,
     },
+    /// One of its data tracks could not be published or unpublished.
+    DataTrackRefused {
+        /// The client's handle.
+        handle: u16,
+        /// The error.
+        refusal: NodeError,
+    },
+    /// All data tracks that it receives from now on.
+    DataTracksReceived(Vec<ReceivedDataTrack>),
     /// It has been moved to another room; everything of the old room is void. The client keeps its
     /// connections.
     Moved(Box<Moved>),

@@ -30,11 +30,7 @@ impl Shard {
     pub(super) fn on_command(&mut self, command: Command) {
         match command {
             Command::Open { peer, config } => self.open_peer(peer, config),
-            Command::Close { peer } => {
-                if let Some(index) = self.peer_index(peer) {
-                    self.close(index);
-                }
-            }
+            Command::Close { peer } => self.close_peer(peer),
             Command::Offer { peer, request, sdp, codecs } => {
                 self.on_offer(peer, request, (&sdp, &codecs));
             }
@@ -56,11 +52,7 @@ impl Shard {
                     self.on_codec(track, codec);
                 }
             }
-            Command::Unsubscribe { peer, track } => {
-                if let Some(index) = self.peer_index(peer) {
-                    self.unsubscribe(index, track);
-                }
-            }
+            Command::Unsubscribe { peer, track } => self.unsubscribe(peer, track),
             Command::Codec { track, codec } => self.on_codec(track, codec),
             Command::Encodings { track, encodings } => self.set_encodings(track, encodings),
             Command::View { peer, track, settings } => self.view(peer, track, settings),
@@ -71,6 +63,11 @@ impl Shard {
                     self.send_data(peer, delivery, &payload, may_miss);
                 }
             }
+            Command::RouteDataTrack { track, route } => self.data_routes.set(track, route),
+            Command::NegotiateChannels { peer, channels } => {
+                self.negotiate_channels(peer, &channels)
+            }
+            Command::KeepPacketTrailers { peer } => self.keep_packet_trailers(peer),
             Command::Tap { tap, out } => self.open_tap(tap, out),
             Command::TapTrack { tap, track, quality_max } => {
                 self.tap_track(tap, track, quality_max);
@@ -106,6 +103,25 @@ impl Shard {
         self.connections.get_mut(slot)
     }
 
+    fn negotiate_channels(&mut self, peer: PeerId, channels: &[(String, u16)]) {
+        if let Some(connection) = self.publisher_connection(peer) {
+            connection.create_negotiated_channels(channels);
+        }
+    }
+
+    fn keep_packet_trailers(&mut self, peer: PeerId) {
+        let peer = self.peer_index(peer).and_then(|index| self.peers.get(index));
+        if let Some(connection) = peer.and_then(|peer| self.connections.get_mut(peer.downlink())) {
+            connection.keep_packet_trailers();
+        }
+    }
+
+    fn close_peer(&mut self, peer: PeerId) {
+        if let Some(index) = self.peer_index(peer) {
+            self.close(index);
+        }
+    }
+
     fn abandon(&mut self, peer: PeerId) {
         let Some(connection) = self.publisher_connection(peer) else { return };
         connection.abandon();
@@ -114,9 +130,7 @@ impl Shard {
     }
 
     fn open_peer(&mut self, id: PeerId, config: PeerConfig) {
-        if let Some(index) = self.peer_index(id) {
-            self.close(index);
-        }
+        self.close_peer(id);
         if self.peers.len() >= PEERS_MAX {
             let error = Error::Full { what: "peers", max: PEERS_MAX };
             return self.event(Event::Failed { peer: id, error });
@@ -257,7 +271,8 @@ impl Shard {
         self.mark_stale(index);
     }
 
-    fn unsubscribe(&mut self, index: usize, track: TrackKey) {
+    fn unsubscribe(&mut self, peer: PeerId, track: TrackKey) {
+        let Some(index) = self.peer_index(peer) else { return };
         let Some(place) = self.forget_subscription(index, track) else { return };
         self.drop_slot(track, place);
     }

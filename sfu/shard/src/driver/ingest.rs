@@ -192,6 +192,7 @@ impl Shard {
             }
             Message::Restart { track } => self.restart_track(track),
             Message::Gone { track } => self.end_track(track),
+            Message::Data { track, packet } => self.on_data_of_shard(track, &packet),
         }
     }
 

@@ -3,6 +3,7 @@
 //! path: nothing here allocates, locks or logs per packet.
 
 mod commands;
+mod data_tracks;
 mod forward;
 mod gop_cache;
 mod ingest;

@@ -65,6 +65,7 @@ impl Shard {
                 self.event(Event::SimulcastSsrcs { peer: id, ssrcs });
             }
             ConnectionEvent::Message => self.list_sender(slot),
+            ConnectionEvent::DataTrackPacket(packet) => self.on_data_of_peer(id, packet),
             ConnectionEvent::Started(track, quality, codec) => {
                 self.event(Event::MediaStarted { track, quality, codec });
             }

@@ -17,7 +17,10 @@ use proto::{
 use sfu_core::{Availability, Input, LinkDemand, SlotId};
 use slab::Slab;
 
-use super::{Inbox, ShardInit, TCP_FIRST, gop_cache::RtpGopCache, relay::Relay, taps::Taps};
+use super::{
+    Inbox, ShardInit, TCP_FIRST, data_tracks::DataRoutes, gop_cache::RtpGopCache, relay::Relay,
+    taps::Taps,
+};
 use crate::{
     api::{Event, SpeakerChange, TrackSpec},
     clock::{Clock, Now},
@@ -46,6 +49,7 @@ pub(crate) struct Shard {
     pub(super) peers: Slab<Peer>,
     pub(super) by_id: HashMap<PeerId, usize>,
     pub(super) media: Media,
+    pub(super) data_routes: DataRoutes,
     pub(super) links: Vec<ShardRing>,
     pub(super) relay: Relay,
     pub(super) work: Work,
@@ -197,6 +201,7 @@ impl Shard {
             peers: Slab::new(),
             by_id: HashMap::new(),
             media,
+            data_routes: DataRoutes::default(),
             links,
             relay: Relay::default(),
             work: Work { batch: Batch::new(), ..Work::default() },

@@ -16,6 +16,7 @@ use sfu_rtp::{
 
 use super::extension;
 use crate::{
+    packet_trailer,
     payload_descriptor::{self, DescriptorFields},
     tap::{InjectedPacket, TapPacket},
 };
@@ -35,10 +36,24 @@ pub(crate) struct BurstPacket {
     /// When it was live: its arrival at the socket, except for injected tracks.
     pub(crate) live_at: Instant,
     pub(crate) content: Arc<Content>,
+    /// The content without its packet trailer, if it has one.
+    stripped: Option<Arc<Content>>,
     pub(crate) descriptor_fields: DescriptorFields,
 }
 
 impl BurstPacket {
+    pub(crate) fn new(
+        (track, quality): (TrackKey, Quality),
+        packet: Packet,
+        live_at: Instant,
+        content: Arc<Content>,
+        descriptor_fields: DescriptorFields,
+    ) -> Self {
+        let stripped = packet_trailer::strip(packet.codec, &content.payload)
+            .map(|payload| Arc::new(Content { payload, extensions: content.extensions.clone() }));
+        Self { track, quality, packet, live_at, content, stripped, descriptor_fields }
+    }
+
     /// Takes a received packet over; `templates` are those of the connection's streams of AV1.
     pub(super) fn read(
         (track, quality): (TrackKey, Quality),
@@ -71,7 +86,7 @@ impl BurstPacket {
         };
         let extensions = extension::forwarded(codec, &media.extensions);
         let content = Arc::new(Content { payload: Arc::from(media.payload), extensions });
-        Self { track, quality, packet, live_at: arrived_at, content, descriptor_fields }
+        Self::new((track, quality), packet, arrived_at, content, descriptor_fields)
     }
 
     /// Makes a packet of an injected track, as if it had arrived at `now`.
@@ -95,7 +110,12 @@ impl BurstPacket {
         };
         let content =
             Arc::new(Content { payload: fed.payload, extensions: ForwardedExtensions::default() });
-        Self { track, quality, packet, live_at, content, descriptor_fields }
+        Self::new((track, quality), packet, live_at, content, descriptor_fields)
+    }
+
+    /// The content for a receiver that does not read packet trailers.
+    pub(super) fn content_without_trailer(&self) -> &Arc<Content> {
+        self.stripped.as_ref().unwrap_or(&self.content)
     }
 
     /// The packet as a tap receives it.
@@ -109,7 +129,7 @@ impl BurstPacket {
             codec: self.packet.codec,
             arrived_at: self.packet.arrived_at,
             sender_clock: self.packet.sender_clock,
-            payload: Arc::clone(&self.content.payload),
+            payload: Arc::clone(&self.content_without_trailer().payload),
         }
     }
 }

@@ -73,6 +73,8 @@ pub(crate) enum ConnectionEvent {
     Estimate(Bitrate),
     /// A data message came; it waits with the connection.
     Message,
+    /// A message came on the channel of data tracks.
+    DataTrackPacket(Vec<u8>),
     /// The first packet of an encoding came.
     Started(TrackKey, Quality, Codec),
     /// The SSRCs of its simulcast encodings changed.

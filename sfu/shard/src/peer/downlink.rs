@@ -84,6 +84,8 @@ pub(super) struct Downlink {
     pub(super) sections: Vec<Section>,
     /// Free sections are offered as active: pion stops the receiver of an inactive one for good.
     pub(super) keeps_active: bool,
+    /// The client reads packet trailers.
+    pub(super) keeps_trailers: bool,
     /// Tracks that get a new section with the shard's next offer.
     pub(super) fresh: Vec<(MediaKind, SectionTrack)>,
     /// The name of the track that each section carried before a migration.
@@ -306,7 +308,11 @@ impl Downlink {
             is_base: is_base(&source.packet.frame),
             clock_hz: codec.clock_hz(),
             live_at: source.live_at,
-            content: &source.content,
+            content: if self.keeps_trailers {
+                &source.content
+            } else {
+                source.content_without_trailer()
+            },
             patch,
         };
         session.send(now, id, &packet, out).map_err(|unsent| match unsent {

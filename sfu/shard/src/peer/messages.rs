@@ -1,19 +1,38 @@
 //! Data messages of one connection, between its channels and the shard.
 
 use proto::{time::Instant, unit::Bitrate};
-use str0m::channel::ChannelData;
+use str0m::channel::{ChannelConfig, ChannelData};
 
 use super::{
     connection::{Connection, ConnectionEvent, Sink},
-    data::{Payload, ReceiveQueue},
+    data::{self, Payload, ReceiveQueue},
 };
 use crate::{
+    data_track::DataTrackHeader,
     error::Error,
     metrics::{DropReason, ShardMetrics},
 };
 
 impl Connection {
+    /// Creates the well-known channels on streams that both sides know already. It must be called
+    /// once at most: str0m panics at a stream that it has.
+    pub(crate) fn create_negotiated_channels(&mut self, channels: &[(String, u16)]) {
+        let mut created = Vec::new();
+        for config in data::configs() {
+            let id = channels.iter().find(|(label, _)| *label == config.label).map(|(_, id)| *id);
+            if id.is_some() && !created.contains(&id) {
+                created.push(id);
+                self.rtc
+                    .direct_api()
+                    .create_data_channel(ChannelConfig { negotiated: id, ..config });
+            }
+        }
+    }
+
     pub(super) fn on_message(&mut self, data: ChannelData, sink: &mut Sink<'_>) {
+        if self.channels.data_tracks.id == Some(data.id) {
+            return sink.events.push((self.slot, ConnectionEvent::DataTrackPacket(data.data)));
+        }
         let Some(message) = self.channels.message(data.id, data.data) else {
             return sink.counters.drop_one(DropReason::Data);
         };
@@ -40,6 +59,20 @@ impl Connection {
         sink: &mut Sink<'_>,
     ) -> Result<(), Error> {
         self.channels.send_lossy(&mut self.rtc, payload, sink.counters);
+        self.flush(sink)
+    }
+
+    /// Sends a packet of a data track, or drops it.
+    pub(crate) fn send_data_track(
+        &mut self,
+        header: DataTrackHeader,
+        packet: &[u8],
+        sink: &mut Sink<'_>,
+    ) -> Result<(), Error> {
+        if !self.channels.data_tracks.send(&mut self.rtc, sink.now.us, header, packet) {
+            sink.counters.drop_one(DropReason::DataTrackUndelivered);
+            return Ok(());
+        }
         self.flush(sink)
     }
 

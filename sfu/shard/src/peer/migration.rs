@@ -4,9 +4,8 @@
 //! new DTLS handshake, and keeps its transceivers and data channels.
 
 use proto::media::{MediaKind, Mid};
-use str0m::channel::ChannelConfig;
 
-use super::{burst::BurstPacket, connection::Connection, data, simulcast_ssrcs::SimulcastSsrcs};
+use super::{burst::BurstPacket, connection::Connection, simulcast_ssrcs::SimulcastSsrcs};
 use crate::metrics::ShardMetrics;
 
 impl Connection {
@@ -26,16 +25,8 @@ impl Connection {
         }
         // The client takes its association for established: our INIT restarts it (RFC 9260 section
         // 5.2.2), and it does not open its channels again.
-        let mut direct = self.rtc.direct_api();
-        direct.start_sctp(true);
-        let mut opened = Vec::new();
-        for config in data::configs() {
-            let id = channels.iter().find(|(label, _)| *label == config.label).map(|(_, id)| *id);
-            if id.is_some() && !opened.contains(&id) {
-                opened.push(id);
-                direct.create_data_channel(ChannelConfig { negotiated: id, ..config });
-            }
-        }
+        self.rtc.direct_api().start_sctp(true);
+        self.create_negotiated_channels(channels);
     }
 
     /// Migrated video starts between key frames, and none could be requested before its SSRC came.

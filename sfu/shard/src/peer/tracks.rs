@@ -49,6 +49,11 @@ impl Connection {
         self.session.outbound.bound_playout_delay(bounds);
     }
 
+    /// Leaves packet trailers on the video that the client receives.
+    pub(crate) const fn keep_packet_trailers(&mut self) {
+        self.downlink.keeps_trailers = true;
+    }
+
     /// Whether the client is known to lack the codec of a track.
     pub(crate) fn lacks(&self, track: TrackKey, codec: Codec) -> bool {
         self.downlink.lacks(track, codec)

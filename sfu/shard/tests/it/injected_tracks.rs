@@ -18,6 +18,8 @@ struct Feeder {
     frame: u64,
     keyframes: usize,
     next_at: std::time::Instant,
+    /// What follows each frame.
+    trailer: &'static [u8],
 }
 
 impl Feeder {
@@ -33,6 +35,9 @@ impl Feeder {
         let key = asked > std::mem::replace(&mut self.keyframes, asked);
         let packet = |part: u64| {
             let mut payload = vec![9; 700];
+            if part == 1 {
+                payload.extend(self.trailer);
+            }
             payload[..2].copy_from_slice(&[if part == 0 { 0x10 } else { 0 }, u8::from(!key)]);
             InjectedPacket {
                 seq: SeqNo(self.frame * 2 + part),
@@ -53,7 +58,8 @@ impl Feeder {
 fn a_fed_track_reaches_viewers_of_all_shards_from_a_key_frame_on() {
     let mut world = World::new(2, true);
     let track = world.feed(0, MediaKind::Video);
-    let mut feeder = Feeder { track, shard: 0, frame: 0, keyframes: 0, next_at: now() };
+    let mut feeder =
+        Feeder { track, shard: 0, frame: 0, keyframes: 0, next_at: now(), trailer: &[] };
     let viewers = [
         world.join(0, PeerMode::Single, &[(Video, RecvOnly, &[])]),
         world.join(1, PeerMode::Dual, &[(Video, RecvOnly, &[])]),
@@ -80,4 +86,27 @@ fn a_fed_track_reaches_viewers_of_all_shards_from_a_key_frame_on() {
         feeder.step(w);
         w.shards.handles[0].counters.dropped(sfu_shard::metrics::DropReason::UnboundMid) > 2
     });
+}
+
+#[test]
+fn only_a_viewer_that_reads_packet_trailers_gets_them() {
+    let mut world = World::new(2, true);
+    let track = world.feed(0, MediaKind::Video);
+    let trailer = &[!2, !4, !0, !0, !0, !7, !11, b'L', b'K', b'T', b'S'];
+    let mut feeder = Feeder { track, shard: 0, frame: 0, keyframes: 0, next_at: now(), trailer };
+    let reader = world.join(0, PeerMode::Dual, &[(Video, RecvOnly, &[])]);
+    let other = world.join(1, PeerMode::Single, &[(Video, RecvOnly, &[])]);
+    world.send(0, Command::KeepPacketTrailers { peer: world.clients[reader].id });
+    for viewer in [reader, other] {
+        world.subscribe(viewer, track);
+    }
+
+    world.until("both see it", |w| {
+        feeder.step(w);
+        [reader, other].iter().all(|viewer| w.clients[*viewer].downlink().arrived.len() > 20)
+    });
+    for (viewer, expected) in [(reader, 711), (other, 700)] {
+        let lens = world.clients[viewer].downlink().arrived.iter().map(|packet| packet.len);
+        assert_eq!(lens.max(), Some(expected));
+    }
 }

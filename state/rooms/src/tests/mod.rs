@@ -1,6 +1,7 @@
 //! Room tests: scripted scenarios ([`story`]), and random histories against a reference
 //! ([`model`]).
 
+mod data_tracks;
 mod forwards;
 mod limits;
 pub(crate) mod make;

@@ -223,7 +223,9 @@ impl ReferenceRoom {
                 let ended: Vec<_> = ended.map(|(sid, ..)| sid.clone()).collect();
                 ended.iter().for_each(|track| self.end(track));
             }
-            ParticipantAction::Publish { publication } => {
+            ParticipantAction::DataTracks(_) => {}
+            ParticipantAction::Publish { publication }
+            | ParticipantAction::PublishWithTrailers { publication, .. } => {
                 let source = publication.source;
                 let allowed = person.permission.allows_source(source);
                 match taken(self, &publication.sid) {

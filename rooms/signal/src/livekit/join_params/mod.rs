@@ -31,6 +31,8 @@ pub struct Attempt {
     pub single_pc: bool,
     /// Whether tracks of others are subscribed by themselves.
     pub auto_subscribe: bool,
+    /// Whether data tracks of others are subscribed by themselves.
+    pub auto_subscribe_data_tracks: bool,
     /// Whether video may be paused when bandwidth is short.
     pub allow_pause: bool,
     /// The session to resume.
@@ -78,6 +80,7 @@ impl Attempt {
         Self {
             single_pc: true,
             auto_subscribe: settings.auto_subscribe,
+            auto_subscribe_data_tracks: settings.auto_subscribe_data_track.unwrap_or(false),
             allow_pause: settings.subscriber_allow_pause.unwrap_or(true),
             resume: request.reconnect.then(|| Resume {
                 sid: request.participant_sid.into(),
@@ -97,6 +100,7 @@ impl Attempt {
         Ok(Self {
             single_pc: false,
             auto_subscribe: flag("auto_subscribe").unwrap_or(true),
+            auto_subscribe_data_tracks: flag("auto_subscribe_data_track").unwrap_or(false),
             allow_pause: flag("subscriber_allow_pause").unwrap_or(true),
             resume: flag("reconnect")
                 .unwrap_or(false)

@@ -397,6 +397,7 @@ fn intent(request: &pb::AddTrackRequest, kind: MediaKind, allowed: &[Codec]) -> 
             encryption: request.encryption,
             audio_features: request.audio_features.clone(),
             backup_codec,
+            trailer_features: request.packet_trailer_features.clone(),
         },
         backup_of: (!request.sid.is_empty()).then(|| TrackSid::from(request.sid.as_str())),
     }

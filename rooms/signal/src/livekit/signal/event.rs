@@ -31,12 +31,7 @@ impl Signal {
             SessionEvent::Answer { request, sdp, sections } => {
                 self.send_answer(request, sdp, &sections);
             }
-            SessionEvent::Offer { sdp, sections } => {
-                self.offers = self.offers.wrapping_add(1);
-                let candidates = self.candidates(pb::SignalTarget::Subscriber, &sdp);
-                self.send(Response::Offer(description("offer", self.offers, sdp, &sections)));
-                candidates.into_iter().for_each(|candidate| self.send(candidate));
-            }
+            SessionEvent::Offer { sdp, sections } => self.send_offer(sdp, &sections),
             SessionEvent::SectionsNeeded { audio, video } => {
                 let needed = pb::MediaSectionsRequirement { num_audios: audio, num_videos: video };
                 self.send(Response::MediaSectionsRequirement(needed));
@@ -86,11 +81,22 @@ impl Signal {
             }
             SessionEvent::Updated { request, result } => self.on_updated(request, result),
             SessionEvent::DataFromClient { delivery, payload } => self.on_data(delivery, &payload),
+            SessionEvent::DataTrackRefused { handle, refusal } => {
+                self.on_data_track_refused(handle, &refusal);
+            }
+            SessionEvent::DataTracksReceived(tracks) => self.on_data_tracks_received(&tracks),
             SessionEvent::Moved(moved) => self.on_moved(now, *moved),
             SessionEvent::SimulcastSsrcs(ssrcs) => self.on_simulcast_ssrcs(now, ssrcs),
             SessionEvent::HandOver => self.on_hand_over(),
             SessionEvent::Leave(leave) => self.on_leave(&leave),
         }
+    }
+
+    fn send_offer(&mut self, sdp: String, sections: &[Section]) {
+        self.offers = self.offers.wrapping_add(1);
+        let candidates = self.candidates(pb::SignalTarget::Subscriber, &sdp);
+        self.send(Response::Offer(description("offer", self.offers, sdp, sections)));
+        candidates.into_iter().for_each(|candidate| self.send(candidate));
     }
 
     fn send_answer(&mut self, request: u32, sdp: String, sections: &[Section]) {
@@ -158,6 +164,7 @@ impl Signal {
         let sid = self.me.sid.clone();
         for participant in participants.iter().filter(|participant| participant.sid == sid) {
             participant.publications.values().for_each(|track| self.uplink.learn(track));
+            self.reconcile_data_tracks(participant);
             if !self.me.description.is_of(participant) {
                 self.me.description = Description::of(participant);
                 self.refresh_soon(now);
@@ -345,6 +352,7 @@ impl Signal {
         let token = Box::new(self.fresh_token(now));
         let sid = self.me.sid.clone();
         self.outputs.push_back(Output::Moved { sid, response: Box::new(response), token });
+        self.move_data_tracks();
     }
 
     fn on_leave(&mut self, leave: &Leave) {

@@ -9,7 +9,7 @@ use livekit_protocol as pb;
 use pb::signal_request::Message as Request;
 use proto::{media::ViewSettings, room::Participant, time::Instant};
 
-use super::{Moment, Output, Signal, SocketState};
+use super::{Moment, Output, Signal, SocketState, channels};
 use crate::{
     livekit::sdp,
     node_api::{ClientState, Message},
@@ -21,8 +21,6 @@ pub(super) const SSRCS_CLAIM: &str = "stoaSsrcs";
 const OFFER_WITHIN: Duration = Duration::from_secs(5);
 /// Requests that are held until the offer; more end the migration.
 const HELD_MAX: usize = 64;
-/// Data channels of a `SyncState` that are read.
-const CHANNELS_MAX: usize = 8;
 
 /// A migration that waits for the client's offer.
 #[derive(Debug)]
@@ -75,9 +73,8 @@ impl Signal {
             return self.fail_migration("mismatch");
         };
         self.outputs.push_back(Output::Migrate(Box::new(client)));
-        if self.profile.never_pause_video {
-            self.send_to_node(Message::DisableVideoPause);
-        }
+        self.configure_downlink();
+        self.restore_data_tracks(&participant);
         let tracks = state.track_sids_disabled.iter().map(|sid| sid.as_str().into()).collect();
         let settings = ViewSettings { disabled: true, ..ViewSettings::default() };
         self.send_to_node(Message::View { tracks, settings });
@@ -103,15 +100,11 @@ impl Signal {
         if ssrcs.is_none() && !published.is_empty() && offer.contains("\na=simulcast:") {
             return None;
         }
-        let channels = state.data_channels.iter().take(CHANNELS_MAX);
-        let channels = channels
-            .filter(|channel| channel.target() == pb::SignalTarget::Publisher)
-            .filter_map(|channel| Some((channel.label.clone(), u16::try_from(channel.id).ok()?)));
         let received = sdp::sending(&state.answer.as_ref()?.sdp).into_iter();
         Some(ClientState {
             published,
             received: received.filter_map(|section| Some((section.mid, section.cid?))).collect(),
-            channels: channels.collect(),
+            channels: channels::restored(&self.profile, state),
             ssrcs: ssrcs.unwrap_or_default().to_owned(),
         })
     }

@@ -23,6 +23,8 @@ impl MissedEvents {
             Response::TrackPublished(_)
                 | Response::TrackUnpublished(_)
                 | Response::Mute(_)
+                | Response::PublishDataTrackResponse(_)
+                | Response::UnpublishDataTrackResponse(_)
                 | Response::RequestResponse(_)
                 | Response::StoreDataBlobResponse(_)
                 | Response::GetDataBlobResponse(_)

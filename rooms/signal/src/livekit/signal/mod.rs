@@ -25,6 +25,7 @@ use proto::{
 
 use self::{
     data_blobs::WaitingRequest,
+    data_tracks::OwnDataTrack,
     migration::{Migration, SSRCS_CLAIM},
     missed::MissedEvents,
 };
@@ -35,7 +36,9 @@ pub use self::{
 use super::{convert, negotiate::Uplink};
 use crate::node_api::{ClientState, Joined, Message};
 
+mod channels;
 mod data_blobs;
+mod data_tracks;
 mod event;
 mod migration;
 mod missed;
@@ -62,8 +65,8 @@ pub const MISSED_MAX: usize = 64;
 pub const DEPARTED_MAX: usize = 4096;
 /// Changes of its own description a client may have under way.
 pub const UPDATES_MAX: usize = 32;
-/// The protocol number we speak. 18 would move data channels to negotiated ids.
-pub const PROTOCOL: i32 = 17;
+/// The protocol number we speak.
+pub const PROTOCOL: i32 = 18;
 /// The LiveKit server version that clients gate their behaviour on. Not our version.
 pub const DIALECT_VERSION: &str = "1.13.5";
 
@@ -142,6 +145,8 @@ pub struct Signal {
     me: SelfInfo,
     link: SocketState,
     uplink: Uplink,
+    /// Its own data tracks, by the client's handle.
+    data_tracks: BTreeMap<u16, OwnDataTrack>,
     updates: Updates,
     /// The first one is in flight.
     data_blob_requests: VecDeque<WaitingRequest>,
@@ -212,6 +217,7 @@ impl Signal {
             me: SelfInfo::of(&joined.participant, &joined.room),
             link: SocketState::Expected { joined: Box::new(joined), opening, until },
             uplink,
+            data_tracks: BTreeMap::new(),
             updates: Updates::default(),
             data_blob_requests: VecDeque::new(),
             offers: 0,
@@ -240,9 +246,9 @@ impl Signal {
                 self.profile.token.other.remove(SSRCS_CLAIM);
                 self.send(Response::Join(self.join_response(&joined)));
                 self.refresh(now);
-                if self.profile.never_pause_video {
-                    self.send_to_node(Message::DisableVideoPause);
-                }
+                self.configure_downlink();
+                self.negotiate_channels();
+                self.subscribe_to_data_tracks();
                 opening.into_iter().for_each(|message| self.on_request(now, message));
             }
             SocketState::Up | SocketState::Lost { .. } => self.on_resumed(now),
@@ -339,6 +345,23 @@ impl Signal {
             SocketState::Expected { until, .. } | SocketState::Lost { until } => Some(*until),
             SocketState::Up => Some(self.refresh_at),
             SocketState::Over => None,
+        }
+    }
+
+    /// Tells the node how the client wants its video.
+    fn configure_downlink(&mut self) {
+        if self.profile.never_pause_video {
+            self.send_to_node(Message::DisableVideoPause);
+        }
+        if self.profile.reads_packet_trailers {
+            self.send_to_node(Message::KeepPacketTrailers);
+        }
+    }
+
+    fn negotiate_channels(&mut self) {
+        let channels = channels::negotiated(&self.profile);
+        if !channels.is_empty() {
+            self.send_to_node(Message::NegotiateChannels(channels));
         }
     }
 

@@ -34,6 +34,10 @@ pub struct Profile {
     pub single_pc: bool,
     /// The client asked that its subscribed video is never paused.
     pub never_pause_video: bool,
+    /// The client wants every data track without asking for it.
+    pub auto_subscribe_data_tracks: bool,
+    /// The client takes packet trailers off the video frames that it receives.
+    pub reads_packet_trailers: bool,
     /// The client's protocol number.
     pub protocol: i32,
     /// Largest data message in bytes.

@@ -58,18 +58,13 @@ impl Signal {
             })),
             Request::UpdateMetadata(update) => self.on_update_metadata(update),
             Request::UpdateAudioTrack(update) => self.on_update_audio_track(update),
-            Request::PublishDataTrackRequest(request) => {
-                self.refuse(0, Echo::PublishDataTrack(request));
-            }
-            Request::UnpublishDataTrackRequest(request) => {
-                self.refuse(0, Echo::UnpublishDataTrack(request));
-            }
+            Request::PublishDataTrackRequest(request) => self.on_publish_data_track(request),
+            Request::UnpublishDataTrackRequest(request) => self.on_unpublish_data_track(request),
+            Request::UpdateDataSubscription(request) => self.on_data_subscription(request),
             Request::StoreDataBlobRequest(request) => self.on_store_data_blob(request),
             Request::GetDataBlobRequest(request) => self.on_get_data_blob(request),
             // Published video dimensions are read from key frames, not taken from the client.
-            Request::UpdateLayers(_)
-            | Request::UpdateVideoTrack(_)
-            | Request::UpdateDataSubscription(_) => {}
+            Request::UpdateLayers(_) | Request::UpdateVideoTrack(_) => {}
         }
     }
 
@@ -163,6 +158,7 @@ impl Signal {
         if let Some(subscription) = &state.subscription {
             self.on_subscription(subscription);
         }
+        self.sync_data_tracks(state);
     }
 
     fn on_update_metadata(&mut self, update: pb::UpdateParticipantMetadata) {
@@ -230,10 +226,6 @@ impl Signal {
                 self.fault = Some(ResumeFault::BeforeAnyMessage);
             }
         }
-    }
-
-    fn refuse(&mut self, request_id: u32, echo: impl Into<Option<Echo>>) {
-        self.respond(request_id, Reason::UnsupportedType, "not supported by this server", echo);
     }
 
     pub(super) fn respond(

@@ -59,7 +59,7 @@ impl ImportedTrack {
             sender_clock,
         };
         let live_at = now - Duration::from_millis(age_ms.into());
-        BurstPacket { track: self.track, quality, packet, live_at, content, descriptor_fields }
+        BurstPacket::new((self.track, quality), packet, live_at, content, descriptor_fields)
     }
 }
 

@@ -181,6 +181,7 @@ impl Shard {
             Ok(Received::Status(all)) => {
                 all.iter().for_each(|status| self.on_status(index, status));
             }
+            Ok(Received::Data(track, packet)) => self.on_data_entered(track, &packet),
             Ok(Received::Nothing) => {}
             Err(refusal) => self.counters.drop_one(match refusal {
                 Refusal::UnknownLink => DropReason::RelayUnknownLink,

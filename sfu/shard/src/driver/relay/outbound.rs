@@ -3,8 +3,9 @@
 
 use std::{sync::Arc, time::Duration};
 
+use bytes::Bytes;
 use proto::{
-    id::{NodeId, TrackKey},
+    id::{DataTrackId, NodeId, TrackKey},
     media::{MediaKind, Quality, Source},
     time::Instant,
 };
@@ -12,7 +13,9 @@ use sfu_core::{Encodings, Input, LinkDemand, LinkId};
 use sfu_relay::{Change, KeyframePart, Media, Priority, Request, RequestKind};
 
 use super::Relay;
-use crate::{driver::state::Shard, metrics::DropReason, peer::BurstPacket};
+use crate::{
+    data_track::entry_shard, driver::state::Shard, metrics::DropReason, peer::BurstPacket,
+};
 
 /// The core's links from here on lead to other nodes.
 const FIRST_LINK: u32 = 1 << 20;
@@ -31,6 +34,20 @@ impl Relay {
         if let Some(link) = self.touch((link.0 - FIRST_LINK) as usize) {
             link.send(now, source.track, media(source));
         }
+    }
+
+    /// Queues a packet of a data track for a node; `None`: it is not introduced.
+    pub(in crate::driver) fn send_data(
+        &mut self,
+        now: Instant,
+        node: NodeId,
+        track: DataTrackId,
+        packet: Bytes,
+    ) -> Option<()> {
+        let shard = entry_shard(track, self.nodes.get(&node)?.addresses.len());
+        let index = self.link_to(node, shard)?;
+        self.touch(index)?.send_data(now, track, packet);
+        Some(())
     }
 
     /// Notes that an encoding of a local track appeared or stopped.

@@ -3,6 +3,7 @@
 
 mod acks;
 mod allowance;
+mod data_tracks;
 mod intake;
 mod outgoing;
 mod raw;
@@ -13,6 +14,7 @@ use std::sync::Arc;
 
 pub(super) use acks::Acks;
 use bytes::Bytes;
+use data_tracks::DataTrackChannel;
 pub(crate) use intake::ReceiveQueue;
 use mio::Waker;
 use outgoing::SendQueue;
@@ -44,6 +46,7 @@ pub(super) struct Channels {
     pub(super) offered: bool,
     reliable: Option<ChannelId>,
     lossy: Option<ChannelId>,
+    pub(super) data_tracks: DataTrackChannel,
     raw: Vec<ChannelId>,
     outgoing: SendQueue,
     pub(super) intake: ReceiveQueue,
@@ -69,6 +72,7 @@ impl Channels {
             offered: false,
             reliable: None,
             lossy: None,
+            data_tracks: DataTrackChannel::default(),
             raw: Vec::new(),
             outgoing: SendQueue::default(),
             intake: ReceiveQueue::new(flow(), flow()),
@@ -80,7 +84,8 @@ impl Channels {
         match label {
             RELIABLE => self.reliable = Some(id),
             LOSSY => self.lossy = Some(id),
-            // Data tracks are not forwarded, nor is what later SDKs may open beside them.
+            DATA_TRACK => self.data_tracks.id = Some(id),
+            // What later SDKs may open beside these is not forwarded.
             _ if label.starts_with('_') || self.raw.len() >= raw::CHANNELS_MAX => {}
             _ => self.raw.push(id),
         }
@@ -89,7 +94,7 @@ impl Channels {
     /// A channel closed.
     pub(super) fn on_close(&mut self, id: ChannelId) {
         self.raw.retain(|raw| *raw != id);
-        for place in [&mut self.reliable, &mut self.lossy] {
+        for place in [&mut self.reliable, &mut self.lossy, &mut self.data_tracks.id] {
             if *place == Some(id) {
                 *place = None;
             }

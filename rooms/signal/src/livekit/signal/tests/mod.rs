@@ -23,6 +23,7 @@ use crate::{
 };
 
 mod data_blobs;
+mod data_tracks;
 mod lifecycle;
 mod migration;
 
@@ -339,15 +340,8 @@ fn requests_about_tracks_of_others_are_refused() {
 }
 
 #[test]
-fn what_is_not_supported_is_said_where_there_is_a_way_to_say_it() {
-    let requests = [
-        Request::PublishDataTrackRequest(pb::PublishDataTrackRequest::default()),
-        Request::UnpublishDataTrackRequest(pb::UnpublishDataTrackRequest::default()),
-    ];
+fn an_update_of_a_video_tracks_size_is_ignored() {
     let mut bench = Bench::up(|_| ());
-    for request in requests {
-        assert_eq!(bench.request(request).reason(), Reason::UnsupportedType);
-    }
     bench.request(Request::UpdateVideoTrack(pb::UpdateLocalVideoTrack::default()));
     assert!(bench.sent.is_empty() && bench.reported.is_empty());
 }
