@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use proto::{
     egress::Target,
-    ingress::{Action, Command, Event, EventKind, Ingress, Input, Reject},
+    ingress::{Action, Command, Event, EventKind, Ingress, IngressParticipant, Input, Reject},
     level::Level,
     room,
 };
@@ -52,25 +52,36 @@ impl Domain for Ingresses {
         if let Action::Create { input: Input::Url { .. }, .. } = command.action {
             check_room_for_url(tx)?;
         }
+        let before = tx.state().ingresses.ingress(&command.ingress).map(|one| one.guest.clone());
         let events = tx.state_mut().ingresses.apply(at, &command)?;
-        commit(tx, events);
+        commit(tx, events, before.as_ref());
         Ok(tx.state().ingresses.ingress(&command.ingress).cloned().map(Box::new))
     }
 
     fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
         let at = tx.at;
         let events = tx.state_mut().ingresses.follow(at, events);
-        commit(tx, events);
+        commit(tx, events, None);
     }
 }
 
-/// Writes the rows that events changed, and emits them.
-fn commit(tx: &mut Transaction<'_>, events: Vec<Event>) {
+/// Writes the rows that events changed, and emits them. `before` is the participant of the ingress
+/// before their command.
+fn commit(tx: &mut Transaction<'_>, events: Vec<Event>, before: Option<&IngressParticipant>) {
     for event in &events {
         let id = &event.ingress.id;
         tx.set_row(INGRESS, id.as_str().as_bytes(), tx.state().ingresses.row(id));
         tx.emit::<Rooms>(event.dismissed.iter().cloned().map(RoomEvent::Dismissed).collect());
-        outbox::on_ingress(tx, event);
+
+        let mut announced = event.clone();
+        // The broadcast that an update ends was in the old room, under the old identity.
+        if let Some(before) =
+            before.filter(|_| event.dismissed.is_some() && tx.level >= Level::STORE)
+        {
+            announced.ingress.guest.room = before.room.clone();
+            announced.ingress.guest.identity = before.identity.clone();
+        }
+        outbox::on_ingress(tx, &announced);
         follow_url(tx, event);
     }
     tx.emit::<Ingresses>(events);

@@ -90,11 +90,17 @@ scenario("the public server SDK makes, changes, lists and deletes ingresses, and
   await ana.sees("cam");
   const [listed] = await client.listIngress({ roomName: room });
   assert.equal(listed.state.status, 2, "ENDPOINT_PUBLISHING");
-  await client.deleteIngress(made.ingressId);
+  assert.match(listed.state.roomId, /^RM_/);
+  assert.ok(listed.state.tracks.some(({ width }) => width === 640));
+
+  const elsewhere = `${room}-elsewhere`;
+  await client.updateIngress(made.ingressId, { name: "cam", roomName: elsewhere });
   await ana.event("participantDisconnected", (event) => event.identity === "cam");
-  assert.deepEqual(await client.listIngress({ roomName: room }), []);
+  await client.deleteIngress(made.ingressId);
+  assert.deepEqual(await client.listIngress({ roomName: elsewhere }), []);
+  const isOfRoom = ({ ingressInfo }) => ingressInfo.ingressId === made.ingressId && ingressInfo.roomName === room;
   for (const name of ["ingress_started", "ingress_ended"]) {
-    await until(`the webhook ${name}`, () => shared.webhooks.of(name).some((event) => event.ingressInfo.ingressId === made.ingressId));
+    await until(`the webhook ${name}`, () => shared.webhooks.of(name).some(isOfRoom));
   }
 });
 

@@ -6,9 +6,9 @@ mod tests;
 use livekit_protocol as pb;
 use proto::{
     id::RoomName,
-    ingress::{Action, Ingress, IngressParticipant, Input},
+    ingress::{Action, Ingress, IngressParticipant, Input, State},
 };
-use rooms_signal::livekit::ingress;
+use rooms_signal::livekit::{convert, ingress, unknown_enums};
 
 use super::{
     error::TwirpError,
@@ -109,6 +109,16 @@ impl Rpc<'_> {
     /// Includes the stream key: a caller that may manage an ingress may publish to it.
     fn info(&self, ingress: &Ingress) -> pb::IngressInfo {
         let IngestUrl { url, key: stream_key } = self.api.shared.ingest_url(self.headers, ingress);
-        pb::IngressInfo { url, stream_key, ..ingress::info(ingress) }
+        let mut info = pb::IngressInfo { url, stream_key, ..ingress::info(ingress) };
+
+        if let (State::Live { .. }, Some(shown)) = (&ingress.state, &mut info.state) {
+            let state = self.api.shared.log.state();
+            let IngressParticipant { room, identity, .. } = &ingress.guest;
+            shown.room_id = state.rooms.room(room).map(|it| it.sid.to_string()).unwrap_or_default();
+            let participant = state.rooms.participant(room, identity);
+            let tracks = participant.into_iter().flat_map(|it| it.publications.values());
+            shown.tracks = tracks.map(convert::track_info).map(unknown_enums::track).collect();
+        }
+        info
     }
 }
