@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { after } from "node:test";
 import { promisify } from "node:util";
 
-import { AudioMixing } from "@livekit/protocol";
+import { AudioMixing, StartEgressRequest } from "@livekit/protocol";
 import {
   AccessToken,
   AutoParticipantEgress,
@@ -81,6 +81,15 @@ function recorded(node, id, fragments) {
   });
 }
 
+function writerAmong(nodes) {
+  return until("a node to record", async () => {
+    for (const node of nodes) {
+      if ((await readdir(join(node.data, "data/recordings"))).some((name) => name.endsWith(".part"))) return node;
+    }
+    return false;
+  });
+}
+
 function ended(node, egressId) {
   return until(`${egressId} to end`, async () => {
     return (await egresses(node).listEgress({ egressId })).find(({ status }) => ENDED.includes(status));
@@ -100,6 +109,24 @@ async function download(location) {
   const path = join(shared.node.data, "downloads", location.slice("s3://".length));
   await mkdir(dirname(path), { recursive: true });
   await writeFile(path, Buffer.from(await answer.arrayBuffer()));
+  return path;
+}
+
+/** Waits until a playlist in a bucket lists so many segments. */
+function listing(location, count) {
+  return until(`${location} to list ${count} segments`, async () => {
+    const text = await (await store.get(location)).text();
+    const segments = text.match(/^.*\.m4s$/gm) ?? [];
+    return segments.length >= count && { text, segments };
+  });
+}
+
+/** Joins objects from the folder of a playlist into one file, and returns its path. */
+async function joined(playlist, names) {
+  const parts = [];
+  for (const name of names) parts.push(await readFile(await download(playlist.replace(/[^/]*$/, name))));
+  const path = join(shared.node.data, "joined.mp4");
+  await writeFile(path, Buffer.concat(parts));
   return path;
 }
 
@@ -154,7 +181,7 @@ scenario("a participant and tracks are recorded alone, until they leave", shared
   const camera = (await ada.ask("publish", { source: "camera", simulcast: false })).sid;
   const client = egresses(node);
   const direct = new DirectFileOutput({ filepath: `${room}/{track_type}-of-{publisher_identity}`, output: s3() });
-  const segments = new SegmentedFileOutput({ filenamePrefix: `${room}/hls/part`, playlistName: "index.m3u8", segmentDuration: 2, output: s3() });
+  const segments = new SegmentedFileOutput({ filenamePrefix: `${room}/hls/part`, playlistName: "index.m3u8", livePlaylistName: "live.m3u8", segmentDuration: 2, output: s3() });
   const images = new ImageOutput({ filenamePrefix: `${room}/still`, captureInterval: 1, output: s3() });
 
   const started = await Promise.all([
@@ -165,6 +192,10 @@ scenario("a participant and tracks are recorded alone, until they leave", shared
   ]);
   assert.equal(started[0].fileResults[0].filename, `${room}/ada.mp4`);
   for (const { egressId } of started) await recorded(node, egressId, 5);
+  const { livePlaylistLocation } = started[0].segmentResults[0];
+  const live = await listing(livePlaylistLocation, 2);
+  assert.doesNotMatch(live.text, /ENDLIST/);
+  assert.deepEqual((await inspect(await joined(livePlaylistLocation, ["part_init_0.mp4", ...live.segments]))).codecs, ["h264", "aac"]);
   await Promise.all([ada.ask("leave"), bob.ask("leave")]);
   const results = await Promise.all(started.map(({ egressId }) => completed(node, egressId)));
   const [person, dubbed, audio, video] = await Promise.all(results.map(fileOf));
@@ -184,6 +215,7 @@ scenario("a participant and tracks are recorded alone, until they leave", shared
   assert.equal(playlistLocation, `s3://archive/${room}/hls/index.m3u8`);
   assert.ok(Math.abs(hls.seconds - person.seconds) < 0.2);
   assert.ok(segmentCount >= 3);
+  assert.match((await listing(livePlaylistLocation, 3)).text, /ENDLIST/);
   assert.equal(keys.filter((key) => /hls\/part_\d{5}\.m4s$/.test(key)).length, Number(segmentCount));
 
   assert.equal(keys.filter((key) => key.endsWith(".jpeg")).length, Number(results[0].imageResults[0].imageCount));
@@ -199,6 +231,82 @@ scenario("a track is recorded and muted at the moment that its client knows its 
     rooms(node).mutePublishedTrack(room, "ada", sid, true),
   ]);
   assert.deepEqual([started.request.value.trackId, track.sid, track.muted], [sid, sid, true]);
+});
+
+scenario("StartEgress records a room, a participant and a track, also as MP3", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const ada = later(await speaker(node, room, "ada", LOW));
+  later(await speaker(node, room, "bob", HIGH));
+  const requests = {
+    "room.mp3": [{ template: { audioOnly: true } }, "mp3", [LOW, HIGH]],
+    "bob.mp4": [{ media: { audio: { routes: [{ participantIdentity: "bob" }] } } }, "aac", [HIGH]],
+    "track.ogg": [{ media: { audio: { routes: [{ trackId: ada.microphone }] } }, preset: "PASSTHROUGH" }, "opus", [LOW]],
+  };
+
+  await Promise.all(Object.entries(requests).map(async ([name, [source, codec, hertz]]) => {
+    const outputs = [{ file: { filepath: `${room}/${name}` } }];
+    const request = StartEgressRequest.fromJson({ roomName: room, outputs, storage: { s3: { bucket: "archive" } }, ...source });
+    const { egressId } = await egresses(node).startEgress(request);
+    await recorded(node, egressId, 3);
+    await egresses(node).stopEgress(egressId);
+    const { location, codecs, path } = await fileOf(await completed(node, egressId));
+    assert.deepEqual([location, codecs, await heard(path)], [`s3://archive/${room}/${name}`, [codec], [hertz, hertz]]);
+  }));
+});
+
+scenario("the token of a WHIP client starts an egress, and those that cannot start are counted", shared, async ({ room }) => {
+  const { node } = shared;
+  const offer = ["v=0", "o=- 1 1 IN IP4 127.0.0.1", "s=-", "t=0 0", "a=group:BUNDLE 0", "m=audio 9 UDP/TLS/RTP/SAVPF 96", "c=IN IP4 0.0.0.0",
+    "a=mid:0", "a=sendonly", "a=rtcp-mux", "a=ice-ufrag:abcd", "a=ice-pwd:0123456789012345678901", "a=setup:actpass",
+    `a=fingerprint:sha-256 ${Array(32).fill("AA").join(":")}`, "a=rtpmap:96 opus/48000/2", ""].join("\r\n");
+  const publish = async (name, tracks) => {
+    const access = new AccessToken(KEY, SECRET, { identity: "encoder" });
+    access.addGrant({ roomJoin: true, room: name });
+    access.roomConfig = new RoomConfiguration({ egress: new RoomEgress({ tracks }) });
+    const headers = { "content-type": "application/sdp", authorization: `Bearer ${await access.toJwt()}` };
+    assert.equal((await fetch(`${node.http}/whip/${name}`, { method: "POST", headers, body: offer })).status, 201);
+  };
+  const refused = async () => Number(/^stoa_egress_automatic_refused_total (\d+)/m.exec(await (await fetch(`${node.http}/metrics`)).text())[1]);
+  const before = await refused();
+
+  await publish(room, { filepath: "{room_name}/track" });
+  const { request } = await until("an egress", async () => (await egresses(node).listEgress({ roomName: room }))[0]);
+  assert.equal(request.case, "track");
+  await rooms(node).deleteRoom(room);
+
+  // The first cannot be read, and the path of the second is too long once its variables are filled in.
+  await publish(`${room}-a`, { filepath: "../track" });
+  await publish(`${room}-b`, { filepath: "{room_name}".repeat(200) });
+  await until("two refusals", async () => (await refused()) === before + 2);
+});
+
+extended("live playlists go on where the dead node has left them", shared, async ({ room, later }) => {
+  const cluster = later(await Cluster.start(3, () => ({ sections: STORES })));
+  await cluster.linked();
+  const [first] = cluster.all;
+  await rooms(first).createRoom({ name: room });
+  const start = (livePlaylistName) => {
+    const segments = new SegmentedFileOutput({ playlistName: `${room}/all.m3u8`, livePlaylistName, segmentDuration: 1, output: s3() });
+    return egresses(first).startRoomCompositeEgress(room, { segments }, { audioOnly: true });
+  };
+  await assert.rejects(start("elsewhere/live.m3u8"), /live_playlist_name/);
+  const { egressId, segmentResults: [{ playlistLocation, livePlaylistLocation }] } = await start("live.m3u8");
+
+  await listing(playlistLocation, 3);
+  const writer = await writerAmong(cluster.all);
+  await writer.end("SIGKILL");
+  const before = await listing(playlistLocation, 3);
+  await until("the window to have left the first node's segments", async () => {
+    return /DISCONTINUITY-SEQUENCE:1/.test((await listing(livePlaylistLocation, 5)).text);
+  });
+  const { text, segments } = await listing(playlistLocation, before.segments.length + 5);
+  assert.ok(text.includes(before.text.slice(before.text.indexOf("#EXT-X-MAP"), before.text.lastIndexOf(".m4s"))), text);
+  assert.deepEqual(segments, segments.map((_, index) => `all_${String(index).padStart(5, "0")}.m4s`));
+
+  const heir = cluster.all.find((node) => node !== writer);
+  await egresses(heir).stopEgress(egressId);
+  assert.equal((await ended(heir, egressId)).status, EgressStatus.EGRESS_COMPLETE);
+  assert.match((await listing(playlistLocation, 1)).text, /ENDLIST/);
 });
 
 extended("a track that never comes is not found", shared, async ({ room, later }) => {
@@ -344,12 +452,6 @@ extended("the file is one also if the recording node dies, and the result names 
   await rooms(first).createRoom({ name: room });
   const options = { audioOnly: true, webhooks: [new WebhookConfig({ url: hooks.url })] };
   const { egressId } = await egresses(first).startRoomCompositeEgress(room, { file: file(`${room}.ogg`) }, options);
-  const writerAmong = (nodes) => until("a node to record", async () => {
-    for (const node of nodes) {
-      if ((await readdir(join(node.data, "data/recordings"))).some((name) => name.endsWith(".part"))) return node;
-    }
-    return false;
-  });
 
   const writer = await writerAmong(cluster.all);
   await recorded(writer, egressId, 5);
