@@ -40,7 +40,7 @@ const documents = (printed) => JSON.parse(`[${printed.replaceAll(/\}\s*\{"(?=\w+
 
 scenario("rooms.md: tokens, data messages, notes and moderation", shared, async ({ later }) => {
   const { node, chromium } = shared;
-  const [open, grants, mute, silence, remove, receive, publish, notify] = blocks("rooms", "js", 8);
+  const [open, grants, mute, silence, remove, forward, receive, publish, notify] = blocks("rooms", "js", 9);
   const [signToken, pin] = blocks("rooms", "sh", 2);
   const backEnd = (code) => runModule([open, grants, code].join("\n"), node);
 
@@ -72,6 +72,9 @@ scenario("rooms.md: tokens, data messages, notes and moderation", shared, async 
   await backEnd(silence);
   await until("her track to be unpublished", async () => (await findAda()).tracks.length === 0);
   assert.deepEqual((await findAda()).attributes, { role: "listener" });
+
+  await backEnd(forward);
+  assert.deepEqual((await service().listRooms(["overflow"])).map(({ numParticipants }) => numParticipants), [0]);
 
   await backEnd(remove);
   for (const participant of [ada, ben]) {
