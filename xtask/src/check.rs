@@ -323,6 +323,7 @@ fn models(results: &mut Results) -> Result<()> {
 /// over three nodes, and those of push, callbacks, files, SMS and the media library with their full
 /// counts.
 fn thorough(results: &mut Results) -> Result<()> {
+    needs::npm_packages("tests/apps")?;
     scripts(results, ["extended", THOROUGH, "spread", "sizes"])
 }
 

@@ -3,18 +3,17 @@
 import { strict as assert } from "node:assert";
 import { cp, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { test } from "node:test";
 
 import { RoomServiceClient } from "livekit-server-sdk";
 
 import { onlyJob } from "../../harness/agents.mjs";
-import { daemon } from "../../harness/daemon.mjs";
 import { runModule, serveInShell } from "../../harness/example.mjs";
 import { assertQuotedFrom, codeBlocks, forNode, shell } from "../../harness/guide.mjs";
 import { KEY, ROOT, SECRET } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken } from "../../harness/token.mjs";
+import { call, registered } from "../../harness/voice-agents.mjs";
 import { until } from "../../harness/wait.mjs";
 
 const GUIDE = "docs/guides/voice-agent.md";
@@ -35,32 +34,7 @@ async function startWorker(later, edit = (source) => source) {
   const [start, ...others] = codeBlocks(GUIDE, "sh");
   assert.deepEqual(others, [], "commands that are not run");
   const commands = start.replace(/^python3 -m venv .*\n.* install .*\n/m, "");
-  const worker = serveInShell(forNode(commands, node), { cwd: root });
-  later({ script: "worker", close: worker.close, get log() { return [worker.printed, worker.output]; } });
-  await until("the worker to register", () => worker.printed.includes("registered worker"));
-  return worker;
-}
-
-/** A person with a microphone. */
-function call(token, later) {
-  const command = [join(ROOT, "tests/.venv/bin/python3"), join(ROOT, "tests/python/agent_caller.py")];
-  const child = daemon([...command, shared.node.ws, token], { stdio: "pipe" });
-  const log = [];
-  createInterface({ input: child.stdout }).on("line", (line) => log.push(line));
-  const events = (name) => log.map((line) => JSON.parse(line)).filter(({ event }) => event === name);
-  const captions = (pattern) => events("caption").filter(({ text }) => pattern.test(text));
-
-  return later({
-    log,
-    close: child.close,
-    do: (line) => child.stdin.write(`${line}\n`),
-    reads: (pattern, number = 0) => until(`the caption ${pattern}`, () => captions(pattern)[number]),
-    hears: (agent) => until("the agent's voice", () => events("sound").some(({ identity }) => identity === agent)),
-    hangUp: () => {
-      child.stdin.end();
-      return child.ended;
-    },
-  });
+  return registered(serveInShell(forNode(commands, node), { cwd: root }), later);
 }
 
 test("the guide quotes the example", () => {
@@ -74,7 +48,7 @@ scenario("the agent greets, answers speech and text, and is there again after a 
   await startWorker(later);
   const token = await joinToken(room, "ada");
 
-  const ada = call(token, later);
+  const ada = call(node, token, later);
   const { identity: agent } = await ada.reads(/Hello, ada/);
   await ada.hears(agent);
   ada.do("type good morning");
@@ -84,7 +58,7 @@ scenario("the agent greets, answers speech and text, and is there again after a 
   assert.equal((await ada.reads(/You said something/)).identity, agent);
 
   await ada.hangUp();
-  const { identity } = await call(token, later).reads(/Hello, ada/);
+  const { identity } = await call(node, token, later).reads(/Hello, ada/);
   assert.notEqual(identity, agent);
   await onlyJob(node, room, { state: "running", identity, restarts: undefined });
   assert.equal((await service.listParticipants(room)).length, 2);
@@ -95,7 +69,7 @@ extended("a named agent comes by a token, and another worker replaces it when it
   const [before, after] = codeBlocks(GUIDE, "diff")[0].trim().split("\n").map((line) => line.slice(1));
   const named = (source) => source.replace(before, after);
   const first = await startWorker(later, named);
-  const ada = call((await runModule(codeBlocks(GUIDE, "js")[0], node)).trim(), later);
+  const ada = call(node, (await runModule(codeBlocks(GUIDE, "js")[0], node)).trim(), later);
   await ada.reads(/Hello, ada/);
 
   const second = await startWorker(later, named);
