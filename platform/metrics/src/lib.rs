@@ -109,6 +109,7 @@ metrics! {
         Counter stoa_rooms_split_total() "Rooms split over nodes that cannot relay media."
         Counter stoa_room_close_events_dropped_total() "Room closures that live chat missed at level 0."
         Counter stoa_revocations_refused_total() "Token revocations beyond the limit of a room or the cluster."
+        Counter stoa_participant_forwards_refused_total() "Calls of ForwardParticipant beyond the limit of a participant."
         Counter stoa_sessions_too_slow_total() "Sessions ended by a full event queue."
         Counter stoa_data_node_messages_lost_total() "Data messages lost between nodes."
     }

@@ -60,7 +60,7 @@ impl Rpc<'_> {
             "SendData" => self.send_data(form.read(body)?).await,
             "UpdateRoomMetadata" => self.update_room_metadata(form.read(body)?).await,
             "MoveParticipant" => self.move_participant(form.read(body)?).await,
-            "ForwardParticipant" => self.forward_participant(&form.read(body)?),
+            "ForwardParticipant" => self.forward_participant(form.read(body)?).await,
             "PerformRpc" => self.perform_rpc(form.read(body)?, body).await,
             _ => Err(TwirpError::bad_route("there is no such method")),
         }
@@ -228,18 +228,27 @@ impl Rpc<'_> {
     async fn move_participant(&self, request: pb::MoveParticipantRequest) -> Outcome {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
-        let destination = room_name(&request.destination_room)?;
-        self.caller.require_destination(&destination)?;
-        if room == destination {
-            return Err(TwirpError::invalid("destination_room is the room itself"));
-        }
+        let destination = self.destination(&room, &request.destination_room)?;
         let call = Call::MoveParticipant { room, identity, destination };
         self.done(call, &pb::MoveParticipantResponse {}).await
     }
 
-    fn forward_participant(&self, request: &pb::ForwardParticipantRequest) -> Outcome {
-        self.administered(&request.room)?;
-        Err(TwirpError::unimplemented("ForwardParticipant is not supported; MoveParticipant is"))
+    async fn forward_participant(&self, request: pb::ForwardParticipantRequest) -> Outcome {
+        let room = self.administered(&request.room)?;
+        let identity = identity(&request.identity)?;
+        let destination = self.destination(&room, &request.destination_room)?;
+        let call = Call::ForwardParticipant { room, identity, destination };
+        self.done(call, &pb::ForwardParticipantResponse {}).await
+    }
+
+    /// The room that a participant of `source` is to go to, if the token is good for it.
+    fn destination(&self, source: &RoomName, room: &str) -> Result<RoomName, TwirpError> {
+        let destination = room_name(room)?;
+        self.caller.require_destination(&destination)?;
+        if *source == destination {
+            return Err(TwirpError::invalid("destination_room is the room itself"));
+        }
+        Ok(destination)
     }
 
     /// The room a moderator names, if its token is good for it.
