@@ -75,6 +75,8 @@ impl Domain for DataBlobs {
 
         for event in events {
             match &event.kind {
+                // The session with that sid goes on in its own room.
+                EventKind::ParticipantLeft(participant, _) if participant.kind.is_forwarded() => {}
                 EventKind::ParticipantLeft(participant, reason) => {
                     let blobs = take_all(tx, &participant.sid);
                     if *reason == LeaveReason::Moved {
@@ -110,7 +112,9 @@ pub fn contents(
         return Err(Reject::ParticipantNotFound { identity: owner }.into());
     };
 
+    // Only the tracks of a forwarded participant leave its own room.
     let blob = BLOBS.get(rows, &row_key(&participant.sid, blob_key));
+    let blob = blob.filter(|_| !participant.kind.is_forwarded());
     let missing = || NodeError::new(ErrorCode::NotFound, "the participant has no such data blob");
     Ok(blob.ok_or_else(missing)?.contents)
 }

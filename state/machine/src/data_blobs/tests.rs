@@ -125,3 +125,22 @@ fn blobs_move_with_their_participant() {
     assert_eq!(fetch(&replica, &ada, "ada", "a"), Err(ErrorCode::ParticipantNotFound));
     assert_eq!(rows(&replica), 1);
 }
+
+#[test]
+fn blobs_stay_in_the_source_room_of_a_forwarded_participant() {
+    let mut replica = Replica::default();
+    let ada = enter(&mut replica, "ada", Permission::default());
+    store(&mut replica, &ada, "a", 1).unwrap();
+
+    let forward = Action::Forward {
+        source: "hall".into(),
+        identity: "ada".into(),
+        room_sid: "RM_yard".into(),
+        settings: RoomSettings::default(),
+    };
+    replica.room("yard", forward).unwrap();
+    assert_eq!(fetch(&replica, &requester("yard", "ben"), "ada", "a"), Err(ErrorCode::NotFound));
+
+    replica.room("yard", Action::Close).unwrap();
+    assert_eq!(fetch(&replica, &ada, "ada", "a"), Ok(vec![7]));
+}

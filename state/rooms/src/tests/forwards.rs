@@ -98,7 +98,7 @@ fn what_a_participant_does_later_is_repeated_in_the_destination() {
 
     let ada = ada_in(&rooms, "hall").unwrap();
     assert_eq!((ada.metadata.as_str(), ada.node), ("keynote", NodeId(7)));
-    assert!(ada.publications[&"TR_2".into()].muted);
+    assert!(ada.publications.values().all(|track| track.muted));
     assert!(bob_receives(&rooms, "TR_2") && !bob_receives(&rooms, "TR_1"));
 }
 
