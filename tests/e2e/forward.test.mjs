@@ -37,7 +37,8 @@ scenario("a forwarded speaker is heard in two rooms, until one removes her and u
   const [near, far] = [`${room}-near`, `${room}-far`];
   const join = async (...how) => later(await PythonParticipant.join(...how));
   const [ada, ben, cleo] = await Promise.all([join(one, room, "ada", { publish: ["microphone"] }), join(one, near, "ben"), join(two, far, "cleo")]);
-  await until("her track", async () => (await rooms.getParticipant(room, "ada")).tracks.length === 1);
+  // Only changes of speakers are sent, so she speaks before she is forwarded.
+  await ada.event("activeSpeakersChanged", ({ identities }) => identities.includes("ada"));
 
   for (const destination of [near, far]) await rooms.forwardParticipant(room, "ada", destination);
   assert.deepEqual((await rooms.getParticipant(far, "ada")).kindDetails, [KindDetail.FORWARDED]);
@@ -65,7 +66,9 @@ scenario("a forwarded speaker is heard in two rooms, until one removes her and u
   await toldTimes(ben, "participantDisconnected", 2);
   await cleo.event("participantDisconnected", ofAda);
 
-  const reported = () => hooks.events.filter((event) => event.room?.name === far && event.participant?.identity === "ada");
+  // A webhook may be delivered twice.
+  const distinct = () => [...new Map(hooks.events.map((event) => [event.id, event])).values()];
+  const reported = () => distinct().filter((event) => event.room?.name === far && event.participant?.identity === "ada");
   await until("the last webhook", () => reported().some(({ event }) => event === "participant_left"));
   const names = ["participant_joined", "track_published", "track_published", "track_unpublished", "track_unpublished", "participant_left"];
   assert.deepEqual(reported().map(({ event }) => event), names);

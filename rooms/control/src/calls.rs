@@ -39,7 +39,7 @@ pub(super) enum PendingAnswer {
 }
 
 impl Control {
-    pub(super) fn on_call(&self, call: Call, reply: Reply<Answer>) {
+    pub(super) fn on_call(&mut self, call: Call, reply: Reply<Answer>) {
         match call {
             Call::Ready => {
                 let _ = reply.send(self.readiness());
@@ -72,12 +72,15 @@ impl Control {
                 }));
             }
             Call::MoveParticipant { room, identity, destination } => {
+                self.drain_log();
                 self.move_participant(&room, &identity, destination, reply);
             }
             Call::ForwardParticipant { room, identity, destination } => {
                 self.forward_participant(room, identity, destination, reply);
             }
             Call::RemoveParticipant { room, identity, revoke_before_s } => {
+                // A join whose events still wait here would keep its token.
+                self.drain_log();
                 self.remove(room, identity, revoke_before_s, reply);
             }
             call => self.on_changing_call(call, reply),

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use proto::{
-    id::{Identity, ParticipantSid, RoomName},
+    id::{Identity, ParticipantSid, RoomName, TrackSid},
     room::{Command, Event, command::Action, event::EventKind},
 };
 use rooms_signal::node_api::{Answer, Reply};
@@ -61,12 +61,39 @@ impl Control {
                 self.note_departure(&room, &gone, reason);
                 self.notifications.left(&room, gone, reason);
             }
-            EventKind::TrackPublished(_, track) | EventKind::TrackUnpublished(_, track) => {
-                for subscriber in self.local(&room) {
-                    self.reconcile_subscription(&subscriber, &track.sid);
-                }
-            }
+            EventKind::TrackPublished(_, track) => self.on_track_forwarded(&room, &track.sid),
+            EventKind::TrackUnpublished(_, track) => self.on_track_withdrawn(&room, &track.sid),
             _ => {}
+        }
+    }
+
+    fn on_track_forwarded(&mut self, room: &RoomName, sid: &TrackSid) {
+        // Subscribers are told at once that it speaks, and ignore a speaker whom they do not know.
+        let track = self.index.keys.get(sid).and_then(|key| self.index.tracks.get(key));
+        if track.is_some_and(|track| track.speaking.is_some()) {
+            self.flush_all_notifications();
+        }
+
+        for subscriber in self.local(room) {
+            self.reconcile_subscription(&subscriber, sid);
+        }
+    }
+
+    fn on_track_withdrawn(&mut self, room: &RoomName, sid: &TrackSid) {
+        // A later command may have forwarded it again.
+        if self.rooms().track(room, sid).is_some() {
+            return;
+        }
+
+        for subscriber in self.local(room) {
+            self.reconcile_subscription(&subscriber, sid);
+            if let Some(session) = self.sessions.get_mut(&subscriber) {
+                session.downlink.views.remove(sid);
+            }
+        }
+        let key = self.index.keys.get(sid);
+        if let Some(track) = key.and_then(|key| self.index.tracks.get_mut(key)) {
+            track.destinations.remove(room);
         }
     }
 

@@ -157,6 +157,8 @@ struct Track {
     sid: TrackSid,
     /// The room that its publisher is connected to.
     room: RoomName,
+    /// The rooms that it is forwarded to, and in which sessions here have subscribed to it.
+    destinations: BTreeSet<RoomName>,
     publisher: ParticipantSid,
     home: ShardId,
     /// The codec, once media has arrived.
@@ -174,6 +176,7 @@ impl Track {
         Self {
             sid: sid.clone(),
             room: room.clone(),
+            destinations: BTreeSet::new(),
             publisher: publisher.clone(),
             home,
             codec: None,

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use proto::{
-    id::{ParticipantSid, PeerId, ShardId, TrackKey, TrackSid},
+    id::{ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     level::Level,
     media::{Codec, MediaKind, Mid, Source},
     room::Publication,
@@ -117,8 +117,8 @@ impl Control {
         // The home shard knows only the shards that take its packets, not those whose subscribers
         // are paused or still negotiating.
         let mut shards = BTreeSet::from([track.home]);
-        // Its subscribers may be in any room that it was forwarded to.
-        for session in self.sessions.values_mut() {
+        let is_shown = |room: &RoomName| *room == track.room || track.destinations.contains(room);
+        for session in self.sessions.values_mut().filter(|session| is_shown(&session.room)) {
             session.downlink.views.remove(sid);
             if session.downlink.tracks.remove(sid) {
                 shards.insert(session.shard);
@@ -176,6 +176,9 @@ impl Control {
         };
         session.downlink.tracks.insert(track.clone());
         self.notifications.subscriptions += 1;
+        if let Some(track) = self.index.tracks.get_mut(&key).filter(|track| track.room != room) {
+            track.destinations.insert(room);
+        }
         if let Some(settings) = session.downlink.views.get(track).copied() {
             self.shard(shard, Command::View { peer, track: key, settings });
         }
@@ -217,7 +220,7 @@ impl Control {
     }
 
     /// Offers a track to every local session of its rooms that should receive it.
-    pub(super) fn reconcile_audience(&mut self, room: &proto::id::RoomName, track: &TrackSid) {
+    pub(super) fn reconcile_audience(&mut self, room: &RoomName, track: &TrackSid) {
         let sessions = match self.rooms().track(room, track) {
             Some((owner, _)) => self.local_audience(room, &owner.sid),
             None => self.local(room),
@@ -228,7 +231,7 @@ impl Control {
     }
 
     /// The local sessions of a room.
-    pub(super) fn local(&self, room: &proto::id::RoomName) -> Vec<ParticipantSid> {
+    pub(super) fn local(&self, room: &RoomName) -> Vec<ParticipantSid> {
         self.index.rooms.get(room).map(|room| room.values().cloned().collect()).unwrap_or_default()
     }
 }
