@@ -22,7 +22,7 @@ use rooms_signal::{
 };
 use tokio::time::Instant;
 
-use self::sessions::Registry;
+use self::{arrivals::WaitingCalls, sessions::Registry};
 use crate::{config::Config, forward::Forwarder};
 
 /// What the gateway's handlers share. Cheap to clone. Dereferences to the [`ApiState`] of all
@@ -42,6 +42,7 @@ pub struct GatewayParts {
     pub(crate) requests: Requests,
     pub(crate) sessions: Registry,
     pub(crate) forwarder: Forwarder,
+    waiting_calls: WaitingCalls,
     /// Chat, whose reviewer also sees the captions of calls.
     pub(crate) chat: OnceLock<Chat>,
     /// Records web pages for the server API.
@@ -80,6 +81,7 @@ impl GatewayState {
             rooms: RoomsClient::new(requests.clone(), config.limits.answer_after_max),
             sessions: Registry::default(),
             forwarder: Forwarder::default(),
+            waiting_calls: WaitingCalls::default(),
             chat: OnceLock::new(),
             web_egresses: OnceLock::new(),
             started: Instant::now(),

@@ -151,6 +151,7 @@ metrics! {
         Counter stoa_gateway_whip_refused_total() "WHIP and WHEP sessions refused."
         Counter stoa_gateway_requests_refused_total() "Requests beyond the node's queue."
         Counter stoa_gateway_requests_slow_total() "HTTP requests that timed out."
+        Counter stoa_gateway_track_waits_refused_total() "Calls that did not wait for a track, because 100 of their room do."
         Counter stoa_gateway_frames_delayed_total() "Frames delayed by the rate limit."
         Counter stoa_gateway_frames_malformed_total() "Unreadable signalling frames."
         Counter stoa_gateway_candidates_malformed_total() "Unreadable ICE candidates."
